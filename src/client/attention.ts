@@ -38,7 +38,6 @@ export const ATTENTION_SEVERITIES = {
   pools_full: 'warning',
   networks_nearly_full: 'warning',
   vms_missing: 'warning',
-  critical_drift: 'error',
   proposals_pending: 'note',
 } as const satisfies Record<RatedCode, ProblemSeverity> & Record<string, ProblemSeverity>;
 export type AttentionKind = keyof typeof ATTENTION_SEVERITIES;
@@ -108,7 +107,7 @@ export function vmAttentionOf({ vm_problems = [] }: Host): Attention[] {
 /** Lists the problems for people: the most severe first, and without those that only follow from another. An ignored one hides nothing. */
 export function causesOf(site: SiteState, ignored: readonly string[] = []): Attention[] {
   const { summary, hosts } = site;
-  const critical_drift = summary.critical_drift - listedConflictsOf(summary);
+  const critical_drift = Math.max(0, summary.critical_drift - listedDriftsOf(summary));
   const all = attentionOf({ ...site, summary: { ...summary, critical_drift } }).filter(
     ({ kind }) => !ignored.includes(kind),
   );
@@ -208,11 +207,12 @@ function vmAttention(summary: Summary): Unrated[] {
   ];
 }
 
-/** Returns how many of the critical drifts are listed as conflicts. */
-function listedConflictsOf(summary: Summary): number {
+/** Returns how many of the critical drifts are listed as conflicts or with their VMs. */
+function listedDriftsOf(summary: Summary): number {
   const { vm_problems = [], address_conflicts = [], conflict_count = address_conflicts.length } = summary;
   const ofDriftAlone = address_conflicts.filter((conflict) => findingsFor(conflict, summary).length === 0);
-  return Math.min(conflict_count, ofDriftAlone.length + vm_problems.filter(({ ip }) => ip !== undefined).length);
+  const conflicts = ofDriftAlone.length + vm_problems.filter(({ ip }) => ip !== undefined).length;
+  return Math.min(conflict_count, conflicts) + vm_problems.filter(({ code }) => code === 'critical_drift').length;
 }
 
 function errorAttention({ errors = [] }: Summary): Unrated[] {

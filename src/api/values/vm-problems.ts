@@ -16,7 +16,8 @@ export const VM_PROBLEM_SEVERITIES = {
   dns_fault: 'warning',
   duplicate_name: 'warning',
   start_refused: 'warning',
-  guest_silent: 'note',
+  guest_silent: 'warning',
+  critical_drift: 'error',
 } as const satisfies Record<string, ProblemSeverity>;
 type VmProblemCode = keyof typeof VM_PROBLEM_SEVERITIES;
 

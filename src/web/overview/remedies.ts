@@ -143,8 +143,12 @@ function rowOf(item: Attention, selection: FacetSelection): ProblemRow | undefin
       link: ['View leak suspects', linkTo('allocations', undefined, { missing: 'true', vrf, account })],
     },
     critical_drift: {
-      problem: counted(count, 'critical drift'),
-      advice: 'The real network differs from ippool. Remedy each difference, or ignore it.',
+      ...(subject === ''
+        ? {
+            problem: counted(count, 'critical drift'),
+            advice: 'The real network differs from ippool. Remedy each difference, or ignore it.',
+          }
+        : { problem, advice: `${item.remedy ?? ''}:`, command }),
       link: drift,
     },
     proposals_pending: {

@@ -77,6 +77,13 @@ const DOUBTS = {
 } as const satisfies Record<string, (state: GuestAddressState) => boolean>;
 export type Doubt = keyof typeof DOUBTS;
 
+/** An address at which a running guest does not answer. */
+export interface Silence {
+  readonly state: GuestAddressState;
+  /** Milliseconds since 1970. It is not stored, so a snapshot replaces it with an unrelated time. */
+  readonly since: number;
+}
+
 /** What is known about the guests of one host. */
 export class HostGuests {
   readonly #addresses = new Map<string, GuestAddressState>();
@@ -86,6 +93,7 @@ export class HostGuests {
     misnamed: new Map(),
     silent: new Map(),
   };
+  readonly #silences = new Map<string, Silence>();
   #faults: readonly ReportedDhcpFault[] = [];
 
   get addresses(): GuestAddressState[] {
@@ -95,6 +103,11 @@ export class HostGuests {
   /** Indexes of the addresses that may have a problem. */
   get inDoubt(): Readonly<Record<Doubt, ReadonlyMap<string, GuestAddressState>>> {
     return this.#inDoubt;
+  }
+
+  /** By {@link guestPlaceKeyOf}. */
+  get silences(): ReadonlyMap<string, Silence> {
+    return this.#silences;
   }
 
   get faults(): readonly ReportedDhcpFault[] {
@@ -110,9 +123,9 @@ export class HostGuests {
     return this.#addresses.get(guestPlaceKeyOf(place));
   }
 
-  apply({ addresses = [], gone = [], faults = this.#faults, refusals = [] }: GuestsReported): void {
-    for (const place of gone) this.#put(guestPlaceKeyOf(place), undefined);
-    for (const address of addresses) this.#put(guestPlaceKeyOf(address), address);
+  apply({ addresses = [], gone = [], faults = this.#faults, refusals = [], at }: GuestsReported): void {
+    for (const place of gone) this.#put(guestPlaceKeyOf(place), undefined, at);
+    for (const address of addresses) this.#put(guestPlaceKeyOf(address), address, at);
     this.#faults = faults;
     for (const refusal of refusals) {
       this.#refusals.delete(refusal.vm_id); // so that the oldest comes first
@@ -132,7 +145,10 @@ export class HostGuests {
     return events;
   }
 
-  #put(key: string, state: GuestAddressState | undefined): void {
+  #put(key: string, state: GuestAddressState | undefined, at: number): void {
+    const known = this.#silences.get(key);
+    if (state?.guest !== 'running' || state.answer !== null) this.#silences.delete(key);
+    else this.#silences.set(key, { state, since: known?.state.mac === state.mac ? known.since : at });
     if (state) this.#addresses.set(key, state);
     else this.#addresses.delete(key);
     for (const doubt of Object.keys(DOUBTS) as Doubt[]) {

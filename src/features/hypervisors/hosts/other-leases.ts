@@ -98,6 +98,11 @@ export function wrongLeaseAdvice(
   const { network, allocation } = located;
   const { vm_id, offset, attributes } = allocation;
   const own = network.ipAt(offset);
+  // The server of a relay may be outside too, but it leases addresses of this network.
+  if ([lease.server, lease.ip].every((ip) => network.offsetOf(ip) === undefined))
+    return {
+      remedy: `That server is outside ${network.cidrText}, so it is probably a stray router. Find and unplug it, and then restart the guest`,
+    };
   if (!network.assignable.isInRanges({ first: offset, last: offset })) {
     const reserve = `Reserve ${own} for ${attributes.mac ?? 'the guest'} in that server, and restart the guest`;
     return isUnused(network, lease.ip)

@@ -66,6 +66,15 @@ export class Sightings implements WireState {
     return rival && network.byOffset(offset) ? rival : undefined;
   }
 
+  /** Whether a MAC uses an address that ippool could allocate, and no operator has ignored that drift. */
+  isStranger(network: Network, ip: string, mac: string): boolean {
+    const { records, now } = this.#options;
+    const offset = network.offsetOf(ip);
+    if (offset === undefined || network.byOffset(offset) || !isManaged(spotAt(network, offset))) return false;
+    if (records.findIgnored(driftIdOf({ kind: 'in_use_but_free', block: network, subject: ip }), now())) return false;
+    return this.#rivalsAt(network, offset).some(({ resource }) => resource.mac === mac);
+  }
+
   /** See {@link findDoubted}. */
   isDoubted(network: Network, { key }: AgentSighting): boolean {
     return findDoubted(this.contradictions(network)).has(key);

@@ -36,6 +36,8 @@ import {
 } from './refusals.ts';
 import { SharedNames } from './shared-names.ts';
 import { reportedLinks } from './reported.ts';
+import { Silences } from './silences.ts';
+import { strayGuestLink } from './stray-guest.ts';
 import { subjectsOf, type WhySubject } from './subject.ts';
 
 /*
@@ -65,12 +67,14 @@ interface Chain {
 export class Chains {
   readonly #options: ChainsOptions;
   readonly #names: SharedNames;
+  readonly #silences: Silences;
   readonly #problems: ProblemFinder;
 
   constructor(options: ChainsOptions) {
     this.#options = options;
     this.#names = new SharedNames(options);
-    this.#problems = new ProblemFinder(options, this, this.#names);
+    this.#silences = new Silences(options);
+    this.#problems = new ProblemFinder(options, this, this.#names, this.#silences);
   }
 
   /** Checks the links of the chain for a VM. A VM that the scope may not see is reported as if it did not exist. */
@@ -148,10 +152,11 @@ export class Chains {
       const dns = nameLink(options, subject, delivery, await this.#names.holdersOf(subject.scope, subject));
       const seen = seenLink(options, subject);
       const second = secondGuestLink(options, subject);
+      const lease = delivery.lease && (this.#silences.linkOf(subject, delivery.lease) ?? delivery.lease);
       return withOtherAddress(options, subject, {
         allocation: okLink(`${ip} in ${network.cidrText}`),
         ...delivery,
-        ...(delivery.lease && { lease: withAcceptance(options, subject, delivery.lease) }),
+        ...(lease && { lease: withAcceptance(options, subject, lease) }),
         ...errorLinks(options, subject),
         ...(delivery.mac?.status === 'broken' && { mac: delivery.mac }),
         ...(second && { host: second }),
@@ -184,7 +189,8 @@ async function withoutAddress(
   const now = options.transactions.now();
   const text = `${id} has no address`;
   if (refusal && now - refusal.at < REFUSAL_MS) return refusedFirstStart(text, refusal, now);
-  const [release] = await findLastDeletion(options, scope, reference);
+  const releases = await findLastDeletion(options, scope, reference);
+  const [release] = releases;
   if (!release && scope.host !== undefined)
     return brokenLink(
       'no_address',
@@ -198,9 +204,12 @@ async function withoutAddress(
       'See ippool vm list. If the VM has started without asking ippool, check that ippool serves its network, and run ippool doctor on its host',
     );
   const restore = command('vm restore', id, ...vrfFlagOf(vrf));
-  return brokenLink(
-    'no_address',
-    `${text}: ${release.ip} was released ${ago(release.at, now)}`,
-    `To undo that, run ${restore}`,
+  return (
+    strayGuestLink(options, scope, releases) ??
+    brokenLink(
+      'no_address',
+      `${text}: ${release.ip} was released ${ago(release.at, now)}`,
+      `To undo that, run ${restore}`,
+    )
   );
 }

@@ -38,6 +38,8 @@ export interface SeenDevices {
   rivalAt(network: Network, offset: bigint): AgentSighting | undefined;
   /** The sightings of a MAC at addresses that are not its own, the latest first. */
   straysOf(network: Network, mac: string): AgentSighting[];
+  /** Whether a MAC uses an address that ippool could allocate, and no operator has accepted that. */
+  isStranger(network: Network, ip: string, mac: string): boolean;
   /** Defined if an operator has accepted conflicts at an address. */
   acceptanceAt(network: Network, offset: bigint): object | undefined;
   /** Whether a sighting is implausible, as those of a router with proxy ARP are. */

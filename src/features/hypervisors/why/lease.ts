@@ -19,7 +19,6 @@ export function leaseLink(subject: WhySubject, state: Omit<GuestAddressState, 'v
   const { vm, ip, allocation } = subject;
   const { guest, lease, answer, other_lease, external } = state;
   const { mac = '' } = allocation.attributes;
-  const isIpv6 = ip.includes(':');
   if (guest === 'stopped') return skippedLink('A stopped VM needs no lease');
   if (guest === 'booting') return unknownLink(`The guest has just started or migrated, and has not leased ${ip} yet`);
   // An answer from another NIC of the same VM is no conflict, because Linux answers for all of its addresses on each of its NICs.
@@ -44,22 +43,33 @@ export function leaseLink(subject: WhySubject, state: Omit<GuestAddressState, 'v
   if (lease === 'current' && answer !== null) return okLink(`dnsmasq has leased ${ip} to the guest`);
   if (typeof answer === 'string')
     return okLink(`The guest answers at ${ip}, with a static configuration or an earlier lease`);
-  const check = `that the guest runs a ${isIpv6 ? 'DHCPv6' : 'DHCP'} client on the NIC with the MAC ${mac}, and that this NIC is on the right bridge`;
   if (guest === 'unknown')
-    return unknownLink(`${ip} is not leased, and the VM may be stopped`, `If it runs, check ${check}`);
-  if (lease === 'current' || lease === 'earlier') {
-    const remedy = isIpv6 ? DUID : `Check ${check}`;
+    return unknownLink(`${ip} is not leased, and the VM may be stopped`, `If it runs, check ${clientCheckOf(subject)}`);
+  const remedy = silenceRemedyOf(subject, state);
+  if (lease === 'current' || lease === 'earlier')
     return answer === null
       ? brokenLink('silent_guest', `${ip} is still leased, but the guest does not answer there`, remedy)
       : unknownLink(`The guest has not renewed the lease of ${ip} since it started`, remedy);
-  }
-  const remedy = `Check ${check}. ${DECLINE}`;
   if (answer === null)
     return brokenLink('silent_guest', `The guest has no lease of ${ip}, and does not answer there`, remedy);
   const unprobed = `${remedy}. With "observe" on its binding, the agent also recognizes a static configuration`;
   return lease === 'never'
     ? brokenLink('silent_guest', `The guest has not leased ${ip} since it started`, unprobed)
     : unknownLink(`${ip} is not leased, but the guest may still use it, as after a migration or a rename`, unprobed);
+}
+
+/** Says what to do about a running guest that does not use its address. */
+export function silenceRemedyOf(subject: WhySubject, { lease }: Pick<GuestAddressState, 'lease'>): string {
+  const { ip, host = 'its host' } = subject;
+  const [isIpv6, isLeased] = [ip.includes(':'), lease === 'current' || lease === 'earlier'];
+  if (isIpv6 && isLeased) return DUID;
+  const sweep = isIpv6 ? [] : [`If the guest uses another address, run ippool sweep on ${host} to find it`];
+  return [`Check ${clientCheckOf(subject)}`, ...sweep, ...(isLeased ? [] : [DECLINE])].join('. ');
+}
+
+function clientCheckOf({ ip, allocation: { attributes } }: WhySubject): string {
+  const client = ip.includes(':') ? 'DHCPv6' : 'DHCP';
+  return `that the guest runs a ${client} client on the NIC with the MAC ${attributes.mac ?? ''}, and that this NIC is on the right bridge`;
 }
 
 /** The lease finding for an address that is left to another DHCP server. ippool does not lease it, so a missing lease is no fault. */

@@ -8,5 +8,8 @@ export interface ChainsOptions extends Sources {
   readonly vmDirectory: VmDirectory;
   readonly finder: VmFinder;
   readonly sightings: SeenDevices;
-  readonly observed: { readonly unexpected: ReadonlySet<AgentSighting> };
+  readonly observed: {
+    readonly unexpected: ReadonlySet<AgentSighting>;
+    sightedAt(vrf: string, ip: string): readonly AgentSighting[];
+  };
 }

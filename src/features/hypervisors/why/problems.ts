@@ -16,6 +16,7 @@ import type { ChainsOptions } from './options.ts';
 import { ratingOf } from './ratings.ts';
 import { RecentResults } from './recent.ts';
 import type { SharedNames } from './shared-names.ts';
+import type { Silences } from './silences.ts';
 import { Suspects } from './suspects.ts';
 
 /** Follows the chain of one VM, as `why` does. */
@@ -47,12 +48,14 @@ export class ProblemFinder {
   readonly #options: ChainsOptions;
   readonly #chains: Examiner;
   readonly #names: SharedNames;
+  readonly #silences: Silences;
   readonly #recent: RecentResults<VmProblem[]>;
 
-  constructor(options: ChainsOptions, chains: Examiner, names: SharedNames) {
+  constructor(options: ChainsOptions, chains: Examiner, names: SharedNames, silences: Silences) {
     this.#options = options;
     this.#chains = chains;
     this.#names = names;
+    this.#silences = silences;
     this.#recent = new RecentResults(options, (scope) => this.#search(scope));
   }
 
@@ -65,7 +68,7 @@ export class ProblemFinder {
     const slicer = new TimeSlicer(scope.isAbandoned);
     const list = new ProblemList(scope);
     const examined = new Set<string>();
-    for (const suspect of new Suspects(this.#options, scope).all(await this.#names.all(scope))) {
+    for (const suspect of new Suspects(this.#options, scope).all(await this.#names.all(scope), this.#silences)) {
       const key = suspect && `${suspect.vrf ?? ''} ${suspect.vmId}`;
       const isNew = suspect && key !== undefined && !examined.has(key);
       if (slicer.isDue(isNew ? FOLLOW : FIND)) await slicer.pause();

@@ -26,6 +26,9 @@ const RATINGS = {
   // An agent says nothing about the guests of a network that it no longer serves, so this one may be running or stopped.
   no_longer_bound: ['guest_problem', 'warning'],
   stopped_copy: ['guest_problem', 'note'],
+  // This stands for the drift at the guest's address, so it has that drift's code.
+  stray_guest: ['critical_drift', 'error'],
+  unresponsive_guest: ['guest_silent', 'warning'],
   // The guest may be paused, sit in its installer, or have no network stack at all.
   silent_guest: ['guest_silent', 'note'],
 

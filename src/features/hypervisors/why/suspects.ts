@@ -18,6 +18,7 @@ import type { VmReference } from '../vms/vm.ts';
 import { wordsOf } from './name.ts';
 import type { ChainsOptions } from './options.ts';
 import { REFUSAL_MS } from './refusals.ts';
+import type { Silences } from './silences.ts';
 
 /** This many VMs stand for a larger group, such as the VMs of a network whose dnsmasq has failed. */
 const FEW = 20;
@@ -38,7 +39,7 @@ export class Suspects {
   }
 
   /** Yields them in the order of urgency, because the caller examines only so many. @param namesakes see `SharedNames.all` */
-  *all(namesakes: readonly LocatedAllocation[][]): Found {
+  *all(namesakes: readonly LocatedAllocation[][], silences: Silences): Found {
     const living = [...this.#options.hosts.all.values()].filter(({ death }) => !death);
     for (const host of living) yield* this.#reportedBy(host);
     yield* this.#sighted();
@@ -50,6 +51,7 @@ export class Suspects {
     for (const host of living) yield* this.#leftBehindBy(host);
     for (const host of living) yield* this.#refusedOn(host);
     for (const host of living) yield* this.#guestsOf(host, 'misnamed');
+    for (const host of living) for (const place of silences.on(host).slice(0, FEW)) yield this.#ownerOf(place);
     let room = FEW;
     for (const host of living)
       for (const suspect of this.#guestsOf(host, 'silent')) {
@@ -85,13 +87,15 @@ export class Suspects {
       yield this.#ownerOf(place);
   }
 
-  /** The owners of the addresses at which an unexpected device was seen, and the VMs whose MACs those devices have. */
+  /** The owners or former owners of the addresses at which an unexpected device was seen, and the VMs whose MACs those devices have. */
   *#sighted(): Found {
     const { visibility, observed } = this.#options;
     for (const { region: vrf, resource } of [...observed.unexpected]) {
       yield this.#ownerOf({ vrf, ip: resource.ip });
-      for (const network of visibility.containing(this.#scope, resource.ip, vrf))
+      for (const network of visibility.containing(this.#scope, resource.ip, vrf)) {
         for (const allocation of network.byMac(resource.mac)) yield this.#vmOf({ network, allocation });
+        yield this.#formerOwnerAt(network, network.offsetOf(resource.ip));
+      }
     }
   }
 
@@ -185,6 +189,12 @@ export class Suspects {
   #at(network: Network, offset: bigint | undefined): VmReference | undefined {
     const allocation = offset === undefined ? undefined : network.byOffset(offset);
     return allocation && this.#vmOf({ network, allocation });
+  }
+
+  #formerOwnerAt({ vrf, released }: Network, offset: bigint | undefined): VmReference | undefined {
+    if (offset === undefined || isLimited(this.#scope)) return undefined;
+    const { vm_id: vmId = '' } = released?.sticky.at(offset) ?? released?.at(offset) ?? {};
+    return vmId === '' ? undefined : { vmId, vrf };
   }
 
   #vmOf({ network, allocation: { vm_id, attributes } }: LocatedAllocation): VmReference | undefined {

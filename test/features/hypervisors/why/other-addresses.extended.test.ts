@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { MemoryStore } from '../../../../src/core/store/memory.ts';
 import { ippool } from '../../../cli/in-process.ts';
-import { macOf, nicOf, startSite } from '../hosts/site.ts';
+import { machineOf, macOf, nicOf, startSite } from '../hosts/site.ts';
 
 const UUID = '6f1c2a90-3b7d-4e15-9c48-d2a07be5f301';
 const GUEST = { vrf: 'default', ip: '10.1.0.100', mac: macOf(1), guest: 'running', lease: 'never' } as const;
@@ -15,7 +15,7 @@ async function start(t: TestContext, store = new MemoryStore()) {
   const { app, admin } = site;
   const shape = { cidr: '10.1.0.0/24', gateway: '10.1.0.1', ranges: ['10.1.0.100-10.1.0.199'] };
   await admin.networks.add({ name: 'office', ...shape, strategy: 'lowest', unique_mac: true });
-  const hv1 = await site.register(1, { networks: ['office'] });
+  const hv1 = await site.register(1, { networks: ['office'], identity: machineOf(1) });
   const { hosts } = hv1.client;
   const report = (filter: object[] = [], keep_dhcp = false) =>
     hv1.report({ reports_guests: true, filter, settings: [{ binding: 0, filter: 'report', keep_dhcp }] });
@@ -105,6 +105,139 @@ describe('a lease of another DHCP server', () => {
     const text = await run('why web1');
     assert.match(text, /The guest was seen at 10\.1\.0\.97 .*\n.*If it comes from another DHCP server: .*--keep-dhcp/);
     assert.doesNotMatch(text, /gave it/);
+  });
+});
+
+describe('a stray router', () => {
+  it('status --check advises unplugging a DHCP server outside the network, and passes once the guest has restarted', async (t) => {
+    const { admin, run, tell } = await start(t);
+    await tell({ other_lease: { server: '192.168.1.1', ip: '192.168.1.164' }, answer: null });
+    for (const ranges of [['10.1.0.100-10.1.0.199'], ['10.1.0.150-10.1.0.199']]) {
+      await admin.networks.update('office', { ranges, keep_allocations: true });
+      assert.match(
+        await run('status --check', 400),
+        /192\.168\.1\.1 gave it 192\.168\.1\.164\n +→ That server is outside 10\.1\.0\.0\/24.* unplug it.*\nexit 1$/,
+      );
+    }
+    await tell({ lease: 'current' });
+    assert.equal(await run('status --check'), 'exit 0');
+  });
+
+  it("a DHCP server outside the network that leases the network's own addresses, as through a relay, is no stray router", async (t) => {
+    const { run, tell } = await start(t);
+    await tell({ other_lease: { server: '10.200.0.1', ip: '10.1.0.97' }, answer: null });
+    assert.match(await run('status --check', 400), /→ Run ippool setup libvirt --keep-dhcp/);
+  });
+});
+
+describe('a guest that does not answer', () => {
+  const SILENT = { lease: 'earlier', answer: null };
+  async function startSilent(t: TestContext) {
+    const site = await start(t);
+    const checkAfter = async (minutes: number, report: () => Promise<unknown> = site.report) => {
+      site.app.pass(minutes * 60_000);
+      await report();
+      return site.run('status --check', 400);
+    };
+    return { ...site, checkAfter };
+  }
+
+  it('status --check warns of a guest that has leased its address and is silent for ten minutes, until it leases again', async (t) => {
+    const { run, tell, checkAfter } = await startSilent(t);
+    await tell(SILENT);
+    assert.equal(await checkAfter(9), 'exit 0');
+    assert.match(
+      await checkAfter(1),
+      /^warning guest_silent: VM web1 on hv1: .* not answered at 10\.1\.0\.100 .*\n +→ Open its console.*\nexit 1$/,
+    );
+    assert.match(await run('why web1'), /broken +Lease +The guest is running, but has not answered/);
+    assert.equal(await run('status --check --ignore guest_silent'), 'exit 0');
+    await tell({ lease: 'current' });
+    assert.equal(await checkAfter(0), 'exit 0');
+  });
+
+  for (const [what, state] of [
+    ['whose lease has ended meanwhile', { lease: 'never' }],
+    ["that has its address from the router's DHCP server", { lease: 'none', external: true }],
+  ] as const)
+    it(`status --check warns of a silent guest ${what}, if an agent has seen it at its address`, async (t) => {
+      const { see, tell, checkAfter } = await startSilent(t);
+      await see('10.1.0.100', macOf(1));
+      await tell(SILENT);
+      assert.equal(await checkAfter(6), 'exit 0');
+      await tell({ ...state, answer: null });
+      assert.match(await checkAfter(4), /^warning guest_silent/);
+    });
+
+  for (const [what, state] of [
+    ['restarts', { guest: 'booting', lease: undefined }],
+    ['answers between two reboots', { lease: 'earlier', answer: macOf(1) }],
+    ['is paused', { lease: 'earlier' }],
+  ] as const)
+    it(`the ten minutes of silence begin again if the guest ${what}`, async (t) => {
+      const { tell, checkAfter } = await startSilent(t);
+      await tell(SILENT);
+      assert.equal(await checkAfter(9), 'exit 0');
+      await tell(state);
+      assert.equal(await checkAfter(60), 'exit 0');
+      await tell(SILENT);
+      assert.equal(await checkAfter(9), 'exit 0');
+    });
+
+  it('a silent guest stays a note on Proxmox and under an agent of 0.6.0, which cannot see a pause', async (t) => {
+    const { hv1, tell, checkAfter } = await startSilent(t);
+    const older = hv1.client.hosts.as({ ...machineOf(1), version: '0.6.0' });
+    await tell(SILENT);
+    const report = { bindings: [{ networks: ['office'] }], reports_guests: true };
+    assert.equal(await checkAfter(60, () => older.report('hv1', report)), 'exit 0');
+    assert.match(await checkAfter(0), /^warning guest_silent/);
+    assert.equal(await checkAfter(0, () => hv1.report({ ...report, inventory: [] })), 'exit 0');
+  });
+
+  it('a guest that has never answered stays a note, whose advice finds its real address', async (t) => {
+    const { run, see, tell, report, follow, checkAfter } = await startSilent(t);
+    await tell({ answer: null });
+    assert.equal(await checkAfter(60), 'exit 0');
+    assert.match(await run('status', 600), /note: VM web1 on hv1: .* run ippool sweep on hv1/);
+    await see('10.1.0.32', macOf(1));
+    await report();
+    await follow(await run('status --check', 600), /run: ippool (vm set \S+ --ip 10\.1\.0\.32 --replace)/);
+    assert.equal(await checkAfter(0), 'exit 0');
+  });
+});
+
+describe('a VM that migrates to a host without ippool', () => {
+  async function migrate(t: TestContext, mac = macOf(1)) {
+    const site = await start(t);
+    await site.admin.networks.update('office', { sticky_seconds: 3600 });
+    await site.hv1.client.hosts.releaseVm('hv1', UUID);
+    await site.see('10.1.0.100', mac);
+    await site.admin.drift.summary({});
+    return site;
+  }
+
+  it('status --check names the VM instead of counting a drift, and passes when its new host has joined', async (t) => {
+    const { run, register } = await migrate(t);
+    const printed = await run('status --check', 400);
+    assert.match(printed, /^error critical_drift: VM web1 has left hv1, .*10\.1\.0\.100.*\n +→ .* join: .*\nexit 1$/);
+    assert.equal(await run('status --check --ignore critical_drift'), 'exit 0');
+    const [, advised] = /: ippool (host add HOST .*)/.exec(printed) ?? assert.fail(printed);
+    assert.match(await run(`${advised.replace('HOST', 'hv2')} --url https://ippool.example.com`), /--join .*exit 0$/s);
+    const { client } = await register(2, { networks: ['office'] });
+    const { dhcp } = await client.hosts.declareVm('hv2', UUID, { reason: 'attach', nics: [nicOf(1, 'office')] });
+    assert.deepEqual([dhcp[0].ip, await run('status --check')], ['10.1.0.100', 'exit 0']);
+  });
+
+  it('status --check passes if the drift of a VM that has left is ignored', async (t) => {
+    const { admin, run } = await migrate(t);
+    const [, id] = /"id": ?"([^"]+)"/.exec(await run('drift list --json')) ?? assert.fail();
+    assert.match(await run(`drift ignore ${id} --reason moved --until 7d`), /exit 0$/);
+    assert.deepEqual([await run('status --check'), (await admin.summary()).vm_problems], ['exit 0', []]);
+  });
+
+  it("another device at a released address is not taken for the address's former VM", async (t) => {
+    const { run } = await migrate(t, macOf(7));
+    assert.match(await run('status --check'), /^error critical_drift: Critical drift: 1\n/);
   });
 });
 

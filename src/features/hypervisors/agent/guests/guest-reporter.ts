@@ -59,6 +59,8 @@ export class GuestReporter {
   #refusals: readonly (Omit<RefusedStart, 'age'> & { readonly at: number })[] = [];
   /** The addresses and faults that were last sent to the service, as JSON, and the time of the last full report. */
   #sent: { readonly addresses: ReadonlyMap<string, string>; readonly faults: string; readonly at: number } | undefined;
+  /** The IDs of the VMs whose guests cannot answer, because they are paused or suspended. */
+  #paused: ReadonlySet<string> = new Set();
   /** The number of failed rounds since the last successful report. */
   #failures = 0;
   /** The port faults that the last round found (`latest`), and those of them that the round before found too (`lasting`). */
@@ -106,6 +108,16 @@ export class GuestReporter {
   started(id: string, { resumes = false }: { readonly resumes?: boolean | undefined }): void {
     const record = this.#options.records.find(id);
     if (record) this.#states.started(record, resumes, this.#options.now());
+  }
+
+  setPaused(ids: ReadonlySet<string>): void {
+    this.#paused = ids;
+  }
+
+  /** Omits the silence of a paused guest, which the service would take for a failure; see features/hypervisors/why/silences.ts. */
+  #excusingPause(address: GuestAddress): GuestAddress {
+    const { answer, ...unprobed } = address;
+    return answer === null && this.#paused.has(this.#options.book.userOf(address)?.id ?? '') ? unprobed : address;
   }
 
   refused({ id, hostname: name = '', nics }: LocalVm, text: string): void {
@@ -156,7 +168,8 @@ export class GuestReporter {
       const addresses = this.#states
         .read(records.all, expiries, now(), (mac) => this.#acks?.of(mac) ?? [])
         .map((each) => withServedFacts(book, each));
-      if (isConnected) await this.#report(await this.#answers.complete(addresses, now()));
+      const probed = isConnected && (await this.#answers.complete(addresses, now()));
+      if (probed) await this.#report(probed.map((each) => this.#excusingPause(each)));
       else this.#sent = undefined;
     } catch (error) {
       const { message } = error as Error;

@@ -55,6 +55,8 @@ export interface LibvirtDomains {
   missing(uuids: readonly string[]): Promise<string[]>;
   /** Returns those of the given active domains that have no persistent definition. */
   transient(uuids: readonly string[]): Promise<ReadonlySet<string>>;
+  /** Returns those of the given active domains whose guest is paused, suspended to memory, or has crashed. */
+  paused(uuids: readonly string[]): Promise<ReadonlySet<string>>;
   /** Returns those of the given active domains whose guest has finished starting, or migrating to this host. */
   arrived(uuids: readonly string[]): Promise<ReadonlySet<string>>;
 }
@@ -151,6 +153,11 @@ export function virshDomains(uri: string, PATH: string | undefined, signal: Abor
     async transient(uuids) {
       const all = new Set(uuids.length === 0 ? [] : await virsh.uuids('list', signal, '--transient'));
       return new Set(uuids.filter((uuid) => all.has(uuid)));
+    },
+
+    async paused(uuids) {
+      const running = new Set(uuids.length === 0 ? [] : await virsh.uuids('list', signal, '--state-running'));
+      return new Set(uuids.filter((uuid) => !running.has(uuid)));
     },
 
     async arrived(uuids) {

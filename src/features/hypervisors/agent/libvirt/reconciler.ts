@@ -159,6 +159,8 @@ export class LibvirtReconciler {
     const active = select(({ isActive }, _, uuid) => isActive && definitions.has(uuid));
     const up = await domains.arrived(active);
     const transient = await domains.transient(active);
+    const { settings, guests } = this.#agent;
+    if (settings.bindings.some(({ observe }) => observe)) guests.setPaused(await domains.paused([...this.#active]));
     const needsNetworks = [...definitions.values()].some(({ persistent }) => this.#mayHaveMoved(persistent));
     const networks = needsNetworks ? await domains.networks().catch(() => []) : [];
     const observedOf = (uuid: string, domain: ListedDomain): Observed => ({

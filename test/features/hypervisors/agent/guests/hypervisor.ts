@@ -22,5 +22,7 @@ const hooks = new LibvirtHookCalls(agent);
 await serveSocket('/run/hv1.sock', {
   'POST /prepare': async (xml) => (await hooks.prepare(parseDomain(xml), { ticket: undefined }))?.failure ?? '',
   'POST /release': (xml) => hooks.release(parseDomain(xml), false).then(() => ''),
+  'POST /pause': (xml) => (agent.guests.setPaused(new Set([parseDomain(xml).uuid])), ''),
+  'POST /report': () => agent.reporter.report().then(() => ''),
   'POST /skip-boot': () => String((skipped += BOOT_MS)),
 });

@@ -1,5 +1,6 @@
 // Breaks the chain of a VM in many ways, with real agents, dnsmasq, and DHCP clients. The tests build on each other.
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { Host, missingHost } from '../../dnsmasq/host.ts';
@@ -22,6 +23,17 @@ const until = (id: string, text: string) =>
   host.machine.until(`curl -s ${API}/vms/${id}/why | tee chain.log | grep '${text}'`);
 const inGuest = (n: number, command: string) => `nsenter --net=/run/netns/g${n} ${command}`;
 const lease = (n: number) => host.run(inGuest(n, 'busybox udhcpc -i eth0 -f -q -n -t 30 -s /bin/true'));
+
+const declare = (n: number, more = {}, id = idOf(n)) => {
+  const nics = [{ name: 'eth0', networks: ['lan', 'six'], mac: macOf(n), ips: [`10.88.0.${n}`, `fd88::${n}`] }];
+  return api('PUT', `vms/${id}`, { hostname: `web${n}`, host: 'hv1', nics, ...more });
+};
+const hook = (call: string, n = 0) => {
+  const nic = `<interface type="bridge"><mac address="${macOf(n)}"/><source bridge="br0"/></interface>`;
+  const xml = `<domain><name>web${n}</name><uuid>${idOf(n)}</uuid><devices>${nic}</devices></domain>`;
+  return host.run(`curl -sS --unix-socket /run/hv1.sock -d '${xml}' http://localhost/${call}`);
+};
+const configure = (n: number, address: string) => host.run(`ip -n g${n} address add ${address} dev eth0`);
 
 async function makeHost(): Promise<void> {
   host = await Host.make();
@@ -47,16 +59,6 @@ async function assertWhy(operand: string, link: string | undefined, pattern: Reg
 }
 
 describe('ippool why, with agents', { skip: missingHost() }, () => {
-  const declare = (n: number, more = {}, id = idOf(n)) => {
-    const nics = [{ name: 'eth0', networks: ['lan', 'six'], mac: macOf(n), ips: [`10.88.0.${n}`, `fd88::${n}`] }];
-    return api('PUT', `vms/${id}`, { hostname: `web${n}`, host: 'hv1', nics, ...more });
-  };
-  const hook = (call: string, n = 0) => {
-    const nic = `<interface type="bridge"><mac address="${macOf(n)}"/><source bridge="br0"/></interface>`;
-    const xml = `<domain><name>web${n}</name><uuid>${idOf(n)}</uuid><devices>${nic}</devices></domain>`;
-    return host.run(`curl -sS --unix-socket /run/hv1.sock -d '${xml}' http://localhost/${call}`);
-  };
-  const configure = (n: number, address: string) => host.run(`ip -n g${n} address add ${address} dev eth0`);
   const solicit = async (n: number, duid: 'LL' | 'LLT') => {
     await host.machine.until(`ip -n g${n} -6 address show dev eth0 -tentative | grep fe80`);
     const files = `-cf /dev/null -lf /run/${n}${duid} -pf /run/${n}.pid -sf /bin/true`;
@@ -201,6 +203,59 @@ describe('ippool why, with agents', { skip: missingHost() }, () => {
   it("ippool why reports that the VM's host was declared dead", async () => {
     await host.run(`curl -sf -X POST ${API}/hosts/hv2/declare-dead`);
     await assertWhy('web16', 'Host', /hv2 was declared dead/);
+  });
+});
+
+describe('status --check, with guests that do not answer', { skip: missingHost() }, () => {
+  const [BROKEN, PAUSED, REBOOTING, FIREWALLED, EMPTY] = [31, 32, 33, 34, 35];
+  const GUESTS = [BROKEN, PAUSED, REBOOTING, FIREWALLED, EMPTY];
+  const check = () => host.machine.run('ippool status --check');
+  const vanish = (n: number) => host.run(`ip -n g${n} address flush dev eth0; ip neighbor flush to 10.88.0.${n}`);
+  before(async () => {
+    await makeHost();
+    const clock = join(import.meta.dirname, 'skip-time.mjs');
+    await host.run(`cat > skip-time.mjs <<'END'\n${readFileSync(clock, 'utf8')}END`);
+    await host.serve('env NODE_OPTIONS=--import=./skip-time.mjs ippool serve --db data');
+    for (const [name, cidr] of Object.entries({ lan: '10.88.0.0/24', six: 'fd88::/64' }))
+      await api('POST', 'networks', { name, cidr, unique_mac: true });
+    const program = await compiled(join(import.meta.dirname, 'hypervisor.ts'));
+    await host.machine.start([process.execPath, ...program].join(' '), 'hv1.log');
+    for (const n of GUESTS) await Promise.all([plug(n), declare(n)]);
+    await host.machine.until('test -S /run/hv1.sock && grep fd88 /var/lib/hv1/ippool.conf');
+    await host.run(DNSMASQ);
+  });
+  after(() => host.machine.stop());
+
+  it('status --check warns of a guest that restarts without its address, but not of one that is paused, reboots, drops pings, or never answered', async () => {
+    for (const n of GUESTS) await hook('prepare', n);
+    for (const n of GUESTS.filter((each) => each !== EMPTY)) {
+      await lease(n);
+      await configure(n, `10.88.0.${n}/24`);
+      await until(idOf(n), `has leased 10.88.0.${n}`);
+    }
+    await host.run(inGuest(FIREWALLED, "sh -c 'echo 1 > /proc/sys/net/ipv4/icmp_echo_ignore_all'"));
+    await host.run(`! ping -c 1 -W 1 10.88.0.${FIREWALLED}`);
+    // After a start without a new lease, the agent probes each address.
+    for (const n of GUESTS) await hook('prepare', n);
+    for (const n of [BROKEN, PAUSED, REBOOTING]) await vanish(n);
+    await hook('skip-boot');
+    for (const n of [BROKEN, PAUSED, REBOOTING]) await until(idOf(n), `10.88.0.${n} is still leased`);
+    await until(idOf(EMPTY), `no lease of 10.88.0.${EMPTY}`);
+    await until(idOf(FIREWALLED), `answers at 10.88.0.${FIREWALLED}`);
+    assert.equal((await check()).code, 0);
+
+    await hook('pause', PAUSED);
+    await lease(REBOOTING);
+    await until(idOf(PAUSED), `has not renewed the lease of 10.88.0.${PAUSED}`);
+    await until(idOf(REBOOTING), `has leased 10.88.0.${REBOOTING}`);
+    await host.run('kill -USR2 $(cat ippool.pid)');
+    await host.machine.until('test -s skips');
+    await hook('report');
+    const { code, stdout } = await check();
+    assert.deepEqual([code, stdout.match(/^\w+ \w+: VM \w+/gm)], [1, ['warning guest_silent: VM web31']], stdout);
+
+    await lease(BROKEN);
+    await host.machine.until('ippool status --check');
   });
 });
 

@@ -36,6 +36,7 @@ function libvirtWith(...running: ReturnType<typeof domainOf>[]): LibvirtDomains 
     networks: async () => [],
     missing: async () => [],
     transient: async () => new Set(),
+    paused: async () => new Set(),
     arrived: async () => new Set(),
   };
 }
@@ -185,6 +186,16 @@ describe('reconciling with libvirt', () => {
   it('when the agent compares its VMs with libvirt, it allocates addresses for a VM that was started without the hook', async () => {
     await pass(libvirtWith(domainOf(6, [6, 106])));
     assert.deepEqual(await macsOf(6), [macOf(6), macOf(106)]);
+  });
+
+  it('an agent that probes its guests asks libvirt which of them are paused', async (t) => {
+    const setPaused = t.mock.method(agent.guests, 'setPaused');
+    const [binding] = agent.settings.bindings;
+    t.after(() => Object.assign(binding, { observe: undefined }));
+    Object.assign(binding, { observe: true });
+    const list = async () => new Map([[uuidOf(7), { name: 'vm7', isActive: true }]]);
+    await pass({ ...libvirtWith(), list, paused: async (uuids) => new Set(uuids) }, []);
+    assert.deepEqual(setPaused.mock.calls[0].arguments, [new Set([uuidOf(7)])]);
   });
 
   it('the agent leaves a migration pending until libvirt shows that it has finished', async () => {

@@ -194,6 +194,7 @@ export class LibvirtHost {
       networks: async () => [...this.networks].map(([name, bridge]) => ({ name, bridge })),
       missing: async (uuids) => uuids.filter((uuid) => !all().has(uuid)),
       transient: async () => new Set([...this.transient].map(uuidOf)),
+      paused: async () => new Set(),
       arrived: async (uuids) => new Set(uuids),
     };
   }
