@@ -56,12 +56,6 @@ export default {
       { path: '^src/', pathNot: inSrc(...BROWSER, 'client/') },
     ),
     forbid(
-      'browser',
-      'Load client/nodejs/ with import(), and only in Node.js.',
-      { path: inSrc(...BROWSER) },
-      { path: inSrc('client/nodejs/'), dynamic: false },
-    ),
-    forbid(
       'through-client',
       see('OUTSIDE_SERVICE'),
       { path: inSrc(...CALLERS) },

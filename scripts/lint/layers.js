@@ -76,7 +76,7 @@ export const ORDER = {
 
 /** The folders that may do I/O. All others import none of Node's modules, and of these folders only the {@link PORTS}. */
 export const IO = [
-  ...['base/linux/', 'base/process/', 'core/store/', 'config/', 'client/nodejs/', 'library/', 'cli/', 'main.ts'],
+  ...['base/linux/', 'base/process/', 'core/store/', 'config/', 'client/', 'library/', 'cli/', 'main.ts'],
   ...below('features/cluster/', 'log/', 'etcd/', 'postgres/', 'etcd-member/'),
   ...below('features/hypervisors/', 'dnsmasq/', 'agent/', 'local-dhcp/', 'site-dns/'),
   'features/clouds/provider/',
@@ -96,10 +96,13 @@ export const IO = [
 /** The interfaces of stores and providers, which the use cases are given, and the format of a backup. */
 export const PORTS = ['core/store/*.ts', 'core/store/backup/', 'features/clouds/provider/*.ts'];
 
-/** What the browser may load. These folders import only each other. */
+/**
+ * What the browser may load. These folders import only each other and the client, which also has files for Node.js. The build of the
+ * console fails if it reaches one of Node's modules through the client.
+ */
 export const BROWSER = [
   ...below('base/', '*.ts', 'collections/', 'input/', 'net/', 'timing/'),
-  ...['core/claim.ts', 'core/own-labels.ts', 'core/access/', 'api/', 'client/*.ts', 'importer/', 'web/'],
+  ...['core/claim.ts', 'core/own-labels.ts', 'core/access/', 'api/', 'importer/', 'web/'],
 ];
 
 /** The programs that reach the service only through the client. */

@@ -96,7 +96,7 @@ describe('the rules of dependency-cruiser', () => {
     for (const parent of Object.keys(ORDER)) imports(`${parent}other/a.ts`, 'base/empty.ts', 'unlisted');
 
     write('core/pool/node.ts', "import 'node:fs';", 'no-io');
-    write('client/node.ts', "import 'node:fs';", 'no-io');
+    write('importer/node.ts', "import 'node:fs';", 'no-io');
     write('core/store/node.ts', "import 'node:fs';");
     imports('core/pool/process.ts', 'base/process/empty.ts', 'no-io');
     imports('core/engine/journal.ts', 'core/store/journal/empty.ts', 'no-io');
@@ -104,8 +104,7 @@ describe('the rules of dependency-cruiser', () => {
 
     imports('web/config.ts', 'config/empty.ts', 'browser');
     imports('api/pool.ts', 'core/pool/empty.ts', 'browser');
-    imports('client/static.ts', 'client/nodejs/empty.ts', 'browser');
-    write('client/dynamic.ts', "await import('./nodejs/empty.ts');");
+    imports('web/client.ts', 'client/empty.ts');
 
     write('core/store/pg.ts', "import 'pg';", 'packages');
     write('features/cluster/postgres/pg.ts', "import 'pg';");
@@ -117,7 +116,7 @@ describe('the rules of dependency-cruiser', () => {
     imports('features/hypervisors/agent/client.ts', 'client/empty.ts');
 
     imports('client/roles.ts', 'core/access/empty.ts', 'client-without-core');
-    imports('client/nodejs/pool.ts', 'core/pool/empty.ts', 'client-without-core');
+    imports('client/pool.ts', 'core/pool/empty.ts', 'client-without-core');
 
     imports('base/outside.ts', '../test/empty.ts', 'outside-src');
     write('base/net/a.ts', "import type { B } from './b.ts';", 'no-cycle');
