@@ -30,6 +30,11 @@ interface Ordered {
   readonly epoch?: number | undefined;
 }
 
+interface DeclareOptions extends Ordered {
+  /** Milliseconds to wait for the response, instead of the client's `timeout`. */
+  readonly timeout?: number | undefined;
+}
+
 interface ReportOptions {
   /** False leaves `holds` out of the response. The list is costly for a host that confirms thousands of holds, a few at a time. */
   readonly listHolds?: boolean;
@@ -186,11 +191,12 @@ export class HostsClient {
     return this.#checked('vm', response);
   }
 
-  declareVm(host: string, vmId: string, request: HostVmRequest, order?: Ordered): Promise<HostVm> {
+  declareVm(host: string, vmId: string, request: HostVmRequest, options?: DeclareOptions): Promise<HostVm> {
     const response = this.#transport.json('PUT /api/v1/hosts/{host}/vms/{vm_id}', {
       params: { host, vm_id: vmId },
       body: request,
-      headers: this.#headersOf(order),
+      headers: this.#headersOf(options),
+      timeout: options?.timeout,
     });
     return this.#checked('vm', response);
   }

@@ -14,6 +14,8 @@ interface Call {
   readonly headers?: Readonly<Record<string, string>>;
   /** Marks a change that has the same result when it is sent twice, so that {@link ClientOptions.retryFor} applies to it. */
   readonly isRepeatable?: boolean;
+  /** Overrides {@link ClientOptions.timeout}. */
+  readonly timeout?: number | undefined;
 }
 
 export interface ClientOptions {
@@ -60,8 +62,6 @@ interface StreamCall extends Call {
   readonly mediaType?: string;
   /** Aborts the request. */
   readonly signal?: AbortSignal | undefined;
-  /** Overrides {@link ClientOptions.timeout}. */
-  readonly timeout?: number;
 }
 
 /**
@@ -252,7 +252,7 @@ export class Transport {
   }
 
   async #requestOnce(route: Route, call: Call): Promise<Received> {
-    const response = await this.#send(route, call, JSON_TYPE, AbortSignal.timeout(this.#timeout));
+    const response = await this.#send(route, call, JSON_TYPE, AbortSignal.timeout(call.timeout ?? this.#timeout));
     let text: string;
     try {
       text = await response.text();

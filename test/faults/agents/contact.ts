@@ -1,8 +1,9 @@
 import type { Machine } from './host/machine.ts';
+import { TIMEOUT_MS } from './service/link.ts';
 import type { Site } from './site.ts';
 
-/** A request that the network has lost keeps its agent waiting for this long; milliseconds. */
-const TIMEOUT_MS = 15_000;
+/** Lost requests keep an agent waiting for at most this long: first a report, and then a start; milliseconds. */
+const LOST_MS = TIMEOUT_MS + 55_000;
 /** Enough for an agent to connect to the service and to libvirt, compare all VMs, and report; milliseconds. */
 export const CATCH_UP_MS = 12_000;
 
@@ -72,8 +73,7 @@ export class Contact {
       if (!this.isStranger(machine)) this.#vouched.delete(machine);
       else if (!this.#isAwaited(machine)) this.#accepted.delete(machine);
       if (!link.isWorking) this.#cutOffAt.set(machine, now);
-      else if (!link.isBusy || now > (this.#cutOffAt.get(machine) ?? 0) + 2 * TIMEOUT_MS)
-        this.#cutOffAt.delete(machine);
+      else if (!link.isBusy || now > (this.#cutOffAt.get(machine) ?? 0) + LOST_MS) this.#cutOffAt.delete(machine);
       if (!run?.routes || !libvirt.daemon || this.isCutOff(machine) || this.isStranger(machine) || this.isServiceSlow)
         this.#silentAt.set(machine, now);
       else if (now >= (this.#silentAt.get(machine) ?? 0) + CATCH_UP_MS) {

@@ -3,6 +3,7 @@ import { Patches } from '../workload/patches.ts';
 import { Checks } from './checks.ts';
 import { Traffic } from './filter/traffic.ts';
 import { heal } from './healing.ts';
+import { timeoutSignal } from './service/link.ts';
 import type { Routes } from './service/routes.ts';
 import { Site } from './site.ts';
 import { Stage, START as START_TIME } from './stage.ts';
@@ -28,8 +29,7 @@ export async function runSeed(seed: number, routes: Routes, play: Play = playLib
   const patches = new Patches();
   const onRejection = (error: Error) => stage.fail('crash', `Unhandled rejection: ${error.stack}`);
   patches.add(Date, 'now', () => () => START_TIME + Math.floor(stage.time.now));
-  // Its timer would be a real one. The links have the same time limit.
-  patches.add(AbortSignal, 'timeout', () => () => undefined);
+  patches.add(AbortSignal, 'timeout', () => timeoutSignal);
   // Node keeps such a signal until it is aborted, which that of a crashed agent never is.
   patches.add(AbortSignal, 'any', () => anyOf);
   process.on('unhandledRejection', onRejection);

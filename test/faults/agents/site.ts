@@ -7,7 +7,7 @@ import { Machine } from './host/machine.ts';
 import type { Domain } from './libvirt/domain.ts';
 import { drawProfile, enteredIdOf, type Nic, type Profile, type Vm } from './profile.ts';
 import { Judge } from './refusals/judge.ts';
-import { Link } from './service/link.ts';
+import { Link, TIMEOUT_MS } from './service/link.ts';
 import type { Routes } from './service/routes.ts';
 import { type Backup, Service } from './service/service.ts';
 import type { Stage } from './stage.ts';
@@ -134,6 +134,6 @@ export class Site {
   }
 
   #clientOf(token: string | undefined): Client {
-    return new Client({ server: SERVER, token, fetch: this.#link.fetchFor(undefined) });
+    return new Client({ server: SERVER, timeout: TIMEOUT_MS, token, fetch: this.#link.fetchFor(undefined) });
   }
 }

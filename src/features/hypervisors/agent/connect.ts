@@ -7,7 +7,7 @@ import { AgentNodes } from './nodes.ts';
 import type { AgentSettings } from './settings.ts';
 import { SuccessorGuard } from './successor.ts';
 
-/** The timeout of a request, in milliseconds. It limits how long a VM that cannot start from the cache waits for a silent service. */
+/** The timeout of a request, in milliseconds. A start for which a hook waits may get more time; see starts.ts. */
 const TIMEOUT_MS = 15_000;
 /** How long a node may take to list the nodes; milliseconds. */
 const LIST_MS = 5000;

@@ -43,6 +43,8 @@ const CATCH_UP_MS = 10_000;
 
 /** How long the hooks in config/ wait for the agent; milliseconds. */
 const HOOK_LIMIT_MS = 60_000;
+/** The part of that time that is left for dnsmasq, or for telling the hook why the VM cannot start; milliseconds. */
+const ANSWER_MS = 5000;
 
 /** The limit of concurrent requests. Further starts queue here, so that in a boot storm no request times out in the service's queue. */
 const CONCURRENCY = 32;
@@ -319,7 +321,18 @@ export class Starts {
     };
   }
 
-  /** @param isLate whether the VM has started from the cache meanwhile */
+  /**
+   * Returns the timeout in milliseconds for a start that depends on the service, or undefined for the usual one. A slow service gets nearly
+   * all the time that the hook has left, because a takeover from a fenced host waits for many writes. A service without a working feed gets
+   * no extra time: it is probably down, and at boot, the VMs that can start from the cache may be queued behind this one.
+   */
+  #patience(id: string): number | undefined {
+    const { gate, follower } = this.#options;
+    const leftMs = Math.floor(HOOK_LIMIT_MS - ANSWER_MS - (gate.waitedMs(id) ?? Infinity));
+    return follower.isConnected && leftMs > 0 ? leftMs : undefined;
+  }
+
+  /** @param isLate for a VM that can start from the cache: whether it has done so meanwhile */
   async #ask(
     before: VmRecord,
     request: HostVmRequest,
@@ -335,7 +348,10 @@ export class Starts {
       // End a pending migration to this host first, because the service would treat any start here as that migration.
       const migration = reconciler.outcomeOf(before);
       if (migration) epoch = (await hosts.updateVm(host, before.id, { migration }, { epoch: seen })).epoch ?? epoch;
-      return hosts.declareVm(host, before.id, request, { epoch });
+      return hosts.declareVm(host, before.id, request, {
+        epoch,
+        timeout: isLate ? undefined : this.#patience(before.id),
+      });
     };
     // The service refuses a request with an outdated epoch, because it may be an old request that was delayed. This request is current,
     // since its caller is still waiting for it, so retry it with the current epoch.

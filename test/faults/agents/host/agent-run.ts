@@ -5,6 +5,7 @@ import { type Binding, withDefaults } from '../../../../src/features/hypervisors
 import { Client } from '../../../../src/client/client.ts';
 import { queriesOf } from '../libvirt/queries.ts';
 import type { Network } from '../profile.ts';
+import { TIMEOUT_MS } from '../service/link.ts';
 import { newProcess } from '../stage.ts';
 import type { Machine } from './machine.ts';
 
@@ -40,7 +41,7 @@ export class AgentRun {
     const say = (text: string) => stage.note('detail', `${machine.name} logs: ${text}`);
     const log = { info: say, warn: say };
     const agent = await Agent.open(settings, {
-      client: new Client({ server: SERVER, token, actor: host, fetch: link.fetchFor(process) }),
+      client: new Client({ server: SERVER, timeout: TIMEOUT_MS, token, actor: host, fetch: link.fetchFor(process) }),
       log,
       now: () => machine.now(),
       hasHypervisor: true,

@@ -2,7 +2,7 @@ import { idFromMac } from '../../../../src/features/hypervisors/agent/proxmox/id
 import { Client } from '../../../../src/client/client.ts';
 import { SERVER } from '../host/agent-run.ts';
 import { UUID_PREFIX } from '../profile.ts';
-import { Link } from '../service/link.ts';
+import { Link, TIMEOUT_MS } from '../service/link.ts';
 import type { Routes } from '../service/routes.ts';
 import { type Backup, Service } from '../service/service.ts';
 import type { Stage } from '../stage.ts';
@@ -47,7 +47,11 @@ export class Cluster {
   constructor(stage: Stage, routes: Routes) {
     this.stage = stage;
     this.service = new Service(stage, routes);
-    this.admin = new Client({ server: SERVER, fetch: new Link(stage, this.service, 'operator').fetchFor(undefined) });
+    this.admin = new Client({
+      server: SERVER,
+      timeout: TIMEOUT_MS,
+      fetch: new Link(stage, this.service, 'operator').fetchFor(undefined),
+    });
     this.nodes = ['pve1', 'pve2', 'pve3'].map((name) => new Node(this, name));
     this.servesAll = stage.chance(0.5);
     this.vms = [1, 2, 3].map((number) => ({

@@ -9,7 +9,7 @@ import { Client } from '../../../../src/client/client.ts';
 import { SERVER } from '../host/agent-run.ts';
 import { Cache } from '../host/cache.ts';
 import { Dnsmasq } from '../host/dnsmasq.ts';
-import { Link } from '../service/link.ts';
+import { Link, TIMEOUT_MS } from '../service/link.ts';
 import { newProcess, type Process } from '../stage.ts';
 import type { Cluster, Vm } from './cluster.ts';
 import { Replica } from './pmxcfs.ts';
@@ -118,7 +118,7 @@ export class Node {
     const agent = await Agent.open(
       withDefaults({ host, server: SERVER, hypervisor: 'proxmox', all_guests, bindings }),
       {
-        client: new Client({ server: SERVER, actor: host, fetch: this.link.fetchFor(process) }),
+        client: new Client({ server: SERVER, timeout: TIMEOUT_MS, actor: host, fetch: this.link.fetchFor(process) }),
         log: { info: say, warn: say },
         now: Date.now,
         hasHypervisor: true,

@@ -16,8 +16,17 @@ const FOREIGN_ANSWERS = [
   [200, '{}'],
 ] as const;
 
-/** As in src/features/hypervisors/agent/connect.ts; milliseconds. */
-const TIMEOUT_MS = 15_000;
+/** The usual timeout of a request, as in src/features/hypervisors/agent/connect.ts; milliseconds. */
+export const TIMEOUT_MS = 15_000;
+
+const timeouts = new WeakMap<AbortSignal, number>();
+
+/** Replaces `AbortSignal.timeout`, whose timer would be a real one. The link that gets the signal applies its limit. */
+export function timeoutSignal(ms: number): AbortSignal {
+  const { signal } = new AbortController();
+  timeouts.set(signal, ms);
+  return signal;
+}
 
 /** The client's end of one request. */
 interface Caller {
@@ -80,10 +89,13 @@ export class Link {
         const { time } = this.#stage;
         const waiter = { process };
         this.#waiting.add(waiter);
-        const timeout = setTimeout(() => {
-          this.#waiting.delete(waiter);
-          reject(new Error('the request has timed out'));
-        }, TIMEOUT_MS);
+        const timeout = setTimeout(
+          () => {
+            this.#waiting.delete(waiter);
+            reject(new Error('the request has timed out'));
+          },
+          (init.signal && timeouts.get(init.signal)) ?? TIMEOUT_MS,
+        );
         const end = (settle: () => void) => {
           this.#waiting.delete(waiter);
           clearTimeout(timeout);

@@ -1,0 +1,85 @@
+// How long a start waits for a service that is slow or silent. All times are virtual.
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { CATCH_UP_MS } from './contact.ts';
+import * as lifecycle from './libvirt/lifecycle.ts';
+import { enteredIdOf } from './profile.ts';
+import { Site, type Spot } from './site.ts';
+import { fencedMix } from './steps/fenced.ts';
+import { launch } from './steps/users.ts';
+import { assertSeedsPass } from './suite.ts';
+
+interface Scene {
+  readonly site: Site;
+  /** The same VM on two hosts of a fenced group. It runs on the first. */
+  readonly home: Spot;
+  readonly away: Spot;
+  readonly start: (spot: Spot) => Promise<{ outcome: unknown; ms: number }>;
+}
+
+function play(act: (scene: Scene) => Promise<void>) {
+  return assertSeedsPass(1, 1, async (stage, routes) => {
+    const site = new Site(stage, routes);
+    await stage.wait(1);
+    await site.open();
+    await fencedMix(site);
+    // A seed may import VMs, and their hosts would decide where they can start.
+    for (const vm of site.profile.vms) await site.admin.vms.delete(enteredIdOf(vm)).catch(() => undefined);
+    const [home, away] = site.spots.filter(({ domain }) => domain.vm === site.profile.vms[0]);
+    assert.ok(home && away);
+    for (const { domain } of [home, away]) domain.persistent = domain.vm.nics;
+    const start = async (spot: Spot) => {
+      const since = stage.time.now;
+      const outcome = await launch(site, spot, lifecycle.start).run();
+      return { outcome, ms: stage.time.now - since };
+    };
+    await stage.wait(CATCH_UP_MS);
+    assert.equal((await start(home)).outcome, 'done');
+    await stage.wait(CATCH_UP_MS);
+    await act({ site, home, away, start });
+  });
+}
+
+describe('a start that waits for the service', () => {
+  it('the VM of a dead, fenced host starts elsewhere although each write takes a second and another caller keeps writing', () =>
+    play(async ({ site, home, away, start }) => {
+      const { stage, service, admin } = site;
+      home.machine.powerOff();
+      service.slowness = { until: Infinity, writeMs: 1000 };
+      const started = start(away);
+      let isOver = false;
+      stage.spawn(started.then(() => (isOver = true)));
+      const { uuid } = site.profile.vms[1]!;
+      for (let write = 0; !isOver; write++)
+        await admin.fencedGroups.set(`other-${write}`, { hosts: ['hv1', 'hv2'], vms: [uuid] });
+      const { outcome, ms } = await started;
+      assert.equal(outcome, 'done');
+      assert.ok(ms > 15_000, `${ms} ms would be within the usual timeout`);
+    }));
+
+  it('a start that the service never answers is refused with the cause, before its hook gives up', () =>
+    play(async ({ away, start }) => {
+      away.machine.link.weather = 'silent';
+      assert.match(String((await start(away)).outcome), /Cannot reach/);
+    }));
+
+  it('a start gets no extra time once the agent has lost its connection', () =>
+    play(async ({ site, away, start }) => {
+      away.machine.link.weather = 'silent';
+      away.machine.link.closeFeeds();
+      await site.stage.wait(60_000);
+      const { outcome, ms } = await start(away);
+      assert.match(String(outcome), /Cannot reach/);
+      assert.ok(ms < 20_000, `${ms} ms`);
+    }));
+
+  it('a VM that can start from the cache waits only three seconds for a silent service', () =>
+    play(async ({ site, home, start }) => {
+      await lifecycle.stop(home.machine.libvirt.daemon!, home.domain);
+      await site.stage.wait(CATCH_UP_MS);
+      home.machine.link.weather = 'silent';
+      const { outcome, ms } = await start(home);
+      assert.equal(outcome, 'done');
+      assert.ok(ms < 5000, `${ms} ms`);
+    }));
+});
