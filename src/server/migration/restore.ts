@@ -1,3 +1,5 @@
+import { readlink, realpath } from 'node:fs/promises';
+import { dirname, resolve } from 'node:path';
 import { PoolError } from '../../base/errors.ts';
 import type { BackupCommit } from '../../core/store/backup/format.ts';
 import { type BackupFacts, readBackup } from '../../core/store/backup/read.ts';
@@ -5,6 +7,7 @@ import type { DomainEvent, Reducers } from '../../core/store/reducers.ts';
 import { Replay } from '../../core/store/replay.ts';
 import type { Past } from '../../core/store/history.ts';
 import { createDataFolder } from '../../core/store/journal/create.ts';
+import { makeFolder } from '../../core/store/journal/folder.ts';
 import { load } from '../../core/store/journal/offline.ts';
 import { parsePosition, POSITION_GAP } from '../../core/store/position.ts';
 import { type StateSummary, stateSummaryOf } from './checksum.ts';
@@ -83,6 +86,9 @@ export async function restoreFolder(
 ): Promise<void> {
   const { reducers } = backup;
   const past = pastOf(backup);
+  // systemd makes the data folder a link, which remains when the folder itself is deleted.
+  const target = await readlink(resolve(dir)).catch(() => undefined);
+  if (target !== undefined) await makeFolder(resolve(await realpath(dirname(resolve(dir))), target));
   await createDataFolder(dir, reducers.snapshot(), new Date(created).toISOString(), { past, keepIn, remedy: REMEDY });
   verifyMigration(stateSummaryOf(reducers), await load(dir, reducers));
 }

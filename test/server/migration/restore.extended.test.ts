@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import { mkdirSync, readdirSync, symlinkSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { loadBackup, restoreFolder } from '../../../src/server/migration/restore.ts';
 import { formatPosition } from '../../../src/core/store/position.ts';
@@ -8,6 +10,14 @@ import { Place } from '../../core/store/journal/place.ts';
 import { reducersOf } from '../../support/reducers.ts';
 
 describe('a restored data folder', () => {
+  it('a restore creates the folder behind a link whose target has been deleted', async (t) => {
+    const { dir } = await Place.make(t);
+    mkdirSync(dir);
+    symlinkSync('private/ippool', join(dir, 'ippool'));
+    await restoreFolder(await loadBackup(FIXTURE, reducersOf()), `${dir}/ippool/`, 0, 'before-restore');
+    assert.ok(readdirSync(join(dir, 'private/ippool')).some((name) => name.startsWith('snapshot-')));
+  });
+
   it('after a backup is restored, a client that resumes the event stream from a position in the lost history is refused with "position_gone"', async (t) => {
     const place = await Place.make(t);
     const backup = await loadBackup(FIXTURE, reducersOf());
