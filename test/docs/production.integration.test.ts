@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { shellQuoted } from '../../src/base/shell-quote.ts';
+import { assertFails } from '../proxmox/node.ts';
 import { unwrappedText } from '../support/page.ts';
 import { makeCertificates } from '../support/programs/certificates.ts';
 import { Hypervisor, missingHypervisor } from '../support/programs/hypervisor.ts';
@@ -75,6 +76,35 @@ describe(PAGE, { skip: missingHypervisor() }, () => {
     await other.run(blocksFrom('docs/operate/backup.md', 'Restore under systemd')[0]!);
     assert.equal(await statusOn(other, HOST_TOKEN), '200');
     await other.run('ippool stats; systemctl start ippool-backup');
+  });
+
+  it('a server refuses to start after its data folder is lost, until it is restored or told to begin anew', async (t) => {
+    const host = await makeHost(t);
+    const allocate = async (vm: string) => (await host.run(`ippool allocate --vm ${vm} --quiet`)).trim();
+    const refusal = /contains no ippool data[^]*--restore \/var\/lib\/ippool-backups[^]*--start-empty/;
+    const lose = 'systemctl stop ippool; rm -r /var/lib/private/ippool';
+    await host.run('ippool setup server');
+    const first = await allocate('vm-1');
+    await host.run(
+      `sleep 1; systemctl start ippool-backup; ${blocksFrom(PAGE, '3. Keep copies on another machine')[0]}`,
+    );
+
+    await assertFails(host, `${lose}; systemctl start ippool`, refusal);
+    assert.equal(await host.run('ls -A /var/lib/ippool/'), '', 'the service has created neither a CA nor a journal');
+    await assertFails(host, 'ippool setup server --force', refusal);
+    // A start of an earlier release leaves a journal without records, as this one does outside of its unit.
+    await assertFails(host, 'ippool serve --data /var/lib/ippool --host 0.0.0.0 --require-token', /no token exists/);
+    await host.run('ls /var/lib/ippool/journal-0.jsonl');
+    await assertFails(host, 'ippool setup server', refusal);
+
+    await host.run(lose);
+    await assertFails(host, 'ippool setup server --restore /var/lib/ippool-backups', /lacks the CA.*--force/);
+    await host.run('ippool setup server --restore ippool-copies');
+    assert.notEqual(await allocate('vm-2'), first);
+
+    await host.run(`${lose}; ippool setup server --start-empty`);
+    assert.equal(await allocate('vm-3'), first);
+    await assertFails(host, `${lose}; ippool setup server`, refusal);
   });
 
   it("the production checklist's backup alert is sent by mail or ntfy only if a backup is missing", async (t) => {

@@ -23,6 +23,7 @@ export const setupServer: Command = {
       completes: 'folder',
       help: 'Replace a failed service, from a folder with its backups, CA, and admin token',
     },
+    { name: 'start-empty', kind: 'switch', help: 'Begin with an empty pool if the data of the service is lost' },
     { name: 'dry-run', kind: 'switch', help: 'Print the steps, and change nothing' },
     { name: 'undo', kind: 'switch', help: 'Leave the cluster, or else return to 127.0.0.1; keep the data' },
     {
@@ -44,10 +45,14 @@ export const setupServer: Command = {
   isLocal: true,
   run: async (context) => {
     const { input } = context;
-    const other = ['undo', 'cluster', 'join', 'join-file'].find((name) => input.flags[name] !== undefined);
+    const other = ['undo', 'cluster', 'join', 'join-file', 'start-empty'].find(
+      (name) => input.flags[name] !== undefined,
+    );
     if (other !== undefined && input.flags.restore !== undefined)
       throw flagError('restore', `cannot be combined with --${other}: it recovers a single server`);
-    const flag = ['name', 'port', 'cacert', 'cluster', 'peer-address'].find((name) => input.flags[name] !== undefined);
+    const flag = ['name', 'port', 'cacert', 'cluster', 'peer-address', 'start-empty'].find(
+      (name) => input.flags[name] !== undefined,
+    );
     if (flag !== undefined && input.on('undo')) throw flagError(flag, 'cannot be combined with --undo');
     const [join, another] = ['join', 'join-file'].filter((name) => input.flags[name] !== undefined);
     const rival = another ?? ['cluster', 'undo', 'cacert'].find((name) => input.flags[name] !== undefined);

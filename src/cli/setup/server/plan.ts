@@ -25,6 +25,7 @@ import {
   serviceUrlOf,
 } from './endpoint.ts';
 import { agentOfLocalService, agentTokenSteps, isConnected, planReconnection, readAgent } from './local-agent.ts';
+import { requireServerData } from './lost-data.ts';
 import { isLoggedIn, loginStep } from './root-login.ts';
 import { ServiceSettings } from './settings.ts';
 import type { Variables } from './variables.ts';
@@ -78,12 +79,18 @@ export function publicUrlOf({ names, config: { autoTls, port }, endpoint }: Goal
 }
 
 /** Starts a stopped service, but only on loopback, because it may have no token. */
-export async function planStart({ settings, names, config: { port } }: Goal, programs: Programs): Promise<StepPlan> {
+export async function planStart(
+  { settings, names, config }: Goal,
+  input: Input,
+  programs: Programs,
+): Promise<StepPlan> {
+  const { port } = config;
   const { unit, users } = settings;
   if (await unit.isActive()) {
     if (port === users.port) return planOf(await unit.startSteps(false));
     throw flagError('port', `differs from the port ${users.port} of the running ${unit.name}. Stop that first`);
   }
+  if (!input.on('start-empty')) requireServerData(config);
   const { server } = readRecord();
   const agent = readAgent();
   if (agent && !server && !(await agentOfLocalService(users.port)))

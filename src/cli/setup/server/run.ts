@@ -49,7 +49,7 @@ export async function runServerSetup(context: Context): Promise<number> {
 
   const goal = await goalOf(context.input, programs);
   const conversion = context.input.on('cluster') ? await planFirstNode(goal, context.input, programs) : undefined;
-  await progress.run(await planStart(goal, programs));
+  await progress.run(await planStart(goal, context.input, programs));
   const { steps, notes } = await planServer(goal, context, programs);
   await progress.run({ steps, notes: steps.length > 0 ? [...notes, ...adviceFor(goal)] : notes });
   if (conversion) await progress.run(conversion);

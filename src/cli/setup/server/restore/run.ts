@@ -26,7 +26,7 @@ export async function runRecovery(
   }
 
   const goal = await goalOf(input, programs);
-  await progress.run(await planStart(goal, programs));
+  await progress.run(await planStart(goal, input, programs));
   const { steps, notes } = await planServer(goal, { ...context, input }, programs);
   const advice = `Open TCP port ${goal.config.port} in your firewall, and copy ${BACKUP_FOLDER}/* to another machine regularly.`;
   await progress.run({ steps, notes: steps.length > 0 ? [...notes, advice] : notes });
