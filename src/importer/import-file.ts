@@ -1,13 +1,15 @@
 /*
  * This folder imports a user's file in three steps. `readImportFile` reads it, and returns either an `ExportFile` (ippool's own export)
  * or `FileRows`, the requests with their line numbers. `checkRows` (import-rows.ts) tries the rows in dry runs, and repairs or leaves
- * out those that need not stop the import (row-check.ts). `importRows` then sends them in batches (batches.ts). An export is split by
- * parts.ts instead, and is checked and sent by import-run.ts.
+ * out those that need not stop the import. `importRows` then sends them. An export skips the repairs.
  *
- * Most of the code interprets tables, starting in table-rows.ts: vocabulary.ts lists the known headings, inferred-columns.ts
- * chooses among the columns that fit a field, layout.ts combines both into a `TableLayout`, and address-rows.ts and network-rows.ts convert
- * each row. titled-network.ts reads the text around a table, and unused-addresses.ts names the addresses that are only mentioned there.
- * safeguards.ts limits the harm of a wrong choice. Totals and notes are reported through totals.ts and outcome.ts.
+ * - formats/   turns text and workbooks into tables or static hosts, and reads the spellings of addresses, MACs, and dates.
+ * - columns/   decides what the headings and the text around a table mean. inferred-columns.ts chooses among the columns that fit a field,
+ *              layout.ts combines the choices into a `TableLayout`, and safeguards.ts limits the harm of a wrong one.
+ * - rows/      converts tables (table-rows.ts), static hosts, and JSON into `FileRows`.
+ * - checks/    compares the rows with each other and with the service: its networks (known-networks.ts), its refusals (row-check.ts), and
+ *              the devices that the import would replace (stored-devices.ts).
+ * - requests/  divides rows or an export into requests, sends them, and adds up the outcome.
  */
 
 import { countLines } from './formats/csv.ts';

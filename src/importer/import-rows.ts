@@ -2,7 +2,7 @@ import type { Warn } from '../base/input/decode.ts';
 import type { Progress } from './requests/progress.ts';
 import { batchesOf, batchesOfGroups, type ImportBatch, partOfBatch } from './requests/batches.ts';
 import type { FileRows } from './rows/file-rows.ts';
-import { noteFormerAddresses } from './checks/former-addresses.ts';
+import { compareWithStored } from './checks/stored-devices.ts';
 import { type ImportClient, runImport } from './requests/import-run.ts';
 import { describeStop } from './requests/outcome.ts';
 import { matchHosts } from './checks/known-hosts.ts';
@@ -70,7 +70,7 @@ export async function checkRows(rows: FileRows, options: RowImportOptions): Prom
   }
   await networks.checkGateways(totals, warn);
   await networks.suggestMissing();
-  if (totals.refused.length === 0) await noteFormerAddresses(rows, client);
+  if (totals.refused.length === 0) await compareWithStored(rows, client, networks);
   return totals;
 }
 

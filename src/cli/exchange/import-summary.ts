@@ -52,13 +52,19 @@ export async function acceptsNetworks(out: Output, file: string, rows: FileRows)
 /** Prints the result of an import or of its dry run. Returns the exit code. */
 export async function reportImport(out: Output, summary: PrintedImport): Promise<number> {
   const { file, totals, rows: source, isDry } = summary;
-  const { counts, unchanged } = totals;
+  const { counts, updated, unchanged } = totals;
   const { refused, leftOut, changed, lists } = importOutcomeOf(totals, source);
   const placed = <T extends RowNote>(note: T) => ({ ...note, ...source?.placeOf(note.line) });
   const describe = (note: RowNote) => oneLine(`${describePlace(placed(note))}: ${note.reason}`);
   if (out.isJson) {
     const notes = { changed: changed.map(placed), left_out: leftOut.map(placed), refused: refused.map(placed) };
-    await out.json({ dry_run: isDry, ...counts, unchanged, ...notes });
+    await out.json({
+      dry_run: isDry,
+      ...counts,
+      updated: updated.allocations ?? updated.networks ?? 0,
+      unchanged,
+      ...notes,
+    });
   } else if (isDry) await out.list(lists, ROWS);
   for (const note of withoutRepeats(refused, source)) out.note(`${file}: ${describe(note)} (${note.code})`);
   if (!out.isJson) {

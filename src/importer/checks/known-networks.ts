@@ -172,6 +172,18 @@ export class KnownNetworks {
     return this.#roles.get(ip);
   }
 
+  /** Returns a function that finds the networks that a row may be in, by its address and by the network and VRF that it names. */
+  async finder(): Promise<(row: Readonly<Record<string, unknown>>, ip: string | undefined) => NetworkOfImport[]> {
+    const known = await this.#all();
+    return (row, ip) => {
+      const address = parseAddress(ip ?? '');
+      const inVrf = known.filter(({ cidr, vrf }) => (row.vrf ?? vrf) === vrf && (!address || contains(cidr, address)));
+      const text = row.network ?? row.network_id ?? row.cidr;
+      if (text === undefined || (address && inVrf.length === 1)) return inVrf;
+      return inVrf.filter(({ id, name, cidr }) => [id, name, formatCidr(cidr)].includes(text));
+    };
+  }
+
   /** Returns a test of whether any known network contains an address. */
   async #membership(): Promise<(address: Address) => boolean> {
     const known = (await this.#all()).map(({ cidr }) => cidrRangeOf(cidr));
@@ -192,7 +204,8 @@ export class KnownNetworks {
       const cidr = parseCidr(row.cidr);
       const texts: readonly unknown[] = row.point_to_point && Array.isArray(row.ranges) ? row.ranges : [];
       const ranges = texts.flatMap((text) => parseRange(String(text)) ?? []);
-      return cidr ? { ...origin, cidr, vrf: row.vrf ?? DEFAULT_VRF, gateway: row.gateway, vlan: row.vlan, ranges } : [];
+      const { name, gateway, vlan } = row;
+      return cidr ? { ...origin, name, cidr, vrf: row.vrf ?? DEFAULT_VRF, gateway, vlan, ranges } : [];
     });
   }
 }

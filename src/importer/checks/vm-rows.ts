@@ -1,10 +1,11 @@
 import { isObject } from '../../base/input/json.ts';
 import { markOf, userLabelsOf } from '../../core/own-labels.ts';
 import { isSameHostOrShortName, nearestHostName } from '../../base/net/host-name.ts';
+import type { NetworkAllocation } from '../../client/client.ts';
 import type { FileRows } from '../rows/file-rows.ts';
 import type { ImportClient } from '../requests/import-run.ts';
 import { checkAgainstStored } from '../columns/safeguards.ts';
-import { type StoredAllocation, StoredAllocations } from './stored-allocations.ts';
+import { StoredAllocations } from './stored-allocations.ts';
 
 /** A number or a UUID. */
 const NOT_A_NAME = /^(?:\d+|[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12})$/i;
@@ -55,7 +56,7 @@ async function erasesMarks(client: ImportClient): Promise<boolean> {
 function hypervisorOf(
   { host }: Row,
   name: string,
-  known: StoredAllocation | undefined,
+  known: NetworkAllocation | undefined,
   note: (reason: string) => void,
 ): unknown {
   // Under the heading "Host", some sheets repeat the name of the VM.

@@ -4,10 +4,12 @@ import { describePlace, type FileRows } from '../rows/file-rows.ts';
 import type { ImportStop } from './import-run.ts';
 import type { RefusedRow, RowNote, Totals } from './totals.ts';
 
-/** How many rows of a list are imported as they are, changed, left out, or refused. */
+/** The rows of a list by their outcome. Those that are stored already and stay as they are do not count. */
 export interface ListOutcome {
   readonly list: ListName;
+  /** Added as they are. */
   readonly take: number;
+  /** Added with a note, or changing something that is stored. */
   readonly change: number;
   readonly leaveOut: number;
   readonly refuse: number;
@@ -27,7 +29,8 @@ export function importOutcomeOf(totals: Totals, source: FileRows | undefined): I
   const leftOut = [...(source?.leftOut ?? []), ...totals.leftOut].sort(byLine);
   const gone = new Set([...leftOut, ...(source?.unsafe ?? [])].map(({ list, line }) => `${list} ${line}`));
   const changed = (source?.changed ?? []).filter(({ list, line }) => !gone.has(`${list} ${line}`)).sort(byLine);
-  return { lists: linesOf(totals.counts, changed, leftOut, refused), changed, leftOut, refused };
+  const added = changed.filter(({ list, line }) => list !== 'allocations' || !source?.existing.has(line));
+  return { lists: linesOf(totals, added, leftOut, refused), changed, leftOut, refused };
 }
 
 /** Says what an import that stopped partway has done, and how to finish it. */
@@ -59,12 +62,14 @@ function byLine(a: RowNote, b: RowNote): number {
   return a.line - b.line;
 }
 
-function linesOf(counts: Totals['counts'], ...notes: readonly (readonly RowNote[])[]): ListOutcome[] {
-  const [changed = [], leftOut = [], refused = []] = notes;
+function linesOf({ counts, updated }: Totals, ...notes: readonly (readonly RowNote[])[]): ListOutcome[] {
+  const [added = [], leftOut = [], refused = []] = notes;
   return LISTS.flatMap((list) => {
     const linesIn = (some: readonly RowNote[]) =>
       new Set(some.filter((row) => row.list === list).map(({ line }) => line));
-    const [change, leaveOut, refuse] = [linesIn(changed).size, linesIn(leftOut).size, linesIn(refused).size];
+    const [noted, leaveOut, refuse] = [linesIn(added).size, linesIn(leftOut).size, linesIn(refused).size];
+    // The service counts nothing if it refuses a row. Otherwise it has the last word: a network with a note may exist already.
+    const change = refused.length > 0 ? noted : Math.min(noted + (updated[list] ?? 0), counts[list]);
     const take = Math.max(counts[list] - change, 0);
     return take + change + leaveOut + refuse === 0 ? [] : [{ list, take, change, leaveOut, refuse }];
   });

@@ -25,6 +25,8 @@ export class Totals {
     released: 0,
     accounts: 0,
   };
+  /** How many of those rows change something that is stored. */
+  readonly updated: Partial<Record<ListName, number>> = {};
   unchanged = 0;
   readonly leftOut: RowNote[] = [];
   readonly refused: RefusedRow[] = [];
@@ -36,6 +38,9 @@ export class Totals {
     const lineOf = (list: ListName, index: number) => lines[list]?.[index] ?? 1;
     const isCounted = (list: ListName) => list !== 'networks' || repeated === 0; // an earlier part has counted them
     for (const list of LISTS) if (isCounted(list)) this.counts[list] += result[list];
+    // An export can replace only a network, and any other file only allocations.
+    const updated = 'format' in part.request ? 'networks' : 'allocations';
+    if (isCounted(updated)) this.updated[updated] = (this.updated[updated] ?? 0) + result.changed;
     let others = repeated === 0 ? 0 : repeated - result.networks;
     for (const { list, index, reason } of result.left_out) {
       if (isCounted(list)) this.leftOut.push({ list, line: lineOf(list, index), reason });

@@ -29,6 +29,7 @@ export interface NetworkOfImport {
   readonly id?: string;
   /** The index among the file's networks, if the file has the network. */
   readonly index?: number;
+  readonly name?: unknown;
   readonly vlan?: unknown;
   readonly cidr: Cidr;
   readonly vrf: unknown;
@@ -69,6 +70,8 @@ export class FileRows {
   isExport = false;
   /** Whether the file comes from another program, whose rows need not follow ippool's rules. */
   isForeign = false;
+  /** The lines whose allocations are all stored already. */
+  readonly existing = new Set<number>();
   /** Fields that come from columns whose meaning is a guess. */
   readonly guessed = new Set<string>();
   /** The indexes of the allocations that are the second address of their row. A row is still useful without its second address. */

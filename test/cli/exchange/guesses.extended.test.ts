@@ -171,7 +171,7 @@ describe('ippool import of a list of machines', () => {
       ['Name', M1, A],
       ['VM', M3, C],
     ]) {
-      const sheet = (ip?: string) => `${heading},IP Address,MAC\nalder,${ip},${mac?.replaceAll(':', '-')}`;
+      const sheet = (ip?: string) => `${heading},IP Address,MAC\nold-${heading},${ip},${mac?.replaceAll(':', '-')}`;
       assert.doesNotMatch(await site().import(sheet(old)), /also keeps/);
       assert.doesNotMatch(await site().import(sheet(old)), /also keeps/);
       assert.match(

@@ -407,7 +407,7 @@ const RELEASES: readonly Situation[] = [
   },
   {
     title: 'an import gives a MAC a second address',
-    advice: ['importer/checks/former-addresses.ts: release'],
+    advice: ['importer/checks/stored-devices.ts: release'],
     make: async ({ vrf, run, printedBy, write }) => {
       await run(`allocate -n office --mac ${macOf(1)} --hostname printer`);
       write('sheet.csv', `Name,IP Address,MAC,VRF\nprinter,${FREE},${macOf(1)},${vrf}`);

@@ -1,0 +1,125 @@
+// Compares the rows of a file with the stored devices, and notes what the import would replace or leave behind.
+import { quotedExcerpt } from '../../base/input/file-error.ts';
+import { isObject } from '../../base/input/json.ts';
+import { isSameHostOrShortName } from '../../base/net/host-name.ts';
+import { DEFAULT_VRF } from '../../base/net/vrf.ts';
+import { shellWord } from '../../base/shell-quote.ts';
+import { userLabelsOf } from '../../core/own-labels.ts';
+import type { NetworkAllocation } from '../../client/client.ts';
+import type { FileRows, NetworkOfImport } from '../rows/file-rows.ts';
+import type { ImportClient } from '../requests/import-run.ts';
+import type { KnownNetworks } from './known-networks.ts';
+import { type Identity, identityOfRow, StoredAllocations } from './stored-allocations.ts';
+
+type Row = Readonly<Record<string, unknown>>;
+
+/** The fields that a row replaces as a whole, with the word for one of their values. */
+const NOUNS = {
+  hostname: 'host name',
+  mac: 'MAC',
+  aliases: 'alias',
+  ptr: 'PTR name',
+  labels: 'label',
+  tags: 'tag',
+  description: 'description',
+  role: 'role',
+  purpose: 'purpose',
+  environment: 'environment',
+} as const;
+const DNS_FIELD = /^(?:hostname|aliases|ptr)$/;
+/** A name that more addresses have, such as `printer` or `dhcp`, identifies no device. */
+const MAX_NAMESAKES = 8;
+
+/** Call this after the service has accepted the rows. It also finds the lines that add no allocation. */
+export async function compareWithStored(rows: FileRows, client: ImportClient, networks: KnownNetworks): Promise<void> {
+  const { allocations } = rows;
+  const stored = await StoredAllocations.read(rows, client);
+  if (stored.isEmpty) return;
+  const networksOf = await networks.finder();
+  const note = (index: number, reason: string) =>
+    rows.changed.push({ list: 'allocations', line: allocations.lineOf(index), reason });
+  function* matches() {
+    for (const index of allocations.indexes()) {
+      const row = allocations.at(index);
+      if (!isObject(row)) continue;
+      const identity = identityOfRow(row);
+      let around: readonly NetworkOfImport[] | undefined;
+      const isIn = (test: (network: NetworkOfImport) => boolean) =>
+        (around ??= networksOf(row, identity.ip)).some(test);
+      const isOfVrfAndFamily = (other: NetworkAllocation) =>
+        isIn(({ vrf, cidr }) => vrf === other.vrf && cidr.family === (other.ip.includes(':') ? 6 : 4));
+      const own = stored
+        .with(identity.ip === undefined ? 'vm_id' : 'ip', identity)
+        .find(
+          ({ network_id, nic }) =>
+            (identity.ip !== undefined || nic === (row.nic ?? '')) && isIn(({ id }) => id === network_id),
+        );
+      yield { index, row, identity, own, isOfVrfAndFamily };
+    }
+  }
+
+  /** The stored allocations that the file lists, or that a note has named. Neither kind is left behind. */
+  const known = new Set<NetworkAllocation>();
+  const adding = new Set<number>();
+  for (const { index, row, identity, own } of matches()) {
+    rows.existing.add(allocations.lineOf(index));
+    if (!own) adding.add(allocations.lineOf(index));
+    else {
+      known.add(own);
+      for (const reason of replacementsOf({ ...row, mac: identity.mac }, own)) note(index, reason);
+    }
+  }
+  for (const line of adding) rows.existing.delete(line);
+  for (const { index, row, identity, own, isOfVrfAndFamily } of matches()) {
+    for (const { subject, former } of formerOf(row, identity, own, stored)) {
+      if (known.has(former) || !isOfVrfAndFamily(former)) continue;
+      known.add(former);
+      const command = `ippool release ${former.ip}${former.vrf === DEFAULT_VRF ? '' : ` --vrf ${shellWord(former.vrf)}`}`;
+      note(index, `${subject} also keeps the address ${former.ip}. If that is no longer in use, run ${command}`);
+    }
+  }
+}
+
+/** Says what a row takes from the allocation that it updates. */
+function* replacementsOf(row: Row, stored: NetworkAllocation): Generator<string> {
+  const { ip, vm_id, hostname } = stored;
+  const before: Row = { ...stored, labels: userLabelsOf(stored) };
+  const lost = Object.entries(NOUNS).flatMap(([field, noun]) => {
+    if (row[field] === undefined) return [];
+    const keyOf = (text: string) => (DNS_FIELD.test(field) ? text.toLowerCase().replace(/\.$/, '') : text);
+    const kept = new Set(textsOf(row[field]).map(keyOf));
+    const gone = textsOf(before[field]).filter((text) => !kept.has(keyOf(text)));
+    return gone.map((text) => ({ field, text: `the ${noun} ${quotedExcerpt(text)}` }));
+  });
+  const isRenamed = lost.some(({ field }) => field === 'hostname');
+  const name = vm_id ?? (isRenamed ? '' : hostname);
+  const device = name === '' ? ip : `${ip} (${name})`;
+  if (lost.length > 0)
+    yield `it replaces ${new Intl.ListFormat('en').format(lost.map(({ text }) => text))} of ${device}`;
+  const claimant = vm_id === null && name !== '' && row.hostname === undefined ? row.vm_id : undefined;
+  if (typeof claimant === 'string' && !isSameHostOrShortName(claimant, name))
+    yield `it gives ${device} to the VM ${claimant}`;
+}
+
+function textsOf(value: unknown): string[] {
+  if (isObject(value)) return Object.entries(value).map(([key, text]) => `${key}=${String(text)}`);
+  return [value].flat().filter((text): text is string => typeof text === 'string' && text !== '');
+}
+
+/**
+ * Finds the other allocations of a row's device. An import releases nothing, so the old address stays when a sheet is corrected and
+ * imported again. A router or a VM may well have an address in each network, so a name counts only when it comes to the row's address.
+ */
+function* formerOf(row: Row, identity: Identity, own: NetworkAllocation | undefined, stored: StoredAllocations) {
+  const { ip, mac, hostname } = identity;
+  for (const former of stored.with('mac', identity)) yield { subject: `its MAC ${mac}`, former };
+  if (ip === undefined) return;
+  const isSameNic = (other: NetworkAllocation) => other.nic === (row.nic ?? '') && (!mac || !other.mac);
+  for (const former of own?.vm_id ? [] : stored.with('vm_id', identity))
+    if (former.vm_id === row.vm_id && isSameNic(former)) yield { subject: `the VM ${String(row.vm_id)}`, former };
+  const namesakes = stored.with('hostname', identity);
+  if (namesakes.length > MAX_NAMESAKES || (own && identityOfRow(own).hostname === hostname)) return;
+  for (const former of namesakes)
+    if (former.vm_id === null && isSameHostOrShortName(former.hostname, String(row.hostname)))
+      yield { subject: quotedExcerpt(former.hostname), former };
+}
