@@ -26,6 +26,7 @@ export interface RowImportOptions {
 export async function checkRows(rows: FileRows, options: RowImportOptions): Promise<Totals> {
   const { client, file, isStrict, warn } = options;
   const networks = new KnownNetworks(client, rows);
+  await networks.completeListed();
   await networks.addImplied(warn);
   await networks.preferKnown();
   await deriveVmIds(rows, client);
@@ -39,7 +40,7 @@ export async function checkRows(rows: FileRows, options: RowImportOptions): Prom
     client,
     rows,
     networks,
-    isLenient: rows.isForeign && !isStrict,
+    isLenient: !rows.hasOwnFormat && !isStrict,
     isStrict,
     expendable,
     nicOf: nicNamer(rows),

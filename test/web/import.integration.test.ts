@@ -132,7 +132,7 @@ describe('the import page', () => {
     await shows('line 3: 10.7.0.1 is the gateway');
     await shows('set "Server" to "VM"');
     const meanings = await Promise.all(['IP Address', 'Notes', 'Server'].map((each) => meaningOf(each).inputValue()));
-    assert.deepEqual(meanings, ['ip', 'description', 'ignore']);
+    assert.deepEqual(meanings, ['ip', 'description', 'hostname']);
     await assertAccessible(page);
     await meaningOf('Server').selectOption('vm_id');
     await page.getByRole('group', { name: 'Addresses in the file' }).getByText('web1').first().waitFor();

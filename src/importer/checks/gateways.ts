@@ -4,11 +4,13 @@ import { isObject } from '../../base/input/json.ts';
 import { addressIn } from '../formats/spelling.ts';
 import { formatAddress } from '../../base/net/address.ts';
 import { type Cidr, firstHost, formatCidr, lastHost } from '../../base/net/cidr.ts';
+import { parseRange, type Range } from '../../base/net/range.ts';
 import { DEFAULT_VRF } from '../../base/net/vrf.ts';
 import { networkWordsOf, routerAdviceOf, type RouterAllocation } from '../../base/remedy.ts';
 import type { FileRows, PossibleRouter } from '../rows/file-rows.ts';
 import type { ImportClient } from '../requests/import-run.ts';
 import type { Totals } from '../requests/totals.ts';
+import { requestedRangeOf } from './overlapping-rows.ts';
 
 /** A new network without a gateway, or a network that does not have the gateway of the file. */
 export interface GatewayGap {
@@ -24,6 +26,38 @@ interface Listed extends RouterAllocation {
 }
 
 const ROUTER_NAME = /router|gateway|firewall|sense|(?<![a-z])(?:fw|gw|rtr)(?![a-z])/i;
+
+/**
+ * Finds the gateway of a new network that has none of its own, and notes where it comes from. It must be the only one that the file names
+ * in that network. A gateway cannot be allocated, so it goes into `vmGateways` if setting it would refuse a row.
+ */
+export function gatewayFinder(rows: FileRows): (cidr: Cidr, line: number) => string | undefined {
+  const mentioned = rows.mentions.filter(({ isGateway }) => isGateway).map(({ range }) => range);
+  const named = [...mentioned, ...[...rows.gateways].flatMap((ip) => parseRange(ip) ?? [])];
+  let owned: readonly Range[] | undefined;
+  return (cidr, line) => {
+    const inside = named.filter(
+      ({ family, first }) => family === cidr.family && firstHost(cidr) <= first && first <= lastHost(cidr),
+    );
+    const [value, other] = new Set(inside.map(({ first }) => first));
+    if (value === undefined || other !== undefined) return undefined;
+    owned ??= ownedRangesOf(rows);
+    const isOwned = owned.some(({ family, first, last }) => family === cidr.family && first <= value && value <= last);
+    const gateway = formatAddress(cidr.family, value);
+    const reason = `the network ${formatCidr(cidr)} gets the gateway ${gateway}, which the file names elsewhere`;
+    if (isOwned) rows.vmGateways.add(gateway);
+    else rows.changed.push({ list: 'networks', line, reason });
+    return gateway;
+  };
+}
+
+/** The ranges of a file, and the addresses of its VMs. Any other row at a gateway is merely left out. */
+function ownedRangesOf({ allocations }: FileRows): Range[] {
+  return allocations.indexes().flatMap((index) => {
+    const row = allocations.at(index);
+    return requestedRangeOf(row) ?? (isObject(row) && row.vm_id ? parseRange(String(row.ip)) : undefined) ?? [];
+  });
+}
 
 /** Says how to set each gateway, and notes in `rows` which of the file's addresses may be the router's. */
 export function warnOfGateways(rows: FileRows, gaps: readonly GatewayGap[], checked: Totals, warn: Warn): void {
@@ -42,7 +76,7 @@ export function warnOfGateways(rows: FileRows, gaps: readonly GatewayGap[], chec
     const problem =
       gateway === undefined
         ? `The file names no gateway for the new network ${cidr}`
-        : `The file's gateway ${gateway} is ${rows.vmGateways.has(gateway) ? 'not set, because a VM has that address' : 'not that of the existing network'}`;
+        : `The file's gateway ${gateway} is ${rows.vmGateways.has(gateway) ? 'not set, because a VM or a range has that address' : 'not that of the existing network'}`;
     const warning = `${problem}: ${plain}`;
     if (warnings.has(warning)) continue;
     warnings.add(warning);

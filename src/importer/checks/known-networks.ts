@@ -6,10 +6,11 @@ import { type Cidr, contains, formatCidr, lastAddress, overlaps, parseCidr } fro
 import { cidrRangeOf } from '../../base/net/placement.ts';
 import { parseRange } from '../../base/net/range.ts';
 import { DEFAULT_VRF } from '../../base/net/vrf.ts';
+import { addressIn } from '../formats/spelling.ts';
 import type { Warn } from '../../base/input/decode.ts';
 import { MAX_NETWORKS } from '../requests/batches.ts';
 import { describePlace, type FileRows, type ImpliedNetwork, type NetworkOfImport } from '../rows/file-rows.ts';
-import { type GatewayGap, warnOfGateways } from './gateways.ts';
+import { gatewayFinder, type GatewayGap, warnOfGateways } from './gateways.ts';
 import type { ImportClient } from '../requests/import-run.ts';
 import { suggestNetworks } from './missing-networks.ts';
 import { requestedRangeOf } from './overlapping-rows.ts';
@@ -22,12 +23,34 @@ export class KnownNetworks {
   readonly #client: ImportClient;
   readonly #rows: FileRows;
   readonly #gaps: GatewayGap[] = [];
+  readonly #gatewayOf: ReturnType<typeof gatewayFinder>;
   #existing: Promise<Network[]> | undefined;
   #roles: Map<unknown, string> | undefined;
 
   constructor(client: ImportClient, rows: FileRows) {
     this.#client = client;
     this.#rows = rows;
+    this.#gatewayOf = gatewayFinder(rows);
+  }
+
+  /** Gives each new network of a list the gateway that the file names elsewhere, and notices a listed gateway that is not the stored one. */
+  async completeListed(): Promise<void> {
+    const { networks } = this.#rows;
+    if (networks.indexes().length === 0) return;
+    const known = await this.#all();
+    const keyOf = ({ cidr, vrf }: NetworkOfImport) => `${String(vrf)} ${formatCidr(cidr)}`;
+    const existing = new Map(known.filter(({ id }) => id !== undefined).map((each) => [keyOf(each), each]));
+    for (const network of known) {
+      const { index, cidr, ranges = [] } = network;
+      if (index === undefined || ranges.length > 0) continue;
+      const [stored, listed] = [existing.get(keyOf(network)), addressIn(String(network.gateway))];
+      if (stored && listed !== undefined && listed !== stored.gateway) this.#addGap(stored, listed);
+      const gateway =
+        stored || network.gateway !== undefined ? undefined : this.#gatewayOf(cidr, networks.lineOf(index));
+      if (gateway === undefined) continue;
+      if (this.#rows.vmGateways.has(gateway)) this.#addGap(network, gateway);
+      else networks.replace(index, { ...(networks.at(index) as object), gateway });
+    }
   }
 
   /** Adds the networks that the file implies, unless a known one overlaps them. */
@@ -40,7 +63,8 @@ export class KnownNetworks {
     const limit = this.#rows.allocations.indexes().length > 0 ? known.length + MAX_NETWORKS : Infinity;
     for (const network of implied) {
       if (known.length > limit) return; // the file will be refused anyway, and comparing all pairs would be slow
-      const { cidr, vrf, gateway } = network;
+      const { cidr, vrf, line } = network;
+      let { gateway } = network;
       const other = known.find(
         (each) =>
           overlaps(each.cidr, cidr) &&
@@ -51,6 +75,7 @@ export class KnownNetworks {
         warn(`The file's network ${text} is not added, because it overlaps ${formatCidr(other.cidr)}`);
       else if (other && gateway !== undefined && other.gateway !== gateway) this.#addGap(other, gateway);
       if (other) continue;
+      gateway ??= this.#gatewayOf(cidr, line);
       // A gateway cannot be allocated, so the user has to choose between the gateway and the row of a router that is a VM.
       const isSet = gateway !== undefined && !this.#rows.vmGateways.has(gateway);
       const added = { ...network, gateway: isSet ? gateway : undefined };
@@ -177,10 +202,10 @@ export class KnownNetworks {
     const known = await this.#all();
     return (row, ip) => {
       const address = parseAddress(ip ?? '');
-      const inVrf = known.filter(({ cidr, vrf }) => (row.vrf ?? vrf) === vrf && (!address || contains(cidr, address)));
+      const around = known.filter(({ cidr, vrf }) => (row.vrf ?? vrf) === vrf && (!address || contains(cidr, address)));
       const text = row.network ?? row.network_id ?? row.cidr;
-      if (text === undefined || (address && inVrf.length === 1)) return inVrf;
-      return inVrf.filter(({ id, name, cidr }) => [id, name, formatCidr(cidr)].includes(text));
+      if (text === undefined || (address && around.length === 1)) return around;
+      return around.filter(({ id, name, cidr }) => [id, name, formatCidr(cidr)].includes(text));
     };
   }
 

@@ -34,10 +34,10 @@ export function listUnusedAddresses(
       formatCidr(network.cidr),
       network.vrf === DEFAULT_VRF ? undefined : String(network.vrf),
     );
-    // A reservation cannot include an allocation, but an exclusion can.
-    return taken
-      ? `if VMs must not get its other addresses, add it to the list in ippool network update ${where} --exclude LIST`
-      : `if it is in use and not yet recorded, run ippool reservation add ${text} --network ${where}`;
+    if (mention.isGateway && !network.gateway)
+      return `if it is the gateway, set it with ippool network update ${where} --gateway ${text}`;
+    const condition = taken ? 'if VMs must not get its other addresses' : 'if it is in use and not yet recorded';
+    return `${condition}, run ippool reservation add ${text} --network ${where}`;
   };
   for (const mention of rows.mentions.toSorted((a, b) => a.line - b.line)) {
     const { line, range, cidr } = mention;

@@ -7,10 +7,7 @@ import { asTags, type VrfNames } from './foreign-names.ts';
 
 /** Describes which program's headings a table uses. */
 export interface Dialect {
-  /**
-   * Whether the headings are those of another program. Its rows need not follow our rules, so by default an invalid row is repaired or
-   * left out instead of stopping the import.
-   */
+  /** Whether the headings are those of another program, whose tags, VRFs, and empty values need not follow our rules. */
   readonly isForeign: boolean;
   /** Whether it is an export of NetBox or Nautobot, whose roles become tags. */
   readonly isNetBox: boolean;

@@ -15,7 +15,7 @@ import { formatCidr, lastAddress } from '../../base/net/cidr.ts';
 import { judgeAddresses } from './address-columns.ts';
 import { cidrOf, rangeTextOf } from './cells.ts';
 import { evidenceOf, headingWordsOf, namesAddresses, type TableReading, type Verdict } from './column-evidence.ts';
-import { judgeNames, judgeVmColumn } from './name-columns.ts';
+import { judgeDeviceColumns, judgeNames, judgeVmColumn } from './name-columns.ts';
 import { hasOwnAddress, type KnownNetwork, networkOfRow } from './safeguards.ts';
 import { tableKindOf } from './table-kind.ts';
 import { ADDRESS_FIELDS, NETWORK_FIELDS, RANGE_HEADINGS } from './vocabulary.ts';
@@ -89,6 +89,7 @@ export function inferColumns(beginning: TableSample, options: InferOptions): Inf
       describeReading(reading.map(([{ index }, field]) => ({ column: columnNameOf(header, index), field })));
     throw ambiguityError(beginning, all.slice(0, MAX_READINGS).map(describe), file);
   }
+  verdicts.push(judgeDeviceColumns(columnsWith(settledBy(verdicts))));
   const judged = settledBy(verdicts);
   if (![...columns, ...judged].some(({ field }) => field === 'ip')) refuseLostLists(columns, sample, file);
   return {

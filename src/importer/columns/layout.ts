@@ -25,6 +25,8 @@ export interface TableLayout extends Dialect {
   readonly columns: readonly InputColumn[];
   /** Whether ippool has written the table, so that nothing needs to be guessed. */
   readonly isExport: boolean;
+  /** Whether the table has ippool's own heading for its addresses, VMs, or networks. */
+  readonly hasOwnHeadings: boolean;
 }
 
 /** What the rows are for: `import` also reads networks, and `allocate --from` reads only requests. */
@@ -108,6 +110,7 @@ export function layoutOf(
   const isNautobot = hasHeading('statusname', 'namespacename', 'parentnamespacename');
   const isOurs = (hasHeading('ip', 'vmid', 'network') || (hasHeading('kind') && !hasField('ip'))) && !isNautobot;
   const isForeign = !isOurs && hasHeading('address', 'ipaddress', 'startaddress', 'prefix', 'section');
+  const hasOwnHeadings = isOurs || (!isForeign && !hasField('ip') && hasHeading('cidr', 'networkid'));
 
   const isListOfNetworks =
     hasHeading('kind', 'gateway', 'vlan', 'vlanid', 'name', 'networkaddress', 'subnetaddress') ||
@@ -128,7 +131,14 @@ export function layoutOf(
     };
     const columns = matchColumns(header, vocabulary, choices, file);
     if (!isForeign && !isPlan) refuseTypos(columns, Object.keys(NETWORK_FIELDS), 'network row', file);
-    return { list: 'networks', isForeign, isNetBox: isForeign && hasField('prefix'), isExport: false, columns };
+    return {
+      list: 'networks',
+      isForeign,
+      isNetBox: isForeign && hasField('prefix'),
+      isExport: false,
+      hasOwnHeadings,
+      columns,
+    };
   }
 
   const isNetBox =
@@ -153,7 +163,7 @@ export function layoutOf(
   const isNeeded = (name: string) => (isInventory ? ['vrf', 'end_ip', 'count'].includes(name) : name !== 'vm_id');
   const known = Object.keys(ADDRESS_FIELDS).filter((name) => !hasField('ip') || isNeeded(name));
   if (!isForeign) refuseTypos(columns, known, 'allocation row', file);
-  return { list: 'allocations', isForeign, isNetBox, isExport: isExportHeader(header), columns };
+  return { list: 'allocations', isForeign, isNetBox, isExport: isExportHeader(header), hasOwnHeadings, columns };
 }
 
 /** Whether a header is that of `ippool export --format csv`, in any release. */
@@ -170,12 +180,13 @@ export function hasVmNames({ columns, isNetBox }: TableLayout): boolean {
   return !isExport && columns.some(({ field, heading }) => field === 'vm_id' && !headingKeyOf(heading).endsWith('id'));
 }
 
-/** Returns the heading of an unused column that may name the VM, such as `Owner` or `Server`. */
+/** Returns the heading of a column that is unused or guessed to have host names, and may name the VM, such as `Owner` or `Server`. */
 export function possibleOwnerOf({ list, columns }: TableLayout): string | undefined {
   if (list === 'networks' || columns.some(({ field }) => field === 'vm_id')) return undefined;
   const isOwner = ({ heading }: InputColumn) => suggestionFor(plainOf(heading), ['vm_id'], () => false) !== undefined;
-  return columns.find((column) => column.field === undefined && !column.isChosen && !column.isJudged && isOwner(column))
-    ?.heading;
+  const isOpen = ({ field, isChosen, isJudged }: InputColumn) =>
+    !isChosen && field === (isJudged ? 'hostname' : undefined);
+  return columns.find((column) => isOpen(column) && isOwner(column))?.heading;
 }
 
 /**

@@ -19,7 +19,7 @@ import {
   withField,
 } from './column-evidence.ts';
 import type { TableKind } from './table-kind.ts';
-import { HYPERVISOR_HEADINGS, NAME_HEADINGS, VAGUE_NAME_HEADINGS } from './vocabulary.ts';
+import { HYPERVISOR_HEADINGS, NAME_HEADINGS, RANGE_HEADINGS, VAGUE_NAME_HEADINGS } from './vocabulary.ts';
 
 // Decides which column names the machines of a table, and which names their hypervisors.
 
@@ -36,6 +36,16 @@ const FLAG =
   /^(?:y|n|j|x|yes|no|true|false|ja|nein|oui|non|[\u2611\u2705\u2713\u2714]\uFE0F?|vm|virtual|physical|kvm|qemu|lxc|ct|vmware)$/iu;
 /** A text such as `Mini PC` or `Tower`, which describes a machine instead of naming it. */
 const DESCRIPTIVE = /\s|^\p{Lu}\p{Ll}+$/u;
+
+const DEVICE =
+  'device|system|component|equipment|appliance|asset|machine|server|computer|host|instance|guest|container|display';
+/** The words of a heading that may name any device. Without `name`, a heading such as `Switch` says where a device is plugged in. */
+const DEVICE_HEADING = new RegExp(
+  `^(?:(?:${DEVICE}|vm) (?:or )?)?(?:(?:${DEVICE})(?: ?name| vm)?|(?:switch|router|firewall|printer|camera|node|ap|access point) ?name)$`,
+);
+/** What a column such as `System` or `Device` has if it describes the machines instead of naming them. */
+const SYSTEM_OR_KIND =
+  /^(?:(?:linux|windows|debian|ubuntu|centos|rhel|freebsd|macos|android)(?: .*)?|physical|virtual|yes|no)$/i;
 
 export interface NameColumns {
   readonly verdicts: readonly Verdict[];
@@ -62,6 +72,35 @@ export function judgeVmColumn(columns: readonly ColumnEvidence[], sample: readon
 export function judgeNames(columns: readonly ColumnEvidence[], kind: TableKind): NameColumns {
   const vm = withField(columns, 'vm_id');
   return vm ? namesOfVms(columns, vm) : namesOfMachines(columns, kind);
+}
+
+/** Looks for names under a heading such as `Device`, in a table of addresses that has no better column for them. */
+export function judgeDeviceColumns(columns: readonly ColumnEvidence[]): Verdict {
+  const ip = withField(columns, 'ip');
+  const hasNames = withField(columns, 'hostname', 'vm_id') ?? unreadUnder(columns, ['host', 'name'])[0];
+  // In a list of ranges, a name would decide that the ranges are in use.
+  if (!ip || hasNames || RANGE_HEADINGS.map(headingKeyOf).includes(headingKeyOf(ip.heading))) return AS_HEADINGS_SAY;
+  const candidates = unreadOf(columns).filter(
+    (it) => DEVICE_HEADING.test(it.words) && !isEmptyColumn(it) && !hasAddresses(it) && !namesPorts(it),
+  );
+  // A name repeats if each port of a device has a row. Otherwise, a value that repeats is a kind of device, or a hypervisor.
+  const hasPorts = withField(columns, 'nic') !== undefined || columns.some(namesPorts);
+  const names = candidates.filter(
+    (it) => !mostly(it, (value) => SYSTEM_OR_KIND.test(value)) && (hasPorts || !repeats(it, undefined)),
+  );
+  const [best, other] = preferring(
+    names,
+    ({ words }) => words.endsWith('name'),
+    (it) => !mostly(it, (value) => DESCRIPTIVE.test(value)),
+  );
+  if (best && !other) return { readings: [[[best, 'hostname']]] };
+  const [first] = best ? [best] : candidates;
+  if (!first) return AS_HEADINGS_SAY;
+  const doubt = other
+    ? `${quotedExcerpt(other.heading)} may have them too`
+    : 'its values repeat or describe the devices';
+  const warning = `the column ${quotedExcerpt(first.heading)} is not read as names, because ${doubt}. To read it, add ${mapFlag(first, 'hostname')}`;
+  return { readings: [], warning };
 }
 
 function namesOfVms(columns: readonly ColumnEvidence[], vm: ColumnEvidence): NameColumns {

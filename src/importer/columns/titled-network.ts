@@ -2,7 +2,7 @@
 
 import { type Mention, mentionsIn } from '../formats/mentions.ts';
 import { addressIn, networkIn, prefixLengthIn } from '../formats/spelling.ts';
-import { filledCellsOf, type InputRow } from '../formats/table.ts';
+import { filledCellsOf, type InputRow, type InputTable } from '../formats/table.ts';
 import { formatAddress } from '../../base/net/address.ts';
 import { type Cidr, formatCidr, overlaps } from '../../base/net/cidr.ts';
 import type { ImpliedNetwork } from '../rows/file-rows.ts';
@@ -89,6 +89,13 @@ export function mentionsOf(rows: readonly InputRow[], earlier: readonly TitledNe
       text.replaceAll(/(?<![\w.]|\d\s?\W\s?)(?=\.\d{1,3}\b)|(?<=, )(?=\.\d{1,3}\b)/g, octets),
     );
   });
+}
+
+/** Returns all rows of a table that is skipped. A cell under a heading such as `Gateway` gets that heading, as in a sentence. */
+export function withGatewaysLabeled({ header, rows }: InputTable): InputRow[] {
+  const labels = header.cells.map((heading) => (/gateway|^(?:gw|router)\b/i.test(heading) ? `${heading}: ` : ''));
+  const labeled = (cell: string, at: number) => cell && `${labels[at] ?? ''}${cell}`;
+  return [header, ...Array.from(rows, (row) => ({ ...row, cells: row.cells.map(labeled) }))];
 }
 
 /** Says why a title between rows is left out. */

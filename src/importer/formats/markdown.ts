@@ -48,7 +48,10 @@ export function readMarkdown(text: string, file: string, count: HeadingCounter):
   const tables = extents.filter((extent) => !hasSettings(extent));
   return (tables.length > 0 ? tables : extents).map(({ start, end }, index, all) => {
     const body = lines.slice(start, end).map((line) => (RULE.test(line) ? '' : line));
-    const table = readCsv(body.join('\n'), file, count, start + 1);
+    const found = readCsv(body.join('\n'), file, count, start + 1);
+    // The header is the row above the rule. A converted spreadsheet has its title there, though, and its header among the rows.
+    const isMistaken = isAboveRule(lines, start) && found.header.line > start + 1 && !isHeaderOfRows(found, count);
+    const table = isMistaken ? readCsv(['sep=|', ...body].join('\n'), file, () => 0, start) : found;
     function* rows(): Generator<InputRow> {
       for (const row of table.rows) yield plainRow(row);
     }
@@ -60,6 +63,17 @@ export function readMarkdown(text: string, file: string, count: HeadingCounter):
       rows: { [Symbol.iterator]: rows },
     };
   });
+}
+
+/** Whether a header has only known headings, or an address below the heading of an address or a network. */
+function isHeaderOfRows({ header: { cells: headings }, rows }: InputTable, count: HeadingCounter): boolean {
+  const filled = headings.filter((heading) => heading !== '').length;
+  if (count(headings) === filled) return true;
+  const isPlace = headings.map(
+    (_, column) => count(headings.map((heading, at) => (at === column ? heading : '?'))) > 0,
+  );
+  for (const { cells } of rows) if (cells.some((cell, at) => isPlace[at] && hasAddress(cell))) return true;
+  return false;
 }
 
 function extentsOf(lines: readonly string[]): Extent[] {

@@ -68,8 +68,8 @@ export class FileRows {
   readonly unsafe: RefusedRow[] = [];
   /** Whether ippool has written the file. */
   isExport = false;
-  /** Whether the file comes from another program, whose rows need not follow ippool's rules. */
-  isForeign = false;
+  /** Whether the file has ippool's own headings or JSON, so that an invalid row stops the import. */
+  hasOwnFormat = false;
   /** The lines whose allocations are all stored already. */
   readonly existing = new Set<number>();
   /** Fields that come from columns whose meaning is a guess. */
@@ -85,7 +85,7 @@ export class FileRows {
   readonly merged = new Map<number, readonly string[]>();
   /** The gateways that rows name without their network. */
   readonly gateways = new Set<string>();
-  /** The gateways of titles that a row gives to a VM. */
+  /** The gateways in the text that a row gives to a VM or a range. */
   readonly vmGateways = new Set<string>();
   readonly routers: PossibleRouter[] = [];
   /** The cells of a column of VLANs in a table of addresses; see vlans.ts. */
@@ -116,7 +116,7 @@ export class FileRows {
   readonly possibleBridges = new Set<unknown>();
   /** The lines that have several addresses in one cell. */
   readonly withAddressList = new Set<number>();
-  /** The lines whose address is also used by another running VM. Only the user can decide which VM keeps it. */
+  /** The lines of VMs that stop the import if their address is taken, because only the user can decide who keeps it. */
   readonly conflicting = new Set<number>();
   /** Whether some columns are mapped to individual labels, in which case an allocation keeps its other labels. */
   hasLabelColumns = false;

@@ -26,7 +26,6 @@ export function rowsOfHosts(
   if (hosts.length + networks.length + skipped.length === 0) throw fileError(file, 'has no static hosts or subnets');
   const isOwner = choices.columns.some(({ field }) => field === 'vm_id');
   const rows = new FileRows();
-  rows.isForeign = true;
   rows.mention(others);
   for (const network of networks) rows.imply({ ...network, gateway: addressIn(network.gateway ?? '') });
   for (const { line, reason } of skipped) rows.add('allocations', line, { skipped: reason });

@@ -41,6 +41,7 @@ export function rowsOfJson(value: unknown, text: string, file: string, warn: (te
     );
   const lines = linesOfItems(text);
   const rows = new FileRows();
+  rows.hasOwnFormat = true;
   networks.forEach((row, index) => rows.networks.add(lines.get('networks')?.[index] ?? 1, row));
   const starts = lines.get(Array.isArray(value) ? '' : 'allocations') ?? lines.get('data');
   fromEarlierExport(networks, allocations).forEach((row, index) => rows.allocations.add(starts?.[index] ?? 1, row));

@@ -32,7 +32,13 @@ import { type KnownNetwork, Safeguards } from '../columns/safeguards.ts';
 import { splitByAddress } from './split-row.ts';
 import { repeatsHeader, partsOf } from '../columns/table-parts.ts';
 import { checkChoices, headingsOf, tableNameOf, warnOfUnused } from './tables.ts';
-import { mentionsOf, type TitledNetwork, titledNetworksOf, whyTitle } from '../columns/titled-network.ts';
+import {
+  mentionsOf,
+  type TitledNetwork,
+  titledNetworksOf,
+  whyTitle,
+  withGatewaysLabeled,
+} from '../columns/titled-network.ts';
 
 /** Matches the name of a bridge or port group. Under ippool's own headings, any other unknown network is an error. */
 const BRIDGE_OR_PORT_GROUP = /^(?:vm|vir|lxd|incus|xen|ovs)?br(?:idge)?[\d-]|\s/;
@@ -64,7 +70,6 @@ export async function rowsOfTables(
   const known = tables.filter(({ header }) => count(header.cells) > 0);
   if (known.length === 0) throw noColumnError(tables, file);
   const rows = new FileRows();
-  rows.isForeign = true;
   rows.hasLabelColumns = choices.columns.some(({ field }) => labelKeyOf(field) !== undefined);
   const vrfs = new VrfNames(file, choices.vrfs, warn);
   let offset = 0;
@@ -86,7 +91,7 @@ export async function rowsOfTables(
     const isRead = known.includes(table) && (await readTable({ table, text, offset, rows, vrfs }, options, count));
     if (!isRead) {
       if (tables.length > 1) warn(`Ignored ${tableNameOf(table, file)}: ${whyIgnored(table)}`);
-      if (!known.includes(table)) mention([table.header, ...table.rows]);
+      if (!known.includes(table)) mention(withGatewaysLabeled(table));
     }
     mention(prose?.below ?? []);
     hasSections ||= isRead;
@@ -206,7 +211,7 @@ function startSection(
   if (isImport && mayBeSkipped && header === table.header && !hasPlaces(header, meanings, file)) return undefined;
   const layout = { ...layoutOf(header, meanings, purpose, file), ...(preset && { isForeign: true, isNetBox: false }) };
   options.onLayout?.(table, header, layout);
-  rows.isForeign &&= layout.isForeign;
+  rows.hasOwnFormat ||= !preset && layout.hasOwnHeadings;
   rows.isExport ||= layout.isExport;
   for (const field of guessedFieldsOf(layout)) rows.guessed.add(field);
   const reader = new ColumnReader(layout.columns);
@@ -244,6 +249,7 @@ function startSection(
       if (values.hostname === undefined) rows.withoutHostname.add(line);
       if (!VM_ID.test(vm_id)) rows.invalidNames.add(vm_id);
     }
+    if (vm_id !== undefined && !layout.isForeign && !layout.hasOwnHeadings) rows.conflicting.add(line);
     if (!isOurHost && values.host !== undefined) rows.withHypervisor.add(line);
     if (
       mayNameBridges &&
@@ -324,7 +330,7 @@ function unreadAddresses(column: InputColumn, { list, columns }: TableLayout): s
   const hasFirst = columns.some(({ field }) => field === 'ip');
   const remedy =
     list === 'networks'
-      ? `If ippool must not allocate them, ${mapTo('excluded')}; if it may allocate only these, ${mapTo('ranges')}`
+      ? `If VMs must not get them, run ippool reservation add RANGE for each; if ippool may allocate only these, ${mapTo('ranges')}`
       : `If they are in use, ${mapTo(hasFirst ? 'second_ip' : 'ip')}`;
   return `the column ${quotedExcerpt(name)} contains addresses, which are not imported. ${remedy}`;
 }

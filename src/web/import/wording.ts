@@ -59,10 +59,7 @@ const REMEDIES: readonly (readonly [RegExp, (...found: string[]) => string])[] =
     /run ippool reservation add \S+ --network (\S+).*$/,
     (_, cidr) => `use "Reserve a range" on the page of the network ${cidr}`,
   ],
-  [
-    /add it to the list in ippool network update (\S+).*$/,
-    (_, cidr) => `exclude it on the page of the network ${cidr}`,
-  ],
+  [/run ippool reservation add \S+/, () => 'use "Reserve a range" on the page of the network'],
   [/run ippool network add \S+$/, () => 'add it on the page "Networks"'],
   [/Run the same command again/, () => 'Import the file again'],
 ];

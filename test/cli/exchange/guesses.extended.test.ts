@@ -39,7 +39,7 @@ const IMPORTED: [input: string, held: string[], output?: RegExp][] = [
     VMS,
     /Left out line 5: 10.0.1.52 is only mentioned/,
   ],
-  ['19-second-header.csv', [`${A} alder alder pve1`, B, C], /line 4 for the header/],
+  ['19-second-header.csv', [`${A} alder alder pve1`, `${B} birch`, `${C} cedar`], /line 4 for the header/],
   [`VM,IP\nalder,${A}\nService,Port,IP\nweb,80,${B}`, [VMS[0]!, B]],
   [`VM,IP,Node\nalder,${A},pve1\n\nService,Mgmt IP,Port\nweb,${B},80`, [`${A} alder alder pve1`, B]],
   [`Service,IP,Port\nweb,${A},80\n\nVM,IP\nbirch,${B}`, [A, VMS[1]!]],

@@ -93,9 +93,9 @@ describe('ippool import of the addresses around a table', () => {
     const output = await site.import('DNS,10.6.0.2\nDHCP,10.6.0.3-99\nHostname,IP\nfir,10.6.0.20');
     const notes = output.split('\n').filter((line) => line.includes('only mentioned'));
     for (const note of notes) {
-      const command = note.replace(/.* ippool /, '').replace('LIST', '10.6.0.3-10.6.0.99');
+      const command = note.replace(/.* ippool /, '');
       assert.equal((await site.run(...command.split(' '))).code, 0, command);
-      assert.match(reworded(note), /(?:"Reserve a range"|exclude it) on the page of the network 10.6.0.0\/24$/);
+      assert.match(reworded(note), /"Reserve a range" on the page of the network 10.6.0.0\/24$/);
     }
     assert.equal((await site.run('allocate', '--vm', 'oak', '--quiet')).stdout, '10.6.0.100\n');
   });
@@ -194,7 +194,7 @@ describe('ippool import of the networks above tables', () => {
   it('import keeps the row of a VM that has the gateway of the title, and says how to set the gateway', async (t) => {
     const site = await startSite(t);
     const output = await site.import(`# 10.7.0.0/24\n- **Gateway:** 10.7.0.1${table('VM|IP', 'edge|10.7.0.1')}`);
-    assert.match(output, /gateway 10.7.0.1 is not set, because a VM has[^]*If 10.7.0.1 is the router/);
+    assert.match(output, /gateway 10.7.0.1 is not set, because a VM or a range has[^]*If 10.7.0.1 is the router/);
     assert.deepEqual([await site.added('gateway'), await site.held('vm_id')], [['10.7.0.0/24'], ['10.7.0.1 edge']]);
   });
 });

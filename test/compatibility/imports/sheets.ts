@@ -107,7 +107,7 @@ export function sheetOf(random: Random): Sheet {
     // Plain machines
     {
       columns: [
-        [HOSTNAME, nameOf],
+        [[...HOSTNAME, 'Device', 'System', 'switch_name'], nameOf],
         [[...IP, 'Host IP'], ipOf],
         maybe(3) && [['VM', 'Virtual'], (row) => (row < 2 ? 'yes' : 'no')],
         ...others,

@@ -1,4 +1,5 @@
 import type { Cidr } from '../../../base/net/cidr.ts';
+import { shellWord } from '../../../base/shell-quote.ts';
 import { networkIn } from '../spelling.ts';
 
 /** An address that a configuration gives to a machine. The values are as in the file, and may be invalid. */
@@ -50,7 +51,8 @@ export function withoutAddress(line: number, name: string | undefined): SkippedE
 }
 
 export function dynamicRange(line: number, range: string): SkippedEntry {
-  return { line, reason: `${range} is a dynamic range: exclude it in ippool if the DHCP server keeps leasing it` };
+  const command = `ippool reservation add ${shellWord(range.replaceAll(/\s/g, ''))}`;
+  return { line, reason: `${range} is a dynamic range: if the DHCP server keeps leasing it, run ${command}` };
 }
 
 export function otherFile(line: number, path: string): SkippedEntry {
