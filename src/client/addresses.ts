@@ -37,6 +37,7 @@ export class Addresses {
   /** Releases the VM's address. With `ifExists`, the result is undefined if the VM has no address left. */
   release(vmId: string, options?: InNetwork & ReleaseConditions & MustExist): Promise<Released>;
   release(vmId: string, options: InNetwork & ReleaseConditions & IfExists): Promise<Released | undefined>;
+  // eslint-disable-next-line @typescript-eslint/unified-signatures -- see MustExist
   release(vmId: string, options?: InNetwork & ReleaseConditions): Promise<Released>;
   release(
     vmId: string,

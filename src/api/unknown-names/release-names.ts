@@ -30,7 +30,7 @@ const MAX_NAME_LENGTH = 40;
 /** Values that ask for nothing. */
 const UNSET: readonly unknown[] = [null, false, 'false'];
 const DEFAULT_GRACE = 600 satisfies typeof DEFAULT_GRACE_SECONDS;
-const YES = /^(?:true|yes|y|on|1)$/i;
+const YES: readonly unknown[] = [true, 1, 'true', 'yes', 'y', 'on', '1'];
 const SECONDS_BY_SUFFIX: Readonly<Record<string, number>> = { ms: 0.001, min: 60, mins: 60, minutes: 60, hours: 3600 };
 
 interface UnknownName {
@@ -68,7 +68,7 @@ export function refuseMisnamed(id: string, { name, path = name, value }: Unknown
 /** @param name the caller's name for the field, whose suffix may be a unit */
 function limitsRelease(field: string, name: string, value: unknown): boolean {
   if (UNSET.includes(value)) return false;
-  if (field === 'complete') return typeof value !== 'object' && YES.test(String(value));
+  if (field === 'complete') return YES.includes(typeof value === 'string' ? value.toLowerCase() : value);
   if (field !== 'grace_seconds') return true;
   const [, unit = 1] = Object.entries(SECONDS_BY_SUFFIX).find(([suffix]) => name.endsWith(suffix)) ?? [];
   // A text such as "1h" is not a number, and may be longer than the default.
