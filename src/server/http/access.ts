@@ -10,7 +10,7 @@ import { isPartOfJoining } from '../../api/joining/join-rights.ts';
 import { PoolError } from '../../base/errors.ts';
 import type { Authenticator } from '../oidc/authenticator.ts';
 import type { Scope } from '../../core/engine/scope.ts';
-import { secretDigestOf } from './secret.ts';
+import { secretDigestOf } from '../../base/process/secret.ts';
 import { sessionOf } from './session.ts';
 
 /**

@@ -1,7 +1,7 @@
 import type { TokenAdded } from '../../core/access/events.ts';
 import { TokenTable } from '../../core/access/token-table.ts';
 import { parseHostPort } from '../../config/cluster-file.ts';
-import { secretDigestOf } from '../http/secret.ts';
+import { secretDigestOf } from '../../base/process/secret.ts';
 import type { Reducers } from '../../core/store/reducers.ts';
 import type { MemberChanged, ServiceRecovered } from '../../core/installation/events.ts';
 import type { HostReported } from '../../features/hypervisors/host-state/events.ts';

@@ -2,7 +2,7 @@ import type { Logger } from 'pino';
 import type { TokenTable } from '../../core/access/token-table.ts';
 import type { Config } from '../../config/config.ts';
 import { PoolError } from '../../base/errors.ts';
-import { secretDigestOf } from '../http/secret.ts';
+import { secretDigestOf } from '../../base/process/secret.ts';
 import type { Tokens } from '../../core/tokens.ts';
 
 interface Callers {

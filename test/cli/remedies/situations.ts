@@ -1,6 +1,6 @@
 // The situations in which a message advises a command that can release, move, or delete.
 import { parseJoinSecret } from '../../../src/api/joining/join-secret.ts';
-import { newSecret } from '../../../src/server/http/secret.ts';
+import { newSecret } from '../../../src/base/process/secret.ts';
 import { adoptionSteps } from '../../../src/cli/setup/addresses.ts';
 import type { SetupSegment } from '../../../src/cli/setup/record.ts';
 import { checkService } from '../../../src/cli/doctor/service.ts';

@@ -7,7 +7,7 @@ import { Input } from '../../../src/cli/parse/input.ts';
 import { Adoption } from '../../../src/cli/setup/adoption/adoption.ts';
 import type { ExistingVm } from '../../../src/cli/setup/adoption/evidence.ts';
 import { sweepUnasked } from '../../../src/cli/setup/adoption/neighbors.ts';
-import { newSecret } from '../../../src/server/http/secret.ts';
+import { newSecret } from '../../../src/base/process/secret.ts';
 import { startLan } from '../../features/hypervisors/agent/service.ts';
 
 const SEGMENT = { bridge: 'br0', is_local: false, vrf: 'default', created: [], networks: [{ cidr: '10.9.0.0/29' }] };

@@ -3,7 +3,7 @@ import type { TokenRequest } from '../../../api/schemas/tokens.ts';
 import { ApiError, Client } from '../../../client/client.ts';
 import { nodeFetch } from '../../../client/node-fetch.ts';
 import { setIn } from '../../../config/environment.ts';
-import { newSecret } from '../../../server/http/secret.ts';
+import { newSecret } from '../../../base/process/secret.ts';
 import { servedCertificate } from '../../doctor/certificates.ts';
 import { readTextIfExists, SETTINGS_FOLDER, writeSetupFile } from '../files.ts';
 import { ifPermitted } from '../service.ts';

@@ -5,7 +5,7 @@ import { PoolError } from '../../../base/errors.ts';
 import type { Range } from '../../../base/net/range.ts';
 import type { Scope } from '../../../core/engine/scope.ts';
 import { bearerOf } from '../access.ts';
-import { secretDigestOf } from '../secret.ts';
+import { secretDigestOf } from '../../../base/process/secret.ts';
 import { clientAddress } from './client-address.ts';
 import { type Counter, OWN, OWN_SECONDS, type RateCount } from './counter.ts';
 import type { LimitClass, RateLimit, RateLimitProfile } from './profiles.ts';

@@ -6,7 +6,7 @@ import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
 import { type Directions, directUrls } from '../join-directions.ts';
 import { respondEmpty, respondJson } from '../respond.ts';
-import { newSecret, secretDigestOf } from '../secret.ts';
+import { newSecret, secretDigestOf } from '../../../base/process/secret.ts';
 
 /** The handlers with which a machine becomes a node. @param invitations undefined unless this node has its own etcd member and CA */
 export function invitationHandlers(

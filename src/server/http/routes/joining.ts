@@ -7,7 +7,7 @@ import type { Handlers } from '../endpoints.ts';
 import { bestUrls, type Directions, nodesFor, trustFor } from '../join-directions.ts';
 import { agentOf } from '../requests/agent-headers.ts';
 import { respondEmpty, respondJson } from '../respond.ts';
-import { newIdKey, newSecret, secretDigestOf } from '../secret.ts';
+import { newIdKey, newSecret, secretDigestOf } from '../../../base/process/secret.ts';
 
 /** The handlers with which a host joins. */
 export function joinHandlers(joins: Joins, directions: Directions): Handlers<typeof JOIN_OPERATIONS> {

@@ -7,7 +7,7 @@ import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
 import { respondAll } from '../pagination.ts';
 import { respondEmpty, respondJson } from '../respond.ts';
-import { newIdKey, newSecret, secretDigestOf } from '../secret.ts';
+import { newIdKey, newSecret, secretDigestOf } from '../../../base/process/secret.ts';
 
 interface Services {
   readonly tokens: Tokens;

@@ -1,5 +1,5 @@
 import { reducersWithStates } from '../../../../src/server/wiring/reducers.ts';
-import { secretDigestOf } from '../../../../src/server/http/secret.ts';
+import { secretDigestOf } from '../../../../src/base/process/secret.ts';
 import { AddressSpace } from '../../../../src/core/pool/address-space.ts';
 import type { PoolEvent } from '../../../../src/core/pool/events/events.ts';
 import { reservingHostOf } from '../../../../src/core/pool/reservation/reservation.ts';

@@ -16,7 +16,7 @@ import { Client } from '../../../../src/client/client.ts';
 import { nodeFetch } from '../../../../src/client/node-fetch.ts';
 import { start } from '../../../../src/server/wiring/compose.ts';
 import { loadConfig } from '../../../../src/config/load.ts';
-import { newSecret } from '../../../../src/server/http/secret.ts';
+import { newSecret } from '../../../../src/base/process/secret.ts';
 import { ippool, type Service } from '../../../cli/in-process.ts';
 import { discard, evidenceFolder } from '../../../support/evidence.ts';
 import { etcdBinary, missingEtcd } from '../../../support/programs/etcd-binary.ts';

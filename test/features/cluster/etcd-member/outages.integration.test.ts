@@ -10,7 +10,7 @@ import { survivalOf } from '../../../../src/api/wording/survival.ts';
 import { saveLogin } from '../../../../src/cli/connect/login.ts';
 import { Client } from '../../../../src/client/client.ts';
 import { nodeFetch } from '../../../../src/client/node-fetch.ts';
-import { newSecret } from '../../../../src/server/http/secret.ts';
+import { newSecret } from '../../../../src/base/process/secret.ts';
 import { Hypervisor, withoutProcess } from '../../hypervisors/agent/site.ts';
 import { runCli } from '../../../support/cli.ts';
 import { discard, evidenceFolder } from '../../../support/evidence.ts';

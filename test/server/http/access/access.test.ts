@@ -8,7 +8,7 @@ import { type OperationId, OPERATIONS_BY_ID } from '../../../../src/api/endpoint
 import type { NewToken } from '../../../../src/api/schemas/tokens.ts';
 import { TokenTable } from '../../../../src/core/access/token-table.ts';
 import { byToken } from '../../../../src/server/http/access.ts';
-import { newIdKey, secretDigestOf } from '../../../../src/server/http/secret.ts';
+import { newIdKey, secretDigestOf } from '../../../../src/base/process/secret.ts';
 import { Cluster } from '../../../../src/features/cluster/members/cluster.ts';
 import { documentOf, operationsOf } from '../../../api/document.ts';
 import { assertError } from '../../../support/error-response.ts';

@@ -6,7 +6,7 @@ import { OPERATIONS_BY_ID } from '../../../../src/api/endpoints.ts';
 import { parseJoinSecret } from '../../../../src/api/joining/join-secret.ts';
 import { nodeFetch } from '../../../../src/client/node-fetch.ts';
 import { unsealKey } from '../../../../src/base/process/sealed-key.ts';
-import { newSecret } from '../../../../src/server/http/secret.ts';
+import { newSecret } from '../../../../src/base/process/secret.ts';
 import { Cluster } from '../../../../src/features/cluster/members/cluster.ts';
 import { startLan } from '../../../features/hypervisors/agent/service.ts';
 import { FakeMembership, member, UNPROBED } from '../../../support/fake-membership.ts';

@@ -3,7 +3,7 @@ import { describe, it, type TestContext } from 'node:test';
 import { HIDDEN_VM } from '../../../../src/core/pool/owner/hidden-vm.ts';
 import { parseJoinSecret } from '../../../../src/api/joining/join-secret.ts';
 import { nodeFetch } from '../../../../src/client/node-fetch.ts';
-import { newSecret } from '../../../../src/server/http/secret.ts';
+import { newSecret } from '../../../../src/base/process/secret.ts';
 import { startLan } from '../../../features/hypervisors/agent/service.ts';
 
 const UUID = '0b5f3c1e-7d54-4a0e-9c1d-2f6e8a4b7c90';

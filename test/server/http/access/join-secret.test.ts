@@ -5,7 +5,7 @@ import { parseJoinSecret } from '../../../../src/api/joining/join-secret.ts';
 import { recordAddress } from '../../../../src/cli/setup/outside-ranges.ts';
 import { Client } from '../../../../src/client/client.ts';
 import { nodeFetch } from '../../../../src/client/node-fetch.ts';
-import { newSecret } from '../../../../src/server/http/secret.ts';
+import { newSecret } from '../../../../src/base/process/secret.ts';
 import { changeLabels } from '../../../../src/core/own-labels.ts';
 import { setupRequestFor } from '../../../../src/core/pool/reservation/reservation-kind.ts';
 import { Cluster } from '../../../../src/features/cluster/members/cluster.ts';

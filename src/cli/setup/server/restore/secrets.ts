@@ -5,7 +5,7 @@ import { basename, join } from 'node:path';
 import { CA_CERTIFICATE, CA_KEY } from '../../../../config/auto-tls.ts';
 import { setIn } from '../../../../config/environment.ts';
 import { certificatesIn } from '../../../../base/process/certificates.ts';
-import { newSecret } from '../../../../server/http/secret.ts';
+import { newSecret } from '../../../../base/process/secret.ts';
 import { connect } from '../../../connect/connection.ts';
 import { readTextIfExists, writeSetupFile } from '../../files.ts';
 import { setupRefusal, type SetupStep } from '../../steps.ts';

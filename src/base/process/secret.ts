@@ -1,6 +1,6 @@
 import { hash, randomBytes } from 'node:crypto';
 import { crc32 } from 'node:zlib';
-import { hex32 } from '../../base/net/hex.ts';
+import { hex32 } from '../net/hex.ts';
 
 /**
  * Generates the secret of a token: `ipp_`, 32 random bytes in base64url, and the CRC-32 of both in hexadecimal digits. Secret scanners can
@@ -11,7 +11,7 @@ export function newSecret(): string {
   return text + hex32(crc32(text));
 }
 
-/** Generates a key that encrypts event IDs for a limited caller; see {@link ./caller-ids.ts}. */
+/** Generates a key that encrypts event IDs for a limited caller; see server/http/caller-ids.ts. */
 export function newIdKey(): string {
   return randomBytes(16).toString('hex');
 }
