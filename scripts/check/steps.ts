@@ -10,7 +10,7 @@ export interface Step {
 
 const PACKAGES = /^package(?:-lock)?\.json$/;
 const CODE = /\.(?:tsx?|[cm]?js)$/;
-const TYPED_CODE = /^(?:src|scripts)\/.*\.tsx?$/s;
+const TYPED_CODE = /^(?:src|scripts|examples)\/.*\.tsx?$/s;
 const TSCONFIG = /(?:^|\/)tsconfig\.json$/;
 const FORMAT_CONFIG = /(?:^|\/)\.(?:prettier[^/]*|editorconfig|gitignore)$/;
 const ESLINT_CONFIG = /^(?:eslint\.config|scripts\/lint\/rules)\.js$/;

@@ -1,8 +1,10 @@
-// Compiles and runs the orchestrator of the client's guide, in a project that depends on ippool.
+// Compiles and runs examples/typescript in a project that depends on ippool. sidecar.integration.test.ts runs it with QEMU.
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, mkdirSync, readdirSync, readlinkSync, symlinkSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
@@ -12,37 +14,38 @@ import { LIMIT_MS } from '../support/limit.ts';
 import { freePorts } from '../support/programs/etcd.ts';
 import { startServer } from '../support/server.ts';
 import { until } from '../support/until.ts';
-import { scriptOf } from './guide-script.ts';
 
 const PAGE = 'docs/guides/client.md';
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
-const { content: ORCHESTRATOR } = scriptOf(PAGE).find(({ name }) => name === 'orchestrator.ts');
 /** It has 61 addresses for VMs, so 50 VMs soon get each other's former addresses. */
 const NETWORK = '10.7.0.0/26';
 
-/** A VM is a symbolic link from its address to its ID, so two VMs cannot have one address, and VMs survive the orchestrator. */
+/** A VM is a symbolic link from its address to its allocation, so two VMs cannot have one address, and VMs survive the orchestrator. */
 const VMM = `
   import assert from 'node:assert/strict';
   import { readdirSync, readlinkSync, symlinkSync, unlinkSync } from 'node:fs';
-  import type { Allocation } from 'ippool/client';
 
-  const folder = process.env.VMS + '/';
-  const addressOf = (id: string) => readdirSync(folder).find((ip) => readlinkSync(folder + ip) === id);
+  export const FOLDER = import.meta.dirname + '/state';
+  const folder = import.meta.dirname + '/vms/';
+  export const list = () => readdirSync(folder).map((ip) => JSON.parse(readlinkSync(folder + ip)));
+  export const find = (id) => list().find(({ vm_id }) => vm_id === id);
 
-  export async function boot(id: string, { ip }: Allocation) {
-    const before = addressOf(id);
-    if (before === undefined) symlinkSync(id, folder + ip);
-    else assert.equal(ip, before);
+  export function boot(id, allocation) {
+    const before = find(id);
+    if (before === undefined) symlinkSync(JSON.stringify(allocation), folder + allocation.ip);
+    else assert.equal(allocation.ip, before.ip);
   }
-  export const remove = async (id: string) => unlinkSync(folder + addressOf(id));
-  export const list = async () => readdirSync(folder).map((ip) => readlinkSync(folder + ip));`;
+  export function remove(id) {
+    const vm = find(id);
+    if (vm) unlinkSync(folder + vm.ip);
+  }`;
 
-const MAIN = `
+const TASKS = `
   import assert from 'node:assert/strict';
   import { cleanUp, create, destroy, start } from './orchestrator.ts';
   import { list, remove } from './vmm.ts';
 
-  const tasks: Record<string, () => Promise<unknown>> = {
+  const tasks = {
     churn: () => Promise.all(Array.from({ length: 50 }, async () => {
       for (;;) {
         const id = (await create()) ?? assert.fail('the pool is full');
@@ -52,24 +55,30 @@ const MAIN = `
       }
     })),
     async fill() { while (await create()); },
-    async crash() { for (const id of (await list()).slice(2)) await remove(id); },
+    async crash() { for (const { vm_id } of list().slice(2)) remove(vm_id); },
     async cleanUp() { await cleanUp(0); await cleanUp(0); },
-    async destroy() { await Promise.all((await list()).map(destroy)); },
+    async destroy() { await Promise.all(list().map(({ vm_id }) => destroy(vm_id))); },
   };
   for (const task of process.argv.slice(2)) await tasks[task]!();`;
 
-function makeProject(t: TestContext, server = 'http://127.0.0.1:8080') {
+/** @param files are added to those of the example, or replace them */
+function makeProject(t: TestContext, files: Record<string, string> = {}) {
   const folder = evidenceFolder('ippool-orchestrator-');
   t.after(() => discard(folder));
-  const files = {
-    'package.json': '{"type":"module"}',
-    'orchestrator.ts': ORCHESTRATOR.replace('http://127.0.0.1:8080', server),
-    'vmm.ts': VMM,
-    'main.ts': MAIN,
-  };
-  for (const [name, content] of Object.entries(files)) writeFileSync(join(folder, name), content);
+  cpSync(join(ROOT, 'examples/typescript'), folder, { recursive: true });
+  for (const [name, content] of Object.entries({ 'package.json': '{"type":"module"}', ...files }))
+    writeFileSync(join(folder, name), content);
   for (const name of ['node_modules', 'vms']) mkdirSync(join(folder, name));
   return folder;
+}
+
+/** A copy of the example whose VMs are symbolic links. */
+function makeHost(t: TestContext, url: string) {
+  const folder = makeProject(t, { 'vmm.ts': VMM, 'tasks.ts': TASKS });
+  symlinkSync(ROOT, join(folder, 'node_modules/ippool'));
+  const options = { cwd: ROOT, env: { ...process.env, IPPOOL_URL: url } };
+  const main = (...args: string[]) => node(['--import', 'tsx', join(folder, 'main.ts'), ...args], options);
+  return { folder, options, main };
 }
 
 async function node(args: readonly string[], options: object) {
@@ -79,10 +88,6 @@ async function node(args: readonly string[], options: object) {
 }
 
 describe(PAGE, () => {
-  it("the client guide's orchestrator has at most 40 lines", () => {
-    assert.ok(ORCHESTRATOR.trimEnd().split('\n').length <= 40);
-  });
-
   it("the client guide's orchestrator, and an import of ippool, compile without skipLibCheck", async (t) => {
     const folder = makeProject(t);
     const [tsc, installed] = [join(ROOT, 'node_modules/typescript/bin/tsc'), join(folder, 'node_modules/ippool')];
@@ -97,12 +102,10 @@ describe(PAGE, () => {
 
   it("with 50 VMs in parallel and kill -9 of either side, the guide's orchestrator shares no address, and its clean-up leaves none", async (t) => {
     const [port] = await freePorts(1);
-    const folder = makeProject(t, `http://127.0.0.1:${port}`);
-    symlinkSync(ROOT, join(folder, 'node_modules/ippool'));
+    const { folder, options } = makeHost(t, `http://127.0.0.1:${port}`);
     const vms = join(folder, 'vms');
     const serve = () => startServer({ port, args: ['--data', join(folder, 'data'), '--network', NETWORK] });
-    const main = ['--import', 'tsx', join(folder, 'main.ts')];
-    const options = { cwd: ROOT, env: { ...process.env, VMS: vms } };
+    const main = ['--import', 'tsx', join(folder, 'tasks.ts')];
     let server = await serve();
     const restart = async () => {
       server.child.kill('SIGKILL');
@@ -126,14 +129,14 @@ describe(PAGE, () => {
       await closed;
       await restart();
 
-      /** Runs tasks of main.ts. Then exactly the existing VMs must have allocations; returns their number. */
+      /** Runs tasks of tasks.ts. Then exactly the existing VMs must have allocations; returns their number. */
       const countAfter = async (...tasks: string[]) => {
         await node([...main, ...tasks], options);
         const allocations = await (await fetch(`${server.url}/api/v1/allocations`)).json();
         assert.deepEqual(
           allocations.map(({ ip, vm_id }) => `${ip} ${vm_id}`).sort(),
           readdirSync(vms)
-            .map((ip) => `${ip} ${readlinkSync(join(vms, ip))}`)
+            .map((ip) => `${ip} ${JSON.parse(readlinkSync(join(vms, ip))).vm_id}`)
             .sort(),
         );
         return allocations.length;
@@ -145,5 +148,37 @@ describe(PAGE, () => {
       churn.kill('SIGKILL');
       await server.kill('SIGKILL');
     }
+  });
+
+  it('a copy of the orchestrator refuses a VM of another host until it takes it over, and the clean-up fails on a shared address', async (t) => {
+    const [port] = await freePorts(1);
+    const [hv1, hv2] = [1, 2].map(() => makeHost(t, `http://127.0.0.1:${port}`));
+    const serve = (data: string) => startServer({ port, args: ['--data', join(hv1.folder, data)] });
+    let server = await serve('data');
+    try {
+      await hv1.main('start', 'web1');
+      await assert.rejects(hv2.main('start', 'web1'), /web1 runs on host/);
+      await hv2.main('take-over', 'web1');
+      await hv1.main('destroy', 'web1');
+      assert.equal((await (await fetch(`${server.url}/api/v1/ip/web1`)).json()).ip, '172.16.0.2');
+
+      await server.kill('SIGKILL');
+      server = await serve('empty');
+      await hv1.main('start', 'early');
+      await assert.rejects(hv2.main('clean-up'), /^(?=.*web1)(?=.*early).*172\.16\.0\.2/m);
+    } finally {
+      await server.kill('SIGKILL');
+    }
+  });
+
+  it('the orchestrator repeats a request that the server accepts but never answers', async (t) => {
+    let requests = 0;
+    const server = createServer((_, response) => {
+      if (++requests > 1) response.setHeader('Content-Type', 'application/json').end('{}');
+    });
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    t.after(() => server.close().closeAllConnections());
+    await makeHost(t, `http://127.0.0.1:${(server.address() as AddressInfo).port}`).main('destroy', 'web1');
+    assert.equal(requests, 2);
   });
 });

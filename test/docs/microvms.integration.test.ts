@@ -8,6 +8,7 @@ import { cached } from '../support/programs/cache.ts';
 import { KERNEL_FLAGS } from '../support/programs/guest.ts';
 import { missingProgram, missingTools } from '../support/programs/tools.ts';
 import { scriptOf } from './guide-script.ts';
+import { copyShellExample } from './shell-example.ts';
 import { followOn } from './terminal.ts';
 
 const PAGE = 'docs/guides/microvms.md';
@@ -24,6 +25,7 @@ describe(PAGE, { skip }, () => {
     t.after(() => host.machine.stop());
     await installQemu(host);
     installVmRun(host);
+    copyShellExample(host.machine.folder);
     await host.run('iptables -P FORWARD DROP; sysctl -w net.bridge.bridge-nf-call-iptables=1');
     const [, flags] = /^npm start -- (.*)/m.exec(pageText('README.md')) ?? [];
     await host.serve(`ippool serve ${flags}`);

@@ -1,16 +1,20 @@
 import assert from 'node:assert/strict';
-import { readdirSync } from 'node:fs';
-import { describe, it } from 'node:test';
+import { cpSync, mkdirSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, it, type TestContext } from 'node:test';
+import { fileURLToPath } from 'node:url';
 import { Host } from '../features/hypervisors/dnsmasq/host.ts';
 import { installQemu, missingQemu } from '../features/hypervisors/dnsmasq/qemu.ts';
-import { unwrappedText } from '../support/page.ts';
+import { pageText, shellBlocks, unwrappedText } from '../support/page.ts';
 import { KERNEL_FLAGS } from '../support/programs/guest.ts';
 import { Machine, missingMachine, quoted } from '../support/programs/machine.ts';
 import { missingTools } from '../support/programs/tools.ts';
 import { scriptOf } from './guide-script.ts';
+import { copyShellExample } from './shell-example.ts';
 import { followOn } from './terminal.ts';
 
 const PAGE = 'docs/start/sidecar.md';
+const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 /** Like Docker's proxy while the container starts, it resets the first connection. */
 const PUBLISHED_PORT = `
   let count = 0;
@@ -19,84 +23,188 @@ const PUBLISHED_PORT = `
     else stream.pipeline(socket, net.connect(8081, '127.0.0.1'), socket, () => {});
   }).listen(8080, '127.0.0.1');`;
 
-function stepsFrom(first: string, count: number) {
-  const steps = scriptOf(PAGE);
-  return steps
-    .slice(steps.findIndex((step) => ('name' in step ? step.name : step.text).startsWith(first)))
-    .slice(0, count);
+/** A host with the guide's bridge and scripts. Its guests stay paused, unless `qemuFlags` is empty. */
+async function makeHost(t: TestContext, qemuFlags = '-S'): Promise<Host> {
+  const host = await Host.make(['iptables']);
+  t.after(() => host.machine.stop());
+  await installQemu(host, qemuFlags);
+  copyShellExample(host.machine.folder);
+  return host;
 }
 
-describe(PAGE, { skip: missingQemu() || missingTools({ iptables: 'iptables', jq: 'jq' }) }, () => {
+async function addBridge(host: Host): Promise<void> {
+  await host.run(shellBlocks(PAGE, '## 3. Boot the guest')[0].join('\n'));
+}
+
+/** Runs lines of shell, which must fail, and resolves with their standard error. */
+async function failure(host: Host, lines: string): Promise<string> {
+  const { code, stdout, stderr } = await host.machine.run(lines);
+  assert.notEqual(code, 0, stdout + stderr);
+  return stderr;
+}
+
+/** Returns a line with the ID, address, MAC, and host of each allocation. */
+const poolOf = (host: Host) =>
+  host.run(`curl -sS localhost:8080/api/v1/allocations | jq -r '.[] | [.vm_id, .ip, .mac, .host] | join(" ")' | sort`);
+
+async function loseData(host: Host): Promise<void> {
+  await host.crash();
+  await host.run('rm -r ippool-data');
+  await host.serve('ippool serve');
+}
+
+const skip = missingQemu() || missingTools({ iptables: 'iptables', jq: 'jq' });
+
+describe(PAGE, { skip }, () => {
   it('the sidecar guide boots a QEMU guest with its address, releases it, and cleans up after a crash', async (t) => {
-    const host = await Host.make(['iptables']);
-    t.after(() => host.machine.stop());
-    await installQemu(host);
+    const host = await makeHost(t, '');
     const [serve = ''] = /^ippool serve .*/m.exec(unwrappedText(PAGE)) ?? [];
     await host.serve(serve);
+    await followOn(host.machine, scriptOf(PAGE));
+    assert.equal(await poolOf(host), '');
 
-    // An emulated guest needs these flags to boot reliably on a busy machine.
-    const script = scriptOf(PAGE).map((step) =>
-      'name' in step ? { ...step, content: step.content.replace('quiet', KERNEL_FLAGS) } : step,
-    );
-    await followOn(host.machine, script);
-
-    // Two of the script's three VMs have leaked. `other` has the host name that vm-run.sh and the hooks send.
-    await host.run(`for vm in db1 db2 db3; do ippool allocate --vm $vm --host script-$(uname -n); done
+    // Two of the script's four VMs have leaked, and two have no readable response. `other` has the host name that the hooks send.
+    await host.run(`for vm in db1 db2 db3 db4; do ippool allocate --vm $vm --host $(cat vms/.host); done
       ippool allocate --vm other --host $(uname -n)
-      mkdir vms/db1`);
-    assert.match(await host.run('sh clean-up.sh && sh clean-up.sh'), /^(?:\{.*?"checked":3,.*?"released":0,.*?\}){2}$/);
+      mkdir vms/db1 vms/db2; echo '{"vm_id":' > vms/db2/allocation.json`);
+    assert.equal(await host.run('./clean-up.sh 2>&1; ./clean-up.sh 2>&1'), '');
     await host.crash();
     await host.serve(serve);
     await host.run("sed -i 's/complete: true/&, grace_seconds: 0/' clean-up.sh");
-    assert.match(await host.run('sh clean-up.sh'), /"released":2,/);
+    assert.match(await host.run('./clean-up.sh'), /^Released \S+ of db3\nReleased \S+ of db4\n$/);
 
-    assert.equal((await host.machine.run('rm -r vms; sh clean-up.sh')).code, 2);
+    assert.match(await failure(host, 'mv vms unmounted; mkdir vms; ./clean-up.sh'), /vms\/\.host is missing/);
     const marked = "ippool list --json | jq -r '.[] | .vm_id + .missing_since' | sort";
-    assert.equal(await host.run(marked), 'db1\nother\n');
-    await host.run('mkdir vms; sh clean-up.sh; sh clean-up.sh');
+    assert.equal(await host.run(marked), 'db1\ndb2\nother\n');
+    await host.run('mv unmounted/.host vms; ./clean-up.sh; ./clean-up.sh');
     assert.equal(await host.run(marked), 'other\n');
   });
 
-  it("on a full pool, the sidecar guide's script fails after one request, and names a remedy that works", async (t) => {
-    const host = await Host.make(['iptables']);
-    t.after(() => host.machine.stop());
-    await installQemu(host, '-S');
-    await followOn(host.machine, stepsFrom('ip link add', 4));
+  it('on a full pool, start-vm.sh fails after one request, and names a remedy that works', async (t) => {
+    const host = await makeHost(t);
+    await addBridge(host);
     await host.serve('ippool serve --network 172.16.0.0/30 --gateway 172.16.0.1');
     await host.run('ippool allocate --vm first');
 
-    const { code, stderr } = await host.machine.run('sh -x start-vm.sh web1');
-    assert.deepEqual([code, stderr.match(/^\++ curl /gm)?.length], [1, 1], stderr);
-    assert.equal((await host.machine.run('test -e vms/web1')).code, 1);
+    const stderr = await failure(host, 'sh -x start-vm.sh web1');
+    assert.equal(stderr.match(/\+ curl /g)?.length, 1, stderr);
+    await failure(host, 'test -e vms/web1');
     const [, remedy] = /^The pool is full\..*: (ippool .*)$/m.exec(stderr) ?? assert.fail(stderr);
-    await host.run(`${remedy.replace('CIDR', '172.16.0.0/24')}; sh start-vm.sh web1; kill -9 $(cat vms/web1/pid)`);
+    await host.run(`${remedy.replace('CIDR', '172.16.0.0/24')}; ./start-vm.sh web1`);
   });
 
-  it("the sidecar guide's scripts work despite connection resets, an http_proxy variable, another working folder, and a killed VM", async (t) => {
-    const host = await Host.make(['iptables']);
-    t.after(() => host.machine.stop());
-    await installQemu(host, '-S');
-    await followOn(host.machine, stepsFrom('ip link add', 4));
-
+  it('the scripts work despite connection resets, an http_proxy variable, another working folder, and a killed VM', async (t) => {
+    const host = await makeHost(t);
+    await addBridge(host);
     await host.machine.start(`ippool serve --port 8081`, 'ippool.log');
     await host.machine.until('curl -sf localhost:8081/readyz');
     await host.machine.start(`node -e ${quoted(PUBLISHED_PORT)}`, 'port.log');
     await host.machine.until('ss -ltn | grep :8080');
-    await host.run('http_proxy=http://127.0.0.1:9 sh start-vm.sh web1');
-    const [{ host: name }] = JSON.parse(await host.run('curl -s localhost:8081/api/v1/allocations'));
-    assert.equal(`${name}\n`, await host.run('echo script-$(uname -n)'));
+    await host.run('http_proxy=http://127.0.0.1:9 ./start-vm.sh web1');
 
-    const refused = await host.machine.run('sh start-vm.sh "web 2"');
-    assert.match(refused.stderr, /vm_id is invalid/);
-    assert.equal(refused.code, 1);
+    assert.match(await failure(host, './start-vm.sh "web 2"'), /vm_id is invalid/);
+    assert.match(await failure(host, './start-vm.sh web1'), /already running/);
+    assert.match(await failure(host, './delete-vm.sh ""'), /not the ID of a VM/);
+    assert.match(await failure(host, './delete-vm.sh web2'), /no VM web2/);
 
-    // The clean-up must see a VM that was started from another folder.
-    await host.run('top=$PWD; mkdir other; cp vmlinuz initrd.cpio other; cd other; sh "$top/start-vm.sh" web3');
-    await followOn(host.machine, stepsFrom('clean-up.sh', 1));
-    assert.match(await host.run('sh clean-up.sh'), /"checked":2,"missing":\[\]/);
+    await host.run('mkdir other; cd other; ../start-vm.sh "{web3}"; ../clean-up.sh');
+    assert.equal(
+      await host.run('ls vms | sort; curl -sS "localhost:8080/api/v1/allocations?missing=true"'),
+      'web1\n{web3}\n[]',
+    );
 
-    await host.run('kill -9 $(cat vms/web1/pid vms/web3/pid)');
-    await followOn(host.machine, stepsFrom('pid=', 3));
+    // From here on, the server requires a token.
+    const [token] = /ipp_\S+/.exec(
+      await host.run('ippool token create admin --role admin --server http://127.0.0.1:8081'),
+    )!;
+    assert.match(await failure(host, './clean-up.sh'), /token/);
+    await host.run(`export IPPOOL_TOKEN=${token} IPPOOL_URL=http://127.0.0.1:8081/
+      kill -9 $(cat vms/web1/pid); ./delete-vm.sh web1; ./delete-vm.sh "{web3}"
+      [ "$(curl -sS --oauth2-bearer $IPPOOL_TOKEN localhost:8081/api/v1/allocations)" = '[]' ]`);
+  });
+
+  it('a copy of the scripts refuses a VM of another host until it takes it over, and a renamed host keeps its VMs', async (t) => {
+    const host = await makeHost(t);
+    await addBridge(host);
+    await host.serve('ippool serve');
+    await host.run('mkdir hv2; cp *.sh vmlinuz initrd.cpio hv2; ./start-vm.sh web1');
+    const before = await poolOf(host);
+    assert.match(await failure(host, 'hv2/start-vm.sh web1'), /web1 runs on host .*--take-over/);
+
+    const stop = async () => {
+      await host.run('kill $(cat vms/web1/pid)');
+      await host.machine.until('! ip link | grep tap02');
+    };
+    await stop();
+    host.install('uname', `sh -c '[ "$1" != -n ] || exec echo new-container; exec /usr/bin/uname "$@"' uname`);
+    await host.run('./start-vm.sh web1');
+    assert.equal(await poolOf(host), before);
+
+    await stop();
+    assert.match(await host.run('hv2/start-vm.sh web1 --take-over; ./delete-vm.sh web1'), /keeps its address/);
+    assert.equal(await poolOf(host), before.replace(/\S+\n/, await host.run('cat hv2/vms/.host')));
+  });
+
+  it('after a loss of data, clean-up.sh brings the addresses back, and fails for as long as two VMs share one', async (t) => {
+    const host = await makeHost(t);
+    await addBridge(host);
+    await host.serve('ippool serve');
+    await host.run('for vm in web1 web2 web3; do ./start-vm.sh $vm; done; kill $(cat vms/web3/pid)');
+    const before = await poolOf(host);
+
+    await loseData(host);
+    await host.run('./start-vm.sh web3');
+    assert.match(await host.run('./clean-up.sh'), /^Restored \S+ of web1\nRestored \S+ of web2\n$/);
+    assert.equal(await poolOf(host), before);
+
+    await loseData(host);
+    await host.run('ippool allocate --vm early');
+    assert.match(await failure(host, './clean-up.sh'), /^(?=.*web1)(?=.*early).*172\.16\.0\.2/);
+    assert.match(await failure(host, './clean-up.sh'), /Stop web1, and start it/);
+    await host.run('pid=$(cat vms/web1/pid); kill $pid; while grep -qs qemu /proc/$pid/cmdline; do sleep 0.1; done');
+    assert.match(await host.run('./start-vm.sh web1; ./clean-up.sh'), /ip=172\.16\.0\.5:/);
+
+    await host.crash();
+    await host.serve('ippool serve --data other-data --network 10.9.0.0/24');
+    assert.match(await failure(host, './clean-up.sh'), /^Cannot restore 172\.16\.0\.5 of web1: /m);
+  });
+
+  it("the backup guide's line for a single VM records its MAC, and lets its host's list release it", async (t) => {
+    const host = await makeHost(t);
+    await host.serve('ippool serve');
+    await host.run(shellBlocks('docs/operate/backup.md', '## After a restore')[0].join('\n'));
+    assert.equal(await poolOf(host), 'vm-4711 172.16.0.7 52:54:00:12:34:56 hv1\n');
+    await host.run(`mkdir vms; echo hv1 > vms/.host; sed -i 's/complete: true/&, grace_seconds: 0/' clean-up.sh
+      ./clean-up.sh; ./clean-up.sh`);
+    assert.equal(await poolOf(host), '');
+  });
+});
+
+describe('examples/typescript under QEMU', { skip }, () => {
+  it('the orchestrator boots a guest with its address, brings the address back after a loss of data, and releases it', async (t) => {
+    const host = await makeHost(t, '');
+    const { folder } = host.machine;
+    await addBridge(host);
+    cpSync(join(ROOT, 'examples/typescript'), folder, { recursive: true });
+    writeFileSync(join(folder, 'vmm.ts'), pageText('examples/typescript/vmm.ts').replace('quiet', KERNEL_FLAGS));
+    writeFileSync(join(folder, 'package.json'), '{"type":"module"}');
+    mkdirSync(join(folder, 'node_modules'));
+    symlinkSync(ROOT, join(folder, 'node_modules/ippool'));
+    const main = `node --import ${quoted(import.meta.resolve('tsx'))} main.ts`;
+    await host.serve('ippool serve');
+
+    const id = (await host.run(`${main} create`)).trim();
+    await host.machine.until('ping -c 1 -W 2 172.16.0.2');
+    assert.match(await failure(host, `${main} start ${id}`), /already running/);
+    const before = await poolOf(host);
+
+    await loseData(host);
+    await host.machine.start(`${main} watch`, 'watch.log');
+    await host.machine.until(`grep 'Restored 172.16.0.2 of ${id}' watch.log`);
+    assert.equal(await poolOf(host), before);
+
+    await host.run(`${main} destroy ${id}; ! ip link | grep tap02`);
+    assert.equal((await poolOf(host)) + (await host.run('ls vms')), '');
   });
 });
 

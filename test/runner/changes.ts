@@ -15,6 +15,7 @@ const ALSO_TESTED_IN: Readonly<Record<string, readonly string[]>> = {
   '.github/': ['runner'],
   'config/': ['config-files', ...HYPERVISORS],
   'docs/': ['docs', ...HYPERVISORS],
+  'examples/': ['docs', 'real-host/docker'],
   'scripts/': ['setup', 'package', 'container', 'check'],
   'site/': ['docs'],
   'src/features/hypervisors/agent/': ['features/hypervisors/dnsmasq', ...HYPERVISORS],

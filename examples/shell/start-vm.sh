@@ -1,0 +1,51 @@
+#!/bin/sh
+# Allocates an address for a new or stopped VM, and boots it with QEMU on br0.
+# With --take-over, the VM may be one that has stopped on another host.
+set -eu
+cd "$(dirname "$0")"
+# shellcheck source-path=SCRIPTDIR
+. ./common.sh
+
+case $#:${2:-} in
+  1:) take_over=false ;;
+  2:--take-over) take_over=true ;;
+  *) fail 'Usage: start-vm.sh ID [--take-over]' ;;
+esac
+vm=$1
+check_id "$vm"
+if is_running "$vm"; then fail "$vm is already running."; fi
+create_host_name
+host=$(host_name)
+saved=vms/$vm/allocation.json
+
+# QEMU gives every guest the same MAC, so ask for a unique one. Also ask for the
+# VM's last address, in case ippool has lost it.
+last_ip=$(jq -r .ip "$saved" 2>/dev/null) || last_ip=''
+body=$(jq -n --arg vm "$vm" --arg host "$host" --arg ip "$last_ip" \
+  --argjson take_over "$take_over" '{vm_id: $vm, host: $host, mac: "auto",
+    take_over: $take_over} + if $ip == "" then {} else {ip: $ip} end')
+request POST ip/allocate "$body" || case $code in
+  host_mismatch) fail "$(from_reply .error) (start-vm.sh $vm --take-over)" ;;
+  pool_exhausted)
+    fail 'The pool is full. Delete VMs that you no longer need, or grow it:' \
+      'ippool network resize default --cidr CIDR'
+    ;;
+  *) fail "$(from_reply .error)" ;;
+esac
+from_reply '.warnings[]?' >&2
+mac=$(from_reply .mac)
+
+# Save the response before the boot, so that the list has every running VM.
+mkdir -p "vms/$vm"
+from_reply tojson >"$saved.new"
+sync "$saved.new"
+mv "$saved.new" "$saved"
+
+request GET "vms/$vm/config?format=kernel-ip" || fail "$(from_reply .error)"
+network=$reply
+tap=tap$(echo "$mac" | tr -d :)
+qemu-system-x86_64 -daemonize -display none -m 512 -pidfile "vms/$vm/pid" \
+  -kernel vmlinuz -initrd initrd.cpio -append "quiet $network" \
+  -nic "tap,ifname=$tap,script=no,downscript=no,model=virtio-net-pci,mac=$mac"
+ip link set "$tap" master br0 up
+echo "Started $vm with $network"

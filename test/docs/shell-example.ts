@@ -1,0 +1,10 @@
+import { cpSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { pageText } from '../support/page.ts';
+import { KERNEL_FLAGS } from '../support/programs/guest.ts';
+
+/** Copies the scripts of examples/shell into a folder. An emulated guest needs further flags to boot reliably on a busy machine. */
+export function copyShellExample(folder: string): void {
+  cpSync(new URL('../../examples/shell', import.meta.url), folder, { recursive: true });
+  writeFileSync(join(folder, 'start-vm.sh'), pageText('examples/shell/start-vm.sh').replace('quiet', KERNEL_FLAGS));
+}
