@@ -99,7 +99,7 @@ describe(PAGE, { skip: missingHypervisor() }, () => {
 
     await host.run(lose);
     await assertFails(host, 'ippool setup server --restore /var/lib/ippool-backups', /lacks the CA.*--force/);
-    await host.run('ippool setup server --restore ippool-copies');
+    await host.run(blocksFrom('docs/operate/backup.md', 'Restore under systemd')[1]!);
     assert.notEqual(await allocate('vm-2'), first);
 
     await host.run(`${lose}; ippool setup server --start-empty`);
