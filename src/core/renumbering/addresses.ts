@@ -1,9 +1,10 @@
 import { type Allocation, ownerOf } from '../pool/allocation/allocation.ts';
 import { decideAllocate } from '../pool/decide/allocate.ts';
+import { notesOf } from '../pool/allocation/notes.ts';
 import { VM_EXISTS } from '../pool/allocation/leak-mark.ts';
 import { decideRelease } from '../pool/decide/release.ts';
 import { decideUpdate, updateOf } from '../pool/decide/update.ts';
-import type { IpUpdated, Origin, PoolEvent } from '../pool/events/events.ts';
+import type { Attributes, IpUpdated, Origin, PoolEvent } from '../pool/events/events.ts';
 import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
 import type { Network } from '../pool/network/network.ts';
 import { strategyIn } from '../pool/space/network-pools.ts';
@@ -98,15 +99,35 @@ export function decideReleaseTwin(
   ];
 }
 
-/** Repeats a renewal or a migration for the VM's other address, which would otherwise expire or stay with the previous host. */
+/**
+ * Repeats a renewal, a migration, or an edit of the notes for the VM's other address. That address would otherwise expire, stay with the
+ * previous host, or lack the edit when the renumbering ends.
+ */
 export function decideMirror(network: Network, event: IpUpdated, other: Network, origin: Origin): PoolEvent[] {
   const before = network.byOwner(event);
   const twin = before && findTwin(other, { network, allocation: before });
   if (!twin) return [];
   const changed = SHARED.filter((name) => event[name] !== before.attributes[name]);
-  const spec = Object.fromEntries(changed.map((name) => [name, event[name] ?? null]));
+  const [was, now] = [writtenOn(before.attributes), writtenOn(event)];
+  const spec = {
+    ...Object.fromEntries(changed.map((name) => [name, event[name] ?? null])),
+    ...changedFields(was, now),
+    meta: changedFields(was.meta, now.meta),
+  };
   const isBack = before.attributes.missing_since !== undefined && event.missing_since === undefined;
   return decideUpdate(other, twin, isBack ? { ...spec, ...VM_EXISTS } : spec, origin);
+}
+
+function writtenOn(attributes: Attributes) {
+  const notes = notesOf(attributes);
+  const { aliases = null, ptr = null } = attributes.meta ?? {};
+  return { ...notes, meta: { ...notes.meta, aliases, ptr } };
+}
+
+function changedFields<Fields extends object>(was: Fields, now: Fields): Partial<Fields> {
+  const isChanged = ([name, value]: [string, unknown]) =>
+    JSON.stringify(value) !== JSON.stringify(Reflect.get(was, name));
+  return Object.fromEntries(Object.entries(now).filter(isChanged)) as Partial<Fields>;
 }
 
 /**

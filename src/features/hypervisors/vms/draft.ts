@@ -8,6 +8,7 @@ import { leaseWithin } from '../../../core/pool/decide/lease.ts';
 import { decideRelease } from '../../../core/pool/decide/release.ts';
 import { type AttributesSpec, decideUpdate } from '../../../core/pool/decide/update.ts';
 import { instanceOf } from '../../../core/pool/allocation/declaration.ts';
+import { notesOf } from '../../../core/pool/allocation/notes.ts';
 import { hasStarted } from '../../../core/pool/allocation/epoch.ts';
 import { VM_EXISTS } from '../../../core/pool/allocation/leak-mark.ts';
 import type { Attributes, Origin, Owner, PoolEvent } from '../../../core/pool/events/events.ts';
@@ -25,6 +26,7 @@ import type { LocatedAllocation } from '../../../core/pool/allocation/located-al
 import type { Declaration } from './declaration.ts';
 import { inheritedNames, sharesNames } from './names.ts';
 import type { VmPlacement } from './placement.ts';
+import { inheritanceOf } from './predecessors.ts';
 import { isPrimarySlot, losesPrimary } from './primary.ts';
 import type { GivenUpAddress, Replaced, ReplacementAddress } from './replacer.ts';
 import { claimIn, type Slot } from './slots.ts';
@@ -153,9 +155,26 @@ export class DeclarationDraft {
     }
     const claimed = claimIn(network, nic);
     if (claimed) return this.#claim({ network, allocation: claimed }, spec.owner, spec.attributes);
-    const [event] = this.#add(decideAllocate(pool, network, spec, strategy, origin, this.#core.strangers));
+    const attributes = this.#withInheritance(slot, spec.attributes);
+    const [event] = this.#add(
+      decideAllocate(pool, network, { ...spec, attributes }, strategy, origin, this.#core.strangers),
+    );
     if (event?.type !== 'ip_allocated') throw new PoolError('internal', 'An empty slot has an allocation');
     return newAllocationOf(this.#core, network, spec, event);
+  }
+
+  /** Adds what people have written about the NIC's previous address, unless the declaration changes it. */
+  #withInheritance(slot: Slot, attributes: AttributesSpec): AttributesSpec {
+    const { declaration, before, slots } = this.#options;
+    const old = inheritanceOf(slot, slots, this);
+    if (!old) return attributes;
+    const notes = notesOf(old);
+    const { description = notes.description } = attributes;
+    const inherited = { ...attributes, description, tags: notes.tags, meta: { ...attributes.meta, ...notes.meta } };
+    const isRenamed = declaration.hostname !== undefined && !declaration.link;
+    if (isRenamed || sharesNames(old, before.hostname)) return inherited;
+    const { aliases, ptr } = old.meta ?? {};
+    return { ...inherited, hostname: old.hostname, meta: { ...inherited.meta, aliases, ptr } };
   }
 
   /** Gives an allocation without an owner to the VM. The allocation keeps the names and the labels that a user has entered. */

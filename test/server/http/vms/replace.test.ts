@@ -1,5 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { userLabelsOf } from '../../../../src/core/own-labels.ts';
+import { nicOf, startSite as startHostSite } from '../../../features/hypervisors/hosts/site.ts';
+import { startRenumberable } from '../../../support/renumbering.ts';
 import { ipsOf, MAC, nic, OTHER_MAC, startVmSite } from './site.ts';
 
 const [OLD, NEW] = ['10.1.0.2', '10.1.0.50'];
@@ -202,5 +205,80 @@ describe('replacing an address', () => {
     const before = stored();
     const moved = await declare('web', [nic('eth0', { networks: ['wan'], ips: ['10.2.0.7'] })], { replace: true });
     assert.deepEqual([ipsOf(moved), stored(), await reserved()], [{ eth0: ['10.2.0.7'] }, before, [OLD, NEW]]);
+  });
+});
+
+describe('a NIC that moves to another network', () => {
+  const NOTES = { description: 'Shop', tags: ['web'], role: 'app', labels: { env: 'prod' } };
+
+  async function startDeclared(nics: object[]) {
+    const site = await startVmSite();
+    await site.add('fd00:2::/64', { name: 'wan6' });
+    await site.declare('m1', nics, { hostname: 'm1', aliases: ['www'] });
+    const allocationIn = async (network: string) =>
+      (await site.get(`/allocations?vm_id=m1&network=${network}`)).body[0];
+    const edit = async (network: string, change: object) =>
+      assert.equal((await site.patch(`/allocations/${(await allocationIn(network)).id}`, change)).status, 200);
+    const notesIn = async (network: string) => {
+      const { description, tags, role, labels } = await allocationIn(network);
+      return { description, tags, role, labels: userLabelsOf({ labels }) };
+    };
+    return { ...site, allocationIn, edit, notesIn };
+  }
+  const BLANK = { description: '', tags: [], role: undefined, labels: {} };
+
+  it('keeps its labels, tags, description, and aliases, until its address is released', async () => {
+    const { declare, edit, notesIn, allocationIn, remove } = await startDeclared([nic('eth0')]);
+    await edit('lan', NOTES);
+    await declare('m1', [nic('eth0', { networks: ['wan'] })]);
+    assert.deepEqual([await notesIn('wan'), (await allocationIn('wan')).aliases], [NOTES, ['www']]);
+    await declare('m1', [nic('eth0', { networks: ['lan6'] })], { description: null });
+    assert.deepEqual(await notesIn('lan6'), { ...NOTES, description: '' });
+    await remove('/vms/m1');
+    await declare('m1', [nic('eth0', { networks: ['lan6'] })]);
+    assert.deepEqual(await notesIn('lan6'), BLANK);
+  });
+
+  it('passes the notes of each address to the new address of its family, and none to another NIC', async () => {
+    const { declare, edit, notesIn } = await startDeclared([nic('eth0', { networks: ['lan', 'lan6'] })]);
+    await edit('lan', NOTES);
+    await edit('lan6', { description: 'Six', purpose: 'test' });
+    await declare('m1', [nic('eth1'), nic('eth0', { networks: ['wan6', 'wan'] })]);
+    assert.deepEqual(await notesIn('wan'), NOTES);
+    assert.deepEqual(await notesIn('wan6'), { ...BLANK, description: 'Six' });
+    assert.deepEqual(await notesIn('lan'), BLANK);
+    await declare('m1', [nic('eth0', { networks: ['lan6'] })]);
+    assert.deepEqual(await notesIn('lan6'), { ...NOTES, description: 'Six' });
+  });
+
+  it('is recognized by its MAC under another name, and keeps a host name of its own', async () => {
+    const second = (name: string, network: string) => nic(name, { networks: [network], mac: MAC });
+    const { declare, edit, notesIn, allocationIn } = await startDeclared([nic('eth0'), second('eth1', 'wan')]);
+    await edit('wan', { ...NOTES, hostname: 'm1-backup', aliases: ['backup'] });
+    await declare('m1', [nic('eth0'), second('backup', 'wan6')]);
+    const { hostname, aliases } = await allocationIn('wan6');
+    assert.deepEqual([await notesIn('wan6'), hostname, aliases], [NOTES, 'm1-backup', ['backup']]);
+  });
+
+  it('keeps its notes if its agent reports it on another bridge', async (t) => {
+    const { admin, register } = await startHostSite(t);
+    await admin.networks.add({ name: 'dmz', cidr: '10.8.0.0/24', unique_mac: true });
+    const agent = await register(1, { networks: ['lan', 'dmz'] });
+    await agent.declare(1);
+    await admin.allocations.update((await admin.allocations.page({})).rows[0].id, NOTES);
+    await agent.declare(1, { nics: [nicOf(1, 'dmz')] });
+    const [{ description, labels }] = (await admin.allocations.page({ network: 'dmz' })).rows;
+    assert.deepEqual([description, labels.env], ['Shop', 'prod']);
+  });
+
+  it('keeps the notes that are written during a renumbering', async () => {
+    const { begin, work, confirm, get, patch } = await startRenumberable();
+    await begin();
+    await work();
+    const [{ id, vm_id }] = (await get('/allocations?network=default')).body;
+    await patch(`/allocations/${id}`, { ...NOTES, aliases: ['www'] });
+    await confirm(vm_id);
+    const [{ description, tags, role, labels, aliases }] = (await get(`/allocations?network=new&vm_id=${vm_id}`)).body;
+    assert.deepEqual({ description, tags, role, labels, aliases }, { ...NOTES, aliases: ['www'] });
   });
 });
