@@ -113,3 +113,27 @@ describe('ippool list -o wide', () => {
     assert.doesNotMatch(await output('list'), /hv1/);
   });
 });
+
+describe('a host name on a terminal', () => {
+  const onTerminal = (...args: string[]) => ippool([...args, '--server', server.url], { columns: 200 });
+
+  it('is refused as the ID of a new VM, and shows the living VM rather than a deleted one with that ID', async () => {
+    await declare('id-web3', 'web3');
+    const ip = (await json<Vm>('vm', 'show', 'id-web3')).nics[0]!.addresses[0]!.ip;
+    const { code, stderr } = await onTerminal('vm', 'set', 'web3', '--network', 'default');
+    assert.equal(code, 2);
+    assert.match(stderr, /web3 is the host name of VM id-web3\. .* run: ippool vm set id-web3 .*--dry-run/);
+    assert.deepEqual(await owners('list', '--vm', 'web3'), ['id-web3']);
+
+    assert.equal((await run('vm', 'set', 'web3', '--network', 'default')).code, 0, 'a script may use any ID');
+    assert.equal((await onTerminal('vm', 'set', 'web3', '--network', 'default')).code, 0, 'the VM exists now');
+    await run('vm', 'delete', 'web3');
+    for (const command of ['get', 'vm show', 'list --vm']) {
+      const words = [...command.split(' '), 'web3'];
+      const shown = await onTerminal(...words);
+      assert.ok(shown.stdout.includes(ip), command);
+      assert.doesNotMatch(shown.stderr, /was taken as the ID/, command);
+      assert.ok(!(await run(...words)).stdout.includes(ip), command);
+    }
+  });
+});

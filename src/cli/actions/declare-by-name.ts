@@ -3,7 +3,7 @@ import type { DeclaredVm } from '../../client/client.ts';
 import { PoolError } from '../../base/errors.ts';
 import { commandLine } from '../advice/command-line.ts';
 import type { Context } from '../command.ts';
-import { hostNameFact } from '../find/find-vm.ts';
+import { exists, hostNameFact, idsNamed } from '../find/find-vm.ts';
 import { canAsk, confirm } from '../input/confirm.ts';
 import { printable } from '../output/printable.ts';
 
@@ -25,4 +25,15 @@ export async function confirmOmittedNics({ input, out }: Context, { vm_id, relea
   }
   out.note(printable(`${fact}.`));
   if (!(await confirm(out, 'Continue?'))) throw new PoolError('usage', `Nothing was changed. ${advice}`);
+}
+
+/** Refuses to declare a new VM whose ID is the host name of another, which the user has probably meant. */
+export async function refuseNameOfVm({ input, client }: Context, text: string): Promise<void> {
+  const [service, vrf] = [await client(), input.text('vrf')];
+  const ids = await idsNamed(service, text, vrf);
+  if (ids.length === 0 || (await exists(service, text, vrf))) return;
+  const [id = 'ID'] = ids.length === 1 ? ids : [];
+  const line = commandLine('vm set', { operands: [id], flags: { ...input.flags, 'dry-run': true } });
+  const remedy = `A new VM needs another ID. To see what this command would do to the existing VM, run: ${line}`;
+  throw new PoolError('usage', `${hostNameFact(text, ids)}. ${remedy}`, { field: '<vm>' });
 }

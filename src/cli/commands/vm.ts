@@ -3,12 +3,12 @@ import type { DeclaredVm } from '../../client/client.ts';
 import { ApiError } from '../../client/errors.ts';
 import { PoolError } from '../../base/errors.ts';
 import { type Command, type Context, NETWORK_FLAG } from '../command.ts';
-import { confirmOmittedNics } from '../actions/declare-by-name.ts';
+import { confirmOmittedNics, refuseNameOfVm } from '../actions/declare-by-name.ts';
 import { confirmByName } from '../actions/release-by-name.ts';
 import { commandLine, didYouMeanLines, lineInVrf } from '../advice/command-line.ts';
 import { warnOfRouterAddresses } from '../advice/router-address.ts';
 import { exitCodeOf } from '../exit.ts';
-import { formerVmIdOf, ownVmIdOf, shownVmIdOf, vmIdOf } from '../find/find-vm.ts';
+import { formerVmIdOf, isOnTerminal, ownVmIdOf, shownVmIdOf, vmIdToShow, vmIdOf } from '../find/find-vm.ts';
 import { NAME_FLAGS, readNameFlags } from '../flags/metadata.ts';
 import { nicsOf } from '../flags/nic-flags.ts';
 import { sortColumnsOf, viewFlags } from '../output/view.ts';
@@ -93,6 +93,7 @@ async function declare(context: Context): Promise<DeclaredVm> {
   });
   const nics = nicsOf(input);
   const [service, options, { operand = '' }] = [await client(), optionsOf(input), input];
+  if (!request.replace && isOnTerminal(context)) await refuseNameOfVm(context, operand);
   const id = request.replace ? await ownVmIdOf(service, operand, options.vrf) : operand;
   // Check that the VM exists. Otherwise, a misspelled name would create a second VM.
   if (request.replace) await service.vms.get(id, { vrf: options.vrf });
@@ -233,7 +234,7 @@ const vmShow: Command = {
   run: async (context) => {
     const { input, out, client } = context;
     const [service, vrf, { operand: text = '' }] = [await client(), input.text('vrf'), input];
-    const vm = await service.vms.get(await shownVmIdOf(service, text, vrf), { vrf }).catch(async (error: unknown) => {
+    const vm = await service.vms.get(await vmIdToShow(context, text), { vrf }).catch(async (error: unknown) => {
       const { withLineFor } = await import('../advice/mistaken-operand.ts');
       throw await withLineFor(context, error, { address: lineInVrf(input, 'address', text) });
     });

@@ -95,6 +95,18 @@ export async function livingNamesakeOf(client: Client, text: string, vrf?: strin
   return (await exists(client, text, vrf)) ? undefined : id;
 }
 
+/** Whether a person reads the output. A script gets no guess about which VM it means. */
+export function isOnTerminal({ out }: Pick<Context, 'out'>): boolean {
+  return out.stdout.isTTY === true && !out.isJson && !out.isNames;
+}
+
+/** Like {@link shownVmIdOf}, but on a terminal, the host name of a living VM takes precedence over the ID of a deleted one. */
+export async function vmIdToShow(context: Context, text: string): Promise<string> {
+  const [client, vrf] = [await context.client(), context.input.text('vrf')];
+  const id = await shownVmIdOf(client, text, vrf);
+  return id === text && isOnTerminal(context) ? ((await livingNamesakeOf(client, text, vrf)) ?? text) : id;
+}
+
 /** Like {@link shownVmIdOf}, but falls back to a deleted VM with that name. */
 export async function anyVmIdOf(client: Client, text: string, vrf?: string): Promise<string> {
   const id = await shownVmIdOf(client, text, vrf);
@@ -117,12 +129,14 @@ export async function isVm(client: Client, text: string, vrf?: string): Promise<
  * With `-o name`, only an ID matches: that output feeds commands such as `release`, which must not affect another VM.
  */
 export async function vmFilterOf(
-  { input, out, client }: Context,
-  find = shownVmIdOf,
-  text = input.text('vm'),
+  context: Context,
+  find?: typeof shownVmIdOf,
+  text = context.input.text('vm'),
 ): Promise<string | undefined> {
   if (text === undefined) return undefined;
-  const id = await find(await client(), text, input.text('vrf')).catch((error: unknown) => {
+  const { input, out, client } = context;
+  const found = find ? find(await client(), text, input.text('vrf')) : vmIdToShow(context, text);
+  const id = await found.catch((error: unknown) => {
     if (!(error instanceof PoolError) || error.code !== 'allocation_not_found') throw error;
     out.warn(error.message);
     return text;

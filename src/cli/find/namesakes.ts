@@ -5,7 +5,7 @@ import { additionalNicName } from '../../core/pool/owner/nic-name.ts';
 import { isUuid } from '../../core/pool/owner/uuid.ts';
 import { commandLine, connectionFlagsOf, lineInVrf } from '../advice/command-line.ts';
 import { type Command, type Context } from '../command.ts';
-import { hostNameFact, idsNamed, livingNamesakeOf, wasId } from './find-vm.ts';
+import { hostNameFact, idsNamed, isOnTerminal, livingNamesakeOf, wasId } from './find-vm.ts';
 import type { Input } from '../parse/input.ts';
 
 /** With more IDs than this, listing all VMs once is cheaper than a search for each ID. */
@@ -17,6 +17,8 @@ const MAX_ADDRESSES = 100;
  * which would fail because the address is taken.
  */
 const GIVING: readonly string[] = ['allocate', 'allocation claim'];
+/** The commands that use `vmIdToShow`, beside `why`, which prefers a living VM in a pipe too. */
+const SHOWING: readonly string[] = ['list', 'vm show'];
 const RELEASING: readonly string[] = ['release', 'vm delete'];
 
 /**
@@ -33,7 +35,8 @@ export async function warnOfNamesakes(command: Command, { input, out }: Context,
   const areIds = typeof takesOnlyVmIds === 'function' ? takesOnlyVmIds(input) : takesOnlyVmIds;
   for (const [text, ids] of await findNamesakes(client, typed, vrf, areIds)) {
     const [id = 'ID'] = ids.length === 1 ? ids : [];
-    if (words === 'why' && (await livingNamesakeOf(client, text, vrf)) === id) {
+    const prefersLiving = words === 'why' || (SHOWING.includes(words) && isOnTerminal({ out }));
+    if (prefersLiving && (await livingNamesakeOf(client, text, vrf)) === id) {
       out.warn(`This is VM ${id}, whose host name is ${text}. A separate VM with the ID ${text} was deleted`);
       continue;
     }
