@@ -9,7 +9,7 @@
 type Labels = Readonly<Record<string, string>>;
 type Label = readonly [name: string, value: string];
 /** Stored metadata, or an allocation or network as the API shows it. */
-type Labeled = { readonly labels?: Labels | undefined } | undefined;
+export type Labeled = { readonly labels?: Labels | undefined } | undefined;
 
 interface Marks {
   /** The position of an allocation's NIC in the declaration of its VM, from 0. */
@@ -47,9 +47,14 @@ interface Marks {
 /** Changes to marks. An undefined value leaves a mark unchanged, and null removes it. */
 export type MarksChange = { readonly [Name in keyof Marks]?: Marks[Name] | null | undefined };
 
+/** Sets single labels, or removes them with null. */
+export type LabelChanges = Readonly<Record<string, string | null>>;
+
 export interface LabelsChange {
   /** Replaces the labels of users. Undefined leaves them unchanged, and null removes them all. */
   readonly labels?: Labels | null | undefined;
+  /** Applied after `labels`. The labels that it does not name stay. */
+  readonly labelChanges?: LabelChanges | undefined;
   readonly marks?: MarksChange | undefined;
 }
 
@@ -179,18 +184,28 @@ export function userLabelsOf(labeled: Labeled): Labels {
 }
 
 /** The stored labels after a change. */
-export function changeLabels(before: Labeled, { labels, marks = {} }: LabelsChange): Labels {
+export function changeLabels(before: Labeled, { labels, labelChanges, marks = {} }: LabelsChange): Labels {
   const stored: Label[] = Object.entries(before?.labels ?? {});
-  let after = labels === undefined ? stored : withRequested(stored, labels ?? {});
+  let after =
+    labels === undefined
+      ? stored
+      : withRequested(
+          stored.filter(([label]) => isMarkLabel(label)),
+          labels ?? {},
+        );
+  if (labelChanges) after = withRequested(after, labelChanges);
   for (const name of Object.keys(marks) as (keyof Marks)[]) after = withMark(after, name, marks[name]);
   return Object.fromEntries(after);
 }
 
-function withRequested(stored: readonly Label[], requested: Labels): Label[] {
-  const isNamed = (label: string) => Object.hasOwn(requested, label) || Object.hasOwn(requested, firstPartOf(label));
+function withRequested(kept: readonly Label[], requested: LabelChanges): Label[] {
+  const isNamed = (label: string) =>
+    Object.hasOwn(requested, label) || (isMarkLabel(label) && Object.hasOwn(requested, firstPartOf(label)));
   return [
-    ...stored.filter(([label]) => isMarkLabel(label) && !isNamed(label)),
-    ...Object.entries(requested).filter(([label, value]) => value !== '' || !isMarkLabel(label)),
+    ...kept.filter(([label]) => !isNamed(label)),
+    ...Object.entries(requested).flatMap(([label, value]): Label[] =>
+      value === null || (value === '' && isMarkLabel(label)) ? [] : [[label, value]],
+    ),
   ];
 }
 

@@ -191,10 +191,54 @@ describe('a first guess', () => {
       }
     });
 
-    it('keeps the labels that several commands set on a network at once', async () => {
+    it('keeps the labels that six commands set at once', async () => {
       await output('network add 10.115.0.0/24 --name shared --gateway first');
-      await Promise.all(['a', 'b', 'c'].map((key) => output(`network update shared --label ${key}=1`)));
-      assert.deepEqual(await labelsOf('network show shared'), { a: '1', b: '1', c: '1' });
+      await output('network add 10.116.0.0/16 --name block --container');
+      await output('allocate -n shared --ip 10.115.0.5 --vm busy');
+      await output('allocate -n shared --ip 10.115.0.6');
+      const keys = [...'abcdef'];
+      for (const edit of [
+        'network update shared',
+        'network update block',
+        'allocation edit busy',
+        'allocation edit 10.115.0.6',
+      ]) {
+        await Promise.all(keys.map((key) => output(`${edit} --label ${key}=1`)));
+        assert.deepEqual(Object.keys((await labelsOf(`${edit} -d Done`)) ?? {}), keys, edit);
+      }
+    });
+
+    it('a repeated allocate keeps the other labels, and --label KEY- removes one', async () => {
+      await output('allocate alder --label team=shop');
+      assert.deepEqual(await labelsOf('allocate alder --label backup=daily'), { backup: 'daily', team: 'shop' });
+      assert.deepEqual(await labelsOf('allocation edit alder --label team-,absent-,a=b-,c='), {
+        a: 'b-',
+        backup: 'daily',
+        c: '',
+      });
+      assert.deepEqual(await labelsOf('allocate alder --labels only=1'), { only: '1' });
+    });
+
+    it('--label refuses a label beyond the limit, and changes nothing', async () => {
+      const all = Array.from({ length: 32 }, (_, index) => `key${index}=x`).join();
+      await output(`allocate crowded --label ${all}`);
+      const { code, stderr } = await run('allocation edit crowded --label more=1 -d Changed');
+      assert.notEqual(code, 0);
+      assert.match(stderr, /limit of 32 labels/);
+      const { labels = {}, description } = await json<NetworkAllocation>(
+        'allocation edit crowded --label more=1,key0-',
+      );
+      assert.deepEqual([Object.keys(labels).length, description], [32, '']);
+    });
+
+    it('allocation edit changes the IPv4 and the IPv6 address of one NIC', async () => {
+      await output('network add fd00:112::/64 --name dual6 --gateway first');
+      await output('vm set dual -n lan,dual6');
+      await output('allocation edit dual --label env=prod --mac auto');
+      const [four, six] = await json<NetworkAllocation[]>('list --vm dual');
+      assert.deepEqual([four?.labels?.env, six?.labels?.env], ['prod', 'prod']);
+      assert.ok(four?.mac && four.mac === six?.mac);
+      assert.match((await run('renew dual --ttl 1d')).stderr, /several addresses/);
     });
 
     it('list --labels lists the allocations that have all of the labels', async () => {

@@ -17,6 +17,13 @@ export function parseMetadata({ kind }: MetadataField, text: string): unknown {
   return kind === 'labels' || kind === 'macs' ? Object.fromEntries(pairs) : pairs.map(([to, via]) => ({ to, via }));
 }
 
+/** Parses a list such as `team=web,old-`, in which `old-` removes a label, as in kubectl. Returns undefined for other text. */
+export function parseLabelChanges(text: string): Record<string, string | null> | undefined {
+  const items = itemsOf(text).map((item) => /^([^=]*)(?:=(.*)|-)$/s.exec(item));
+  if (!items.every((item) => item !== null)) return undefined;
+  return Object.fromEntries(items.map(([, key = '', value = null]) => [key, value]));
+}
+
 /** Formats a value so that {@link parseMetadata} can parse it again. @param between the separator of list items */
 export function formatMetadata(kind: MetadataField['kind'], value: unknown, between = ','): string {
   if (value === undefined || value === null) return '';

@@ -1,7 +1,13 @@
 import type { Static } from 'typebox';
 import * as Type from 'typebox';
 import { BULK_LIMIT, COUNT_LIMIT } from '../values/limits.ts';
-import { ALLOCATION_METADATA, GUEST_METADATA, METADATA, REQUESTED_ALLOCATION_METADATA } from './metadata.ts';
+import {
+  ALLOCATION_METADATA,
+  GUEST_METADATA,
+  LABEL_CHANGES,
+  METADATA,
+  REQUESTED_ALLOCATION_METADATA,
+} from './metadata.ts';
 import { Description, Nic, RequestedTags, TagValue, Vrf } from './networks.ts';
 import { LastSeen } from './sightings.ts';
 import {
@@ -124,6 +130,7 @@ export type Select = Static<typeof Select>;
 export const AllocationRequest = Type.Object(
   {
     ...REQUESTED,
+    label_changes: LABEL_CHANGES,
     id: Type.Optional(nullable(Type.String({ maxLength: 128 }), 'the ID of the allocation at ip, as in responses')),
     contiguous: Type.Optional(nullable(Type.Boolean(), 'true or false')),
     claim: Type.Optional(
@@ -173,6 +180,7 @@ const Unchanged = (what: string) =>
 export const AllocationChange = Type.Object(
   {
     ...ATTRIBUTES,
+    label_changes: LABEL_CHANGES,
     vm_id: Type.Optional(nullable(VmId, VM_ID_RULE)),
     nic: Type.Optional(nullable(Nic)),
     force: Type.Optional(nullable(Type.Boolean(), 'true or false; true moves an allocation from another VM')),

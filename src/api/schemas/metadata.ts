@@ -1,5 +1,5 @@
 import * as Type from 'typebox';
-import { isMarkLabel, MAX_LABELS, MAX_MARK_LABELS } from '../../core/own-labels.ts';
+import { isMarkLabel, type LabelChanges, MAX_LABELS, MAX_MARK_LABELS } from '../../core/own-labels.ts';
 import { MAX_ALIASES } from '../../base/net/host-name.ts';
 import { METADATA_FIELDS, type MetadataField, type MetadataName } from '../metadata/metadata-fields.ts';
 
@@ -27,6 +27,7 @@ type Values = { readonly [Name in MetadataName]: KindValues[Fields[Name]['kind']
 const FIELDS: readonly [string, MetadataField][] = Object.entries(METADATA_FIELDS);
 const CONTROL = '\\u0000-\\u001f\\u007f';
 const DOMAIN = { type: 'string', pattern: '^(?:(?!-)[A-Za-z0-9-]{1,63}(?<!-)(?:\\.(?!$)|$)){1,32}$' } as const;
+const LABEL_VALUE = { type: 'string', pattern: `^[^${CONTROL}]{0,255}$` } as const;
 
 const KINDS: Readonly<Record<MetadataField['kind'], (field: MetadataField) => object>> = {
   text: ({ choices }) =>
@@ -55,18 +56,17 @@ const KINDS: Readonly<Record<MetadataField['kind'], (field: MetadataField) => ob
     patternProperties: { '^.{1,64}$': { type: 'string', maxLength: 24 } },
     additionalProperties: false,
   }),
-  labels: () => ({
+  labels: () => labelsOf(LABEL_VALUE),
+};
+
+function labelsOf(value: object): object {
+  return {
     type: 'object',
     maxProperties: MAX_LABELS + MAX_MARK_LABELS,
-    patternProperties: {
-      '^[A-Za-z0-9](?:[A-Za-z0-9._/-]{0,61}[A-Za-z0-9])?$': {
-        type: 'string',
-        pattern: `^[^${CONTROL}]{0,255}$`,
-      },
-    },
+    patternProperties: { '^[A-Za-z0-9](?:[A-Za-z0-9._/-]{0,61}[A-Za-z0-9])?$': value },
     additionalProperties: false,
-  }),
-};
+  };
+}
 
 function schemaOf(field: MetadataField): Type.TSchema {
   const schema = Type.Unsafe<object>({ ...KINDS[field.kind](field), description: field.rule });
@@ -89,6 +89,14 @@ export const METADATA = Object.fromEntries(
 
 /** The schema of labels, which CloudPAM and DotMac call tags. */
 export const LABELS = Type.Unsafe<KindValues['labels']>(schemaOf(METADATA_FIELDS.labels));
+
+export const LABEL_CHANGES = Type.Optional(
+  Type.Unsafe<LabelChanges>({
+    ...labelsOf({ anyOf: [LABEL_VALUE, { type: 'null' }] }),
+    description:
+      'labels to set, or with null to remove, such as {"team":"web","old":null}; the others stay. Keys and values are as in labels',
+  }),
+);
 
 /** The fields of a network's metadata that a VM receives together with its address. */
 export const GUEST_METADATA = {

@@ -1,7 +1,7 @@
 import type { Static } from 'typebox';
 import * as Type from 'typebox';
 import { VRF_PATTERN, VRF_RULE } from '../../base/net/vrf.ts';
-import { LABELS, METADATA, REQUESTED_METADATA } from './metadata.ts';
+import { LABEL_CHANGES, LABELS, METADATA, REQUESTED_METADATA } from './metadata.ts';
 import { Pool, PoolRequests } from './pools.ts';
 import { REALIZATION, REALIZATION_REQUEST } from './realization.ts';
 import { Name, NAME_RULE, nullable, Strategy } from '../schema.ts';
@@ -184,6 +184,7 @@ export const NetworkChange = Type.Object(
       Type.Union(Kind.anyOf, { description: 'the current kind, network or container, which cannot be changed' }),
     ),
     ...SETTINGS,
+    label_changes: LABEL_CHANGES,
     keep_allocations: Type.Optional(
       Type.Boolean({ description: 'true or false; true lets allocations stay outside new ranges' }),
     ),

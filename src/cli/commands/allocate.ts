@@ -2,6 +2,7 @@ import { BULK_LIMIT, COUNT_LIMIT, WAIT_LIMIT } from '../../api/values/limits.ts'
 import { setAsideOf, termsOf } from '../../base/set-aside.ts';
 import type { AllocationRequest, Client, NetworkAllocation } from '../../client/client.ts';
 import { ApiError } from '../../client/errors.ts';
+import { showsLabelChanges, withWholeLabels } from '../../client/label-changes.ts';
 import { warnOfRouterAddresses } from '../advice/router-address.ts';
 import { allocationFactsOf, ALLOCATIONS, expandAddresses } from '../views/allocation.ts';
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
@@ -132,7 +133,11 @@ export const allocate: Command = {
     const advice = () => import('../advice/mistaken-operand.ts');
     if (vm !== undefined) await (await advice()).refuseMistakenVm(context, vm);
     const { allocations } = await client();
-    const create: Create = (terms) => allocations.create({ ...request, ...terms }, { idempotencyKey });
+    const send: Create = (body) => allocations.create(body, { idempotencyKey });
+    const create: Create = (terms) =>
+      (request.vm_id ?? idempotencyKey) === undefined
+        ? send(withWholeLabels({ ...request, ...terms }))
+        : createKeepingLabels(send, { ...request, ...terms });
     const response = await (input.on('set-aside') ? createSetAside(create) : create({})).catch(
       async (error: unknown) => {
         throw await (await advice()).withNetworkChoice(context, error);
@@ -148,6 +153,15 @@ export const allocate: Command = {
 };
 
 type Create = (terms: AllocationRequest) => ReturnType<Client['allocations']['create']>;
+
+/** Sends a request whose owner may already have labels. If an older service ignores `label_changes`, repeats it with all labels. */
+async function createKeepingLabels(send: Create, request: AllocationRequest): ReturnType<Create> {
+  const response = await send(request);
+  const all = [response].flat();
+  if (all.every((each) => showsLabelChanges(request, each))) return response;
+  const labels = Object.fromEntries(all.flatMap((each) => Object.entries(each.labels ?? {})));
+  return send(withWholeLabels(request, { labels }));
+}
 
 /** Sends `in_reservation` only after a refusal has asked for it, because that field needs a higher role and a newer service. */
 async function createSetAside(create: Create): ReturnType<Create> {

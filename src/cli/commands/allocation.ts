@@ -1,15 +1,16 @@
 import { shellWord } from '../../base/shell-quote.ts';
-import type { NetworkAllocation, Vm } from '../../client/client.ts';
+import type { AllocationChange, NetworkAllocation, Vm } from '../../client/client.ts';
+import { updateWithLabels } from '../../client/label-changes.ts';
 import { parseAddress } from '../../base/net/address.ts';
 import { isSameHost } from '../../core/pool/owner/normalize.ts';
-import { allocationFactsOf, formatSpan } from '../views/allocation.ts';
+import { allocationFactsOf, ALLOCATIONS, formatSpan } from '../views/allocation.ts';
 import { type Command, type Context, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
 import { commandLine, connectionFlagsOf, lineInVrf } from '../advice/command-line.ts';
-import { findAllocation, findByName, isUnknownName, searchAreaOf } from '../find/find-allocation.ts';
-import { exists, shownVmIdOf } from '../find/find-vm.ts';
+import { findAllocation, findByName, findOfNic, isUnknownName, searchAreaOf } from '../find/find-allocation.ts';
+import { exists, vmIdToShow } from '../find/find-vm.ts';
 import { vmFactsOf } from '../views/vm-facts.ts';
 import { defined, missingInputError } from '../parse/input.ts';
-import { addedLabelsIn, ALLOCATION_METADATA_FLAGS, metadataIn, NAME_FLAGS, readNameFlags } from '../flags/metadata.ts';
+import { ALLOCATION_METADATA_FLAGS, metadataIn, NAME_FLAGS, readNameFlags } from '../flags/metadata.ts';
 import { ATTRIBUTE_FLAGS } from './allocate.ts';
 
 // Commands for one allocation, named by its ID, its address, or the name of its owner.
@@ -55,7 +56,7 @@ export const allocationEdit: Command = {
   examples: ['allocation edit 192.168.1.7 --hostname web-1 --tags web,prod', 'allocation edit web1 -d "Shop"'],
   run: async (context) => {
     const { input, out, client } = context;
-    const change = defined({
+    const change: AllocationChange = defined({
       hostname: input.clearable('hostname'),
       mac: input.clearable('mac'),
       description: input.clearable('description'),
@@ -66,11 +67,25 @@ export const allocationEdit: Command = {
     if (Object.keys(change).length === 0) {
       throw missingInputError('what to change', `allocation edit ${shellWord(input.operand ?? '')} --hostname web-1`);
     }
-    const before = await resolve(context);
-    const allocation = await (
-      await client()
-    ).allocations.update(before.id, { ...change, ...addedLabelsIn(input, before) });
-    await out.value(allocation, `${formatSpan(allocation)} updated successfully`, allocationFactsOf(allocation));
+    const service = await client();
+    const found = await findOfNic(service, input.operand ?? '', searchAreaOf(input));
+    const edit = (one: NetworkAllocation, body: AllocationChange, method: 'update' | 'previewUpdate') =>
+      updateWithLabels(
+        body,
+        (each) => service.allocations[method](one.id, each),
+        () => service.allocations.get(one.id),
+      );
+    // A change that one address refuses must not reach the others.
+    if (found.length > 1) for (const one of found) await edit(one, change, 'previewUpdate');
+    const edited: NetworkAllocation[] = [];
+    for (const one of found) {
+      // The addresses of a NIC must share the MAC that is derived for the first.
+      const mac = change.mac === 'auto' ? edited[0]?.mac : undefined;
+      edited.push(await edit(one, { ...change, ...defined({ mac }) }, 'update'));
+    }
+    const [only] = edited;
+    if (!only || edited.length > 1) await out.list(edited, ALLOCATIONS);
+    else await out.value(only, `${formatSpan(only)} updated successfully`, allocationFactsOf(only));
     return 0;
   },
 };
@@ -93,7 +108,7 @@ export const allocationRenew: Command = {
   examples: ['allocation renew 192.168.1.7 --ttl 12h'],
   run: async (context) => {
     const ttl = context.input.seconds('ttl');
-    const { id } = await resolve(context);
+    const { id } = await findByName(await context.client(), context.input.operand ?? '', searchAreaOf(context.input));
     const allocation = await (await context.client()).allocations.renew(id, ttl === undefined ? undefined : { ttl });
     await context.out.value(
       allocation,
@@ -132,17 +147,12 @@ export const allocationClaim: Command = {
   },
 };
 
-async function resolve({ input, client }: Context): Promise<NetworkAllocation> {
-  const place = searchAreaOf(input);
-  return findByName(await client(), input.operand ?? '', place);
-}
-
 /** Finds a VM by any of its names, or with --network its allocation there. @param error why the operand is not an allocation */
 async function shownByName(context: Context, error: unknown): Promise<Vm | NetworkAllocation> {
   const { input, client } = context;
   const [service, place, { operand: text = '' }] = [await client(), searchAreaOf(input), input];
   if (!isUnknownName(error) || parseAddress(text)) throw error;
-  const id = await shownVmIdOf(service, text, place.vrf);
+  const id = await vmIdToShow(context, text);
   if (await exists(service, id, place.vrf)) {
     const vm = await service.vms.get(id, { vrf: place.vrf });
     // An address has `hostname` only if its name differs from the VM's.

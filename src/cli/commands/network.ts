@@ -3,11 +3,12 @@ import type { Network, NetworkChange } from '../../client/client.ts';
 import { commandLine, didYouMeanLines } from '../advice/command-line.ts';
 import { unprotectedRouter } from '../advice/router-address.ts';
 import { type Command, type Context, VRF_FLAG } from '../command.ts';
+import { sendLabelChanges, withWholeLabels } from '../../client/label-changes.ts';
 import { changeNetwork } from '../actions/change-network.ts';
 import type { Flag } from '../parse/flag.ts';
 import { IF_MATCH_FLAG, ifMatchHeader, shownEtag } from '../flags/etag.ts';
 import { defined, flagError, type Input, missingInputError } from '../parse/input.ts';
-import { addedLabelsIn, METADATA_FLAGS, metadataFacts, metadataIn } from '../flags/metadata.ts';
+import { METADATA_FLAGS, metadataFacts, metadataIn } from '../flags/metadata.ts';
 import { NETWORK_FLAG_GROUPS } from '../flags/network-flag-groups.ts';
 import { NETWORK_STATUS_CHOICES, STATUS_FLAGS, statusIn } from '../flags/network-status.ts';
 import { NEW_NETWORK_FLAGS, newNetworkIn, SUBNET_LENGTH_FLAG, subnetLengthIn } from '../flags/new-network.ts';
@@ -121,7 +122,7 @@ export const networkAdd: Command = {
     };
     // Refuse this here, because the service would only warn.
     if (request.expires_at && request.status !== 'reserved') throw flagError('until', 'needs --status reserved');
-    const network = await (await client()).networks.add(request);
+    const network = await (await client()).networks.add(withWholeLabels(request));
     await printChanged(out, network, `${kind ? 'Container' : 'Network'} added successfully`);
     if (!kind && !network.realization && !out.isJson && input.text('gateway') === undefined) {
       const router = unprotectedRouter(network);
@@ -209,13 +210,12 @@ export const networkUpdate: Command = {
       throw missingInputError('what to change', `network update ${shellWord(name)} --description TEXT`);
     const where = { vrf: input.text('vrf'), ifMatch: ifMatchHeader(input) };
     const request = { ...change, ...defined({ keep_allocations: input.switch('keep-allocations') }) };
-    const network =
-      input.flags.label === undefined
-        ? await (await client()).networks.update(name, request, where)
-        : await changeNetwork(await client(), name, where, (current) => ({
-            ...request,
-            ...addedLabelsIn(input, current),
-          }));
+    const service = await client();
+    const network = await sendLabelChanges(
+      request,
+      (body) => service.networks.update(name, body, where),
+      () => changeNetwork(service, name, where, (current) => withWholeLabels(request, current)),
+    );
     await printChanged(out, network, `Network ${network.id} updated successfully`);
     return 0;
   },

@@ -4,7 +4,7 @@ import { ApiError } from '../../client/errors.ts';
 import { PoolError } from '../../base/errors.ts';
 import { contains, parseCidr } from '../../base/net/cidr.ts';
 import { parseAddress } from '../../base/net/address.ts';
-import { ownVmIdOf, returnRefusal, wasId } from './find-vm.ts';
+import { mayBeSeveralVms, ownVmIdOf, returnRefusal, wasId } from './find-vm.ts';
 import { formatSpan } from '../views/allocation.ts';
 import type { Input } from '../parse/input.ts';
 
@@ -91,13 +91,31 @@ export async function allocationsNamed(client: Client, text: string, place: Sear
 }
 
 /** Like {@link findAllocation}, but also takes the name of an owner that has one address. */
-export function findByName(client: Client, text: string, place: SearchArea): Promise<NetworkAllocation> {
-  return findAllocation(client, text, place).catch(async (error: unknown) => {
-    const found = isUnknownName(error) ? (await allocationsNamed(client, text, place)).allocations : [];
-    if (found.length > 1) throw severalAddressesError(text, found);
-    if (!found[0]) throw error;
-    return found[0];
-  });
+export async function findByName(client: Client, text: string, place: SearchArea): Promise<NetworkAllocation> {
+  const [first, ...others] = await findOfNic(client, text, place);
+  if (others.length > 0) throw severalAddressesError(text, [first, ...others]);
+  return first;
+}
+
+/** Like {@link findByName}, but the owner may have several addresses on one NIC, such as one for IPv4 and one for IPv6. */
+export async function findOfNic(
+  client: Client,
+  text: string,
+  place: SearchArea,
+): Promise<[NetworkAllocation, ...NetworkAllocation[]]> {
+  try {
+    return [await findAllocation(client, text, place)];
+  } catch (error) {
+    const [first, ...others] = isUnknownName(error) ? (await allocationsNamed(client, text, place)).allocations : [];
+    if (!first) throw error;
+    const isOfNic = ({ vrf, nic, mac }: NetworkAllocation) =>
+      vrf === first.vrf && nic === first.nic && mac === first.mac;
+    // Two tenants may each have a VM with this ID and this NIC.
+    const isOneNic =
+      others.every(isOfNic) && (others.length === 0 || !(await mayBeSeveralVms(client, first.vm_id ?? '', place.vrf)));
+    if (!isOneNic) throw severalAddressesError(text, [first, ...others]);
+    return [first, ...others];
+  }
 }
 
 function severalAddressesError(name: string, all: readonly NetworkAllocation[]): PoolError {

@@ -1,7 +1,6 @@
 import { METADATA_FIELDS, type MetadataField } from '../../api/metadata/metadata-fields.ts';
-import { formatMetadata, parseMetadata } from '../../api/metadata/metadata-text.ts';
+import { formatMetadata, parseLabelChanges, parseMetadata } from '../../api/metadata/metadata-text.ts';
 import type { NetworkAllocation } from '../../client/client.ts';
-import { userLabelsOf } from '../../core/own-labels.ts';
 import type { Flag } from '../parse/flag.ts';
 import { defined, type Input, flagError } from '../parse/input.ts';
 
@@ -12,7 +11,11 @@ export type MetadataValues = Readonly<Record<string, unknown>>;
 
 const FIELDS: readonly (readonly [string, MetadataField])[] = Object.entries(METADATA_FIELDS);
 
-const LABEL_FLAG: Flag = { name: 'label', kind: 'list', help: 'Set a label such as team=web, and keep the others' };
+const LABEL_FLAG: Flag = {
+  name: 'label',
+  kind: 'list',
+  help: 'Set a label (team=web) or remove it (team-), and keep the others',
+};
 
 export const METADATA_FLAGS: readonly Flag[] = FIELDS.flatMap(([name, { kind, help, choices }]): Flag[] => [
   {
@@ -60,18 +63,19 @@ export function metadataIn(input: Input): MetadataValues {
     if (value === undefined) throw flagError(flagOf(name), `must be ${rule}, not ${String(text)}`);
     return [[name, value] as const];
   });
-  return { ...Object.fromEntries(set), ...addedLabelsIn(input) };
+  return { ...Object.fromEntries(set), ...labelChangesIn(input) };
 }
 
-/** Reads `--label`. Returns nothing without that flag. @param before what has the labels to keep @throws PoolError `usage` */
-export function addedLabelsIn(input: Input, before?: Parameters<typeof userLabelsOf>[0]): MetadataValues {
+/** Reads `--label`. Returns nothing without that flag. @throws PoolError `usage` */
+function labelChangesIn(input: Input): MetadataValues {
   if (input.flags.label === undefined) return {};
   if (input.flags.labels !== undefined)
     throw flagError('label', 'cannot be combined with --labels, which replaces all labels');
   const text = [input.flags.label].flat().join(',');
-  const added = parseMetadata(METADATA_FIELDS.labels, text) as Record<string, string> | undefined;
-  if (!added) throw flagError('label', `must be a key and a value such as team=web, not ${text}`);
-  return { labels: { ...userLabelsOf(before), ...added } };
+  const label_changes = parseLabelChanges(text);
+  if (!label_changes)
+    throw flagError('label', `must be a key and a value such as team=web, or team- to remove it, not ${text}`);
+  return { label_changes };
 }
 
 /** Returns a title and a formatted value for each metadata field. `Output.value` leaves out the fields that are not set. */

@@ -1,9 +1,10 @@
 import { useState } from 'preact/hooks';
 import type { Client, NetworkAllocation } from '../../client/client.ts';
+import { updateWithLabels } from '../../client/label-changes.ts';
 import { userLabelsOf } from '../../core/own-labels.ts';
 import { CurlCommand, Dialog, Field } from '../parts.tsx';
 import { formatAllocation } from '../allocations/addresses.ts';
-import { type LabelChange, LABELS_SETTING, labelsAfter, labelsIn } from '../settings/label-change.tsx';
+import { changesBetweenLabels, LABELS_SETTING, labelsIn } from '../settings/label-change.tsx';
 import { SettingField } from '../settings/setting-field.tsx';
 import { textsOf } from '../settings/setting.ts';
 
@@ -35,10 +36,12 @@ export function EditAllocation({ client, allocation, onClose }: AllocationFormPr
     ...(mac !== before.mac && { mac: mac.trim() }),
     ...(description !== before.description && { description }),
     ...(tags !== before.tags && { tags: editedTags(current, tagsIn(before.tags), tagsIn(tags)) }),
-    ...(labels !== before.labels && { labels: labelsAfter(current, changeBetween(before.labels, labels)) }),
+    ...(labels !== before.labels && { label_changes: changesBetweenLabels(labelsIn(before.labels), labelsIn(labels)) }),
   });
-  // The service replaces tags and labels as a whole, so the edits are applied to the latest ones.
-  const save = async () => client.allocations.update(id, changeOf(await client.allocations.get(id)));
+  const read = () => client.allocations.get(id);
+  // The service replaces tags as a whole, so the edits are applied to the latest ones.
+  const save = async () =>
+    updateWithLabels(changeOf(await read()), (body) => client.allocations.update(id, body), read);
   return (
     <Dialog title={`Edit ${formatAllocation(allocation)}`} action="Save" onClose={onClose} onSubmit={save}>
       <Field label="Name" value={hostname} onInput={setHostname} placeholder="web-1.example.net" />
@@ -54,14 +57,6 @@ export function EditAllocation({ client, allocation, onClose }: AllocationFormPr
 function editedTags({ tags }: NetworkAllocation, before: string[], after: string[]): string[] {
   const kept = after.filter((tag) => tags.includes(tag) || !before.includes(tag));
   return [...new Set([...kept, ...tags.filter((tag) => !before.includes(tag))])];
-}
-
-function changeBetween(oldText: string, newText: string): LabelChange {
-  const [before, after] = [labelsIn(oldText), labelsIn(newText)];
-  return {
-    set: Object.fromEntries(Object.entries(after).filter(([key, value]) => value !== before[key])),
-    removed: Object.keys(before).filter((key) => !Object.hasOwn(after, key)),
-  };
 }
 
 /** The dialog that assigns an allocation to a VM. Taking it from another VM requires the user's confirmation. */

@@ -1,10 +1,11 @@
 import { useState } from 'preact/hooks';
 import type { AllocationChange, Client, NetworkAllocation } from '../../client/client.ts';
+import { updateWithLabels } from '../../client/label-changes.ts';
 import { HOUR_SECONDS } from '../../base/time-units.ts';
 import { userLabelsOf } from '../../core/own-labels.ts';
 import type { PageProps } from '../page.ts';
 import { CurlCommand, Dialog, Field, formatLabels, LocalTime } from '../parts.tsx';
-import { labelsAfter, useLabelChange } from '../settings/label-change.tsx';
+import { useLabelChange } from '../settings/label-change.tsx';
 import { formatAllocation } from './addresses.ts';
 import { DryRun, isGone } from './dry-run.tsx';
 import { withSameOwner } from './same-owner.ts';
@@ -36,8 +37,21 @@ async function updateAll(
   allocations: readonly NetworkAllocation[],
   changeOf: (allocation: NetworkAllocation) => AllocationChange,
 ): Promise<void> {
-  await each(client, allocations, (one) => client.allocations.previewUpdate(one.id, changeOf(one)));
-  await each(client, allocations, (one) => client.allocations.update(one.id, changeOf(one)));
+  await each(client, allocations, (one) => send(client, 'previewUpdate', one, changeOf(one)));
+  await each(client, allocations, (one) => send(client, 'update', one, changeOf(one)));
+}
+
+function send(
+  { allocations }: Client,
+  method: 'update' | 'previewUpdate',
+  { id }: NetworkAllocation,
+  change: AllocationChange,
+) {
+  return updateWithLabels(
+    change,
+    (body) => allocations[method](id, body),
+    () => allocations.get(id),
+  );
 }
 
 const titleOf = (verb: string, [first, ...others]: readonly NetworkAllocation[]) =>
@@ -138,7 +152,7 @@ function AddTag({ client, allocations, onClose }: FormProps) {
 /** Sets and removes labels of several allocations. */
 function ChangeLabels({ client, allocations, onClose }: FormProps) {
   const [change, fields] = useLabelChange(allocations);
-  const bodyOf = (allocation: NetworkAllocation) => ({ ...(change && { labels: labelsAfter(allocation, change) }) });
+  const body = { ...(change && { label_changes: change }) };
   const [first] = allocations;
   return (
     <Dialog
@@ -146,18 +160,17 @@ function ChangeLabels({ client, allocations, onClose }: FormProps) {
       action="Save"
       isReady={change !== undefined}
       onClose={onClose}
-      onSubmit={() => updateAll(client, allocations, bodyOf)}
+      onSubmit={() => updateAll(client, allocations, () => body)}
     >
       {fields}
       <DryRun
         of={allocations}
         input={JSON.stringify(change ?? {})}
         effect={async (one) =>
-          formatLabels(userLabelsOf(change ? await client.allocations.previewUpdate(one.id, bodyOf(one)) : one)) ||
-          'no labels'
+          formatLabels(userLabelsOf(change ? await send(client, 'previewUpdate', one, body) : one)) || 'no labels'
         }
       />
-      <CurlCommand method="PATCH" path={`/api/v1/allocations/${first?.id ?? ''}`} body={first ? bodyOf(first) : {}} />
+      <CurlCommand method="PATCH" path={`/api/v1/allocations/${first?.id ?? ''}`} body={body} />
     </Dialog>
   );
 }

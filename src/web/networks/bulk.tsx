@@ -1,8 +1,9 @@
 import { useState } from 'preact/hooks';
 import type { Client, ListedNetwork, NetworkChange } from '../../client/client.ts';
+import { updateWithLabels } from '../../client/label-changes.ts';
 import { TIERS } from '../../api/metadata/metadata-fields.ts';
 import { CurlCommand, Dialog, Field } from '../parts.tsx';
-import { labelsAfter, useLabelChange } from '../settings/label-change.tsx';
+import { useLabelChange } from '../settings/label-change.tsx';
 
 interface BulkProps {
   readonly client: Client;
@@ -43,13 +44,13 @@ export function BulkEdit({ client, networks, onClose }: BulkProps) {
   const set = (field: string) => (value: string) => setChange({ ...change, [field]: value });
   const [labelChange, labelFields] = useLabelChange(networks);
   const filled = Object.fromEntries(Object.entries(change).filter(([, value]) => value.trim() !== '')) as NetworkChange;
-  const bodyOf = (network: Pick<ListedNetwork, 'labels'> | undefined) => ({
-    ...filled,
-    ...(labelChange && { labels: labelsAfter(network, labelChange) }),
-  });
-  // The service replaces labels as a whole, so the change is applied to the latest ones.
-  const save = async ({ id }: ListedNetwork) =>
-    client.networks.update(id, bodyOf(labelChange && (await client.networks.get(id))));
+  const body = { ...filled, ...(labelChange && { label_changes: labelChange }) };
+  const save = ({ id }: ListedNetwork) =>
+    updateWithLabels(
+      body,
+      (each) => client.networks.update(id, each),
+      () => client.networks.get(id),
+    );
   return (
     <Dialog
       title={`Edit ${countOf(networks)}`}
@@ -66,7 +67,7 @@ export function BulkEdit({ client, networks, onClose }: BulkProps) {
         ))}
       </div>
       {labelFields}
-      <CurlCommand method="PATCH" path={`/api/v1/networks/${networks[0]?.id ?? ''}`} body={bodyOf(networks[0])} />
+      <CurlCommand method="PATCH" path={`/api/v1/networks/${networks[0]?.id ?? ''}`} body={body} />
     </Dialog>
   );
 }

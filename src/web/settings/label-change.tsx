@@ -1,11 +1,10 @@
 import { useState } from 'preact/hooks';
-import { userLabelsOf } from '../../core/own-labels.ts';
+import { type LabelChanges, type Labeled, userLabelsOf } from '../../core/own-labels.ts';
 import { Check } from '../parts.tsx';
 import { type FormSetting, updateBodyOf } from './setting.ts';
 import { SettingField } from './setting-field.tsx';
 
 type Labels = Readonly<Record<string, string>>;
-type Labeled = Parameters<typeof userLabelsOf>[0];
 
 export const LABELS_SETTING: FormSetting = { name: 'labels', label: 'Labels', kind: 'labels', example: 'team=web' };
 
@@ -14,17 +13,14 @@ export function labelsIn(text = ''): Labels {
   return (updateBodyOf([LABELS_SETTING], { labels: text }).labels ?? {}) as Labels;
 }
 
-/** The labels to add or overwrite, and the keys to remove. All other labels stay. */
-export interface LabelChange {
-  readonly set: Labels;
-  readonly removed: readonly string[];
+/** Returns the changes that turn some labels into others. */
+export function changesBetweenLabels(before: Labels, after: Labels): LabelChanges {
+  const removed = Object.keys(before).filter((key) => !Object.hasOwn(after, key));
+  const set = Object.entries(after).filter(([key, value]) => value !== before[key]);
+  return { ...removalOf(removed), ...Object.fromEntries(set) };
 }
 
-/** Returns only the labels of users, because the service keeps its own marks. */
-export function labelsAfter(labeled: Labeled, { set, removed }: LabelChange): Labels {
-  const kept = Object.entries(userLabelsOf(labeled)).filter(([key]) => !removed.includes(key));
-  return { ...Object.fromEntries(kept), ...set };
-}
+const removalOf = (keys: readonly string[]): LabelChanges => Object.fromEntries(keys.map((key) => [key, null]));
 
 /**
  * Lets the user change the labels of several rows.
@@ -48,6 +44,6 @@ export function useLabelChange(rows: readonly Labeled[]) {
       ))}
     </>
   );
-  const change: LabelChange = { set: labelsIn(text), removed };
+  const change: LabelChanges = { ...removalOf(removed), ...labelsIn(text) };
   return [text.trim() === '' && removed.length === 0 ? undefined : change, fields] as const;
 }

@@ -48,6 +48,8 @@ async function fill(url: string, commit: string): Promise<void> {
   await networks.reserve('lan', { range: '10.9.0.10-10.9.0.19', reason: 'mail', vm_id: 'mail', nic: 'eth0' });
   await networks.reserve('lan', { range: '10.9.0.200-10.9.0.209', reason: 'switches' });
   await allocations.create({ network: 'lan', ip: '10.9.0.203', hostname: 'switch', in_reservation: true });
+  await allocations.create({ network: 'lan', ip: '10.9.0.213', hostname: 'printer' });
+  await networks.reserve('lan', { range: '10.9.0.210-10.9.0.219', reason: 'printers' });
   await agent.report('hv1', { bindings });
   await assert.rejects(clone.report('hv1', { bindings }), { code: 'host_conflict' });
   await agent.declareVm('hv1', 'mail', { reason: 'start', nics: [nicOf(1)] }, { epoch: 0 });
@@ -198,3 +200,25 @@ for (const commit of ['568267cc', '8ca1b2e1', ...WITH_FENCED_GROUPS]) {
     );
   });
 }
+
+describe('a service of release 0.6.0', { skip: missingProgram(() => mainOf('159e2ed3')) }, () => {
+  it('gets all labels from the command line, because it cannot change single ones', async (t) => {
+    const old = await startServer({
+      command: [process.execPath, mainOf('159e2ed3')],
+      args: ['--memory', '--network', '10.9.0.0/24'],
+    });
+    t.after(() => old.stop());
+    const labelsAfter = async (line: string) => {
+      const { code, stdout, stderr } = await ippool([...line.split(' '), '--json', '--server', old.url]);
+      assert.equal(code, 0, stderr);
+      return JSON.parse(stdout).labels;
+    };
+    for (const command of ['allocate alder', 'allocation edit alder', 'network update default']) {
+      await labelsAfter(`${command} --labels team=shop,old=1`);
+      const labels = await labelsAfter(`${command} --label backup=daily,old-`);
+      assert.deepEqual(labels, { backup: 'daily', team: 'shop' }, command);
+    }
+    await labelsAfter('network update default --label local-to=hv1');
+    assert.deepEqual(await labelsAfter('network update default --label local-to-,team-'), { backup: 'daily' });
+  });
+});

@@ -7,6 +7,7 @@ import { checkAnswers, checkGate, checkVerify } from './checks/answers.ts';
 import { checkGrowth } from './checks/growth.ts';
 import { Holds } from './checks/holds.ts';
 import { checkPromises } from './checks/promises.ts';
+import { checkNotes } from './checks/notes.ts';
 import { checkRanges } from './checks/ranges.ts';
 import { checkRetired } from './checks/retired.ts';
 import { checkRouted } from './checks/routed.ts';
@@ -108,6 +109,7 @@ class Run {
     const stored = this.#stored!;
     this.#failures.push(...checkPromises(this.#history.exchanges, stored));
     this.#failures.push(...new Holds(stored.log).failures, ...checkClaims(stored), ...checkRouted(stored));
+    this.#failures.push(...checkNotes(this.#history.exchanges, stored));
     this.#failures.push(...checkGrowth(stored.log), ...checkSubnets(stored.log));
     if (this.#nodes.length === 1) {
       const { exchanges } = this.#history;

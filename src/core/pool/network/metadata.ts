@@ -1,5 +1,12 @@
 import { PoolError } from '../../../base/errors.ts';
-import { changeLabels, countMarks, type LabelsChange, MAX_MARK_LABELS } from '../../own-labels.ts';
+import {
+  changeLabels,
+  countMarks,
+  type LabelsChange,
+  MAX_LABELS,
+  MAX_MARK_LABELS,
+  userLabelsOf,
+} from '../../own-labels.ts';
 
 /** The descriptive metadata of a network or container, and the settings for its guests. api/metadata/metadata-fields.ts has the validation rules. */
 export interface Metadata extends GuestMetadata {
@@ -101,17 +108,22 @@ export type MetadataChange = {
  */
 export function changeMetadata(before: AnyMetadata | undefined, change?: MetadataChange): AnyMetadata | undefined {
   if (!before && !change) return undefined;
-  const { labels, marks, ...others } = change ?? {};
+  const { labels, labelChanges, marks, ...others } = change ?? {};
   const after: Record<string, unknown> = { ...before };
   for (const [field, value] of Object.entries(others)) if (value !== undefined) after[field] = sorted(value);
-  if (labels !== undefined || marks) after.labels = sorted(labelsAfter(before, { labels, marks }));
+  if (labels !== undefined || labelChanges || marks)
+    after.labels = sorted(labelsAfter(before, { labels, labelChanges, marks }));
   const fields = Object.entries(after).filter(([, value]) => !isNothing(value));
   return fields.length === 0 ? undefined : Object.fromEntries(fields.sort(byName));
 }
 
-/** @throws PoolError `invalid_request` if the change adds too many marks */
+/** @throws PoolError `invalid_request` if the change adds too many labels or marks */
 function labelsAfter(before: AnyMetadata | undefined, change: LabelsChange): Metadata['labels'] {
   const labels = changeLabels(before, change);
+  if (change.labelChanges && Object.keys(userLabelsOf({ labels })).length > MAX_LABELS) {
+    const text = `This change would exceed the limit of ${MAX_LABELS} labels: remove one first`;
+    throw new PoolError('invalid_request', text, { field: 'labels' });
+  }
   const count = countMarks({ labels });
   if (count <= MAX_MARK_LABELS || count <= countMarks(before)) return labels;
   const message = `This change would exceed the limit of ${MAX_MARK_LABELS} marks, the labels that ippool sets itself: remove an unused mark by giving its label an empty value`;

@@ -141,12 +141,13 @@ function checkEnd(item: BulkItem): void {
 }
 
 function requestOf(
-  item: BulkItem,
+  item: BulkItem & Pick<AllocationRequest, 'label_changes'>,
   network: string,
   block: RequestedBlock,
   owner: RequestedAllocation['owner'],
 ): RequestedAllocation {
-  const { vrf, pool, hostname, description, expires_at, floating } = item;
+  const { vrf, pool, hostname, description, expires_at, floating, label_changes: labelChanges } = item;
+  const meta = changeMetadata(undefined, metadataOf(item));
   if (floating && (block.ip === undefined || owner.vm_id === '' || owner.nic === '')) {
     const text = 'floating requires ip, vm_id, and nic: the address moves between VMs that have the same nic';
     throw new PoolError('invalid_request', text, { field: 'floating' });
@@ -161,7 +162,7 @@ function requestOf(
       mac: parseMacField(item.mac ?? item.mac_address),
       description: description === '' ? undefined : (description ?? undefined),
       tags: tagsOf(item),
-      meta: changeMetadata(undefined, metadataOf(item)),
+      meta: labelChanges ? { ...meta, labelChanges } : meta,
       floating: floating ? true : undefined,
     },
     ttl: ttlOf(item),

@@ -1,5 +1,5 @@
 import { addressField, cidrField, rangeField, rangesField, timeField } from '../../../api/validation/fields.ts';
-import type { NetworkRequest } from '../../../api/schemas/networks.ts';
+import type { NetworkChange, NetworkRequest } from '../../../api/schemas/networks.ts';
 import type { PoolRequests } from '../../../api/schemas/pools.ts';
 import { PoolError } from '../../../base/errors.ts';
 import type { Address } from '../../../base/net/address.ts';
@@ -26,7 +26,10 @@ function poolSpecOf({ range, share, ...rest }: PoolRequests[number], index: numb
 }
 
 /** Parses the addresses and ranges in the settings of a network, which may have the names of other products. */
-export function specOf(settings: NetworkNames) {
+export function specOf({
+  label_changes: labelChanges,
+  ...settings
+}: NetworkNames & Pick<NetworkChange, 'label_changes'>) {
   const { vrf, gateway, ranges, excluded, pools, tags, name, description, expires_at, marks, ...more } =
     withOwnNames(settings);
   const { meta, rest } = takeMetadata(more);
@@ -34,7 +37,7 @@ export function specOf(settings: NetworkNames) {
     throw new PoolError('invalid_request', 'gateway is invalid: use none for no gateway', { field: 'gateway' });
   return {
     ...rest,
-    meta: marks ? { ...meta, marks } : meta,
+    meta: (marks ?? labelChanges) ? { ...meta, marks, labelChanges } : meta,
     vrf: vrf ?? undefined,
     // Responses show a missing name or description as "", and clients may send that back.
     name: name === '' ? null : name,

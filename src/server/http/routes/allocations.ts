@@ -203,7 +203,7 @@ export function allocationHandlers(
         refuseMove(await listing.byId(scopeOf(ctx), params.id), body);
       const attributes = {
         tags: tagsAndLabels(tags).tags,
-        meta: metadataOf(body),
+        meta: body.label_changes ? { ...metadataOf(body), labelChanges: body.label_changes } : metadataOf(body),
         hostname: hostname === '' ? null : hostname,
         description: description === '' ? null : description,
         mac: mac === undefined ? undefined : mac === null || mac === '' ? null : parseMacField(mac),

@@ -105,6 +105,14 @@ export const ALLOCATIONS: readonly Operation[] = [
     token: limitedToken(draw),
     granted: (body) => [body],
   })),
+  // A user writes on an address, preferably a declared one, which the next declaration may move.
+  api('PATCH /allocations/{id}', 5, async (draw) => ({
+    path: [(await draw.listed('/api/v1/allocations?label=ippool/nic'))?.id ?? draw.allocation()],
+    body: draw.pick([
+      { description: 'Shop', tags: ['green'] },
+      { label_changes: { [draw.pick(['team', 'env'])]: draw.pick(['a', 'b', null]) } },
+    ]),
+  })),
   api('POST /allocations/{id}/renew', 3, (draw) => ({
     path: [draw.allocation()],
     body: { ttl: draw.maybe(0.7, draw.pick([1, 2])) },
