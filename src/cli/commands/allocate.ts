@@ -2,7 +2,7 @@ import { BULK_LIMIT, COUNT_LIMIT, WAIT_LIMIT } from '../../api/values/limits.ts'
 import { setAsideOf, termsOf } from '../../base/set-aside.ts';
 import type { AllocationRequest, Client, NetworkAllocation } from '../../client/client.ts';
 import { ApiError } from '../../client/errors.ts';
-import { showsLabelChanges, withWholeLabels } from '../../client/label-changes.ts';
+import { showsLabelChanges, withWholeLabels } from '../../api/metadata/label-changes.ts';
 import { warnOfRouterAddresses } from '../advice/router-address.ts';
 import { allocationFactsOf, ALLOCATIONS, expandAddresses } from '../views/allocation.ts';
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../command.ts';

@@ -1,6 +1,6 @@
 import { shellWord } from '../../base/shell-quote.ts';
 import type { AllocationChange, NetworkAllocation, Vm } from '../../client/client.ts';
-import { updateWithLabels } from '../../client/label-changes.ts';
+import { updateWithLabels } from '../../api/metadata/label-changes.ts';
 import { parseAddress } from '../../base/net/address.ts';
 import { isSameHost } from '../../core/pool/owner/normalize.ts';
 import { allocationFactsOf, ALLOCATIONS, formatSpan } from '../views/allocation.ts';

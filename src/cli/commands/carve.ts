@@ -7,7 +7,7 @@ import { idempotencyKeyOf } from '../flags/idempotency-key.ts';
 import { defined, missingInputError } from '../parse/input.ts';
 import type { ListLayout } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
-import { withWholeLabels } from '../../client/label-changes.ts';
+import { withWholeLabels } from '../../api/metadata/label-changes.ts';
 import { METADATA_FLAGS, metadataIn } from '../flags/metadata.ts';
 import { NETWORK_FLAG_GROUPS } from '../flags/network-flag-groups.ts';
 import { STATUS_FLAGS, statusIn } from '../flags/network-status.ts';

@@ -3,7 +3,7 @@ import type { Network, NetworkChange } from '../../client/client.ts';
 import { commandLine, didYouMeanLines } from '../advice/command-line.ts';
 import { unprotectedRouter } from '../advice/router-address.ts';
 import { type Command, type Context, VRF_FLAG } from '../command.ts';
-import { sendLabelChanges, withWholeLabels } from '../../client/label-changes.ts';
+import { sendLabelChanges, withWholeLabels } from '../../api/metadata/label-changes.ts';
 import { changeNetwork } from '../actions/change-network.ts';
 import type { Flag } from '../parse/flag.ts';
 import { IF_MATCH_FLAG, ifMatchHeader, shownEtag } from '../flags/etag.ts';

@@ -1,6 +1,6 @@
 import { type Allocation, ownerOf } from '../pool/allocation/allocation.ts';
 import { decideAllocate } from '../pool/decide/allocate.ts';
-import { notesOf } from '../pool/allocation/notes.ts';
+import { allocationNotesOf } from '../pool/allocation/notes.ts';
 import { VM_EXISTS } from '../pool/allocation/leak-mark.ts';
 import { decideRelease } from '../pool/decide/release.ts';
 import { decideUpdate, updateOf } from '../pool/decide/update.ts';
@@ -119,7 +119,7 @@ export function decideMirror(network: Network, event: IpUpdated, other: Network,
 }
 
 function writtenOn(attributes: Attributes) {
-  const notes = notesOf(attributes);
+  const notes = allocationNotesOf(attributes);
   const { aliases = null, ptr = null } = attributes.meta ?? {};
   return { ...notes, meta: { ...notes.meta, aliases, ptr } };
 }

@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
 import type { Client, NetworkAllocation } from '../../client/client.ts';
-import { updateWithLabels } from '../../client/label-changes.ts';
+import { updateWithLabels } from '../../api/metadata/label-changes.ts';
 import { userLabelsOf } from '../../core/own-labels.ts';
 import { CurlCommand, Dialog, Field } from '../parts.tsx';
 import { formatAllocation } from '../allocations/addresses.ts';

@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
 import type { AllocationChange, Client, NetworkAllocation } from '../../client/client.ts';
-import { updateWithLabels } from '../../client/label-changes.ts';
+import { updateWithLabels } from '../../api/metadata/label-changes.ts';
 import { HOUR_SECONDS } from '../../base/time-units.ts';
 import { userLabelsOf } from '../../core/own-labels.ts';
 import type { PageProps } from '../page.ts';

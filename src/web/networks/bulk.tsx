@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
 import type { Client, ListedNetwork, NetworkChange } from '../../client/client.ts';
-import { updateWithLabels } from '../../client/label-changes.ts';
+import { updateWithLabels } from '../../api/metadata/label-changes.ts';
 import { TIERS } from '../../api/metadata/metadata-fields.ts';
 import { CurlCommand, Dialog, Field } from '../parts.tsx';
 import { useLabelChange } from '../settings/label-change.tsx';

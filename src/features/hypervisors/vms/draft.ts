@@ -8,7 +8,7 @@ import { leaseWithin } from '../../../core/pool/decide/lease.ts';
 import { decideRelease } from '../../../core/pool/decide/release.ts';
 import { type AttributesSpec, decideUpdate } from '../../../core/pool/decide/update.ts';
 import { instanceOf } from '../../../core/pool/allocation/declaration.ts';
-import { notesOf } from '../../../core/pool/allocation/notes.ts';
+import { allocationNotesOf } from '../../../core/pool/allocation/notes.ts';
 import { hasStarted } from '../../../core/pool/allocation/epoch.ts';
 import { VM_EXISTS } from '../../../core/pool/allocation/leak-mark.ts';
 import type { Attributes, Origin, Owner, PoolEvent } from '../../../core/pool/events/events.ts';
@@ -168,7 +168,7 @@ export class DeclarationDraft {
     const { declaration, before, slots } = this.#options;
     const old = inheritanceOf(slot, slots, this);
     if (!old) return attributes;
-    const notes = notesOf(old);
+    const notes = allocationNotesOf(old);
     const { description = notes.description } = attributes;
     const inherited = { ...attributes, description, tags: notes.tags, meta: { ...attributes.meta, ...notes.meta } };
     const isRenamed = declaration.hostname !== undefined && !declaration.link;

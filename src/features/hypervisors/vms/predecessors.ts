@@ -1,6 +1,6 @@
 import type { Attributes } from '../../../core/pool/allocation/attributes.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
-import { notesOf } from '../../../core/pool/allocation/notes.ts';
+import { allocationNotesOf } from '../../../core/pool/allocation/notes.ts';
 import type { DeclaredNic } from './declaration.ts';
 import type { GivenUpAddress } from './replacer.ts';
 import type { Slot } from './slots.ts';
@@ -47,7 +47,7 @@ function byName(nics: readonly DeclaredNic[], { allocation }: LocatedAllocation)
 }
 
 function withGapsFilled(own: Attributes, other: Attributes): Attributes {
-  const hasLabels = Object.keys(notesOf(own).meta.labels).length > 0;
+  const hasLabels = Object.keys(allocationNotesOf(own).meta.labels).length > 0;
   const labels = (hasLabels ? own : other).meta?.labels ?? {};
   return { ...other, ...own, meta: { ...other.meta, ...own.meta, labels } };
 }

@@ -1,6 +1,6 @@
-// Sends `label_changes` so that it also takes effect on a service before 0.7.0, which can only replace all labels.
-import { changeLabels, isMarkLabel, type LabelChanges, type Labeled, userLabelsOf } from '../core/own-labels.ts';
-import { ApiError } from './errors.ts';
+// The command line and the console send `label_changes` through this file, so that it also takes effect on an older service,
+// which can only replace all labels.
+import { changeLabels, isMarkLabel, type LabelChanges, type Labeled, userLabelsOf } from '../../core/own-labels.ts';
 
 interface LabelRequest {
   readonly label_changes?: LabelChanges | null | undefined;
@@ -34,7 +34,8 @@ export async function sendLabelChanges<Request extends LabelRequest, Result exte
     const result = await send(request);
     if (showsLabelChanges(request, result)) return result;
   } catch (error) {
-    if (!(error instanceof ApiError) || error.details.field !== 'label_changes') throw error;
+    const { details } = Object(error) as { readonly details?: { readonly field?: unknown } };
+    if (details?.field !== 'label_changes') throw error;
   }
   return instead();
 }
