@@ -3,11 +3,14 @@
 import assert from 'node:assert/strict';
 import { after, before, beforeEach, describe, it } from 'node:test';
 import { pageText, shellBlocks, tableRows, unwrappedText } from '../../support/page.ts';
+import { KERNEL_FLAGS } from '../../support/programs/guest.ts';
+import { quoted } from '../../support/programs/machine.ts';
 import { sized } from '../../support/size.ts';
 import { missingDockerHost } from './engine.ts';
 import { Site } from './site.ts';
 
 const PAGE = 'docs/operate/container.md';
+const SIDECAR = 'docs/start/sidecar.md';
 const [BUILD, RUN] = unwrappedText('README.md').match(/^docker (?:build|run) .*/gm)!;
 const INSTALL = shellBlocks('docs/start/install.md', '## Run the container', 'shell');
 const TLS = shellBlocks('docs/operate/certificates.md', '## In a container', 'shell');
@@ -71,6 +74,44 @@ describe('ippool under Docker', { skip: missingDockerHost() }, () => {
     await site.run('docker rm ippool');
     await install(0);
     await site.assertPool(ONE_VM);
+  });
+
+  it("after the volume is deleted while the shell example's VMs run, its timer alone brings the pool back", async (t) => {
+    const [bridge, firewall] = shellBlocks(SIDECAR, '## 3. Boot the guest');
+    const [copy] = shellBlocks(SIDECAR, '## 3. Boot the guest', 'shell');
+    const [timer] = shellBlocks(SIDECAR, '## 5. Clean up after a crash', 'shell');
+    const pool = `curl -sSf --max-time 10 http://127.0.0.1:8080/api/v1/allocations | jq -c 'map({vm_id, ip, mac, host}) | sort'`;
+    t.after(() =>
+      site.attempt(
+        'set +e',
+        'systemctl disable --now vms-clean-up.timer',
+        'systemctl stop vms-clean-up.service',
+        'kill $(cat /opt/vms/vms/*/pid)',
+        'ip link delete br0',
+      ),
+    );
+    await site.run(BUILD, RUN, ...bridge, ...firewall, 'cp /srv/guest/vmlinuz /srv/guest/initrd.cpio .', ...copy);
+    await site.run(
+      'cd /opt/vms',
+      `sed -i 's/quiet/${KERNEL_FLAGS}/' start-vm.sh`,
+      "sed -i 's/=1min/=3s/' vms-clean-up.timer",
+    );
+    await site.untilReady(8080);
+    // The gap at 172.16.0.2 tells restored addresses from newly allocated ones.
+    await site.allocate('vm-1');
+    await site.run('cd /opt/vms', './start-vm.sh web1', './start-vm.sh web2', ...timer);
+    await site.run('docker exec ippool ippool release --vm vm-1');
+    const ping = 'ping -c 1 -W 2 172.16.0.3; ping -c 1 -W 2 172.16.0.4';
+    await site.host.until(ping);
+    const before = await site.run(pool);
+
+    await site.run('docker rm --force ippool', 'docker volume rm ippool-data', RUN);
+    await site.host.until(`[ "$(${pool})" = ${quoted(before.trim())} ]`);
+    await site.host.until('journalctl --unit vms-clean-up | grep "Restored 172.16.0.4 of web2"');
+    await site.host.until(ping);
+    await site.allocate('vm-2');
+    await site.allocate('vm-3');
+    await site.assertPool({ web1: '172.16.0.3', web2: '172.16.0.4', 'vm-2': '172.16.0.2', 'vm-3': '172.16.0.5' });
   });
 
   it("the manual's line carries a pool from docker run to Compose, so that the next VM gets another address", async () => {

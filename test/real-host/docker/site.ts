@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { copyFileSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { layBases } from '../../container/base.ts';
@@ -7,6 +8,7 @@ import { SOURCE } from '../../container/build.ts';
 import type { Finished } from '../../support/cli.ts';
 import { LIMIT_MS } from '../../support/limit.ts';
 import { cached } from '../../support/programs/cache.ts';
+import { guestScript, vmlinux } from '../../support/programs/guest.ts';
 import type { RealHost } from '../host.ts';
 import { makeDockerHost, startDocker } from './engine.ts';
 import { importBases, importServers, standInFiles } from './stand-ins.ts';
@@ -31,6 +33,7 @@ export class Site {
     const host = await makeDockerHost({
       current: SOURCE,
       previous: cached('release-14017d7e'),
+      guest: makeGuest(join(folder, 'guest')),
       ...standInFiles(folder),
     });
     const site = new Site(host, folder);
@@ -94,6 +97,13 @@ export class Site {
   names(): Promise<string> {
     return this.host.run(`(docker ps --all --format '{{.Names}}'; docker volume ls --quiet) | sort`);
   }
+}
+
+/** Creates a folder with a guest's `vmlinuz` and `initrd.cpio`, and returns its path. */
+function makeGuest(folder: string): string {
+  execFileSync('sh', ['-ec', guestScript(folder)], { stdio: 'pipe' });
+  copyFileSync(vmlinux(), join(folder, 'vmlinuz'));
+  return folder;
 }
 
 function scriptOf(lines: readonly string[]): string {
