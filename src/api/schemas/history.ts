@@ -67,7 +67,7 @@ export const LiveVm = Type.Object(
     ...LISTED,
     addresses: Type.Optional(Type.Array(LiveAddress, { description: 'a list of objects with vm_id and ip' })),
   },
-  { additionalProperties: true, description: `an ID, or an object with vm_id and ip; ${AS_RETURNED}` },
+  { additionalProperties: true, description: AS_RETURNED },
 );
 export type LiveVm = Static<typeof LiveVm>;
 
@@ -108,7 +108,7 @@ export const ReconcileRequest = Type.Object(
           "true or false; with host or a host's token, true accepts a list that is empty or lacks most VMs, and skips the VMs of an agent, vm-run.sh, CNI, and OVN",
       }),
     ),
-    live: Type.Array(Type.Union([ListedId, LiveVm]), {
+    live: Type.Array(Type.Union([ListedId, LiveVm], { description: 'an ID, or an object with vm_id and ip' }), {
       maxItems: 200_000,
       description:
         'a list of the vm_id of every existing VM, at most 200000; with complete, an entry may be an object with vm_id and ip, such as the response to an allocation',

@@ -82,7 +82,10 @@ function locate(schema: Described, body: unknown, steps: readonly string[]): Loc
   let rule = schema.description ?? '';
   for (const step of steps) {
     const options: readonly Described[] = at.anyOf ?? [at];
-    const list = options.find(({ items }) => items?.properties);
+    const isObject = typeof Reflect.get(Object(value) as object, step) === 'object';
+    const list = options.find(
+      ({ items }) => items?.properties ?? (isObject && items?.anyOf?.some((each) => each.properties)),
+    );
     const object = options.find(({ properties }) => properties);
     const next = list?.items ?? object?.properties?.[step];
     if (!next) break;
