@@ -202,6 +202,19 @@ const MOVES: readonly Situation[] = [
     values: { VM: 'vm1' },
     changes: [IP, SECOND],
   },
+  ...Object.entries({
+    'list-repair': { title: 'a list has another address for a VM', vm_id: 'vm1', ip: FREE },
+    'list-conflict': { title: 'a list has the address of a VM that no longer exists', vm_id: 'vm2', ip: IP },
+  }).map(([file, { title, ...entry }]): Situation => ({
+    title,
+    advice: [`core/allocations/${file}.ts: release`],
+    make: async ({ vrf, run, printedBy, write }) => {
+      await run(`vm set vm1 ${NICS} --host scripted`);
+      write('FILE', JSON.stringify([entry, 'vm1']));
+      return printedBy(`reconcile --live FILE --host scripted --complete --vrf ${vrf}`);
+    },
+    changes: [IP],
+  })),
   {
     title: 'a host that was declared dead still runs a VM',
     advice: ['features/hypervisors/agent/reconciler.ts: vm move'],
