@@ -107,7 +107,7 @@ describe('the log', () => {
     assert.deepEqual(
       lines.map(({ level, msg }) => `${level} ${String(msg).split('. ')[0]}`),
       [
-        '30 Brought back 172.16.0.3 for vm3, as listed by hv1',
+        '30 Brought back 172.16.0.3 for vm3 on hv1',
         '40 Address conflict: hv1 lists VM vm2 with 172.16.0.2, which is allocated to VM new on hv2',
       ],
     );

@@ -1,4 +1,5 @@
 import type { ReconcileResponse } from '../../client/client.ts';
+import { ApiError } from '../../client/errors.ts';
 import { PoolError } from '../../base/errors.ts';
 import { plural } from '../../base/plural.ts';
 import { incompleteListMessage } from '../advice/advice.ts';
@@ -92,23 +93,26 @@ export const reconcile: Command = {
       ...defined({ network: input.text('network'), vrf: input.text('vrf'), grace_seconds: input.seconds('grace') }),
       ...(Object.keys(scope).length === 0 ? {} : { scope }),
     };
-    const response = await (await client()).reconcile(request);
+    const note = (findings: Partial<ReconcileResponse>) => {
+      for (const text of out.isJson ? [] : describeFindings(findings, request.dry_run)) out.note(text);
+    };
+    const response = await (await client()).reconcile(request).catch((error: unknown) => {
+      // The entries of a refused list have still had their effect.
+      if (error instanceof ApiError && error.code === 'unsafe_reconcile')
+        note({ ...error.details, without_address: [] });
+      throw error;
+    });
     if (out.isJson) await out.json(response);
     else await out.list(response.missing, MISSING);
     if (out.isTable) {
       await out.line(`${response.checked} checked, ${response.missing.length} missing, ${response.released} released`);
     }
-    const { restored = [], not_restored = [], conflicts = [], without_address = [] } = response;
-    const code = conflicts.length > 0 ? 1 : 0;
+    const code = response.conflicts?.length || response.not_restored?.length ? 1 : 0;
     if (out.isJson) return code;
     const { checked, missing, unsafe, without_host = 0, skipped = 0, unlisted_hosts } = response;
     if (without_host > 0) out.note(`Skipped ${plural(without_host, 'allocation')} without a host.`);
     if (skipped > 0) out.note(`Skipped ${plural(skipped, 'allocation')} of an agent, vm-run.sh, CNI, or OVN.`);
-    for (const { vm_id, ip } of restored)
-      out.note(`${request.dry_run ? 'With --apply, this brings back' : 'Brought back'} ${ip} for ${vm_id}.`);
-    for (const { vm_id, ip, reason } of not_restored) out.note(`Cannot bring back ${ip} for ${vm_id}: ${reason}`);
-    for (const { problem, remedy } of conflicts) out.note(`Address conflict: ${problem}. ${remedy}.`);
-    if (without_address.length > 0) out.note(`Listed without an address in ippool: ${without_address.join(', ')}`);
+    note(response);
     if (unsafe !== undefined) {
       const list = {
         missing: missing.length,
@@ -121,6 +125,17 @@ export const reconcile: Command = {
     return code;
   },
 };
+
+function describeFindings(findings: Partial<ReconcileResponse>, isDryRun: boolean): string[] {
+  const { restored = [], not_restored = [], conflicts = [], without_address = [] } = findings;
+  const verb = isDryRun ? 'With --apply, this brings back' : 'Brought back';
+  return [
+    ...restored.map(({ vm_id, ip }) => `${verb} ${ip} for ${vm_id}.`),
+    ...not_restored.map(({ vm_id, ip, reason }) => `Cannot bring back ${ip} for ${vm_id}: ${reason}`),
+    ...conflicts.map(({ problem, remedy }) => `Address conflict: ${problem}. ${remedy}.`),
+    ...(without_address.length > 0 ? [`Listed without an address in ippool: ${without_address.join(', ')}`] : []),
+  ];
+}
 
 function stateOf({ released, due }: Missing): string {
   return released ? 'released' : due ? 'due' : 'waiting';

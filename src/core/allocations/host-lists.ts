@@ -11,20 +11,15 @@ import type { Scope } from '../engine/scope.ts';
 import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
 import { canonicalHost } from '../pool/owner/normalize.ts';
 import { foldVm } from '../pool/owner/uuid.ts';
-import { LatestLists, type ReceivedList } from './latest-lists.ts';
+import { LatestLists, type ListSender } from './latest-lists.ts';
 import { conflictOf, type ListConflict } from './list-conflict.ts';
-import type { ClaimedAddress, ListRepair, RepairRequest, Repairs } from './list-repair.ts';
-import type { ListedAddress, ListSurvey } from './vm-list.ts';
-
-interface VmAtAddress {
-  readonly vm_id: string;
-  readonly ip: string;
-}
+import type { ClaimedAddress, ListRepair, RepairRequest, Repairs, VmAtAddress } from './list-repair.ts';
+import type { ListSurvey, LiveVms } from './vm-list.ts';
 
 /** How a complete list differs from the pool, under the names of the API. */
 export interface ListFindings {
   readonly restored: VmAtAddress[];
-  readonly not_restored: (VmAtAddress & { readonly code: string; readonly reason: string })[];
+  readonly not_restored: Repairs['refused'];
   readonly conflicts: ListConflict[];
   readonly without_address: string[];
 }
@@ -34,7 +29,7 @@ export interface ListLog {
   warn(facts: object, message: string): void;
 }
 
-/** The maximum number of conflicts that one list logs, and that `ippool status` shows. */
+/** The maximum number of problems of a kind that one list logs, and of conflicts that `ippool status` shows. */
 const MAX_CONFLICTS = 20;
 /** The cost of describing an entry; see {@link TimeSlicer.isDue}. */
 const DESCRIBE = 20;
@@ -54,32 +49,48 @@ export class HostLists {
     this.#log = log;
   }
 
-  /** @throws PoolError as {@link ListRepair.run} */
-  async repair(scope: Scope, request: RepairRequest): Promise<Repairs> {
+  /**
+   * Repairs what a list shows to be lost, and makes it the latest of its sender.
+   *
+   * @throws PoolError as {@link ListRepair.run}
+   */
+  async receive(sender: ListSender, list: LiveVms, request: RepairRequest): Promise<Repairs> {
+    const previous = this.#latest.of(sender)?.repairs;
+    const repairs = await this.#restore(sender.scope, { ...request, previous });
+    this.#latest.add({ ...sender, list, repairs, runsOn: request.host });
+    await this.#logProblems(sender.host, repairs, previous);
+    return repairs;
+  }
+
+  async #restore(scope: Scope, request: RepairRequest): Promise<Repairs> {
     const repairs = await this.#repair.run(scope, request);
     const { host, dryRun } = request;
-    await new TimeSlicer().each(dryRun ? [] : repairs.restored, ({ owner: { vm_id }, ip }) =>
-      this.#log?.repaired({ vm_id, ip, host }, `Brought back ${ip} for ${vm_id}, as listed by ${host}`),
+    await new TimeSlicer().each(dryRun ? [] : repairs.restored, ({ vm_id, ip }) =>
+      this.#log?.repaired({ vm_id, ip, host }, `Brought back ${ip} for ${vm_id} on ${host}`),
     );
     return repairs;
   }
 
-  /** Makes a list the latest of its host, and logs the conflicts that the previous one did not have. */
-  async remember(received: Omit<ReceivedList, 'at'>): Promise<void> {
-    const { host, repairs } = received;
-    const previous = this.#latest.replace({ ...received, at: this.#core.now() });
-    const keyOf = ({ address: { owner, ip } }: ClaimedAddress) => `${owner.vm_id} ${ip}`;
-    const [known, slicer] = [new Set<string>(), new TimeSlicer()];
-    await slicer.each(previous?.repairs.claimed ?? [], (claimed) => known.add(keyOf(claimed)));
-    const added = await slicer.filter(repairs.claimed, (claimed) => !known.has(keyOf(claimed)));
-    for (const claimed of added.slice(0, MAX_CONFLICTS)) {
-      const conflict = conflictOf(this.#core.visibility, OPERATOR, host, claimed);
+  /** Logs the first of the problems that the previous list did not have. */
+  async #logProblems(host: string, { claimed, refused }: Repairs, previous: Repairs | undefined): Promise<void> {
+    const slicer = new TimeSlicer();
+    const added = async <T>(all: readonly T[], before: readonly T[] = [], keyOf: (one: T) => string) => {
+      const known = new Set<string>();
+      await slicer.each(before, (one) => known.add(keyOf(one)));
+      return (await slicer.filter(all, (one) => !known.has(keyOf(one)))).slice(0, MAX_CONFLICTS);
+    };
+    for (const each of await added(
+      claimed,
+      previous?.claimed,
+      ({ address }) => `${address.owner.vm_id} ${address.ip}`,
+    )) {
+      const conflict = conflictOf(this.#core.visibility, OPERATOR, host, each);
       if (!conflict) continue;
       const { problem, remedy, ...facts } = conflict;
       this.#log?.warn({ ...facts, host }, `Address conflict: ${problem}. ${remedy}`);
     }
-    if (added.length > MAX_CONFLICTS)
-      this.#log?.warn({ host }, `${host} lists ${added.length - MAX_CONFLICTS} more addresses of other owners`);
+    for (const { reason, ...facts } of await added(refused, previous?.refused, ({ vm_id, ip }) => `${vm_id} ${ip}`))
+      this.#log?.warn({ ...facts, host }, `Cannot bring back ${facts.ip} for ${facts.vm_id}: ${reason}`);
   }
 
   /** For each list that has not come from one of these hosts, returns a test of whether it names the VM of an allocation. */
@@ -99,12 +110,12 @@ export class HostLists {
    * @param cleanUp the request that has freed them
    */
   async repairFreed({ requestId }: Scope): Promise<void> {
-    for (const { scope, host, repairs, isDryRun } of this.#latest.all) {
+    for (const { scope, runsOn: host, repairs, isDryRun } of this.#latest.all) {
       const isFreed = (claimed: ClaimedAddress) => !conflictOf(this.#core.visibility, scope, host, claimed);
       const freed = new Set(isDryRun ? [] : await new TimeSlicer().filter(repairs.claimed, isFreed, DESCRIBE));
       if (freed.size === 0) continue;
       const addresses = [...freed].map(({ address, network }) => ({ ...address, networkId: network }));
-      const { restored, refused, claimed } = await this.repair(
+      const { restored, refused, claimed } = await this.#restore(
         { ...scope, requestId },
         { host, addresses, dryRun: false },
       );
@@ -136,17 +147,16 @@ export class HostLists {
     { restored, refused, claimed }: Repairs,
   ): Promise<ListFindings> {
     const slicer = new TimeSlicer();
-    const view = ({ owner: { vm_id }, ip }: ListedAddress) => ({ vm_id, ip });
     const conflicts: ListConflict[] = [];
     const describe = (each: ClaimedAddress) => {
       const conflict = conflictOf(this.#core.visibility, scope, host, each);
       if (conflict) conflicts.push(conflict);
     };
     await slicer.each(claimed, describe, DESCRIBE);
-    const isBack = new Set(restored.map(({ owner }) => foldVm(owner.vm_id)));
+    const isBack = new Set(restored.map(({ vm_id }) => foldVm(vm_id)));
     return {
-      restored: restored.map(view),
-      not_restored: refused.map(({ address, code, reason }) => ({ ...view(address), code, reason })),
+      restored,
+      not_restored: refused,
       conflicts,
       without_address: await slicer.filter(
         unknown,

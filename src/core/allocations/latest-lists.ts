@@ -1,72 +1,78 @@
 import { HOUR_MS } from '../../base/time-units.ts';
 import type { Scope } from '../engine/scope.ts';
 import type { Repairs } from './list-repair.ts';
-import type { VmList } from './vm-list.ts';
+import type { LiveVms } from './vm-list.ts';
 
-/** A list of the VMs on one host, as it was received. */
-export interface ReceivedList {
+/** Who has sent a list, and how. A list replaces the previous one of the same sender. */
+export interface ListSender {
   readonly scope: Scope;
   readonly host: string;
-  /** Tells the timers of one host apart, such as two that compare different networks. */
+  /** Tells the timers of one host apart, such as two that compare different networks. Empty for a complete list without filters. */
   readonly selection: string;
   /** The only VRF that the list is about, if any. */
   readonly vrf: string | undefined;
-  readonly list: VmList;
-  readonly repairs: Repairs;
   readonly isDryRun: boolean;
-  /** Whether it was refused as the list of another host. It then does not replace the list of the host that it names. */
+  /** Whether it is refused as the list of another host. It then does not replace the list of the host that it names. */
   readonly isForeign: boolean;
-  /** Milliseconds since 1970. */
-  readonly at: number;
 }
 
-/** The maximum {@link sizeOf} all lists, which is some tens of megabytes. Beyond it, the oldest lists are forgotten early. */
+export interface ReceivedList extends ListSender {
+  readonly list: LiveVms;
+  readonly repairs: Repairs;
+  /** The host that its repairs get. */
+  readonly runsOn: string;
+}
+
+/** The maximum {@link sizeOf} all lists, which is some tens of megabytes. Beyond it, the largest lists are forgotten early. */
 const MAX_SIZE = 1_000_000;
 
 /** Remembers the latest list of each host for an hour. It is not stored, and each node of a cluster has its own. */
 export class LatestLists {
-  /** The oldest comes first. */
-  readonly #all = new Map<string, { readonly received: ReceivedList; readonly size: number }>();
+  readonly #all = new Map<
+    string,
+    ReceivedList & { readonly origin: string; readonly at: number; readonly size: number }
+  >();
   readonly #now: () => number;
-  #size = 0;
 
   constructor(now: () => number) {
     this.#now = now;
   }
 
-  /** Adds a list, and returns the one that it replaces. */
-  replace(received: ReceivedList): ReceivedList | undefined {
-    const { host, selection, isForeign, scope } = received;
-    const key = JSON.stringify([host, selection, isForeign, scope.tenant, [...(scope.networks ?? [])]]);
-    this.#trim();
-    const previous = this.#all.get(key)?.received;
-    this.#delete(key);
-    const size = sizeOf(received);
-    this.#all.set(key, { received, size });
-    this.#size += size;
-    return previous;
-  }
-
   get all(): ReceivedList[] {
-    this.#trim();
-    return [...this.#all.values()].map(({ received }) => received);
-  }
-
-  #trim(): void {
     const oldest = this.#now() - HOUR_MS;
-    for (const [key, { received }] of this.#all) {
-      if (received.at > oldest && this.#size <= MAX_SIZE) return;
-      this.#delete(key);
-    }
+    for (const [key, { at }] of this.#all) if (at <= oldest) this.#all.delete(key);
+    return [...this.#all.values()];
   }
 
-  #delete(key: string): void {
-    this.#size -= this.#all.get(key)?.size ?? 0;
-    this.#all.delete(key);
+  of(sender: ListSender): ReceivedList | undefined {
+    const found = this.#all.get(keyOf(sender));
+    return found && found.at > this.#now() - HOUR_MS ? found : undefined;
+  }
+
+  add(received: ReceivedList): void {
+    const [key, origin] = [keyOf(received), originOf(received)];
+    // A timer's whole list also outdates what somebody has tried by hand.
+    const isWhole = received.selection === '' && !received.isDryRun;
+    for (const [other, each] of this.#all)
+      if (isWhole ? each.origin === origin : other === key) this.#all.delete(other);
+    this.#all.set(key, { ...received, origin, at: this.#now(), size: sizeOf(received) });
+    let excess = [...this.#all.values()].reduce((sum, { size }) => sum + size, -MAX_SIZE);
+    for (const [other, { size }] of excess > 0 ? [...this.#all].sort(([, a], [, b]) => b.size - a.size) : []) {
+      if (excess > 0) this.#all.delete(other);
+      excess -= size;
+    }
   }
 }
 
+function originOf({ host, isForeign, scope }: ListSender): string {
+  return JSON.stringify([host, isForeign, scope.tenant, [...(scope.networks ?? [])]]);
+}
+
+function keyOf(sender: ListSender): string {
+  return `${originOf(sender)} ${String(sender.isDryRun)} ${sender.selection}`;
+}
+
 /** The memory that a list takes, roughly, in IDs. */
-function sizeOf({ list, repairs: { restored, claimed, refused } }: ReceivedList): number {
-  return 50 + list.ids.size + list.names.size + 10 * (restored.length + claimed.length + refused.length);
+function sizeOf({ list, repairs: { restored, claimed, refused, ended } }: ReceivedList): number {
+  return 100 + list.ids.size + list.names.size + ended.size + restored.length + 10 * (claimed.length + refused.length);
 }

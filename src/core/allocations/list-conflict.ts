@@ -39,6 +39,6 @@ export function conflictOf(
     ...(owner !== '' && { owner }),
     ...(owner_host !== undefined && { owner_host }),
     problem: `${host} lists VM ${listed.vm_id} with ${ip}, which is allocated to ${other}${place}`,
-    remedy: `Stop ${listed.vm_id}, and start it with a new allocation. If ${other} no longer exists, run ${release} instead`,
+    remedy: `Stop ${listed.vm_id}, and start it with a new allocation. Or, if ${other} no longer exists, run ${release}`,
   };
 }

@@ -5,7 +5,6 @@ import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts
 import { isStartedByScript } from '../pool/allocation/script-hosts.ts';
 import { isUuid } from '../pool/owner/uuid.ts';
 import { shellWord } from '../../base/shell-quote.ts';
-import type { Repairs } from './list-repair.ts';
 import type { ListSurvey } from './vm-list.ts';
 
 /** The findings that suggest that a list of live VMs was compared with the wrong allocations. */
@@ -66,7 +65,7 @@ export function reclaimWarningsOf(doubts: ReclaimDoubts, host = 'HOST'): string[
 }
 
 /** Returns why a complete list that lacks some of its host's VMs is probably not about them, or undefined if it can be trusted. */
-export function whyNotOwnList(host: string, survey: ListSurvey, { isForThisPool }: Repairs): string | undefined {
+export function whyNotOwnList(host: string, survey: ListSurvey, isForThisPool = false): string | undefined {
   const { list, hasKnown, foreignHosts } = survey;
   if (foreignHosts) {
     const recorded = foreignHosts.size === 0 ? 'other hosts' : `the ${named('host', foreignHosts)}`;

@@ -26,7 +26,8 @@ import {
   whyNotOwnList,
 } from './reclaim-doubts.ts';
 import type { HostLists, ListFindings } from './host-lists.ts';
-import { type ListedAddress, surveyList, type VmList } from './vm-list.ts';
+import type { Repairs } from './list-repair.ts';
+import { type LiveEntry, type ListSurvey, surveyList, type LiveVms } from './vm-list.ts';
 import { VmAddresses } from './vm-addresses.ts';
 
 export interface ReclaimRequest {
@@ -43,7 +44,7 @@ export interface ReclaimRequest {
   readonly hosts?: ReadonlySet<string> | undefined;
   readonly live: Iterable<string>;
   /** For a complete list, the addresses that some of the VMs in `live` have. */
-  readonly addresses?: readonly ListedAddress[] | undefined;
+  readonly addresses?: readonly LiveEntry[] | undefined;
   /** Together with `hosts`, confirms that an empty list is correct, as it is after a reboot. */
   readonly allowsEmpty?: boolean | undefined;
   /**
@@ -171,7 +172,7 @@ export class Reclaim {
         await this.#transactions.settle(each);
     const survey = await surveyList(this.#vms, scope, { completeFor, live, addresses });
     const { list } = survey;
-    const repairs = await this.#lists.repair(scope, { host: host ?? '', addresses, network, vrf, dryRun });
+    const repairs = host === undefined ? undefined : await this.#receive(scope, request, host, network, survey);
     const compared = await this.#compare(scope, request, network, list);
     const { checked, missing, markedAt, back, hostNames, withoutHost, skipped, doubts } = compared;
     const { unlistedHosts } = doubts;
@@ -179,16 +180,13 @@ export class Reclaim {
       completeFor === undefined
         ? whyUnsafe(request, list.ids.size, compared)
         : missing.length > 0
-          ? whyNotOwnList(completeFor, survey, repairs)
+          ? whyNotOwnList(completeFor, survey, repairs?.isForThisPool)
           : undefined;
     const unsafe = force ? undefined : doubt;
-    if (host !== undefined) {
-      const selection = releaseOf({ ...request, graceSeconds: 0 }).subject;
-      const isForeign = unsafe !== undefined && survey.foreignHosts !== undefined;
-      await this.#lists.remember({ scope, host, selection, vrf, list, repairs, isDryRun: dryRun, isForeign });
-    }
     const findingsNow = async () =>
-      completeFor === undefined ? undefined : this.#lists.findings(scope, completeFor, survey, hostNames, repairs);
+      completeFor !== undefined && repairs
+        ? this.#lists.findings(scope, completeFor, survey, hostNames, repairs)
+        : undefined;
     // Even an incomplete list proves that the VMs in it exist.
     for (let i = 0; i < back.length; i += this.#batch) await this.#clear(scope, back.slice(i, i + this.#batch));
     if (unsafe !== undefined && !dryRun) {
@@ -206,6 +204,26 @@ export class Reclaim {
     if (found.some(({ released }) => released)) await this.#lists.repairFreed(scope);
     const result = { checked, missing: found, withoutHost, skipped, doubts, findings: await findingsNow() };
     return unsafe === undefined ? result : { ...result, unsafe };
+  }
+
+  /** Passes the list of a single host to {@link HostLists}. */
+  async #receive(
+    scope: Scope,
+    request: ReclaimRequest,
+    host: string,
+    network: Network | undefined,
+    { list, foreignHosts }: ListSurvey,
+  ): Promise<Repairs> {
+    const { vrf, vmIdPrefix, tag, addresses = [], isComplete, dryRun, force } = request;
+    const isForeign =
+      foreignHosts !== undefined && !force && (await this.#compare(scope, request, network, list)).missing.length > 0;
+    // If a copied timer's repairs got the host that it names, its next list would pass for that host's own.
+    const [runsOn = host] = isForeign ? foreignHosts : [];
+    const filters = [network?.id, vrf, vmIdPrefix, tag];
+    const selection =
+      isComplete && filters.every((each) => each === undefined) ? '' : JSON.stringify([isComplete, filters]);
+    const sender = { scope, host, selection, vrf, isDryRun: dryRun, isForeign };
+    return this.#lists.receive(sender, list, { host: runsOn, addresses, network, vrf, dryRun });
   }
 
   /** Marks the missing allocations, and releases those that are due. If the list is not trusted, it only judges them. */
@@ -240,7 +258,7 @@ export class Reclaim {
     return found;
   }
 
-  async #compare(scope: Scope, request: ReclaimRequest, only: Network | undefined, list: VmList): Promise<Comparison> {
+  async #compare(scope: Scope, request: ReclaimRequest, only: Network | undefined, list: LiveVms): Promise<Comparison> {
     const { vrf, hosts, isComplete = false } = request;
     const networks = only ? [only] : this.#visibility.networks(scope, vrf);
     const slicer = new TimeSlicer();

@@ -10,7 +10,7 @@ import type { RequestedAllocation } from './request-types.ts';
 import type { VmAddresses } from './vm-addresses.ts';
 
 /** An address that a VM has, according to a complete list. It usually repeats the response that allocated the address. */
-export interface ListedAddress {
+export interface LiveEntry {
   readonly owner: Owner;
   /** Canonical text. */
   readonly ip: string;
@@ -29,7 +29,7 @@ export interface ListedAddress {
 const LOOK_UP = 8;
 
 /** The VMs that a list names. */
-export class VmList {
+export class LiveVms {
   /** Folded; see {@link foldVm}. */
   readonly ids = new Set<string>();
   /** The words that are not the ID of a known VM, and so may be host names, in their canonical spelling. */
@@ -50,7 +50,7 @@ export class VmList {
 
 /** A list, with what the pool knew about its VMs when it arrived. Only a complete list is looked up. */
 export interface ListSurvey {
-  readonly list: VmList;
+  readonly list: LiveVms;
   /** The listed IDs that have no address. */
   readonly unknown: readonly string[];
   /** Whether a listed VM has an address. */
@@ -63,12 +63,12 @@ interface SentList {
   /** The host of a complete list. */
   readonly completeFor: string | undefined;
   readonly live: Iterable<string>;
-  readonly addresses: readonly ListedAddress[];
+  readonly addresses: readonly LiveEntry[];
 }
 
 export async function surveyList(vms: VmAddresses, scope: Scope, sent: SentList): Promise<ListSurvey> {
   const { completeFor: host, live, addresses } = sent;
-  const [list, slicer] = [new VmList(), new TimeSlicer()];
+  const [list, slicer] = [new LiveVms(), new TimeSlicer()];
   const [withAddress, otherHosts] = [new Set<string>(), new Set<string>()];
   await slicer.each(addresses, ({ owner }) => withAddress.add(foldVm(owner.vm_id)));
   // Otherwise the entries of a timer that was copied with its host's token would pass for lost addresses, and release that host's VMs.

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { attentionOf } from '../../../src/client/attention.ts';
+import { MemoryStore } from '../../../src/core/store/memory.ts';
 import { startLan } from '../../features/hypervisors/agent/service.ts';
 
 const GRACE_MS = 600_000;
@@ -102,8 +103,8 @@ describe('a complete list with addresses', () => {
       [[good], { complete: false }, 'live[0]'],
       [[good, { vm_id: 'b', ip: '10.9.0.300' }], {}, 'live[1].ip'],
       [[good, { ...good, allocated_at: 'yesterday' }], {}, 'live[1].allocated_at'],
-      [[good, { vm_id: 'b' }], {}, 'live'],
-      [[good, { error: 'No available IPs in pool', code: 'pool_exhausted' }], {}, 'live'],
+      [[good, { vm_id: 'b' }], {}, 'live[1]'],
+      [[good, { error: 'No available IPs in pool', code: 'pool_exhausted' }], {}, 'live[1]'],
     ])
       await assert.rejects(send(live, more), { status: 400, details: { field } });
     assert.deepEqual(await owners(), []);
@@ -156,6 +157,57 @@ describe('a complete list with addresses', () => {
     app.pass(70_000);
     await send([{ ...entry, expires_at: new Date(Date.parse(entry.expires_at) + 40_000).toISOString() }]);
     assert.equal(Date.parse((await rows())[0].expires_at), app.clock.now + 100_000);
+  });
+
+  it('a lease that was allocated long ago comes back for a day, or until the end that its entry names', async (t) => {
+    const { app, send, rows } = await start(t);
+    const inDays = (days: number) => new Date(app.clock.now + days * 86_400_000).toISOString();
+    const entry = (last: number, days: number) => ({
+      vm_id: `vm${last}`,
+      ip: `10.9.0.${last}`,
+      expires_at: inDays(days),
+    });
+    await send([entry(2, 0.5), entry(3, 7)].map((each) => ({ ...each, allocated_at: inDays(-90) })));
+    assert.deepEqual(
+      (await rows()).map(({ expires_at }) => expires_at),
+      [inDays(1), inDays(7)],
+    );
+  });
+
+  it('no release is advised for an address that the list has too, or that is on another host', async (t) => {
+    const { allocate, send } = await start(t);
+    await allocate('twin', { host: 'hv2' });
+    const live = [4, 5].map((last) => ({ vm_id: 'two', ip: `10.9.0.${last}` }));
+    const reasons = (await send([{ vm_id: 'twin', ip: '10.9.0.3' }, ...live])).not_restored.map(({ reason }) => reason);
+    assert.match(reasons.join(), /on the host hv2.*another ID,.*its nic/);
+    assert.doesNotMatch(reasons.join(), /release/);
+  });
+
+  it('a repeated list searches only the recent history for its stale and conflicting entries', async (t) => {
+    const { app, admin, allocate, send } = await start(t);
+    const stale = await allocate('stale');
+    await admin.ip.release('stale', { network: 'lan' });
+    const live = [await allocate('new'), stale, { vm_id: 'old', ip: '10.9.0.2' }];
+    await send(live);
+    const search = t.mock.method(Object.getPrototypeOf(new MemoryStore().history), 'search');
+    assert.equal((await send(live)).conflicts.length, 1);
+    const searches = search.mock.calls.map(({ arguments: [{ vm_id, since }] }) => [
+      vm_id,
+      app.clock.now - since <= GRACE_MS,
+    ]);
+    assert.deepEqual(searches, [['old', true]]);
+  });
+
+  it("a dry run does not end the timer's alarm, and the timer's next list ends that of a dry run", async (t) => {
+    const { allocate, send, alarms } = await start(t);
+    await allocate('new', { host: 'hv2' });
+    const live = [{ vm_id: 'old', ip: '10.9.0.2' }];
+    await send(live);
+    await send([], { dry_run: true });
+    assert.equal((await alarms()).length, 1);
+    await send(live, { dry_run: true, network: 'lan' });
+    await send([]);
+    assert.deepEqual(await alarms(), []);
   });
 
   it('the entry of a floating address counts as an ID', async (t) => {
@@ -238,6 +290,7 @@ describe('a complete list with addresses', () => {
       const copy = send(live.slice(1), {}, hasToken ? clientWith(await tokenOf('hv1')) : admin);
       const error = await copy.catch((each) => each);
       assert.deepEqual([error.code, error.details.restored], ['unsafe_reconcile', [live[2]]]);
+      if (!hasToken) await assert.rejects(send(live.slice(1)), { code: 'unsafe_reconcile' });
       await cleanUp(live.slice(0, 1));
       assert.deepEqual(await owners(), ['a 10.9.0.2', 'b 10.9.0.3', 'c 10.9.0.6']);
     });

@@ -38,7 +38,7 @@ export class Checks {
     for (const [name, { length }] of Object.entries({ restored, conflicts, not_restored })) this.#count(name, length);
     this.#count('refused', Number(isRefused));
 
-    for (const event of events) this.#checkChange(list, event, before);
+    for (const event of events) this.#checkChange(list, event, before, isRefused);
     for (const entry of list.live.filter(({ ip }) => ip)) await this.#checkEntry(list, entry, response, from);
     const known = new Set(service.allocations.map(idOf));
     for (const id of list.live.map(idOf).filter((word) => word.startsWith('id-')))
@@ -57,11 +57,11 @@ export class Checks {
     return response;
   }
 
-  #checkChange(list: SentList, event, before): void {
+  #checkChange(list: SentList, event, before, isRefused: boolean): void {
     const { vms, faults, now } = this.#site;
     if (event.type === 'ip_updated')
       return assert.deepEqual(Object.keys(event.before), ['missing_since'], 'a list has changed an allocation');
-    if (event.type === 'ip_allocated') return this.#checkRepair(list, event);
+    if (event.type === 'ip_allocated') return this.#checkRepair(list, event, isRefused);
     if (event.reason === 'expired') return;
     this.#count('released', 1);
     const names = ({ live }: SentList) => live.some((entry) => [event.vm_id, event.hostname].includes(idOf(entry)));
@@ -87,11 +87,14 @@ export class Checks {
   }
 
   /** A repair takes an entry of this list, or of an earlier one whose address this list has freed. */
-  #checkRepair(list: SentList, event): void {
+  #checkRepair(list: SentList, event, isRefused: boolean): void {
     const entries = [list, ...this.#latest.values()].flatMap(({ live, host }) =>
       live.filter((entry) => keyOf(entry) === keyOf(event)).map(({ mac, hostname }) => `${mac} ${hostname} ${host}`),
     );
-    assert.ok(entries.includes(`${event.mac} ${event.hostname} ${event.host}`), `${keyOf(event)} is in no list`);
+    // The repairs of a list that is refused as another host's get that host.
+    const [name, mayBeElsewhere] = [`${event.mac} ${event.hostname} `, isRefused && !this.#site.hasTokens];
+    const isListed = entries.some((entry) => entry === name + event.host || (mayBeElsewhere && entry.startsWith(name)));
+    assert.ok(isListed, `${keyOf(event)} is in no list`);
   }
 
   async #checkEntry(list: SentList, entry, response, from: number): Promise<void> {
@@ -106,8 +109,9 @@ export class Checks {
         keyOf(event) === keyOf(entry) &&
         event.at > since &&
         event.reason !== 'reconciled';
-      // After a restore, a lease may end before the time that its last renewal has named.
-      const ended = service.events.slice(0, from).find((event) => isEnd(event) && !(event.reason && end > now));
+      // After a restore, the pool may end a lease that the entry has since renewed or replaced.
+      const isOutdated = (event) => event.reason && (entry.expires_at ? end > now : event.allocated_at < since);
+      const ended = service.events.slice(0, from).find((event) => isEnd(event) && !isOutdated(event));
       if (!ended) return;
       this.#count('stale', 1);
       const findings = [response.restored, response.conflicts, response.not_restored].filter(has);

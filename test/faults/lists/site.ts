@@ -56,7 +56,7 @@ export class Site {
   now = Date.UTC(2030, 0);
   readonly #random: Random;
   readonly #hosts: Host[];
-  readonly #hasTokens: boolean;
+  readonly hasTokens: boolean;
   #minute = 0;
   #underWay: SentList[] = [];
   #backup = [];
@@ -64,7 +64,7 @@ export class Site {
   constructor(seed: number, counts: Map<string, number>) {
     const random = (this.#random = new Random(seed));
     this.faults = new Set(seed % 4 === 0 ? [] : FAULTS.filter(() => this.#chance(0.4)));
-    this.#hasTokens = this.#chance(0.3);
+    this.hasTokens = this.#chance(0.3);
     this.#hosts = ['hv1', 'hv2', 'hv3'].map((name) => ({
       name,
       timerName: name,
@@ -83,7 +83,7 @@ export class Site {
     };
     this.service = new Service(() => this.now, random, network);
     this.checks = new Checks(this, counts);
-    this.#note(JSON.stringify({ faults: [...this.faults], tokens: this.#hasTokens, network, hosts: this.#hosts }));
+    this.#note(JSON.stringify({ faults: [...this.faults], tokens: this.hasTokens, network, hosts: this.#hosts }));
   }
 
   async run(): Promise<void> {
@@ -244,7 +244,7 @@ export class Site {
   }
 
   #scopeOf({ name }: Pick<Host, 'name'>) {
-    return { actor: name, requestId: 'r', ...(this.#hasTokens && { host: name, role: 'allocator' }) };
+    return { actor: name, requestId: 'r', ...(this.hasTokens && { host: name, role: 'allocator' }) };
   }
 
   #chance(share: number): boolean {

@@ -5,7 +5,7 @@ import { addressField, invalid, timeField } from '../../../api/validation/fields
 import { checker } from '../../../api/validation/validate.ts';
 import { formatAddress } from '../../../base/net/address.ts';
 import { TimeSlicer } from '../../../base/timing/time-slicer.ts';
-import type { ListedAddress } from '../../../core/allocations/vm-list.ts';
+import type { LiveEntry } from '../../../core/allocations/vm-list.ts';
 import { bulkRequestOf } from './allocation-body.ts';
 import { validOf } from './json.ts';
 
@@ -23,10 +23,10 @@ const checkItem = checker(BulkItem);
 export async function liveListOf(
   { live, complete, vrf }: ReconcileRequest,
   canStoreLifetimes: boolean,
-): Promise<{ live: string[]; addresses: ListedAddress[] }> {
+): Promise<{ live: string[]; addresses: LiveEntry[] }> {
   const slicer = new TimeSlicer();
   const ids: string[] = [];
-  const addresses = new Map<string, ListedAddress>();
+  const addresses = new Map<string, LiveEntry>();
   for (const [index, entry] of live.entries()) {
     if (typeof entry === 'string') ids.push(entry);
     else if (!complete)
@@ -51,18 +51,20 @@ function addressOf(
   field: string,
   listVrf: string | undefined,
   canStoreLifetimes: boolean,
-): ListedAddress {
+): LiveEntry {
   const { vm_id, nic = '', vrf = listVrf, network_id, network, allocated_at, expires_at } = entry;
   const { family, value } = addressField(`${field}.ip`, entry.ip);
   const allocatedAt = allocated_at === undefined ? undefined : timeField(`${field}.allocated_at`, allocated_at);
   const expiresAt = typeof expires_at === 'string' ? timeField(`${field}.expires_at`, expires_at) : undefined;
-  const details: ListedAddress['details'] = () => {
+  const details: LiveEntry['details'] = () => {
     const kept = Object.fromEntries(KEPT.split(' ').map((name) => [name, entry[name] || undefined]));
     const { attributes, count, prefixLength } = bulkRequestOf(validOf(checkItem({ ...kept, network: '-' })), undefined);
     const lifetime = canStoreLifetimes ? LIFETIMES.find((each) => each === entry.lifetime) : undefined;
     return { attributes: { ...attributes, lifetime }, count, prefixLength };
   };
-  const [networkId, cidr] = [network_id, network].map((text) => (typeof text === 'string' ? text : undefined));
+  const [networkId, cidr] = [network_id, network].map((text) =>
+    typeof text === 'string' && text.length <= 64 ? text : undefined,
+  );
   return {
     owner: { vm_id, nic },
     ip: formatAddress(family, value),
