@@ -131,10 +131,12 @@ export const ALLOCATIONS: readonly Operation[] = [
   })),
   // The timer of an orchestrator, whose host may also have the VMs of an agent, of vm-run.sh, and of CNI.
   api('POST /reconcile', 4, (draw) => {
-    const [host, live] = [draw.host(), draw.chance(0.5) ? [] : draw.some(2, () => draw.vm())];
+    const entry = () => (draw.chance(0.5) ? draw.vm() : { vm_id: draw.vm(), ip: draw.ip(draw.network()) });
+    const [host, live] = [draw.host(), draw.chance(0.4) ? [] : draw.some(3, entry)];
     return {
       body: { host, live, complete: true, grace_seconds: draw.pick([0, 0, 1]), dry_run: false },
       token: draw.maybe(0.2, host),
+      granted: ({ restored }) => restored,
       released: ({ missing }) => missing.filter(({ released }: Json) => released).map(sidecar),
     };
   }),
