@@ -24,6 +24,7 @@ import { isOurService, planServiceStart, planServiceUpkeep } from './local-servi
 import { networkSetupSteps, type NewSegment, placeSegment, withCurrentCidrs } from './networks.ts';
 import type { Programs } from './programs.ts';
 import { bindingLabelOf, bindingOf, readRecord, recordSteps, type SetupRecord, type SetupSegment } from './record.ts';
+import { followRenamedBridge } from './renamed-bridge.ts';
 import { withRouterSettings } from './router-settings.ts';
 import { CA_PATH, type Service } from './service.ts';
 import { joinPlans, planOf, setupRefusal, type SetupStep, type StepPlan } from './steps.ts';
@@ -67,7 +68,9 @@ export async function planSetup(setup: Setup): Promise<SetupPlan> {
       : joinPlans(await planServiceUpkeep(service, programs), planOf(await joinSteps(service, programs)));
   const networks = listed instanceof Unreachable ? undefined : listed;
 
-  const record = { ...readRecord(), has_service: isOurService(programs) };
+  const renaming = await followRenamedBridge(readRecord(), service.settings, selected, programs);
+  const { settings: former } = renaming;
+  const record = { ...renaming.record, has_service: isOurService(programs) };
   if (networks && !join && !existsSync(DEFAULT_SETTINGS_FILE)) await requireUnusedName(service);
   const known = selected
     ? record.segments.find((each) => bindingLabelOf(each) === bindingLabelOf(selected))
@@ -80,9 +83,10 @@ export async function planSetup(setup: Setup): Promise<SetupPlan> {
     segments.push(placeSegment(await newSegment(setup, site.networks), site));
   }
   for (const segment of segments) join?.requireNetworks(segment, networks ?? []);
-  const joining = { ...setup, others: join?.others ?? [], former: service.settings };
+  const joining = { ...setup, others: join?.others ?? [], former };
   const inherited = await Promise.all(segments.map((segment) => inherit(segment, networks ?? [], joining)));
-  const conflicts = await checkPorts(segments, setup);
+  // The dnsmasq of a renamed bridge has its ports until the first steps stop it.
+  const conflicts = renaming.before.length > 0 ? [] : await checkPorts(segments, setup);
   const defaultFilters = new Map(inherited.map(({ segment, filter }) => [bindingLabelOf(segment), filter]));
   const naming = { input, selected, recorded: record.segments, networks: networks ?? [], client: service.client };
   const domains = inherited.map(({ segment }) => planDomain(segment, naming));
@@ -96,14 +100,14 @@ export async function planSetup(setup: Setup): Promise<SetupPlan> {
       each.dedicated_domain !== record.segments[index]?.dedicated_domain ||
       (input.on('dedicated-domain') && bindingLabelOf(selected ?? each) === bindingLabelOf(each)),
   );
-  const plan = await planSegments(
-    { ...setup, defaultFilters },
-    { ...record, segments: wanted },
-    service.settings,
-    networks,
-  );
+  const plan = await planSegments({ ...setup, defaultFilters }, { ...record, segments: wanted }, former, networks);
   const last = { steps: join?.lastSteps() ?? [], notes: [...inherited.flatMap(({ notes }) => notes), ...conflicts] };
-  return { first, segments: wanted, named, ...joinPlans(...domains, plan, planOf(marks.flat()), last) };
+  return {
+    first,
+    segments: wanted,
+    named,
+    ...joinPlans(planOf(renaming.before), ...domains, plan, planOf([...renaming.after, ...marks.flat()]), last),
+  };
 }
 
 /**

@@ -23,13 +23,17 @@ export function restartLibvirtCommand(daemon: 'virtqemud' | 'virtnetworkd'): str
 }
 
 /** Returns the command that starts or restarts a binding's dnsmasq, or undefined if the operator runs dnsmasq in some other way. */
-export function restartDnsmasqCommand({ libvirt_network, bridge, dnsmasq, pid_file }: Binding): string | undefined {
+export function restartDnsmasqCommand(binding: Binding): string | undefined {
+  const { libvirt_network, bridge = '', pid_file } = binding;
   if (libvirt_network !== undefined && pid_file !== undefined) {
     const name = shellWord(libvirt_network);
     // The restarted network gets a new bridge, and libvirt reconnects the running guests to it only when its daemon starts.
     return `virsh net-destroy ${name}; virsh net-start ${name} && ${restartLibvirtCommand('virtqemud')}`;
   }
-  // config/ippool-dnsmasq@.service expects this folder.
-  if (bridge === undefined || basename(dnsmasq) !== `bridge-${bridge}`) return undefined;
-  return `systemctl restart ippool-dnsmasq@${shellWord(bridge)}`;
+  return hasOwnUnit(binding) ? `systemctl restart ippool-dnsmasq@${shellWord(bridge)}` : undefined;
+}
+
+/** Whether a binding has the folder that config/ippool-dnsmasq@.service expects for its bridge. */
+export function hasOwnUnit({ bridge, dnsmasq }: Binding): boolean {
+  return bridge !== undefined && basename(dnsmasq) === `bridge-${bridge}`;
 }

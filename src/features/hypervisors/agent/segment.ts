@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import type { DhcpEntry, RegisteredHost, ServedNetwork } from '../../../api/schemas/hosts.ts';
 import { whileStarting } from '../../../api/values/starting-host.ts';
 import { isIn } from '../dnsmasq/datagrams.ts';
@@ -11,6 +12,7 @@ import { overlaps, parseCidr } from '../../../base/net/cidr.ts';
 import { isInRanges } from '../../../base/net/range.ts';
 import { DEFAULT_VRF } from '../../../base/net/vrf.ts';
 import { waitWhile, within } from '../../../base/timing/retry.ts';
+import { hasOwnUnit } from './commands.ts';
 import { competes } from './entries.ts';
 import { addressKeyOf, type VrfAddress } from './record.ts';
 import type { Binding } from './settings.ts';
@@ -85,7 +87,12 @@ export class Segment {
   /** The faults that keep dnsmasq from serving the networks, each with its remedy. */
   get faults(): Fault[] {
     const cidrs = this.#networks.map(({ cidr }) => cidr);
-    return faultsOf(this.#dnsmasq, this.keeper.problem, cidrs);
+    const { bridge } = this.binding;
+    // dnsmasq keeps answering DNS after its bridge was renamed, so no sync fails.
+    if (!hasOwnUnit(this.binding) || existsSync(`/sys/class/net/${bridge}`))
+      return faultsOf(this.#dnsmasq, this.keeper.problem, cidrs);
+    const remedy = 'Create it again or, if it was renamed, follow docs/guides/changed-addresses.md';
+    return [{ subjects: cidrs, text: `The bridge ${bridge} does not exist. ${remedy}` }];
   }
 
   get dnsmasqProblems(): string[] {
