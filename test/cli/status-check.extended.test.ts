@@ -74,6 +74,29 @@ describe('ippool status --check', () => {
     assert.match(stdout, /^warning disk_space: Not checked: .*\n.*\nerror hosts_offline/);
   });
 
+  it("status --check gives a host's own words for why it is not in step, until that host has recovered", async (t) => {
+    const { hv2, check } = await start(t);
+    await hv2.report({ problems: ['The bridge br0 does not exist. Create it again'] });
+    assert.match(
+      (await check('')).stdout,
+      /^error hosts_not_in_step: hv2: The bridge br0 does not exist\n +→ Create it again\. .* on hv2: ippool doctor\n$/,
+    );
+    await hv2.report();
+    assert.equal((await check('')).code, 0);
+  });
+
+  it('ignoring full networks also silences a pool that is full on purpose', async (t) => {
+    const { admin, check, url } = await start(t);
+    const env = {
+      IPPOOL_SERVER: url,
+      IPPOOL_TOKEN: (await admin.tokens.create({ name: 'own', role: 'admin' })).secret,
+    };
+    for (const line of ['pool add vip -n lan --range 10.9.0.6', 'allocate -n lan --pool vip'])
+      assert.equal((await ippool(line.split(' '), { env })).code, 0, line);
+    assert.match((await check('--ignore networks_nearly_full')).stdout, /^warning pools_full/);
+    assert.deepEqual(await check('--ignore networks_full,networks_nearly_full'), { code: 0, stdout: '', stderr: '' });
+  });
+
   it('status --check lists the valid problem codes if told to ignore an unknown code', async (t) => {
     const { code, stderr } = await (await start(t)).check('--ignore backups');
     assert.equal(code, 2);

@@ -83,7 +83,7 @@ describe('an address that libvirt has pinned', { skip: missingHypervisor() }, ()
     await host.machine.until(
       "ippool host show hv1 --json | grep '10.77.0.3 to .*01, which therefore gets no DHCP lease'",
     );
-    assert.match((await host.machine.run('ippool status --check 2>&1')).stdout, /error .*(hv1|vm1)/);
+    assert.match((await host.machine.run('ippool status --check 2>&1')).stdout, /^error .*10\.77\.0\.3/m);
     await host.run('virsh destroy vm1; virsh undefine vm1');
     await host.run(start(4));
     assert.equal(await leaseOf(4), ip(3));

@@ -89,7 +89,7 @@ describe('ippool setup libvirt with a new network', { skip }, () => {
   });
 
   const FAULTS: readonly (readonly [command: string, link: RegExp])[] = [
-    ['chmod -x /etc/libvirt/hooks/qemu.d/ippool', /^Hooks: .*qemu\.d\/ippool is missing, outdated, or not executable$/],
+    ['chmod -x /etc/libvirt/hooks/qemu.d/ippool', /^Hooks: .*qemu\.d\/ippool is missing, empty, or not executable/],
     [
       `sed -i 's/Version: 2/Version: 1/' /etc/libvirt/hooks/network.d/ippool`,
       /^Hooks: .*network\.d\/ippool .*outdated/,

@@ -122,6 +122,11 @@ describe('two hosts with the cron line', { skip: missingRealHost() }, () => {
     await lan.startDhcp('--no-resolv', '--no-hosts', '--host-record=printer,printer.vm.example.com,10.1.0.100');
     await hv2.run(`echo nameserver ${lan.routerIp} > /etc/resolv.conf`);
     assert.match(await nameFindings(hv2), /^unknown: br0: this host does not resolve vm1\.vm\.example\.com /);
+  });
+
+  it("the check names a host's retired resolver, although the other host's dnsmasq answers", async () => {
+    await hv2.run('echo nameserver 10.1.0.53 > /etc/resolv.conf');
+    assert.match(await alarm(hv2, 'forwards to 10.1.0.53'), /^1 warning dns_fault: .*\n.*resolv\.conf.*\n$/);
     await hv2.run(': > /etc/resolv.conf');
   });
 
@@ -137,7 +142,9 @@ describe('two hosts with the cron line', { skip: missingRealHost() }, () => {
   it('the joined host reports its stopped dnsmasq, its stopped agent, and its full disk', async () => {
     await hv2.run('systemctl stop ippool-dnsmasq@br0');
     await hv2.until(FAILS);
-    assert.match(await alarm(hv2, 'dnsmasq is not running'), /^1 error hosts_not_in_step: .*\n +→ .*\n$/);
+    assert.match(await alarm(hv2, 'systemctl start ippool-dnsmasq@br0'), /^1 error hosts_not_in_step: .*\n +→ .*\n$/);
+    await hv1.until(FAILS);
+    assert.match(await alarm(hv1, 'hv2: dnsmasq is not running'), /^1 error hosts_not_in_step: /);
     await hv2.run('systemctl start ippool-dnsmasq@br0');
     await hv2.until('ippool status --check');
 
@@ -178,6 +185,8 @@ describe('two hosts with the cron line', { skip: missingRealHost() }, () => {
       await complaints(hv1),
       /^Gateway: br0: .* 10\.1\.0\.1, which does not answer.* --gateway 10\.1\.0\.254$/,
     );
+    assert.match(await alarm(hv1, '--gateway 10.1.0.254'), /^1 warning gateway: /);
+    await lan.run('router', 'ip address add 10.1.0.53/24 dev eth0');
     await hv1.run(scriptBelow('The gateway or a DNS server', CHANGES));
     assert.equal(await complaints(hv1), '');
     await hv2.until(

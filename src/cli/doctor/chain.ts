@@ -1,13 +1,16 @@
 // The checks that are the same for every hypervisor.
-import { existsSync } from 'node:fs';
 import {
   HOOK_SETTINGS_PATH,
+  hookSettings,
   installedHookSettings,
   matchesHookSettings,
 } from '../../features/hypervisors/agent/hooks/hook-settings.ts';
-import { type AgentSettings, hypervisorOf } from '../../features/hypervisors/agent/settings.ts';
+import { type AgentSettings, type Binding, hypervisorOf } from '../../features/hypervisors/agent/settings.ts';
+import type { HostInterface } from '../../base/linux/links.ts';
+import { shellWord } from '../../base/shell-quote.ts';
+import { successorOf } from '../setup/renamed-bridge.ts';
 import { bindingLabelOf } from '../setup/record.ts';
-import { AGENT_TO_SERVICE, type Diagnosis, ok, problem } from './diagnosis.ts';
+import { AGENT_TO_SERVICE, type Diagnosis, doctorOnly, ok, problem } from './diagnosis.ts';
 
 export function repairOf(settings: AgentSettings): string {
   return `run: ippool setup ${hypervisorOf(settings)}`;
@@ -20,14 +23,37 @@ export function refusedTokenProblem(settings: AgentSettings, server: string): Di
   return problem(AGENT_TO_SERVICE, what, `with an admin token in IPPOOL_TOKEN, ${repairOf(settings)}`);
 }
 
-export function checkBridge(about: string, bridge: string): Diagnosis {
-  const label = bindingLabelOf({ bridge });
-  if (existsSync(`/sys/class/net/${bridge}`)) return ok(about, `${label} exists`);
-  return problem(about, `${label} does not exist`, "create it in this host's network configuration");
+/** @param isSetUp false for a binding that was made by hand, whose dnsmasq may listen on another interface */
+export function checkBridge(
+  binding: Binding,
+  links: readonly HostInterface[],
+  settings: AgentSettings,
+  isSetUp: boolean,
+): Diagnosis {
+  const { bridge = '', networks = [] } = binding;
+  const [about, label] = [settings.hypervisor === 'proxmox' ? 'Proxmox' : 'libvirt', bindingLabelOf(binding)];
+  const link = links.find(({ name }) => name === bridge);
+  if (!link) {
+    const successor = isSetUp ? successorOf(binding, links) : undefined;
+    if (successor === undefined)
+      return problem(about, `${label} does not exist`, "create it in this host's network configuration");
+    const remedy = `if it was renamed, see docs/guides/changed-addresses.md, and ${repairOf(settings)} --bridge ${shellWord(successor)}`;
+    return problem(about, `${label} does not exist, and ${successor} has its subnet`, remedy);
+  }
+  if (isSetUp && !link.isUp) return problem(about, `${label} is down`, `ip link set ${shellWord(bridge)} up`);
+  if (isSetUp && link.addresses.length === 0) {
+    const remedy = `give it one in ${networks.join(' and ')}, in this host's network configuration`;
+    return problem(about, `${label} has no address, so dnsmasq cannot answer there`, remedy);
+  }
+  return ok(about, `${label} exists`);
 }
 
 /** Returns a problem if the hooks' settings differ from the agent's, and undefined if they match. */
 export function checkHookSettings(settings: AgentSettings): Diagnosis | undefined {
-  if (matchesHookSettings(installedHookSettings(), settings)) return undefined;
-  return problem('Hooks', `${HOOK_SETTINGS_PATH} does not match the agent's settings`, repairOf(settings));
+  const installed = installedHookSettings();
+  if (matchesHookSettings(installed, settings)) return undefined;
+  const finding = problem('Hooks', `${HOOK_SETTINGS_PATH} does not match the agent's settings`, repairOf(settings));
+  // A file that only has further lines, such as comments, works.
+  const [, ...wanted] = hookSettings(settings).trimEnd().split('\n');
+  return wanted.every((line) => installed.split('\n').includes(line)) ? doctorOnly('advice', finding) : finding;
 }

@@ -1,6 +1,7 @@
 /*
  * This folder implements `ippool doctor`. Most files check one topic, and return `Diagnosis` objects (diagnosis.ts) with a level, a
- * description, and a remedy. `examine` chooses the checks that apply to this host, and print.ts prints their results.
+ * description, and a remedy. `checksOf` lists the checks for both `doctor` and `status --check`, check.ts runs them, and print.ts prints
+ * their results.
  *
  * On a host with an agent, hypervisor.ts adds the checks for everything that a VM's start depends on. firewall/ tests a copy of the host's
  * firewall in temporary network namespaces. vm-host.ts and vm-probes.ts are the part of `ippool why` that runs on the VM's host.
@@ -31,6 +32,7 @@ import { withLocalNames } from '../connect/node-names.ts';
 import { targetOf } from '../connect/target.ts';
 import { checkBackups, checkNightlyBackups } from './backups.ts';
 import { checkCertificates, checkServed, servedCertificate } from './certificates.ts';
+import { type Checks, lazily, runChecks } from './check.ts';
 import { checkDatabase } from './database.ts';
 import { checkDisks, checkSync } from './disk.ts';
 import { type Diagnosis, NOT_SET_UP } from './diagnosis.ts';
@@ -38,7 +40,7 @@ import { checkFolder } from './folder.ts';
 import { checkClock, checkVersions } from './machine.ts';
 import { checkSecrets } from './secrets.ts';
 import { checkService, QUORUM, withoutEffectsOfLostQuorum } from './service.ts';
-import { withServiceSettings } from './settings-file.ts';
+import { hasServiceUnit, withServiceSettings } from './settings-file.ts';
 import { checkSiteDns } from './site-dns.ts';
 import { checkSite } from './site.ts';
 import { STEPPED_DOWN } from './succession.ts';
@@ -53,55 +55,116 @@ const TIMEOUT_MS = 5000;
  *
  * @throws PoolError `usage` when `serve` would not accept the settings
  */
-export async function examine(
-  { backups, server, cacert, token, settings: variables, ...flags }: Raw,
-  ownEnv: NodeJS.ProcessEnv,
-): Promise<Diagnosis[]> {
-  const { env, findings } = withServiceSettings(typeof variables === 'string' ? variables : undefined, flags, ownEnv);
-  const { config: file, ...settings } = serveFlags(flags, env);
-  const config = loadConfig(settings, file, env);
+export async function examine(input: Raw, env: NodeJS.ProcessEnv): Promise<Diagnosis[]> {
+  return withoutEffectsOfLostQuorum(await runChecks(await checksOf(input, env)));
+}
+
+/** Lists the checks of this machine. @param url the service whose certificate is checked, if the caller has chosen one */
+export async function checksOf(input: Raw, ownEnv: NodeJS.ProcessEnv, url?: string): Promise<Checks> {
+  const { backups, server, cacert, token, settings: variables, ...flags } = input;
   const now = () => Date.now();
+  const isHypervisor = existsSync(DEFAULT_SETTINGS_FILE);
+  const own = lazily(() => ownServiceOf(typeof variables === 'string' ? variables : undefined, flags, ownEnv));
+  const isNamed = () => (server ?? setIn(own().env, 'IPPOOL_SERVER')) !== undefined;
+  const client = lazily(async () => {
+    // On a hypervisor without a service of its own, doctor checks the service that the agent uses.
+    const target = own().exists || isNamed() || !isHypervisor ? { server, cacert } : await agentsTarget();
+    return clientOf({ ...target, token }, own().config, own().env);
+  });
+  const served = lazily(async () => servedCertificate(url ?? (await client()).server, TIMEOUT_MS));
+  const service = lazily(async () => {
+    const { config, env, dir } = own();
+    const withNames = async (lost: LostQuorum) => {
+      const named = withLocalNames(lost, (await client()).server, env);
+      if (named.node !== undefined || !config.member) return named;
+      return (await findLostQuorum(config.member, config.timeLimits.peerMs)) ?? lost;
+    };
+    const hasHandshake = (await served()) !== undefined;
+    return checkService({ client: await client(), dir, hasHandshake, now: now(), withNames });
+  });
+  const isServiceUp = async () => (await service())[0]?.level === 'ok';
+  const usesUnits = () => isHypervisor || (own().findings.length > 0 && variables === undefined);
+  const agentsServer = async () => (isHypervisor ? (await client()).server : undefined);
+
+  return {
+    versions: { doctorOnly: 'advice', run: () => checkVersions(oldestNode(), process.version, release()) },
+    clock: { code: 'service', run: () => [checkClock(now())] },
+    settings: { doctorOnly: 'advice', run: () => own().findings },
+    folder: {
+      doctorOnly: 'advice',
+      run: () => {
+        const { config, isShared, exists } = own();
+        return config.memory || isShared || (isHypervisor && !exists) ? [] : checkFolder(config.data);
+      },
+    },
+    disks: { code: 'disk_space', mustTell: true, run: () => checkDisks(own().config, localAgent()) },
+    sync: {
+      doctorOnly: 'writes',
+      run: async () => {
+        const { dir } = own();
+        return dir === undefined ? [] : [await checkSync(dir, () => Number(process.hrtime.bigint()) / 1e6)];
+      },
+    },
+    database: {
+      doctorOnly: 'reported',
+      run: async () => {
+        // A node that has stepped down for a successor runs no etcd member, and a member without a quorum has only outdated facts.
+        const about = (await service())[0]?.about;
+        return own().isShared && about !== STEPPED_DOWN && about !== QUORUM ? checkDatabase(own().config, now) : [];
+      },
+    },
+    secrets: { doctorOnly: 'advice', run: () => checkSecrets(own().config, ownEnv) },
+    member: {
+      code: 'node',
+      mustTell: true,
+      run: async () => {
+        const { config, env } = own();
+        return config.member ? (await import('./member.ts')).checkOwnMember(config.member, env) : [];
+      },
+    },
+    certificates: {
+      code: 'certificate',
+      mustTell: true,
+      run: async () => [...checkCertificates(own().config, now()), ...checkServed(await served(), own().config, now())],
+    },
+    ...((isHypervisor || hasServiceUnit()) &&
+      (await import('./units.ts')).ownUnitChecks(ownEnv, usesUnits, agentsServer)),
+    service: { doctorOnly: 'reported', run: service },
+    siteDns: {
+      doctorOnly: 'login',
+      run: async () => ((await isServiceUp()) ? checkSiteDns(await client(), own().config.siteDns !== undefined) : []),
+    },
+    backups: {
+      code: 'backup',
+      mustTell: true,
+      run: async () => {
+        if (typeof backups === 'string') return [await checkBackups(backups, now())];
+        return own().findings.length > 0 ? (await checkNightlyBackups(now(), ownEnv)).map(asHint) : [];
+      },
+      unattended: () => checkNightlyBackups(now(), ownEnv),
+    },
+    ...(isHypervisor && (await import('./hypervisor.ts')).hypervisorChecks(ownEnv)),
+    site: {
+      doctorOnly: 'reported',
+      run: async () => ((await isServiceUp()) ? checkSite(await client(), own().env) : []),
+    },
+    setup: {
+      doctorOnly: 'advice',
+      run: async () =>
+        !isHypervisor && !own().exists && !isNamed() && (await service())[0]?.level === 'unknown' ? [NOT_SET_UP] : [],
+    },
+  };
+}
+
+/** Reads the settings of this machine's own service. @param file the value of --settings */
+function ownServiceOf(file: string | undefined, flags: Raw, ownEnv: NodeJS.ProcessEnv) {
+  const { env, findings } = withServiceSettings(file, flags, ownEnv);
+  const { config: configFile, ...settings } = serveFlags(flags, env);
+  const config = loadConfig(settings, configFile, env);
   const isShared = (config.etcd ?? config.postgres) !== undefined;
   const dir = config.memory || isShared || !existsSync(config.data) ? undefined : config.data;
-  const isHypervisor = existsSync(DEFAULT_SETTINGS_FILE);
-  // On a hypervisor without a service of its own, doctor checks the service that the agent uses.
-  const hasOwnService = findings.length > 0 || dir !== undefined || isShared || Object.keys(flags).length > 0;
-  const isNamed = (server ?? setIn(env, 'IPPOOL_SERVER')) !== undefined;
-  const target = hasOwnService || isNamed || !isHypervisor ? { server, cacert } : await agentsTarget();
-  const client = await clientOf({ ...target, token }, config, env);
-  const served = await servedCertificate(client.server, TIMEOUT_MS);
-  const withNames = async (lost: LostQuorum) => {
-    const named = withLocalNames(lost, client.server, env);
-    if (named.node !== undefined || !config.member) return named;
-    return (await findLostQuorum(config.member, config.timeLimits.peerMs)) ?? lost;
-  };
-  const service = await checkService({ client, dir, hasHandshake: served !== undefined, now: now(), withNames });
-  // A node that has stepped down for a successor runs no etcd member, and a member without a quorum has only outdated facts.
-  const hasDatabase = isShared && service[0]?.about !== STEPPED_DOWN && service[0]?.about !== QUORUM;
-  const isUnused = !isHypervisor && !hasOwnService && !isNamed && service[0]?.level === 'unknown';
-  return withoutEffectsOfLostQuorum([
-    ...checkVersions(oldestNode(), process.version, release()),
-    checkClock(now()),
-    ...findings,
-    ...(config.memory || isShared || (isHypervisor && !hasOwnService) ? [] : await checkFolder(config.data)),
-    ...(await checkDisks(config, localAgent())),
-    ...(dir === undefined ? [] : [await checkSync(dir, () => Number(process.hrtime.bigint()) / 1e6)]),
-    ...(hasDatabase ? await checkDatabase(config, now) : []),
-    ...(await checkSecrets(config, ownEnv)),
-    ...(config.member ? await (await import('./member.ts')).checkOwnMember(config.member, env) : []),
-    ...checkCertificates(config, now()),
-    ...checkServed(served, config, now()),
-    ...(isHypervisor || (findings.length > 0 && variables === undefined)
-      ? await (await import('./units.ts')).checkUnits(ownEnv, isHypervisor ? client.server : undefined)
-      : []),
-    ...service,
-    ...(service[0]?.level === 'ok' ? await checkSiteDns(client, config.siteDns !== undefined) : []),
-    ...(typeof backups === 'string' ? [await checkBackups(backups, now())] : []),
-    ...(backups === undefined && findings.length > 0 ? (await checkNightlyBackups(now(), ownEnv)).map(asHint) : []),
-    ...(isHypervisor ? await (await import('./hypervisor.ts')).checkHypervisor(ownEnv) : []),
-    ...(service[0]?.level === 'ok' ? await checkSite(client, env) : []),
-    ...(isUnused ? [NOT_SET_UP] : []),
-  ]);
+  const exists = findings.length > 0 || dir !== undefined || isShared || Object.keys(flags).length > 0;
+  return { env, findings, config, isShared, dir, exists };
 }
 
 /** Keeps a finding from changing the exit code. Scripts rely on doctor failing over backups only if they pass --backups. */

@@ -2,7 +2,7 @@ import { TABLE } from '../../features/hypervisors/agent/filter/ruleset.ts';
 import { type Binding, isFiltered } from '../../features/hypervisors/agent/settings.ts';
 import type { AgentSocketStatus } from '../setup/agent-status.ts';
 import type { Programs } from '../setup/programs.ts';
-import { type Diagnosis, ok, unknown, warning } from './diagnosis.ts';
+import { type Diagnosis, doctorOnly, ok, unknown, warning } from './diagnosis.ts';
 
 const ABOUT = 'Port filter';
 
@@ -31,10 +31,12 @@ export function checkFilter(binding: Binding, status: AgentSocketStatus | undefi
       ABOUT,
       `${name}: it ${binding.filter === 'enforce' ? 'blocks' : 'only reports'} wrong addresses; ports: ${ports}`,
     ),
-    ...findings.map((text) =>
-      warning(ABOUT, `${name}: ${text}`, 'correct the guest, or exempt a router: ippool exemption add VM'),
-    ),
-    ...doubts,
+    ...findings
+      .map((text) =>
+        warning(ABOUT, `${name}: ${text}`, 'correct the guest, or exempt a router: ippool exemption add VM'),
+      )
+      .map((finding) => doctorOnly('reported', finding)),
+    ...doubts.map((finding) => doctorOnly('advice', finding)),
     ...(unguarded.length > 0 ? [unknown(ABOUT, beyond)] : []),
   ];
 }

@@ -24,7 +24,7 @@ export async function checkGateway({ bridge }: Binding, network: Network, progra
     if (router === undefined || routers.includes(gateway) || !from || !isIn(cidr, gateway)) return [];
     if ((await ask(from, [gateway])).get(gateway) !== null) return [];
     const what = `${bridge}: guests get the gateway ${gateway}, which does not answer, while this host uses ${router}`;
-    const remedy = `if the router has moved, see docs/guides/changed-addresses.md, and run: ippool network update ${id} --gateway ${router}`;
+    const remedy = `if the router has moved, see docs/guides/changed-addresses.md, and run this where you are logged in: ippool network update ${id} --gateway ${router}`;
     return [warning(ABOUT, what, remedy)];
   } catch (error) {
     return [unknown(ABOUT, `${bridge}: cannot ask for ${gateway}: ${(error as Error).message}`)];

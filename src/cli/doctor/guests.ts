@@ -12,6 +12,7 @@ import { DNSMASQ_FOLDER, type SetupSegment } from '../setup/record.ts';
 import { findJack, withBridgePort } from './bridge-port.ts';
 import { type Diagnosis, ok, problem, unknown, warning } from './diagnosis.ts';
 import { readRules } from './firewall/rules.ts';
+import { tryDhcp } from './firewall/trial.ts';
 import { servedLines } from './served-lines.ts';
 
 const ABOUT = 'DHCP';
@@ -42,6 +43,13 @@ export async function checkOffer(
   const what = `${bridge}: ${mac} is offered ${offered}`;
   if (offered === ip) return [ok(ABOUT, what)];
   return [problem(ABOUT, `${what} instead of ${ip}`, `stop any other DHCP server that this host runs on ${bridge}`)];
+}
+
+/** Asking for an offer adds a temporary port to the real bridge, so this asks only if a copy of the firewall's rules drops DHCP. */
+export async function checkBlockedOffer(binding: Binding, programs: Programs): Promise<Diagnosis[]> {
+  const rules = await readRules(programs);
+  if (binding.bridge === undefined || rules.length === 0 || (await tryDhcp(binding.bridge, rules, programs))) return [];
+  return checkOffer(binding, programs);
 }
 
 /** Reports whether the running guests are plugged into their bridges. */

@@ -4,105 +4,176 @@ import {
   type Binding,
   hypervisorOf,
   readSettings,
+  usesHook,
 } from '../../features/hypervisors/agent/settings.ts';
 import { clientOf, clientOfNode } from '../../features/hypervisors/agent/connect.ts';
 import { restartDnsmasqCommand } from '../../features/hypervisors/agent/commands.ts';
-import { remedyText } from '../../base/remedy.ts';
+import { readHostInterfaces } from '../../base/linux/links.ts';
+import { remedyText, reportedProblem } from '../../base/remedy.ts';
 import { ApiError, type Client, type Network } from '../../client/client.ts';
 import { canLearnFrom } from '../../client/known-nodes.ts';
 import { readableCount } from '../output/count.ts';
 import { type AgentSocketStatus, isOtherRelease, readAgentStatus } from '../setup/agent-status.ts';
 import { withholdsHostNames } from '../setup/dnsmasq-config.ts';
+import { findPortConflict } from '../setup/dnsmasq-ports.ts';
 import { dnsmasqUnit, isDnsmasqRunning } from '../setup/dnsmasq.ts';
 import { currentCidrOf, findNetwork, STICKY_DAYS } from '../setup/networks.ts';
 import { Programs } from '../setup/programs.ts';
 import { bindingOf, readRecord, type SetupSegment } from '../setup/record.ts';
 import { ifPermitted } from '../setup/service.ts';
-import { hasSystemd } from '../setup/systemd.ts';
-import { refusedTokenProblem, repairOf } from './chain.ts';
+import { checkBridge, refusedTokenProblem, repairOf } from './chain.ts';
+import { type Checks, lazily, RESTART_MS, ROUND_MS } from './check.ts';
 import { AGENT_TO_SERVICE, type Diagnosis, offer, ok, problem, unknown, warning } from './diagnosis.ts';
 import { checkFilter, checkLeftoverFilter } from './filter.ts';
 import { checkFirewallOf } from './firewall/binding.ts';
 import { checkGateway } from './gateway.ts';
-import { checkChecksums, checkConfinement, checkOffer, diagnosePorts } from './guests.ts';
+import { checkBlockedOffer, checkChecksums, checkConfinement, checkOffer, diagnosePorts } from './guests.ts';
 import { checkKeepDhcp } from './keep-dhcp.ts';
-import { checkLibvirt } from './libvirt.ts';
-import { agentLogAdvice, checkWatch, silentAgentProblem } from './local-agent.ts';
+import { libvirtChecks } from './libvirt.ts';
+import { agentLogAdvice, checkRunningAgent, checkWatch, silentAgentProblem } from './local-agent.ts';
 import { checkOtherServers } from './other-dhcp.ts';
-import { checkProxmox } from './proxmox.ts';
+import { proxmoxChecks } from './proxmox.ts';
 import { checkResolver } from './resolver.ts';
-import { checkUnit } from './units.ts';
+import { unitCheck } from './units.ts';
+import { checkUpstreams } from './upstream.ts';
 
 /** How long a node may take to report its health; milliseconds. */
 const HEALTH_MS = 4000;
 
-/** Checks each part that a VM's start depends on: the hypervisor, its hooks, the agent, the service, dnsmasq, and the guest's port. */
-export async function checkHypervisor(env: NodeJS.ProcessEnv): Promise<Diagnosis[]> {
+type ServedBinding = AgentSocketStatus['agent']['bindings'][number];
+
+/** Lists a check for each part that a VM's start depends on: the hypervisor, its hooks, the agent, the service, dnsmasq, and the LAN. */
+export function hypervisorChecks(env: NodeJS.ProcessEnv): Checks {
+  const only = (finding: Diagnosis): Checks => ({ agent: { code: 'agent', run: () => [finding] } });
   if (process.getuid?.() !== 0)
-    return [unknown('Agent', 'checking the hypervisor requires root', 'run ippool doctor as root')];
-  let settings: AgentSettings;
-  let segments: readonly SetupSegment[];
+    return only(unknown('Agent', 'checking the hypervisor requires root', 'run ippool doctor as root'));
   try {
-    settings = readSettings();
-    ({ segments } = readRecord());
+    return checksFor(readSettings(), readRecord().segments, new Programs(env));
   } catch (error) {
-    return [problem('Agent', (error as Error).message, 'correct the file')];
+    return only(problem('Agent', (error as Error).message, 'correct the file'));
   }
-  const programs = new Programs(env);
-  // This check and that of names take seconds if no server answers, so they run in parallel with the other checks.
-  const otherServers = Promise.all(settings.bindings.map((binding) => checkOtherServers(binding, settings)));
+}
+
+function checksFor(settings: AgentSettings, segments: readonly SetupSegment[], programs: Programs): Checks {
+  const { bindings } = settings;
   const repair = repairOf(settings);
-  const status = await readAgentStatus(settings.socket);
-  const service = await checkNodes(settings);
-  const isServiceFine = service.every(({ level }) => level !== 'problem');
-  const all = isServiceFine
-    ? await clientOf(settings)
-        .networks.list()
-        .catch(() => [])
-    : [];
-  const networksOf = ({ networks = [], vrf = 'default' }: Binding) =>
-    networks.flatMap((cidr) => findNetwork(all, currentCidrOf(all, cidr, vrf), vrf) ?? []);
-  const names = Promise.all(
-    segments.map((segment) => checkResolver(segment, programs, repair, networksOf(bindingOf(segment)))),
+  const status = lazily(() => readAgentStatus(settings.socket));
+  const service = lazily(() => checkNodes(settings));
+  const isServiceFine = async () => (await service()).every(({ level }) => level !== 'problem');
+  const networks = lazily(async () => clientOf(settings).networks.list());
+  const networksOf = async ({ networks: cidrs = [], vrf = 'default' }: Binding) => {
+    const all = await networks().catch(() => []);
+    return cidrs.flatMap((cidr) => findNetwork(all, currentCidrOf(all, cidr, vrf), vrf) ?? []);
+  };
+  const isSetUp = ({ dnsmasq }: Binding) => segments.some((segment) => bindingOf(segment).dnsmasq === dnsmasq);
+  const each =
+    <T>(items: readonly T[], check: (item: T) => Diagnosis[] | Promise<Diagnosis[]>) =>
+    async () => {
+      const findings: Diagnosis[] = [];
+      for (const item of items) findings.push(...(await check(item)));
+      return findings;
+    };
+  /** Checks the bindings whose dnsmasq works. */
+  const eachServed = (check: (binding: Binding, served: ServedBinding) => Promise<Diagnosis[]>) =>
+    each(bindings, async (binding) => {
+      const served = (await status())?.agent.bindings.find(({ dnsmasq }) => dnsmasq === binding.dnsmasq);
+      return served && checkDnsmasq(binding, await status(), repair).level === 'ok' ? check(binding, served) : [];
+    });
+  const bridges = bindings.filter(
+    ({ libvirt_network, bridge }) => libvirt_network === undefined && bridge !== undefined,
   );
-  const dnsmasqs = await checkConfinement(programs, repair);
-  for (const binding of settings.bindings) {
-    const { libvirt_network, bridge } = binding;
-    const unit =
-      hasSystemd() &&
-      libvirt_network === undefined &&
-      bridge !== undefined &&
-      (await checkUnit(dnsmasqUnit(bridge, programs), programs));
-    const finding = checkDnsmasq(binding, status, repair);
-    dnsmasqs.push(
-      ...(unit ? [unit] : []),
-      finding,
-      ...(finding.level === 'ok' ? await checkOffer(binding, programs) : []),
-    );
-    dnsmasqs.push(...(await checkKeepDhcp(binding, status, programs, repair)));
-    const served = status?.agent.bindings.find(({ dnsmasq }) => dnsmasq === binding.dnsmasq);
-    if (served && finding.level === 'ok') dnsmasqs.push(...(await checkFirewallOf(served, programs)));
-    if (withholdsHostNames(binding)) {
-      const what = `${binding.dnsmasq}/ippool.conf is from an earlier release, so guests do not get their host names`;
-      const byHand = `add conf-file=${binding.dnsmasq}/tags.conf to it, and run: ${restartDnsmasqCommand(binding) ?? 'systemctl restart dnsmasq'}`;
-      const isSetUp = segments.some((segment) => bindingOf(segment).dnsmasq === binding.dnsmasq);
-      dnsmasqs.push(warning('dnsmasq', what, isSetUp ? repair : byHand));
-    }
-  }
-  for (const segment of segments) dnsmasqs.push(...(await checkChecksums(segment, programs, repair)));
-  for (const binding of settings.bindings)
-    for (const network of networksOf(binding)) dnsmasqs.push(...(await checkGateway(binding, network, programs)));
-  return [
-    ...(await (settings.hypervisor === 'proxmox' ? checkProxmox : checkLibvirt)(settings, programs)),
-    checkAgent(settings, status, isServiceFine),
-    ...service,
-    ...dnsmasqs,
-    ...(await otherServers).flat(),
-    ...(await names).flat(),
-    ...settings.bindings.flatMap((binding) => checkFilter(binding, status, repair)),
-    ...(await checkLeftoverFilter(settings.bindings, programs)),
-    ...(status ? diagnosePorts(status.agent) : []),
-  ];
+  const links = lazily(() => readHostInterfaces(programs));
+  const dhcp = { code: 'hosts_not_in_step', graceMs: RESTART_MS } as const;
+  const [platform, hooks] =
+    settings.hypervisor === 'proxmox' ? proxmoxChecks(settings, programs) : libvirtChecks(settings, programs, isSetUp);
+
+  return {
+    ...platform,
+    bridges: {
+      ...dhcp,
+      run: each(bridges, async (binding) => [checkBridge(binding, await links(), settings, isSetUp(binding))]),
+    },
+    ...hooks,
+    agent: {
+      code: 'agent',
+      graceMs: RESTART_MS,
+      run: async () => [checkAgent(settings, await status(), await isServiceFine())],
+      // The service reports what else the agent knows.
+      unattended: async () => (usesHook(settings) ? checkRunningAgent(settings, await status()) : []),
+    },
+    nodes: { doctorOnly: 'reported', run: service },
+    confinement: { doctorOnly: 'advice', run: () => checkConfinement(programs, repair) },
+    dnsmasqPorts: { ...dhcp, run: each(segments, (segment) => checkPortConflict(segment, programs, repair)) },
+    dnsmasqUnits: unitCheck(dhcp.code, () => bridges.map(({ bridge = '' }) => dnsmasqUnit(bridge, programs)), programs),
+    dnsmasq: { ...dhcp, run: each(bindings, async (binding) => [checkDnsmasq(binding, await status(), repair)]) },
+    offers: {
+      code: 'firewall',
+      run: eachServed((binding) => checkOffer(binding, programs)),
+      unattended: eachServed((binding) => checkBlockedOffer(binding, programs)),
+    },
+    keepDhcp: {
+      code: 'wrong_lease',
+      graceMs: RESTART_MS,
+      run: each(bindings, async (binding) => checkKeepDhcp(binding, await status(), programs, repair)),
+    },
+    // A busy host can delay the test packets, and a firewall may be reloading.
+    firewall: {
+      code: 'firewall',
+      graceMs: ROUND_MS,
+      run: eachServed((_, served) => checkFirewallOf(served, programs)),
+    },
+    hostNames: {
+      doctorOnly: 'advice',
+      run: each(bindings, (binding) => checkHostNames(binding, isSetUp(binding) ? repair : undefined)),
+    },
+    checksums: { doctorOnly: 'advice', run: each(segments, (segment) => checkChecksums(segment, programs, repair)) },
+    gateways: {
+      code: 'gateway',
+      graceMs: ROUND_MS,
+      run: each(bindings, async (binding) =>
+        each(await networksOf(binding), (network) => checkGateway(binding, network, programs))(),
+      ),
+    },
+    upstreams: { code: 'dns_fault', graceMs: ROUND_MS, run: each(bindings, checkUpstreams) },
+    otherServers: {
+      doctorOnly: 'broadcasts',
+      run: async () => (await Promise.all(bindings.map((binding) => checkOtherServers(binding, settings)))).flat(),
+    },
+    names: {
+      doctorOnly: 'slow',
+      run: each(segments, async (segment) =>
+        checkResolver(segment, programs, repair, await networksOf(bindingOf(segment))),
+      ),
+    },
+    filters: {
+      code: 'port_filter',
+      graceMs: RESTART_MS,
+      run: each(bindings, async (binding) => checkFilter(binding, await status(), repair)),
+    },
+    leftoverFilter: { code: 'port_filter', run: () => checkLeftoverFilter(bindings, programs) },
+    guestPorts: {
+      doctorOnly: 'reported',
+      run: async () => {
+        const { agent } = (await status()) ?? {};
+        return agent ? diagnosePorts(agent) : [];
+      },
+    },
+  };
+}
+
+async function checkPortConflict(segment: SetupSegment, programs: Programs, repair: string): Promise<Diagnosis[]> {
+  const conflict = await findPortConflict(segment, programs);
+  if (conflict === undefined) return [];
+  const { cause, remedy = '' } = reportedProblem(conflict);
+  return [problem('dnsmasq', cause, `${remedy}. Then ${repair}`)];
+}
+
+/** @param repair undefined if setup has not made the binding */
+function checkHostNames(binding: Binding, repair: string | undefined): Diagnosis[] {
+  if (!withholdsHostNames(binding)) return [];
+  const what = `${binding.dnsmasq}/ippool.conf is from an earlier release, so guests do not get their host names`;
+  const byHand = `add conf-file=${binding.dnsmasq}/tags.conf to it, and run: ${restartDnsmasqCommand(binding) ?? 'systemctl restart dnsmasq'}`;
+  return [warning('dnsmasq', what, repair ?? byHand)];
 }
 
 /**
@@ -256,8 +327,12 @@ function checkDnsmasq(binding: Binding, status: AgentSocketStatus | undefined, r
   if (!status) return unknown(about, `${name}: only the agent can check it`);
   const served = status.agent.bindings.find(({ dnsmasq }) => dnsmasq === folder);
   if (!served) return problem(about, `${name}: the agent runs with older settings`, repair);
-  const { remedy = repair } = served;
-  if (served.problem !== null) return problem(about, `${name}: ${served.problem.replace(`. ${remedy}`, '')}`, remedy);
+  if (served.problem !== null) {
+    // Setup starts a stopped dnsmasq. For other faults, the agent knows the remedy.
+    const own = isDnsmasqRunning(binding) ? reportedProblem(served.problem).remedy : undefined;
+    const remedy = served.remedy ?? own ?? repair;
+    return problem(about, `${name}: ${served.problem.replace(`. ${remedy}`, '')}`, remedy);
+  }
   // Check the process too, because the agent notices a crash of dnsmasq only at its next change or repair.
   if (!isDnsmasqRunning(binding)) return problem(about, `${name}: it is not running`, repair);
   return ok(about, `${name}: it serves ${served.networks.join(' and ')}`);

@@ -1,41 +1,72 @@
 import { shellWord } from '../../base/shell-quote.ts';
-import { type AgentSettings, type Binding, isHooked } from '../../features/hypervisors/agent/settings.ts';
-import { HOOK_PATHS, isCurrentHook, oldHooks } from '../setup/libvirt/hooks.ts';
+import { type AgentSettings, type Binding, usesHook } from '../../features/hypervisors/agent/settings.ts';
+import { HOOK_PATHS, isCurrentHook, missingHooks, oldHooks } from '../setup/libvirt/hooks.ts';
 import { Libvirtd, type LibvirtNetwork } from '../setup/libvirt/libvirtd.ts';
 import { ANNOUNCE_DHCPV6, includeOption, networkFactsOf } from '../setup/libvirt/network-xml.ts';
 import type { Programs } from '../setup/programs.ts';
-import { checkBridge, checkHookSettings } from './chain.ts';
-import { type Diagnosis, ok, problem, warning } from './diagnosis.ts';
+import { checkHookSettings } from './chain.ts';
+import { type Checks, lazily, RESTART_MS } from './check.ts';
+import { type Diagnosis, doctorOnly, ok, problem, warning } from './diagnosis.ts';
 import { checkFencedVms } from './fenced-vms.ts';
 import { checkPins } from './pins.ts';
 
 const REPAIR = 'run: ippool setup libvirt';
 
-/** Checks libvirt, its bound networks, and its hooks. Returns nothing if none of the agent's bindings uses the hooks. */
-export async function checkLibvirt(settings: AgentSettings, programs: Programs): Promise<Diagnosis[]> {
-  const bindings = settings.bindings.filter(isHooked);
-  if (bindings.length === 0) return [];
-  const hooks = checkHooks(settings, programs);
+/**
+ * Lists the checks of libvirt, its bound networks, and its hooks. There are none unless a binding uses the hooks.
+ *
+ * @param isSetUp whether setup has made a binding
+ */
+export function libvirtChecks(
+  settings: AgentSettings,
+  programs: Programs,
+  isSetUp: (binding: Binding) => boolean,
+): [platform: Checks, hooks: Checks] {
+  if (!usesHook(settings)) return [{}, {}];
   const libvirtd = new Libvirtd(programs);
-  let networks: LibvirtNetwork[];
-  try {
-    networks = await libvirtd.networks();
-  } catch (error) {
-    return [problem('libvirt', (error as Error).message, 'start libvirtd, or virtqemud and virtnetworkd'), hooks];
-  }
-  const findings = bindings.map((binding) => {
-    const { libvirt_network: name, bridge = '' } = binding;
-    if (name !== undefined) {
-      const network = networks.find((each) => each.name === name);
-      return checkLibvirtNetwork(name, network, binding);
-    }
-    return checkBridge('libvirt', bridge);
-  });
-  const bound = networks.filter(({ name }) => bindings.some(({ libvirt_network }) => libvirt_network === name));
-  return [...findings, ...(await checkPins(bound, libvirtd)), hooks, ...(await checkFencedVms(settings, libvirtd))];
+  const networks = lazily(() => libvirtd.networks().catch((error: unknown) => error as Error));
+  const withNetworks = (check: (all: LibvirtNetwork[]) => Diagnosis[] | Promise<Diagnosis[]>) => async () => {
+    const all = await networks();
+    return all instanceof Error ? [] : check(all);
+  };
+  const checkBound = (all: readonly LibvirtNetwork[], binding: Binding) => {
+    const { libvirt_network: name } = binding;
+    if (name === undefined) return [];
+    const finding = checkLibvirtNetwork(
+      name,
+      all.find((each) => each.name === name),
+      binding,
+    );
+    // A network that was bound by hand may work with other options.
+    return isSetUp(binding) ? finding : doctorOnly('advice', finding);
+  };
+  const isBound = ({ name }: LibvirtNetwork) => settings.bindings.some((each) => each.libvirt_network === name);
+  const platform: Checks = {
+    libvirt: {
+      code: 'agent',
+      graceMs: RESTART_MS,
+      run: async () => {
+        const all = await networks();
+        return all instanceof Error
+          ? [problem('libvirt', all.message, 'start libvirtd, or virtqemud and virtnetworkd')]
+          : [];
+      },
+    },
+    libvirtNetworks: {
+      code: 'libvirt_network',
+      graceMs: RESTART_MS,
+      run: withNetworks((all) => settings.bindings.flatMap((binding) => checkBound(all, binding))),
+    },
+    pins: { doctorOnly: 'advice', run: withNetworks((all) => checkPins(all.filter(isBound), libvirtd)) },
+  };
+  const hooks: Checks = {
+    hooks: { code: 'hooks', run: () => checkHooks(settings, programs) },
+    fencedVms: { code: 'runs_twice', run: () => checkFencedVms(settings, libvirtd) },
+  };
+  return [platform, hooks];
 }
 
-export function checkLibvirtNetwork(
+function checkLibvirtNetwork(
   name: string,
   network: LibvirtNetwork | undefined,
   { dnsmasq: folder, networks = [] }: Binding,
@@ -60,18 +91,19 @@ export function checkLibvirtNetwork(
   return ok(about, `${label} is active and bound to ippool`);
 }
 
-function checkHooks(settings: AgentSettings, programs: Programs): Diagnosis {
+function checkHooks(settings: AgentSettings, programs: Programs): Diagnosis[] {
   const about = 'Hooks';
-  const broken = HOOK_PATHS.find((path) => !isCurrentHook(path));
-  if (broken !== undefined) return problem(about, `${broken} is missing, outdated, or not executable`, REPAIR);
-  const mismatch = checkHookSettings(settings);
-  if (mismatch) return mismatch;
-  const [old] = oldHooks();
-  if (old !== undefined) return problem(about, `the hook ${old} also allocates, with vm-hook.sh`, REPAIR);
-  try {
-    programs.require('curl');
-  } catch {
-    return problem(about, 'they need curl, which is not installed', 'install curl');
-  }
-  return ok(about, 'installed for qemu and network');
+  const missing = missingHooks();
+  const effect = 'so guests can get no address, or that of another VM';
+  // An edited, renamed, or older hook may work, and may have other settings.
+  const other = HOOK_PATHS.find((path) => !isCurrentHook(path) && !missing.includes(path));
+  const findings = [
+    ...missing.map((path) => problem(about, `${path} is missing, empty, or not executable, ${effect}`, REPAIR)),
+    other === undefined
+      ? (checkHookSettings(settings) ?? [])
+      : doctorOnly('advice', problem(about, `${other} is missing, outdated, or not executable`, REPAIR)),
+    ...oldHooks().map((old) => problem(about, `the hook ${old} also allocates, with vm-hook.sh`, REPAIR)),
+    programs.find('curl') ? [] : problem(about, 'they need curl, which is not installed', 'install curl'),
+  ].flat();
+  return findings.length > 0 ? findings : [ok(about, 'installed for qemu and network')];
 }

@@ -1,13 +1,10 @@
-// The checks of this host's agent that `status --check` runs. They cover what the service learns late or never.
-import { type AgentSettings, hypervisorOf, usesHook } from '../../features/hypervisors/agent/settings.ts';
-import { sleep } from '../../base/timing/retry.ts';
-import { type AgentSocketStatus, readAgentStatus } from '../setup/agent-status.ts';
+// The faults of this host's agent that the service learns late or never.
+import { type AgentSettings, hypervisorOf } from '../../features/hypervisors/agent/settings.ts';
+import type { AgentSocketStatus } from '../setup/agent-status.ts';
 import { hasSystemd } from '../setup/systemd.ts';
 import { type Diagnosis, problem, warning } from './diagnosis.ts';
 
 const ABOUT = 'Agent';
-/** A restart of the agent or of libvirt is over within this many seconds. */
-const RESTART_SECONDS = 10;
 
 export function agentLogAdvice(): string {
   return hasSystemd() ? 'see: journalctl -u ippool-agent' : 'see its log';
@@ -27,15 +24,8 @@ export function checkWatch(settings: AgentSettings, status: AgentSocketStatus): 
   return warning(ABOUT, what, agentLogAdvice());
 }
 
-/** Checks that the agent runs, and follows its hypervisor. Only an agent with hooks has a socket, and only root can open it. */
-export async function checkRunningAgent(settings: AgentSettings): Promise<Diagnosis[]> {
-  if (!usesHook(settings) || process.getuid?.() !== 0) return [];
-  const end = Date.now() + RESTART_SECONDS * 1000;
-  for (;;) {
-    const status = await readAgentStatus(settings.socket);
-    const finding = status ? checkWatch(settings, status) : silentAgentProblem(settings);
-    if (!finding) return [];
-    if (Date.now() >= end) return [finding];
-    await sleep(1000);
-  }
+/** Checks that the agent runs, and follows its hypervisor. */
+export function checkRunningAgent(settings: AgentSettings, status: AgentSocketStatus | undefined): Diagnosis[] {
+  const finding = status ? checkWatch(settings, status) : silentAgentProblem(settings);
+  return finding ? [finding] : [];
 }

@@ -17,6 +17,10 @@ const DATA = '/var/lib/ippool';
 /** With any of these flags, the user is asking about a different service than the one that systemd runs. */
 const OTHER_SERVICE: readonly string[] = ['config', 'cluster', 'memory', 'etcd', 'postgres', 'db'];
 
+export function hasServiceUnit(): boolean {
+  return [UNIT, ...LINKS].some((path) => lstatSync(path, { throwIfNoEntry: false }));
+}
+
 /**
  * Merges the variables that systemd gives the service into the command's environment, unless the flags describe another service.
  *
@@ -31,8 +35,7 @@ export function withServiceSettings(
 ): { env: NodeJS.ProcessEnv; findings: Diagnosis[] } {
   const read = (path: string) => parseEnv(readText(path, '--settings')) as NodeJS.ProcessEnv;
   if (file !== undefined) return { env: { ...read(file), ...env }, findings: [ok('Settings', `from ${file}`)] };
-  const hasUnit = [UNIT, ...LINKS].some((path) => lstatSync(path, { throwIfNoEntry: false }));
-  if (!hasUnit || OTHER_SERVICE.some((flag) => flags[flag] !== undefined)) return { env, findings: [] };
+  if (!hasServiceUnit() || OTHER_SERVICE.some((flag) => flags[flag] !== undefined)) return { env, findings: [] };
   const hasFile = existsSync(FILE);
   const service = { IPPOOL_DATA: DATA, ...(hasFile && read(FILE)) };
   const data = flags.data ?? env.IPPOOL_DATA;

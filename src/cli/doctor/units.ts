@@ -4,25 +4,61 @@ import { serviceUnit, trialServerAt } from '../setup/local-service.ts';
 import { Programs } from '../setup/programs.ts';
 import { hasSystemd, type SystemdUnit } from '../setup/systemd.ts';
 import { programFault } from '../setup/unit-program.ts';
-import { type Diagnosis, ok, problem, warning } from './diagnosis.ts';
+import { type AlarmingCheck, type Checks, RESTART_MS } from './check.ts';
+import { type Diagnosis, doctorOnly, ok, problem, warning } from './diagnosis.ts';
 
 const ABOUT = 'systemd';
 
+type FindFault = (unit: SystemdUnit) => ReturnType<typeof programFault>;
+
 /**
- * Asks systemd about the service and the agent.
+ * Lists the checks of the service's and the agent's units.
  *
+ * @param applies false if the user asks about another service than the one that systemd runs
  * @param agentsServer the URL of the service, if this host is a hypervisor
  */
-export async function checkUnits(env: NodeJS.ProcessEnv, agentsServer: string | undefined): Promise<Diagnosis[]> {
-  if (!hasSystemd() || process.getuid?.() !== 0) return [];
+export function ownUnitChecks(
+  env: NodeJS.ProcessEnv,
+  applies: () => boolean,
+  agentsServer: () => Promise<string | undefined>,
+): Checks {
   const programs = new Programs(env);
+  return {
+    serviceUnit: unitCheck('service', () => (applies() ? [serviceUnit(programs)] : []), programs),
+    agentUnit: unitCheck('agent', () => (applies() ? [agentUnit(programs)] : []), programs),
+    installation: {
+      doctorOnly: 'advice',
+      run: async () => (applies() ? checkInstallation(programs, await agentsServer()) : []),
+    },
+  };
+}
+
+/** Asks systemd about some units. Only doctor tries their program, because that starts a temporary unit. */
+export function unitCheck(
+  code: AlarmingCheck['code'],
+  units: () => readonly SystemdUnit[],
+  programs: Programs,
+): AlarmingCheck {
+  const checkEach = async (findFault?: FindFault) =>
+    canAskSystemd()
+      ? (await Promise.all(units().map((unit) => checkUnit(unit, findFault)))).flatMap((each) => each ?? [])
+      : [];
+  return {
+    code,
+    graceMs: RESTART_MS,
+    run: () => checkEach((unit) => programFault(unit.text('now'), programs)),
+    unattended: () => checkEach(),
+  };
+}
+
+/** Looks for a second installation, and for a service that was started by hand. */
+async function checkInstallation(programs: Programs, agentsServer: string | undefined): Promise<Diagnosis[]> {
+  if (!canAskSystemd()) return [];
   const service = serviceUnit(programs);
-  const findings = await Promise.all([service, agentUnit(programs)].map((unit) => checkUnit(unit, programs)));
   const shadow = shadowingProgram();
   const trial =
     agentsServer === undefined || (await service.isActive()) ? undefined : await trialServerAt(agentsServer, programs);
   return [
-    ...findings.flatMap((finding) => finding ?? []),
     ...(shadow ? [warning('Installation', ...shadow)] : []),
     ...(trial === undefined
       ? []
@@ -36,12 +72,16 @@ export async function checkUnits(env: NodeJS.ProcessEnv, agentsServer: string | 
   ];
 }
 
-/** @returns undefined for a unit that is not in use */
-export async function checkUnit(unit: SystemdUnit, programs: Programs): Promise<Diagnosis | undefined> {
+function canAskSystemd(): boolean {
+  return hasSystemd() && process.getuid?.() === 0;
+}
+
+/** @returns undefined for a unit that is not in use, and if systemd does not answer */
+async function checkUnit(unit: SystemdUnit, findFault?: FindFault): Promise<Diagnosis | undefined> {
   const { name } = unit;
   const [state, isEnabled] = [await unit.state(), await unit.isEnabled()];
-  if (!isEnabled && state !== 'active' && state !== 'activating') return undefined;
-  const fault = await programFault(unit.text('now'), programs);
+  if (state === '' || (!isEnabled && state !== 'active' && state !== 'activating')) return undefined;
+  const fault = await findFault?.(unit);
   if (fault)
     return problem(ABOUT, `${name} cannot start${state === 'active' ? ' again' : ''}: ${fault.what}`, fault.remedy);
   if (state === 'inactive') return problem(ABOUT, `${name} is stopped`, `systemctl start ${name}`);
@@ -50,6 +90,7 @@ export async function checkUnit(unit: SystemdUnit, programs: Programs): Promise<
     return problem(ABOUT, what, `fix that, and run: systemctl restart ${name}`);
   }
   if (!isEnabled) return warning(ABOUT, `${name} does not start at boot`, `systemctl enable ${name}`);
-  if (unit.updateSteps().length > 0) return warning(ABOUT, `${unit.path} is outdated`, 'ippool setup upgrade');
+  if (unit.updateSteps().length > 0)
+    return doctorOnly('advice', warning(ABOUT, `${unit.path} is outdated`, 'ippool setup upgrade'));
   return ok(ABOUT, `${name} runs, and starts at boot`);
 }

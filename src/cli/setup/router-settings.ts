@@ -1,9 +1,9 @@
 // A new network takes the guests of a bridge over from the router's DHCP server. They should keep what that server has told them.
 import type { Network, NetworkRequest } from '../../client/client.ts';
+import { nameserversIn } from '../../features/hypervisors/dnsmasq/configuration.ts';
 import type { DhcpOffer } from '../../features/hypervisors/dnsmasq/discover.ts';
 import { dnsName } from '../../base/net/host-name.ts';
 import { isInRanges } from '../../base/net/range.ts';
-import { readTextIfExists } from './files.ts';
 import { findNetwork, withCurrentCidrs } from './networks.ts';
 import type { SetupSegment } from './record.ts';
 
@@ -44,7 +44,7 @@ export async function withRouterSettings(
 }
 
 function dnsServerNotes({ dns_servers }: NetworkRequest, { server, dnsServers }: DhcpOffer): string[] {
-  const own = upstreamServers();
+  const own = nameserversIn();
   if (dns_servers?.length || dnsServers.length === 0) return [];
   if (own.length > 0 && own.every((ip) => dnsServers.includes(ip))) return [];
   const theirs = dnsServers.join(' and ');
@@ -52,13 +52,4 @@ function dnsServerNotes({ dns_servers }: NetworkRequest, { server, dnsServers }:
     `The DHCP server ${server} tells its clients to use ${theirs} for DNS, but VMs will ask this host, which forwards to ${own.join(' and ') || 'no server'}. ` +
       `To keep their queries going to ${theirs}, change this host's own DNS servers.`,
   ];
-}
-
-/** The servers that get the queries which dnsmasq cannot answer. systemd-resolved passes them on to its own. */
-function upstreamServers(): string[] {
-  const serversIn = (path: string) =>
-    Array.from((readTextIfExists(path) ?? '').matchAll(/^nameserver\s+(\S+)/gm), ([, ip = '']) => ip);
-  return serversIn('/etc/resolv.conf').flatMap((ip) =>
-    ip === '127.0.0.53' ? serversIn('/run/systemd/resolve/resolv.conf') : ip,
-  );
 }

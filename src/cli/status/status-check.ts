@@ -1,19 +1,20 @@
 // `ippool status --check`, which is silent unless a person must act, so that cron can mail its output.
-import { ATTENTION_SEVERITIES } from '../../client/attention.ts';
+import { type Attention, ATTENTION_SEVERITIES } from '../../client/attention.ts';
 import { remedyText } from '../../base/remedy.ts';
-import { ApiError } from '../../client/client.ts';
+import { ApiError, type Host } from '../../client/client.ts';
 import { sleep } from '../../base/timing/retry.ts';
 import type { Context } from '../command.ts';
 import { localAgent } from '../connect/agent-target.ts';
 import { targetOf } from '../connect/target.ts';
-import { checkUpkeep, UPKEEP_KINDS } from '../doctor/upkeep.ts';
+import { findFaults, MACHINE_CODES } from '../doctor/check.ts';
+import { checksOf } from '../doctor/examine.ts';
 import { EXIT_TRY_AGAIN } from '../exit.ts';
 import { wrap } from '../help/wrap.ts';
 import { printable } from '../output/printable.ts';
 import { flagError } from '../parse/input.ts';
 import type { Alarm } from './alarm.ts';
 import { isBooting } from './boot.ts';
-import { readHostAlarms } from './own-host.ts';
+import { hostsWordsOf, offlineCauses, readHostAlarms } from './own-host.ts';
 import { alarmsOf, readSite } from './site-state.ts';
 
 interface CheckResult {
@@ -29,10 +30,12 @@ const AGAIN_MS = 3000;
 
 /** @throws Unreachable; ApiError if the token may not read the list. The problems of this machine are printed first. */
 export async function checkStatus(context: Context): Promise<number> {
-  const ignored = context.input.list('ignore') ?? [];
-  const kinds = [...Object.keys(ATTENTION_SEVERITIES), ...UPKEEP_KINDS];
-  const unknown = ignored.find((kind) => !kinds.includes(kind));
+  const named = context.input.list('ignore') ?? [];
+  const kinds = [...Object.keys(ATTENTION_SEVERITIES), ...MACHINE_CODES];
+  const unknown = named.find((kind) => !kinds.includes(kind));
   if (unknown !== undefined) throw flagError('ignore', `has no code ${unknown}; the codes are ${kinds.join(', ')}`);
+  // A full pool is a part of a network that is full.
+  const ignored = named.includes('networks_full') ? [...named, 'pools_full'] : named;
   let result = await checkOnce(context, ignored);
   while (('error' in result || result.alarms.length > 0) && (await isBooting(context.env))) {
     await sleep(AGAIN_MS);
@@ -46,12 +49,11 @@ export async function checkStatus(context: Context): Promise<number> {
 }
 
 async function checkOnce(context: Context, ignored: readonly string[]): Promise<CheckResult> {
-  const findings = await checkUpkeep((await context.client()).server, context.env, ignored);
-  const local = findings.flatMap(({ kind, level, about, what, remedy }): Alarm[] =>
-    level === 'ok'
-      ? []
-      : [{ kind, severity: level === 'problem' ? 'error' : 'warning', problem: `${about}: ${what}`, remedy }],
-  );
+  const { server } = await context.client();
+  const faults = await findFaults(() => checksOf({}, context.env, server), ignored);
+  const local = faults.map(({ code, level, about, what, remedy }): Alarm => {
+    return { kind: code, severity: level === 'problem' ? 'error' : 'warning', problem: `${about}: ${what}`, remedy };
+  });
   try {
     const others = await askService(context, ignored, local);
     return { alarms: others[0]?.kind === 'not_ready' ? [...others, ...local] : [...local, ...others] };
@@ -83,18 +85,43 @@ async function askService(
     const problem = `ippool is not ready: ${health.reason ?? health.status}`;
     return [{ kind: 'not_ready', severity: 'error', problem, command: 'ippool doctor' }];
   }
+  const agent = localAgent();
+  // An error of this machine is the cause of what the service says about this host.
+  const hasError = (code: string) => local.some(({ kind, severity }) => kind === code && severity === 'error');
+  const explained = hasError('hosts_not_in_step') ? agent?.host : undefined;
+  const whyOffline = async () => (agent && !hasError('agent') ? offlineCauses(agent) : []);
   if (refusal) {
-    const agent = refusal.code === 'forbidden' ? localAgent() : undefined;
-    const own = agent && (await readHostAlarms(service, agent.host));
+    const own = refusal.code === 'forbidden' && agent ? await readHostAlarms(service, agent.host) : undefined;
     if (!own) throw refusal;
-    const isAgentDown = local.some(({ kind, severity }) => kind === 'agent' && severity === 'error');
-    return own.filter(({ kind }) => !ignored.includes(kind) && !(isAgentDown && kind === 'hosts_offline'));
+    const hidden = [
+      ...ignored,
+      ...(hasError('agent') ? ['hosts_offline'] : []),
+      ...(explained === undefined ? [] : ['hosts_not_in_step']),
+    ];
+    const alarms = own.filter(({ kind }) => !hidden.includes(kind));
+    return hostsFirst([...(alarms.some(({ kind }) => kind === 'hosts_offline') ? await whyOffline() : []), ...alarms]);
   }
-  return alarmsOf(reading, ignored).map(({ kind, severity, problem, remedy, command, count, subjects = [] }) => {
-    const names =
-      kind.startsWith('hosts_') && count === subjects.length && count <= MAX_NAMED ? ` (${subjects.join(', ')})` : '';
-    return { kind, severity, problem: problem + names, remedy, command };
-  });
+  const rows = alarmsOf(reading, ignored);
+  const isOffline = rows.some(
+    ({ kind, subjects }) => kind === 'hosts_offline' && subjects?.includes(agent?.host ?? ''),
+  );
+  const others = reading.site?.hosts.filter(({ name }) => name !== explained) ?? [];
+  return hostsFirst([...(isOffline ? await whyOffline() : []), ...rows.flatMap((row) => alarmsFor(row, others))]);
+}
+
+/** Names the hosts that a row counts. Those that are not in step say why. */
+function alarmsFor(row: Attention, hosts: readonly Host[]): Alarm[] {
+  const { kind, severity, problem, remedy, command, count, subjects = [] } = row;
+  const alarm = { kind, severity, problem, remedy, command };
+  if (!kind.startsWith('hosts_') || count !== subjects.length || count > MAX_NAMED) return [alarm];
+  if (kind !== 'hosts_not_in_step') return [{ ...alarm, problem: `${problem} (${subjects.join(', ')})` }];
+  return hosts.filter(({ name }) => subjects.includes(name)).flatMap(hostsWordsOf);
+}
+
+/** Puts the faults of whole machines before those of their VMs. */
+function hostsFirst(alarms: readonly Alarm[]): Alarm[] {
+  const isOfHost = ({ kind }: Alarm) => kind.startsWith('hosts_') || kind === 'replaced_service';
+  return [...alarms.filter(isOfHost), ...alarms.filter((alarm) => !isOfHost(alarm))];
 }
 
 async function print({ out }: Context, alarms: readonly Alarm[]): Promise<void> {

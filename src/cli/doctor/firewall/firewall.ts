@@ -4,7 +4,7 @@ import { enclosingNetwork, formatCidr } from '../../../base/net/cidr.ts';
 import { shellWord } from '../../../base/shell-quote.ts';
 import type { Programs } from '../../setup/programs.ts';
 import { dnsRule, firewallAdvice, isProxmoxFirewall } from '../../setup/proxmox/firewall.ts';
-import { type Diagnosis, ok, problem, unknown, warning } from '../diagnosis.ts';
+import { type Diagnosis, doctorOnly, ok, problem, unknown, warning } from '../diagnosis.ts';
 import { type Dump, readRules } from './rules.ts';
 import { isForwarding, type TrialAnswers, type TrialLayout, tryRules } from './trial.ts';
 
@@ -84,7 +84,10 @@ function forwardingFaultsOf(path: GuestPath, { neighbor, outside }: TrialAnswers
     faults.push(problem(FIREWALL, `${bridge}: there is no NAT rule, so guests get no answers from outside`, reload));
   if (uplink !== undefined && outside === undefined) {
     const remedy = `${reload}. If that does not help, let the firewall forward from ${bridge}, and the replies to it`;
-    faults.push(warning(FIREWALL, `${bridge}: traffic between guests and ${uplink} is dropped`, remedy));
+    // A site may cut its guests off on purpose.
+    faults.push(
+      doctorOnly('advice', warning(FIREWALL, `${bridge}: traffic between guests and ${uplink} is dropped`, remedy)),
+    );
   }
   if (faults.length === 0 || !(DNS_REDIRECTION.test(rules) || RULE_AGAINST_TRIAL.test(rules))) return faults;
   const cause = 'there are special rules for port 53 or 203.0.113.0/24, which the test packets use';

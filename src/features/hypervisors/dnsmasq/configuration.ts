@@ -24,6 +24,8 @@ export interface Configuration {
   readonly servers: string[];
   /** The values of `servers-file`. */
   readonly serverFiles: string[];
+  /** The values of `resolv-file`, or undefined with `no-resolv`. */
+  resolvFiles: string[] | undefined;
 }
 
 const DEFAULT_FILE = '/etc/dnsmasq.conf';
@@ -34,6 +36,8 @@ const LONG_NAMES: Readonly<Record<string, string>> = {
   F: 'dhcp-range',
   G: 'dhcp-host',
   O: 'dhcp-option',
+  R: 'no-resolv',
+  r: 'resolv-file',
   S: 'server',
 };
 const RESOLVER_OPTIONS = { 4: ['6', 'option:dns-server'], 6: ['option6:23', 'option6:dns-server'] } as const;
@@ -66,6 +70,7 @@ export function parseConfiguration(args: readonly string[]): Configuration {
     options: [],
     servers: [],
     serverFiles: [],
+    resolvFiles: [],
   };
   // The loop also visits the options that it appends.
   for (const [name, value] of options) {
@@ -76,10 +81,14 @@ export function parseConfiguration(args: readonly string[]): Configuration {
     if (name === 'dhcp-optsfile') found.options.push(...linesOf(value));
     if (name === 'server' || name === 'local') found.servers.push(value);
     if (name === 'servers-file') found.serverFiles.push(value);
+    if (name === 'resolv-file') found.resolvFiles?.push(value);
+    if (name === 'no-resolv') found.resolvFiles = undefined;
     for (const file of name === 'conf-dir' ? filesIn(value) : name === 'conf-file' ? [value] : []) {
       if (found.files.includes(file)) continue;
       found.files.push(file);
-      for (const [, key = '', text = ''] of readOrEmpty(file).matchAll(/^\s*([a-z-]+)\s*=\s*(.*?)\s*(?:\s#.*)?$/gm))
+      for (const [, key = '', text = ''] of readOrEmpty(file).matchAll(
+        /^\s*([a-z-]+)(?:\s*=\s*(.*?))?\s*(?:\s#.*)?$/gm,
+      ))
         options.push([key, text.replaceAll(/\\(["\\])|"/g, '$1')]);
     }
   }
@@ -89,6 +98,23 @@ export function parseConfiguration(args: readonly string[]): Configuration {
 /** Returns the static hosts that do not come from ippool. Their files are read each time, because they may change while dnsmasq runs. */
 export function staticHostsOf({ hosts, hostFiles }: Configuration): string[] {
   return [...hosts, ...hostFiles.flatMap(linesOf)];
+}
+
+/** Returns the servers to which dnsmasq forwards queries for any domain, as `ADDRESS[#PORT]`. */
+export function upstreamsOf({ servers, serverFiles, resolvFiles }: Configuration): string[] {
+  const listed = serverFiles.flatMap((path) => readOrEmpty(path).match(/(?<=^server=)\S+/gm) ?? []);
+  // A value that begins with /DOMAIN/ applies only to that domain, except for /#/.
+  const general = [...servers, ...listed].flatMap((value) => /^(?:\/#\/)?([^/@]+)(?:@|$)/.exec(value)?.[1] ?? []);
+  return [
+    ...general,
+    ...(resolvFiles?.length === 0 ? nameserversIn() : (resolvFiles ?? []).flatMap((path) => nameserversIn(path))),
+  ];
+}
+
+/** Returns the servers in a resolv.conf. systemd-resolved passes queries on, so its own servers take its place. */
+export function nameserversIn(path = '/etc/resolv.conf'): string[] {
+  const serversIn = (file: string) => readOrEmpty(file).match(/(?<=^nameserver\s+)\S+/gm) ?? [];
+  return serversIn(path).flatMap((ip) => (ip === '127.0.0.53' ? serversIn('/run/systemd/resolve/resolv.conf') : ip));
 }
 
 /** The address families for which a configuration tells DHCP clients their resolvers. */

@@ -9,6 +9,7 @@ import {
   needsUntaggedOptions,
   parseConfiguration,
   resolverFamiliesOf,
+  upstreamsOf,
 } from '../../../../src/features/hypervisors/dnsmasq/configuration.ts';
 import { configText } from '../../../../src/features/hypervisors/dnsmasq/format.ts';
 import { parseLeases } from '../../../../src/features/hypervisors/dnsmasq/leases.ts';
@@ -36,6 +37,21 @@ describe('the configuration of a dnsmasq', () => {
     writeFileSync(join(dir, 'more.conf'), 'dhcp-range=d\n');
     writeFileSync(join(dir, 'more.old'), 'dhcp-range=no\n');
     assert.deepEqual(parseConfiguration(['--dhcp-range=a', '-F', 'b', `-C${main}`]).ranges, ['a', 'b', 'c', 'd']);
+  });
+
+  it('ippool finds the servers to which dnsmasq forwards any name, and none for an isolated libvirt network', (t) => {
+    const dir = mkdtempSync(join(tmpdir(), 'ippool-conf-'));
+    t.after(() => rmSync(dir, { recursive: true }));
+    writeFileSync(join(dir, 'resolv'), '# nameserver 10.0.0.9\nnameserver 10.0.0.1\n');
+    const upstreams = (text: string) => {
+      writeFileSync(join(dir, 'main'), `${text}\nresolv-file=${dir}/resolv\n`);
+      return upstreamsOf(parseConfiguration([`-C${dir}/main`]));
+    };
+    assert.deepEqual(upstreams('server=/corp/10.0.0.2\nlocal=/vm/\nserver=10.0.0.3#5353@eth0'), [
+      '10.0.0.3#5353',
+      '10.0.0.1',
+    ]);
+    assert.deepEqual(upstreams('strict-order\nno-resolv'), []);
   });
 
   it('ippool detects a dynamic dnsmasq address range that overlaps a subnet, and ignores static, proxy, and non-overlapping ranges', () => {
