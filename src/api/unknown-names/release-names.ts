@@ -1,5 +1,5 @@
 import { PoolError } from '../../base/errors.ts';
-import type { DEFAULT_GRACE_SECONDS } from '../../core/allocations/reclaim.ts';
+import { DEFAULT_GRACE_SECONDS } from '../values/limits.ts';
 import type { OperationId } from '../endpoints.ts';
 
 // Some fields limit which addresses a clean-up releases. If such a field arrives under another name, or in the URL, ignoring it could
@@ -29,7 +29,6 @@ const EXAMPLES: Readonly<Record<string, string>> = {
 const MAX_NAME_LENGTH = 40;
 /** Values that ask for nothing. */
 const UNSET: readonly unknown[] = [null, false, 'false'];
-const DEFAULT_GRACE = 600 satisfies typeof DEFAULT_GRACE_SECONDS;
 const YES: readonly unknown[] = [true, 1, 'true', 'yes', 'y', 'on', '1'];
 const SECONDS_BY_SUFFIX: Readonly<Record<string, number>> = { ms: 0.001, min: 60, mins: 60, minutes: 60, hours: 3600 };
 
@@ -73,7 +72,7 @@ function limitsRelease(field: string, name: string, value: unknown): boolean {
   const [, unit = 1] = Object.entries(SECONDS_BY_SUFFIX).find(([suffix]) => name.endsWith(suffix)) ?? [];
   // A text such as "1h" is not a number, and may be longer than the default.
   const seconds = typeof value === 'object' ? NaN : Number(value) * unit;
-  return Number.isNaN(seconds) || seconds > DEFAULT_GRACE;
+  return Number.isNaN(seconds) || seconds > DEFAULT_GRACE_SECONDS;
 }
 
 function valueAt(fields: unknown, path: string): unknown {

@@ -41,3 +41,6 @@ export const FIRST_BLOCKS = 65_536;
 
 /** How many hosts without an agent a summary lists. A caller that allocates can make up any number of such names. */
 export const MAX_HOSTS_WITHOUT_AGENT = 20;
+
+/** The grace period of reconciling, unless a request or a provider sets another. */
+export const DEFAULT_GRACE_SECONDS = 600;

@@ -102,8 +102,6 @@ interface Comparison extends Omit<ReclaimResult, 'missing' | 'unsafe' | 'finding
 
 type Terms = ReclaimRequest & Pick<Comparison, 'markedAt'>;
 
-/** The grace period that applies unless a request or a provider sets another. */
-export const DEFAULT_GRACE_SECONDS = 600;
 /** The cost of reading or describing an allocation; see {@link TimeSlicer.isDue}. */
 const READ = 8;
 

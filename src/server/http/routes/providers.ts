@@ -12,7 +12,7 @@ import {
   PUSH,
   type Providers,
 } from '../../../features/clouds/service/discovery/providers.ts';
-import { DEFAULT_GRACE_SECONDS } from '../../../core/allocations/reclaim.ts';
+import { DEFAULT_GRACE_SECONDS } from '../../../api/values/limits.ts';
 import { TimeSlicer } from '../../../base/timing/time-slicer.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
