@@ -13,7 +13,7 @@ export class Checks {
   /** How often each case has occurred, in all runs. */
   readonly #counts: Map<string, number>;
   /** The latest list that the running service has received under each name. */
-  readonly #latest = new Map<string, SentList & { at: number }>();
+  readonly #latest = new Map<string, SentList & { at: number; isRefused: boolean }>();
 
   constructor(site: Site, counts: Map<string, number>) {
     this.#site = site;
@@ -48,7 +48,7 @@ export class Checks {
       assert.deepEqual(await service.cases.hostLists.conflicts(OPERATOR), [], 'a healthy site raised an alarm');
     }
     // A refused list must not replace that of the host whose name it uses.
-    this.#latest.set(`${list.host} ${isRefused && list.sender.name}`, { ...list, at: now });
+    this.#latest.set(`${list.host} ${isRefused && list.sender.name}`, { ...list, at: now, isRefused });
     if (events.length > 0 && restored.length === 0 && !events.some(({ type }) => type === 'ip_released')) {
       const { length } = service.events;
       await send();
@@ -88,12 +88,13 @@ export class Checks {
 
   /** A repair takes an entry of this list, or of an earlier one whose address this list has freed. */
   #checkRepair(list: SentList, event, isRefused: boolean): void {
-    const entries = [list, ...this.#latest.values()].flatMap(({ live, host }) =>
-      live.filter((entry) => keyOf(entry) === keyOf(event)).map(({ mac, hostname }) => `${mac} ${hostname} ${host}`),
-    );
-    // The repairs of a list that is refused as another host's get that host.
-    const [name, mayBeElsewhere] = [`${event.mac} ${event.hostname} `, isRefused && !this.#site.hasTokens];
-    const isListed = entries.some((entry) => entry === name + event.host || (mayBeElsewhere && entry.startsWith(name)));
+    const isListed = [{ ...list, isRefused }, ...this.#latest.values()].some((each) => {
+      // The repairs of a list that is refused as another host's get that host.
+      const hasHost = each.host === event.host || (each.isRefused && !this.#site.hasTokens);
+      const isSame = (entry) =>
+        keyOf(entry) === keyOf(event) && entry.mac === event.mac && entry.hostname === event.hostname;
+      return hasHost && each.live.some(isSame);
+    });
     assert.ok(isListed, `${keyOf(event)} is in no list`);
   }
 
