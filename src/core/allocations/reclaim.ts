@@ -307,6 +307,8 @@ export class Reclaim {
       }
     }
     const unlistedHosts = hosts ? [] : [...hostsOfMissing].filter((host) => !hostsOfLive.has(host)).sort();
+    // For entries with addresses, the repair names the real cause.
+    const hasNoMatch = checked + skipped === 0 && list.ids.size > 0 && !request.addresses?.length;
     return {
       hostNames,
       checked,
@@ -315,7 +317,7 @@ export class Reclaim {
       back,
       withoutHost: hosts && scope.host === undefined ? withoutHost : undefined,
       skipped: isComplete ? skipped : undefined,
-      doubts: { unlistedHosts, elsewhere, withOwnCleanup, hasNoMatch: checked + skipped === 0 && list.ids.size > 0 },
+      doubts: { unlistedHosts, elsewhere, withOwnCleanup, hasNoMatch },
     };
   }
 

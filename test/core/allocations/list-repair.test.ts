@@ -59,7 +59,10 @@ describe('a complete list with addresses', () => {
       (await rows()).map((row) => ({ ...row, id: undefined, network_id: undefined, allocated_at: undefined }));
 
     const dry = await lost.send([...entries, device], { dry_run: true });
-    assert.deepEqual([dry.restored.length, dry.without_address, await lost.owners()], [5, [], []]);
+    assert.deepEqual(
+      [dry.restored.length, dry.without_address, dry.warnings, await lost.owners()],
+      [5, [], undefined, []],
+    );
     assert.deepEqual(await lost.send([...entries, device]), { ...NOTHING, restored: dry.restored });
     assert.deepEqual(await facts(lost), await facts(old));
     const { position } = lost.app.feed;
