@@ -82,6 +82,8 @@ export interface Silence {
   readonly state: GuestAddressState;
   /** Milliseconds since 1970. It is not stored, so a snapshot replaces it with an unrelated time. */
   readonly since: number;
+  /** Whether any report has shown the guest with a lease or an answer there. A snapshot keeps only the last report. */
+  readonly wasUsed: boolean;
 }
 
 /** What is known about the guests of one host. */
@@ -94,6 +96,8 @@ export class HostGuests {
     silent: new Map(),
   };
   readonly #silences = new Map<string, Silence>();
+  /** The MAC that has leased or answered at each address. */
+  readonly #users = new Map<string, string>();
   #faults: readonly ReportedDhcpFault[] = [];
 
   get addresses(): GuestAddressState[] {
@@ -145,10 +149,21 @@ export class HostGuests {
     return events;
   }
 
-  #put(key: string, state: GuestAddressState | undefined, at: number): void {
+  #trackSilence(key: string, state: GuestAddressState | undefined, at: number): void {
+    if (!state) this.#users.delete(key);
+    else if (state.lease === 'current' || state.lease === 'earlier' || state.answer === state.mac)
+      this.#users.set(key, state.mac);
+    if (state?.guest !== 'running' || state.answer !== null) {
+      this.#silences.delete(key);
+      return;
+    }
     const known = this.#silences.get(key);
-    if (state?.guest !== 'running' || state.answer !== null) this.#silences.delete(key);
-    else this.#silences.set(key, { state, since: known?.state.mac === state.mac ? known.since : at });
+    const since = known?.state.mac === state.mac ? known.since : at;
+    this.#silences.set(key, { state, since, wasUsed: this.#users.get(key) === state.mac });
+  }
+
+  #put(key: string, state: GuestAddressState | undefined, at: number): void {
+    this.#trackSilence(key, state, at);
     if (state) this.#addresses.set(key, state);
     else this.#addresses.delete(key);
     for (const doubt of Object.keys(DOUBTS) as Doubt[]) {

@@ -40,11 +40,10 @@ export class Silences {
     );
   }
 
-  #isFailure(host: Host, { state: { vrf, ip, mac, lease }, since }: Silence): boolean {
+  #isFailure(host: Host, { state: { vrf, ip, mac }, since, wasUsed }: Silence): boolean {
     const { observed, now } = this.#options;
     if (now() - Math.max(since, this.#startedAt) < MINUTES * 60_000 || !seesPauses(host)) return false;
-    const isLeased = lease === 'current' || lease === 'earlier';
-    return isLeased || observed.sightedAt(vrf, ip).some(({ resource }) => resource.mac === mac);
+    return wasUsed || observed.sightedAt(vrf, ip).some(({ resource }) => resource.mac === mac);
   }
 }
 

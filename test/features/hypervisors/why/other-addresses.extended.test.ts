@@ -170,6 +170,18 @@ describe('a guest that does not answer', () => {
     });
 
   for (const [what, state] of [
+    ['leased', { lease: 'current' }],
+    ['answered a probe at', { lease: 'none', answer: macOf(1) }],
+  ] as const)
+    it(`status --check warns of a silent guest without a lease that has ${what} its address before a restart`, async (t) => {
+      const { tell, checkAfter } = await startSilent(t);
+      await tell(state);
+      await tell({ guest: 'stopped', lease: undefined });
+      await tell({ lease: 'never', answer: null });
+      assert.match(await checkAfter(10), /^warning guest_silent/);
+    });
+
+  for (const [what, state] of [
     ['restarts', { guest: 'booting', lease: undefined }],
     ['answers between two reboots', { lease: 'earlier', answer: macOf(1) }],
     ['is paused', { lease: 'earlier' }],
