@@ -123,6 +123,7 @@ describe('a host name on a terminal', () => {
     const { code, stderr } = await onTerminal('vm', 'set', 'web3', '--network', 'default');
     assert.equal(code, 2);
     assert.match(stderr, /web3 is the host name of VM id-web3\. .* run: ippool vm set id-web3 .*--dry-run/);
+    assert.ok((await output(...stderr.trim().split('run: ippool ')[1]!.split(' '))).includes(ip));
     assert.deepEqual(await owners('list', '--vm', 'web3'), ['id-web3']);
 
     assert.equal((await run('vm', 'set', 'web3', '--network', 'default')).code, 0, 'a script may use any ID');

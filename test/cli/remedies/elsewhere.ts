@@ -16,6 +16,7 @@ export const TESTED_ELSEWHERE: Readonly<Record<string, readonly string[]>> = {
     'core/store/journal/repair.ts: journal repair',
   ],
   'test/cli/vm-changes.test.ts': ['cli/actions/declare-by-name.ts: vm set'],
+  'test/cli/find-vm.test.ts': ['cli/actions/declare-by-name.ts: vm set'],
   'test/cli/vm.test.ts': ['features/hypervisors/guest/guest.ts: vm set'],
   'test/libvirt/pins.integration.test.ts': ['features/hypervisors/dnsmasq/static-hosts.ts: vm set'],
   'test/features/clouds/service/realization/deletion.extended.test.ts': [

@@ -60,6 +60,12 @@ export const VMS: readonly Operation[] = [
       released: releasedOf(vm),
     };
   }),
+  // A VM with a description moves from one network to another.
+  api('PUT /vms/{vm_id}', 3, async (draw) => {
+    const description = (await draw.read('/api/v1/vms/mover'))?.nics ? undefined : 'Shop';
+    const body = { description, nics: [{ name: 'eth0', networks: [draw.pick(draw.world.networks).id] }] };
+    return { path: ['mover'], onlyOf: 'mover', body, granted: addressesOf, released: releasedOf('mover') };
+  }),
   api('PATCH /vms/{vm_id}', 1, (draw) => {
     const vm = draw.vm();
     const body = { aliases: draw.maybe(0.7, ['www']) ?? null, ptr: draw.maybe(0.3, 'mx.example.org') };
