@@ -30,6 +30,15 @@ describe('a run with a budget', () => {
     assert.deepEqual(endsIn((await fixture.run([...TIERS, '--resume'])).stdout), ['b passed']);
   });
 
+  it('on a tag, a test file that was not reached fails the run', async (t) => {
+    const fixture = new Fixture(t, { 'a.test.ts': PASSES, 'b.faults.test.ts': PASSES });
+    const onTag = { GITHUB_REF_TYPE: 'tag' };
+    const { status, stderr } = await fixture.run([...TIERS, '--budget', '0', '--essential'], onTag);
+    assert.match(stderr, /b\.faults\.test\.ts: not reached/);
+    assert.equal(status, 1);
+    assert.equal((await fixture.run([...TIERS, '--resume'], onTag)).status, 0);
+  });
+
   it("when a test run's time budget ends, files listed as essential may finish, and the others are stopped without failing the run", async (t) => {
     const outlastsB = `it('ends after b', async () => {
       const isRunning = () => fs.existsSync('/proc/' + fs.readFileSync(path('pid'), 'utf8'));
