@@ -35,14 +35,14 @@ export interface AlarmingCheck {
 type Check = AlarmingCheck | { readonly run: Run; readonly doctorOnly: DoctorOnly };
 
 /** Checks by name, with causes before their symptoms. They share what they read, so each round needs a new list. */
-export type Checks = Readonly<Record<string, Check>>;
+export type CheckList = Readonly<Record<string, Check>>;
 
 export type MachineFault = Diagnosis & Pick<AlarmingCheck, 'code'>;
 
 /** The grace for a program that may be restarting. */
 export const RESTART_MS = 10_000;
 /** The pause between two rounds. As a grace, it means that a fault must show twice. */
-export const ROUND_MS = 1000;
+export const RECHECK_MS = 1000;
 
 /** Returns a function that calls `read` only once, and only when needed. */
 export function lazily<T>(read: () => T): () => T {
@@ -51,7 +51,7 @@ export function lazily<T>(read: () => T): () => T {
 }
 
 /** Runs all checks, for `doctor`. Those that wait for answers from the network run beside the others, which run one at a time. */
-export async function runChecks(checks: Checks): Promise<Diagnosis[]> {
+export async function runChecks(checks: CheckList): Promise<Diagnosis[]> {
   const results: Promise<readonly Diagnosis[]>[] = [];
   let queue: Promise<unknown> = Promise.resolve();
   for (const check of Object.values(checks)) {
@@ -64,7 +64,7 @@ export async function runChecks(checks: Checks): Promise<Diagnosis[]> {
 }
 
 /** Runs the checks that have a code, for `status --check`. A problem hides what later checks find under the same code. */
-export async function findFaults(list: () => Promise<Checks>, ignored: readonly string[]): Promise<MachineFault[]> {
+export async function findFaults(list: () => Promise<CheckList>, ignored: readonly string[]): Promise<MachineFault[]> {
   const first = await list();
   const results = await Promise.all(
     Object.entries(first).map(async ([name, check]) => {
@@ -72,7 +72,7 @@ export async function findFaults(list: () => Promise<Checks>, ignored: readonly 
       let faults = await faultsOf(check);
       const end = Date.now() + (check.graceMs ?? 0);
       while (faults.length > 0 && Date.now() < end) {
-        await sleep(ROUND_MS);
+        await sleep(RECHECK_MS);
         const again = (await list())[name];
         faults = again && 'code' in again ? await faultsOf(again) : [];
       }

@@ -32,7 +32,7 @@ import { withLocalNames } from '../connect/node-names.ts';
 import { targetOf } from '../connect/target.ts';
 import { checkBackups, checkNightlyBackups } from './backups.ts';
 import { checkCertificates, checkServed, servedCertificate } from './certificates.ts';
-import { type Checks, lazily, runChecks } from './check.ts';
+import { type CheckList, lazily, runChecks } from './check.ts';
 import { checkDatabase } from './database.ts';
 import { checkDisks, checkSync } from './disk.ts';
 import { type Diagnosis, NOT_SET_UP } from './diagnosis.ts';
@@ -60,7 +60,7 @@ export async function examine(input: Raw, env: NodeJS.ProcessEnv): Promise<Diagn
 }
 
 /** Lists the checks of this machine. @param url the service whose certificate is checked, if the caller has chosen one */
-export async function checksOf(input: Raw, ownEnv: NodeJS.ProcessEnv, url?: string): Promise<Checks> {
+export async function checksOf(input: Raw, ownEnv: NodeJS.ProcessEnv, url?: string): Promise<CheckList> {
   const { backups, server, cacert, token, settings: variables, ...flags } = input;
   const now = () => Date.now();
   const isHypervisor = existsSync(DEFAULT_SETTINGS_FILE);

@@ -22,7 +22,7 @@ import { Programs } from '../setup/programs.ts';
 import { bindingOf, readRecord, type SetupSegment } from '../setup/record.ts';
 import { ifPermitted } from '../setup/service.ts';
 import { checkBridge, refusedTokenProblem, repairOf } from './chain.ts';
-import { type Checks, lazily, RESTART_MS, ROUND_MS } from './check.ts';
+import { type CheckList, lazily, RESTART_MS, RECHECK_MS } from './check.ts';
 import { AGENT_TO_SERVICE, type Diagnosis, offer, ok, problem, unknown, warning } from './diagnosis.ts';
 import { checkFilter, checkLeftoverFilter } from './filter.ts';
 import { checkFirewallOf } from './firewall/binding.ts';
@@ -43,8 +43,8 @@ const HEALTH_MS = 4000;
 type ServedBinding = AgentSocketStatus['agent']['bindings'][number];
 
 /** Lists a check for each part that a VM's start depends on: the hypervisor, its hooks, the agent, the service, dnsmasq, and the LAN. */
-export function hypervisorChecks(env: NodeJS.ProcessEnv): Checks {
-  const only = (finding: Diagnosis): Checks => ({ agent: { code: 'agent', run: () => [finding] } });
+export function hypervisorChecks(env: NodeJS.ProcessEnv): CheckList {
+  const only = (finding: Diagnosis): CheckList => ({ agent: { code: 'agent', run: () => [finding] } });
   if (process.getuid?.() !== 0)
     return only(unknown('Agent', 'checking the hypervisor requires root', 'run ippool doctor as root'));
   try {
@@ -54,7 +54,7 @@ export function hypervisorChecks(env: NodeJS.ProcessEnv): Checks {
   }
 }
 
-function checksFor(settings: AgentSettings, segments: readonly SetupSegment[], programs: Programs): Checks {
+function checksFor(settings: AgentSettings, segments: readonly SetupSegment[], programs: Programs): CheckList {
   const { bindings } = settings;
   const repair = repairOf(settings);
   const status = lazily(() => readAgentStatus(settings.socket));
@@ -119,7 +119,7 @@ function checksFor(settings: AgentSettings, segments: readonly SetupSegment[], p
     // A busy host can delay the test packets, and a firewall may be reloading.
     firewall: {
       code: 'firewall',
-      graceMs: ROUND_MS,
+      graceMs: RECHECK_MS,
       run: eachServed((_, served) => checkFirewallOf(served, programs)),
     },
     hostNames: {
@@ -129,12 +129,12 @@ function checksFor(settings: AgentSettings, segments: readonly SetupSegment[], p
     checksums: { doctorOnly: 'advice', run: each(segments, (segment) => checkChecksums(segment, programs, repair)) },
     gateways: {
       code: 'gateway',
-      graceMs: ROUND_MS,
+      graceMs: RECHECK_MS,
       run: each(bindings, async (binding) =>
         each(await networksOf(binding), (network) => checkGateway(binding, network, programs))(),
       ),
     },
-    upstreams: { code: 'dns_fault', graceMs: ROUND_MS, run: each(bindings, checkUpstreams) },
+    upstreams: { code: 'dns_fault', graceMs: RECHECK_MS, run: each(bindings, checkUpstreams) },
     otherServers: {
       doctorOnly: 'broadcasts',
       run: async () => (await Promise.all(bindings.map((binding) => checkOtherServers(binding, settings)))).flat(),

@@ -5,7 +5,7 @@ import { Libvirtd, type LibvirtNetwork } from '../setup/libvirt/libvirtd.ts';
 import { ANNOUNCE_DHCPV6, includeOption, networkFactsOf } from '../setup/libvirt/network-xml.ts';
 import type { Programs } from '../setup/programs.ts';
 import { checkHookSettings } from './chain.ts';
-import { type Checks, lazily, RESTART_MS } from './check.ts';
+import { type CheckList, lazily, RESTART_MS } from './check.ts';
 import { type Diagnosis, doctorOnly, ok, problem, warning } from './diagnosis.ts';
 import { checkFencedVms } from './fenced-vms.ts';
 import { checkPins } from './pins.ts';
@@ -21,7 +21,7 @@ export function libvirtChecks(
   settings: AgentSettings,
   programs: Programs,
   isSetUp: (binding: Binding) => boolean,
-): [platform: Checks, hooks: Checks] {
+): [platform: CheckList, hooks: CheckList] {
   if (!usesHook(settings)) return [{}, {}];
   const libvirtd = new Libvirtd(programs);
   const networks = lazily(() => libvirtd.networks().catch((error: unknown) => error as Error));
@@ -41,7 +41,7 @@ export function libvirtChecks(
     return isSetUp(binding) ? finding : doctorOnly('advice', finding);
   };
   const isBound = ({ name }: LibvirtNetwork) => settings.bindings.some((each) => each.libvirt_network === name);
-  const platform: Checks = {
+  const platform: CheckList = {
     libvirt: {
       code: 'agent',
       graceMs: RESTART_MS,
@@ -59,7 +59,7 @@ export function libvirtChecks(
     },
     pins: { doctorOnly: 'advice', run: withNetworks((all) => checkPins(all.filter(isBound), libvirtd)) },
   };
-  const hooks: Checks = {
+  const hooks: CheckList = {
     hooks: { code: 'hooks', run: () => checkHooks(settings, programs) },
     fencedVms: { code: 'runs_twice', run: () => checkFencedVms(settings, libvirtd) },
   };

@@ -4,11 +4,11 @@ import { isRunnable } from '../setup/files.ts';
 import type { Programs } from '../setup/programs.ts';
 import { Proxmox } from '../setup/proxmox/proxmox.ts';
 import { checkHookSettings, repairOf } from './chain.ts';
-import { type Checks, lazily, RESTART_MS } from './check.ts';
+import { type CheckList, lazily, RESTART_MS } from './check.ts';
 import { type Diagnosis, doctorOnly, ok, problem, warning } from './diagnosis.ts';
 
 /** Lists the checks of the Proxmox cluster's quorum, and of the hookscript. */
-export function proxmoxChecks(settings: AgentSettings, programs: Programs): [platform: Checks, hooks: Checks] {
+export function proxmoxChecks(settings: AgentSettings, programs: Programs): [platform: CheckList, hooks: CheckList] {
   const read = lazily(() => Proxmox.read(programs).catch((error: unknown) => error as Error));
   const checkHooks = async () => {
     const proxmox = await read();

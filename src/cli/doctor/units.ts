@@ -4,7 +4,7 @@ import { serviceUnit, trialServerAt } from '../setup/local-service.ts';
 import { Programs } from '../setup/programs.ts';
 import { hasSystemd, type SystemdUnit } from '../setup/systemd.ts';
 import { programFault } from '../setup/unit-program.ts';
-import { type AlarmingCheck, type Checks, RESTART_MS } from './check.ts';
+import { type AlarmingCheck, type CheckList, RESTART_MS } from './check.ts';
 import { type Diagnosis, doctorOnly, ok, problem, warning } from './diagnosis.ts';
 
 const ABOUT = 'systemd';
@@ -21,7 +21,7 @@ export function ownUnitChecks(
   env: NodeJS.ProcessEnv,
   applies: () => boolean,
   agentsServer: () => Promise<string | undefined>,
-): Checks {
+): CheckList {
   const programs = new Programs(env);
   return {
     serviceUnit: unitCheck('service', () => (applies() ? [serviceUnit(programs)] : []), programs),
