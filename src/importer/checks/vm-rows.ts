@@ -42,7 +42,7 @@ export async function completeVms(rows: FileRows, client: ImportClient): Promise
 }
 
 /**
- * Whether the service is older than 0.3, and so erases the marks (see marks.ts) that a row omits. Marks are not resent to a newer service,
+ * Whether the service is older than 0.3, and so erases the marks (see own-labels.ts) that a row omits. Marks are not resent to a newer service,
  * because they may have changed in the meantime.
  */
 async function erasesMarks(client: ImportClient): Promise<boolean> {
