@@ -54,8 +54,9 @@ describe('the form of a network', () => {
     await visit(`#/networks/${id}`);
     await press('Edit');
     await preview();
-    // A change accepts only the current kind and VRF. keep_allocations is an option of the request, not a setting.
-    assert.deepEqual(await namesIn(page), settingsIn(NetworkChange, 'dry_run', 'kind', 'vrf', 'keep_allocations'));
+    // A change accepts only the current kind and VRF. The others are options of the request, not settings.
+    const options = ['dry_run', 'keep_allocations', 'label_changes'];
+    assert.deepEqual(await namesIn(page), settingsIn(NetworkChange, 'kind', 'vrf', ...options));
   });
 
   it("by default, the console's form for a new network makes the first address the gateway, and keeps released addresses sticky for a day", async () => {
@@ -151,6 +152,19 @@ describe('the form of a network', () => {
     await form.submit('Save', { Excluded: '10.152.0.5, 10.152.0.9' });
     const { excluded, mtu, sticky_seconds } = await client.networks.get(id);
     assert.deepEqual([excluded, mtu, sticky_seconds], [['10.152.0.5', '10.152.0.9'], 9000, 604_800]);
+  });
+
+  it("the console's network form keeps the labels that others set while it is open", async () => {
+    const { client, open } = await consoleSite();
+    const { id } = await client.networks.add({ cidr: '10.158.0.0/24', labels: { old: 'x', team: 'web' } });
+    const { page } = await open(`#/networks/${id}?tab=settings`);
+    const { form, press } = networksPage(page);
+    await press('Edit');
+    await form.fill({ Labels: 'team=web\nfloor=2' });
+    await client.networks.update(id, { label_changes: { team: 'shop', backup: 'daily' } });
+    await page.getByText('backup=daily').first().waitFor();
+    await form.submit('Save');
+    assert.deepEqual((await client.networks.get(id)).labels, { backup: 'daily', floor: '2', team: 'shop' });
   });
 
   it("the console's network form applies a template over its defaults, adds a container, and shows API warnings", async (t) => {

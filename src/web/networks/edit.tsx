@@ -1,5 +1,6 @@
 import { useRef, useState } from 'preact/hooks';
 import { ApiError, type Network, type NetworkAllocation, type NetworkChange } from '../../client/client.ts';
+import { updateWithLabels } from '../../api/metadata/label-changes.ts';
 import { allocationNameOf } from '../allocations/name.tsx';
 import { reserveForRouter, singleAllocationAt } from '../network/gateway.ts';
 import { Check } from '../parts.tsx';
@@ -41,7 +42,8 @@ export function EditNetwork({ client, network, onClose }: FormProps) {
     if (rivals.length > 0)
       throw new Error(`Somebody else has changed ${rivals.join(', and ')}. Save again to replace that with your entry`);
     if (offer?.isRouter && !('dry_run' in change && change.dry_run)) await reserveForRouter(client, offer.allocation);
-    return [await client.networks.update(network.id, change).catch(explain)];
+    const update = (each: NetworkChange) => client.networks.update(network.id, each);
+    return [await updateWithLabels(change, update, () => client.networks.get(network.id)).catch(explain)];
   };
   return (
     <ProposingForm

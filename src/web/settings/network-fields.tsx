@@ -1,11 +1,13 @@
-import { useContext, useState } from 'preact/hooks';
+import { useContext, useRef, useState } from 'preact/hooks';
 import type { Client, Network } from '../../client/client.ts';
 import { parseCidr, sizeOf } from '../../base/net/cidr.ts';
+import { isMarkLabel } from '../../core/own-labels.ts';
 import { GrowthSteps } from '../network/growth.tsx';
 import { useSubnet } from '../networks/subnet-fields.tsx';
 import { Check } from '../parts.tsx';
 import { StoreContext } from '../store.ts';
 import { GatewayField } from './gateway-field.tsx';
+import { changesBetweenLabels, labelsIn } from './label-change.tsx';
 import {
   MAIN,
   NETWORK_FORM_SETTINGS,
@@ -39,6 +41,9 @@ export function useNetworkFields(client: Client, network?: Network, suggested: T
   const set = (more: Texts) => setTyped((before) => ({ ...before, ...more }));
   const untouched = network ? currentTexts(network) : defaultsFor(typed);
   const texts = { ...untouched, ...typed };
+  // The network may change while the form is open, so remember the labels that the user began to edit.
+  const shownLabels = useRef(untouched.labels);
+  if (typed.labels === undefined) shownLabels.current = untouched.labels;
   const stickyPeriod = isSticky(untouched) ? untouched.sticky_seconds : STICKY;
   const pools = typedPools ?? network?.pools?.map((pool) => textsOf(POOL_SETTINGS, pool)) ?? [];
   const [chosenSubnet, subnetFields] = useSubnet(client, undefined, { texts, onInput: set });
@@ -50,7 +55,7 @@ export function useNetworkFields(client: Client, network?: Network, suggested: T
   const settings = NETWORK_FORM_SETTINGS.filter(applies);
   const hasGateway = !isContainer && (texts.subnet_length ?? '').trim() === '';
   const request: Readonly<Record<string, unknown>> = {
-    ...(network ? updateBodyOf(settings, typed) : creationBodyOf(settings, texts)),
+    ...(network ? editBodyOf(settings, typed, shownLabels.current) : creationBodyOf(settings, texts)),
     ...(!hasGateway && !isContainer && 'subnet_length' in typed && { gateway: 'none' }),
     ...(isContainer && !network && { kind: 'container' }),
     // The service requires `special` again whenever the CIDR changes.
@@ -120,6 +125,15 @@ export function useNetworkFields(client: Client, network?: Network, suggested: T
     </div>
   );
   return [request, fields] as const;
+}
+
+/** Like {@link updateBodyOf}, but sends only the labels that differ from those shown. Deleting the line of a mark does not remove it. */
+function editBodyOf(settings: readonly FormSetting[], { labels, ...others }: Texts, shownLabels: string | undefined) {
+  const body = updateBodyOf(settings, others);
+  if (labels === undefined) return body;
+  const changes = Object.entries(changesBetweenLabels(labelsIn(shownLabels), labelsIn(labels)));
+  const label_changes = Object.fromEntries(changes.filter(([key, value]) => value !== null || !isMarkLabel(key)));
+  return { ...body, label_changes };
 }
 
 function isSticky({ sticky_seconds = '' }: Texts): boolean {
