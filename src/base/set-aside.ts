@@ -19,7 +19,12 @@ export function setAsideOf(refusal: { readonly set_aside?: unknown }): SetAside 
 
 /** Says why the address was refused. Each interface adds its own remedy. */
 export function describeSetAside({ ip, reason }: SetAside): string {
-  return `${ip} is ${reason === undefined ? 'outside the ranges of its network' : `reserved: ${reason}`}`;
+  return `${ip} is ${reason === undefined ? 'outside the ranges of its network' : describeReserved(reason)}`;
+}
+
+/** Returns the words that follow "is" for a reserved address. The reason may be empty. */
+export function describeReserved(reason: string): string {
+  return reason === '' ? 'reserved' : `reserved: ${reason}`;
 }
 
 /** Writes the fields as in a request's JSON. */

@@ -1,5 +1,6 @@
 import { useEffect, useState } from 'preact/hooks';
 import type { Client, Network, NetworkAllocation, NetworkMap } from '../../client/client.ts';
+import { describeReserved } from '../../base/set-aside.ts';
 import { take } from '../lists.ts';
 import { allocationNameOf } from '../allocations/name.tsx';
 import { readableId } from '../vms/vm-link.tsx';
@@ -41,7 +42,7 @@ export function AboutAddresses({ client, network: { id }, map, addresses, isExac
 async function stateOf(client: Client, network: string, ip: string): Promise<string> {
   const { state, reason, allocation, reservation } = await client.networks.address(network, ip);
   if (allocation) return `in use: ${nameOf(allocation)}`;
-  if (reservation) return `reserved: ${reservation.reason}`;
+  if (reservation) return describeReserved(reservation.reason);
   return reason === null ? state : `${state === 'free' ? 'withheld' : state}: ${reason}`;
 }
 

@@ -135,6 +135,13 @@ describe('an address that is set aside', () => {
     assert.equal(await refusal({ ip: ip(21), ...OPEN }), undefined, 'the hold still protects its address');
   });
 
+  it('is refused without stray punctuation if its reservation has no reason', async (t) => {
+    const { allocate, reserve } = await start(t);
+    await reserve(`${ip(30)}-${ip(39)}`, { reason: '' });
+    await assert.rejects(allocate({ ip: ip(30) }), { message: /is reserved\. To record/ });
+    await assert.rejects(reserve(`${ip(30)}-${ip(49)}`), { message: /overlaps reservation \S+: to widen/ });
+  });
+
   it('returns to a VM that had it while the reservation existed, and to no other', async (t) => {
     const { admin, allocate, reserve, app } = await start(t, { sticky_seconds: 600 });
     const restart = async (vm_id: string) => (await allocate({ vm_id })).ip;

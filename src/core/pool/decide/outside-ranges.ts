@@ -1,5 +1,6 @@
 // The rules for addresses that are set aside; see base/set-aside.ts and ../network/ranges.ts.
 import type { Span } from '../../../base/collections/span.ts';
+import { describeReserved } from '../../../base/set-aside.ts';
 import type { AddressSpace } from '../address-space.ts';
 import type { Owner } from '../events/events.ts';
 import type { Network } from '../network/network.ts';
@@ -50,7 +51,7 @@ export function obstacleToRecording(network: Network, span: Span, claimant: Clai
       ? reservationIndex.overlapping(assignable.around(span)).find((other) => !isForNobody(other))
       : applying;
   const isOwn = reservation?.owner !== undefined && isSameVm(reservation.owner.vm_id, owner.vm_id);
-  if (reservation && !isOwn) return `reserved: ${reservation.reason}`;
+  if (reservation && !isOwn) return describeReserved(reservation.reason);
   if (!hostsIn(span).every(standsFor)) return 'the address of a hypervisor';
   const isInSpan = (value: bigint) => value >= network.origin + span.first && value <= network.origin + span.last;
   for (const { vrf, cidr, gateway } of space.matching({ gateway_on_link: true })) {

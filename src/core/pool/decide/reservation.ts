@@ -55,8 +55,7 @@ export function decideReserve(network: Network, id: string, spec: ReservationSpe
       isForNobody(other) && isForNobody({ kind, owner })
         ? ': to widen that reservation, delete it and reserve the whole range. Its allocations stay'
         : '';
-    const problem = `range ${text} overlaps reservation ${other.id} (${other.reason})${remedy}`;
-    throw new PoolError('reservation_overlap', problem, { field: 'range', reservation: other.id });
+    throw overlapError(text, other, remedy);
   }
   for (const allocation of network.allocations(first)) {
     if (allocation.offset > last || surrounds({ first: allocation.offset, last: allocation.last })) break;
@@ -86,6 +85,12 @@ export function decideReserve(network: Network, id: string, spec: ReservationSpe
       ...origin,
     }),
   ];
+}
+
+/** The refusal of a range that overlaps a reservation. */
+export function overlapError(range: string, { id, reason }: Reservation, remedy = ''): PoolError {
+  const text = `range ${range} overlaps reservation ${id}${reason === '' ? '' : ` (${reason})`}${remedy}`;
+  return new PoolError('reservation_overlap', text, { field: 'range', reservation: id });
 }
 
 /** Ends a reservation. @throws PoolError `reservation_not_found` */

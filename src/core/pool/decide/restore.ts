@@ -21,6 +21,7 @@ import { networkSettingsOf } from '../network/network-settings.ts';
 import { isSameVm } from '../owner/normalize.ts';
 import { withFixedMac } from './fixed-macs.ts';
 import { ipFieldsOf } from './release.ts';
+import { overlapError } from './reservation.ts';
 
 // Turns the records of an export into events with the same outcome: the same owner, time, and lease expiry. The rules for new requests do
 // not apply, because an export may contain allocations that were valid when they were made but would be refused now. All times are in
@@ -131,10 +132,7 @@ export function restoreReservation(
     // A hold may lie inside a user's reservation, and a host's own address may lie inside any reservation.
     const mayOverlap = (kind === 'hold') !== (other.kind === 'hold') || kind === 'host' || other.kind === 'host';
     if (other.id !== id && mayOverlap) continue;
-    throw new PoolError('reservation_overlap', `range ${text} overlaps reservation ${other.id} (${other.reason})`, {
-      field: 'range',
-      reservation: other.id,
-    });
+    throw overlapError(text, other);
   }
   return withKind(kind, event);
 }

@@ -1,5 +1,6 @@
 // The states of "Who may have an address" in docs/reference/allocations.md.
 import { type Span } from '../../../../base/collections/span.ts';
+import { describeReserved } from '../../../../base/set-aside.ts';
 import { type Allocation, sameOwner } from '../../allocation/allocation.ts';
 import type { Network } from '../../network/network.ts';
 import { isSameVm } from '../../owner/normalize.ts';
@@ -80,7 +81,7 @@ export function whyUnavailable(network: Network, offset: bigint, state: AddressS
       return `it belongs to the subnet ${network.subnetAt(offset)}, whose VM gets ${own}`;
     }
     case 'reserved':
-      return `it is reserved: ${state.reservation.reason}`;
+      return `it is ${describeReserved(state.reservation.reason)}`;
     case 'sticky':
     case 'free':
       return undefined;

@@ -1,4 +1,10 @@
-import { describeFields, describeSetAside, type SetAside, type SetAsideField } from '../../../../base/set-aside.ts';
+import {
+  describeFields,
+  describeReserved,
+  describeSetAside,
+  type SetAside,
+  type SetAsideField,
+} from '../../../../base/set-aside.ts';
 import { type Span } from '../../../../base/collections/span.ts';
 import { PoolError } from '../../../../base/errors.ts';
 import { lengthAdvice } from '../../../../base/net/cidr.ts';
@@ -155,7 +161,7 @@ function findUnassignable(network: Network, span: Span, need: Need): { offset: b
 function obstacleOf(reason: Unassignable | undefined): string | undefined {
   // A DNS server may itself be a VM, which gets its address by requesting it explicitly.
   if (isOnRequest(reason)) return undefined;
-  return typeof reason === 'object' ? `reserved: ${reason.reason}` : `not assignable: ${String(reason)}`;
+  return typeof reason === 'object' ? describeReserved(reason.reason) : `not assignable: ${String(reason)}`;
 }
 
 function takenError(network: Network, offset: bigint, what: string, details: Record<string, unknown>): PoolError {
