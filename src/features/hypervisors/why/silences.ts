@@ -11,12 +11,12 @@ const MINUTES = 10;
 
 export class Silences {
   readonly #options: ChainsOptions;
-  /** A silence counts from this time at the earliest, because its beginning is not stored. */
+  /** A silence counts from this reading of the monotonic clock at the earliest, because its beginning is not stored. */
   readonly #startedAt: number;
 
   constructor(options: ChainsOptions) {
     this.#options = options;
-    this.#startedAt = options.now();
+    this.#startedAt = options.clock.elapsed();
   }
 
   /** The addresses at which the guests of a host have stopped answering. */
@@ -41,8 +41,9 @@ export class Silences {
   }
 
   #isFailure(host: Host, { state: { vrf, ip, mac }, since, wasUsed }: Silence): boolean {
-    const { observed, now } = this.#options;
-    if (now() - Math.max(since, this.#startedAt) < MINUTES * 60_000 || !seesPauses(host)) return false;
+    const { observed, now, clock } = this.#options;
+    const silentMs = Math.min(now() - since, clock.elapsed() - this.#startedAt);
+    if (silentMs < MINUTES * 60_000 || !seesPauses(host)) return false;
     return wasUsed || observed.sightedAt(vrf, ip).some(({ resource }) => resource.mac === mac);
   }
 }

@@ -32,7 +32,7 @@ async function open(dir: string, now: number) {
   });
   observe(store, { dir, reducers }, replayOnClose);
   const app = await createTestApp({ store, pool, cidr: '10.0.0.0/24', cooldown_seconds: 5400 });
-  app.clock.now = now;
+  app.pass(now - NOW);
   return { ...app, close: () => store.close() };
 }
 
