@@ -7,6 +7,7 @@
  * network-picker.ts (the network is chosen by metadata) use them too. wait-queue.ts retries a request until there is room.
  *
  * vm-addresses.ts releases all addresses of a VM, reclaim.ts releases those of VMs that no longer exist, and reservations.ts reserves.
+ * host-lists.ts introduces the files that repair the pool from the hosts' lists of VMs.
  */
 
 import { finish, type Steps } from '../../base/collections/steps.ts';
