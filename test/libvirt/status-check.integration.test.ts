@@ -64,6 +64,11 @@ describe('ippool status --check on a hypervisor', { skip: missingHypervisor() },
     await assertSilent();
   });
 
+  it('is silent about a resolver that is rebooting', async () => {
+    await lan.run('laptop', 'ip link set eth0 down');
+    await Promise.all([assertSilent(), lan.run('laptop', 'sleep 20; ip link set eth0 up')]);
+  });
+
   it('is silent about the resolver of an isolated network, but names one that DHCP gives to the guests', async () => {
     await host.run('echo nameserver 10.1.0.53 > /etc/resolv.conf; ippool network update br0 --gateway none');
     await host.machine.until(CHECK);

@@ -41,6 +41,8 @@ export type MachineFault = Diagnosis & Pick<AlarmingCheck, 'code'>;
 
 /** The grace for a program that may be restarting. */
 export const RESTART_MS = 10_000;
+/** The grace for a device on the LAN, which may be rebooting, or have a new MAC that this host has yet to learn. */
+export const REBOOT_MS = 60_000;
 /** The pause between two rounds. As a grace, it means that a fault must show twice. */
 export const RECHECK_MS = 1000;
 

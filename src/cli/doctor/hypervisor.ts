@@ -22,7 +22,7 @@ import { Programs } from '../setup/programs.ts';
 import { bindingOf, readRecord, type SetupSegment } from '../setup/record.ts';
 import { ifPermitted } from '../setup/service.ts';
 import { checkBridge, refusedTokenProblem, repairOf } from './chain.ts';
-import { type CheckList, lazily, RESTART_MS, RECHECK_MS } from './check.ts';
+import { type CheckList, lazily, REBOOT_MS, RESTART_MS, RECHECK_MS } from './check.ts';
 import { AGENT_TO_SERVICE, type Diagnosis, offer, ok, problem, unknown, warning } from './diagnosis.ts';
 import { checkFilter, checkLeftoverFilter } from './filter.ts';
 import { checkFirewallOf } from './firewall/binding.ts';
@@ -129,12 +129,12 @@ function checksFor(settings: AgentSettings, segments: readonly SetupSegment[], p
     checksums: { doctorOnly: 'advice', run: each(segments, (segment) => checkChecksums(segment, programs, repair)) },
     gateways: {
       code: 'gateway',
-      graceMs: RECHECK_MS,
+      graceMs: REBOOT_MS,
       run: each(bindings, async (binding) =>
         each(await networksOf(binding), (network) => checkGateway(binding, network, programs))(),
       ),
     },
-    upstreams: { code: 'dns_fault', graceMs: RECHECK_MS, run: each(bindings, checkUpstreams) },
+    upstreams: { code: 'dns_fault', graceMs: REBOOT_MS, run: each(bindings, checkUpstreams) },
     otherServers: {
       doctorOnly: 'broadcasts',
       run: async () => (await Promise.all(bindings.map((binding) => checkOtherServers(binding, settings)))).flat(),
