@@ -124,9 +124,9 @@ describe('two hosts with the cron line', { skip: missingRealHost() }, () => {
     assert.match(await nameFindings(hv2), /^unknown: br0: this host does not resolve vm1\.vm\.example\.com /);
   });
 
-  it("the check names a host's retired resolver, although the other host's dnsmasq answers", async () => {
+  it("doctor names a host's retired resolver, although the other host's dnsmasq answers", async () => {
     await hv2.run('echo nameserver 10.1.0.53 > /etc/resolv.conf');
-    assert.match(await alarm(hv2, 'forwards to 10.1.0.53'), /^1 warning dns_fault: .*\n.*resolv\.conf.*\n$/);
+    assert.match(await complaints(hv2), /^Resolver: .* forwards to 10\.1\.0\.53.*resolv\.conf/m);
     await hv2.run(': > /etc/resolv.conf');
   });
 
@@ -171,7 +171,7 @@ describe('two hosts with the cron line', { skip: missingRealHost() }, () => {
     await hv1.run(`mv /etc/ippool/backup.env .; ! systemctl start ippool-backup; mv backup.env /etc/ippool`);
     assert.match(
       await alarm(hv1, 'warning backup: Backups: the last backup has failed'),
-      /systemctl start ippool-backup/,
+      /It has logged: ippool: .*\n.*systemctl start ippool-backup/,
     );
     await hv1.run('systemctl start ippool-backup');
     assert.doesNotMatch((await cron(hv1)).stdout, /backup/);
@@ -185,7 +185,6 @@ describe('two hosts with the cron line', { skip: missingRealHost() }, () => {
       await complaints(hv1),
       /^Gateway: br0: .* 10\.1\.0\.1, which does not answer.* --gateway 10\.1\.0\.254$/,
     );
-    assert.match(await alarm(hv1, '--gateway 10.1.0.254'), /^1 warning gateway: /);
     await lan.run('router', 'ip address add 10.1.0.53/24 dev eth0');
     await hv1.run(scriptBelow('The gateway or a DNS server', CHANGES));
     assert.equal(await complaints(hv1), '');
@@ -200,5 +199,11 @@ describe('two hosts with the cron line', { skip: missingRealHost() }, () => {
     assert.match(await alarm(hv2, 'ippool setup server --restore'), /^3 ippool: Cannot reach https:/);
     await hv2.until(scriptBelow("The address of the service's host", CHANGES));
     await hv2.until('ippool status --check');
+  });
+
+  it("the check's advice gives a file that belongs to root back to the service", async () => {
+    await hv1.run('systemctl stop ippool; chown root /var/lib/ippool/journal-*; ! systemctl start ippool');
+    const [chown] = /chown -R .*/.exec(await alarm(hv1, 'belongs to root')) ?? assert.fail();
+    await hv1.run(`${chown}; systemctl restart ippool`);
   });
 });

@@ -57,7 +57,8 @@ export function foreignFileAdvice(cause: unknown): string | undefined {
     const [file, { uid, gid }] = [lstatSync(path), statSync(dir)];
     if (!file.isFile() || file.uid === uid || uid !== process.geteuid?.()) return undefined;
     const owner = file.uid === 0 ? 'root' : `user ${file.uid}`;
-    return `${path} belongs to ${owner}, but ippool runs as user ${uid}. As root, run: chown -R ${uid}:${gid} ${shellWord(dir)}`;
+    // Without the slash, chown would change only the link that systemd puts in the folder's place.
+    return `${path} belongs to ${owner}, but ippool runs as user ${uid}. As root, run: chown -R ${uid}:${gid} ${shellWord(`${dir}/`)}`;
   } catch {
     return undefined;
   }

@@ -21,9 +21,12 @@ export async function checkNightlyBackups(now: number, env: NodeJS.ProcessEnv): 
   try {
     const remedy = 'find the cause with journalctl -u ippool-backup, and then run systemctl start ippool-backup';
     const found = await checkBackups(BACKUP_FOLDER, now);
-    if (hasSystemd() && (await new Programs(env).attempt('systemctl', 'is-failed', 'ippool-backup')).isSuccess) {
+    const { service } = (await import('../setup/server/backups.ts')).backupUnits(new Programs(env));
+    if (hasSystemd() && (await service.state()) === 'failed') {
       const level = found.level === 'problem' ? found.level : 'warning';
-      return [{ ...found, level, what: `the last backup has failed; ${found.what}`, remedy }];
+      const logged = await service.lastMessage();
+      const what = `the last backup has failed; ${found.what}${logged && `. It has logged: ${logged}`}`;
+      return [{ ...found, level, what, remedy }];
     }
     return [found.level === 'ok' ? found : { ...found, remedy }];
   } catch (error) {
