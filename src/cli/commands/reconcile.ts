@@ -132,7 +132,7 @@ function describeFindings(findings: Partial<ReconcileResponse>, isDryRun: boolea
   return [
     ...restored.map(({ vm_id, ip }) => `${verb} ${ip} for ${vm_id}.`),
     ...not_restored.map(({ vm_id, ip, reason }) => `Cannot bring back ${ip} for ${vm_id}: ${reason}`),
-    ...conflicts.map(({ problem, remedy }) => `Address conflict: ${problem}. ${remedy}.`),
+    ...conflicts.map(({ problem, remedy }) => `Address conflict: ${problem}. ${remedy}`),
     ...(without_address.length > 0 ? [`Listed without an address in ippool: ${without_address.join(', ')}`] : []),
   ];
 }

@@ -33,7 +33,7 @@ export interface ListLog {
 const MAX_CONFLICTS = 20;
 /** The cost of describing an entry; see {@link TimeSlicer.isDue}. */
 const DESCRIBE = 20;
-/** The log names both parties of a conflict, whoever has sent the list. */
+/** The log names both parties of a conflict, even if the sender of the list may not see both. */
 const OPERATOR: Scope = { actor: '', requestId: '' };
 
 export class HostLists {
