@@ -70,7 +70,7 @@ const list: Command = {
   help: 'List the hypervisors that run an agent',
   flags: viewFlags(HOSTS.columns),
   missingFolder: 'empty',
-  run: async ({ input, out, client }) => {
+  run: async ({ out, client }) => {
     await out.list(await (await client()).hosts.list(), HOSTS);
     return 0;
   },
