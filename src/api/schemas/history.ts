@@ -65,7 +65,9 @@ export const LiveAddress = Type.Object(LISTED, { additionalProperties: true, des
 export const LiveVm = Type.Object(
   {
     ...LISTED,
-    addresses: Type.Optional(Type.Array(LiveAddress, { description: 'a list of objects with vm_id and ip' })),
+    addresses: Type.Optional(
+      Type.Array(LiveAddress, { maxItems: 1000, description: 'a list of at most 1000 objects with vm_id and ip' }),
+    ),
   },
   { additionalProperties: true, description: AS_RETURNED },
 );

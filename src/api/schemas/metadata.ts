@@ -93,8 +93,7 @@ export const LABELS = Type.Unsafe<KindValues['labels']>(schemaOf(METADATA_FIELDS
 export const LABEL_CHANGES = Type.Optional(
   Type.Unsafe<LabelChanges>({
     ...labelsOf({ anyOf: [LABEL_VALUE, { type: 'null' }] }),
-    description:
-      'labels to set, or with null to remove, such as {"team":"web","old":null}; the others stay. Keys and values are as in labels',
+    description: `at most ${MAX_LABELS + MAX_MARK_LABELS} labels to set, or with null to remove, such as {"team":"web","old":null}; the others stay. Keys and values are as in labels`,
   }),
 );
 
