@@ -236,7 +236,7 @@ describe('a change of a network', () => {
   it('when a reservation and an allocation compete for one address at the same time, only the earlier request gets the address', async () => {
     const { ask, reservations, commit } = await startService();
     const reservation = {
-      range: range('10.0.0.2-10.0.0.4'),
+      range: range('10.0.0.2'),
       reason: 'printers',
       owner: undefined,
       expires_at: undefined,
