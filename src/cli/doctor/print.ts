@@ -32,7 +32,7 @@ export async function printDiagnoses(out: Output, findings: readonly Diagnosis[]
 /** Returns the last line of the output. Scripts may compare it, so only a terminal gets the list of checks with an unknown result. */
 function verdictOf(findings: readonly Diagnosis[], open: number, isTerminal: boolean): string {
   if (open > 0) return `${plural(open, 'thing')} to do.`;
-  if (findings.some(({ text }) => text === NOT_SET_UP.text)) return 'ippool is not set up on this host yet.';
+  if (findings.some(({ what }) => what === NOT_SET_UP.what)) return 'ippool is not set up on this host yet.';
   const unknown = new Set(findings.flatMap(({ level, about }) => (level === 'unknown' ? about : [])));
   if (isTerminal && unknown.has(SITE)) return 'This machine is in order, but the site is not: see ippool status.';
   return isTerminal && unknown.size > 0 ? `No problem found. Unknown: ${[...unknown].join(', ')}.` : 'Nothing to do.';
