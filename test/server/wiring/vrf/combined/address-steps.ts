@@ -185,7 +185,12 @@ const reserve: Step = async (sequence) => {
   const place = { vrf: network.vrf, first: network.first + dice.below(network.size - 1), size: dice.pick([1, 2]) };
   const vm_id = dice.chance(0.7) ? dice.pick(VMS) : undefined;
   const owner = vm_id === undefined ? undefined : ownerOf({ vm_id });
-  const others = [...model.reservations, ...model.holdings.filter((each) => each.owner !== owner)];
+  // A range for nobody may surround allocations, unless one of them has all of it.
+  const isInTheWay = (each) =>
+    owner === undefined
+      ? each.first <= place.first && each.first + each.size >= place.first + place.size
+      : each.owner !== owner;
+  const others = [...model.reservations, ...model.holdings.filter(isInTheWay)];
   const body = { range: model.space.range(place), vm_id, reason: 'test' };
   const done = await attempt(sequence, ['reserve', network.id, body], !others.some((each) => meet(each, place)), () =>
     app.reservations.add(SCOPE, network.id, reservationRequestOf(body)),
