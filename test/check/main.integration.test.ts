@@ -21,6 +21,8 @@ function makeProject(t: TestContext) {
     'src/base/net/size.ts': 'export const SIZE = 1;\n',
     'src/web/main.ts': "import { SIZE } from '../base/net/size.ts';\nexport const DOUBLE = 2 * SIZE;\n",
     'test/base/net/size.test.ts': '',
+    'examples/tsconfig.json': JSON.stringify({ compilerOptions: { noEmit: true, types: [] } }),
+    'examples/example.ts': 'export {};\n',
     'test/run.mjs': "console.log('ran', ...process.argv.slice(2));\n",
   });
   mkdirSync(join(root, 'node_modules'));
