@@ -36,8 +36,9 @@ function statusOn(host: Hypervisor, flags = ''): Promise<string> {
 function runAsCron(host: Hypervisor, index: number): Promise<string> {
   const [, line] = [...unwrappedText('docs/operate/monitoring.md').matchAll(/^0 \* \* \* \* root ([^%\n]*)$/gm)][index];
   const command = shellQuoted(line.replace('https://ntfy.example.com', 'http://127.0.0.1:8099'));
+  // The stand-in for systemctl finds its units only through its own folder.
   return host.run(
-    `cd; env -i HOME=$HOME LOGNAME=root PATH=/usr/bin:/bin /bin/sh -c ${command} 2>&1 && echo exit 0 || echo exit $?`,
+    `cd; env -i HOME=$HOME LOGNAME=root PATH=$(dirname "$(command -v systemctl)"):/usr/bin:/bin /bin/sh -c ${command} 2>&1 && echo exit 0 || echo exit $?`,
   );
 }
 
