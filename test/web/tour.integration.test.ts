@@ -24,6 +24,8 @@ describe('every page of the console', () => {
       await assertAccessible(page);
       const commands = await page.locator('summary:not(dialog *)', { hasText: 'As a command' }).count();
       assert.ok(commands <= 1, `${name} has ${commands} commands`);
+      const primary = await page.locator('.primary:not(dialog *)').count();
+      assert.ok(primary <= 1, `${name} has ${primary} primary actions`);
       // Some pages poll. The overview's fourth call lists the hypervisors, whose problems are not in the summary.
       if (new Set(calls).size > (name === 'vm' || name === 'overview' ? 4 : 3))
         tooMany.push(`${name}: ${calls.join(' ')}`);

@@ -26,7 +26,9 @@ export function Tenants({ client, live, route }: PageProps) {
       cell: (tenant) => (
         <>
           <button onClick={() => setEdited(tenant)}>Edit</button>
-          <button onClick={() => setRemoved(tenant)}>Delete</button>
+          <button class="danger" onClick={() => setRemoved(tenant)}>
+            Delete
+          </button>
         </>
       ),
     },

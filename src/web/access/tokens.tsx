@@ -52,7 +52,9 @@ export function TokensTab({ client, live, route }: PageProps) {
       cell: (token) => (
         <>
           <button onClick={() => setForm({ kind: 'rotate', token })}>Replace</button>
-          <button onClick={() => setForm({ kind: 'revoke', token })}>Revoke</button>
+          <button class="danger" onClick={() => setForm({ kind: 'revoke', token })}>
+            Revoke
+          </button>
         </>
       ),
     },

@@ -39,7 +39,9 @@ export function WebhooksTab({ client, live, route }: PageProps) {
       cell: (webhook) => (
         <>
           <button onClick={() => setForm({ kind: 'test', webhook })}>Test</button>
-          <button onClick={() => setForm({ kind: 'delete', webhook })}>Delete</button>
+          <button class="danger" onClick={() => setForm({ kind: 'delete', webhook })}>
+            Delete
+          </button>
         </>
       ),
     },

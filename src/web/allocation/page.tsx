@@ -2,6 +2,7 @@ import { useState } from 'preact/hooks';
 import type { NetworkAllocation } from '../../client/client.ts';
 import { Age } from '../age.tsx';
 import { type Fact, FactList } from '../facts.tsx';
+import { Menu } from '../menu.tsx';
 import type { PageProps } from '../page.ts';
 import { useLoaded } from '../live.ts';
 import { CurlCommand, ErrorMessage, formatLabels, LocalTime } from '../parts.tsx';
@@ -43,11 +44,19 @@ export function AllocationPage({ client, live, id, can }: PageProps & { readonly
           </span>{' '}
           {!isLive && <small class="tag">{status}</small>}
         </h1>
-        {canEdit && <button onClick={() => setForm('edit')}>Edit</button>}
-        {canEdit && isDevice && <button onClick={() => setForm('address')}>Change address</button>}
-        {canEdit && <button onClick={() => setForm('give')}>Give to a VM</button>}
-        {canRelease && expires_at !== null && <button onClick={() => setForm('renew')}>Renew</button>}
-        {canRelease && <button onClick={() => setForm('release')}>Release</button>}
+        <Menu
+          actions={[
+            canEdit && isDevice && ['Change address', () => setForm('address')],
+            canEdit && ['Give to a VM', () => setForm('give')],
+            canRelease && expires_at !== null && ['Renew', () => setForm('renew')],
+            canRelease && ['Release', () => setForm('release'), 'danger'],
+          ]}
+        />
+        {canEdit && (
+          <button class="primary" onClick={() => setForm('edit')}>
+            Edit
+          </button>
+        )}
       </div>
       <ErrorMessage error={error} />
       <Facts allocation={allocation} />

@@ -186,16 +186,16 @@ export function useSelectionActions({ client, can }: Pick<PageProps, 'client' | 
   const [form, setForm] = useState<{ readonly name: keyof typeof FORMS; readonly of: readonly NetworkAllocation[] }>();
   const buttonsFor = (of: readonly NetworkAllocation[]) => {
     const button = (name: keyof typeof FORMS) => (
-      <button type="button" onClick={() => setForm({ name, of })}>
+      <button type="button" class={name === 'Release' ? 'danger' : ''} onClick={() => setForm({ name, of })}>
         {name}
       </button>
     );
     return (
       <>
-        {button('Release')}
         {of.every(({ expires_at }) => expires_at !== null) && button('Renew')}
         {can('operate') && button('Tag')}
         {can('operate') && button('Labels')}
+        {button('Release')}
       </>
     );
   };

@@ -74,7 +74,9 @@ export function AccountsTab({ client, live, route, can }: PageProps) {
     cell: (account) => (
       <>
         <button onClick={() => setForm({ action: 'set', account })}>Edit</button>
-        <button onClick={() => setForm({ action: 'forget', account })}>Forget</button>
+        <button class="danger" onClick={() => setForm({ action: 'forget', account })}>
+          Forget
+        </button>
       </>
     ),
   };

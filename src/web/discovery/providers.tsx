@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks';
 import type { Provider } from '../../client/client.ts';
 import { useLoaded } from '../live.ts';
+import { Menu } from '../menu.tsx';
 import type { PageProps } from '../page.ts';
 import { amount, counted, ErrorMessage, LocalTime, Pending } from '../parts.tsx';
 import { linkTo } from '../route.ts';
@@ -111,14 +112,18 @@ export function ProvidersTab(props: PageProps) {
   const actions: TableColumn<Provider> = {
     name: 'actions',
     title: '',
-    look: 'actions wrapping',
+    look: 'actions',
     value: () => '',
-    cell: (provider) =>
-      actionsFor(provider, isAdmin, switchOf(provider.name)).map((action) => (
-        <button key={action} onClick={() => setForm({ action, provider })}>
-          {action}
-        </button>
-      )),
+    cell: (provider) => (
+      <Menu
+        title="Actions"
+        actions={actionsFor(provider, isAdmin, switchOf(provider.name)).map((action) => [
+          action,
+          () => setForm({ action, provider }),
+          action === 'Remove' ? 'danger' : undefined,
+        ])}
+      />
+    ),
   };
   const close = () => {
     setForm(undefined);
@@ -143,12 +148,8 @@ export function ProvidersTab(props: PageProps) {
         }
         path="/api/v1/providers"
         empty="There is no provider yet. Add a cloud or a hypervisor, and ippool compares what it has with the plan. It changes nothing there without a proposal."
+        menu={[forAll && (value.length > 0 || forAll === 'Unfreeze') && [`${forAll} all`, () => setFormForAll(forAll)]]}
       >
-        {forAll && (value.length > 0 || forAll === 'Unfreeze') && (
-          <button type="button" onClick={() => setFormForAll(forAll)}>
-            {forAll} all
-          </button>
-        )}
         {isAdmin && (
           <button type="button" class="primary" onClick={() => changeQuery(route.query, { add: '1' })}>
             Add a provider

@@ -78,7 +78,7 @@ export function DriftPage(props: PageProps) {
     cell: (drift) => (
       <Card drift={drift}>
         {drift.proposal !== null && can('approve') && (
-          <button type="button" class="primary" onClick={() => setApproved(drift.proposal ?? undefined)}>
+          <button type="button" onClick={() => setApproved(drift.proposal ?? undefined)}>
             Approve
           </button>
         )}

@@ -188,7 +188,12 @@ export function HypervisorsPage({ client, live, route, can }: PageProps) {
     value: () => '',
     cell: (row) =>
       actionsFor(row, can).map((action) => (
-        <button type="button" key={action} onClick={() => choose({ action, name: row.name })}>
+        <button
+          type="button"
+          key={action}
+          class={action === 'Move VMs' ? '' : 'danger'}
+          onClick={() => choose({ action, name: row.name })}
+        >
           {action}
         </button>
       )),

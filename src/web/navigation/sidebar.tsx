@@ -56,12 +56,6 @@ export function Sidebar({ live, can, session, current, onSearch }: SidebarProps)
               ))}
             </div>
           ))}
-        {!session.has_clouds && can('admin') && (
-          <a class="connect" href={linkTo('discovery', undefined, { add: '1' })} onClick={close}>
-            <Icon name="plus" />
-            Add a provider
-          </a>
-        )}
       </nav>
       <div class="who">
         <span class="text" title={`role ${session.role ?? ''}`}>

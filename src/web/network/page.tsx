@@ -7,6 +7,7 @@
 import { useContext, useState } from 'preact/hooks';
 import { FillTag } from '../fill.tsx';
 import { useLoaded } from '../live.ts';
+import { Menu } from '../menu.tsx';
 import { EditNetwork } from '../networks/edit.tsx';
 import { DeleteNetwork } from '../networks/forms.tsx';
 import { PagedTree } from '../networks/paged-tree.tsx';
@@ -68,23 +69,26 @@ export function NetworkPage(props: PageProps & { readonly id: string }) {
           {kind === 'container' && <small class="pill">Container</small>}
           <FillTag percent={stats?.utilization_percent} />
         </h1>
+        {selection.canChange && (
+          <>
+            <Menu
+              actions={[
+                stats && ['Reserve a range', () => setRanged({ form: 'reserve', range: dragged })],
+                stats && hasClouds && !realization && ['Create at a provider', () => setForm('realize')],
+                stats &&
+                  (realization?.state ?? 'realized') === 'realized' && [isActive ? 'Drain' : 'Make active', drainOrNot],
+                ['Delete', () => setForm(realization ? 'decommission' : 'delete'), 'danger'],
+              ]}
+            />
+            <button class={stats ? '' : 'primary'} onClick={() => setForm('edit')}>
+              Edit
+            </button>
+          </>
+        )}
         {stats && isActive && props.can('allocate') && (
           <button class="primary" onClick={() => setRanged({ form: 'allocate', range: '' })}>
             Allocate an address
           </button>
-        )}
-        {selection.canChange && (
-          <>
-            {stats && <button onClick={() => setRanged({ form: 'reserve', range: dragged })}>Reserve a range</button>}
-            {stats && (realization?.state ?? 'realized') === 'realized' && (
-              <button onClick={drainOrNot}>{isActive ? 'Drain' : 'Make active'}</button>
-            )}
-            {stats && hasClouds && !realization && (
-              <button onClick={() => setForm('realize')}>Create at a provider</button>
-            )}
-            <button onClick={() => setForm('edit')}>Edit</button>
-            <button onClick={() => setForm(realization ? 'decommission' : 'delete')}>Delete</button>
-          </>
         )}
       </div>
       <ErrorMessage error={problem ?? error} />
@@ -115,7 +119,7 @@ export function NetworkPage(props: PageProps & { readonly id: string }) {
       {!stats && (
         <>
           <SelectionBar client={client} selection={selection} />
-          <PagedTree {...props} filters={{ vrf, within: cidr }} selection={selection} />
+          <PagedTree {...props} filters={{ vrf, within: cidr }} selection={selection} hasGaps />
         </>
       )}
       {Form && <Form client={client} network={network} onClose={() => setForm(undefined)} />}

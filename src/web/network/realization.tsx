@@ -45,7 +45,11 @@ export function RealizationBadge({ realization, onOpen }: StateProps) {
         </span>
         {proposal !== null && <a href={linkTo('proposals', proposal)}>Show the proposal</a>}
         {onOpen && remedy !== undefined && <button onClick={() => onOpen('realize')}>{remedy}</button>}
-        {onOpen && <button onClick={() => onOpen('letGo')}>Let go of it</button>}
+        {onOpen && (
+          <button class="danger" onClick={() => onOpen('letGo')}>
+            Let go of it
+          </button>
+        )}
       </p>
       {problem !== null && <p class="problem">{problem}</p>}
     </>

@@ -3,6 +3,7 @@ import type { ComponentChildren } from 'preact';
 import { SORT_FIELDS } from '../../api/values/network-order.ts';
 import type { ListedNetwork } from '../../client/client.ts';
 import { fillLook, FillTag } from '../fill.tsx';
+import { closeOnEscape, type MenuAction } from '../menu.tsx';
 import type { PageProps } from '../page.ts';
 import { freeAmount, fullness, LocalTime, UseBar } from '../parts.tsx';
 import { linkTo } from '../route.ts';
@@ -86,11 +87,12 @@ const USUAL = 'cidr,name,vrf,account,allocated_ips,available_ips,utilization_per
 
 interface ListProps extends PageProps {
   readonly selection: NetworkSelection;
+  readonly menu: readonly MenuAction[];
   readonly children: ComponentChildren;
 }
 
 /** All networks in one table. Its columns, filters, and order are in the URL. */
-export function NetworkTable({ client, live, route, selection, children }: ListProps) {
+export function NetworkTable({ client, live, route, selection, menu, children }: ListProps) {
   const names = (route.query.get('columns') ?? USUAL).split(',');
   const pick: TableColumn<Row> = {
     ...{ name: 'pick', title: '', look: 'pick', value: () => '' },
@@ -109,22 +111,25 @@ export function NetworkTable({ client, live, route, selection, children }: ListP
       lookOf={({ stats }) => fillLook(stats?.utilization_percent)}
       path={networksPathOf(filtersIn(route.query, FILTERS))}
       empty="There is no network yet."
+      menu={menu}
+      tools={
+        <details class="filters" onKeyDown={closeOnEscape}>
+          <summary class="button">Columns</summary>
+          <div>
+            {NETWORK_LIST_COLUMNS.map(({ name, title }) => (
+              <label class="check" key={name}>
+                <input
+                  type="checkbox"
+                  checked={names.includes(name)}
+                  onChange={() => changeQuery(route.query, { columns: toggled(names, name) })}
+                />
+                {title}
+              </label>
+            ))}
+          </div>
+        </details>
+      }
     >
-      <details class="filters">
-        <summary class="button">Columns</summary>
-        <div>
-          {NETWORK_LIST_COLUMNS.map(({ name, title }) => (
-            <label class="check" key={name}>
-              <input
-                type="checkbox"
-                checked={names.includes(name)}
-                onChange={() => changeQuery(route.query, { columns: toggled(names, name) })}
-              />
-              {title}
-            </label>
-          ))}
-        </div>
-      </details>
       {children}
     </Table>
   );

@@ -4,8 +4,8 @@
  * are here too. The page of a single network is in `../network/`.
  */
 
+import type { MenuAction } from '../menu.tsx';
 import { Reserve } from '../network/range-forms.tsx';
-import { ForecastLink } from '../overview/forecast-link.tsx';
 import type { PageProps } from '../page.ts';
 import { linkTo } from '../route.ts';
 import { ExportMenu } from '../table/export.tsx';
@@ -24,62 +24,53 @@ export function NetworksPage(props: PageProps) {
   const selection = useSelection(props);
   const isTable = route.query.get('view') === 'table';
   const filters = filtersIn(route.query, FILTERS);
-  const views = [
-    ['Tree', linkTo('networks', undefined, filters), !isTable],
-    ['Table', linkTo('networks', undefined, { view: 'table', ...filters }), isTable],
-  ] as const;
-  const tools = (
-    <>
-      <span class="views">
-        {views.map(([title, href, isCurrent]) => (
-          <a key={title} class="button" href={href} aria-current={isCurrent ? 'true' : undefined}>
-            {title}
-          </a>
-        ))}
-      </span>
-      {selection.canChange && (
-        <>
-          <button type="button" onClick={() => changeQuery(route.query, { reserve: '1' })}>
-            Reserve a range
-          </button>
-          <a class="button" href={linkTo('import')}>
-            Import
-          </a>
-          <button type="button" class="primary" onClick={() => changeQuery(route.query, { add: '1' })}>
-            Add a network
-          </button>
-        </>
-      )}
-    </>
+  const hasGaps = route.query.has('free');
+  const set = (changes: Readonly<Record<string, string>>) => () => changeQuery(route.query, changes);
+  const visit =
+    (...link: Parameters<typeof linkTo>) =>
+    () =>
+      location.assign(linkTo(...link));
+  const menu: readonly MenuAction[] = [
+    [
+      isTable ? 'Show as a tree' : 'Show as a table',
+      visit('networks', undefined, { view: isTable ? '' : 'table', ...filters }),
+    ],
+    !isTable && [hasGaps ? 'Hide free space' : 'Show free space', set({ free: hasGaps ? '' : '1' })],
+    selection.canChange && ['Reserve a range', set({ reserve: '1' })],
+    selection.canChange && ['Import a file', visit('import')],
+    props.can('admin') && ['Add a provider', visit('discovery', undefined, { add: '1' })],
+  ];
+  const add = selection.canChange && (
+    <button type="button" class="primary" onClick={set({ add: '1' })}>
+      Add a network
+    </button>
   );
   return (
     <>
       <SelectionBar client={client} selection={selection} />
       {isTable ? (
-        <NetworkTable {...props} selection={selection}>
-          {tools}
+        <NetworkTable {...props} selection={selection} menu={menu}>
+          {add}
         </NetworkTable>
       ) : (
         <>
           <div class="tools">
             <h1>Networks</h1>
-            <ForecastLink />
             <FilterBar filters={FILTERS} query={route.query} />
             <ExportMenu
               title="Networks"
               columns={NETWORK_LIST_COLUMNS}
               load={(place) => client.networks.page({ ...toQuery(filters), ...place })}
+              more={menu}
             />
-            {tools}
+            {add}
           </div>
           <ActiveFilters filters={FILTERS} query={route.query} />
-          <PagedTree {...props} filters={filters} selection={selection} />
+          <PagedTree {...props} filters={filters} selection={selection} hasGaps={hasGaps} />
         </>
       )}
-      {route.query.has('reserve') && (
-        <Reserve client={client} range="" onClose={() => changeQuery(route.query, { reserve: '' })} />
-      )}
-      {route.query.has('add') && <AddNetwork client={client} onClose={() => changeQuery(route.query, { add: '' })} />}
+      {route.query.has('reserve') && <Reserve client={client} range="" onClose={set({ reserve: '' })} />}
+      {route.query.has('add') && <AddNetwork client={client} onClose={set({ add: '' })} />}
     </>
   );
 }

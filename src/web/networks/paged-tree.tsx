@@ -15,10 +15,12 @@ const PAGE = 100;
 interface PagedTreeProps extends PageProps {
   readonly filters: Readonly<Record<string, string>>;
   readonly selection: NetworkSelection;
+  /** Whether to list the free space between the children of containers. */
+  readonly hasGaps: boolean;
 }
 
 /** The tree of containers and networks, one page at a time. */
-export function PagedTree({ client, live, filters, selection }: PagedTreeProps) {
+export function PagedTree({ client, live, filters, selection, hasGaps }: PagedTreeProps) {
   const key = JSON.stringify(filters);
   const [closed, setClosed] = useState<readonly string[]>([]);
   const [place, setPlace] = useState<{ key: string; cursors: readonly string[] }>({ key, cursors: [] });
@@ -65,6 +67,7 @@ export function PagedTree({ client, live, filters, selection }: PagedTreeProps) 
           onToggle={toggle}
           onCarve={setContainer}
           onAdd={setGap}
+          hasGaps={hasGaps}
         />
       )}
       {value?.rows.length === 0 && (

@@ -34,11 +34,15 @@ export function SelectionBar({ client, selection }: { readonly client: Client; r
     <>
       <div class="picked" role="group" aria-label="Selected networks">
         <strong>{networks.length} selected</strong>
+        <button class="plain" onClick={selection.clear}>
+          Clear
+        </button>
         <button onClick={() => setForm('edit')}>Edit</button>
         <button onClick={() => setForm('drain')}>Drain</button>
         {networks.length === 1 && first.kind === 'network' && <button onClick={() => setForm('split')}>Split</button>}
-        <button onClick={() => setForm('delete')}>Delete</button>
-        <button onClick={selection.clear}>Clear</button>
+        <button class="danger" onClick={() => setForm('delete')}>
+          Delete
+        </button>
       </div>
       {form === 'edit' && <BulkEdit {...props} />}
       {form === 'drain' && <Drain {...props} />}

@@ -18,6 +18,7 @@ interface TreeProps {
   /** The IDs of the collapsed containers, or undefined if the rows are shown as a flat list. */
   readonly closed: readonly string[] | undefined;
   readonly selection: NetworkSelection;
+  readonly hasGaps: boolean;
   readonly onToggle: (id: string) => void;
   readonly onCarve: (container: ListedNetwork) => void;
   readonly onAdd: (gap: ContainerGap) => void;
@@ -29,14 +30,14 @@ const DETAILS = [
   ['site', 'Site'],
   ['description', 'Description'],
 ] as const;
-/** The row of a gap names this many of its largest blocks. */
+/** The row of a gap names this many of its blocks, in address order. */
 const NAMED_BLOCKS = 3;
 const BLANK: readonly unknown[] = [undefined, ''];
 
 /** Containers and networks as rows that open and close, with the free space of each container between its children. */
-export function NetworkTree({ networks, around, onAdd, ...props }: TreeProps) {
+export function NetworkTree({ networks, around, hasGaps, onAdd, ...props }: TreeProps) {
   const { closed, selection } = props;
-  const gapsAfter = gapFinder(closed ? [...around, ...networks] : []);
+  const gapsAfter = gapFinder(closed && hasGaps ? [...around, ...networks] : []);
   // A column in which no row has a value would only take room.
   const details = DETAILS.filter(([name]) => networks.some((network) => !BLANK.includes(network[name])));
   return (
@@ -75,7 +76,7 @@ export function NetworkTree({ networks, around, onAdd, ...props }: TreeProps) {
   );
 }
 
-type RowProps = Omit<TreeProps, 'networks' | 'around' | 'onAdd'> & {
+type RowProps = Omit<TreeProps, 'networks' | 'around' | 'hasGaps' | 'onAdd'> & {
   readonly network: ListedNetwork;
   readonly details: readonly (typeof DETAILS)[number][];
 };
@@ -150,7 +151,7 @@ function GapRow({
   onAdd,
 }: Pick<RowProps, 'details'> & { readonly gap: ContainerGap; readonly onAdd: TreeProps['onAdd'] | undefined }) {
   const { container, range, blocks } = gap;
-  const cidrs = blocks.toSorted((a, b) => a.prefixLength - b.prefixLength).map(formatCidr);
+  const cidrs = blocks.map(formatCidr);
   const text = cidrs.length === 1 ? cidrs.join() : formatRange(range);
   const [start, end] = text.split('-');
   return (

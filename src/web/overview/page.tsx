@@ -39,14 +39,7 @@ export function OverviewPage(props: PageProps) {
               <h1>Overview</h1>
               <p class="hint">{describeSite(summary)}</p>
             </div>
-            <span class="choices">
-              <a href={linkTo('reports', 'summary', selection)}>More in Reports</a>
-              {can('operate') && (
-                <a class="button" href={linkTo('networks', undefined, { reserve: '1' })}>
-                  Reserve a range
-                </a>
-              )}
-            </span>
+            <a href={linkTo('reports', 'summary', selection)}>More in Reports</a>
           </header>
           <Facets groups={summary.groups} selection={selection} />
         </>

@@ -1,5 +1,6 @@
 import { useState } from 'preact/hooks';
 import { useLoaded } from '../live.ts';
+import { Menu } from '../menu.tsx';
 import type { PageProps } from '../page.ts';
 import { CurlCommand, Dialog, ErrorMessage, LocalTime, Pending } from '../parts.tsx';
 import { linkTo } from '../route.ts';
@@ -34,14 +35,18 @@ export function SavedPlanView({ client, live, can, id }: PageProps & { readonly 
         <h1 class="text">
           {name || id} <span class={`tag ${status}`}>{status}</span>
         </h1>
-        {can('operate') && <button onClick={() => setAction('discard')}>Discard</button>}
+        {can('operate') && (
+          <Menu
+            actions={[
+              status === 'open' && ['Rebase', () => setAction('rebase')],
+              ['Discard', () => setAction('discard'), 'danger'],
+            ]}
+          />
+        )}
         {can('operate') && status === 'open' && (
-          <>
-            <button onClick={() => setAction('rebase')}>Rebase</button>
-            <button class="primary" disabled={!complete} onClick={() => setAction('apply')}>
-              Apply
-            </button>
-          </>
+          <button class="primary" disabled={!complete} onClick={() => setAction('apply')}>
+            Apply
+          </button>
         )}
       </div>
       <ErrorMessage error={error} />

@@ -3,6 +3,7 @@ import type { Permission } from '../../core/access/permissions.ts';
 import type { Proposal } from '../../client/client.ts';
 import { type Fact, FactList } from '../facts.tsx';
 import { useLoaded } from '../live.ts';
+import { Menu } from '../menu.tsx';
 import type { PageProps } from '../page.ts';
 import { CurlCommand, ErrorMessage, LocalTime, Pending } from '../parts.tsx';
 import { linkTo } from '../route.ts';
@@ -29,7 +30,10 @@ export function ProposalPage({ client, live, can, id }: PageProps & { readonly i
   const [action, setAction] = useState<Action>();
   if (!proposal) return <Pending error={error} />;
   const { status, description, calls, cannot_approve, waiting, ended } = proposal;
-  const possible = ACTIONS.filter(([, permission, states]) => can(permission) && (states?.includes(status) ?? true));
+  const isPossible = (wanted: Action) =>
+    ACTIONS.some(
+      ([name, permission, states]) => name === wanted && can(permission) && (states?.includes(status) ?? true),
+    );
   const Form = action && FORMS[action];
   return (
     <>
@@ -37,10 +41,15 @@ export function ProposalPage({ client, live, can, id }: PageProps & { readonly i
         <h1 class="text">
           {id} <ProposalStatusBadge status={status} />
         </h1>
-        {possible.map(([name]) => (
+        <Menu
+          actions={(['Withdraw', 'Reject'] as const).map(
+            (name) => isPossible(name) && [name, () => setAction(name), 'danger'],
+          )}
+        />
+        {(['Comment', 'Retry', 'Approve'] as const).filter(isPossible).map((name) => (
           <button
             key={name}
-            class={name === 'Approve' ? 'primary' : ''}
+            class={name === 'Comment' ? '' : 'primary'}
             disabled={name === 'Approve' && cannot_approve !== null}
             onClick={() => setAction(name)}
           >

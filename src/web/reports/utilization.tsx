@@ -3,7 +3,6 @@ import type { UseOfNetwork } from '../../client/client.ts';
 import { fillLook, FillTag } from '../fill.tsx';
 import { useLoaded } from '../live.ts';
 import { idsMatching } from '../networks/matching.ts';
-import { ForecastLink } from '../overview/forecast-link.tsx';
 import type { PageProps } from '../page.ts';
 import { amount, freeAmount, isPlenty, Pending, percent } from '../parts.tsx';
 import type { TableColumn } from '../table/column.ts';
@@ -94,8 +93,6 @@ export function Utilization({ client, route }: PageProps) {
       lookOf={(row) => fillLook(utilizationOf(row))}
       path="/api/v1/report"
       empty="There is no network yet."
-    >
-      <ForecastLink />
-    </Table>
+    />
   );
 }

@@ -1,5 +1,6 @@
 import { useContext, useEffect, useRef, useState } from 'preact/hooks';
 import { CLOUD_FIELDS } from '../../api/values/cloud-fields.ts';
+import { closeOnEscape } from '../menu.tsx';
 import { routeOf, setQuery } from '../route.ts';
 import { StoreContext } from '../store.ts';
 import type { TableFilter } from './filter.ts';
@@ -42,12 +43,6 @@ export function FilterBar({ filters, query }: FilterProps) {
       )}
     </>
   );
-}
-
-export function closeOnEscape(event: KeyboardEvent & { readonly currentTarget: HTMLDetailsElement }): void {
-  if (event.key !== 'Escape') return;
-  event.currentTarget.querySelector('summary')?.focus(); // the field that has the focus is about to be hidden
-  event.currentTarget.open = false;
 }
 
 /** A search field that updates the URL when the user pauses typing. */

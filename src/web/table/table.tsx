@@ -8,6 +8,7 @@ import type { ComponentChildren } from 'preact';
 import { useRef, useState } from 'preact/hooks';
 import type { Page } from '../../client/client.ts';
 import { type Live, useLoaded } from '../live.ts';
+import type { MenuAction } from '../menu.tsx';
 import { CurlCommand, ErrorMessage, Pending } from '../parts.tsx';
 import type { Route } from '../route.ts';
 import type { Concerns } from '../store.ts';
@@ -62,7 +63,9 @@ interface TableProps<Row> {
   readonly isSlow?: boolean;
   /** Controls beside the search. */
   readonly tools?: ComponentChildren;
-  /** Buttons beside the heading. */
+  /** The rare actions, which go into a menu. */
+  readonly menu?: readonly MenuAction[];
+  /** The primary action. */
   readonly children?: ComponentChildren;
 }
 
@@ -122,6 +125,7 @@ export function Table<Row>(props: TableProps<Row>) {
           title={title}
           columns={columns.filter((column) => column.title !== '')}
           load={(place) => load({ ...request, ...place })}
+          more={props.menu}
         />
         {children}
       </div>
@@ -155,10 +159,10 @@ export function Table<Row>(props: TableProps<Row>) {
       {actions && selected.length > 0 && (
         <div class="selection" role="group" aria-label="Selected rows">
           <span role="status">{selected.length} selected</span>
-          {actions(selected)}
-          <button type="button" onClick={() => mark(new Set())}>
+          <button type="button" class="plain" onClick={() => mark(new Set())}>
             Clear
           </button>
+          {actions(selected)}
         </div>
       )}
       {isEndless && starts.length > 1 && (

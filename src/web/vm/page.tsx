@@ -9,6 +9,7 @@ import type { Vm } from '../../client/client.ts';
 import { Timeline } from '../allocations/timeline.tsx';
 import { FactList } from '../facts.tsx';
 import { useLoaded } from '../live.ts';
+import { Menu } from '../menu.tsx';
 import type { PageProps } from '../page.ts';
 import { CurlCommand, Dialog, ErrorMessage, Pending } from '../parts.tsx';
 import { linkTo } from '../route.ts';
@@ -45,11 +46,15 @@ export function VmPage({ client, live, route, can, id }: PageProps & { readonly 
         <h1 class="text">{vm?.hostname ?? id}</h1>
         {vm && can('allocate') && (
           <>
+            <Menu
+              actions={[
+                ['Move', () => setForm('move')],
+                ['Release all addresses', () => setForm('release'), 'danger'],
+              ]}
+            />
             <button class="primary" onClick={() => setForm('edit')}>
               Edit
             </button>
-            <button onClick={() => setForm('move')}>Move</button>
-            <button onClick={() => setForm('release')}>Release all addresses</button>
           </>
         )}
         {!vm && can('allocate') && (

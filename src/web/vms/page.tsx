@@ -120,16 +120,12 @@ export function VmsPage({ client, live, route, can }: PageProps) {
             one here.
           </>
         }
+        menu={[can('allocate') && ['Restore a VM', () => changeQuery(route.query, { restore: '1' })]]}
       >
         {can('allocate') && (
-          <>
-            <button type="button" onClick={() => changeQuery(route.query, { restore: '1' })}>
-              Restore a VM
-            </button>
-            <button type="button" class="primary" onClick={() => changeQuery(route.query, { add: '1' })}>
-              Add a VM
-            </button>
-          </>
+          <button type="button" class="primary" onClick={() => changeQuery(route.query, { add: '1' })}>
+            Add a VM
+          </button>
         )}
       </Table>
       {route.query.has('add') && <VmDialog client={client} onClose={close} />}

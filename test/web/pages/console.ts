@@ -1,11 +1,11 @@
 import { text as readText } from 'node:stream/consumers';
 import type { Page } from 'playwright-core';
-import { type Fields, openForm } from './form.ts';
+import { type Fields, openForm, pressButton } from './form.ts';
 
 /** What all pages have. The object of each page begins with it. */
 export function consolePage(page: Page) {
   const form = openForm(page);
-  const press = (name: string) => page.getByRole('button', { name, exact: true }).click();
+  const press = (name: string) => pressButton(page, name);
   return {
     form,
     press,

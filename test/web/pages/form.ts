@@ -10,6 +10,14 @@ export async function unfold(element: Locator): Promise<void> {
   while ((await closed.count()) > 0) await closed.first().click();
 }
 
+/** Presses a button, and first opens its menu if it is in one. */
+export async function pressButton(within: Page | Locator, name: string, exact = true): Promise<void> {
+  const inMenu = within.locator('details.menu button').getByText(name, { exact });
+  const button = within.getByRole('button', { name, exact }).or(inMenu);
+  await unfold(button);
+  await button.click();
+}
+
 /** The form that is open, on any page. */
 export function openForm(page: Page) {
   const dialog = page.getByRole('dialog');

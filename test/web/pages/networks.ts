@@ -22,7 +22,7 @@ export function networksPage(page: Page) {
       await dialog.getByLabel('Also create its subnet').check();
       await dialog.getByLabel(/^Provider/).selectOption(provider);
     },
-    showTable: () => page.getByRole('link', { name: 'Table', exact: true }).click(),
+    showTable: () => base.press('Show as a table'),
     toggleColumn: async (name: string) => {
       await page.getByText('Columns').click();
       await page.getByRole('checkbox', { name }).click();

@@ -1,12 +1,12 @@
 import type { Page } from 'playwright-core';
 import { consolePage } from './console.ts';
-import type { Fields } from './form.ts';
+import { type Fields, pressButton } from './form.ts';
 
 /** What all pages with a table have. */
 export function tablePage(page: Page) {
   const base = consolePage(page);
   const row = (text: string | RegExp) => page.locator('tbody tr', { hasText: text });
-  const pressIn = (text: string, name: string) => row(text).getByRole('button', { name }).click();
+  const pressIn = (text: string, name: string) => pressButton(row(text), name, false);
   return {
     ...base,
     rows: page.locator('tbody tr'),
@@ -25,9 +25,6 @@ export function tablePage(page: Page) {
     toggleFilters: () => page.locator('summary', { hasText: 'Filters' }).click(),
     /** The button that removes a filter, such as `Account: aws:1`. */
     activeFilter: (name: string) => page.locator('.active').getByRole('button', { name }),
-    csv: async () => {
-      await page.getByText('Export', { exact: true }).click();
-      return base.download('CSV');
-    },
+    csv: () => base.download('Export as CSV'),
   };
 }
