@@ -5,7 +5,6 @@ import { ApiPage } from './api/page.tsx';
 import { AuditPage } from './audit/page.tsx';
 import { DiscoveryPage } from './discovery/page.tsx';
 import { DriftPage } from './drift/page.tsx';
-import { HealthPage } from './health/page.tsx';
 import { HypervisorsPage } from './hypervisors/page.tsx';
 import { ImportPage } from './import/page.tsx';
 import { NetworksPage } from './networks/page.tsx';
@@ -28,7 +27,6 @@ export function OtherPage(props: PageProps) {
   if (page === 'discovery') return <DiscoveryPage {...props} />;
   if (page === 'drift') return <DriftPage {...props} />;
   if (page === 'proposals') return <ProposalsPage {...props} />;
-  if (page === 'health') return <HealthPage {...props} />;
   if (page === 'reports') return <ReportsPage {...props} />;
   if (page === 'import') return <ImportPage {...props} />;
   if (page === 'audit') return <AuditPage {...props} />;

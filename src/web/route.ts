@@ -12,6 +12,8 @@ export function routeOf(hash: string): Route {
   const [page = '', ...rest] = path.split('/');
   const id = rest.join('/').replace(/\/$/, ''); // a typed CIDR has a slash
   const query = new URLSearchParams(search);
+  // Bookmarks may lead to #/health, whose tabs are in Reports.
+  if (page === 'health') return { page: 'reports', id: id || 'checks', query };
   try {
     return { page, id: id === '' ? undefined : decodeURIComponent(id), query };
   } catch {

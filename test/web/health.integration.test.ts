@@ -3,8 +3,8 @@ import { describe, it } from 'node:test';
 import { healthPage } from './pages/health.ts';
 import { consoleSite, MARKUP, sampleSite } from './site.ts';
 
-describe('the page of health', () => {
-  it("the console's health page finds a new problem on request, shows HTML as plain text, and links to the affected allocation", async () => {
+describe('the checks in Reports', () => {
+  it('the tab Checks finds a new problem on request, shows HTML as plain text, and links to the affected allocation', async () => {
     const { client, open } = await consoleSite();
     const { id: network } = await client.networks.add({ cidr: '10.72.0.0/28' });
     const { page, problems } = await open('#/health?text=10.72.0.2');
@@ -21,7 +21,14 @@ describe('the page of health', () => {
     assert.deepEqual(problems, []);
   });
 
-  it("the console's health page filters findings by network attributes, and by address", async () => {
+  it('a link to Health opens the tab Checks, which leaves the verdict to the overview', async () => {
+    const { page } = await (await consoleSite()).open('#/health');
+    await page.getByRole('status').getByRole('link', { name: 'overview' }).waitFor();
+    assert.deepEqual(await page.locator('nav [aria-current]').allInnerTexts(), ['Reports', 'Checks']);
+    assert.doesNotMatch(await page.locator('body').innerText(), /Health|0 errors/);
+  });
+
+  it('the tab Checks filters findings by network attributes, and by address', async () => {
     const { client, open } = await consoleSite();
     for (const [cidr, platform] of [
       ['10.143.0.0/24', 'checked'],
@@ -38,7 +45,7 @@ describe('the page of health', () => {
     }
   });
 
-  it("the console's health page groups findings by rule, and keeps groups of minor findings collapsed until they are opened", async () => {
+  it('the tab Checks groups findings by rule, and keeps groups of minor findings collapsed until they are opened', async () => {
     const { page, problems } = await (await sampleSite()).open('#/health');
     const { group } = healthPage(page);
     await group('Networks that are nearly full').getByText('2 findings').waitFor();
@@ -51,7 +58,7 @@ describe('the page of health', () => {
     assert.deepEqual(problems, []);
   });
 
-  it("the console's health page dismisses a recommendation with a reason", async () => {
+  it('the tab Recommendations dismisses a recommendation with a reason', async () => {
     const { client, open } = await sampleSite();
     const { page, problems } = await open('#/health/recommendations?kind=resize');
     const { row, dismiss } = healthPage(page);

@@ -3,6 +3,7 @@ import type { Finding } from '../../client/client.ts';
 import { useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
 import { counted, CurlCommand, ErrorMessage, Pending } from '../parts.tsx';
+import { linkTo } from '../route.ts';
 import { ExportMenu } from '../table/export.tsx';
 import { filtersIn, NETWORK_FILTERS, splitFilters, type TableFilter, TEXT_FILTER } from '../table/filter.ts';
 import { ActiveFilters, FilterBar } from '../table/filter-bar.tsx';
@@ -46,27 +47,26 @@ export function FindingsTab({ client, route }: PageProps) {
   };
   const { value: findings, error: filterError } = useLoaded(undefined, filter, [report, JSON.stringify(set)]);
   if (!report) return <Pending error={error} />;
-  const { counts, networks, allocations } = report;
-  const found = [counted(counts.error, 'error'), counted(counts.warning, 'warning'), counted(counts.info, 'note')];
+  const { networks, allocations } = report;
   return (
     <section class="list">
       <div class="tools">
-        <h1>Findings</h1>
+        <h1>Checks</h1>
         <FilterBar filters={FILTERS} query={route.query} />
         <ExportMenu
           title="Findings"
           columns={COLUMNS}
           load={() => Promise.resolve({ rows: findings ?? [], next: undefined })}
         />
-        <button type="button" onClick={() => setRun(run + 1)}>
+        <button type="button" class="primary" onClick={() => setRun(run + 1)}>
           Check again
         </button>
       </div>
       <ErrorMessage error={error ?? filterError} />
-      <p role="status">
-        {found.join(', ')} in {counted(networks, 'network')} and {counted(allocations, 'allocation')}.
+      <p class="hint" role="status">
+        Checked the records of {counted(networks, 'network')} and {counted(allocations, 'allocation')}. For what is
+        wrong right now, such as an address conflict, see the <a href={linkTo('')}>overview</a>.
       </p>
-      <p class="hint">These checks examine the records. For what affects VMs right now, see the overview.</p>
       <ActiveFilters filters={FILTERS} query={route.query} />
       {byRule(findings ?? []).map((group, index) => (
         <RuleGroup
@@ -76,11 +76,7 @@ export function FindingsTab({ client, route }: PageProps) {
         />
       ))}
       {findings?.length === 0 && (
-        <div class="empty">
-          {isFiltered
-            ? 'Nothing matches these filters.'
-            : 'The checks have found no problem in the networks and allocations.'}
-        </div>
+        <div class="empty">{isFiltered ? 'Nothing matches these filters.' : 'The records pass every check.'}</div>
       )}
       <CurlCommand path="/api/v1/check" />
     </section>

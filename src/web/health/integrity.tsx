@@ -49,7 +49,8 @@ export function Integrity({ client, route }: PageProps) {
     <>
       <ErrorMessage error={error} />
       <p role="status">
-        {counted(count, 'conflict')} in {counted(networks, 'network')} and {counted(allocations, 'allocation')}.
+        {count === 0 ? 'Verified' : `${counted(count, 'inconsistency', 'inconsistencies')} in`}{' '}
+        {counted(networks, 'network')} and {counted(allocations, 'allocation')}.
         {replicas && ` Other nodes with the same checksum: ${replicas.same} of ${replicas.same + replicas.different}.`}
       </p>
     </>
@@ -67,7 +68,7 @@ export function Integrity({ client, route }: PageProps) {
       path="/api/v1/verify"
       empty="Allocations, free space, leases, and history agree."
     >
-      <button type="button" onClick={() => setRun(run + 1)}>
+      <button type="button" class="primary" onClick={() => setRun(run + 1)}>
         Verify again
       </button>
     </SubjectTable>

@@ -65,7 +65,7 @@ export function RecommendationsTab({ client, route, can }: PageProps) {
         path="/api/v1/recommendations"
         empty="There is nothing to recommend."
       >
-        <button type="button" onClick={() => setRun(run + 1)}>
+        <button type="button" class="primary" onClick={() => setRun(run + 1)}>
           Check again
         </button>
       </SubjectTable>

@@ -10,7 +10,6 @@ const PATHS = {
   list: 'M6 4h8M6 8h8M6 12h8M2 4h1M2 8h1M2 12h1',
   lock: 'M3 7h10v7H3zM5 7V5a3 3 0 0 1 6 0v2',
   menu: 'M2 4h12M2 8h12M2 12h12',
-  pulse: 'M1.5 8H4l2-5 4 10 2-5h2.5',
   screen: 'M2 3h12v8H2zM5.5 14h5M8 11v3',
   search: 'M7 2.5a4.5 4.5 0 1 0 0 9 4.5 4.5 0 0 0 0-9M10.5 10.5 14 14',
   server: 'M2 2.5h12V7H2zM2 9h12v4.5H2zM4.5 4.75H5M4.5 11.25H5',

@@ -38,7 +38,6 @@ export const GROUPS: readonly Group[] = [
   {
     title: 'Capacity',
     pages: [
-      { page: 'health', title: 'Health', icon: 'pulse', permission: 'read' },
       { page: 'reports', title: 'Reports', icon: 'chart', permission: 'read' },
       { page: 'plans', title: 'Plans', icon: 'blocks', permission: 'read' },
     ],
@@ -73,6 +72,7 @@ const ACTIONS = [
     linkTo('allocations', undefined, { missing: 'true' }),
     'read',
   ],
+  ['Check the records', 'health, findings', linkTo('reports', 'checks'), 'read'],
   ['Add a network', 'or a container', linkTo('networks', undefined, { add: '1' }), 'operate'],
   ['Allocate an address', 'add or record a device', linkTo('allocations', undefined, { add: '1' }), 'allocate'],
   ['Add a VM', 'with its hypervisor and MAC', linkTo('vms', undefined, { add: '1' }), 'allocate'],

@@ -75,7 +75,7 @@ function rowOf(item: Attention, selection: FacetSelection): ProblemRow | undefin
     problem,
     advice: `${item.remedy ?? ''}:`,
     command,
-    link: ['View findings', linkTo('health')],
+    link: ['View findings', linkTo('reports', 'checks')],
   };
   const rows: Record<AttentionKind, ProblemRow | undefined> = {
     replaced_service: { problem, command },

@@ -1,3 +1,6 @@
+import { FindingsTab } from '../health/findings.tsx';
+import { Integrity } from '../health/integrity.tsx';
+import { RecommendationsTab } from '../health/recommendations.tsx';
 import type { PageProps } from '../page.ts';
 import { type Tab, Tabs } from '../tabs.tsx';
 import { JobsTab } from './jobs.tsx';
@@ -9,10 +12,14 @@ const TABS: readonly Tab[] = [
   [undefined, 'Usage', UsageTab, 'read'],
   ['summary', 'Summary', SummaryTab, 'read'],
   ['utilization', 'Utilization', Utilization, 'read'],
+  // These three read every allocation, so they run on request instead of after each change.
+  ['checks', 'Checks', FindingsTab, 'read'],
+  ['recommendations', 'Recommendations', RecommendationsTab, 'read'],
+  ['integrity', 'Integrity', Integrity, 'audit'],
   ['jobs', 'Jobs', JobsTab, 'admin'],
 ];
 
-/** How the address space is used, and the jobs that run in the background. */
+/** How the address space is used, the checks of its records, and the jobs that run in the background. */
 export function ReportsPage(props: PageProps) {
   return <Tabs {...props} label="Reports" tabs={TABS} />;
 }
