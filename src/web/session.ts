@@ -1,3 +1,4 @@
+import { CLOUD_FIELDS } from '../api/values/cloud-fields.ts';
 import { consoleUrlOf } from './root.ts';
 
 /** The response to GET /login/session. */
@@ -12,8 +13,12 @@ export interface ConsoleSession {
   /** Whether users can sign in through an OpenID Connect provider. */
   readonly has_provider: boolean;
   readonly is_demo?: true;
-  /** Set if the site has a provider, that is, a cloud or a hypervisor that ippool reads. The sightings of agents do not count. */
+  /** Set if the site has a provider, that is, a cloud or a hypervisor that ippool reads. Agents and lease files do not count. */
   readonly has_clouds?: true;
+  /** Set if ippool calls a provider itself, which it must do to create a subnet. */
+  readonly has_polled_providers?: true;
+  /** Set if the user can see more than one VRF. */
+  readonly has_vrfs?: true;
   /** Set if the user can see an account, or a network with an account, a platform, a region, or a tier. */
   readonly has_cloud_fields?: true;
   /** Set if a proposal is waiting for approval. */
@@ -30,10 +35,16 @@ export function isSameSession(a: ConsoleSession, b: ConsoleSession): boolean {
 }
 
 /** Whether an event of this type may change what a session says about the features that the site uses. */
-export function mayChangeFlags({ has_clouds, has_cloud_fields }: ConsoleSession, type: string): boolean {
-  if (has_clouds) return type === 'provider_removed';
-  if (!has_cloud_fields && /^(?:(?:network|container)_(?:added|updated)|account_set)$/.test(type)) return true;
-  return /^(?:provider_|proposal_(?:made|ended))/.test(type);
+export function mayChangeFlags(session: ConsoleSession, type: string): boolean {
+  if (/^(?:(?:network|container)_(?:added|updated)|account_set)$/.test(type))
+    return !siteUses(session, 'account') || !siteUses(session, 'vrf');
+  return (session.has_clouds ? /^provider_(?:set|removed)$/ : /^(?:provider_|proposal_(?:made|ended))/).test(type);
+}
+
+/** Whether a field means anything on this site. If not, the console hides its columns and filters. */
+export function siteUses({ has_clouds, has_cloud_fields, has_vrfs }: Partial<ConsoleSession>, field: string): boolean {
+  if (field === 'vrf') return has_vrfs === true;
+  return has_clouds ?? has_cloud_fields ?? !CLOUD_FIELDS.some((each) => each === field);
 }
 
 /** Returns a successful response, and otherwise throws the service's error message. */

@@ -1,4 +1,5 @@
 import { createContext } from 'preact';
+import { useContext } from 'preact/hooks';
 import { ALL_ROLES } from '../core/access/roles.ts';
 import { isPermitted, type Permission } from '../core/access/permissions.ts';
 import { type Activity, type Change, Client, type Fetch } from '../client/client.ts';
@@ -156,3 +157,8 @@ function isDryRun(url: string, body: unknown): boolean {
 }
 
 export const StoreContext = createContext<ConsoleStore | undefined>(undefined);
+
+/** Returns the session, whose flags say which features the site uses. */
+export function useSession(): Partial<ConsoleSession> {
+  return useContext(StoreContext)?.session ?? {};
+}

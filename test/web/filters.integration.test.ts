@@ -38,6 +38,17 @@ describe('the filters of networks', () => {
     assert.equal(await clouds.count(), 4);
   });
 
+  for (const hash of ['#/networks', '#/networks?view=table']) {
+    it(`${hash} has a column and a filter for the VRF only once the site has two`, async (t) => {
+      const { client, page } = await openNewSite(t, hash);
+      const vrfs = page.locator('th, .field', { hasText: 'VRF' });
+      await tablePage(page).row('172.16.0.0/24').waitFor();
+      assert.equal(await vrfs.count(), 0);
+      await client.networks.add({ cidr: '10.1.0.0/24', vrf: 'blue' });
+      await vrfs.nth(1).waitFor();
+    });
+  }
+
   it("filtering the console's access page by network attributes lists only the tenants and tokens that can access a matching network", async (t) => {
     const server = await startServer({ args: ['--memory'] });
     t.after(() => server.stop());

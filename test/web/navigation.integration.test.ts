@@ -16,7 +16,7 @@ describe('the sidebar', () => {
     assert.deepEqual(first, ['Overview', 'Networks', 'VMs', 'Allocations', 'Hypervisors']);
     assert.equal(await linksIn('Clouds').count(), 0);
 
-    await pages.getByRole('link', { name: 'Add a provider' }).click();
+    await consolePage(page).press('Add a provider');
     await page.getByRole('dialog', { name: /provider/ }).waitFor();
     await consolePage(page).visit('#/drift');
     await pages.locator('[aria-current]', { hasText: 'Drift' }).waitFor();
@@ -28,6 +28,17 @@ describe('the sidebar', () => {
     await client.providers.remove('hv-1');
     await linksIn('Clouds').first().waitFor({ state: 'detached' });
     assert.deepEqual(problems, []);
+  });
+
+  it("a router's lease file adds neither the pages nor the actions for clouds", async (t) => {
+    const { client, page } = await openNewSite(t, '#/networks/default');
+    const resources = [{ kind: 'address', id: 'camera', ip: '172.16.0.9', source: 'lease' }];
+    await client.discovery.push({ provider: 'router', listings: [{ kind: 'address', complete: true, resources }] });
+    await page.reload();
+    await consolePage(page).shows('Allocate an address');
+    assert.equal(await page.getByText(/Clouds|Create at a provider/).count(), 0);
+    await client.providers.set({ name: 'lab', type: 'fake', interval_seconds: 0 });
+    await page.getByText('Create at a provider').waitFor({ state: 'attached' });
   });
 
   it("the console's sidebar can be skipped with the keyboard, and becomes a menu in a narrow window", async () => {

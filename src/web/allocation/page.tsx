@@ -1,5 +1,6 @@
 import { useState } from 'preact/hooks';
 import type { NetworkAllocation } from '../../client/client.ts';
+import { userLabelsOf } from '../../core/own-labels.ts';
 import { Age } from '../age.tsx';
 import { type Fact, FactList } from '../facts.tsx';
 import { Menu } from '../menu.tsx';
@@ -87,7 +88,7 @@ function State({ missingSince }: { readonly missingSince: string | undefined }) 
 }
 
 function Facts({ allocation }: { readonly allocation: NetworkAllocation }) {
-  const { network, network_id, vrf, pool, vm_id, nic, hostname, mac, description, tags, labels } = allocation;
+  const { network, network_id, vrf, pool, vm_id, nic, hostname, mac, description, tags } = allocation;
   const { role, purpose, environment, host, migrating_to, allocated_at, expires_at, released_at, gateway } = allocation;
   const { last_seen: seen } = allocation;
   const facts: readonly Fact[] = [
@@ -102,13 +103,13 @@ function Facts({ allocation }: { readonly allocation: NetworkAllocation }) {
         {network}
       </a>,
     ],
-    ['VRF', vrf],
+    ['VRF', vrf !== 'default' && vrf],
     ['Pool', pool],
     ['Subnet', allocation.subnet !== undefined && <span class="address">{allocation.subnet}</span>],
     ['Gateway', gateway !== null && <span class="address">{gateway}</span>],
     ['Description', description],
     ['Tags', tags.join(', ')],
-    ['Labels', formatLabels(labels)],
+    ['Labels', formatLabels(userLabelsOf(allocation))],
     ['Role', role],
     ['Purpose', purpose],
     ['Environment', environment],

@@ -113,6 +113,7 @@ const COLUMNS: readonly TableColumn<NetworkAllocation>[] = [
   {
     name: 'last_seen',
     title: 'Last seen',
+    isNeededFor: ({ last_seen }) => last_seen?.expected === true,
     value: ({ last_seen }) => (last_seen?.expected ? last_seen.at : undefined),
     cell: ({ last_seen }) => last_seen?.expected && <Age since={last_seen.at} suffix=" ago" />,
     look: 'wide whole',

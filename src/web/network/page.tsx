@@ -4,7 +4,7 @@
  * `range-forms.tsx` has the dialogs that act on addresses, and `realization.tsx` those for the network's subnet at a provider.
  */
 
-import { useContext, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
 import { FillTag } from '../fill.tsx';
 import { useLoaded } from '../live.ts';
 import { Menu } from '../menu.tsx';
@@ -16,7 +16,7 @@ import { useSelection } from '../networks/selection.ts';
 import type { PageProps } from '../page.ts';
 import { ErrorMessage } from '../parts.tsx';
 import { linkTo } from '../route.ts';
-import { StoreContext } from '../store.ts';
+import { useSession } from '../store.ts';
 import { KeyFacts } from './key-facts.tsx';
 import { viewIn } from './map-section.tsx';
 import { describeAddressCount, RangeDialog, type RangeForm } from './range-forms.tsx';
@@ -46,7 +46,7 @@ export function NetworkPage(props: PageProps & { readonly id: string }) {
   const [dragged, setDragged] = useState('');
   const [problem, setProblem] = useState<unknown>();
   const selection = useSelection(props);
-  const hasClouds = useContext(StoreContext)?.session?.has_clouds === true;
+  const { has_polled_providers } = useSession();
   if (!value) return <ErrorMessage error={error} />;
   const { network, addresses } = value;
   const stats = addresses?.stats;
@@ -74,7 +74,7 @@ export function NetworkPage(props: PageProps & { readonly id: string }) {
             <Menu
               actions={[
                 stats && ['Reserve a range', () => setRanged({ form: 'reserve', range: dragged })],
-                stats && hasClouds && !realization && ['Create at a provider', () => setForm('realize')],
+                stats && has_polled_providers && !realization && ['Create at a provider', () => setForm('realize')],
                 stats &&
                   (realization?.state ?? 'realized') === 'realized' && [isActive ? 'Drain' : 'Make active', drainOrNot],
                 ['Delete', () => setForm(realization ? 'decommission' : 'delete'), 'danger'],

@@ -3,7 +3,7 @@ import { NETWORK_FILTERS, type TableFilter } from '../table/filter.ts';
 
 /** The filters of the tree and of the table. The service applies them, so the browser does not have to load all networks. */
 export const FILTERS: readonly TableFilter[] = [
-  { name: 'text', title: 'Search', example: 'CIDR, name, VRF, or tag' },
+  { name: 'text', title: 'Search', example: 'Name, address, or tag' },
   { name: 'vrf', title: 'VRF', example: 'default' },
   { name: 'kind', title: 'Kind', options: ['network', 'container'] },
   { name: 'status', title: 'Status', options: ['planned', 'active', 'reserved', 'blocked', 'deprecated'] },

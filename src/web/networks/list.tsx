@@ -2,10 +2,11 @@ import { formatMetadata } from '../../api/metadata/metadata-text.ts';
 import type { ComponentChildren } from 'preact';
 import { SORT_FIELDS } from '../../api/values/network-order.ts';
 import type { ListedNetwork } from '../../client/client.ts';
+import { userLabelsOf } from '../../core/own-labels.ts';
 import { fillLook, FillTag } from '../fill.tsx';
 import { closeOnEscape, type MenuAction } from '../menu.tsx';
 import type { PageProps } from '../page.ts';
-import { freeAmount, fullness, LocalTime, UseBar } from '../parts.tsx';
+import { freeAmount, fullness, LocalTime, UseBar, formatLabels } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import type { TableColumn } from '../table/column.ts';
 import { changeQuery } from '../table/filter-bar.tsx';
@@ -64,6 +65,7 @@ export const NETWORK_LIST_COLUMNS: readonly TableColumn<Row>[] = [
   {
     ...field('labels', 'Labels'),
     value: ({ labels }) => formatMetadata('labels', labels, ', '),
+    cell: (network) => formatLabels(userLabelsOf(network)),
   },
   field('description', 'Description'),
   {
@@ -98,7 +100,14 @@ export function NetworkTable({ client, live, route, selection, menu, children }:
     ...{ name: 'pick', title: '', look: 'pick', value: () => '' },
     cell: (network) => <Pick network={network} selection={selection} />,
   };
-  const columns = [pick, ...NETWORK_LIST_COLUMNS.filter(({ name }) => names.includes(name))];
+  const chosen = NETWORK_LIST_COLUMNS.filter(({ name }) => names.includes(name));
+  // A column that the user has asked for is shown even if it is empty.
+  const columns = [
+    pick,
+    ...chosen.map((column) =>
+      USUAL.split(',').includes(column.name) ? column : { ...column, isNeededFor: () => true },
+    ),
+  ];
   return (
     <Table
       title="Networks"

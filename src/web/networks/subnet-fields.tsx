@@ -2,6 +2,7 @@ import { useState } from 'preact/hooks';
 import type { Client } from '../../client/client.ts';
 import { useLoaded } from '../live.ts';
 import { Check, Dropdown, ErrorMessage, Field } from '../parts.tsx';
+import { useSession } from '../store.ts';
 
 /** Where a network's subnet is to be created at a provider. The service derives absent fields from the plan. */
 export type SubnetLocation = Readonly<
@@ -67,7 +68,7 @@ interface SharedPlace {
 /**
  * Lets the user choose whether a network also gets a subnet at a provider.
  *
- * @returns the subnet's part of the request, and the form fields to render
+ * @returns the subnet's part of the request, and the form fields to render if the site has a provider for subnets
  */
 export function useSubnet(client: Client, label = 'Also create its subnet at a provider', shared?: SharedPlace) {
   const [subnet, setSubnet] = useState<SubnetRequest>();
@@ -76,7 +77,7 @@ export function useSubnet(client: Client, label = 'Also create its subnet at a p
     setSubnet(rest);
     shared?.onInput({ ...(account !== place.account && { account }), ...(region !== place.region && { region }) });
   };
-  const fields = (
+  const fields = useSession().has_polled_providers && (
     <>
       <Check
         name="realize"

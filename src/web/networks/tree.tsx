@@ -4,6 +4,8 @@ import { formatRange } from '../../base/net/range.ts';
 import { fillLook, FillTag } from '../fill.tsx';
 import { freeAmount, fullness, percent, UseBar } from '../parts.tsx';
 import { linkTo } from '../route.ts';
+import { siteUses } from '../session.ts';
+import { useSession } from '../store.ts';
 import { type ContainerGap, gapFinder } from './gaps.ts';
 import { PlaceBar } from './place-bar.tsx';
 import { Pick } from './selection-bar.tsx';
@@ -38,8 +40,11 @@ const BLANK: readonly unknown[] = [undefined, ''];
 export function NetworkTree({ networks, around, hasGaps, onAdd, ...props }: TreeProps) {
   const { closed, selection } = props;
   const gapsAfter = gapFinder(closed && hasGaps ? [...around, ...networks] : []);
+  const session = useSession();
   // A column in which no row has a value would only take room.
-  const details = DETAILS.filter(([name]) => networks.some((network) => !BLANK.includes(network[name])));
+  const details = DETAILS.filter(
+    ([name]) => siteUses(session, name) && networks.some((network) => !BLANK.includes(network[name])),
+  );
   return (
     <table class="tree">
       <thead>

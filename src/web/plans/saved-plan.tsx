@@ -52,7 +52,8 @@ export function SavedPlanView({ client, live, can, id }: PageProps & { readonly 
       <ErrorMessage error={error} />
       {description !== '' && <p class="text">{description}</p>}
       <p class="hint text">
-        VRF {vrf}, strategy {strategy}, by {user}, <LocalTime at={updated_at} />
+        Strategy {strategy}
+        {vrf !== 'default' && ` in VRF ${vrf}`}, by {user}, <LocalTime at={updated_at} />
       </p>
       <PlanLayoutView plan={plan} isApplied={status === 'applied'} />
       <CurlCommand path={path} />

@@ -39,32 +39,38 @@ export function SummaryTiles({ summary, selection, perMinute }: TilesProps) {
       {addresses.map((family) => (
         <Space key={family.family} {...family} />
       ))}
-      <Tile
-        name="Nearly full"
-        value={amount(nearly)}
-        note={`of ${counted(networks, 'network')}`}
-        isBad={nearly > 0}
-        href={fullestLinkOf(selection)}
-      />
-      <Tile
-        name="Expire today"
-        value={`${amount(expiring)}${expiring === 1000 ? '+' : ''}`}
-        note="leases"
-        href={listOf({ expires_within: '86400' })}
-      />
-      <Tile
-        name="Leak suspects"
-        value={amount(missing)}
-        note="of missing VMs"
-        isBad={missing > 0}
-        href={listOf({ missing: 'true' })}
-      />
-      {(hosts.total > 0 || critical_drift > 0) && (
+      {nearly > 0 && (
+        <Tile
+          name="Nearly full"
+          value={amount(nearly)}
+          note={`of ${counted(networks, 'network')}`}
+          isBad
+          href={fullestLinkOf(selection)}
+        />
+      )}
+      {expiring > 0 && (
+        <Tile
+          name="Expire today"
+          value={`${amount(expiring)}${expiring === 1000 ? '+' : ''}`}
+          note="leases"
+          href={listOf({ expires_within: '86400' })}
+        />
+      )}
+      {missing > 0 && (
+        <Tile
+          name="Leak suspects"
+          value={amount(missing)}
+          note="of missing VMs"
+          isBad
+          href={listOf({ missing: 'true' })}
+        />
+      )}
+      {critical_drift > 0 && (
         <Tile
           name="Drift"
           value={amount(critical_drift)}
           note="critical"
-          isBad={critical_drift > 0}
+          isBad
           href={linkTo('drift', undefined, { vrf, account })}
         />
       )}
@@ -107,11 +113,14 @@ function Space({ family, networks, total, allocated, cooling, reserved, availabl
           ))}
         </span>
         <small class="states">
-          {parts.slice(1).map(([name, value]) => (
-            <span key={name}>
-              <i class={name} /> {amount(value)} {name}
-            </span>
-          ))}
+          {parts
+            .slice(1)
+            .filter(([, value]) => value > 0)
+            .map(([name, value]) => (
+              <span key={name}>
+                <i class={name} /> {amount(value)} {name}
+              </span>
+            ))}
         </small>
       </dd>
     </div>

@@ -4,6 +4,8 @@ import { useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
 import { counted, CurlCommand, Dropdown, Pending } from '../parts.tsx';
 import { linkTo } from '../route.ts';
+import { siteUses } from '../session.ts';
+import { useSession } from '../store.ts';
 import { changeQuery } from '../table/filter-bar.tsx';
 import { LineChart, type LineGroup } from './lines.tsx';
 import { ContainersPanel } from './panels.tsx';
@@ -24,7 +26,8 @@ const LINES = 5;
 
 /** Charts of the address space. A name in a legend leads to its networks. */
 export function UsageTab({ client, route }: PageProps) {
-  const by = route.query.get('by') ?? 'account';
+  const session = useSession();
+  const by = route.query.get('by') ?? (siteUses(session, 'account') ? 'account' : 'site');
   const days = Object.keys(PERIODS).find((each) => each === route.query.get('days')) ?? '30';
   const query = {
     by,
@@ -34,7 +37,11 @@ export function UsageTab({ client, route }: PageProps) {
   const usage = useLoaded(undefined, async () => groupsOf(await client.usage(query), by), [client, by, days]);
   const { value: summary, error } = useLoaded(undefined, () => client.summary(), [client]);
   const keys = summary?.groups.label.flatMap(({ name }) => name?.split('=', 1) ?? []) ?? [];
-  const groupings = { ...GROUPINGS, ...Object.fromEntries(keys.map((key) => [`label:${key}`, `Label ${key}`])) };
+  const used = Object.entries(GROUPINGS).filter(([name]) => name === by || siteUses(session, name));
+  const groupings = Object.fromEntries<string>([
+    ...used,
+    ...keys.map((key) => [`label:${key}`, `Label ${key}`] as const),
+  ]);
   return (
     <>
       <div class="tools">

@@ -19,6 +19,7 @@ function count(name: Count, title: string): TableColumn<UseOfNetwork> {
     title,
     look: 'number medium',
     canSort: true,
+    isNeededFor: (row) => row[name] !== 0 || name === 'available',
     value: (row) => (row as Partial<Record<string, number | string>>)[`${name}_exact`] ?? row[name],
     cell: (row) => amount(row[name]),
   };

@@ -1,11 +1,10 @@
-import { useContext, useRef, useState } from 'preact/hooks';
+import { useRef, useState } from 'preact/hooks';
 import type { Client, Network } from '../../client/client.ts';
 import { parseCidr, sizeOf } from '../../base/net/cidr.ts';
 import { isMarkLabel } from '../../core/own-labels.ts';
 import { GrowthSteps } from '../network/growth.tsx';
 import { useSubnet } from '../networks/subnet-fields.tsx';
 import { Check } from '../parts.tsx';
-import { StoreContext } from '../store.ts';
 import { GatewayField } from './gateway-field.tsx';
 import { changesBetweenLabels, labelsIn } from './label-change.tsx';
 import {
@@ -34,7 +33,6 @@ const OF_SUBNETS: readonly string[] = ['account', 'region'];
  * @returns the request body, and the fields to render
  */
 export function useNetworkFields(client: Client, network?: Network, suggested: Texts = {}) {
-  const hasClouds = useContext(StoreContext)?.session?.has_clouds === true;
   const [typed, setTyped] = useState(suggested);
   const [typedPools, setPools] = useState<readonly Texts[]>();
   const [isContainer, setContainer] = useState(network?.kind === 'container');
@@ -47,7 +45,7 @@ export function useNetworkFields(client: Client, network?: Network, suggested: T
   const stickyPeriod = isSticky(untouched) ? untouched.sticky_seconds : STICKY;
   const pools = typedPools ?? network?.pools?.map((pool) => textsOf(POOL_SETTINGS, pool)) ?? [];
   const [chosenSubnet, subnetFields] = useSubnet(client, undefined, { texts, onInput: set });
-  const mayRealize = hasClouds && !isContainer && !network?.realization;
+  const mayRealize = subnetFields !== undefined && !isContainer && !network?.realization;
   const subnet = mayRealize ? chosenSubnet : undefined;
 
   const applies = ({ name }: FormSetting) =>

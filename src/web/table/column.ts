@@ -9,7 +9,10 @@ export interface TableColumn<Row> extends Valued<Row> {
   readonly cell?: (row: Row) => ComponentChildren;
   /** The CSS classes of the cells, such as `number`. Columns with `medium` or `wide` are hidden on narrow screens. */
   readonly look?: string;
-  /** If set, the column is shown only while this is true for one of the visible rows. It is always exported. */
+  /**
+   * The column is shown only while this is true for one of the visible rows. By default, a column without `cell` is hidden if it is empty,
+   * or if it is the VRF of a site that has only one. It is always exported.
+   */
   readonly isNeededFor?: (row: Row) => boolean;
   /** Set this only if the table's `load` can sort by the column, as `pageOf` can. */
   readonly canSort?: true;

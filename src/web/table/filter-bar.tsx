@@ -1,8 +1,8 @@
-import { useContext, useEffect, useRef, useState } from 'preact/hooks';
-import { CLOUD_FIELDS } from '../../api/values/cloud-fields.ts';
+import { useEffect, useRef, useState } from 'preact/hooks';
 import { closeOnEscape } from '../menu.tsx';
 import { routeOf, setQuery } from '../route.ts';
-import { StoreContext } from '../store.ts';
+import { siteUses } from '../session.ts';
+import { useSession } from '../store.ts';
 import type { TableFilter } from './filter.ts';
 
 /** How long the user must pause typing before a search begins, in milliseconds. */
@@ -20,12 +20,10 @@ export function changeQuery(query: URLSearchParams, changes: Readonly<Record<str
 
 const isInMenu = ({ name, hasOwnControl }: TableFilter) => name !== 'text' && !hasOwnControl;
 
-/** The search field, and a menu with the other filters. Those for clouds are left out on a site without such data, unless the URL sets them. */
+/** The search field, and a menu with the other filters. A filter that the site does not use is left out, unless the URL sets it. */
 export function FilterBar({ filters, query }: FilterProps) {
-  const { has_clouds, has_cloud_fields } = useContext(StoreContext)?.session ?? {};
-  const isUseful = ({ name }: TableFilter) =>
-    has_clouds ?? has_cloud_fields ?? (query.has(name) || !CLOUD_FIELDS.some((field) => field === name));
-  const more = filters.filter(isInMenu).filter(isUseful);
+  const session = useSession();
+  const more = filters.filter(isInMenu).filter(({ name }) => query.has(name) || siteUses(session, name));
   const count = more.filter(({ name }) => query.has(name)).length;
   const search = filters.find(({ name }) => name === 'text');
   return (

@@ -1,3 +1,5 @@
+import { siteUses } from '../session.ts';
+import { useSession } from '../store.ts';
 import type { TableColumn } from './column.ts';
 import { changeQuery } from './filter-bar.tsx';
 
@@ -19,9 +21,15 @@ interface GridProps<Row> {
 /** The rows of a table below the titles of its columns. */
 export function TableGrid<Row>(props: GridProps<Row>) {
   const { columns, rows, keyOf, query, sort, lookOf, canSelect = () => true, marked, mark } = props;
-  const shown = columns.filter(
-    ({ title, isNeededFor }) => title !== undefined && (!isNeededFor || rows.some(isNeededFor)),
-  );
+  const session = useSession();
+  const shown = columns.filter(({ name, title, cell, value, isNeededFor }) => {
+    if (title === undefined) return false;
+    if (isNeededFor) return rows.some(isNeededFor);
+    return (
+      cell !== undefined ||
+      ((name !== 'vrf' || siteUses(session, name)) && rows.some((row) => (value(row) ?? '') !== ''))
+    );
+  });
   const toggle = (key: string) => {
     const next = new Set(marked);
     if (!next.delete(key)) next.add(key);

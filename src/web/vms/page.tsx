@@ -53,6 +53,7 @@ const columnsOf = (hosts: readonly Host[]): readonly TableColumn<ListedVm>[] => 
   {
     name: 'host',
     title: 'Hypervisor',
+    isNeededFor: ({ host }) => host !== null,
     look: 'medium',
     canSort: true,
     value: ({ host }) => host,
@@ -79,6 +80,7 @@ const columnsOf = (hosts: readonly Host[]): readonly TableColumn<ListedVm>[] => 
   {
     name: 'macs',
     title: 'MAC',
+    isNeededFor: (vm) => macsOf(vm).length > 0,
     look: 'wide address whole',
     value: (vm) => macsOf(vm).join(' '),
     cell: (vm) => macsOf(vm).map((mac) => <div>{mac}</div>),

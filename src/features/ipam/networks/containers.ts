@@ -50,6 +50,11 @@ export class Containers {
     this.#core = core;
   }
 
+  /** Whether a scope can see more than one VRF. */
+  hasSeveralVrfs(scope: Scope): boolean {
+    return this.#core.visibility.vrfs(scope).length > 1;
+  }
+
   /**
    * Returns the network or container with this ID, name, or CIDR. If a network and a container have the same CIDR, the network wins.
    *

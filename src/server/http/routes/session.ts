@@ -6,6 +6,7 @@ import { PoolError } from '../../../base/errors.ts';
 import { isLimited, type Scope } from '../../../core/engine/scope.ts';
 import type { UseCases } from '../../use-cases.ts';
 import { HOUR_SECONDS } from '../../../base/time-units.ts';
+import { PUSH } from '../../../features/clouds/service/discovery/providers.ts';
 import type { Identify } from '../access.ts';
 import type { AppOptions } from '../app-options.ts';
 import { presentedRootOf } from '../join-directions.ts';
@@ -21,7 +22,7 @@ const SECRET = /^Bearer ([\w~+/=-]{32,256})$/;
 /** How long a session with a token lasts: a working day. */
 const TOKEN_SESSION_S = 12 * HOUR_SECONDS;
 
-type Site = Pick<UseCases, 'accounts' | 'providers' | 'reviews'>;
+type Site = Pick<UseCases, 'accounts' | 'containers' | 'providers' | 'reviews'>;
 
 /** A proxy sets at least one of these headers. */
 const PROXY_HEADERS: readonly string[] = [
@@ -91,14 +92,23 @@ export function sessionRouter(identify: Identify, options: AppOptions): Router {
 }
 
 /** Returns the flags that decide which pages and filters the console shows. Only a caller that may read those pages gets them. */
-function featuresInUse({ accounts, providers, reviews }: Site, caller: Scope) {
+function featuresInUse({ accounts, containers, providers, reviews }: Site, caller: Scope) {
   const mayRead = isPermitted({ ...caller, role: caller.role ?? 'admin' }, { permission: 'read' });
   if (!mayRead) return {};
-  const fields = { ...(accounts.hasCloudFields(caller) && { has_cloud_fields: true }) };
+  const fields = {
+    ...(accounts.hasCloudFields(caller) && { has_cloud_fields: true }),
+    ...(containers.hasSeveralVrfs(caller) && { has_vrfs: true }),
+  };
   if (isLimited(caller)) return fields;
+  const sources = providers.list(caller).filter(({ spec }) => spec.provider !== AGENTS_PROVIDER);
+  const isAnyPolled = sources.some(({ spec }) => spec.provider_type !== PUSH);
+  // A provider that pushes only addresses, such as a router's lease file, is not a cloud.
+  const hasClouds =
+    isAnyPolled || sources.some(({ listings }) => [...listings.values()].some(({ kind }) => kind !== 'address'));
   return {
     ...fields,
-    ...(providers.list(caller).some(({ spec }) => spec.provider !== AGENTS_PROVIDER) && { has_clouds: true }),
+    ...(hasClouds && { has_clouds: true }),
+    ...(isAnyPolled && { has_polled_providers: true }),
     ...(reviews.countPending(caller) > 0 && { has_proposals: true }),
   };
 }

@@ -177,7 +177,8 @@ describe('a scope that is limited to one network', () => {
       // They need a drift that the scope sees: see features/clouds/service/drift/tenants.extended.test.ts.
       for (const name of ['findIgnored', 'lastSeen', 'countLast']) called.add(`drifts.${name}`);
       called.add('usage.forecasts'); // for the metrics, which a limited scope does not see
-      called.add('accounts.hasCloudFields'); // for the console's session, which is no operation of the API
+      // For the console's session, which is no operation of the API.
+      for (const name of ['accounts.hasCloudFields', 'containers.hasSeveralVrfs']) called.add(name);
       for (const name of ['byId', 'isId', 'ofType']) called.add(`events.${name}`);
       const methods = Object.entries<object>({ ...useCasesOf(site) }).flatMap(([name, useCase]) =>
         methodsOf(useCase).map((method) => `${name}.${method}`),
