@@ -46,6 +46,8 @@ const ACTIONS: Readonly<Record<Action, string>> = {
   unignore: 'Stop ignoring',
 };
 
+const isDestructive = (action: Action) => action === 'release' || action === 'delete_subnet';
+
 function actionsFor({ remedies, action, proposal, ignored }: Drift): Action[] {
   return [...remedies, ...(action !== null && proposal === null ? [action] : []), ignored ? 'unignore' : 'ignore'];
 }
@@ -60,17 +62,24 @@ export function DriftPage(props: PageProps) {
   const canChange = can('operate');
   /** Renders a button for each action. A button acts only on the drifts that support its action. */
   const buttons = (drifts: readonly Drift[], actions: readonly Action[]) =>
-    actions.map((action) => {
-      const some = drifts.filter((drift) => actionsFor(drift).includes(action));
-      return (
-        some.length > 0 && (
-          <button type="button" key={action} onClick={() => setForm({ action, drifts: some })}>
-            {ACTIONS[action]}
-            {some.length < drifts.length && ` (${some.length})`}
-          </button>
-        )
-      );
-    });
+    actions
+      .toSorted((a, b) => Number(isDestructive(a)) - Number(isDestructive(b)))
+      .map((action) => {
+        const some = drifts.filter((drift) => actionsFor(drift).includes(action));
+        return (
+          some.length > 0 && (
+            <button
+              type="button"
+              key={action}
+              class={isDestructive(action) ? 'danger' : ''}
+              onClick={() => setForm({ action, drifts: some })}
+            >
+              {ACTIONS[action]}
+              {some.length < drifts.length && ` (${some.length})`}
+            </button>
+          )
+        );
+      });
   const card: TableColumn<Drift> = {
     name: 'problem',
     title: 'Difference',

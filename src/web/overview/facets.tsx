@@ -1,4 +1,5 @@
 import type { Summary } from '../../client/client.ts';
+import { isMarkLabel } from '../../core/own-labels.ts';
 import { amount } from '../parts.tsx';
 import { setQuery } from '../route.ts';
 
@@ -20,14 +21,20 @@ export function selectionIn(query: URLSearchParams): FacetSelection {
   return Object.fromEntries(FACETS.flatMap(([facet]) => (query.has(facet) ? [[facet, query.get(facet) ?? '']] : [])));
 }
 
+/** The groups of networks that share a label, except for ippool's own labels. */
+export function userLabelGroupsOf({ label }: Summary['groups']): Summary['groups']['label'] {
+  return label.filter(({ name }) => !isMarkLabel(name?.split('=')[0] ?? ''));
+}
+
 /** The buttons that filter the summary's networks by VRF, tenant, account, or label. */
 export function Facets({
-  groups,
+  groups: all,
   selection,
 }: {
   readonly groups: Summary['groups'];
   readonly selection: FacetSelection;
 }) {
+  const groups = { ...all, label: userLabelGroupsOf(all) };
   const shown = FACETS.filter(([facet]) => groups[facet].filter(({ name }) => name !== null).length > isChoice(facet));
   if (shown.length === 0) return null;
   return (

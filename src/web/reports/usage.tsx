@@ -1,6 +1,7 @@
 import type { UseOfGroup } from '../../client/client.ts';
 import { DAY_MS } from '../../base/time-units.ts';
 import { useLoaded } from '../live.ts';
+import { userLabelGroupsOf } from '../overview/facets.tsx';
 import type { PageProps } from '../page.ts';
 import { counted, CurlCommand, Dropdown, Pending } from '../parts.tsx';
 import { linkTo } from '../route.ts';
@@ -36,7 +37,7 @@ export function UsageTab({ client, route }: PageProps) {
   } as const;
   const usage = useLoaded(undefined, async () => groupsOf(await client.usage(query), by), [client, by, days]);
   const { value: summary, error } = useLoaded(undefined, () => client.summary(), [client]);
-  const keys = summary?.groups.label.flatMap(({ name }) => name?.split('=', 1) ?? []) ?? [];
+  const keys = summary ? userLabelGroupsOf(summary.groups).flatMap(({ name }) => name?.split('=', 1) ?? []) : [];
   const used = Object.entries(GROUPINGS).filter(([name]) => name === by || siteUses(session, name));
   const groupings = Object.fromEntries<string>([
     ...used,
