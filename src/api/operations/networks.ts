@@ -57,6 +57,7 @@ export const NETWORK_OPERATIONS = {
         ...NETWORK_METADATA_QUERY,
         query('owner', 'only networks with this owner', NAME),
         query('vlan', 'only networks with this VLAN', integer(1, 4094)),
+        query('ids', 'only networks with these IDs, separated by commas', NAME),
         query('kind', 'only networks, or only containers', oneOf('network', 'container')),
         query('q', 'only networks with all of these words in the CIDR, name, VRF, description, or tags', NAME),
         query('has_room', 'omit networks in which a new VM would find no address', FLAG),

@@ -19,6 +19,8 @@ export interface MetadataFilter extends MetadataQuery {
 export interface NetworkFilter extends AddressFilter, MetadataFilter {
   /** Search words. Each word must occur in the CIDR, the name, the VRF, the description, or a tag. */
   readonly q?: string | undefined;
+  /** A comma-separated list of IDs, any of which matches. */
+  readonly ids?: string | undefined;
   readonly kind?: Block['kind'] | undefined;
   readonly status?: string | undefined;
 }
@@ -29,6 +31,8 @@ const EXACT = ['platform', 'tier', 'owner', 'vlan'] as const;
 export function matcherOf(filter: NetworkFilter): (block: Block) => boolean {
   const { kind, status, within, containing } = filter;
   const tests: ((block: Block) => boolean)[] = [];
+  const ids = new Set(filter.ids?.split(','));
+  if (ids.size > 0) tests.push(({ id }) => ids.has(id));
   if (kind !== undefined) tests.push((block) => block.kind === kind);
   if (status !== undefined) tests.push(({ settings }) => networkStatusOf(settings) === status);
   for (const word of filter.q?.toLowerCase().split(/\s+/) ?? []) {

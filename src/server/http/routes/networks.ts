@@ -125,7 +125,7 @@ export function networkHandlers(
         Object.assign(view.entry(entry), statsIn(entry.block), entry.free, realization(ctx, entry.block));
       const selection = pageRequestOf(ctx, limit);
       if (sort === undefined) {
-        const page = entries(after());
+        const page = entries(after(), query.ids === undefined ? undefined : matches);
         const listed = free_ranges ? withFreeRanges({ carving, containers }, scope, page) : page;
         await respondList(ctx, selection, listed, toEntry, ({ block }) => formatTreePosition(block));
         return;

@@ -92,7 +92,8 @@ export const SCOPED_REQUESTS: Table = {
   'GET /api/v1/ip/stats': ({ networks }) => lists('/ip/stats', { network: networks }),
   'GET /api/v1/ip/{vm_id}': ({ networks, vms }) => vms.flatMap((vm) => lists(`/ip/${vm}`, { network: networks })),
 
-  'GET /api/v1/networks': () => [
+  'GET /api/v1/networks': ({ networks }) => [
+    at('/networks', { tree: 'true', ids: networks.join() }),
     ...lists('/networks', { tree: ['true'], stats: ['true'], deleted: ['true'] }),
     at('/networks', { tree: 'true', stats: 'true', sort: '-allocated_ips', q: '10.', has_room: 'true' }),
     at('/networks', { tree: 'true', free_ranges: 'true' }),

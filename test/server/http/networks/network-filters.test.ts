@@ -44,6 +44,12 @@ describe('the filters of networks', () => {
     assert.equal(await names(`collapsed=${body.id}`), 'outer spare');
   });
 
+  it('GET /networks?ids=… lists only those networks and containers, and ignores an unknown ID', async () => {
+    const ids = ['net-unknown'];
+    for (const name of ['spare', 'inner']) ids.push((await site.get<{ id: string }>(`/networks/${name}`)).body.id);
+    assert.equal(await names(`ids=${ids.join()}`), 'inner spare');
+  });
+
   it('the next page of a network list that is sorted by name continues in the same order', async () => {
     const first = await tree('sort=name&limit=2');
     const [cursor = ''] = /cursor=\w+/.exec(first.get('Link') ?? '') ?? [];
