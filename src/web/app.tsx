@@ -11,6 +11,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { LoginPage } from './login.tsx';
 import { PAGES, paletteEntriesFor } from './navigation/pages.ts';
 import { Sidebar } from './navigation/sidebar.tsx';
+import { NetworkDirectory } from './networks/names.tsx';
 import type { PageProps } from './page.ts';
 import { Palette } from './palette/palette.tsx';
 import { ErrorMessage } from './parts.tsx';
@@ -80,7 +81,9 @@ function Shell({ store, session, live }: ShellProps) {
         {route.isMalformed ? (
           <MalformedLink page={route.page} title={title} />
         ) : (
-          <ShownPage client={client} live={live} route={route} can={can} />
+          <NetworkDirectory client={client} live={live}>
+            <ShownPage client={client} live={live} route={route} can={can} />
+          </NetworkDirectory>
         )}
       </main>
       {isSearching && <Palette client={client} commands={paletteEntriesFor(can)} onClose={() => setSearching(false)} />}

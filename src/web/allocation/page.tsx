@@ -4,6 +4,7 @@ import { userLabelsOf } from '../../core/own-labels.ts';
 import { Age } from '../age.tsx';
 import { type Fact, FactList } from '../facts.tsx';
 import { Menu } from '../menu.tsx';
+import { NetworkLink } from '../networks/names.tsx';
 import type { PageProps } from '../page.ts';
 import { useLoaded } from '../live.ts';
 import { CurlCommand, ErrorMessage, formatLabels, LocalTime } from '../parts.tsx';
@@ -97,12 +98,7 @@ function Facts({ allocation }: { readonly allocation: NetworkAllocation }) {
     ['NIC', nic],
     ['Name', hostname],
     ['MAC', mac !== null && <span class="address">{mac}</span>],
-    [
-      'Network',
-      <a class="address" href={linkTo('networks', network_id)}>
-        {network}
-      </a>,
-    ],
+    ['Network', <NetworkLink id={network_id} cidr={network} />],
     ['VRF', vrf !== 'default' && vrf],
     ['Pool', pool],
     ['Subnet', allocation.subnet !== undefined && <span class="address">{allocation.subnet}</span>],

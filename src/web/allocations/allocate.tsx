@@ -11,6 +11,7 @@ import { formatAddress } from '../../base/net/address.ts';
 import { parseRange } from '../../base/net/range.ts';
 import { plural } from '../../base/plural.ts';
 import { type SetAside, setAsideOf, termsOf } from '../../base/set-aside.ts';
+import { fullTitleOf } from '../../api/wording/network-title.ts';
 import { type Loaded, useLoaded } from '../live.ts';
 import { CurlCommand, Dialog, ErrorMessage, Field, STAY_OPEN } from '../parts.tsx';
 import { linkTo, routeOf } from '../route.ts';
@@ -183,7 +184,7 @@ function NetworkField(props: {
         required={!around}
         autocomplete="off"
         spellcheck={false}
-        placeholder={around ? `${around.cidr} ${around.name}` : 'web or 10.1.0.0/24; or enter an address below'}
+        placeholder={around ? fullTitleOf(around) : 'web or 10.1.0.0/24; or enter an address below'}
         value={value}
         onInput={({ currentTarget }) => onInput(currentTarget.value)}
       />

@@ -8,6 +8,7 @@ import { useState } from 'preact/hooks';
 import type { NetworkAllocation } from '../../client/client.ts';
 import { parseAddress } from '../../base/net/address.ts';
 import { Age } from '../age.tsx';
+import { NetworkLink } from '../networks/names.tsx';
 import type { PageProps } from '../page.ts';
 import { LocalTime } from '../parts.tsx';
 import { linkTo } from '../route.ts';
@@ -78,11 +79,7 @@ const COLUMNS: readonly TableColumn<NetworkAllocation>[] = [
     name: 'network',
     title: 'Network',
     value: ({ network }) => network,
-    cell: ({ network, network_id }) => (
-      <a class="address" href={linkTo('networks', network_id)}>
-        {network}
-      </a>
-    ),
+    cell: ({ network, network_id }) => <NetworkLink id={network_id} cidr={network} />,
     look: 'medium',
   },
   { name: 'vrf', value: ({ vrf }) => vrf },

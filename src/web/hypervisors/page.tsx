@@ -6,6 +6,7 @@ import type { Client, Host } from '../../client/client.ts';
 import { shellWord } from '../../base/shell-quote.ts';
 import { Age } from '../age.tsx';
 import { useLoaded } from '../live.ts';
+import { NetworkLink } from '../networks/names.tsx';
 import type { PageProps } from '../page.ts';
 import { amount, CommandText, CopyButton, ErrorMessage, Pending } from '../parts.tsx';
 import { consoleUrlOf } from '../root.ts';
@@ -96,10 +97,8 @@ const COLUMNS: readonly TableColumn<Row>[] = [
         <>
           {sortedNetworksOf(host).map(({ id, cidr, vrf, name }) => (
             <span key={id} class="served">
-              <a class="address" href={linkTo('networks', id)}>
-                {cidr}
-              </a>{' '}
-              <small>{name}</small> {vrf !== 'default' && <small class="tag">VRF {vrf}</small>}
+              <NetworkLink id={id} cidr={cidr} name={name} />{' '}
+              {vrf !== 'default' && <small class="tag">VRF {vrf}</small>}
             </span>
           ))}
           {describeSettings(host) && <small class="below">{describeSettings(host)}</small>}

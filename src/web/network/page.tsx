@@ -10,6 +10,7 @@ import { useLoaded } from '../live.ts';
 import { Menu } from '../menu.tsx';
 import { EditNetwork } from '../networks/edit.tsx';
 import { DeleteNetwork } from '../networks/forms.tsx';
+import { NetworkName } from '../networks/names.tsx';
 import { PagedTree } from '../networks/paged-tree.tsx';
 import { SelectionBar } from '../networks/selection-bar.tsx';
 import { useSelection } from '../networks/selection.ts';
@@ -50,7 +51,7 @@ export function NetworkPage(props: PageProps & { readonly id: string }) {
   if (!value) return <ErrorMessage error={error} />;
   const { network, addresses } = value;
   const stats = addresses?.stats;
-  const { cidr, name, kind, vrf, description, status, realization } = network;
+  const { cidr, kind, vrf, description, status, realization } = network;
   const reserved = addresses?.reservations.find((each) => each.id === props.route.query.get('reserved'));
   const Form = form && FORMS[form];
   const isActive = status === 'active';
@@ -65,8 +66,7 @@ export function NetworkPage(props: PageProps & { readonly id: string }) {
       </a>
       <div class="tools network-title">
         <h1>
-          <span class="address">{cidr}</span> <span class="text">{name}</span>{' '}
-          {kind === 'container' && <small class="pill">Container</small>}
+          <NetworkName network={network} /> {kind === 'container' && <small class="pill">Container</small>}
           <FillTag percent={stats?.utilization_percent} />
         </h1>
         {selection.canChange && (

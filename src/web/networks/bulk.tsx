@@ -4,6 +4,7 @@ import { updateWithLabels } from '../../api/metadata/label-changes.ts';
 import { TIERS } from '../../api/metadata/metadata-fields.ts';
 import { CurlCommand, Dialog, Field } from '../parts.tsx';
 import { useLabelChange } from '../settings/label-change.tsx';
+import { NetworkName } from './names.tsx';
 
 interface BulkProps {
   readonly client: Client;
@@ -125,9 +126,9 @@ export function Delete({ client, networks, onClose, onDone }: BulkProps & { read
     >
       <p>What is in a container stays. A network with allocations is not deleted: drain it first.</p>
       <ul class="changes preview">
-        {networks.map(({ id, cidr, name }) => (
+        {networks.map(({ id, cidr, name, vlan }) => (
           <li key={id}>
-            <span class="address">{cidr}</span> <small class="text">{name}</small>
+            <NetworkName network={{ cidr, name, vlan }} />
           </li>
         ))}
       </ul>

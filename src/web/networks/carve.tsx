@@ -1,5 +1,6 @@
 import { useState } from 'preact/hooks';
 import type { Client, ListedNetwork, Reshaped } from '../../client/client.ts';
+import { fullTitleOf } from '../../api/wording/network-title.ts';
 import { Check, CurlCommand, Dialog, Dropdown, ErrorMessage, Field } from '../parts.tsx';
 import { useLoaded } from '../live.ts';
 import { ProposingForm } from '../proposals/proposing-form.tsx';
@@ -67,7 +68,7 @@ export function Carve({ client, network: container, onClose }: FormProps) {
   };
   return (
     <ProposingForm
-      title={`Carve from ${container.cidr}`}
+      title={`Carve from ${fullTitleOf(container)}`}
       action="Carve"
       onClose={onClose}
       method="POST"
@@ -103,7 +104,7 @@ export function Split({ client, network, onClose }: FormProps) {
   ]);
   return (
     <Dialog
-      title={`Split ${network.cidr}`}
+      title={`Split ${fullTitleOf(network)}`}
       action="Split"
       onClose={onClose}
       onSubmit={() => client.networks.split(network.id, body)}

@@ -1,6 +1,7 @@
 import { useRef, useState } from 'preact/hooks';
 import { ApiError, type Network, type NetworkAllocation, type NetworkChange } from '../../client/client.ts';
 import { updateWithLabels } from '../../api/metadata/label-changes.ts';
+import { fullTitleOf } from '../../api/wording/network-title.ts';
 import { allocationNameOf } from '../allocations/name.tsx';
 import { reserveForRouter, singleAllocationAt } from '../network/gateway.ts';
 import { Check } from '../parts.tsx';
@@ -47,7 +48,7 @@ export function EditNetwork({ client, network, onClose }: FormProps) {
   };
   return (
     <ProposingForm
-      title={`Edit ${network.cidr}`}
+      title={`Edit ${fullTitleOf(network)}`}
       action="Save"
       method="PATCH"
       path={`/api/v1/networks/${network.id}`}

@@ -1,4 +1,5 @@
 import type { Client, Network } from '../../client/client.ts';
+import { fullTitleOf } from '../../api/wording/network-title.ts';
 import { CurlCommand, Dialog } from '../parts.tsx';
 import { ProposingForm } from '../proposals/proposing-form.tsx';
 import { linkTo } from '../route.ts';
@@ -39,7 +40,7 @@ export function DeleteNetwork({ client, network, onClose }: FormProps) {
     location.hash = linkTo('networks');
   };
   return (
-    <Dialog title={`Delete ${network.cidr}?`} action="Delete" isDangerous onClose={onClose} onSubmit={remove}>
+    <Dialog title={`Delete ${fullTitleOf(network)}?`} action="Delete" isDangerous onClose={onClose} onSubmit={remove}>
       <p>
         {network.kind === 'container'
           ? 'What is in the container stays.'

@@ -3,6 +3,7 @@ import type { ComponentChildren } from 'preact';
 import { SORT_FIELDS } from '../../api/values/network-order.ts';
 import type { ListedNetwork } from '../../client/client.ts';
 import { userLabelsOf } from '../../core/own-labels.ts';
+import { networkTitleOf } from '../../api/wording/network-title.ts';
 import { fillLook, FillTag } from '../fill.tsx';
 import { closeOnEscape, type MenuAction } from '../menu.tsx';
 import type { PageProps } from '../page.ts';
@@ -36,18 +37,24 @@ function field(name: keyof ListedNetwork, title: string): TableColumn<Row> {
 /** All columns that the table of networks can show. */
 export const NETWORK_LIST_COLUMNS: readonly TableColumn<Row>[] = [
   {
-    ...field('cidr', 'Network'),
+    ...field('cidr', 'CIDR'),
     look: '',
-    cell: ({ id, cidr, name, stats }) => (
-      <span data-name={name}>
-        <a class="address" href={linkTo('networks', id)}>
-          {cidr}
-        </a>{' '}
-        <FillTag percent={stats?.utilization_percent} />
-      </span>
+    cell: ({ id, cidr }) => (
+      <a class="address" href={linkTo('networks', id)}>
+        {cidr}
+      </a>
     ),
   },
-  field('name', 'Name'),
+  {
+    ...field('name', 'Network'),
+    look: 'text',
+    cell: (network) => (
+      <>
+        <a href={linkTo('networks', network.id)}>{networkTitleOf(network)}</a>{' '}
+        <FillTag percent={network.stats?.utilization_percent} />
+      </>
+    ),
+  },
   field('vrf', 'VRF'),
   field('kind', 'Kind'),
   field('status', 'Status'),
@@ -100,7 +107,9 @@ export function NetworkTable({ client, live, route, selection, menu, children }:
     ...{ name: 'pick', title: '', look: 'pick', value: () => '' },
     cell: (network) => <Pick network={network} selection={selection} />,
   };
-  const chosen = NETWORK_LIST_COLUMNS.filter(({ name }) => names.includes(name));
+  const chosen = NETWORK_LIST_COLUMNS.filter(({ name }) => names.includes(name)).sort(
+    (a, b) => Number(b.name === 'name') - Number(a.name === 'name'),
+  );
   // A column that the user has asked for is shown even if it is empty.
   const columns = [
     pick,

@@ -1,6 +1,7 @@
 import type { ListedNetwork } from '../../client/client.ts';
 import { formatCidr } from '../../base/net/cidr.ts';
 import { formatRange } from '../../base/net/range.ts';
+import { networkTitleOf } from '../../api/wording/network-title.ts';
 import { fillLook, FillTag } from '../fill.tsx';
 import { freeAmount, fullness, percent, UseBar } from '../parts.tsx';
 import { linkTo } from '../route.ts';
@@ -28,7 +29,6 @@ interface TreeProps {
 
 const DETAILS = [
   ['vrf', 'VRF'],
-  ['vlan', 'VLAN'],
   ['site', 'Site'],
   ['description', 'Description'],
 ] as const;
@@ -53,7 +53,7 @@ export function NetworkTree({ networks, around, hasGaps, onAdd, ...props }: Tree
             <span class="hidden">Select</span>
           </th>
           <th>Network</th>
-          <th class="medium">Name</th>
+          <th class="medium">CIDR</th>
           {details.map(([name, title]) => (
             <th key={name} class="wide">
               {title}
@@ -115,10 +115,10 @@ function Row({ network, details, closed, selection, onToggle, onCarve }: RowProp
           ) : (
             <span class="leaf" />
           )}
-          <span data-name={name}>
-            <a class="address" href={linkTo('networks', id)}>
-              {cidr}
-            </a>
+          <span class="text" data-name={name && cidr}>
+            <a href={linkTo('networks', id)}>{networkTitleOf(network)}</a>{' '}
+            {status !== 'active' && <small class="tag">{status}</small>}{' '}
+            <FillTag percent={stats?.utilization_percent} />
           </span>
           {isContainer && selection.canChange && (
             <button type="button" class="small" aria-label={`Carve from ${cidr}`} onClick={() => onCarve(network)}>
@@ -127,10 +127,7 @@ function Row({ network, details, closed, selection, onToggle, onCarve }: RowProp
           )}
         </span>
       </td>
-      <td class="text medium">
-        {name} {status !== 'active' && <small class="tag">{status}</small>}{' '}
-        <FillTag percent={stats?.utilization_percent} />
-      </td>
+      <td class="address medium">{cidr}</td>
       {details.map(([field]) => (
         <td key={field} class={`wide text of-${field}`}>
           {network[field]}
@@ -158,7 +155,6 @@ function GapRow({
   const { container, range, blocks } = gap;
   const cidrs = blocks.map(formatCidr);
   const text = cidrs.length === 1 ? cidrs.join() : formatRange(range);
-  const [start, end] = text.split('-');
   return (
     <tr class="gap">
       <td />
@@ -166,20 +162,11 @@ function GapRow({
         <span class="place">
           <Indent depth={(container.depth ?? 0) + 1} />
           <span class="leaf" />
-          <span data-name="Free">
-            <span class="address range">
-              {start}
-              {end !== undefined && (
-                <>
-                  -<span>{end}</span>
-                </>
-              )}
-            </span>
-          </span>
+          <span data-name={text}>Free</span>
         </span>
       </td>
       <td class="medium" colSpan={3 + details.length} title={cidrs.join('\n')}>
-        Free{cidrs.length > 1 && `: ${cidrs.slice(0, NAMED_BLOCKS).join(', ')}`}
+        <span class="address">{cidrs.slice(0, NAMED_BLOCKS).join(', ')}</span>
         {cidrs.length > NAMED_BLOCKS && `, and ${cidrs.length - NAMED_BLOCKS} more`}
       </td>
       <td class="number">

@@ -3,6 +3,7 @@ import { DAY_MS } from '../../base/time-units.ts';
 import { formatDay } from '../dates.ts';
 import { fillLook } from '../fill.tsx';
 import type { Loaded } from '../live.ts';
+import { NetworkLink } from '../networks/names.tsx';
 import { amount, counted, ErrorMessage, freeAmount, fullness, isPlenty, UseBar } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import type { FacetSelection } from './facets.tsx';
@@ -49,7 +50,7 @@ function FirstToFill({ networks: [first] }: SummaryForecast) {
   if (!first) return <p class="hint calm">No network is expected to fill up. A forecast needs two weeks of history.</p>;
   return (
     <p class="first-to-fill text" title={formatDay(first.full_on)}>
-      Fills up first: <a href={linkTo('networks', first.id, { tab: 'usage' })}>{first.name || first.cidr}</a>,{' '}
+      Fills up first: <NetworkLink id={first.id} cidr={first.cidr} name={first.name} tab="usage" />,{' '}
       <b>{whenFull(first.full_on)}</b>
     </p>
   );
@@ -71,10 +72,7 @@ export function FullestTable({ fullest }: Pick<Summary, 'fullest'>) {
         {fullest.map(({ id, name, stats }) => (
           <tr key={id} class={fillLook(stats.utilization_percent)}>
             <td class="named">
-              <a class="address" href={linkTo('networks', id)}>
-                {stats.cidr}
-              </a>{' '}
-              <small>{name}</small>
+              <NetworkLink id={id} cidr={stats.cidr} name={name} />
             </td>
             <td class="use">
               <UseBar stats={stats} />

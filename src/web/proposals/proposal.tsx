@@ -4,6 +4,7 @@ import type { Proposal } from '../../client/client.ts';
 import { type Fact, FactList } from '../facts.tsx';
 import { useLoaded } from '../live.ts';
 import { Menu } from '../menu.tsx';
+import { NetworkLink } from '../networks/names.tsx';
 import type { PageProps } from '../page.ts';
 import { CurlCommand, ErrorMessage, LocalTime, Pending } from '../parts.tsx';
 import { linkTo } from '../route.ts';
@@ -96,14 +97,7 @@ function Facts(proposal: Proposal) {
     ['Provider', provider],
     ['Account', account],
     ['Region', region],
-    [
-      'Network',
-      block && (
-        <a class="address" href={linkTo('networks', block)}>
-          {cidr ?? block}
-        </a>
-      ),
-    ],
+    ['Network', block && <NetworkLink id={block} cidr={cidr ?? block} />],
     ['Subnet', ended?.subnet],
     ['From drift', severity && <a href={linkTo('drift', undefined, { containing: cidr ?? '' })}>{severity}</a>],
     ['From the plan', plan],

@@ -1,6 +1,7 @@
 import type { ClusterStatus, Summary, SummaryForecast } from '../../client/client.ts';
 import { formatDay, formatDayOfYear } from '../dates.ts';
 import type { Loaded } from '../live.ts';
+import { NetworkLink } from '../networks/names.tsx';
 import { whenFull } from '../overview/fullest.tsx';
 import { Panel } from '../overview/panels.tsx';
 import { amount, ErrorMessage, percent } from '../parts.tsx';
@@ -20,10 +21,7 @@ export function FillingFirst({ value, error, fullest: [fullest] }: Loaded<Summar
         {soonest.map(({ id, cidr, name, full_on, growth_per_day }) => (
           <li key={id} title={`${name} grows by ${growth_per_day} addresses a day`}>
             <span>
-              <a class="address" href={linkTo('networks', id, { tab: 'usage' })}>
-                {cidr}
-              </a>{' '}
-              <small>{name}</small>
+              <NetworkLink id={id} cidr={cidr} name={name} tab="usage" />
             </span>
             <small class="wide day">{formatDay(full_on)}</small>
             <b>{whenFull(full_on)}</b>

@@ -3,12 +3,12 @@ import type { UseOfNetwork } from '../../client/client.ts';
 import { fillLook, FillTag } from '../fill.tsx';
 import { useLoaded } from '../live.ts';
 import { idsMatching } from '../networks/matching.ts';
+import { NetworkLink } from '../networks/names.tsx';
 import type { PageProps } from '../page.ts';
 import { amount, freeAmount, isPlenty, Pending, percent } from '../parts.tsx';
 import type { TableColumn } from '../table/column.ts';
 import { pageOf, type RowsRequest } from '../table/rows.ts';
 import { Table } from '../table/table.tsx';
-import { linkTo } from '../route.ts';
 import { NETWORK_FILTERS, splitFilters, TEXT_FILTER } from '../table/filter.ts';
 
 type Count = Exclude<keyof UseOfNetwork, `${string}_exact` | 'allocated_outside_ranges'>;
@@ -31,24 +31,14 @@ const COLUMNS: readonly TableColumn<UseOfNetwork>[] = [
     title: 'Network',
     canSort: true,
     value: ({ cidr }) => cidr,
-    cell: ({ network_id, cidr }) => (
-      <a class="address" href={linkTo('networks', network_id)}>
-        {cidr}
-      </a>
-    ),
-  },
-  {
-    name: 'name',
-    title: 'Name',
-    look: 'text',
-    canSort: true,
-    value: ({ name }) => name,
+    sortKey: 'name',
     cell: (row) => (
       <>
-        {row.name} <FillTag percent={utilizationOf(row)} />
+        <NetworkLink id={row.network_id} cidr={row.cidr} name={row.name} /> <FillTag percent={utilizationOf(row)} />
       </>
     ),
   },
+  { name: 'name', value: ({ name }) => name },
   { name: 'vrf', title: 'VRF', look: 'wide', canSort: true, value: ({ vrf }) => vrf },
   { name: 'tenant', title: 'Tenant', look: 'wide', canSort: true, value: ({ tenant }) => tenant },
   { name: 'total', value: ({ total, total_exact }) => total_exact ?? total },

@@ -1,5 +1,6 @@
 import type { Vm } from '../../client/client.ts';
 import { type Fact, FactList } from '../facts.tsx';
+import { NetworkLink } from '../networks/names.tsx';
 import { Panel } from '../overview/panels.tsx';
 import { LocalTime } from '../parts.tsx';
 import { linkTo } from '../route.ts';
@@ -36,12 +37,7 @@ function factsOf(address: Address): Fact[] {
         {end_ip === undefined ? `${ip}/${prefix_length}` : `${ip}-${end_ip}`}
       </a>,
     ],
-    [
-      'Network',
-      <a class="address" href={linkTo('networks', network_id)}>
-        {network}
-      </a>,
-    ],
+    ['Network', <NetworkLink id={network_id} cidr={network} />],
     ['VRF', vrf !== 'default' && vrf],
     ['Gateway', gateway === null ? 'none' : <span class="address">{gateway}</span>],
     ['DNS servers', dns_servers.length > 0 && <span class="address">{dns_servers.join(', ')}</span>],

@@ -1,5 +1,6 @@
 import type { ListedNetwork } from '../../../client/client.ts';
 import { Check, Dropdown, Field } from '../../parts.tsx';
+import { fullTitleOf } from '../../../api/wording/network-title.ts';
 import { type AddressDraft, isPlain, NEW_ADDRESS, type NicDraft } from './draft.ts';
 
 /** The API's limit on the number of networks of one NIC. */
@@ -123,11 +124,14 @@ interface NetworkProps extends Pick<NicProps, 'networks'> {
 
 function NetworkChoice({ name, address: { network, current }, networks, onChange }: NetworkProps) {
   const shared = { name, label: 'Network' };
-  if (current) return <Field {...shared} value={current.network} onInput={onChange} isReadOnly />;
+  if (current) {
+    const title = fullTitleOf(networks?.find(({ id }) => id === network) ?? { cidr: current.network });
+    return <Field {...shared} value={title} onInput={onChange} isReadOnly />;
+  }
   if (!networks)
     return <Field {...shared} value={network} onInput={onChange} placeholder="name, CIDR, or ID" isRequired />;
   const titles = networks.map(
-    (each) => [each.id, `${each.cidr} ${each.name}${each.vrf === 'default' ? '' : ` (VRF ${each.vrf})`}`] as const,
+    (each) => [each.id, `${fullTitleOf(each)}${each.vrf === 'default' ? '' : ` (VRF ${each.vrf})`}`] as const,
   );
   return (
     <Dropdown<string>
