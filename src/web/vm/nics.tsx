@@ -1,17 +1,18 @@
-import type { Vm } from '../../client/client.ts';
+import type { NetworkAllocation, Vm } from '../../client/client.ts';
+import { userLabelsOf } from '../../core/own-labels.ts';
 import { type Fact, FactList } from '../facts.tsx';
 import { NetworkLink } from '../networks/names.tsx';
 import { Panel } from '../overview/panels.tsx';
-import { LocalTime } from '../parts.tsx';
+import { LocalTime, formatLabels } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import { dnsNamesOf } from './dns-names.ts';
 
 type Address = Vm['nics'][number]['addresses'][number];
 
-/** The NICs of a VM, each with its addresses and what the guest needs to use them. */
-export function Nics({ vm }: { readonly vm: Vm }) {
+/** The NICs of a VM, each with its addresses and their labels, which only the VM's `allocations` have. */
+export function Nics({ vm, allocations }: { readonly vm: Vm; readonly allocations: readonly NetworkAllocation[] }) {
   return (
-    <Panel title="NICs" look="nics">
+    <Panel title="Addresses" look="nics">
       {vm.nics.map(({ name, mac, primary, addresses }) => (
         <div class="nic" key={addresses[0]?.allocation_id}>
           <h3>
@@ -20,7 +21,14 @@ export function Nics({ vm }: { readonly vm: Vm }) {
             {primary && <small class="pill allocated">Default route</small>}
           </h3>
           {addresses.map((address) => (
-            <FactList key={address.allocation_id} facts={factsOf(address)} look="across" />
+            <FactList
+              key={address.allocation_id}
+              facts={factsOf(
+                address,
+                allocations.find(({ id }) => id === address.allocation_id),
+              )}
+              look="across"
+            />
           ))}
         </div>
       ))}
@@ -28,7 +36,7 @@ export function Nics({ vm }: { readonly vm: Vm }) {
   );
 }
 
-function factsOf(address: Address): Fact[] {
+function factsOf(address: Address, allocation: NetworkAllocation | undefined): Fact[] {
   const { allocation_id, ip, end_ip, prefix_length, network, network_id, vrf, gateway, dns_servers = [] } = address;
   return [
     [
@@ -38,6 +46,8 @@ function factsOf(address: Address): Fact[] {
       </a>,
     ],
     ['Network', <NetworkLink id={network_id} cidr={network} />],
+    ['Labels', formatLabels(userLabelsOf(allocation))],
+    ['Tags', allocation?.tags.join(', ')],
     ['VRF', vrf !== 'default' && vrf],
     ['Gateway', gateway === null ? 'none' : <span class="address">{gateway}</span>],
     ['DNS servers', dns_servers.length > 0 && <span class="address">{dns_servers.join(', ')}</span>],

@@ -21,7 +21,10 @@ import { MoveVm } from './move.tsx';
 import { DnsNames, Nics } from './nics.tsx';
 import { vmPath } from './path.ts';
 import { RestoreVm } from './restore.tsx';
-import { Why } from './why.tsx';
+import { Why, useChain } from './why.tsx';
+
+/** The maximum number of addresses whose labels are loaded. */
+const MAX_LABELED = 200;
 
 /** One VM: its NICs, its DNS names, the configuration of its guest, and which addresses it had. */
 export function VmPage({ client, live, route, can, id }: PageProps & { readonly id: string }) {
@@ -32,10 +35,18 @@ export function VmPage({ client, live, route, can, id }: PageProps & { readonly 
     [id, vrf],
     ({ type }) => /^(?:ip_|network|renumbering)/.test(type),
   );
+  const { value: allocations, error: labelError } = useLoaded(
+    live,
+    () => client.allocations.page({ vm_id: id, vrf }, { limit: MAX_LABELED }),
+    [id, vrf],
+    ({ type }) => type.startsWith('ip_'),
+  );
+  const chain = useChain({ client, live, id, vrf });
   const [form, setForm] = useState<'edit' | 'move' | 'release' | 'restore'>();
   const dialog = { client, vrf, onClose: () => setForm(undefined) };
   if (vm === undefined) return <Pending error={error} />;
-  const why = <Why client={client} live={live} id={id} vrf={vrf} />;
+  const why = <Why {...chain} />;
+  const isBroken = typeof chain.value?.broken === 'string';
   const history = can('audit') && <Timeline client={client} live={live} of={{ vm_id: id }} title="History" />;
   return (
     <div class="inventory">
@@ -63,32 +74,33 @@ export function VmPage({ client, live, route, can, id }: PageProps & { readonly 
           </button>
         )}
       </div>
-      <ErrorMessage error={error} />
+      <ErrorMessage error={error ?? labelError} />
       <VrfChoice id={id} vm={vm} vrf={vrf} />
       {vm ? (
         <>
-          <div class="key-facts">
-            <FactList
-              look="across"
-              facts={[
-                [
-                  'Hypervisor',
-                  vm.host === null ? 'not reported' : <HostLink host={vm.host} target={vm.migrating_to} />,
-                ],
-                ['Description', vm.description],
-                ['ID', <span class="address">{vm.vm_id}</span>],
-                ['Linked to', vm.linked_uuid && <span class="address">{vm.linked_uuid}</span>],
-              ]}
-            />
-          </div>
           <div class="vm">
             <div>
-              {why}
-              <Nics vm={vm} />
+              {isBroken && why}
+              <Nics vm={vm} allocations={allocations?.rows ?? []} />
               <DnsNames vm={vm} />
+              {!isBroken && why}
               {history}
             </div>
-            <GuestConfigView route={route} vm={vm} vrf={vrf} />
+            <div>
+              <FactList
+                look="panel vm-facts"
+                facts={[
+                  [
+                    'Hypervisor',
+                    vm.host === null ? 'not reported' : <HostLink host={vm.host} target={vm.migrating_to} />,
+                  ],
+                  ['Description', vm.description],
+                  ['ID', <span class="address">{vm.vm_id}</span>],
+                  ['Linked to', vm.linked_uuid && <span class="address">{vm.linked_uuid}</span>],
+                ]}
+              />
+              <GuestConfigView route={route} vm={vm} vrf={vrf} />
+            </div>
           </div>
           {form === 'edit' && <VmDialog {...dialog} vm={vm} canUpdate={can('operate')} />}
           {form === 'move' && <MoveVm {...dialog} vm={vm} />}

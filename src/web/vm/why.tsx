@@ -9,7 +9,7 @@ import {
 } from '../../api/wording/chain-words.ts';
 import type { Chain } from '../../api/schemas/why.ts';
 import { shellWord } from '../../base/shell-quote.ts';
-import { useLoaded } from '../live.ts';
+import { useLoaded, type Loaded } from '../live.ts';
 import { Panel } from '../overview/panels.tsx';
 import type { PageProps } from '../page.ts';
 import { counted, ErrorMessage, LocalTime } from '../parts.tsx';
@@ -22,10 +22,10 @@ interface WhyProps extends Pick<PageProps, 'client' | 'live'> {
   readonly vrf: string | undefined;
 }
 
-/** Shows the chain of checks from a VM's allocation to its DHCP lease. Only the failed checks are expanded. */
-export function Why({ client, live, id, vrf }: WhyProps) {
+/** Loads the diagnosis of a VM, and keeps it current. */
+export function useChain({ client, live, id, vrf }: WhyProps): Loaded<Chain> {
   const [round, setRound] = useState(0);
-  const { value: chain, error } = useLoaded(
+  const loaded = useLoaded(
     live,
     () => client.vms.why(id, { vrf }),
     [id, vrf, round],
@@ -34,7 +34,12 @@ export function Why({ client, live, id, vrf }: WhyProps) {
   useEffect(() => {
     const timer = setTimeout(() => setRound((last) => last + 1), POLL_MS);
     return () => clearTimeout(timer);
-  }, [chain, error]);
+  }, [loaded]);
+  return loaded;
+}
+
+/** Shows the chain of checks from a VM's allocation to its DHCP lease. Only the failed checks are expanded. */
+export function Why({ value: chain, error }: Loaded<Chain>) {
   return (
     <Panel title="Diagnosis" look="why">
       <ErrorMessage error={error} />

@@ -1,4 +1,4 @@
-import type { Vm } from '../../../client/client.ts';
+import type { ListedNetwork, Vm } from '../../../client/client.ts';
 
 type Nic = Vm['nics'][number];
 type Address = Nic['addresses'][number];
@@ -95,6 +95,36 @@ export function newNic(others: readonly { readonly name: string }[]): NicDraft {
   let number = 0;
   while (names.has(`eth${number}`)) number++;
   return { name: `eth${number}`, mac: '', isPrimary: false, addresses: [NEW_ADDRESS] };
+}
+
+/**
+ * Chooses the network of a row. The first row of a new NIC brings the other network of its VLAN along, so that the NIC gets both IPv4 and
+ * IPv6, unless the user has filled in further rows.
+ */
+export function withNetwork(
+  nic: NicDraft,
+  row: AddressDraft,
+  network: string,
+  networks: readonly ListedNetwork[],
+): NicDraft {
+  const [first, ...others] = nic.addresses;
+  const chosen = { ...row, network };
+  const suggested = twinOf(row.network, networks);
+  if (nic.current || row !== first || others.some((each) => each.network !== suggested || each.ip !== ''))
+    return { ...nic, addresses: nic.addresses.map((each) => (each === row ? chosen : each)) };
+  const twin = twinOf(network, networks);
+  return { ...nic, addresses: twin === undefined ? [chosen] : [chosen, { ...NEW_ADDRESS, network: twin }] };
+}
+
+/** The ID of the only network of the other address family in the same VLAN. Other sites and VRFs may reuse a VLAN's number. */
+function twinOf(id: string, networks: readonly ListedNetwork[]): string | undefined {
+  const own = networks.find((each) => each.id === id);
+  if (own?.vlan === undefined) return undefined;
+  const twins = networks.filter(
+    ({ vlan, vrf, site, cidr }) =>
+      vlan === own.vlan && vrf === own.vrf && site === own.site && cidr.includes(':') !== own.cidr.includes(':'),
+  );
+  return twins.length === 1 ? twins[0]?.id : undefined;
 }
 
 /** The existing addresses in a draft. */

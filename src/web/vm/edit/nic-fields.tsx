@@ -1,7 +1,7 @@
 import type { ListedNetwork } from '../../../client/client.ts';
 import { Check, Dropdown, Field } from '../../parts.tsx';
 import { fullTitleOf } from '../../../api/wording/network-title.ts';
-import { type AddressDraft, isPlain, NEW_ADDRESS, type NicDraft } from './draft.ts';
+import { type AddressDraft, isPlain, NEW_ADDRESS, type NicDraft, withNetwork } from './draft.ts';
 
 /** The API's limit on the number of networks of one NIC. */
 const MAX_NETWORKS = 4;
@@ -52,7 +52,7 @@ export function NicFields({ nic, position, networks, canDeclare, isOnly, onChang
               name={`${field}.networks`}
               address={address}
               networks={networks}
-              onChange={(network) => change(address, { ...address, network })}
+              onChange={(network) => onChange(withNetwork(nic, address, network, networks ?? []))}
             />
             <Field
               name={`${field}.ips`}
