@@ -16,6 +16,7 @@ describe("the diagnosis on a VM's page", () => {
     await shows('First broken link: Host.');
     await shows('Did you mean hv1?');
     assert.deepEqual(await page.locator('.why .tag:visible').allTextContents(), ['broken']);
+    assert.equal(await page.locator('.vm h2').first().innerText(), 'Diagnosis');
 
     await client.vms.set('vm1', { host: 'hv1', force: true, nics });
     await shows('No problem found.');
