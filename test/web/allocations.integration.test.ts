@@ -191,7 +191,10 @@ describe('the allocations in the console', () => {
     await visit('#/allocations');
     await openAllocation(ip);
     await page.getByRole('heading', { name: `${ip} scanner` }).waitFor();
-    assert.equal(await page.getByRole('button', { name: /^(?:Edit|Change address|Release)$/ }).count(), 0);
+    assert.equal(
+      await page.getByRole('button', { name: /^(?:Edit|Change address|Release)$/, includeHidden: true }).count(),
+      0,
+    );
   });
 
   it('the console filters allocations by hypervisor, with and without a search', async () => {

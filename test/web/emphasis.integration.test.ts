@@ -27,11 +27,11 @@ describe('what the console shows first', () => {
     t.after(() => client.vms.delete('filler')); // other tests count the full networks of this site
     const { page, problems } = await open('#/networks?text=brim');
     const { row, visit, heading } = tablePage(page);
-    assert.match(await row('brim-full').innerText(), /182\s+fra2\s+the last rack/);
+    assert.match(await row('brim-full').innerText(), /\(VLAN 182\).*fra2\s+the last rack/s);
     for (const [hash, loaded] of [
       ['#/networks?text=brim', '.tree'],
       ['#/networks?text=brim&view=table', '.list tbody'],
-      ['#/reports/utilization?text=brim', 'th:has-text("Tenant")'],
+      ['#/reports/utilization?text=brim', 'th:has-text("Used")'],
     ] as const) {
       await visit(hash);
       await page.locator(loaded).waitFor();
@@ -41,7 +41,7 @@ describe('what the console shows first', () => {
     }
     await assertAccessible(page);
     await visit(`#/networks/${network}`);
-    await heading('brim-full Full').waitFor();
+    await heading('brim-full (VLAN 182) 10.182.0.0/29 Full').waitFor();
     assert.deepEqual(problems, []);
   });
 
@@ -78,9 +78,9 @@ describe('what the console shows first', () => {
         });
     assert.deepEqual([await linesIn('default'), await linesIn('aws:123456789012')], [1, 1]);
     await page.setViewportSize({ width: 360, height: 768 });
-    await page.getByRole('cell', { name: '10.20.1.0/24 database', exact: true }).waitFor();
+    await page.getByRole('cell', { name: 'database 10.20.1.0/24', exact: true }).waitFor();
     await visit('#/networks');
-    await page.locator('.tree').getByRole('cell', { name: '10.20.1.0/24 database', exact: true }).waitFor();
+    await page.locator('.tree').getByRole('cell', { name: 'database 10.20.1.0/24', exact: true }).waitFor();
   });
 
   it("no content is cut off on the console's overview, report, and audit pages, on wide or narrow screens", async () => {

@@ -72,7 +72,7 @@ describe('the forms for networks', () => {
     const { press, shows } = networkPage(page);
     await shows('blocked: it gives no new addresses');
     await press('Make active');
-    await page.getByRole('button', { name: 'Drain' }).waitFor();
+    await page.getByRole('button', { name: 'Drain', includeHidden: true }).waitFor({ state: 'attached' });
   });
 
   it('if one of several selected networks cannot be deleted, the console names that network, and lets the user retry', async () => {

@@ -10,7 +10,7 @@ describe('the page of networks', () => {
     await client.networks.add({ cidr: '10.62.0.0/16', kind: 'container', name: 'tree' });
     await client.networks.add({ cidr: '10.62.0.0/24', name: 'taken' });
     const { page, problems } = await open('#/networks?text=10.62.');
-    const { form, press, act, link, shows, select, block, hideUsedBlocks } = networksPage(page);
+    const { form, press, act, shows, select, block, hideUsedBlocks } = networksPage(page);
     await press('Carve from 10.62.0.0/16');
     await block('10.62.0.0/24 used: 10.62.0.0/24 (taken)').waitFor();
     await hideUsedBlocks();
@@ -39,7 +39,7 @@ describe('the page of networks', () => {
     await page.getByRole('row', { name: '10.62.2.128/25' }).getByText('deprecated').waitFor();
     await press('Delete');
     await form.send('Delete');
-    await link('10.62.2.0/25').waitFor({ state: 'detached' });
+    await page.getByRole('row', { name: '10.62.2.0/25' }).waitFor({ state: 'detached' });
     assert.deepEqual(problems, []);
   });
 
@@ -53,10 +53,10 @@ describe('the page of networks', () => {
     for (const cidr of ['10.0.0.128/25', '10.0.1.0/25', '10.0.4.0/24']) await add(cidr);
     const { page, problems } = await open(`#/networks/${id}`);
     const { form, press, row, outline } = networksPage(page);
-    await row('10.0.2.0/23, 10.0.1.128/25').waitFor();
-    const nested = ['10.0.4.0/22', '10.0.4.0/24', '10.0.5.0-10.0.7.255 free'];
+    await row('10.0.1.128/25, 10.0.2.0/23').waitFor();
+    const nested = ['10.0.4.0/22', '10.0.4.0/24', '10.0.5.0/24, 10.0.6.0/23 free'];
     assert.deepEqual(await outline(), [
-      ...['10.0.0.0/20', '10.0.0.0/25 free', '10.0.0.128/25', '10.0.1.0/25', '10.0.1.128-10.0.3.255 free'],
+      ...['10.0.0.0/20', '10.0.0.0/25 free', '10.0.0.128/25', '10.0.1.0/25', '10.0.1.128/25, 10.0.2.0/23 free'],
       ...[...nested, '10.0.8.0/21 free'],
     ]);
     await assertAccessible(page);
@@ -86,6 +86,9 @@ describe('the page of networks', () => {
     assert.equal(await rows.count(), 100);
     await press('More');
     await row('172.20.191.0/24').waitFor();
+    assert.equal(await row('172.20.192.0/18').count(), 0);
+    await press('Show free space');
+    await row('172.20.192.0/18').waitFor();
     assert.deepEqual((await outline()).slice(-3), ['172.20.191.0/24', '172.20.192.0/18 free', '172.21.0.0/24']);
     await press('Back');
     await pressIn('172.20.0.0/16', 'In 172.20.0.0/16');
@@ -108,8 +111,8 @@ describe('the page of networks', () => {
     await link('10.63.1.0/24').waitFor({ state: 'detached' });
     await toggleFilters();
     await toggleColumn('Region');
-    await sortBy('Name', 'ascending');
-    await sortBy('Name', 'descending');
+    await sortBy('Network', 'ascending');
+    await sortBy('Network', 'descending');
     await page.reload();
     await row('eu-west-1').first().getByText('listed-2').waitFor();
     assert.equal(await row('eu-west-1').count(), 2);

@@ -11,10 +11,10 @@ import { consoleSite, SAMPLE_TIME, sampleSite } from './site.ts';
 describe('a newcomer who does not begin on the overview', () => {
   it("the console's network lists and its search link to the forecast of which network fills up first", async () => {
     const { page, problems } = await (await sampleSite()).open('#/networks');
-    const { link, visit, filling } = overviewPage(page);
+    const { press, visit, filling } = overviewPage(page);
     for (const hash of ['#/networks', '#/reports/utilization']) {
       await visit(hash);
-      await link('Which fills up first?').click();
+      await press('Which fills up first?');
       await filling.first().waitFor();
     }
     await palette(page).search('full');

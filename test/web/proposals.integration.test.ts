@@ -41,7 +41,7 @@ describe('a proposal', () => {
     await drift.card(SUBNET).getByRole('link', { name: /^prop/ }).click();
     const own = proposalsPage(alice);
     await own.becomes('pending');
-    assert.deepEqual(await own.actions.allInnerTexts(), ['Comment', 'Withdraw', 'Reject']);
+    assert.deepEqual(await own.actions.allTextContents(), ['Withdraw', 'Reject', 'Comment']);
 
     const bob = driftPage(await signIn('bob'));
     await bob.visit('#/drift');

@@ -50,10 +50,10 @@ describe('a newcomer on the overview', () => {
     await timeline().getByText('web-4').waitFor();
   });
 
-  it("a user can reserve a range from the console's overview without selecting its network", async () => {
-    const { page, problems } = await (await sampleSite()).open('');
-    const { form, link, reservation, shows } = networkPage(page);
-    await link('Reserve a range').click();
+  it("a user can reserve a range from the console's list of networks without selecting its network", async () => {
+    const { page, problems } = await (await sampleSite()).open('#/networks');
+    const { form, press, reservation, shows } = networkPage(page);
+    await press('Reserve a range');
     await form.submit('Reserve', { Addresses: '10.30.1.200 - 10.30.1.210', Reason: 'printers' });
     await reservation('10.30.1.200-10.30.1.210').getByText('printers').waitFor();
     await shows('You have reserved these 11 addresses: 10.30.1.200-10.30.1.210.');

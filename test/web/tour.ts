@@ -53,6 +53,6 @@ export async function tourOf(client: Client): Promise<Readonly<Record<string, re
     audit: ['#/audit?resource=net_loadbalancers', 'tbody'],
     access: ['#/access', '.list .empty'],
     roles: ['#/access/roles', '.roles'],
-    api: ['#/api', 'main details'],
+    api: ['#/api', 'main details:not(.command)'],
   };
 }

@@ -38,7 +38,6 @@ function field(name: keyof ListedNetwork, title: string): TableColumn<Row> {
 export const NETWORK_LIST_COLUMNS: readonly TableColumn<Row>[] = [
   {
     ...field('cidr', 'CIDR'),
-    look: '',
     cell: ({ id, cidr }) => (
       <a class="address" href={linkTo('networks', id)}>
         {cidr}
@@ -49,10 +48,10 @@ export const NETWORK_LIST_COLUMNS: readonly TableColumn<Row>[] = [
     ...field('name', 'Network'),
     look: 'text',
     cell: (network) => (
-      <>
+      <span data-name={network.name && network.cidr}>
         <a href={linkTo('networks', network.id)}>{networkTitleOf(network)}</a>{' '}
         <FillTag percent={network.stats?.utilization_percent} />
-      </>
+      </span>
     ),
   },
   field('vrf', 'VRF'),

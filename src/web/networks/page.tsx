@@ -6,6 +6,7 @@
 
 import type { MenuAction } from '../menu.tsx';
 import { Reserve } from '../network/range-forms.tsx';
+import { FORECAST_ACTION } from '../overview/forecast-action.ts';
 import type { PageProps } from '../page.ts';
 import { linkTo } from '../route.ts';
 import { ExportMenu } from '../table/export.tsx';
@@ -36,6 +37,7 @@ export function NetworksPage(props: PageProps) {
       visit('networks', undefined, { view: isTable ? '' : 'table', ...filters }),
     ],
     !isTable && [hasGaps ? 'Hide free space' : 'Show free space', set({ free: hasGaps ? '' : '1' })],
+    FORECAST_ACTION,
     selection.canChange && ['Reserve a range', set({ reserve: '1' })],
     selection.canChange && ['Import a file', visit('import')],
     props.can('admin') && ['Add a provider', visit('discovery', undefined, { add: '1' })],

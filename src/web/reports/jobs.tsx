@@ -27,6 +27,7 @@ const COLUMNS: readonly TableColumn<Job>[] = [
   {
     name: 'next_run',
     title: 'Next run',
+    isNeededFor: ({ next_run }) => next_run !== null,
     look: 'medium',
     value: ({ next_run }) => next_run,
     cell: ({ next_run }) => next_run !== null && <LocalTime at={next_run} />,

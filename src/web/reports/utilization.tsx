@@ -4,6 +4,7 @@ import { fillLook, FillTag } from '../fill.tsx';
 import { useLoaded } from '../live.ts';
 import { idsMatching } from '../networks/matching.ts';
 import { NetworkLink } from '../networks/names.tsx';
+import { FORECAST_ACTION } from '../overview/forecast-action.ts';
 import type { PageProps } from '../page.ts';
 import { amount, freeAmount, isPlenty, Pending, percent } from '../parts.tsx';
 import type { TableColumn } from '../table/column.ts';
@@ -83,6 +84,7 @@ export function Utilization({ client, route }: PageProps) {
       keyOf={({ network_id }) => network_id}
       lookOf={(row) => fillLook(utilizationOf(row))}
       path="/api/v1/report"
+      menu={[FORECAST_ACTION]}
       empty="There is no network yet."
     />
   );

@@ -27,7 +27,6 @@ export function Nics({ vm, allocations }: { readonly vm: Vm; readonly allocation
                 address,
                 allocations.find(({ id }) => id === address.allocation_id),
               )}
-              look="across"
             />
           ))}
         </div>

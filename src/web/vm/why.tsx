@@ -61,12 +61,12 @@ function Links({ chain }: { readonly chain: Chain }) {
         <details>
           <summary>{counted(others.length, broken === null ? 'check' : 'other check')}</summary>
           <Rows links={others} />
+          {broken === null && isGuestRunning(chain) && (
+            <p class="hint">
+              {IN_ORDER}. {nextStepOf(shellWord(chain.vm_id))}
+            </p>
+          )}
         </details>
-      )}
-      {broken === null && isGuestRunning(chain) && (
-        <p class="hint">
-          {IN_ORDER}. {nextStepOf(shellWord(chain.vm_id))}
-        </p>
       )}
       {refused && !links.some(({ remedy }) => remedy === refused.text) && (
         <p class="why-refusal">
