@@ -1,6 +1,6 @@
-import { FindingsTab } from '../health/findings.tsx';
-import { Integrity } from '../health/integrity.tsx';
-import { RecommendationsTab } from '../health/recommendations.tsx';
+import { FindingsTab } from '../checks/findings.tsx';
+import { Integrity } from '../checks/integrity.tsx';
+import { RecommendationsTab } from '../checks/recommendations.tsx';
 import type { PageProps } from '../page.ts';
 import { type Tab, Tabs } from '../tabs.tsx';
 import { JobsTab } from './jobs.tsx';
