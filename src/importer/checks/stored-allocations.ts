@@ -51,12 +51,12 @@ export class StoredAllocations {
   }
 }
 
-/** In JSON, a row may also have DotMac's names `ip_address` and `mac_address`. */
+/** In JSON, a row may also have DotMac's names `ip_address`, `mac_address`, and `assigned_to`. */
 export function identityOfRow(row: Readonly<Record<string, unknown>>): Identity {
   const [ip, mac, vm_id, hostname] = [
     row.ip ?? row.ip_address,
     row.mac ?? row.mac_address,
-    row.vm_id,
+    row.vm_id ?? row.assigned_to,
     row.hostname,
   ].map((value) => (typeof value === 'string' && value !== '' ? value.toLowerCase() : undefined));
   return {

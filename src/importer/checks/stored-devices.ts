@@ -5,6 +5,7 @@ import { isSameHostOrShortName } from '../../base/net/host-name.ts';
 import { DEFAULT_VRF } from '../../base/net/vrf.ts';
 import { shellWord } from '../../base/shell-quote.ts';
 import { userLabelsOf } from '../../core/own-labels.ts';
+import { isSameVm } from '../../core/pool/owner/normalize.ts';
 import type { NetworkAllocation } from '../../client/client.ts';
 import type { FileRows, NetworkOfImport } from '../rows/file-rows.ts';
 import type { ImportClient } from '../requests/import-run.ts';
@@ -40,20 +41,20 @@ export async function compareWithStored(rows: FileRows, client: ImportClient, ne
     rows.changed.push({ list: 'allocations', line: allocations.lineOf(index), reason });
   function* matches() {
     for (const index of allocations.indexes()) {
-      const row = allocations.at(index);
-      if (!isObject(row)) continue;
+      const sent = allocations.at(index);
+      if (!isObject(sent)) continue;
+      const row = asServiceReads(sent);
       const identity = identityOfRow(row);
       let around: readonly NetworkOfImport[] | undefined;
       const isIn = (test: (network: NetworkOfImport) => boolean) =>
         (around ??= networksOf(row, identity.ip)).some(test);
       const isOfVrfAndFamily = (other: NetworkAllocation) =>
         isIn(({ vrf, cidr }) => vrf === other.vrf && cidr.family === (other.ip.includes(':') ? 6 : 4));
-      const own = stored
-        .with(identity.ip === undefined ? 'vm_id' : 'ip', identity)
-        .find(
-          ({ network_id, nic }) =>
-            (identity.ip !== undefined || nic === (row.nic ?? '')) && isIn(({ id }) => id === network_id),
-        );
+      const own = (
+        identity.ip === undefined
+          ? stored.with('vm_id', identity).filter((other) => isOfSameNic(row, other))
+          : stored.with('ip', identity)
+      ).find(({ network_id }) => isIn(({ id }) => id === network_id));
       yield { index, row, identity, own, isOfVrfAndFamily };
     }
   }
@@ -71,13 +72,24 @@ export async function compareWithStored(rows: FileRows, client: ImportClient, ne
   }
   for (const line of adding) rows.existing.delete(line);
   for (const { index, row, identity, own, isOfVrfAndFamily } of matches()) {
-    for (const { subject, former } of formerOf(row, identity, own, stored)) {
+    for (const { subject, former, isNamesake } of formerOf(row, identity, own, stored)) {
       if (known.has(former) || !isOfVrfAndFamily(former)) continue;
       known.add(former);
       const command = `ippool release ${former.ip}${former.vrf === DEFAULT_VRF ? '' : ` --vrf ${shellWord(former.vrf)}`}`;
-      note(index, `${subject} also keeps the address ${former.ip}. If that is no longer in use, run ${command}`);
+      const advice = isNamesake ? '' : `. If that is no longer in use, run ${command}`;
+      note(index, `${subject} also keeps the address ${former.ip}${advice}`);
     }
   }
+}
+
+/** In JSON, `assigned_to` may name the VM, and tags that are an object are labels. */
+function asServiceReads(row: Row): Row {
+  const labels = isObject(row.tags) && { labels: row.labels ?? row.tags, tags: undefined };
+  return { ...row, vm_id: row.vm_id ?? row.assigned_to, ...labels };
+}
+
+function isOfSameNic(row: Row, { vm_id, nic }: NetworkAllocation): boolean {
+  return vm_id !== null && isSameVm(vm_id, String(row.vm_id)) && nic === (row.nic ?? '');
 }
 
 /** Says what a row takes from the allocation that it updates. */
@@ -85,9 +97,10 @@ function* replacementsOf(row: Row, stored: NetworkAllocation): Generator<string>
   const { ip, vm_id, hostname } = stored;
   const before: Row = { ...stored, labels: userLabelsOf(stored) };
   const lost = Object.entries(NOUNS).flatMap(([field, noun]) => {
-    if (row[field] === undefined) return [];
     const keyOf = (text: string) => (DNS_FIELD.test(field) ? text.toLowerCase().replace(/\.$/, '') : text);
     const kept = new Set(textsOf(row[field]).map(keyOf));
+    // An empty value leaves its field alone, except that an empty list removes the tags.
+    if (kept.size === 0 && !(field === 'tags' && Array.isArray(row.tags))) return [];
     const gone = textsOf(before[field]).filter((text) => !kept.has(keyOf(text)));
     return gone.map((text) => ({ field, text: `the ${noun} ${quotedExcerpt(text)}` }));
   });
@@ -96,7 +109,7 @@ function* replacementsOf(row: Row, stored: NetworkAllocation): Generator<string>
   const device = name === '' ? ip : `${ip} (${name})`;
   if (lost.length > 0)
     yield `it replaces ${new Intl.ListFormat('en').format(lost.map(({ text }) => text))} of ${device}`;
-  const claimant = vm_id === null && name !== '' && row.hostname === undefined ? row.vm_id : undefined;
+  const claimant = vm_id === null && name !== '' && !row.hostname ? row.vm_id : undefined;
   if (typeof claimant === 'string' && !isSameHostOrShortName(claimant, name))
     yield `it gives ${device} to the VM ${claimant}`;
 }
@@ -114,12 +127,15 @@ function* formerOf(row: Row, identity: Identity, own: NetworkAllocation | undefi
   const { ip, mac, hostname } = identity;
   for (const former of stored.with('mac', identity)) yield { subject: `its MAC ${mac}`, former };
   if (ip === undefined) return;
-  const isSameNic = (other: NetworkAllocation) => other.nic === (row.nic ?? '') && (!mac || !other.mac);
   for (const former of own?.vm_id ? [] : stored.with('vm_id', identity))
-    if (former.vm_id === row.vm_id && isSameNic(former)) yield { subject: `the VM ${String(row.vm_id)}`, former };
+    if (isOfSameNic(row, former) && (!mac || !former.mac)) yield { subject: `the VM ${String(row.vm_id)}`, former };
   const namesakes = stored.with('hostname', identity);
   if (namesakes.length > MAX_NAMESAKES || (own && identityOfRow(own).hostname === hostname)) return;
-  for (const former of namesakes)
-    if (former.vm_id === null && isSameHostOrShortName(former.hostname, String(row.hostname)))
-      yield { subject: quotedExcerpt(former.hostname), former };
+  for (const former of namesakes) {
+    if (!isSameHostOrShortName(former.hostname, String(row.hostname))) continue;
+    const subject = quotedExcerpt(former.hostname);
+    if (former.vm_id === null) yield { subject, former };
+    // A name alone is no reason to release the address of a VM, which may be running.
+    else if (!row.vm_id) yield { subject: `${subject} (the VM ${former.vm_id})`, former, isNamesake: true };
+  }
 }

@@ -61,6 +61,40 @@ describe('ippool import into a site with devices', () => {
     assert.doesNotMatch(await site.import(`vm_id,network,mac\nnas,fd00:6::/64,${macOf(1)}`), /release/);
   });
 
+  it('import names the address of a VM that has the name of a row, without advising its release', async (t) => {
+    const site = await startSite(t);
+    await site.import('vm_id,hostname,ip\n101,wiki,10.6.0.11');
+    assert.match(
+      await site.import('Hostname,IP\nwiki,10.6.0.20'),
+      /"wiki" \(the VM 101\) also keeps the address 10.6.0.11\n/,
+    );
+  });
+
+  it('import names exactly the values that a row of JSON replaces', async (t) => {
+    const site = await startSite(t);
+    const [ip, vm_id, network] = ['10.6.0.11', 'wiki', 'default'];
+    const notes = { hostname: 'old1', labels: { old2: 'a' }, tags: ['old3'], aliases: ['old4'], description: 'old5' };
+    for (const row of [
+      { ip, vm_id, hostname: '', labels: {}, tags: [], aliases: [], description: '' },
+      { ip, vm_id, hostname: null, labels: null, tags: null, aliases: null, description: null },
+      { ip, vm_id, tags: { rack: 'b' } },
+      { network, vm_id, hostname: 'docs' },
+      { network, assigned_to: vm_id, hostname: 'docs' },
+    ]) {
+      await site.import(
+        JSON.stringify([
+          { ip: '10.6.0.10', vm_id: 'WIKI' },
+          { ip, vm_id, ...notes },
+        ]),
+      );
+      const output = await site.import(JSON.stringify([row]));
+      const { stdout: stored } = await site.run('list', '--json');
+      for (const value of ['old1', 'old2', 'old3', 'old4', 'old5'])
+        assert.notEqual(output.includes(value), stored.includes(value), `${value} after ${JSON.stringify(row)}`);
+      await site.clear();
+    }
+  });
+
   it('the dry run of a random sheet counts what then changes, and the output names all that a random site loses', async (t) => {
     const site = await startSite(t);
     await site.client.networks.add({ cidr: 'fd00:6::/64' });
