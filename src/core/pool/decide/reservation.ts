@@ -51,19 +51,23 @@ export function decideReserve(network: Network, id: string, spec: ReservationSpe
   for (const other of network.reservationIndex.overlapping({ first, last })) {
     if (other.kind === 'host' || (other.kind === 'hold' && surrounds(other))) continue;
     if (other.kind === 'hold' && other.owner && owner && isSameVm(other.owner.vm_id, owner.vm_id)) continue;
-    const remedy =
-      isForNobody(other) && isForNobody({ kind, owner })
-        ? ': to widen that reservation, delete it and reserve the whole range. Its allocations stay'
-        : '';
+    const advice =
+      other.first <= first && last <= other.last
+        ? ', which already keeps VMs out of the whole range'
+        : ': to widen that reservation, delete it and reserve the whole range. Its allocations stay';
+    const remedy = isForNobody(other) && isForNobody({ kind, owner }) ? advice : '';
     throw overlapError(text, other, remedy);
   }
   for (const allocation of network.allocations(first)) {
     if (allocation.offset > last || surrounds({ first: allocation.offset, last: allocation.last })) break;
     if (isReservedFor({ kind, owner }, allocation)) continue;
     const ip = formatAddress(cidr.family, network.origin + allocation.offset);
+    const remedy = isForNobody({ kind, owner })
+      ? 'reserve a wider range, which keeps the allocation, or release it first'
+      : 'release it first';
     throw new PoolError(
       'address_taken',
-      `${ip} is allocated to ${allocation.vm_id || 'an owner without a VM'}: release it first`,
+      `${ip} is allocated to ${allocation.vm_id || 'an owner without a VM'}: ${remedy}`,
       {
         field: 'range',
         ip,
