@@ -1,6 +1,7 @@
 import { ApiError, type NetworkAllocation, Unreachable } from '../../client/client.ts';
 import type { Warn } from '../../base/input/decode.ts';
 import { isObject } from '../../base/input/json.ts';
+import type { Mention } from '../formats/mentions.ts';
 import { addressIn } from '../formats/spelling.ts';
 import { formatAddress } from '../../base/net/address.ts';
 import { type Cidr, firstHost, formatCidr, lastHost } from '../../base/net/cidr.ts';
@@ -32,14 +33,17 @@ const ROUTER_NAME = /router|gateway|firewall|sense|(?<![a-z])(?:fw|gw|rtr)(?![a-
  * in that network. A gateway cannot be allocated, so it goes into `vmGateways` if setting it would refuse a row.
  */
 export function gatewayFinder(rows: FileRows): (cidr: Cidr, line: number) => string | undefined {
-  const mentioned = rows.mentions.filter(({ isGateway }) => isGateway).map(({ range }) => range);
-  const named = [...mentioned, ...[...rows.gateways].flatMap((ip) => parseRange(ip) ?? [])];
+  const mentioned = (label: Mention['gateway']) =>
+    rows.mentions.filter(({ gateway }) => gateway === label).map(({ range }) => range);
+  const named = [...mentioned('plain'), ...[...rows.gateways].flatMap((ip) => parseRange(ip) ?? [])];
+  const qualified = mentioned('qualified');
   let owned: readonly Range[] | undefined;
   return (cidr, line) => {
-    const inside = named.filter(
-      ({ family, first }) => family === cidr.family && firstHost(cidr) <= first && first <= lastHost(cidr),
-    );
-    const [value, other] = new Set(inside.map(({ first }) => first));
+    const [low, high] = [firstHost(cidr), lastHost(cidr)];
+    const inside = named.filter(({ family, first }) => family === cidr.family && low <= first && first <= high);
+    // Only its address tells a `Lab gateway` from a `Zigbee gateway`.
+    const atEdge = qualified.filter(({ family, first }) => family === cidr.family && (first === low || first === high));
+    const [value, other] = new Set((inside.length > 0 ? inside : atEdge).map(({ first }) => first));
     if (value === undefined || other !== undefined) return undefined;
     owned ??= ownedRangesOf(rows);
     const isOwned = owned.some(({ family, first, last }) => family === cidr.family && first <= value && value <= last);

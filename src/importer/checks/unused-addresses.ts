@@ -34,7 +34,7 @@ export function listUnusedAddresses(
       formatCidr(network.cidr),
       network.vrf === DEFAULT_VRF ? undefined : String(network.vrf),
     );
-    if (mention.isGateway && !network.gateway)
+    if (mention.gateway && !network.gateway)
       return `if it is the gateway, set it with ippool network update ${where} --gateway ${text}`;
     const condition = taken ? 'if VMs must not get its other addresses' : 'if it is in use and not yet recorded';
     return `${condition}, run ippool reservation add ${text} --network ${where}`;

@@ -43,9 +43,9 @@ const DEVICE =
 const DEVICE_HEADING = new RegExp(
   `^(?:(?:${DEVICE}|vm) (?:or )?)?(?:(?:${DEVICE})(?: ?name| vm)?|(?:switch|router|firewall|printer|camera|node|ap|access point) ?name)$`,
 );
-/** What a column such as `System` or `Device` has if it describes the machines instead of naming them. */
+/** What a column such as `System` or `Device` has if it describes the machines or their interfaces instead of naming them. */
 const SYSTEM_OR_KIND =
-  /^(?:(?:linux|windows|debian|ubuntu|centos|rhel|freebsd|macos|android)(?: .*)?|physical|virtual|yes|no)$/i;
+  /^(?:(?:linux|windows|debian|ubuntu|centos|rhel|freebsd|macos|android)(?: .*)?|physical|virtual|yes|no|(?:(?:vm|vir)?br|wlan|wg|tun|tap|docker|igb|em)\d)$/i;
 
 export interface NameColumns {
   readonly verdicts: readonly Verdict[];

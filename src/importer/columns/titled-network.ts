@@ -93,7 +93,10 @@ export function mentionsOf(rows: readonly InputRow[], earlier: readonly TitledNe
 
 /** Returns all rows of a table that is skipped. A cell under a heading such as `Gateway` gets that heading, as in a sentence. */
 export function withGatewaysLabeled({ header, rows }: InputTable): InputRow[] {
-  const labels = header.cells.map((heading) => (/gateway|^(?:gw|router)\b/i.test(heading) ? `${heading}: ` : ''));
+  const listsRoutes = header.cells.some((heading) => /^(?:destination|target|(?:static )?route)\b/i.test(heading));
+  const labels = header.cells.map((heading) =>
+    !listsRoutes && /gateway|^(?:gw|router)\b/i.test(heading) ? `; ${heading}: ` : '',
+  );
   const labeled = (cell: string, at: number) => cell && `${labels[at] ?? ''}${cell}`;
   return [header, ...Array.from(rows, (row) => ({ ...row, cells: row.cells.map(labeled) }))];
 }

@@ -8,8 +8,8 @@ export interface Mention {
   readonly range: Range;
   /** Set if the range is written as a CIDR. */
   readonly cidr?: Cidr;
-  /** Set if the text calls the address a gateway or a router. */
-  readonly isGateway?: boolean;
+  /** Set if the text calls the address a gateway or a router: `qualified` if it adds other words, as in `Lab gateway` or `Zigbee gateway`. */
+  readonly gateway?: 'plain' | 'qualified' | undefined;
   /** The whole line. */
   readonly text: string;
 }
@@ -22,33 +22,52 @@ const DASH = String.raw` ?(?:->|--|[-\u2010-\u2015\u2212~\u2026\u2192]|\.{2,3}) 
 const AFTER_WORD = String.raw`(?<=\b(?:range|pool|scope|between)\b[^\d]{1,20}[\d.:a-f]{1,39})(?: | and )(?=${ADDRESS})`;
 const MENTION = String.raw`(?<!\d|\d\.)(${ADDRESS})( ?/ ?\d{1,3}(?!\.?\d))?(?:(?:${DASH}|${AFTER_WORD})(${END}))?`;
 
-const GATEWAY = String.raw`(?<!\b(?:old|former|backup|second(?:ary)?|vpn|mail|api)\W)(?:gateway[46]?|\bgw|\brouters?)\b`;
+const GATEWAY = String.raw`(?:(?:default|standard)?gateway[46]?|\bgw|\brouters?|\bdefault route)\b`;
+const PUNCTUATION = String.raw`[^\p{L}\d.;]*$`;
 /** The text before a gateway: `Gateway (VLAN 20): `, `option routers `, or dnsmasq's `dhcp-option=3,`. */
 const BEFORE_GATEWAY: Readonly<RegExp> = new RegExp(
-  String.raw`(?:${GATEWAY}(?: (?:address|ip|ipv[46]|is|at))*(?: ?\([^()]*\))?|dhcp-option\S* ?[=,][ "]*3 ?,)[^\p{L}\d.;]*$`,
+  String.raw`(?:(?:(?<!\p{L}[ -]?)|\b(?:the|its|and|with|default|option|ipv[46])[ -])${GATEWAY}(?: (?:address|ip|ipv[46]|is|at|via))*(?: ?\([^()]*\))?|dhcp-option\S* ?[=,][ "]*3 ?,)${PUNCTUATION}`,
+  'iu',
+);
+/** The same with any other words: `Lab gateway `, or `Gateway for VLAN 20: `. */
+const BEFORE_QUALIFIED_GATEWAY: Readonly<RegExp> = new RegExp(
+  String.raw`${GATEWAY}(?:[^.,;:=]{0,30}(?:[:=]| is| at| ip| address))?${PUNCTUATION}`,
   'iu',
 );
 /** The text after a gateway: ` (gateway)`, or ` is the default gateway`. */
-const AFTER_GATEWAY = /^[ (:\u2013\u2014-]*(?:is the )?(?:default )?(?:gateway|gw|router)(?:\)|\.?$)/i;
+const AFTER_GATEWAY = /^[ (:\u2013\u2014-]*(?:is the )?(?:default )?(?:gateway|gw|router)(?:[),;.]|$)/i;
+/** Matches a clause about a gateway that is out of use, struck through, or for another purpose. */
+const OTHER_GATEWAY =
+  /\b(?:old|former|previous|not|backup|second(?:ary)?|vpn|mail|api)\W(?:the |default )*(?:gateway|gw|router)[^.,;]*$|\((?:old|former|previous)\)\W*$|~~(?:\w[^~]*)?$/i;
 /** The next hop of a static route is also called a gateway. */
 const STATIC_ROUTE = /(?<!default )\broutes?\b/i;
 
+/** Judges the words around the address that lies between `start` and `end`. @param previous where the address before it ends, or 0 */
+function gatewayLabelOf(text: string, previous: number, start: number, end: number): Mention['gateway'] {
+  const from = Math.max(start - 80, 0);
+  const between = text.slice(Math.max(from, previous), start);
+  // In `10.0.1.1 (gateway), 10.0.1.2`, the word belongs to the first address.
+  const before = previous > 0 ? between.replace(AFTER_GATEWAY, '') : between;
+  if (STATIC_ROUTE.test(text.slice(from, start)) || OTHER_GATEWAY.test(before)) return undefined;
+  if (BEFORE_GATEWAY.test(before) || AFTER_GATEWAY.test(text.slice(end, end + 40))) return 'plain';
+  return BEFORE_QUALIFIED_GATEWAY.test(before) ? 'qualified' : undefined;
+}
+
 /** Finds the addresses and ranges in a line. */
 export function mentionsIn(line: number, text: string): Mention[] {
-  const matches = text.replaceAll(/\s+/g, ' ').matchAll(new RegExp(MENTION, 'gi'));
-  return [...matches].flatMap((match): Mention[] => {
-    const [all, start = '', length, end = ''] = match;
+  const matches = [...text.replaceAll(/\s+/g, ' ').matchAll(new RegExp(MENTION, 'gi'))];
+  const endOf = (match: RegExpExecArray | undefined) => (match ? match.index + match[0].length : 0);
+  return matches.flatMap((match, index): Mention[] => {
+    const [, start = '', length, end = ''] = match;
     const first = addressIn(start);
     const cidr = length === undefined ? undefined : parseCidr(`${first}${length.replaceAll(' ', '')}`);
     const whole = cidr ? undefined : parseRange(`${first}-${withoutPadding(completed(end, first ?? ''))}`);
     if (whole) return [{ line, range: whole, text }];
-    const before = match.input.slice(Math.max(match.index - 80, 0), match.index);
-    const after = match.input.slice(match.index + all.length, match.index + all.length + 40);
-    const isGateway = !cidr && (BEFORE_GATEWAY.test(before) || AFTER_GATEWAY.test(after)) && !STATIC_ROUTE.test(before);
+    const gateway = gatewayLabelOf(match.input, endOf(matches[index - 1]), match.index, endOf(match));
     // What follows the dash is another address, or merely a number.
     return [cidr ? formatCidr(cidr) : first, addressIn(end)].flatMap((each, at) => {
       const range = parseRange(each ?? '');
-      return range ? { line, range, text, ...(at === 0 && (cidr ? { cidr } : { isGateway })) } : [];
+      return range ? { line, range, text, ...(at === 0 && (cidr ? { cidr } : { gateway })) } : [];
     });
   });
 }

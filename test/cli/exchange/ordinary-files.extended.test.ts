@@ -15,6 +15,7 @@ describe('the gateway in a file', () => {
       `dhcp-option=option:router,10.7.0.254\n${host}`,
       `dhcp-option=tag:lab,3,10.7.0.254\ndhcp-option=6,10.7.0.3\n${host}`,
       `dhcp-option="3,10.7.0.254"\n${host}`,
+      `dhcp-option=3,10.7.0.254\ndhcp-host=edge,10.7.0.254\n${host}`,
       'option routers 10.7.0.254;\nhost fir { fixed-address 10.7.0.20; }',
     ]) {
       assert.doesNotMatch(await site.import(file, '--add-network', '10.7.0.0/24'), /names no gateway|254 is only/);
@@ -29,10 +30,29 @@ describe('the gateway in a file', () => {
       '## Lab\n\n- Gateway: 10.7.0.1\n\n## Office\n\n- **Default gateway:** `10.8.0.1`, DNS: 10.8.0.2',
       'Gateway (lab): 10.7.0.1/24\nThe router is at 10.8.0.1. The old gateway 10.8.0.9 is off.',
       'DNS is 10.7.0.2, and 10.7.0.1 is the gateway.\n10.8.0.1 (router)\nStatic route via gateway 10.8.0.7',
+      '10.7.0.1 - gateway, 10.7.0.2 - DNS\n10.8.0.1 (gateway), 10.8.0.2 (DNS)',
+      'Gateway for VLAN 7: 10.7.0.1\nGateway/DNS: 10.8.0.1',
+      'Lab gateway: 10.7.0.1\nZigbee gateway: 10.7.0.40\nDefault route: 10.8.0.1',
       table('VLAN|Gateway|DNS', '7|10.7.0.1|10.7.0.2', '8|10.8.0.1|10.8.0.2'),
     ]) {
       assert.match(await site.import(NETWORKS + text), /10.7.0.0\/24 gets the gateway 10.7.0.1/, text);
       assert.deepEqual(await site.added('gateway'), ['10.7.0.0/24 10.7.0.1', '10.8.0.0/24 10.8.0.1'], text);
+      await site.clear();
+    }
+  });
+
+  it('a former gateway, a next hop, or a device that is called a gateway does not become the gateway', async (t) => {
+    const site = await startSite(t);
+    for (const text of [
+      'Zigbee gateway: 10.7.0.40',
+      'Tailscale subnet router: 10.7.0.40',
+      '~~Gateway: 10.7.0.1~~',
+      'Gateway (old): 10.7.0.1',
+      'Previous default gateway: 10.7.0.1',
+      table('Destination|Gateway', '192.168.0.0/16|10.7.0.9'),
+    ]) {
+      assert.match(await site.import(NETWORKS + text), /is only mentioned/, text);
+      assert.deepEqual(await site.added('gateway'), ['10.7.0.0/24', '10.8.0.0/24'], text);
       await site.clear();
     }
   });
@@ -91,6 +111,7 @@ describe('an ordinary table', () => {
     for (const [header, first, second] of [
       ...headings.map((heading) => [heading, 'fir', 'oak']),
       ['System,Device', 'Debian 12,fir', 'Windows 11,oak'],
+      ['Device,System', 'br0,fir', 'wlan0,oak'],
       ['Device,Switch', 'fir,sw1', 'oak,sw2'],
       ['Device,Hostname', 'nas,fir', 'tv,oak'],
     ]) {
@@ -118,12 +139,15 @@ describe('an ordinary table', () => {
 describe("a router's dynamic range", () => {
   for (const [format, file] of Object.entries({
     'a note': `DHCP: 10.6.0.2-10.6.0.99${table('Hostname|IP', 'fir|10.6.0.20')}`,
+    'descending order': 'dhcp-range=10.6.0.99,10.6.0.2\ndhcp-host=02:00:00:00:06:01,fir,10.6.0.20',
     dnsmasq: 'dhcp-range=10.6.0.2,10.6.0.99\ndhcp-host=02:00:00:00:06:01,fir,10.6.0.20',
   })) {
     it(`the reservation that import advises for a range in ${format} keeps VMs out, and admits static leases`, async (t) => {
       const site = await startSite(t);
       const command = /run ippool (reservation add .*)/.exec(await site.import(file))?.[1] ?? assert.fail();
+      assert.match((await site.run('reservation', 'add', '10.6.0.20')).stderr, /reserve a wider range/);
       assert.equal((await site.run(...command.split(' '))).code, 0);
+      assert.match((await site.run('reservation', 'add', '10.6.0.30-10.6.0.39')).stderr, /already keeps VMs out/);
       await site.import(file);
       const lease = 'Hostname,IP Address\noak,10.6.0.21';
       assert.match(await site.import(lease), /ippool import --set-aside records it/);

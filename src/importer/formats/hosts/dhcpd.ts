@@ -31,7 +31,9 @@ export function readDhcpd(statements: readonly DhcpdStatement[], file: string): 
       }
       case 'range':
       case 'range6':
-        found.skipped.push(dynamicRange(line, values.filter((word) => word !== 'dynamic-bootp').join('-')));
+        found.skipped.push(
+          dynamicRange(line, values.filter((word) => !/^(?:dynamic-bootp|temporary)$/.test(word)).join('-')),
+        );
         break;
       case 'include':
         found.skipped.push(otherFile(line, stringOf(values[0]) ?? ''));

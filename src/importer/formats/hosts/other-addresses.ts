@@ -17,16 +17,16 @@ const COMMENTS: Readonly<Partial<Record<TextFormat, RegExp>>> = {
 export function otherAddressesIn(format: TextFormat, text: string, found: StaticHosts): Mention[] {
   const comment = COMMENTS[format];
   if (!comment) return [];
-  const reported = [
-    ...found.hosts.map(({ ip }) => ip),
-    ...found.networks.map(({ gateway = '' }) => gateway),
-    ...found.skipped.map(({ reason }) => reason),
-  ];
+  const reported = [...found.networks.map(({ gateway = '' }) => gateway), ...found.skipped.map(({ reason }) => reason)];
   const seen = new Set(reported.flatMap(addressesWithin));
+  const hosts = new Set(found.hosts.flatMap(({ ip }) => addressesWithin(ip)));
+  const isNew = ({ range, gateway }: Mention) => {
+    const ip = formatAddress(range.family, range.first);
+    // The entry of a host does not say that the host is the router.
+    return !seen.has(ip) && (gateway === 'plain' || !hosts.has(ip));
+  };
   return text
     .replaceAll(new RegExp(comment, 'g'), (match, quoted?: string) => quoted ?? match.replaceAll(/[^\n]/g, ''))
     .split('\n')
-    .flatMap((content, index) =>
-      mentionsIn(index + 1, content).filter(({ range }) => !seen.has(formatAddress(range.family, range.first))),
-    );
+    .flatMap((content, index) => mentionsIn(index + 1, content).filter(isNew));
 }

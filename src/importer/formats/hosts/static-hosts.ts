@@ -1,4 +1,5 @@
 import type { Cidr } from '../../../base/net/cidr.ts';
+import { parseRange } from '../../../base/net/range.ts';
 import { shellWord } from '../../../base/shell-quote.ts';
 import { networkIn } from '../spelling.ts';
 
@@ -51,7 +52,10 @@ export function withoutAddress(line: number, name: string | undefined): SkippedE
 }
 
 export function dynamicRange(line: number, range: string): SkippedEntry {
-  const command = `ippool reservation add ${shellWord(range.replaceAll(/\s/g, ''))}`;
+  const text = range.replaceAll(/\s/g, '');
+  // dhcpd and dnsmasq accept the ends of a range in either order.
+  const ordered = [text, text.split('-').toReversed().join('-')].find((each) => parseRange(each));
+  const command = `ippool reservation add ${shellWord(ordered ?? text)}`;
   return { line, reason: `${range} is a dynamic range: if the DHCP server keeps leasing it, run ${command}` };
 }
 
