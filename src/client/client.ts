@@ -207,8 +207,11 @@ export class Client {
    *
    * @param options.limit the maximum number of networks, and of allocations; at most 100
    */
-  search(text: string, { limit }: { readonly limit?: number | undefined } = {}): Promise<SearchResult> {
-    return this.#transport.json('GET /api/v1/search', { query: { q: text, limit } });
+  search(
+    text: string,
+    { limit, devices }: { readonly limit?: number | undefined; readonly devices?: boolean | undefined } = {},
+  ): Promise<SearchResult> {
+    return this.#transport.json('GET /api/v1/search', { query: { q: text, limit, devices } });
   }
 
   /** Runs the health checks on networks and allocations. @param query.severity the lowest severity to report; default: info */

@@ -30,6 +30,10 @@ interface AddressQuery extends InVrf {
   /** An address or its beginning, a range, a CIDR, or a substring of a text field of an allocation or reservation. */
   readonly q?: string | undefined;
   readonly state?: string | undefined;
+  /** Only withheld addresses, or if false, only the others. */
+  readonly withheld?: boolean | undefined;
+  /** Shows unrecorded devices, and lets `q` and `sort` use their names and MACs. */
+  readonly devices?: boolean | undefined;
   /** A field such as `hostname`, with a `-` before it for descending order. */
   readonly sort?: string | undefined;
   /** The `next` value of the previous page. */

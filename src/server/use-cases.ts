@@ -354,7 +354,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     renumberingJob: new RenumberingJob(planning),
     reshaping: new Reshaping(planning),
     search: new SearchService(core),
-    addressList: new AddressLister(core, (network) => sightings.strangersIn(network)),
+    addressList: new AddressLister(core, seeing.deviceDirectory),
     history: new HistoryService(core, listing),
     events,
     webhooks: new Webhooks(core, events),

@@ -3,7 +3,7 @@ import { MAX_CELLS, NetworkMap, SUBJECT } from '../schemas/map.ts';
 import { AddressList, AddressReport, ListedAddress, SearchResult } from '../schemas/search.ts';
 import { NETWORK_PATH } from './networks.ts';
 import { NAMES_QUERY, type Operations, PAGE, VRF_QUERY } from './operation.ts';
-import { CIDR, integer, oneOf, path, query, SEARCH_TEXT, TEXT } from './parameter.ts';
+import { CIDR, FLAG, integer, oneOf, path, query, SEARCH_TEXT, TEXT } from './parameter.ts';
 
 /** The parameters that select a network and control how its map is drawn. */
 export const MAP_PARAMETERS = [
@@ -28,6 +28,7 @@ export const SEARCH_OPERATIONS = {
           SEARCH_TEXT,
         ),
         query('limit', 'the maximum number of networks, and of allocations (default 20)', integer(1, 100)),
+        query('devices', 'also find unrecorded devices by address, name, or MAC', FLAG),
       ],
       responses: { 200: SearchResult },
       errors: [400, 503],
@@ -46,6 +47,8 @@ export const SEARCH_OPERATIONS = {
           SEARCH_TEXT,
         ),
         query('state', 'only addresses in this state', oneOf(...ADDRESS_STATES)),
+        query('withheld', 'only withheld addresses, or with false, only the others', FLAG),
+        query('devices', 'show unrecorded devices, and let q and sort use their names and MACs', FLAG),
         query(
           'sort',
           'sort by this field instead of by address; prefix it with - for descending order',

@@ -276,6 +276,11 @@ export const NetworkStats = Type.Object({
       },
     ),
   ),
+  withheld_ips: Type.Optional(
+    Type.Integer({
+      description: "only in a network's summary, unless 0: how many of available_ips an unknown device or a pin has",
+    }),
+  ),
   free_ranges: Type.Optional(
     Type.Array(Type.String(), { description: 'the first 10,000 free ranges; only with ?free_ranges=true' }),
   ),

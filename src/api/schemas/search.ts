@@ -9,9 +9,16 @@ import { LastSeen } from './sightings.ts';
 
 // Search results, and the state of addresses.
 
+const DEVICE = { name: Type.Optional(Type.String()), mac: Type.Optional(Type.String()) };
+
 export const SearchResult = Type.Object({
   networks: Type.Array(Network),
   allocations: Type.Array(NetworkAllocation),
+  devices: Type.Optional(
+    Type.Array(Type.Object({ network_id: Type.String(), ip: Type.String(), ...DEVICE }), {
+      description: 'with devices=true: unrecorded devices, up to the limit',
+    }),
+  ),
   has_more: Type.Boolean({ description: 'whether more results exist beyond the limit' }),
 });
 export type SearchResult = Static<typeof SearchResult>;
@@ -60,6 +67,9 @@ export const ListedAddress = Type.Object({
         { description: 'for free addresses: why no new VM gets them; absent if it does' },
       ),
     ),
+  ),
+  device: Type.Optional(
+    Type.Object(DEVICE, { description: 'with devices=true: the unrecorded device that was last seen at this address' }),
   ),
   pool: Type.Optional(Type.String({ description: 'for free addresses: the pool that they are in' })),
   allocation: Type.Optional(NetworkAllocation),

@@ -1,3 +1,4 @@
+import { ObservedDevices } from './devices.ts';
 import type { SightingOptions } from './options.ts';
 import { SightingReports } from './reports.ts';
 import { Sightings } from './sightings.ts';
@@ -8,13 +9,16 @@ export interface SightingUseCases {
   readonly sightings: Sightings;
   readonly sightingReports: SightingReports;
   readonly strangers: ObservedStrangers;
+  readonly deviceDirectory: ObservedDevices;
 }
 
 export function sightingUseCases(options: SightingOptions): SightingUseCases {
   const sightings = new Sightings(options);
+  const strangers = new ObservedStrangers(options, sightings);
   return {
     sightings,
     sightingReports: new SightingReports(options),
-    strangers: new ObservedStrangers(options, sightings),
+    strangers,
+    deviceDirectory: new ObservedDevices(options, sightings, strangers.pins),
   };
 }

@@ -1,6 +1,5 @@
 import type { WithheldCause } from '../../../api/values/withheld.ts';
 import { clipSpans, type Span } from '../../../base/collections/span.ts';
-import type { Steps } from '../../../base/collections/steps.ts';
 import { PoolError } from '../../../base/errors.ts';
 import { parseRange } from '../../../base/net/range.ts';
 import type { AddressSpace } from '../../../core/pool/address-space.ts';
@@ -8,6 +7,7 @@ import type { Network } from '../../../core/pool/network/network.ts';
 import type { Strangers } from '../../../core/pool/network/strangers.ts';
 import { isUuid } from '../../../core/pool/owner/uuid.ts';
 import { predicateOf } from '../../../core/allocations/list-predicate.ts';
+import type { DeviceDirectory, UnrecordedDevice } from '../../../core/engine/devices.ts';
 import type { Scope } from '../../../core/engine/scope.ts';
 import { readMac, readPartOfAddress, readPartOfMac } from '../../../core/engine/search-text.ts';
 import { type Keyed, type SortedPage, type SortKey, sortList } from '../../../core/engine/sorted-list.ts';
@@ -26,13 +26,15 @@ const VALUES = {
     const id = allocation?.vm_id ?? '';
     return isUuid(id) ? (allocation?.attributes.hostname ?? id) : id;
   },
-  hostname: ({ allocation }) => allocation?.attributes.hostname ?? '',
-  name: ({ allocation }) => {
+  hostname: ({ allocation }, device) => allocation?.attributes.hostname ?? device?.name ?? '',
+  name: ({ allocation }, device) => {
     const { hostname, description } = allocation?.attributes ?? {};
-    return [hostname, allocation?.vm_id, description].find((text) => text !== undefined && text !== '') ?? '';
+    return (
+      [hostname, allocation?.vm_id, description, device?.name].find((text) => text !== undefined && text !== '') ?? ''
+    );
   },
-  mac: ({ allocation }) => {
-    const mac = allocation?.attributes.mac;
+  mac: ({ allocation }, device) => {
+    const mac = allocation?.attributes.mac ?? device?.mac;
     return mac === undefined ? '' : parseInt(mac.replaceAll(':', ''), 16);
   },
   host: ({ allocation }) => allocation?.attributes.host ?? '',
@@ -40,7 +42,7 @@ const VALUES = {
     const since = allocation?.allocated_at ?? reservation?.created_at;
     return since === undefined ? '' : -since;
   },
-} as const satisfies Record<string, (run: AddressRun) => SortKey[0]>;
+} as const satisfies Record<string, (run: AddressRun, device?: UnrecordedDevice) => SortKey[0]>;
 type Field = keyof typeof VALUES;
 
 interface AddressQuery extends SortedPage {
@@ -48,6 +50,9 @@ interface AddressQuery extends SortedPage {
   /** A search text: an address or its beginning, a range, a CIDR, or a substring of a text field of an allocation or a reservation. */
   readonly text?: string | undefined;
   readonly state?: AddressRun['state'] | undefined;
+  readonly withheld?: boolean | undefined;
+  /** Whether unrecorded devices are named, searched, and sorted like allocations. */
+  readonly devices?: boolean | undefined;
   readonly sort?: Field | `-${Field}` | undefined;
 }
 
@@ -56,6 +61,12 @@ export interface ListedRun {
   readonly run: AddressRun;
   /** For free addresses: why no new VM gets them. */
   readonly withheld: WithheldCause | undefined;
+  readonly device: UnrecordedDevice | undefined;
+}
+
+interface LocatedDevice extends UnrecordedDevice {
+  readonly network: Network;
+  readonly ip: string;
 }
 
 /** The cost of one run, in steps of a {@link TimeSlicer}. */
@@ -68,13 +79,14 @@ export class AddressLister {
   readonly #transactions: Transactions;
   readonly #strangers: Strangers;
   readonly #quotas: Core['quotas'];
-  /** Returns the offsets at which a device may be suspected, in order. A free address with a device gets an entry of its own. */
-  readonly #strangersIn: (network: Network) => Steps<readonly bigint[]>;
+  readonly #visibility: Core['visibility'];
+  readonly #devices: DeviceDirectory;
 
-  constructor({ transactions, strangers, quotas }: Core, strangersIn: (network: Network) => Steps<readonly bigint[]>) {
+  constructor({ transactions, strangers, quotas, visibility }: Core, devices: DeviceDirectory) {
     this.#strangers = strangers;
     this.#quotas = quotas;
-    this.#strangersIn = strangersIn;
+    this.#visibility = visibility;
+    this.#devices = devices;
     this.#transactions = transactions;
   }
 
@@ -92,10 +104,19 @@ export class AddressLister {
     const valueOf = VALUES[sort.replace('-', '') as Field];
     const slicer = new TimeSlicer(scope.isAbandoned);
     const strangers = this.#strangers.isEmpty ? undefined : this.#strangers;
-    const candidates = strangers ? await slicer.run(this.#strangersIn(network)) : [];
+    const candidates = await this.#candidatesIn(network, slicer);
+    const deviceAt = (at: bigint) => (strangers && query.devices ? this.#devices.at(scope, network, at) : undefined);
+    const devices: bigint[] = [];
+    if (query.devices && query.text !== undefined) {
+      const isFound = deviceTest(query.text);
+      for (const at of candidates) {
+        if (isFound(deviceAt(at))) devices.push(at);
+        if (slicer.isDue(RUN)) await slicer.pause();
+      }
+    }
     const isSuspected = (at: bigint) => strangers?.findSuspected(network, { first: at, last: at }) !== undefined;
     const runsFrom = (first: bigint) =>
-      ofVmsOnly(network, singlingOut(candidates, isSuspected, this.#find(scope, network, first, query.text)));
+      ofVmsOnly(network, singlingOut(candidates, isSuspected, this.#find(scope, network, first, query.text, devices)));
     const isTenantAtQuota = this.#quotas.tenantsAtQuota()(network) !== undefined;
     const pool = this.#transactions.local();
     async function* slicesFrom(first: bigint): AsyncGenerator<Keyed<ListedRun>[]> {
@@ -105,7 +126,9 @@ export class AddressLister {
         if (typeof run !== 'number' && (state ?? run.state) === run.state) {
           const id = (network.origin + run.last).toString(16).padStart(DIGITS, '0');
           const withheld = run.state === 'free' ? whyWithheld(network, run, strangers, isTenantAtQuota) : undefined;
-          slice.push({ key: [valueOf(run), id], entry: { network, run, withheld } });
+          const device = run.first === run.last && !run.allocation ? deviceAt(run.first) : undefined;
+          if (query.withheld === undefined || query.withheld === (withheld !== undefined))
+            slice.push({ key: [valueOf(run, device), id], entry: { network, run, withheld, device } });
         }
         if (!slicer.isDue(typeof run === 'number' ? run : RUN)) continue;
         yield slice;
@@ -120,14 +143,52 @@ export class AddressLister {
     else yield* sortList(() => slicesFrom(first), sort.startsWith('-') ? 'descending' : 'ascending', query, slicer);
   }
 
+  /** Finds unrecorded devices in all visible networks, by their address or by a part of their name or MAC. */
+  async findDevices(scope: Scope, typed: string, limit: number): Promise<LocatedDevice[]> {
+    const slicer = new TimeSlicer(scope.isAbandoned);
+    const text = typed.trim();
+    const isFound = deviceTest(text);
+    const found = new Map<string, LocatedDevice>();
+    for (const report of this.#devices.reports(scope)) {
+      if (slicer.isDue(RUN)) await slicer.pause();
+      const { ip } = report;
+      if (ip !== text && !isFound(report)) continue;
+      for (const network of this.#visibility.containing(scope, ip)) {
+        const offset = network.offsetOf(ip);
+        const device = offset === undefined ? undefined : this.#devices.at(scope, network, offset);
+        if (device && (ip === text || isFound(device))) found.set(`${network.id} ${ip}`, { network, ip, ...device });
+      }
+      if (found.size >= limit) break;
+    }
+    return [...found.values()].slice(0, limit);
+  }
+
+  /** Counts the addresses that the statistics call available, although a device or a pin has them. */
+  async countWithheld(scope: Scope, network: Network): Promise<number> {
+    const slicer = new TimeSlicer(scope.isAbandoned);
+    let count = 0;
+    for (const at of await this.#candidatesIn(network, slicer)) {
+      const cause = network.free.has(at) && whyWithheld(network, { first: at, last: at }, this.#strangers, false);
+      if (cause === 'device' || cause === 'pin') count++;
+      if (slicer.isDue(RUN)) await slicer.pause();
+    }
+    return count;
+  }
+
+  async #candidatesIn(network: Network, slicer: TimeSlicer): Promise<bigint[]> {
+    const all = this.#strangers.isEmpty ? [] : await slicer.run(this.#devices.candidatesIn(network));
+    return all.filter((at, index) => at !== all[index - 1]);
+  }
+
   /** Yields the runs that match a search text, starting at an offset. */
-  *#find(scope: Scope, network: Network, from: bigint, typed: string | undefined): Runs {
+  *#find(scope: Scope, network: Network, from: bigint, typed: string | undefined, devices: readonly bigint[]): Runs {
     const { space } = network.assignable;
     const named = typed === undefined ? [space] : spansNamed(network, typed);
     if (typed !== undefined && named.length === 0) {
       const text = (readMac(typed) ?? readPartOfMac(typed) ?? typed).toLowerCase();
       const predicate = predicateOf(scope, { text }, this.#transactions.now());
-      for (const span of clipSpans([space], from, space.last)) yield* runsMentioning(network, span, text, predicate);
+      for (const span of clipSpans([space], from, space.last))
+        yield* runsMentioning(network, span, text, predicate, devices);
       return;
     }
     let next = from; // an allocation may reach from one span into the next
@@ -139,6 +200,13 @@ export class AddressLister {
       }
     }
   }
+}
+
+/** Returns a test of whether the name or the MAC of a device contains a search text. */
+function deviceTest(typed: string): (device: UnrecordedDevice | undefined) => boolean {
+  const text = typed.toLowerCase();
+  const part = readMac(text) ?? readPartOfMac(text) ?? text;
+  return ({ name = '', mac = '' } = {}) => name.toLowerCase().includes(text) || mac.includes(part);
 }
 
 /** Whether a sort key, such as one from a cursor, has the format that runs use. */

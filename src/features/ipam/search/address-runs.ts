@@ -36,8 +36,15 @@ export function runsIn(network: Network, span: Span): Runs {
  *
  * @param text in lower case
  * @param predicate a prefilter, which must accept every allocation that contains the text
+ * @param devices the unallocated offsets to yield as well, in ascending order
  */
-export function* runsMentioning(network: Network, span: Span, text: string, predicate: RecordPredicate): Runs {
+export function* runsMentioning(
+  network: Network,
+  span: Span,
+  text: string,
+  predicate: RecordPredicate,
+  devices: readonly bigint[],
+): Runs {
   const spans = reservedSpansOf(network.reservations.values()).filter(({ reservation: { reason, owner } }) =>
     `${reason}\n${owner?.vm_id ?? ''}`.toLowerCase().includes(text),
   );
@@ -47,7 +54,16 @@ export function* runsMentioning(network: Network, span: Span, text: string, pred
       yield { ...part, state: 'reserved', reservation };
     }
   }
-  for (const run of withGaps(network.scan(predicate, span), span, reservedIn)) {
+  const deviceSpans = devices.map((first) => ({ first, last: first }));
+  function* foundIn({ first, last }: Span): Generator<AddressRun> {
+    for (const device of clipSpans(deviceSpans, first, last)) {
+      if (first < device.first) yield* reservedIn({ first, last: device.first - 1n });
+      if (!network.within(device)) yield* unallocatedIn(network, device);
+      first = device.last + 1n;
+    }
+    if (first <= last) yield* reservedIn({ first, last });
+  }
+  for (const run of withGaps(network.scan(predicate, span), span, foundIn)) {
     const isFound = typeof run === 'number' || !run.allocation || mentions(run.allocation, text);
     yield isFound ? run : 1;
   }

@@ -44,15 +44,17 @@ export function searchHandlers({
   };
 
   return {
-    'GET /api/v1/search': async (ctx, { query: { q, limit = DEFAULT_LIMIT } }) => {
+    'GET /api/v1/search': async (ctx, { query: { q, devices, limit = DEFAULT_LIMIT } }) => {
       if (q === undefined)
         throw new PoolError('invalid_request', 'q is missing: say what to search for, such as ?q=web-1', {
           field: 'q',
         });
       const { blocks, allocations, hasMore } = await search.search(scopeOf(ctx), q, limit);
+      const found = devices ? await addressList.findDevices(scopeOf(ctx), q, limit) : undefined;
       respondJson(ctx, 200, {
         networks: blocks.map(view.block),
         allocations: allocations.map(view.allocation),
+        devices: found?.map(({ network, ...device }) => ({ network_id: network.id, ...device })),
         has_more: hasMore,
       });
     },

@@ -21,6 +21,7 @@ import type { HostLists } from '../../../core/allocations/host-lists.ts';
 import type { ListConflict } from '../../../core/allocations/list-conflict.ts';
 import { command, vrfFlagOf } from '../../../core/engine/remedy.ts';
 import type { VmProblem } from '../../../features/hypervisors/why/problems.ts';
+import type { AddressLister } from '../../../features/ipam/search/address-list.ts';
 import type { SearchService } from '../../../features/ipam/search/search.ts';
 import { describeDrift, type Drift, type Drifts } from '../../../features/clouds/service/drift/drifts.ts';
 import type { Reviews } from '../../../features/clouds/service/proposals/reviews.ts';
@@ -51,6 +52,7 @@ interface Services {
   readonly checks: Checks;
   readonly forecasts: CapacityForecasts;
   readonly reservations: Reservations;
+  readonly addressList: AddressLister;
   readonly search: SearchService;
   readonly drifts: Drifts;
   readonly reviews: Reviews;
@@ -96,8 +98,9 @@ export function summaryHandlers(
         search.map(scope, block.id, { cells, ...rest }),
         reservations.list(scope, block.id),
       ]);
+      const withheld_ips = await services.addressList.countWithheld(scope, map.network);
       const addresses = {
-        stats: viewStats(stats),
+        stats: { ...viewStats(stats), ...(withheld_ips > 0 && { withheld_ips }) },
         map: viewMap(map),
         label_keys: labelKeysOf(map.network),
         reservations: reserved.slice(0, MAX_RESERVATIONS).map(view.reservation),

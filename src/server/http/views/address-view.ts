@@ -6,7 +6,7 @@ import type { Views } from './view.ts';
 /** Converts a run of addresses to an entry in the list of a network's addresses. */
 export function viewRun(
   view: Views,
-  { network, run, withheld }: ListedRun,
+  { network, run, withheld, device }: ListedRun,
 ): Partial<Record<keyof ListedAddress, unknown>> {
   const { first, last, state, allocation, reservation, cooling, exclusion } = run;
   return {
@@ -15,6 +15,7 @@ export function viewRun(
     count: countOf(network.assignable.sizeOf(run)),
     state,
     withheld,
+    device,
     pool: state === 'free' ? network.pools?.at(first)?.settings.name : undefined,
     allocation: allocation && view.allocation({ network, allocation }),
     reservation: reservation && view.reservation({ network, reservation }),
