@@ -3,7 +3,6 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import type { Attention } from '../../src/client/attention.ts';
 import { Client } from '../../src/client/client.ts';
 import { ippool } from '../cli/in-process.ts';
 import { startDemo } from '../support/demo.ts';
@@ -67,10 +66,7 @@ describe('ippool demo', () => {
     assert.doesNotMatch((await latest.allInnerTexts()).join(), /ippool-agents/);
     assert.deepEqual([await link('Add a provider').count(), await link('Discovery').count()], [1, 0]);
     const { attention } = JSON.parse((await ippool(['status', '--json', '--server', demo.url])).stdout);
-    assert.equal(
-      await problem('').count(),
-      attention.filter(({ kind }: Attention) => kind !== 'critical_drift').length,
-    );
+    assert.equal(await problem('').count(), attention.length);
     await link('Allocations').click();
     await page
       .locator('tbody tr', { hasText: 'web1' })

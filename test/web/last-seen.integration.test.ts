@@ -3,7 +3,8 @@ import { describe, it } from 'node:test';
 import { assertAccessible } from '../support/programs/chromium.ts';
 import { eventually } from '../support/until.ts';
 import { networkPage } from './pages/network.ts';
-import { consoleSite } from './site.ts';
+import { palette } from './pages/palette.ts';
+import { consoleSite, MARKUP } from './site.ts';
 
 const macOf = (number: number) => `52:54:00:19:00:0${number}`;
 
@@ -31,7 +32,7 @@ describe('what agents have seen', () => {
       .getByText(`conflict with ${macOf(8)}`)
       .waitFor();
     await row('10.190.0.7')
-      .getByText(`used by ${macOf(9)}`)
+      .getByRole('cell', { name: macOf(9), exact: true })
       .waitFor();
     await assertAccessible(page);
     await page.getByRole('link', { name: '10.190.0.3', exact: true }).first().click();
@@ -43,12 +44,46 @@ describe('what agents have seen', () => {
     await page.goBack();
     assert.match(await row('10.190.0.3').innerText(), /conflict with.*Conflict/s);
     await tab('Map');
-    await shows('reserved or withheld');
+    await shows('Withheld: not allocated');
     await point(7);
-    await says(/10\.190\.0\.7.*withheld/);
+    await says(/10\.190\.0\.7.*withheld.*52:54:00:19:00:09/);
     await page.goto(new URL(`#/vms?network=${network}`, page.url()).href);
     await page.getByRole('row', { name: /^db Conflict/ }).waitFor();
     await page.getByRole('row', { name: /^web Seen/ }).waitFor();
+    assert.deepEqual(problems, []);
+  });
+
+  it('the console names a device from a lease file, does not list it as free, finds it, and records it with one click', async () => {
+    const { client, open } = await consoleSite();
+    const { id: network } = await client.networks.add({ cidr: '10.191.0.0/28', ranges: ['10.191.0.1-10.191.0.9'] });
+    await client.networks.reserve(network, { range: '10.191.0.1-10.191.0.3', reason: 'router' });
+    const leases = [
+      { ip: '10.191.0.7', mac: macOf(7), hostname: `camera ${MARKUP}` },
+      { ip: '10.191.0.2', mac: macOf(5), hostname: 'in-reservation' },
+      { ip: '10.191.0.12', mac: macOf(6), hostname: 'outside-ranges' },
+    ];
+    const resources = leases.map((lease) => ({ kind: 'address', id: lease.ip, source: 'lease', ...lease }) as const);
+    await client.discovery.push({ provider: 'router', listings: [{ kind: 'address', complete: true, resources }] });
+    const { page, problems } = await open(`#/networks/${network}`);
+    const { row, rows, press, tab, point, says, countImages } = networkPage(page);
+    assert.match(await row('camera').innerText(), /Unknown device\s+52:54:00:19:00:07\s+Withheld/);
+    assert.match(await page.locator('.states').innerText(), /^\s*1 withheld\s+10 reserved or excluded\s+5 free$/);
+    assert.doesNotMatch(await page.locator('main').innerText(), /cooling|Hypervisor|VRF/i);
+    assert.equal(await countImages(), 0);
+    await press('Free');
+    await row('camera').waitFor({ state: 'detached' });
+    assert.equal(await rows.count(), 2);
+    await tab('Map');
+    await point(7);
+    await says(/camera.*52:54:00:19:00:07/);
+    for (const { ip, mac, hostname } of leases) {
+      await palette(page).search(hostname);
+      await palette(page).option(mac).click();
+      await press(`Record ${ip}`);
+      await row(ip).getByText('In use').waitFor();
+      const { allocation } = await client.networks.address(network, ip);
+      assert.deepEqual([allocation?.hostname, allocation?.mac], [hostname, mac]);
+    }
     assert.deepEqual(problems, []);
   });
 });

@@ -9,11 +9,11 @@ describe('the page of a network', () => {
     const { client, open } = await consoleSite();
     const { id } = await client.networks.add({ cidr: '10.11.0.0/26', name: 'mapped' });
     const { page, problems } = await open(`#/networks/${id}?tab=map`);
-    const { form, shows, point, drag, says, choose, outline, axes } = networkPage(page);
+    const { form, shows, point, drag, says, choose, outline } = networkPage(page);
     await drag(4, 6);
     await says('10.11.0.4-10.11.0.6');
     assert.deepEqual(await outline(), { x: 4, y: 0, width: 3, height: 1 });
-    assert.deepEqual((await axes.allTextContents()).slice(-4), ['+28', '+30', '.0.0', '.0.32']);
+    assert.deepEqual((await page.locator('.map-numbers span').allTextContents()).slice(31, 33), ['31', '32']);
     await choose('Reserve');
     await shows('These 3 addresses will be allocated to nobody');
     await form.submit('Reserve', { Reason: 'routers' });
@@ -57,10 +57,10 @@ describe('the page of a network', () => {
     const { client, open } = await consoleSite();
     const { id } = await client.networks.add({ cidr: '10.158.0.0/24', subnet_length: 30 });
     const { page, problems } = await open(`#/networks/${id}?tab=map`);
-    const { form, drag, says, choose, axes } = networkPage(page);
+    const { form, drag, says, choose } = networkPage(page);
     await drag(33, 33);
     await says('10.158.0.132/30');
-    assert.deepEqual((await axes.allTextContents()).slice(-2), ['.0.0', '.0.128']);
+    assert.deepEqual(await page.locator('.map-numbers span').nth(33).innerText(), '132');
     await choose('Allocate');
     await form.submit('Allocate', { VM: 'vm-subnet' });
     await says('in use: vm-subnet');

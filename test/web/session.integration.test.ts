@@ -96,7 +96,7 @@ describe('a session with a token', () => {
     const { page, problems } = await openPage((await consoleSite()).browser, `${local}/#/networks/${id}`);
     await page.getByLabel('Token').fill(secret);
     await page.getByRole('button', { name: 'Sign in with the token' }).click();
-    await page.getByText('0 in use').waitFor();
+    await page.getByText('14 free', { exact: true }).waitFor();
     await admin.allocations.create({ network: id, vm_id: 'watched' });
     await page.getByText('1 in use').waitFor();
     assert.deepEqual(problems, []);

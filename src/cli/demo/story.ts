@@ -41,6 +41,7 @@ export function storyOf(operator: Client, agentOf: (host: string) => DemoAgent):
   const leaked = { vm_id: 'load-test-7', network: 'build', description: 'Its script never released the address' };
   const findLeak = () =>
     operator.reconcile({ live: [], scope: { vm_id_prefix: 'load-test-' }, dry_run: true, force: true });
+  agentOf('hv1').strangers.set('10.20.2.60', '00:40:8c:5e:21:07'); // a camera that nobody has recorded
   const steps: Step[] = [
     ...DEMO_NETWORKS.map((network): Step => [DAYS, () => operator.networks.add(network)]),
     [

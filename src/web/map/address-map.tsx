@@ -8,16 +8,18 @@
 import type { ComponentChildren } from 'preact';
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { NetworkMap } from '../../client/client.ts';
-import { Axes, ROW_LABEL_WIDTH } from './axes.tsx';
-import { drawCells, type Picture } from './draw.ts';
+import { Axes, CellNumbers, ROW_LABEL_WIDTH } from './axes.tsx';
+import { drawCells } from './draw.ts';
 import { Legend } from './legend.tsx';
 import { Outline } from './outline.tsx';
 import { MapPart } from './part.ts';
 import { type Tiles, tilesFor } from './tiles.ts';
 import { useScheme, useWidth } from './surroundings.ts';
 
-/** The maximum width of a map, in pixels. */
+/** The maximum width of a square map, in pixels. */
 const WIDEST = 640;
+/** Below this width, in pixels, a row has half as many cells, so that their numbers still fit. */
+const NARROW = 544;
 /** The scroll distance that zooms in or out by one step. */
 const WHEEL_STEP = 100;
 
@@ -46,17 +48,20 @@ interface MapProps {
  * with + and -.
  */
 export function AddressMap({ map, choice, onMove, onRange, describe, actions }: MapProps) {
-  const part = useMemo(() => new MapPart(map), [map]);
+  const frame = useRef<HTMLDivElement>(null);
+  const room = useWidth(frame);
+  const inRow = room < NARROW ? 16 : 32;
+  const part = useMemo(() => new MapPart(map, inRow), [map, inRow]);
   const [start] = useState<Selection>({ from: part.addressOf(0), to: part.addressOf(0) });
   const [selection, select] = useState(start);
   const [hovered, hover] = useState<number>();
-  const frame = useRef<HTMLDivElement>(null);
-  const width = Math.min(useWidth(frame) - (part.isCurve ? 0 : ROW_LABEL_WIDTH), WIDEST);
+  const width = Math.min(room - (part.hasRowLabels ? ROW_LABEL_WIDTH : 0), part.isCurve ? WIDEST : Infinity);
   const { columns, rows, placeOf, indexAt } = part.grid;
-  const side = Math.floor(width / Math.max(columns, 32));
+  const side = Math.floor(width / Math.max(columns, inRow));
   const [from, to] = [part.indexOf(selection.from), part.indexOf(selection.to)];
   const [first, last] = [Math.min(from, to), Math.max(from, to)];
   const { cells, tiles } = usePicture(part, side);
+  const numbers = useMemo(() => <CellNumbers part={part} side={side} />, [part, side]);
   const range = first === last ? '' : part.textOf(first, last);
   useEffect(() => {
     onRange(range);
@@ -164,6 +169,7 @@ export function AddressMap({ map, choice, onMove, onRange, describe, actions }: 
             onDblClick={(event) => move(part.closer(indexOf(event) ?? to))}
           >
             <canvas ref={cells} />
+            {numbers}
             <Outline grid={part.grid} side={side} first={first} last={last} />
           </div>
         </Axes>
@@ -178,17 +184,12 @@ function usePicture(part: MapPart, side: number) {
   const cells = useRef<HTMLCanvasElement>(null);
   const scheme = useScheme();
   const [tiles, setTiles] = useState<Tiles>();
-  const before = useRef<Picture | undefined>(undefined);
   const scale = devicePixelRatio;
   useLayoutEffect(() => {
     if (cells.current) setTiles(() => tilesFor(cells.current as HTMLCanvasElement, Math.round(side * scale), scale));
   }, [side, scheme, scale]); // `side` changes when the canvas appears, so the effect runs then
   useLayoutEffect(() => {
-    if (!cells.current || !tiles) return undefined;
-    const picture = { part, tiles, size: Math.round(side * scale) };
-    const end = drawCells(cells.current, picture, before.current);
-    before.current = picture;
-    return end;
+    if (cells.current && tiles) drawCells(cells.current, part, tiles);
   }, [part, tiles]);
   return { cells, tiles };
 }

@@ -2,9 +2,9 @@ import type { ComponentChildren } from 'preact';
 import type { MapPart } from './part.ts';
 
 /** The width of the row labels, which show the first address of each row, in pixels. */
-export const ROW_LABEL_WIDTH = 56;
-/** The height of a row label, and the widths of a normal and a wide column label, in pixels. */
-const [LINE, COLUMN, WIDE_COLUMN] = [14, 28, 48] as const;
+export const ROW_LABEL_WIDTH = 100;
+/** The side length of the smallest cell that has room for three digits, in pixels. */
+const NUMBERED = 17;
 
 interface AxesProps {
   readonly part: MapPart;
@@ -14,18 +14,15 @@ interface AxesProps {
 }
 
 /**
- * Draws the labels around a map. In the row layout, each row shows its first address and each column its offset. In the curve layout, each
+ * Draws the labels around a map. In the row layout, each row shows its first address. In the curve layout, each
  * quarter shows its CIDR.
  */
 export function Axes({ part, side, children }: AxesProps) {
   const { columns, rows } = part.grid;
   // Both layouts render the map at the same position among the children, so that it keeps the focus when zooming changes the layout.
   return (
-    <div
-      class={part.isCurve ? 'map-curve' : 'map-rows'}
-      style={part.isCurve ? { width: `${columns * side}px` } : { gridTemplateColumns: `${ROW_LABEL_WIDTH}px auto` }}
-    >
-      {part.isCurve ? <Quarters part={part} row={0} /> : <RowsAndColumns part={part} side={side} />}
+    <div class={part.isCurve ? 'map-curve' : 'map-rows'} style={part.isCurve ? { width: `${columns * side}px` } : {}}>
+      {part.isCurve ? <Quarters part={part} row={0} /> : part.hasRowLabels && <Rows part={part} side={side} />}
       {children}
       {part.isCurve && <Quarters part={part} row={rows - 1} />}
     </div>
@@ -44,29 +41,26 @@ function Quarters({ part, row }: { readonly part: MapPart; readonly row: number 
   );
 }
 
-function RowsAndColumns({ part, side }: Omit<AxesProps, 'children'>) {
-  const { columns, rows } = part.grid;
-  const [down, across] = [stepFor(LINE / side), stepFor((part.isExact ? COLUMN : WIDE_COLUMN) / side)];
+function Rows({ part, side }: Omit<AxesProps, 'children'>) {
   return (
-    <>
-      <div class="map-axis across address">
-        {every(across, columns).map((column) => (
-          <span key={column} style={{ width: `${across * side}px` }}>
-            {part.columnLabel(column)}
-          </span>
-        ))}
-      </div>
-      <div class="map-axis down address">
-        {every(down, rows).map((row) => (
-          <span key={row} style={{ height: `${down * side}px`, lineHeight: `${side}px` }}>
-            {part.rowLabel(row)}
-          </span>
-        ))}
-      </div>
-    </>
+    <div class="map-axis down address" style={{ width: `${ROW_LABEL_WIDTH}px`, lineHeight: `${side}px` }}>
+      {Array.from({ length: part.grid.rows }, (_, row) => (
+        <span key={row}>{part.rowLabel(row)}</span>
+      ))}
+    </div>
   );
 }
 
-/** Rounds a number of cells up to a power of 2. */
-const stepFor = (cells: number) => 2 ** Math.max(0, Math.ceil(Math.log2(cells)));
-const every = (step: number, count: number) => Array.from({ length: Math.ceil(count / step) }, (_, at) => at * step);
+/** Writes the end of its address into each cell of the row layout, unless the cell has a letter or is hatched. */
+export function CellNumbers({ part, side }: Omit<AxesProps, 'children'>) {
+  if (part.isCurve || side < NUMBERED) return null;
+  return (
+    <div class="map-numbers" aria-hidden="true" style={{ grid: `auto-flow ${side}px / repeat(auto-fill, ${side}px)` }}>
+      {Array.from(part.map.marks, (mark, index) => (
+        <span key={index} data-mark={mark}>
+          {/[.9cw]/.test(mark) && part.cellLabel(index)}
+        </span>
+      ))}
+    </div>
+  );
+}

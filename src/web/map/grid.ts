@@ -22,8 +22,8 @@ const TURNS = [1, 0, 0, 2] as const;
  * @param turn how the curve is mirrored (see {@link turnIn}): 0 not at all, 1 across one diagonal, 2 across the other, 3 across both.
  *   If it is undefined, the cells are laid out in rows. A curve needs a `count` that is a power of 4.
  */
-export function gridOf(count: number, turn?: number): MapGrid {
-  const columns = turn === undefined ? Math.min(count, IN_ROW) : Math.sqrt(count);
+export function gridOf(count: number, turn?: number, inRow = IN_ROW): MapGrid {
+  const columns = turn === undefined ? Math.min(count, inRow) : Math.sqrt(count);
   const placeOf = turn === undefined ? new Uint16Array(count).map((_, index) => index) : curveOf(columns, turn);
   const indexAt = new Uint16Array(count);
   placeOf.forEach((place, index) => (indexAt[place] = index));

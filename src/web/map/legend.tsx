@@ -1,16 +1,18 @@
 import { useEffect, useRef } from 'preact/hooks';
 import type { NetworkMap } from '../../client/client.ts';
+import { explainStates } from '../network/addresses/states.ts';
 import type { Tiles } from './tiles.ts';
 
 const USE = [
-  ['2', 'a little'],
-  ['5', 'half'],
-  ['9', 'all in use'],
+  ['2', 'A little'],
+  ['5', 'Half'],
+  ['9', 'All in use'],
 ] as const;
 const STATES = [
-  ['.', 'free'],
-  ['c', 'cooling'],
-  ['x', 'reserved or withheld'],
+  ['.', explainStates('free')],
+  ['w', explainStates('withheld')],
+  ['c', explainStates('cooling')],
+  ['x', explainStates('reserved', 'excluded')],
 ] as const;
 const OTHERS = [
   ['*', 'another value'],
@@ -22,8 +24,9 @@ export function Legend({ map, tiles }: { readonly map: NetworkMap; readonly tile
   const { values, marks, prefix, cell_prefix_length } = map;
   const isExact = cell_prefix_length === (prefix.includes(':') ? 128 : 32);
   const letters = values.map((value, index) => [String.fromCharCode(65 + index), value] as const);
-  const used = values.length > 0 ? [...letters, ...OTHERS] : isExact ? [['9', 'in use'] as const] : USE;
-  const isNeeded = (mark: string) => /\d/.test(mark) || marks.includes(mark);
+  const used =
+    values.length > 0 ? [...letters, ...OTHERS] : isExact ? [['9', explainStates('allocated')] as const] : USE;
+  const isNeeded = (mark: string) => (/\d/.test(mark) ? /\d/.test(marks) : marks.includes(mark));
   return (
     <ul class="legend">
       {[...used, ...STATES]

@@ -19,7 +19,8 @@ export class MapPart {
   /** The number of addresses in a cell. */
   readonly #size: bigint;
 
-  constructor(map: NetworkMap) {
+  /** @param inRow the maximum number of cells in a row, unless they follow a curve */
+  constructor(map: NetworkMap, inRow?: number) {
     const [whole, range] = [parseRange(map.cidr), parseRange(map.prefix)];
     if (!whole || !range) throw new Error(`The map of ${map.prefix} is of no network`);
     const addresses = range.last - range.first + 1n;
@@ -29,7 +30,7 @@ export class MapPart {
     this.#size = addresses / BigInt(this.count);
     this.isCurve = addresses > MAX_IN_ROWS && Math.log2(this.count) % 2 === 0;
     const turn = turnIn(whole.last - whole.first + 1n, range.first - whole.first, addresses);
-    this.grid = gridOf(this.count, this.isCurve ? turn : undefined);
+    this.grid = gridOf(this.count, this.isCurve ? turn : undefined, inRow);
   }
 
   get count(): number {
@@ -61,19 +62,19 @@ export class MapPart {
     return `${formatAddress(family, start)}-${formatAddress(family, end)}`;
   }
 
-  /** Returns the label of a row: the last part of its first address, such as `.2.32` or `:ab20`. */
-  rowLabel(row: number): string {
-    const address = formatAddress(this.#range.family, this.addressOf(row * this.grid.columns));
-    return this.#range.family === 6
-      ? address.slice(address.lastIndexOf(':')).padEnd(2, '0')
-      : address.replace(/^\d+\.\d+/, '');
+  /** Whether the rows need labels, because the numbers in the cells repeat. */
+  get hasRowLabels(): boolean {
+    return !this.isCurve && this.sizeOf(0, this.count - 1) > 256n;
   }
 
-  /** Returns the label of a column: its offset from the first address of the row, such as `+28`, or `+2.0` for 512 IPv4 addresses. */
-  columnLabel(column: number): string {
-    const offset = BigInt(column) * this.#size;
-    if (this.#range.family === 6) return `+${offset.toString(16)}`;
-    return `+${formatAddress(4, offset).replace(/^(?:0\.)+/, '')}`;
+  /** Returns the first address of a row, or for IPv6 its end, such as `…:ab20`. */
+  rowLabel(row: number): string {
+    return formatAddress(this.#range.family, this.addressOf(row * this.grid.columns)).replace(/.*(:.)/, '…$1');
+  }
+
+  /** Returns the last byte of a cell's first address, as addresses spell it, or an empty text if that does not tell cells apart. */
+  cellLabel(index: number): string {
+    return this.#size < 256n ? (this.addressOf(index) % 256n).toString(this.#range.family === 4 ? 10 : 16) : '';
   }
 
   /** Returns the number of addresses in the cells from `first` to `last`. */
@@ -108,4 +109,26 @@ export class MapPart {
     const host = BigInt((family === 4 ? 32 : 128) - length);
     return `${formatAddress(family, (address >> host) << host)}/${length}`;
   }
+}
+
+/** Halves an IPv6 map while its second half is free, because the few addresses in use would be a speck among thousands of cells. */
+export function withoutEmptyEnd(map: NetworkMap): NetworkMap {
+  const { marks, prefix, cell_prefix_length } = map;
+  const half = marks.length / 2;
+  if (cell_prefix_length < 128 || half < 256 || /[^.]/.test(marks.slice(half))) return map;
+  return withoutEmptyEnd({
+    ...map,
+    marks: marks.slice(0, half),
+    prefix: prefix.replace(/\d+$/, String(128 - Math.log2(half))),
+  });
+}
+
+/** Gives withheld addresses the mark `w`. The service marks them `x`, like reserved ones. */
+export function withWithheld(map: NetworkMap, withheld: readonly { readonly ip: string }[]): NetworkMap {
+  if (withheld.length === 0) return map;
+  const [part, ips] = [new MapPart(map), new Set(withheld.map(({ ip }) => ip))];
+  return {
+    ...map,
+    marks: map.marks.replace(/x/g, (mark, index: number) => (ips.has(part.textOf(index)) ? 'w' : mark)),
+  };
 }

@@ -3,7 +3,7 @@ import { colorsOf } from '../colors.ts';
 /** Returns the image for a mark of a map. Marks differ by pattern, size, or letter as well as by color. */
 export type Tiles = (mark: string) => HTMLCanvasElement;
 
-const COLORS = ['free', 'accent', 'cooling', 'reserved', 'text', 'on-accent'] as const;
+const COLORS = ['free', 'soon', 'accent', 'cooling', 'reserved', 'text', 'on-accent'] as const;
 const VALUES = ['value-1', 'value-2', 'value-3', 'value-4', 'value-5', 'value-6', 'value-7', 'value-8'] as const;
 type Colors = Readonly<Record<(typeof COLORS)[number] | `value-${number}`, string>>;
 
@@ -39,11 +39,14 @@ function draw(context: CanvasRenderingContext2D, mark: string, side: number, col
   if (mark >= '1' && mark <= '9') {
     // The area of the square is proportional to the cell's utilization.
     square(colors.accent, Math.max(2, Math.round(side * Math.sqrt(Number(mark) / 9))));
+  } else if (mark === 'w') {
+    square(colors.soon);
+    square(colors.free, side - 2 * Math.ceil(side / 10));
   } else if (mark === 'c') {
     context.strokeStyle = colors.cooling;
-    context.lineWidth = Math.max(1, side / 6);
+    context.lineWidth = Math.max(1, side / 9);
     context.beginPath();
-    context.arc(side / 2, side / 2, side / 3.2, 0, 2 * Math.PI);
+    context.arc(side / 2, side / 2, side / 2.2, 0, 2 * Math.PI);
     context.stroke();
   } else if (mark === 'x') {
     context.strokeStyle = colors.reserved;

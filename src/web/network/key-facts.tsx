@@ -1,7 +1,9 @@
+import { DEFAULT_VRF } from '../../base/net/vrf.ts';
 import type { Network, NetworkStats } from '../../client/client.ts';
 import { type Fact, FactList } from '../facts.tsx';
 import { fillLook } from '../fill.tsx';
 import { amount, isPlenty, percent, UseBar } from '../parts.tsx';
+import { explainStates, SHOWN_STATES } from './addresses/states.ts';
 
 /** Shows the most important facts about a network or a container at the top of its page. */
 export function KeyFacts({ network, stats }: { readonly network: Network; readonly stats: NetworkStats | undefined }) {
@@ -11,12 +13,12 @@ export function KeyFacts({ network, stats }: { readonly network: Network; readon
     subnet_length === undefined
       ? ['Gateway', stats && (gateway === null ? 'none' : <span class="address">{gateway}</span>)]
       : ['Subnets', `a /${subnet_length} for each VM`],
-    ['VRF', vrf],
+    ['VRF', vrf !== DEFAULT_VRF && vrf],
     ['VLAN', vlan],
     ['Site', site],
     ['Domain', domain],
     ['DNS servers', dns_servers.length > 0 && <span class="address">{dns_servers.join(', ')}</span>],
-    ['Addresses in use', hasPlenty && amount(stats.allocated_ips)],
+    ['Addresses in use', hasPlenty && stats.allocated_ips !== 0 && amount(stats.allocated_ips)],
   ];
   return (
     <div class="key-facts">
@@ -27,11 +29,13 @@ export function KeyFacts({ network, stats }: { readonly network: Network; readon
 }
 
 function Use({ stats }: { readonly stats: NetworkStats }) {
+  const { withheld_ips = 0 } = stats;
   const counts = [
-    ['used', stats.allocated_ips, 'in use'],
+    ['used', stats.allocated_ips, 'allocated'],
+    ['withheld', withheld_ips, 'withheld'],
     ['cooling', stats.cooling_ips, 'cooling'],
-    ['reserved', stats.reserved_ips, 'reserved or excluded'],
-    ['free', stats.available_ips, 'free'],
+    ['reserved', stats.reserved_ips, 'reserved', 'excluded'],
+    ['free', Number(stats.available_ips) - withheld_ips, 'free'],
   ] as const;
   return (
     <div class={`network-use ${fillLook(stats.utilization_percent)}`}>
@@ -40,11 +44,18 @@ function Use({ stats }: { readonly stats: NetworkStats }) {
       </strong>
       <UseBar stats={stats} />
       <small class="states">
-        {counts.map(([look, count, name]) => (
-          <span key={look}>
-            <i class={look} /> {amount(count)} {name}
-          </span>
-        ))}
+        {counts.map(
+          ([look, count, ...states]) =>
+            Number(count) > 0 && (
+              <span key={look} title={explainStates(...states)}>
+                <i class={look} /> {amount(count)}{' '}
+                {states
+                  .map((state) => SHOWN_STATES[state][0])
+                  .join(' or ')
+                  .toLowerCase()}
+              </span>
+            ),
+        )}
       </small>
     </div>
   );

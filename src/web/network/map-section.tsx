@@ -1,13 +1,15 @@
 import { useMemo } from 'preact/hooks';
-import type { AuditEntry, Network, NetworkMap } from '../../client/client.ts';
+import type { AuditEntry, Network, NetworkMap, NetworkStats } from '../../client/client.ts';
 import { formatAddress } from '../../base/net/address.ts';
 import { parseRange } from '../../base/net/range.ts';
 import { subnetsOf } from '../../base/net/subnets.ts';
+import { useLoaded } from '../live.ts';
 import { AddressMap } from '../map/address-map.tsx';
 import { byLastChange } from '../map/last-changes.ts';
+import { withoutEmptyEnd, withWithheld } from '../map/part.ts';
 import type { PageProps } from '../page.ts';
 import { CurlCommand } from '../parts.tsx';
-import { setQuery } from '../route.ts';
+import { linkTo, setQuery } from '../route.ts';
 import { AboutAddresses } from './about.tsx';
 import type { RangeForm } from './range-forms.tsx';
 
@@ -22,6 +24,8 @@ const SUBJECTS = [
 /** The number of cells on a narrow screen. With 32 in a row, they are still large enough to tap. */
 const FEW_CELLS = 1024;
 const NARROW = 600;
+/** The maximum number of withheld addresses that the map tells apart from reserved ones. */
+const MAX_WITHHELD = 1000;
 
 /** Converts the query of the page's URL to the API parameters for the map. */
 export function viewIn(query: URLSearchParams) {
@@ -36,6 +40,7 @@ export function viewIn(query: URLSearchParams) {
 interface SectionProps extends PageProps {
   readonly network: Network;
   readonly map: NetworkMap;
+  readonly stats: NetworkStats;
   /** The latest audit entries for coloring by last change, newest first, or undefined until they have loaded. */
   readonly changes: readonly AuditEntry[] | undefined;
   readonly label_keys: readonly string[];
@@ -51,10 +56,25 @@ export function MapSection(props: SectionProps) {
   const hasChanges = can('audit');
   // A shared link may ask for coloring by last change although this user may not read the audit log.
   const by = subject === 'change' && !hasChanges ? 'use' : subject;
-  const map = useMemo(
-    () => (by === 'change' ? byLastChange(props.map, changes ?? [], new Date()) : props.map),
-    [props.map, by === 'change' && changes],
+  const { value: withheld } = useLoaded(
+    undefined,
+    async () =>
+      props.stats.withheld_ips
+        ? (
+            await client.networks.addresses(id, {
+              q: props.map.prefix,
+              withheld: true,
+              devices: true,
+              limit: MAX_WITHHELD,
+            })
+          ).rows
+        : undefined,
+    [id, props.map.prefix, props.stats.withheld_ips],
   );
+  const map = useMemo(() => {
+    const shown = withWithheld(at === '' ? withoutEmptyEnd(props.map) : props.map, withheld ?? []);
+    return by === 'change' ? byLastChange(shown, changes ?? [], new Date()) : shown;
+  }, [props.map, withheld, by === 'change' && changes]);
   const view = Object.entries(viewIn(route.query));
   const query = new URLSearchParams(view.map(([name, value]) => [name, String(value)])).toString();
   const most = subnetsOf(network.subnet_length, 0n)?.size ?? 65_536n;
@@ -72,7 +92,16 @@ export function MapSection(props: SectionProps) {
         }
         onMove={(prefix) => setQuery({ tab: 'map', at: prefix, by })}
         onRange={onRange}
-        describe={(addresses, isExact) => <AboutAddresses {...{ client, network, map, addresses, isExact }} />}
+        describe={(addresses, isExact) => {
+          const device = withheld?.find(({ ip }) => ip === addresses)?.device;
+          return device ? (
+            <a class="text" href={linkTo('networks', id, { text: addresses })}>
+              withheld: used by {device.name} {device.mac}
+            </a>
+          ) : (
+            <AboutAddresses {...{ client, network, map, addresses, isExact }} />
+          );
+        }}
         actions={(addresses, count) =>
           can('operate') && (
             <>
@@ -85,9 +114,6 @@ export function MapSection(props: SectionProps) {
           )
         }
       />
-      {can('operate') && (
-        <p class="hint">Reserve addresses for a purpose; exclude those that ippool should never manage.</p>
-      )}
       <CurlCommand path={`/api/v1/networks/${id}/map${query === '' ? '' : `?${query}`}`} />
     </section>
   );

@@ -1,11 +1,13 @@
 import { useState } from 'preact/hooks';
 import type { Client, Network } from '../../client/client.ts';
 import { parseRange } from '../../base/net/range.ts';
+import { DEFAULT_VRF } from '../../base/net/vrf.ts';
 import { normalizeRange } from '../allocations/addresses.ts';
 import { Allocate } from '../allocations/allocate.tsx';
 import { useLoaded } from '../live.ts';
 import { amount, CurlCommand, Dialog, Field, STAY_OPEN } from '../parts.tsx';
 import { linkTo } from '../route.ts';
+import { formatListedRange } from './addresses/columns.tsx';
 
 /** The dialogs that act on a range of addresses. */
 export type RangeForm = 'reserve' | 'exclude' | 'allocate';
@@ -40,8 +42,8 @@ export function describeAddressCount(text: string): string {
 
 /** Shows the first free ranges of a network, so that the user does not have to guess them. */
 function FreeRanges({ client, id }: { readonly client: Client; readonly id: string }) {
-  const { value } = useLoaded(undefined, () => client.networks.stats(id, { freeRanges: true }), [id]);
-  const ranges = value?.free_ranges;
+  const load = () => client.networks.addresses(id, { state: 'free', withheld: false, limit: FREE_SHOWN + 1 });
+  const ranges = useLoaded(undefined, load, [id]).value?.rows.map(formatListedRange);
   if (!ranges) return null;
   return (
     <p class="hint">
@@ -97,7 +99,7 @@ export function Reserve({
           <select value={current?.id ?? ''} onChange={({ currentTarget }) => choose(currentTarget.value)}>
             {candidates.length !== 1 && <option value="">choose one to see its free addresses</option>}
             {candidates.map(({ id, cidr, name, vrf }) => (
-              <option value={id}>{`${name} ${cidr} in VRF ${vrf}`}</option>
+              <option value={id}>{`${name} ${cidr}${vrf === DEFAULT_VRF ? '' : ` in VRF ${vrf}`}`}</option>
             ))}
           </select>
         </label>
@@ -126,8 +128,8 @@ function Exclude({ client, network, range: selected, onClose }: FormProps) {
     <Dialog title="Exclude addresses" action="Exclude" onClose={onClose} onSubmit={exclude}>
       <Range range={range} onInput={setRange} />
       <p>
-        {describeAddressCount(range)} will no longer belong to what {network.cidr} allocates. What is in use stays, and
-        cannot come back once it is released.
+        {describeAddressCount(range)} will never be given out by ippool. Devices and VMs in the range keep their
+        addresses.
       </p>
       <CurlCommand method="PATCH" path={`/api/v1/networks/${network.id}`} body={body} />
     </Dialog>

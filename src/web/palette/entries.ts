@@ -1,11 +1,12 @@
 import type { SearchResult } from '../../client/client.ts';
 import { parseAddress } from '../../base/net/address.ts';
+import { DEFAULT_VRF } from '../../base/net/vrf.ts';
 import { linkTo } from '../route.ts';
 import { readableId } from '../vms/vm-link.tsx';
 
 /** An entry of the command palette, which links to a page. */
 export interface PaletteEntry {
-  readonly kind: 'page' | 'action' | 'network' | 'container' | 'allocation' | 'VM' | 'history';
+  readonly kind: 'page' | 'action' | 'network' | 'container' | 'allocation' | 'VM' | 'unknown device' | 'history';
   readonly title: string;
   readonly note: string;
   readonly href: string;
@@ -22,13 +23,13 @@ export function matching(entries: readonly PaletteEntry[], text: string): Palett
   return found.sort((a, b) => Number(isFirst(b)) - Number(isFirst(a)));
 }
 
-/** Converts search results to entries for networks, VMs, and allocations that have no VM. */
-export function entriesOf({ networks, allocations }: SearchResult): PaletteEntry[] {
+/** Converts search results to entries for networks, VMs, allocations that have no VM, and unrecorded devices. */
+export function entriesOf({ networks, allocations, devices = [] }: SearchResult): PaletteEntry[] {
   return [
     ...networks.map(({ id, kind, cidr, name, vrf }) => ({
       kind,
       title: name === '' ? cidr : name,
-      note: `${name === '' ? '' : `${cidr} `}in ${vrf}`,
+      note: [name && cidr, vrf !== DEFAULT_VRF && `in ${vrf}`].filter(Boolean).join(' '),
       href: linkTo('networks', id),
     })),
     ...vmsOf(allocations),
@@ -40,6 +41,12 @@ export function entriesOf({ networks, allocations }: SearchResult): PaletteEntry
         note: [hostname || description, `in ${network}`].filter((each) => each !== '').join(' '),
         href: linkTo('allocations', id),
       })),
+    ...devices.map(({ network_id, ip, name, mac }) => ({
+      kind: 'unknown device' as const,
+      title: ip,
+      note: [name, mac].filter(Boolean).join(' '),
+      href: linkTo('networks', network_id, { text: ip }),
+    })),
   ];
 }
 

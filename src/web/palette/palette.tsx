@@ -33,7 +33,7 @@ export function Palette({ client, commands, onClose }: PaletteProps) {
     }
     let isCurrent = true;
     const timer = setTimeout(() => {
-      client.search(wanted, { limit: 8 }).then(
+      client.search(wanted, { limit: 8, devices: true }).then(
         (result) => isCurrent && setFound(entriesOf(result)),
         (problem: unknown) => isCurrent && setError(problem),
       );

@@ -11,15 +11,7 @@ import { linkTo } from '../../route.ts';
 import type { TableColumn } from '../../table/column.ts';
 import { Editable } from '../../table/editable.tsx';
 import { HostLink } from '../../vms/vm-link.tsx';
-
-/** The title of each state. */
-export const STATE_TITLES = {
-  allocated: 'In use',
-  free: 'Free',
-  cooling: 'Cooling',
-  reserved: 'Reserved',
-  excluded: 'Excluded',
-} as const satisfies Record<ListedAddress['state'], string>;
+import { SHOWN_STATES, shownStateOf } from './states.ts';
 
 const EXCLUSIONS = {
   network_address: 'Network address',
@@ -79,6 +71,13 @@ export function columnsOf(editor: Client | undefined): TableColumn<ListedAddress
               {editable(row.allocation, 'hostname', 'name', <Owner allocation={row.allocation} />)}
               <Details allocation={row.allocation} />
             </>
+          ) : row.device?.name ? (
+            <>
+              {row.device.name}
+              <small class="below">
+                <Unallocated row={row} />
+              </small>
+            </>
           ) : (
             <Unallocated row={row} />
           )}
@@ -86,20 +85,22 @@ export function columnsOf(editor: Client | undefined): TableColumn<ListedAddress
         </>
       ),
     },
-    { name: 'hostname', value: ({ allocation }) => allocation?.hostname },
+    { name: 'hostname', value: ({ allocation, device }) => allocation?.hostname ?? device?.name },
     {
       name: 'mac',
       title: 'MAC',
       look: 'wide address whole',
       canSort: true,
-      value: ({ allocation }) => allocation?.mac,
-      cell: ({ allocation }) => allocation && editable(allocation, 'mac', 'MAC'),
+      isNeededFor: ({ allocation, device }) => !!(allocation ?? device),
+      value: ({ allocation, device }) => (allocation ?? device)?.mac,
+      cell: ({ allocation, device }) => (allocation ? editable(allocation, 'mac', 'MAC') : device?.mac),
     },
     {
       name: 'host',
       title: 'Hypervisor',
       look: 'wide',
       canSort: true,
+      isNeededFor: ({ allocation }) => !!allocation?.host,
       value: ({ allocation }) => allocation?.host,
       cell: ({ allocation }) => <HostLink host={allocation?.host} target={allocation?.migrating_to} />,
     },
@@ -109,28 +110,14 @@ export function columnsOf(editor: Client | undefined): TableColumn<ListedAddress
       look: 'medium',
       canSort: true,
       value: ({ state }) => state,
-      cell: ({ state, exclusion, withheld, last_seen }) => (
-        <>
-          {withheld ? (
-            <small class="pill">Withheld</small>
-          ) : last_seen?.conflict_with === undefined ? (
-            <small class={`pill ${state}`}>{exclusion === 'retired' ? 'Retired' : STATE_TITLES[state]}</small>
-          ) : (
-            <ConflictPill seen={last_seen} />
-          )}
-          {last_seen && (
-            <small class="below whole">
-              seen <Age since={last_seen.at} suffix=" ago" />
-            </small>
-          )}
-        </>
-      ),
+      cell: (row) => <State row={row} />,
     },
     {
       name: 'age',
       title: 'Age',
       look: 'wide',
       canSort: true,
+      isNeededFor: (row) => !!sinceOf(row),
       value: sinceOf,
       cell: (row) => {
         const since = sinceOf(row);
@@ -146,6 +133,25 @@ export function columnsOf(editor: Client | undefined): TableColumn<ListedAddress
 }
 
 const sinceOf = ({ allocation, reservation }: ListedAddress) => allocation?.allocated_at ?? reservation?.created_at;
+
+function State({ row }: { readonly row: ListedAddress }) {
+  const { exclusion, last_seen } = row;
+  const state = shownStateOf(row);
+  return (
+    <>
+      {last_seen?.conflict_with === undefined ? (
+        <small class={`pill ${state}`}>{exclusion === 'retired' ? 'Retired' : SHOWN_STATES[state][0]}</small>
+      ) : (
+        <ConflictPill seen={last_seen} />
+      )}
+      {last_seen && (
+        <small class="below whole">
+          seen <Age since={last_seen.at} suffix=" ago" />
+        </small>
+      )}
+    </>
+  );
+}
 
 function Addresses({ row: { ip, end_ip, allocation } }: { readonly row: ListedAddress }) {
   const text = allocation?.prefix ?? (
@@ -168,7 +174,7 @@ function Addresses({ row: { ip, end_ip, allocation } }: { readonly row: ListedAd
 
 /** Shows why a row's addresses have no owner. */
 function Unallocated({ row }: { readonly row: ListedAddress }) {
-  const { count, reservation, cooling, exclusion, withheld, pool, last_seen } = row;
+  const { count, reservation, cooling, exclusion, withheld, pool, device } = row;
   if (exclusion) {
     return (
       <>
@@ -180,7 +186,7 @@ function Unallocated({ row }: { readonly row: ListedAddress }) {
   if (reservation)
     return <>{`${reservation.reason}${reservation.vm_id === null ? '' : ` (for ${reservation.vm_id})`}`}</>;
   if (withheld) return <>{WITHHELD_TITLES[withheld]}</>;
-  if (!cooling && last_seen) return <>Unknown device</>;
+  if (!cooling && device) return <>A device may still use it</>;
   const where = pool === undefined ? '' : ` in the pool ${pool}`;
   if (!cooling && isPlenty(count)) return <>{`Free addresses${where}`}</>;
   if (!cooling) return <>{`${counted(Number(count), 'free address', 'free addresses')}${where}`}</>;
@@ -194,14 +200,13 @@ function Unallocated({ row }: { readonly row: ListedAddress }) {
   );
 }
 
-/** Shows the MAC of a device that was seen using a managed address which ippool has not given to it. */
-function Stranger({ row: { state, last_seen } }: { readonly row: ListedAddress }) {
-  const stranger = last_seen?.expected === false ? last_seen.mac : undefined;
-  const mac = state === 'allocated' ? last_seen?.conflict_with : stranger;
-  if (mac === undefined || state === 'excluded' || state === 'reserved') return null;
+/** Shows the MAC of a device that uses an address which ippool has not given to it, unless the column of MACs shows it. */
+function Stranger({ row: { device, last_seen } }: { readonly row: ListedAddress }) {
+  const mac = last_seen?.conflict_with;
+  if (mac === undefined) return device && <small class="below address device-mac">{device.mac}</small>;
   return (
     <small class={last_seen?.conflict_accepted ? 'below' : 'below conflict'}>
-      {state === 'allocated' ? 'conflict with' : 'used by'} <span class="address">{mac}</span>
+      conflict with <span class="address">{mac}</span>
     </small>
   );
 }

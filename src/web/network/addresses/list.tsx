@@ -1,28 +1,28 @@
 import { useState } from 'preact/hooks';
-import { ADDRESS_STATES } from '../../../api/values/list-orders.ts';
-import type { ListedAddress, Network, Reservation } from '../../../client/client.ts';
+import type { ListedAddress, Network, NetworkSummary, Reservation } from '../../../client/client.ts';
 import { useSelectionActions } from '../../allocations/forms.tsx';
 import type { PageProps } from '../../page.ts';
-import { CurlCommand, Dialog } from '../../parts.tsx';
+import { CurlCommand, Dialog, ErrorMessage } from '../../parts.tsx';
 import type { TableColumn } from '../../table/column.ts';
 import { filtersIn, searchQuery, type TableFilter } from '../../table/filter.ts';
 import { changeQuery } from '../../table/filter-bar.tsx';
 import { Table } from '../../table/table.tsx';
 import type { RangeForm } from '../range-forms.tsx';
-import { columnsOf, formatListedRange, STATE_TITLES } from './columns.tsx';
+import { columnsOf, formatListedRange } from './columns.tsx';
+import { explainStates, SHOWN_STATES, type ShownState, shownStateOf } from './states.ts';
 
 const FILTERS: readonly TableFilter[] = [
   { name: 'text', title: 'Search', example: 'Address, name, VM, or MAC' },
   { name: 'state', title: 'State', hasOwnControl: true },
 ];
 
-interface ListProps extends PageProps {
+interface ListProps extends PageProps, NonNullable<NetworkSummary['addresses']> {
   readonly network: Network;
   readonly onOpen: (form: RangeForm, addresses: string) => void;
 }
 
 /** All addresses of a network: who has which, and the free ranges between them. The service searches, sorts, and pages them. */
-export function AddressTable({ client, live, route, can, network, onOpen }: ListProps) {
+export function AddressTable({ client, live, route, can, network, stats, reservation_count, onOpen }: ListProps) {
   const [buttonsFor, dialog] = useSelectionActions({ client, can });
   const [ended, setEnded] = useState<Reservation>();
   const { id, status } = network;
@@ -33,11 +33,15 @@ export function AddressTable({ client, live, route, can, network, onOpen }: List
     value: () => '',
     cell: (row) => (
       <>
-        {status === 'active' && mayAllocate(row, can) && (
-          <button type="button" aria-label={`Allocate ${row.ip}`} onClick={() => onOpen('allocate', row.ip)}>
-            Allocate
-          </button>
-        )}
+        {status === 'active' &&
+          mayAllocate(row, can) &&
+          (row.device ? (
+            <RecordDevice client={client} network={id} row={row} />
+          ) : (
+            <button type="button" aria-label={`Allocate ${row.ip}`} onClick={() => onOpen('allocate', row.ip)}>
+              Allocate
+            </button>
+          ))}
         {row.state === 'free' && can('operate') && (
           <button
             type="button"
@@ -60,7 +64,16 @@ export function AddressTable({ client, live, route, can, network, onOpen }: List
       </>
     ),
   };
-  const search = new URLSearchParams(searchQuery(filtersIn(route.query, FILTERS))).toString();
+  const search = new URLSearchParams(queryOf(filtersIn(route.query, FILTERS))).toString();
+  const counts: Partial<Record<ShownState, unknown>> = {
+    withheld: status !== 'active' || stats.withheld_ips ? 1 : 0,
+    cooling: stats.cooling_ips,
+    reserved: reservation_count,
+  };
+  const current = route.query.get('state') ?? '';
+  const states = (Object.keys(SHOWN_STATES) as ShownState[]).filter(
+    (state) => state === current || counts[state] !== 0,
+  );
   return (
     <div class="addresses">
       <Table
@@ -71,19 +84,35 @@ export function AddressTable({ client, live, route, can, network, onOpen }: List
         live={live}
         columns={[...columnsOf(can('operate') ? client : undefined), actions]}
         filters={FILTERS}
-        load={({ filters, ...place }) => client.networks.addresses(id, { ...searchQuery(filters), ...place })}
+        load={({ filters, ...place }) => client.networks.addresses(id, { ...queryOf(filters), ...place })}
         // The key includes the VM, so that a selection or an open edit field is dropped when the address moves to another VM.
         keyOf={({ ip, allocation }) => (allocation ? `${allocation.id} ${allocation.vm_id ?? ''}` : ip)}
-        lookOf={({ state, last_seen }) =>
-          last_seen?.conflict_with === undefined || last_seen.conflict_accepted ? state : 'in-conflict'
+        lookOf={(row) =>
+          row.last_seen?.conflict_with === undefined || row.last_seen.conflict_accepted
+            ? shownStateOf(row)
+            : 'in-conflict'
         }
         concerns={({ network_id, type }) => network_id === id || type === 'networks_reshaped'}
-        path={`/api/v1/networks/${id}/addresses${search === '' ? '' : `?${search}`}`}
+        path={`/api/v1/networks/${id}/addresses?${search}`}
         empty="The network has no addresses."
         noMatch="No address of this network matches."
         actions={buttonsFor && ((rows) => buttonsFor(rows.flatMap((row) => row.allocation ?? [])))}
         canSelect={({ allocation }) => allocation !== undefined}
-        tools={<StateChoice query={route.query} />}
+        tools={
+          <span class="segments" role="group" aria-label="State">
+            {(['', ...states] as const).map((state) => (
+              <button
+                type="button"
+                key={state}
+                aria-pressed={state === current}
+                onClick={() => changeQuery(route.query, { state })}
+              >
+                {state === '' ? 'All' : SHOWN_STATES[state][0]}
+              </button>
+            ))}
+          </span>
+        }
+        note={<p class="hint">{explainStates(...states.filter((state) => SHOWN_STATES[state].length > 1))}.</p>}
       />
       {dialog}
       {ended && (
@@ -99,26 +128,52 @@ export function AddressTable({ client, live, route, can, network, onOpen }: List
 }
 
 /** Whether the user can record the first address of a row. An operator can also record one that is reserved for nobody in particular. */
-function mayAllocate({ state, withheld = 'device', reservation }: ListedAddress, can: PageProps['can']): boolean {
+function mayAllocate(
+  { state, withheld = 'device', reservation, exclusion, device }: ListedAddress,
+  can: PageProps['can'],
+): boolean {
   if (state === 'reserved') return reservation?.kind === 'user' && reservation.vm_id === null && can('operate');
+  if (device && exclusion === 'outside_the_ranges') return can('operate');
   return state === 'free' && withheld === 'device' && can('allocate');
 }
 
-function StateChoice({ query }: { readonly query: URLSearchParams }) {
-  const current = query.get('state') ?? '';
+/** Converts the filters to the parameters of the API, for which a withheld address is free. */
+function queryOf(filters: Readonly<Record<string, string>>): Record<string, string> {
+  const { state } = filters;
+  return {
+    ...searchQuery(filters),
+    ...((state === 'free' || state === 'withheld') && { state: 'free', withheld: String(state === 'withheld') }),
+    devices: 'true',
+  };
+}
+
+/** The button that allocates an address to the device that uses it. */
+function RecordDevice({
+  client,
+  network,
+  row,
+}: Pick<PageProps, 'client'> & { readonly network: string; readonly row: ListedAddress }) {
+  const [error, setError] = useState<unknown>();
+  const { ip, device, reservation, exclusion } = row;
+  const request = {
+    network,
+    ip,
+    hostname: device?.name ?? null,
+    ...(device?.mac && { mac: device.mac }),
+    in_reservation: !!reservation,
+    outside_ranges: !!exclusion,
+  };
   return (
-    <span class="segments" role="group" aria-label="State">
-      {(['', ...ADDRESS_STATES] as const).map((state) => (
-        <button
-          type="button"
-          key={state}
-          aria-pressed={state === current}
-          onClick={() => changeQuery(query, { state })}
-        >
-          {state === '' ? 'All' : STATE_TITLES[state]}
-        </button>
-      ))}
-    </span>
+    <>
+      <ErrorMessage error={error} />
+      <button
+        type="button"
+        aria-label={`Record ${ip}`}
+        onClick={() => void client.allocations.create(request).catch(setError)}
+      >
+        Record
+      </button>
+    </>
   );
 }
 
