@@ -9,7 +9,7 @@ import { LastSeen } from './sightings.ts';
 
 // Search results, and the state of addresses.
 
-const DEVICE = { name: Type.Optional(Type.String()), mac: Type.Optional(Type.String()) };
+const DEVICE = { name: Type.Optional(Type.String()), mac: Type.Optional(Type.String()) } as const;
 
 export const SearchResult = Type.Object({
   networks: Type.Array(Network),

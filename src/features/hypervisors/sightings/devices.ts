@@ -9,7 +9,7 @@ import { staticUsesIn } from '../holds/static-addresses.ts';
 import type { SightingOptions } from './options.ts';
 import type { Sightings } from './sightings.ts';
 
-const ALL_ADDRESSES = { first: 0n, last: 2n ** 128n - 1n };
+const ALL_ADDRESSES = { first: 0n, last: 2n ** 128n - 1n } as const;
 
 /**
  * Identifies devices from all sources. A limited scope learns only what agents have seen, as in `last_seen`, because the reports of
