@@ -64,7 +64,7 @@ describe('ippool demo', () => {
     await page.getByText('Released 2 addresses of wiki').waitFor();
     // The provider that stores the sightings of agents is neither a change nor a cloud.
     assert.doesNotMatch((await latest.allInnerTexts()).join(), /ippool-agents/);
-    assert.deepEqual([await link('Add a provider').count(), await link('Discovery').count()], [1, 0]);
+    assert.equal(await page.getByText('Clouds', { exact: true }).count(), 0);
     const { attention } = JSON.parse((await ippool(['status', '--json', '--server', demo.url])).stdout);
     assert.equal(await problem('').count(), attention.length);
     await link('Allocations').click();

@@ -7,7 +7,7 @@ import { BRIDGES, type DemoVm } from './site.ts';
 
 /** Sends the requests of an agent, for a hypervisor that does not exist. All VMs on it are running. */
 export class DemoAgent {
-  /** Simulates conflicts and unknown devices: maps an address to the MAC of a device that answers for it. */
+  /** Simulates address conflicts: maps an address to the MAC of another device that answers for it. */
   readonly strangers = new Map<string, string>();
   isRunning = true;
   readonly #host: string;

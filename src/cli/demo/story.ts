@@ -15,6 +15,16 @@ export const HINTS: readonly (readonly [command: string, hint: string])[] = [
   ['network forecast build', 'a network is filling up'],
 ];
 
+/** A device in the router's lease file that nobody has recorded. */
+const CAMERA = {
+  kind: 'address',
+  id: 'camera',
+  source: 'lease',
+  ip: '10.20.4.12',
+  hostname: 'door-camera',
+  mac: '00:40:8c:5e:21:07',
+} as const;
+
 /** The steps, oldest first. */
 export function storyOf(operator: Client, agentOf: (host: string) => DemoAgent): Step[] {
   const vms = demoVms();
@@ -41,7 +51,6 @@ export function storyOf(operator: Client, agentOf: (host: string) => DemoAgent):
   const leaked = { vm_id: 'load-test-7', network: 'build', description: 'Its script never released the address' };
   const findLeak = () =>
     operator.reconcile({ live: [], scope: { vm_id_prefix: 'load-test-' }, dry_run: true, force: true });
-  agentOf('hv1').strangers.set('10.20.2.60', '00:40:8c:5e:21:07'); // a camera that nobody has recorded
   const steps: Step[] = [
     ...DEMO_NETWORKS.map((network): Step => [DAYS, () => operator.networks.add(network)]),
     [
@@ -57,6 +66,14 @@ export function storyOf(operator: Client, agentOf: (host: string) => DemoAgent):
     [0.08, () => losePower(agentOf('hv4'))],
     ...named('wiki').map(({ id }): Step => [0.02, () => operator.vms.delete(id)]),
     ...named('db2').map((vm): Step => [0, () => addClone(vm)]),
+    [
+      0,
+      () =>
+        operator.discovery.push({
+          provider: 'router',
+          listings: [{ kind: 'address', complete: true, resources: [CAMERA] }],
+        }),
+    ],
     ...HOSTS.map((host): Step => [0, () => agentOf(host).report()]),
     [0, () => operator.jobs.run('utilization_report', { dry_run: false })],
   ];

@@ -1,5 +1,6 @@
 import { useState } from 'preact/hooks';
 import type { Client, Network } from '../../client/client.ts';
+import { fullTitleOf } from '../../api/wording/network-title.ts';
 import { parseRange } from '../../base/net/range.ts';
 import { DEFAULT_VRF } from '../../base/net/vrf.ts';
 import { normalizeRange } from '../allocations/addresses.ts';
@@ -98,8 +99,8 @@ export function Reserve({
           <span>Network</span>
           <select value={current?.id ?? ''} onChange={({ currentTarget }) => choose(currentTarget.value)}>
             {candidates.length !== 1 && <option value="">choose one to see its free addresses</option>}
-            {candidates.map(({ id, cidr, name, vrf }) => (
-              <option value={id}>{`${name} ${cidr}${vrf === DEFAULT_VRF ? '' : ` in VRF ${vrf}`}`}</option>
+            {candidates.map(({ id, vrf, ...rest }) => (
+              <option value={id}>{`${fullTitleOf(rest)}${vrf === DEFAULT_VRF ? '' : ` in VRF ${vrf}`}`}</option>
             ))}
           </select>
         </label>

@@ -1,4 +1,5 @@
 import type { SearchResult } from '../../client/client.ts';
+import { networkTitleOf } from '../../api/wording/network-title.ts';
 import { parseAddress } from '../../base/net/address.ts';
 import { DEFAULT_VRF } from '../../base/net/vrf.ts';
 import { linkTo } from '../route.ts';
@@ -26,9 +27,9 @@ export function matching(entries: readonly PaletteEntry[], text: string): Palett
 /** Converts search results to entries for networks, VMs, allocations that have no VM, and unrecorded devices. */
 export function entriesOf({ networks, allocations, devices = [] }: SearchResult): PaletteEntry[] {
   return [
-    ...networks.map(({ id, kind, cidr, name, vrf }) => ({
+    ...networks.map(({ id, kind, cidr, name, vlan, vrf }) => ({
       kind,
-      title: name === '' ? cidr : name,
+      title: networkTitleOf({ cidr, name, vlan }),
       note: [name && cidr, vrf !== DEFAULT_VRF && `in ${vrf}`].filter(Boolean).join(' '),
       href: linkTo('networks', id),
     })),
