@@ -116,6 +116,7 @@ export function UseBar({ stats }: { readonly stats: NetworkStats }) {
     ['free', stats.available_ips],
   ] as const;
   const label = parts
+    .filter(([, value]) => Number(value) > 0)
     .map(([name, value]) => `${name === 'free' ? freeAmount(value) : amount(value)} ${name}`)
     .join(', ');
   return (

@@ -21,7 +21,7 @@ export function SetAsideOffer(props: {
       {mayRecord && (
         <Check
           label="Record it anyway"
-          hint="After its release, the address is set aside again."
+          hint="After its release, ippool still gives the address to no new VM."
           isChecked={isChecked}
           onChange={onChange}
         />

@@ -7,14 +7,13 @@ import { explainStates, SHOWN_STATES } from './addresses/states.ts';
 
 /** Shows the most important facts about a network or a container at the top of its page. */
 export function KeyFacts({ network, stats }: { readonly network: Network; readonly stats: NetworkStats | undefined }) {
-  const { vrf, gateway, subnet_length, vlan, site, domain, dns_servers = [] } = network;
+  const { vrf, gateway, subnet_length, site, domain, dns_servers = [] } = network;
   const hasPlenty = stats && isPlenty(stats.available_ips);
   const facts: readonly Fact[] = [
     subnet_length === undefined
       ? ['Gateway', stats && (gateway === null ? 'none' : <span class="address">{gateway}</span>)]
       : ['Subnets', `a /${subnet_length} for each VM`],
     ['VRF', vrf !== DEFAULT_VRF && vrf],
-    ['VLAN', vlan],
     ['Site', site],
     ['Domain', domain],
     ['DNS servers', dns_servers.length > 0 && <span class="address">{dns_servers.join(', ')}</span>],

@@ -40,7 +40,7 @@ export function NetworkPage(props: PageProps & { readonly id: string }) {
     live,
     () => client.networks.summary(id, view),
     [id, view.prefix, view.by],
-    ({ type, network_id }) => network_id === id || /^(?:realization_|proposal_ended)/.test(type),
+    ({ type, network_id }) => network_id === id || /^(?:realization_|proposal_ended|provider_synced)/.test(type),
   );
   const [form, setForm] = useState<keyof typeof FORMS>();
   const [ranged, setRanged] = useState<{ readonly form: RangeForm; readonly range: string }>();

@@ -1,5 +1,6 @@
 import { useState } from 'preact/hooks';
 import type { Network, NetworkStats, Reservation } from '../../client/client.ts';
+import { userLabelsOf } from '../../core/own-labels.ts';
 import { useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
 import { amount, CurlCommand, ErrorMessage, freeAmount } from '../parts.tsx';
@@ -11,11 +12,12 @@ const IN_TITLE: readonly string[] = ['cidr', 'name'];
 
 /** Lists a network's settings, with the labels of the edit form. It omits those that are unset, off, irrelevant, or in the title. */
 export function SettingList({ network }: { readonly network: Network }) {
-  const texts = textsOf(NETWORK_FORM_SETTINGS, network);
+  const texts = textsOf(NETWORK_FORM_SETTINGS, { ...network, labels: userLabelsOf(network) });
   const rows = NETWORK_FORM_SETTINGS.flatMap(({ name, label, kind, choices }) => {
     const text = texts[name] ?? '';
     const isOff = (kind === 'flag' && text === 'false') || (kind === 'duration' && text === '0');
-    const isMoot = name === 'cooldown_policy' && network.cooldown_seconds === 0;
+    const isMoot =
+      (name === 'cooldown_policy' && network.cooldown_seconds === 0) || (name === 'vrf' && text === 'default');
     if (text === '' || isOff || isMoot || IN_TITLE.includes(name)) return [];
     return { label, text: kind === 'flag' ? 'Yes' : (choices?.[text] ?? text.replaceAll('\n', ', ')) };
   });
@@ -115,7 +117,7 @@ export function ReservationTable({
               </span>
             </span>
             {can('operate') && (
-              <button aria-label={`End the reservation of ${range}`} onClick={() => end(id)}>
+              <button class="danger" aria-label={`End the reservation of ${range}`} onClick={() => end(id)}>
                 End
               </button>
             )}

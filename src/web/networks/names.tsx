@@ -1,6 +1,6 @@
 import { type ComponentChildren, createContext } from 'preact';
 import { useContext, useLayoutEffect, useState } from 'preact/hooks';
-import { networkTitleOf, type TitledNetwork } from '../../api/wording/network-title.ts';
+import { networkTitleOf, type NetworkNaming } from '../../api/wording/network-title.ts';
 import type { ListedNetwork } from '../../client/client.ts';
 import { useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
@@ -39,7 +39,7 @@ export function NetworkDirectory({
 }
 
 /** Shows a network's name and VLAN, with its CIDR beside them. */
-export function NetworkName({ network }: { readonly network: TitledNetwork }) {
+export function NetworkName({ network }: { readonly network: NetworkNaming }) {
   return (
     <>
       <span class="text">{networkTitleOf(network)}</span>{' '}
@@ -53,7 +53,7 @@ export function NetworkLink({
   id,
   tab = '',
   ...known
-}: TitledNetwork & { readonly id: string; readonly tab?: string }) {
+}: NetworkNaming & { readonly id: string; readonly tab?: string }) {
   const directory = useContext(DirectoryContext);
   useLayoutEffect(() => directory?.ask(id), [id]);
   return (

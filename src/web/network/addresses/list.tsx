@@ -55,6 +55,7 @@ export function AddressTable({ client, live, route, can, network, stats, reserva
         {row.reservation && can('operate') && (
           <button
             type="button"
+            class="danger"
             aria-label={`End the reservation of ${row.reservation.range}`}
             onClick={() => setEnded(row.reservation)}
           >
@@ -92,7 +93,9 @@ export function AddressTable({ client, live, route, can, network, stats, reserva
             ? shownStateOf(row)
             : 'in-conflict'
         }
-        concerns={({ network_id, type }) => network_id === id || type === 'networks_reshaped'}
+        concerns={({ network_id, type }) =>
+          network_id === id || type === 'networks_reshaped' || type === 'provider_synced'
+        }
         path={`/api/v1/networks/${id}/addresses?${search}`}
         empty="The network has no addresses."
         noMatch="No address of this network matches."
