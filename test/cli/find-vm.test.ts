@@ -105,12 +105,11 @@ describe('a host name in place of the ID of a VM', () => {
 });
 
 describe('ippool list -o wide', () => {
-  it('"ippool list -o wide" shows the hypervisor of each address in a terminal, and as the last column in a pipe', async () => {
+  it('"ippool list -o wide" shows the hypervisor of each address in a terminal, but not when the output is piped', async () => {
     await declare('id-5', 'git');
     const { stdout } = await ippool(['list', '-o', 'wide', '--server', server.url], { columns: 80 });
     assert.match(stdout, /git +\S+ +hv1 /);
-    assert.match(await output('list', '-o', 'wide'), /Description +Host\n[^]* git .* hv1$/m);
-    assert.doesNotMatch(await output('list'), /hv1/);
+    assert.doesNotMatch(await output('list', '-o', 'wide'), /hv1/);
   });
 });
 

@@ -113,7 +113,6 @@ export const ALLOCATIONS: ListLayout<NetworkAllocation> = {
     { name: 'tags', head: 'Tags', rank: 11, shrinksTo: 10, cell: ({ tags }) => tags.join(',') },
     { name: 'description', head: 'Description', rank: 9, shrinksTo: 20, cell: ({ description }) => description },
   ],
-  wide: [{ name: 'host', head: 'Host', rank: 13, cell: ({ host }) => host ?? '' }],
 };
 
 /** Adds the columns for `list --seen`. They are not part of {@link ALLOCATIONS}, because scripts rely on its column positions. */
