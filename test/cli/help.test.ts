@@ -97,11 +97,14 @@ describe('ippool help', () => {
     assert.equal(await output('--json', '-h'), text);
   });
 
-  it('the main help page lists exactly the top-level commands that are not hidden', async () => {
+  it('the main help page names a dozen further commands, and only commands that exist', async () => {
     const [described = '', others = ''] = (await output('--help')).split('Other commands');
     const topics = others.match(/(?<=^ {4}[A-Z]\w+ +)\S.*/gm) ?? [];
     const named = [...(described.match(/(?<=^ {4})[a-z]+/gm) ?? []), ...topics.flatMap((line) => line.split(', '))];
-    assert.deepEqual(named.sort(), [...new Set(VISIBLE.map(({ words }) => words.split(' ')[0]))].sort());
+    const nouns = new Set(VISIBLE.map(({ words }) => words.split(' ')[0]));
+    for (const noun of named) assert.ok(nouns.delete(noun), noun);
+    assert.equal(topics.join(', ').split(', ').length, 12);
+    assert.match(others, /ippool help --all lists them all/);
   });
 
   it('the main help page says that reconcile finds leaked addresses, and that setup supports libvirt, Proxmox, and servers', async () => {

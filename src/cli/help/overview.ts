@@ -37,32 +37,25 @@ const FEATURED: Readonly<Record<string, readonly HelpRow[]>> = {
   ],
 };
 
-/** The first page names all other commands by their first word. */
-const OTHERS: Readonly<Record<string, readonly string[]>> = {
-  Addresses: ['search', 'address', 'allocation', 'reservation', 'pool', 'history'],
-  Planning: ['stats', 'report', 'check', 'recommendation', 'plan', 'renumber'],
-  Hypervisors: ['host', 'agent', 'force', 'sweep', 'exemption', 'fenced-group'],
-  Discovery: ['provider', 'account', 'resource', 'observe', 'link', 'mapping'],
-  Changes: ['drift', 'rule', 'proposal', 'policy', 'audit', 'watch', 'webhook'],
-  Access: ['login', 'logout', 'token', 'tenant'],
-  Data: ['backup', 'restore', 'export', 'migrate', 'verify', 'journal', 'db'],
-  Service: ['cluster', 'install', 'job', 'reinstate', 'server'],
-  Shell: ['help', 'man', 'completion', 'version'],
-};
+/** The first page only names these commands, and leaves the rest to `help --all`. */
+const OTHERS: readonly HelpRow[] = [
+  ['Addresses', 'search, allocation, reservation, history, stats'],
+  ['Site', 'host, audit, login, token'],
+  ['Data', 'backup, restore, export'],
+];
 
 const MORE = 'ippool help COMMAND describes a command, and ippool help --all lists them all.';
 
 /** Returns the text of `ippool --help`. @param available columns of the terminal */
 export function firstPage(available: number): string {
   const columns = Math.min(HELP_WIDTH, available);
-  const others = Object.entries(OTHERS).map(([topic, nouns]): HelpRow => [topic, nouns.join(', ')]);
-  const width = nameWidth([...Object.values(FEATURED).flat(), ...others]);
+  const width = nameWidth([...Object.values(FEATURED).flat(), ...OTHERS]);
   return [
     `  ${wrap(ABOUT, 2, columns)}\n`,
     helpSection('Usage: ippool [command] [options]', FIRST_FLAGS, columns),
     exampleSection('Example', ['--network 10.1.0.0/24 --gateway 10.1.0.1 --port 8080'], columns),
     ...Object.entries(FEATURED).map(([title, rows]) => helpSection(title, rows, columns, width)),
-    helpSection('Other commands', others, columns, width),
+    helpSection('Other commands', OTHERS, columns, width),
     `\n  ${wrap(MORE, 2, columns)}\n`,
   ].join('');
 }
