@@ -145,7 +145,6 @@ describe('a first guess', () => {
         'allocate 10.1.0.0/24 --ip 10.1.0.52': ['10.1.0.52', null],
         'allocate wiki --ip 10.1.0.53': ['10.1.0.53', uuid(6)],
         'allocate docs -n default --ip 10.50.0.54': ['10.50.0.54', uuid(6)],
-        'allocate app3 --ip 10.1.0.55': ['10.1.0.55', 'app3'],
       };
       for (const [guess, expected] of Object.entries(owners)) {
         const { ip, vm_id } = JSON.parse((await run(`${await lineFor(guess)} --json`)).stdout) as NetworkAllocation;

@@ -1,5 +1,5 @@
 // Prints the right line if an operand names another kind of thing than the command takes, as in `show lan` or `allocate 10.1.0.7`.
-import type { Client } from '../../client/client.ts';
+import type { Client, Network } from '../../client/client.ts';
 import { ApiError } from '../../client/errors.ts';
 import { PoolError } from '../../base/errors.ts';
 import { formatAddress } from '../../base/net/address.ts';
@@ -111,9 +111,8 @@ export async function refuseMistakenVm({ input, client }: Context, text: string)
   const [service, vrf, range] = [await client(), input.text('vrf'), parseRange(text)];
   if (range) {
     const ip = formatAddress(range.family, range.first);
-    const [network] = namesNetwork(input) ? [] : await networksFor(service, ip, vrf);
     const count = range.last > range.first && { count: String(range.last - range.first + 1n) };
-    throw refusal('an address, not a VM', { ip, ...count, ...(network !== undefined && { network }) });
+    throw refusal('an address, not a VM', { ip, ...count });
   }
   if (/^\d+(?:\.\d+){2,}$/.test(text))
     throw new PoolError('usage', `${text} is not a valid address. If it is the ID of a VM, use --vm`, {
@@ -144,19 +143,26 @@ async function placeForAnother(client: Client, input: Input, vm_id: string): Pro
   };
 }
 
-/** If `allocate` has failed because it fell back to the network `default`, puts the line for another network into the error. */
-export async function withNetworkChoice({ input, out, client }: Context, error: unknown): Promise<unknown> {
-  if (out.isJson || namesNetwork(input) || !isRefusal(error)) return error;
+/**
+ * If `allocate` has failed because it fell back to the network `default`, returns the ID of the only network that contains `--ip`.
+ *
+ * @throws `error` otherwise, with the lines for other networks if there are any
+ */
+export async function networkInsteadOfDefault({ input, out, client }: Context, error: unknown): Promise<string> {
+  if (namesNetwork(input) || !isRefusal(error)) throw error;
   const { operands, flags } = input;
   const misplaced = ['ip', 'pool'].find((name) => name === error.details.field && name in flags);
-  if (error.code !== 'network_not_found' && !misplaced) return error;
-  const choices = await networkChoicesFor(await client(), flags);
-  if (choices.length === 0) return error;
+  if (error.code !== 'network_not_found' && !misplaced) throw error;
+  const [service, ip] = [await client(), input.text('ip')];
+  const [only, second] = ip === undefined ? [] : await networksAround(service, ip, input.text('vrf'));
+  if (only && !second) return only.id;
+  const choices = out.isJson ? [] : await networkChoicesFor(service, flags);
+  if (choices.length === 0) throw error;
   const lines = choices.map((choice) => commandLine('allocate', { operands, flags: { ...flags, ...choice } }));
   const problem = misplaced
     ? `--${misplaced} ${input.text(misplaced) ?? ''} is not in the network default`
     : 'No network is named default';
-  return rewordedError(error, `${problem}, so choose one with --network. ${didYouMeanLines(lines)}`);
+  throw rewordedError(error, `${problem}, so choose one with --network. ${didYouMeanLines(lines)}`);
 }
 
 /** Returns the flags with which `allocate` finds the network of `--ip` or `--pool`, or nothing if the default network may be meant. */
@@ -202,9 +208,12 @@ async function networksFor(
   vrf = DEFAULT_VRF,
   pool?: string,
 ): Promise<string[]> {
-  const networks = await client.networks.list({ vrf }).catch(returnRefusal);
-  return (networks instanceof ApiError ? [] : networks)
-    .filter(({ cidr }) => ip === undefined || isInRanges([cidr], ip))
+  return (await networksAround(client, ip, vrf))
     .filter(({ pools = [] }) => pool === undefined || pools.some(({ name }) => name === pool))
     .map(({ id, name }) => name || id);
+}
+
+async function networksAround(client: Client, ip: string | undefined, vrf: string | undefined): Promise<Network[]> {
+  const networks = await client.networks.list({ vrf }).catch(returnRefusal);
+  return networks instanceof ApiError ? [] : networks.filter(({ cidr }) => ip === undefined || isInRanges([cidr], ip));
 }

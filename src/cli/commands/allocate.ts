@@ -1,7 +1,5 @@
 import { BULK_LIMIT, COUNT_LIMIT, WAIT_LIMIT } from '../../api/values/limits.ts';
-import { setAsideOf, termsOf } from '../../base/set-aside.ts';
 import type { AllocationRequest, Client, NetworkAllocation } from '../../client/client.ts';
-import { ApiError } from '../../client/errors.ts';
 import { showsLabelChanges, withWholeLabels } from '../../api/metadata/label-changes.ts';
 import { warnOfRouterAddresses } from '../advice/router-address.ts';
 import { allocationFactsOf, ALLOCATIONS, expandAddresses } from '../views/allocation.ts';
@@ -11,6 +9,7 @@ import { idempotencyKeyOf } from '../flags/idempotency-key.ts';
 import type { Flag } from '../parse/flag.ts';
 import { defined, type Input, flagError } from '../parse/input.ts';
 import { ALLOCATION_METADATA_FLAGS, metadataIn, NAME_FLAGS, readNameFlags } from '../flags/metadata.ts';
+import { sendSetAside, SET_ASIDE_FLAG } from '../actions/set-aside.ts';
 
 const DEFAULT_NETWORK = 'default';
 /** The flags that are valid only together with --from. */
@@ -43,7 +42,7 @@ export const allocate: Command = {
     },
     {
       ...NETWORK_FLAG,
-      help: 'Network (default: the one named default); with a comma-separated list, one address in each',
+      help: 'Network (default: the one that contains --ip, or is named default); with a list, one address in each',
     },
     { name: 'cidr', short: 'c', kind: 'text', help: 'Network, by its CIDR' },
     VRF_FLAG,
@@ -52,11 +51,7 @@ export const allocate: Command = {
     { name: 'count', short: 'k', kind: 'text', help: 'Number of addresses, as one range (default 1)' },
     { name: 'separate', kind: 'switch', help: 'With --count: addresses need not be adjacent' },
     { name: 'ip', kind: 'text', help: 'Allocate exactly this address' },
-    {
-      name: 'set-aside',
-      kind: 'switch',
-      help: 'With --ip: accept an address outside the ranges, or in a reservation that names no VM',
-    },
+    SET_ASIDE_FLAG,
     { name: 'claim', kind: 'switch', help: 'With --ip and --vm: take over an allocation that no VM owns' },
     {
       name: 'floating',
@@ -104,7 +99,7 @@ export const allocate: Command = {
   },
   examples: [
     'allocate app1',
-    'allocate --network lan --ip 10.1.0.9 --hostname printer',
+    'allocate --ip 10.1.0.9 --hostname printer',
     'allocate --vm vm-4711 --server http://127.0.0.1:9000',
     'allocate --cidr 192.168.1.0/24 --count 5 --description "Load balancers"',
     'allocate -n v4net,v6net --vm vm-4711 --mac auto',
@@ -138,11 +133,10 @@ export const allocate: Command = {
       (request.vm_id ?? idempotencyKey) === undefined
         ? send(withWholeLabels({ ...request, ...terms }))
         : createKeepingLabels(send, { ...request, ...terms });
-    const response = await (input.on('set-aside') ? createSetAside(create) : create({})).catch(
-      async (error: unknown) => {
-        throw await (await advice()).withNetworkChoice(context, error);
-      },
-    );
+    const response = await sendSetAside(input, create).catch(async (error: unknown) => {
+      const network = await (await advice()).networkInsteadOfDefault(context, error);
+      return sendSetAside(input, (terms) => create({ ...terms, network }));
+    });
     if (isQuiet && !out.isJson)
       for (const address of [response].flat().flatMap(expandAddresses)) await out.line(address);
     else if (Array.isArray(response)) await out.list(response, ALLOCATIONS);
@@ -161,17 +155,6 @@ async function createKeepingLabels(send: Create, request: AllocationRequest): Re
   if (all.every((each) => showsLabelChanges(request, each))) return response;
   const labels = Object.fromEntries(all.flatMap((each) => Object.entries(each.labels ?? {})));
   return send(withWholeLabels(request, { labels }));
-}
-
-/** Sends `in_reservation` only after a refusal has asked for it, because that field needs a higher role and a newer service. */
-async function createSetAside(create: Create): ReturnType<Create> {
-  try {
-    return await create({ outside_ranges: true });
-  } catch (error) {
-    const setAside = error instanceof ApiError ? setAsideOf(error.details) : undefined;
-    if (!setAside) throw error;
-    return create(termsOf(setAside));
-  }
 }
 
 function titleOf({ prefix, end_ip }: NetworkAllocation): string {

@@ -9,9 +9,11 @@ import { commandLine, connectionFlagsOf, lineInVrf } from '../advice/command-lin
 import { findAllocation, findByName, findOfNic, isUnknownName, searchAreaOf } from '../find/find-allocation.ts';
 import { exists, vmIdToShow } from '../find/find-vm.ts';
 import { vmFactsOf } from '../views/vm-facts.ts';
-import { defined, missingInputError } from '../parse/input.ts';
+import { defined, flagError, missingInputError } from '../parse/input.ts';
 import { ALLOCATION_METADATA_FLAGS, metadataIn, NAME_FLAGS, readNameFlags } from '../flags/metadata.ts';
 import { ATTRIBUTE_FLAGS } from './allocate.ts';
+import { sendSetAside, SET_ASIDE_FLAG } from '../actions/set-aside.ts';
+import { DEFAULT_VRF } from '../../base/net/vrf.ts';
 
 // Commands for one allocation, named by its ID, its address, or the name of its owner.
 
@@ -42,8 +44,10 @@ export const allocationEdit: Command = {
   aliases: ['allocation update'],
   group: 'Addresses',
   operand: '<ip>',
-  help: "Change an allocation's hostname, MAC, tags, or metadata",
+  help: "Change an allocation's address, hostname, MAC, or metadata",
   flags: [
+    { name: 'ip', kind: 'text', help: 'Give a device without a VM this address, and release its old one' },
+    SET_ASIDE_FLAG,
     ...ATTRIBUTE_FLAGS.map((flag) => ({ ...flag, help: `${flag.help}; none clears it` })),
     ...NAME_FLAGS,
     ...ALLOCATION_METADATA_FLAGS,
@@ -53,7 +57,11 @@ export const allocationEdit: Command = {
     DNS: ['aliases', 'ptr'],
     Details: ['role', 'purpose', 'environment', 'labels', 'label'],
   },
-  examples: ['allocation edit 192.168.1.7 --hostname web-1 --tags web,prod', 'allocation edit web1 -d "Shop"'],
+  examples: [
+    'allocation edit 192.168.1.7 --hostname web-1 --tags web,prod',
+    'allocation edit web1 -d "Shop" --label env=prod,team-',
+    'allocation edit printer --ip 192.168.1.9',
+  ],
   run: async (context) => {
     const { input, out, client } = context;
     const change: AllocationChange = defined({
@@ -64,6 +72,14 @@ export const allocationEdit: Command = {
       ...readNameFlags(input),
       ...metadataIn(input),
     });
+    const ip = input.text('ip');
+    if (ip !== undefined) {
+      // They would take two requests, of which only one might succeed.
+      if (Object.keys(change).length > 0)
+        throw flagError('ip', 'cannot be combined with other changes: make them with a second command');
+      return moveDevice(context, ip);
+    }
+    if (input.on('set-aside')) throw flagError('set-aside', 'needs --ip');
     if (Object.keys(change).length === 0) {
       throw missingInputError('what to change', `allocation edit ${shellWord(input.operand ?? '')} --hostname web-1`);
     }
@@ -89,6 +105,25 @@ export const allocationEdit: Command = {
     return 0;
   },
 };
+
+async function moveDevice(context: Context, ip: string): Promise<number> {
+  const { input, client } = context;
+  const service = await client();
+  const [old] = await findOfNic(service, input.operand ?? '', searchAreaOf(input));
+  if (old.vm_id !== null) {
+    const flags = {
+      nic: old.nic || undefined,
+      vrf: old.vrf === DEFAULT_VRF ? input.flags.vrf : old.vrf,
+      ...connectionFlagsOf(input),
+    };
+    const line = commandLine('vm set', { operands: [old.vm_id, '--ip', ip, '--replace'], flags });
+    throw flagError('ip', `is for a device, but ${old.ip} belongs to a VM. To change its address, run: ${line}`);
+  }
+  const moved = await sendSetAside(input, (terms) => service.allocations.replaceAddress(old.id, { ip, ...terms }));
+  const title = moved.id === old.id ? `${old.ip} is unchanged` : `${old.ip} changed to ${moved.ip} successfully`;
+  await context.out.value(moved, title, allocationFactsOf(moved));
+  return 0;
+}
 
 export const allocationRenew: Command = {
   words: 'allocation renew',
