@@ -10,7 +10,7 @@
 import { ApiError, Unreachable } from '../client/errors.ts';
 import { PoolError } from '../base/errors.ts';
 import type { Command } from './command.ts';
-import { exitCodeOf, printError } from './exit.ts';
+import { errorReportOf, exitCodeOf } from './exit.ts';
 import { type Io, processIo } from './io.ts';
 import { commandsFor, isNoun } from './load-commands.ts';
 import { unknownCommandError } from './parse/command-names.ts';
@@ -47,7 +47,8 @@ export async function run(argv: readonly string[], io: Io = processIo()): Promis
     const shown = mayBeGuess(error, invocation?.command, argv)
       ? await (await import('./advice/guesses.ts')).withGuess(error, argv, await knownCommands(), io)
       : error;
-    printError(io.stderr, shown, { isJson: wantsJson(argv), command: invocation?.command, remedy, cause });
+    const report = errorReportOf(shown, { isJson: wantsJson(argv), command: invocation?.command, remedy, cause });
+    io.stderr.write(`${report}\n`);
     return exitCodeOf(error);
   }
 }

@@ -3,8 +3,8 @@ import { TlsError } from '../client/tls-error.ts';
 import { type ErrorCode, PoolError } from '../base/errors.ts';
 import { messageOf } from './advice/advice.ts';
 import type { Command } from './command.ts';
-import type { OutputStream } from './output/output.ts';
 import { oneLine } from './output/printable.ts';
+import type { Output } from './output/output.ts';
 
 /**
  * Maps error codes to exit codes, following sysexits.h where that defines one. Other errors get {@link EXIT_REFUSED}. An error has the same
@@ -52,15 +52,22 @@ interface ErrorFormat {
 }
 
 /**
- * Prints an error on stderr: as one line, or as JSON in the form of the API's errors. Without --json, an unexpected error is printed
+ * Formats an error for stderr: as one line, or as JSON in the form of the API's errors. Without --json, an unexpected error is printed
  * with its stack.
  */
-export function printError(stderr: OutputStream, error: unknown, format: ErrorFormat): void {
+export function errorReportOf(error: unknown, format: ErrorFormat): string {
   const lead = format.cause === undefined ? '' : `${oneLine(format.cause)}. `;
-  if (format.isJson) {
-    const body = toBody(error, format);
-    stderr.write(`${JSON.stringify({ ...body, error: lead + body.error })}\n`);
-  } else stderr.write(`ippool: ${lead}${lineOf(error, format)}\n`);
+  if (!format.isJson) return `ippool: ${lead}${lineOf(error, format)}`;
+  const body = toBody(error, format);
+  return JSON.stringify({ ...body, error: lead + body.error });
+}
+
+/** Returns an error with the same exit code, whose line has passed through {@link Output.named}. */
+export async function withNetworkNames(out: Output, error: unknown, command: Command): Promise<unknown> {
+  if (!(error instanceof ApiError || error instanceof PoolError)) return error;
+  const line = lineOf(error, { isJson: false, command });
+  const named = await out.named(line);
+  return named === line ? error : new PoolError(error.code as ErrorCode, named, error.details);
 }
 
 function toBody(error: unknown, format: ErrorFormat): Record<string, unknown> & { readonly error: string } {

@@ -2,14 +2,15 @@ import { lostQuorumIn } from '../base/lost-quorum.ts';
 import { ApiError, bodyWithLostQuorum, Unreachable } from '../client/errors.ts';
 import type { Command, Context } from './command.ts';
 import type { ClientConnection } from './connect/connection.ts';
-import { exitCodeOf, printError } from './exit.ts';
+import { errorReportOf, exitCodeOf, withNetworkNames } from './exit.ts';
 import { withIdHint } from './find/find-vm.ts';
 import type { Io } from './io.ts';
 import { warnOfNamesakes } from './find/namesakes.ts';
-import { Output } from './output/output.ts';
+import { Output, type Streams } from './output/output.ts';
 import { viewOf } from './output/view.ts';
 import type { Input } from './parse/input.ts';
 import { checkProviders } from './flags/provider-flag.ts';
+import { NetworkNamer } from './output/network-names.ts';
 
 /** Runs a command and closes its connection. Returns the exit code, and throws what the command throws. */
 export async function runCommand(
@@ -19,10 +20,17 @@ export async function runCommand(
   io: Io,
 ): Promise<number> {
   const view = viewOf(input, command.flags);
-  const out = new Output(io, view);
-  const report = (error: unknown) => printError(io.stderr, error, { isJson: out.isJson, command });
+  let connection: ClientConnection | undefined;
+  const typed = [...input.operands, ...Object.values(input.flags).flat()];
+  const outputTo = (streams: Streams) => {
+    let names: Promise<NetworkNamer> | undefined;
+    return new Output(streams, view, () => (names ??= NetworkNamer.load(connection?.client, typed)));
+  };
+  const out = outputTo(io);
+  const reportOf = (error: unknown) => errorReportOf(error, { isJson: out.isJson, command });
+  const printError = (error: unknown) => out.note(reportOf(error));
   const fatal = (error: unknown) => {
-    report(error);
+    io.stderr.write(`${reportOf(error)}\n`);
     process.exit(exitCodeOf(error));
   };
   const warnings = new Set<string>();
@@ -30,7 +38,6 @@ export async function runCommand(
     if (!warnings.has(text)) out.warn(text);
     warnings.add(text);
   };
-  let connection: ClientConnection | undefined;
   const client = async () => {
     const { connect, withAgentSettings } = await import('./connect/connection.ts');
     const isUnchanged = command.missingFolder === 'create' && input.on('dry-run');
@@ -43,11 +50,11 @@ export async function runCommand(
     await checkProviders(connection.client, command.flags, input, onWarning);
     return connection.client;
   };
-  const context = { input, out, env: io.env, printError: report, client, commands };
+  const context = { input, out, env: io.env, printError, client, commands };
   try {
     if (input.on('watch')) {
       const { watch } = await import('./output/watch.ts');
-      return await watch((frame) => command.run({ ...context, out: frame }), context, view);
+      return await watch((frame) => command.run({ ...context, out: outputTo(frame) }), context, view);
     }
     const code = await command.run(context);
     // Skip the warning if a command that takes only IDs has failed, because its error already names the VM with that host name.
@@ -65,8 +72,9 @@ export async function runCommand(
       const { withLocalNames } = await import('./connect/node-names.ts');
       throw new ApiError(bodyWithLostQuorum(error, withLocalNames(lost, connection.client.server, io.env)));
     }
-    throw await withIdHint(context, error, command.words);
+    throw await withNetworkNames(out, await withIdHint(context, error, command.words), command);
   } finally {
+    await out.flush();
     await connection?.close();
   }
 }

@@ -68,7 +68,7 @@ describe('ippool stats', () => {
       const { stdout } = await ippool(['stats', ...args, '--server', server.url], { columns: 80 });
       assert.match(
         stripVTControlCharacters(stdout),
-        /^Network +Name +VRF [^]*\n10\.54\.0\.0\/24 +racks +blue .* 0\.0%/,
+        /^Name +Network +VRF [^]*\nracks +10\.54\.0\.0\/24 +blue .* 0\.0%/,
       );
       assert.doesNotMatch(await output('stats', ...args), /racks|blue/);
     }

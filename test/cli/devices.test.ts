@@ -24,6 +24,7 @@ describe('the address of a device', () => {
     for (const flags of ['10.2.0.5', '10.1.0.12 -n default', '10.9.0.1'])
       assert.equal((await run(`allocate --ip ${flags}`)).code, 2, flags);
     assert.equal((await json('allocate --ip 10.2.0.5 --vrf red')).vrf, 'red');
+    assert.match((await run('allocate --ip 10.9.0.1 --vrf red')).stderr, /No network contains 10\.9\.0\.1/);
   });
 
   it('allocation edit --ip moves a device with its attributes, and releases the old address', async () => {

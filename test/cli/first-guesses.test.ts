@@ -170,7 +170,7 @@ describe('a first guess', () => {
       assert.equal(await output('list staging --free -o name'), '10.2.0.2\n10.2.0.4-10.2.0.7\n10.2.0.9-10.2.0.13\n');
       assert.match(
         await onTerminal('list --free'),
-        /^Free +Count [^]*\n10\.2\.0\.4-10\.2\.0\.7 +4 +10\.2\.0\.0\/28 +staging\n/,
+        /^Free +Count [^]*\n10\.2\.0\.4-10\.2\.0\.7 +4 +staging +10\.2\.0\.0\/28\n/,
       );
       for (const flags of ['--free --tag web', '-n lan']) assert.equal((await run(`list staging ${flags}`)).code, 2);
     });

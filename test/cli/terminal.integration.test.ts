@@ -41,12 +41,12 @@ describe('ippool at a terminal', { skip: missingTools({ script: 'bsdutils' }) },
 
   it('a terminal gets a bold table header and colored states', async () => {
     const [head = '', row = ''] = (await stats(80)).split('\n');
-    assert.match(head, /^\u001B\[1mNetwork/);
+    assert.match(head, /^\u001B\[1mName/);
     assert.match(row, /\u001B\[32m +0\.0%/);
   });
 
   it('a terminal gets no escape sequences if NO_COLOR is set', async () => {
-    assert.match(await stats(80, { NO_COLOR: '1' }), /^Network [^\u001B]* 0\.0%[^\u001B]*$/);
+    assert.match(await stats(80, { NO_COLOR: '1' }), /^Name [^\u001B]* 0\.0%[^\u001B]*$/);
   });
 
   it('in a terminal, "ippool import" offers to create a network for an imported address that belongs to no existing network', async (t) => {

@@ -200,7 +200,7 @@ describe('the words for people', () => {
       assert.match((await piped(command)).stdout, /1\.8e\+19/);
     }
     for (const args of [['list'], ['show', 'hv1']]) {
-      assert.match(await run('host', ...args), /lan \(10\.9\.0\.0\/29\), b \(10\.10\.0\.0\/24\), a \(fd00/);
+      assert.match(await run('host', ...args), /lan 10\.9\.0\.0\/29, b 10\.10\.0\.0\/24, a fd00/);
       assert.doesNotMatch((await piped('host', ...args)).stdout, /lan/);
     }
   });

@@ -1,13 +1,15 @@
-// Replaces the UUIDs of VMs with their host names in the commands that ippool suggests to the user.
+// Replaces the UUIDs of VMs and the IDs of networks with their names in the commands that ippool suggests to the user.
 import type { Client } from '../../client/client.ts';
 import { isUuid } from '../../core/pool/owner/uuid.ts';
 import { shellWord } from '../../base/shell-quote.ts';
 import { isOwnName, vmIdOf } from '../find/find-vm.ts';
+import { hasNetworkId, NetworkNamer } from '../output/network-names.ts';
 
 /** Replaces a UUID with a host name only if the suggested command would find the same VM by that name. */
 export class AdvisedNames {
   readonly #client: Client;
   readonly #names = new Map<string, string | undefined>();
+  #networks: NetworkNamer | undefined;
 
   constructor(client: Client) {
     this.#client = client;
@@ -25,7 +27,9 @@ export class AdvisedNames {
       if (words === 'why' || (await this.#seesAllVms()))
         result = result.replace(advice, () => `ippool ${words} ${shellWord(name)}`);
     }
-    return result;
+    if (!hasNetworkId(result)) return result;
+    this.#networks ??= await NetworkNamer.load(this.#client);
+    return this.#networks.inMessage(result);
   }
 
   async #safeNameOf(id: string): Promise<string | undefined> {

@@ -3,7 +3,7 @@ import type { Client, Network } from '../../client/client.ts';
 import { ApiError } from '../../client/errors.ts';
 import { PoolError } from '../../base/errors.ts';
 import { formatAddress } from '../../base/net/address.ts';
-import { parseCidr } from '../../base/net/cidr.ts';
+import { lengthAdvice, parseCidr } from '../../base/net/cidr.ts';
 import { parseMac } from '../../base/net/mac.ts';
 import { isInRanges, parseRange } from '../../base/net/range.ts';
 import { DEFAULT_VRF } from '../../base/net/vrf.ts';
@@ -156,7 +156,10 @@ export async function networkInsteadOfDefault({ input, out, client }: Context, e
   const [service, ip] = [await client(), input.text('ip')];
   const [only, second] = ip === undefined ? [] : await networksAround(service, ip, input.text('vrf'));
   if (only && !second) return only.id;
-  const choices = out.isJson ? [] : await networkChoicesFor(service, flags);
+  if (out.isJson) throw error;
+  if (ip !== undefined && !only && !misplaced)
+    throw rewordedError(error, lengthAdvice(ip) ?? `No network contains ${ip}: see ippool network list`);
+  const choices = await networkChoicesFor(service, flags);
   if (choices.length === 0) throw error;
   const lines = choices.map((choice) => commandLine('allocate', { operands, flags: { ...flags, ...choice } }));
   const problem = misplaced

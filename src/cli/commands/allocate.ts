@@ -2,7 +2,7 @@ import { BULK_LIMIT, COUNT_LIMIT, WAIT_LIMIT } from '../../api/values/limits.ts'
 import type { AllocationRequest, Client, NetworkAllocation } from '../../client/client.ts';
 import { showsLabelChanges, withWholeLabels } from '../../api/metadata/label-changes.ts';
 import { warnOfRouterAddresses } from '../advice/router-address.ts';
-import { allocationFactsOf, ALLOCATIONS, expandAddresses } from '../views/allocation.ts';
+import { ALLOCATIONS, expandAddresses, printAllocation } from '../views/allocation.ts';
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
 import { DATE_FLAGS, MAP_FLAG, RENAME_VRF_FLAG } from '../exchange/read-flags.ts';
 import { idempotencyKeyOf } from '../flags/idempotency-key.ts';
@@ -140,7 +140,7 @@ export const allocate: Command = {
     if (isQuiet && !out.isJson)
       for (const address of [response].flat().flatMap(expandAddresses)) await out.line(address);
     else if (Array.isArray(response)) await out.list(response, ALLOCATIONS);
-    else await out.value(response, titleOf(response), allocationFactsOf(response));
+    else await printAllocation(context, response, titleOf(response));
     if (request.ip === undefined) await warnOfRouterAddresses(context, [response].flat());
     return 0;
   },

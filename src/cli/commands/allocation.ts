@@ -3,7 +3,7 @@ import type { AllocationChange, NetworkAllocation, Vm } from '../../client/clien
 import { updateWithLabels } from '../../api/metadata/label-changes.ts';
 import { parseAddress } from '../../base/net/address.ts';
 import { isSameHost } from '../../core/pool/owner/normalize.ts';
-import { allocationFactsOf, ALLOCATIONS, formatSpan } from '../views/allocation.ts';
+import { ALLOCATIONS, formatSpan, printAllocation } from '../views/allocation.ts';
 import { type Command, type Context, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
 import { commandLine, connectionFlagsOf, lineInVrf } from '../advice/command-line.ts';
 import { findAllocation, findByName, findOfNic, isUnknownName, searchAreaOf } from '../find/find-allocation.ts';
@@ -34,7 +34,7 @@ export const allocationShow: Command = {
     const [service, place, { operand: text = '' }] = [await client(), searchAreaOf(input), input];
     const found = await findAllocation(service, text, place).catch((error: unknown) => shownByName(context, error));
     if ('nics' in found) await out.value(found, `VM ${found.vm_id}`, vmFactsOf(found));
-    else await out.value(found, formatSpan(found), allocationFactsOf(found));
+    else await printAllocation(context, found, formatSpan(found));
     return 0;
   },
 };
@@ -101,7 +101,7 @@ export const allocationEdit: Command = {
     }
     const [only] = edited;
     if (!only || edited.length > 1) await out.list(edited, ALLOCATIONS);
-    else await out.value(only, `${formatSpan(only)} updated successfully`, allocationFactsOf(only));
+    else await printAllocation(context, only, `${formatSpan(only)} updated successfully`);
     return 0;
   },
 };
@@ -121,7 +121,7 @@ async function moveDevice(context: Context, ip: string): Promise<number> {
   }
   const moved = await sendSetAside(input, (terms) => service.allocations.replaceAddress(old.id, { ip, ...terms }));
   const title = moved.id === old.id ? `${old.ip} is unchanged` : `${old.ip} changed to ${moved.ip} successfully`;
-  await context.out.value(moved, title, allocationFactsOf(moved));
+  await printAllocation(context, moved, title);
   return 0;
 }
 
@@ -145,11 +145,7 @@ export const allocationRenew: Command = {
     const ttl = context.input.seconds('ttl');
     const { id } = await findByName(await context.client(), context.input.operand ?? '', searchAreaOf(context.input));
     const allocation = await (await context.client()).allocations.renew(id, ttl === undefined ? undefined : { ttl });
-    await context.out.value(
-      allocation,
-      `${formatSpan(allocation)} renewed successfully`,
-      allocationFactsOf(allocation),
-    );
+    await printAllocation(context, allocation, `${formatSpan(allocation)} renewed successfully`);
     return 0;
   },
 };
@@ -169,7 +165,7 @@ export const allocationClaim: Command = {
   examples: ['allocation claim 192.168.1.7 --vm vm-4711'],
   takesOnlyVmIds: true,
   run: async (context) => {
-    const { input, out, client } = context;
+    const { input, client } = context;
     const vm_id = input.text('vm');
     if (vm_id === undefined)
       throw missingInputError('the VM', `allocation claim ${shellWord(input.operand ?? '')} --vm vm-4711`);
@@ -177,7 +173,7 @@ export const allocationClaim: Command = {
     // A claim can take the address from its owner, so a name is not enough.
     const { id } = await findAllocation(await client(), input.operand ?? '', searchAreaOf(input));
     const allocation = await (await client()).allocations.update(id, change);
-    await out.value(allocation, `${formatSpan(allocation)} now belongs to ${vm_id}`, allocationFactsOf(allocation));
+    await printAllocation(context, allocation, `${formatSpan(allocation)} now belongs to ${vm_id}`);
     return 0;
   },
 };

@@ -7,6 +7,7 @@ import { formatDetails, newIn } from '../output/details.ts';
 import { flagError } from '../parse/input.ts';
 import type { ListLayout } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
+import { messageCells } from '../views/network-columns.ts';
 
 /** go-ipam's names for network_added and network_removed, which the service also accepts. */
 const GO_IPAM_ACTIONS = ['network_created', 'network_deleted'] as const;
@@ -30,7 +31,7 @@ const ENTRIES: ListLayout<AuditEntry> = {
       exact: ({ timestamp }) => timestamp,
     },
     { name: 'action', head: 'Action', rank: 1, cell: ({ action }) => action },
-    { name: 'resource', head: 'Resource', rank: 1, shrinksTo: 15, cell: ({ resource }) => resource },
+    { name: 'resource', head: 'Resource', rank: 1, shrinksTo: 15, ...messageCells(({ resource }) => resource) },
     { name: 'user', head: 'User', rank: 3, shrinksTo: 12, cell: ({ user }) => user },
     { name: 'id', head: 'ID', rank: 5, cell: ({ id }) => id },
     {
@@ -39,6 +40,10 @@ const ENTRIES: ListLayout<AuditEntry> = {
       rank: 4,
       shrinksTo: 24,
       cell: (entry) => formatDetails(newIn(detailsOf(entry), entry.resource)),
+      named: (entry, names) => {
+        const { network, ...rest } = newIn(detailsOf(entry), entry.resource);
+        return formatDetails({ ...rest, network: typeof network === 'string' ? names.inMessage(network) : network });
+      },
       exact: (entry) => formatDetails(detailsOf(entry)),
     },
   ],

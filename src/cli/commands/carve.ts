@@ -129,6 +129,7 @@ const BLOCKS: ListLayout<ContainerBlock> = {
       rank: 3,
       shrinksTo: 12,
       cell: ({ used_by }) => used_by.map(({ name, cidr }) => name || cidr).join(', '),
+      named: ({ used_by }, names) => used_by.map(({ id, cidr }) => names.title(id, cidr)).join(', '),
     },
   ],
 };

@@ -3,6 +3,7 @@ import { plural } from '../../base/plural.ts';
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
 import type { Color, ListLayout } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
+import { messageCells } from '../views/network-columns.ts';
 
 const SEVERITIES = ['error', 'warning', 'info'] as const;
 const COLORS: Readonly<Record<Finding['severity'], Color>> = { error: 'red', warning: 'yellow', info: 'dim' };
@@ -19,9 +20,16 @@ const FINDINGS: ListLayout<Finding> = {
       color: ({ severity }) => COLORS[severity],
     },
     { name: 'rule', head: 'Rule', rank: 4, cell: ({ rule }) => rule },
-    { name: 'problem', head: 'Problem', rank: 1, shrinksTo: 40, wraps: true, cell: ({ problem }) => problem },
-    { name: 'remedy', head: 'Remedy', rank: 5, shrinksTo: 20, cell: ({ remedy }) => remedy },
-    { name: 'command', head: 'Command', rank: 3, cell: ({ command }) => command },
+    {
+      name: 'problem',
+      head: 'Problem',
+      rank: 1,
+      shrinksTo: 40,
+      wraps: true,
+      ...messageCells(({ problem }) => problem),
+    },
+    { name: 'remedy', head: 'Remedy', rank: 5, shrinksTo: 20, ...messageCells(({ remedy }) => remedy) },
+    { name: 'command', head: 'Command', rank: 3, ...messageCells(({ command }) => command) },
   ],
 };
 

@@ -11,11 +11,12 @@ import type { ListLayout } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
 import { IGNORE_FLAG, removeEach } from '../actions/remove.ts';
 import { hostAdd } from './host-add.ts';
+import type { NetworkNamer } from '../output/network-names.ts';
 
 const networksOf = ({ networks }: Host) => networks.map(({ cidr }) => cidr).join(', ');
-const namedNetworksOf = (host: Host) =>
+const namedNetworksOf = (host: Host, names: NetworkNamer) =>
   sortedNetworksOf(host)
-    .map(({ name, cidr }) => (name ? `${name} (${cidr})` : cidr))
+    .map(({ id, cidr }) => names.describe(id, cidr))
     .join(', ');
 const versionOf = ({ agent_version }: Host) => agent_version ?? 'unknown';
 
@@ -41,19 +42,20 @@ const HOSTS: ListLayout<Host> = {
       // A terminal hides the column unless a host holds an address.
       readable: ({ held_addresses }) => (held_addresses === 0 ? '' : plural(held_addresses, 'address', 'addresses')),
     },
-    { name: 'networks', head: 'Networks', rank: 7, shrinksTo: 18, cell: networksOf, readable: namedNetworksOf },
+    { name: 'networks', head: 'Networks', rank: 7, shrinksTo: 18, cell: networksOf, named: namedNetworksOf },
     { name: 'agent_version', head: 'Agent', rank: 6, cell: versionOf },
   ],
   wide: [{ name: 'settings', head: 'Settings', rank: 8, cell: describeSettings }],
 };
 
-function show({ out }: Context, host: Host, title: string): Promise<void> {
+async function show({ out }: Context, host: Host, title: string): Promise<void> {
   const { problems, holds = [], missing_vms = [] } = host;
+  const names = await out.loadNames?.();
   return out.value(host, title, [
     ['Status', host.status],
     ['DHCP and DNS', stepOf(host)],
     ['Last seen', host.last_seen],
-    ['Networks', out.stdout.isTTY ? namedNetworksOf(host) : networksOf(host)],
+    ['Networks', names ? namedNetworksOf(host, names) : networksOf(host)],
     ['Held addresses', String(host.held_addresses)],
     ['Agent version', versionOf(host)],
     ['Settings', out.stdout.isTTY ? describeSettings(host) : undefined],

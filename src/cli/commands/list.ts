@@ -102,7 +102,7 @@ async function listFree(context: Context): Promise<number> {
   const found: FreeFindings = { ranges: 0, withheld: new Set() };
   await out.list(freeRangesIn(service, networks, found), FREE_RANGES);
   const causes = Array.from(found.withheld, (cause) => WITHHELD_TITLES[cause]).join('; ');
-  if (causes !== '' && (found.ranges === 0 || (out.isTable && out.stdout.isTTY)))
+  if (causes !== '' && (found.ranges === 0 || out.isForPeople))
     out.note(`Left out, because no new VM gets them: ${causes}.`);
   return 0;
 }

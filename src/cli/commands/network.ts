@@ -14,8 +14,9 @@ import { NETWORK_STATUS_CHOICES, STATUS_FLAGS, statusIn } from '../flags/network
 import { NEW_NETWORK_FLAGS, newNetworkIn, SUBNET_LENGTH_FLAG, subnetLengthIn } from '../flags/new-network.ts';
 import { QUOTA_FLAGS, quotaText, readQuotaFlags } from '../flags/quota.ts';
 import { confirmProposals, REALIZATION_FLAGS, realizationFacts, realizationIn } from '../flags/realization.ts';
-import type { ListLayout } from '../output/table.ts';
+import type { ListLayout, OutputColumn } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
+import { LABELS_COLUMN, nameFirst, VLAN_COLUMN } from '../views/network-columns.ts';
 
 const STRATEGIES = ['round-robin', 'lowest', 'random'] as const;
 const POLICIES = ['refuse', 'oldest'] as const;
@@ -54,25 +55,30 @@ const SETTINGS_FLAGS: readonly Flag[] = [
   ...REALIZATION_FLAGS,
 ];
 
+const COLUMNS: readonly OutputColumn<Network>[] = [
+  { name: 'id', head: 'ID', rank: 2, cell: ({ id }) => id },
+  { name: 'cidr', head: 'CIDR', rank: 1, cell: ({ cidr }) => cidr },
+  { name: 'vrf', head: 'VRF', rank: 5, cell: ({ vrf }) => (vrf === 'default' ? '' : vrf), exact: ({ vrf }) => vrf },
+  { name: 'gateway', head: 'Gateway', rank: 6, cell: ({ gateway }) => gateway ?? '' },
+  { name: 'name', head: 'Name', rank: 3, shrinksTo: 12, cell: ({ name }) => name },
+  { name: 'tags', head: 'Tags', rank: 8, shrinksTo: 10, cell: ({ tags }) => tags.join(',') },
+  {
+    name: 'status',
+    head: 'Status',
+    rank: 4,
+    cell: ({ status }) => status,
+    // A terminal hides the column while all networks are active.
+    readable: ({ status }) => (status === 'active' ? '' : status),
+    color: () => 'yellow',
+  },
+  { name: 'description', head: 'Description', rank: 7, shrinksTo: 12, cell: ({ description }) => description },
+];
+
 const NETWORKS: ListLayout<Network> = {
   none: 'No networks found.',
   nameOf: ({ id }) => id,
-  columns: [
-    { name: 'id', head: 'ID', rank: 2, cell: ({ id }) => id },
-    { name: 'cidr', head: 'CIDR', rank: 1, cell: ({ cidr }) => cidr },
-    { name: 'vrf', head: 'VRF', rank: 5, cell: ({ vrf }) => (vrf === 'default' ? '' : vrf), exact: ({ vrf }) => vrf },
-    { name: 'gateway', head: 'Gateway', rank: 6, cell: ({ gateway }) => gateway ?? '' },
-    { name: 'name', head: 'Name', rank: 3, shrinksTo: 12, cell: ({ name }) => name },
-    { name: 'tags', head: 'Tags', rank: 8, shrinksTo: 10, cell: ({ tags }) => tags.join(',') },
-    {
-      name: 'status',
-      head: 'Status',
-      rank: 4,
-      cell: ({ status }) => status,
-      color: ({ status }) => (status === 'active' ? 'green' : 'yellow'),
-    },
-    { name: 'description', head: 'Description', rank: 7, shrinksTo: 12, cell: ({ description }) => description },
-  ],
+  columns: COLUMNS,
+  terminal: { usual: nameFirst(COLUMNS, VLAN_COLUMN), others: [LABELS_COLUMN] },
 };
 
 export const networkAdd: Command = {
@@ -127,7 +133,8 @@ export const networkAdd: Command = {
     if (!kind && !network.realization && !out.isJson && input.text('gateway') === undefined) {
       const router = unprotectedRouter(network);
       const command = `ippool network update ${network.id} --gateway first`;
-      if (router !== undefined) await out.line(`Hint: a VM can get ${router}, usually a router's address: ${command}`);
+      if (router !== undefined)
+        await out.line(`Hint: a VM can get ${router}, usually a router's address: ${await out.named(command)}`);
     }
     return 0;
   },
@@ -147,7 +154,7 @@ export const networkList: Command = {
       help: `Only with this status: ${NETWORK_STATUS_CHOICES.join(', ')}`,
     },
     { name: 'deleted', kind: 'switch', help: 'List deleted networks, which network restore can bring back' },
-    ...viewFlags(NETWORKS.columns),
+    ...viewFlags([...COLUMNS, VLAN_COLUMN]),
   ],
   examples: ['network list', 'network list --vrf blue'],
   missingFolder: 'empty',

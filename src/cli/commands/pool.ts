@@ -15,7 +15,12 @@ const STRATEGIES = ['round-robin', 'lowest', 'random'] as const;
 type Pool = NonNullable<Network['pools']>[number];
 type PoolRequest = NonNullable<NetworkChange['pools']>[number];
 /** A pool as the command line shows it. */
-type Row = Pool & { readonly network: string; readonly allocated: number | string; readonly total: number | string };
+type Row = Pool & {
+  readonly network: string;
+  readonly network_id: string;
+  readonly allocated: number | string;
+  readonly total: number | string;
+};
 
 const ttlText = ({ min_ttl, ttl, max_ttl }: Pool) =>
   [min_ttl && `at least ${min_ttl} s`, ttl && `${ttl} s`, max_ttl && `at most ${max_ttl} s`].filter(Boolean).join(', ');
@@ -23,10 +28,19 @@ const ttlText = ({ min_ttl, ttl, max_ttl }: Pool) =>
 const POOLS: ListLayout<Row> = {
   none: 'No pools found.',
   nameOf: ({ name }) => name,
+  jsonOf: (row) => ({ ...row, network_id: undefined }),
   columns: [
     { name: 'name', head: 'Name', rank: 1, cell: ({ name }) => name },
     { name: 'range', head: 'Range', rank: 2, cell: ({ range }) => range },
-    { name: 'network', head: 'Network', rank: 4, cell: ({ network }) => network },
+    {
+      name: 'network',
+      head: 'Network',
+      rank: 4,
+      shrinksTo: 18,
+      wraps: true,
+      cell: ({ network }) => network,
+      named: (row, names) => names.describe(row.network_id, row.network),
+    },
     { name: 'used', head: 'Used', rank: 3, cell: ({ allocated, total }) => `${allocated} of ${total}` },
     { name: 'purpose', head: 'Purpose', rank: 5, shrinksTo: 12, cell: ({ purpose = '' }) => purpose },
     { name: 'strategy', head: 'Strategy', rank: 7, cell: ({ strategy = '' }) => strategy },
@@ -154,7 +168,7 @@ async function rowsOf(networks: Client['networks'], { id, name, cidr, pools = []
   const stats = await networks.stats(id);
   return pools.map((pool) => {
     const { allocated_ips = 0, total_ips = 0 } = stats.pools?.find((other) => other.name === pool.name) ?? {};
-    return { ...pool, network: name === '' ? cidr : name, allocated: allocated_ips, total: total_ips };
+    return { ...pool, network: name === '' ? cidr : name, network_id: id, allocated: allocated_ips, total: total_ips };
   });
 }
 

@@ -6,6 +6,7 @@ import { EXIT_REFUSED } from '../exit.ts';
 import { missingInputError } from '../parse/input.ts';
 import type { ListLayout } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
+import { messageCells } from '../views/network-columns.ts';
 
 const RECOMMENDATIONS: ListLayout<Recommendation> = {
   none: 'Nothing to recommend.',
@@ -13,8 +14,8 @@ const RECOMMENDATIONS: ListLayout<Recommendation> = {
   columns: [
     { name: 'id', head: 'ID', rank: 2, cell: ({ id }) => id },
     { name: 'score', head: 'Score', rank: 3, right: true, cell: ({ score }) => String(score) },
-    { name: 'reasons', head: 'Reasons', rank: 1, shrinksTo: 40, cell: ({ reasons }) => reasons.join('. ') },
-    { name: 'command', head: 'Command', rank: 4, cell: ({ command }) => command },
+    { name: 'reasons', head: 'Reasons', rank: 1, shrinksTo: 40, ...messageCells(({ reasons }) => reasons.join('. ')) },
+    { name: 'command', head: 'Command', rank: 4, ...messageCells(({ command }) => command) },
   ],
 };
 

@@ -19,7 +19,15 @@ const RESERVATIONS: ListLayout<Row> = {
   columns: [
     { name: 'range', head: 'Range', rank: 1, cell: ({ range }) => range },
     { name: 'id', head: 'ID', rank: 2, cell: ({ id }) => id },
-    { name: 'network', head: 'Network', rank: 4, cell: ({ network }) => network },
+    {
+      name: 'network',
+      head: 'Network',
+      rank: 4,
+      shrinksTo: 18,
+      wraps: true,
+      cell: ({ network }) => network,
+      named: (row, names) => names.describe(row.network_id, row.network),
+    },
     { name: 'vm_id', head: 'VM', rank: 5, shrinksTo: VM_WIDTH, cell: formatOwner, exact: ({ vm_id }) => vm_id ?? '' },
     {
       name: 'expires_at',

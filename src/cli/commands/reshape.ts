@@ -8,7 +8,8 @@ import { IF_MATCH_FLAG, ifMatchHeader } from '../flags/etag.ts';
 import { wrap } from '../help/wrap.ts';
 import type { Flag } from '../parse/flag.ts';
 import { defined, flagError, type Input, missingInputError } from '../parse/input.ts';
-import type { ListLayout } from '../output/table.ts';
+import type { ListLayout, OutputColumn } from '../output/table.ts';
+import { nameFirst, vlanColumnBy } from '../views/network-columns.ts';
 
 const GATEWAYS = ['first', 'last', 'none'] as const;
 const COMMON: readonly Flag[] = [
@@ -23,19 +24,28 @@ const FLAGS: readonly Flag[] = [
 
 type Row = Reshaped['after'][number] & { readonly state: string };
 
+const COLUMNS: readonly OutputColumn<Row>[] = [
+  { name: 'state', head: '', rank: 1, cell: ({ state }) => state, color: ({ state }) => (state === 'before' ? 'dim' : 'green') }, // prettier-ignore
+  { name: 'cidr', head: 'CIDR', rank: 1, cell: ({ cidr }) => cidr },
+  { name: 'vrf', head: 'VRF', rank: 5, cell: ({ vrf }) => (vrf === 'default' ? '' : vrf) },
+  { name: 'id', head: 'ID', rank: 3, cell: ({ id }) => id },
+  { name: 'name', head: 'Name', rank: 4, shrinksTo: 12, cell: ({ name }) => name },
+  { name: 'gateway', head: 'Gateway', rank: 2, cell: ({ gateway }) => gateway ?? 'none' },
+  { name: 'allocations', head: 'Allocations', rank: 2, right: true, cell: ({ allocations }) => String(allocations) },
+  { name: 'reservations', head: 'Reservations', rank: 6, right: true, cell: ({ reservations: n }) => String(n) },
+];
+
 const ROWS: ListLayout<Row> = {
   none: 'No networks found.',
   nameOf: ({ id }) => id,
-  columns: [
-    { name: 'state', head: '', rank: 1, cell: ({ state }) => state, color: ({ state }) => (state === 'before' ? 'dim' : 'green') }, // prettier-ignore
-    { name: 'cidr', head: 'CIDR', rank: 1, cell: ({ cidr }) => cidr },
-    { name: 'vrf', head: 'VRF', rank: 5, cell: ({ vrf }) => (vrf === 'default' ? '' : vrf) },
-    { name: 'id', head: 'ID', rank: 3, cell: ({ id }) => id },
-    { name: 'name', head: 'Name', rank: 4, shrinksTo: 12, cell: ({ name }) => name },
-    { name: 'gateway', head: 'Gateway', rank: 2, cell: ({ gateway }) => gateway ?? 'none' },
-    { name: 'allocations', head: 'Allocations', rank: 2, right: true, cell: ({ allocations }) => String(allocations) },
-    { name: 'reservations', head: 'Reservations', rank: 6, right: true, cell: ({ reservations: n }) => String(n) },
-  ],
+  columns: COLUMNS,
+  terminal: {
+    usual: nameFirst(
+      COLUMNS,
+      vlanColumnBy(({ id }) => id),
+    ),
+    others: [],
+  },
 };
 
 /** Prints the networks before and after the change. */

@@ -3,7 +3,7 @@ import { PoolError } from '../../base/errors.ts';
 import { lengthAdvice } from '../../base/net/cidr.ts';
 import { lineInVrf } from '../advice/command-line.ts';
 import { allocationFactsOf, ALLOCATIONS, lastSeenFact, withShortTable } from '../views/allocation.ts';
-import { type Command, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
+import { type Command, type Context, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
 import { missingInputError } from '../parse/input.ts';
 import { TREE_TABLE } from './tree.ts';
 
@@ -53,11 +53,10 @@ export const address: Command = {
         const { withLineFor } = await import('../advice/mistaken-operand.ts');
         throw await withLineFor(context, error, { vm: lineInVrf(input, 'vm show', ip) });
       }));
-    const isForPeople = out.stdout.isTTY === true && !out.isJson;
     const report = await service.networks.address(network, ip, { vrf });
     // The API calls a retired address excluded, and scripts rely on that word.
-    const state = isForPeople && (await isRetired(service, report)) ? 'retired' : report.state;
-    await out.value(report, `${report.ip} is ${state}`, factsAbout(report, isForPeople ? nameOf : idOf));
+    const state = out.isForPeople && (await isRetired(service, report)) ? 'retired' : report.state;
+    await out.value(report, `${report.ip} is ${state}`, await factsAbout(context, report));
     return 0;
   },
 };
@@ -82,10 +81,12 @@ async function isRetired(service: Service, { network_id, vrf, ip, state }: Addre
   return found?.rows[0]?.exclusion === 'retired';
 }
 
-function factsAbout(
+async function factsAbout(
+  context: Context,
   { reason, allocation, sticky, last_seen, alternatives, history = [] }: AddressReport,
-  ownerOf: (tenure: Tenure) => string,
-): [string, string | undefined][] {
+): Promise<[string, string | undefined][]> {
+  const ownerOf = context.out.isForPeople ? nameOf : idOf;
+  const facts = allocation ? await allocationFactsOf(context, allocation) : [lastSeenFact(last_seen)];
   return [
     ['Available', reason === null ? 'yes' : `no: ${reason}`],
     [
@@ -93,7 +94,7 @@ function factsAbout(
       sticky &&
         `for ${sticky.vm_id ?? 'its last owner'} until ${sticky.until}; others get it with --ip, or if nothing else is free`,
     ],
-    ...(allocation ? allocationFactsOf(allocation).filter(([name]) => name !== 'IP') : [lastSeenFact(last_seen)]),
+    ...facts.filter(([name]) => name !== 'IP'),
     ['Free instead', alternatives.join(', ')],
     ...history.map((tenure, at): [string, string] => [
       at === 0 ? 'History' : ' '.repeat(at),

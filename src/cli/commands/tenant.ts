@@ -19,7 +19,15 @@ const TENANTS: ListLayout<Tenant> = {
   columns: [
     { name: 'name', head: 'Name', rank: 1, cell: ({ name }) => name },
     { name: 'vrfs', head: 'VRFs', rank: 2, cell: ({ vrfs }) => vrfs.join(',') },
-    { name: 'networks', head: 'Networks', rank: 3, cell: ({ networks }) => networks.join(',') },
+    {
+      name: 'networks',
+      head: 'Networks',
+      rank: 3,
+      cell: ({ networks }) => networks.join(','),
+      shrinksTo: 24,
+      wraps: true,
+      named: ({ networks }, names) => networks.map((id) => names.describe(id)).join(', '),
+    },
     ...quotaColumns(4),
   ],
 };
@@ -53,7 +61,7 @@ export const tenantSet: Command = {
     const tenant = await (await client()).tokens.setTenant(request);
     await out.value(tenant, `Tenant ${tenant.name} changed successfully`, [
       ['VRFs', tenant.vrfs.join(', ')],
-      ['Networks', tenant.networks.join(', ')],
+      ['Networks', await out.named(tenant.networks.join(', '))],
       ['Quota', quotaText(tenant)],
     ]);
     return 0;

@@ -23,7 +23,15 @@ const TOKENS: ListLayout<Token> = {
   columns: [
     { name: 'name', head: 'Name', rank: 1, cell: ({ name }) => name },
     { name: 'role', head: 'Role', rank: 2, cell: ({ role }) => role },
-    { name: 'networks', head: 'Networks', rank: 3, cell: ({ networks }) => networks?.join(',') ?? 'all' },
+    {
+      name: 'networks',
+      head: 'Networks',
+      rank: 3,
+      cell: ({ networks }) => networks?.join(',') ?? 'all',
+      shrinksTo: 24,
+      wraps: true,
+      named: ({ networks }, names) => networks?.map((id) => names.describe(id)).join(', ') ?? 'all',
+    },
     {
       name: 'expires_at',
       head: 'Expires',

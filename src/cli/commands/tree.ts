@@ -1,33 +1,37 @@
 import type { ListedNetwork } from '../../client/client.ts';
 import { type Command, VRF_FLAG } from '../command.ts';
-import type { ListLayout } from '../output/table.ts';
+import type { ListLayout, OutputColumn } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
+import { LABELS_COLUMN, nameFirst, VLAN_COLUMN } from '../views/network-columns.ts';
+
+const COLUMNS: readonly OutputColumn<ListedNetwork>[] = [
+  {
+    name: 'cidr',
+    head: 'CIDR',
+    rank: 1,
+    cell: ({ cidr, depth = 0 }) => `${'  '.repeat(depth)}${cidr}`,
+    exact: ({ cidr }) => cidr,
+  },
+  {
+    name: 'kind',
+    head: 'Kind',
+    rank: 3,
+    cell: ({ kind }) => kind,
+    color: ({ kind }) => (kind === 'container' ? 'dim' : undefined),
+  },
+  { name: 'name', head: 'Name', rank: 2, shrinksTo: 12, cell: ({ name }) => name },
+  { name: 'id', head: 'ID', rank: 4, cell: ({ id }) => id },
+  { name: 'vrf', head: 'VRF', rank: 5, cell: ({ vrf }) => (vrf === 'default' ? '' : vrf), exact: ({ vrf }) => vrf },
+  { name: 'tags', head: 'Tags', rank: 7, shrinksTo: 10, cell: ({ tags }) => tags.join(',') },
+  { name: 'description', head: 'Description', rank: 6, shrinksTo: 12, cell: ({ description }) => description },
+];
 
 /** The table of networks and containers, in which each CIDR is indented by its depth in the tree. */
 export const TREE_TABLE: ListLayout<ListedNetwork> = {
   none: 'No networks found.',
   nameOf: ({ id }) => id,
-  columns: [
-    {
-      name: 'cidr',
-      head: 'CIDR',
-      rank: 1,
-      cell: ({ cidr, depth = 0 }) => `${'  '.repeat(depth)}${cidr}`,
-      exact: ({ cidr }) => cidr,
-    },
-    {
-      name: 'kind',
-      head: 'Kind',
-      rank: 3,
-      cell: ({ kind }) => kind,
-      color: ({ kind }) => (kind === 'container' ? 'dim' : undefined),
-    },
-    { name: 'name', head: 'Name', rank: 2, shrinksTo: 12, cell: ({ name }) => name },
-    { name: 'id', head: 'ID', rank: 4, cell: ({ id }) => id },
-    { name: 'vrf', head: 'VRF', rank: 5, cell: ({ vrf }) => (vrf === 'default' ? '' : vrf), exact: ({ vrf }) => vrf },
-    { name: 'tags', head: 'Tags', rank: 7, shrinksTo: 10, cell: ({ tags }) => tags.join(',') },
-    { name: 'description', head: 'Description', rank: 6, shrinksTo: 12, cell: ({ description }) => description },
-  ],
+  columns: COLUMNS,
+  terminal: { usual: nameFirst(COLUMNS, VLAN_COLUMN), others: [LABELS_COLUMN] },
 };
 
 export const networkTree: Command = {

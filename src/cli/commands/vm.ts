@@ -68,7 +68,9 @@ const vmSet: Command = {
   takesOnlyVmIds: (input) => actionOf(input) === declare && !input.on('replace'),
   run: async (context) => {
     const vm = await actionOf(context.input)(context);
-    await context.out.value(vm, vmTitleOf(`VM ${vm.vm_id}`, vm), [...vmFactsOf(vm), ...releasesOf(vm)]);
+    const facts = vmFactsOf(vm);
+    for (const [name, text] of releasesOf(vm)) facts.push([name, await context.out.named(text)]);
+    await context.out.value(vm, vmTitleOf(`VM ${vm.vm_id}`, vm), facts);
     return 0;
   },
 };

@@ -9,6 +9,7 @@ export function canAsk(out: Output): boolean {
 export async function confirm(out: Output, question: string): Promise<boolean> {
   if (!canAsk(out)) return false;
   const { createInterface } = await import('node:readline');
+  await out.flush();
   out.stderr.write(`${question} [y/N] `);
   const lines = createInterface({ input: process.stdin });
   try {

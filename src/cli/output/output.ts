@@ -9,6 +9,7 @@ import type { Writable } from 'node:stream';
 import { oneLine, printable } from './printable.ts';
 import type { ListLayout } from './table.ts';
 import { type ListView, sortColumnsOf } from './view.ts';
+import { hasNetworkId, type NetworkNamer } from './network-names.ts';
 
 /** A stream to print to. A terminal also has a size. */
 export interface OutputStream extends Writable {
@@ -29,11 +30,21 @@ export class Output {
   readonly stdout: OutputStream;
   readonly stderr: OutputStream;
   readonly #view: ListView;
+  /** Set only if the output is for people. */
+  readonly loadNames: (() => Promise<NetworkNamer>) | undefined;
+  /** Set once a note has had to wait for the names of networks. Later output waits for it, to keep the order. */
+  #notes: Promise<unknown> | undefined;
 
-  constructor({ stdout, stderr }: Streams, view: ListView) {
+  constructor({ stdout, stderr }: Streams, view: ListView, loadNames?: () => Promise<NetworkNamer>) {
     this.stdout = stdout;
     this.stderr = stderr;
     this.#view = view;
+    this.loadNames = this.isForPeople ? loadNames : undefined;
+  }
+
+  /** Whether a person reads the output, so that it may differ from what scripts rely on. */
+  get isForPeople(): boolean {
+    return this.isTable && this.stdout.isTTY === true;
   }
 
   get isJson(): boolean {
@@ -63,10 +74,24 @@ export class Output {
 
   /** Prints a line on stderr, where it does not mix with the result. */
   note(text: string): void {
-    this.stderr.write(`${text}\n`);
+    const print = (line: string) => this.stderr.write(`${line}\n`);
+    if (this.#notes || (this.loadNames && hasNetworkId(text)))
+      this.#notes = this.flush().then(async () => print(await this.named(text)));
+    else print(text);
+  }
+
+  /** Waits until all notes are printed. */
+  async flush(): Promise<void> {
+    await this.#notes;
+  }
+
+  /** On a terminal, replaces the IDs of networks in a message with their names. Notes, warnings, and titles pass through here. */
+  async named(text: string): Promise<string> {
+    return this.loadNames && hasNetworkId(text) ? (await this.loadNames()).inMessage(text) : text;
   }
 
   async write(text: string): Promise<void> {
+    if (this.#notes) await this.#notes;
     if (!this.stdout.write(text)) await once(this.stdout, 'drain');
   }
 
@@ -88,7 +113,7 @@ export class Output {
     if (this.isJson) return this.json(value);
     const known = facts.filter(([, text]) => text !== undefined && text !== '');
     const width = Math.max(12, ...known.map(([name]) => name.length + 1));
-    await this.line(printable(known.length === 0 ? title : `${title}:`));
+    await this.line(printable(await this.named(known.length === 0 ? title : `${title}:`)));
     for (const [name, text] of known) await this.line(`  ${`${name}:`.padEnd(width)} ${printable(text ?? '')}`);
   }
 
@@ -122,6 +147,7 @@ export class Output {
       isWide: this.#view.format === 'wide',
       sort: this.#view.sort,
       measured,
+      loadNames: this.loadNames,
     });
   }
 

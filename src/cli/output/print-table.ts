@@ -2,6 +2,7 @@ import colors from 'picocolors';
 import { wrap } from '../help/wrap.ts';
 import { printable } from './printable.ts';
 import { blankColumnsIn, cellOf, fit, layOutColumns, type ListLayout, type OutputColumn, widthOf } from './table.ts';
+import type { NetworkNamer } from './network-names.ts';
 
 /** The number of rows that determine the column widths. A wider cell in a later row overflows in a pipe. */
 const MEASURED = 1000;
@@ -19,6 +20,7 @@ interface TableOptions {
   /** The name of the column that the items are sorted by. */
   readonly sort?: string | undefined;
   readonly measured?: number | undefined;
+  readonly loadNames?: (() => Promise<NetworkNamer>) | undefined;
 }
 
 /** Formats the lines of a table, once its first items have been measured. */
@@ -47,7 +49,11 @@ export async function printTable<T>(
   }
   if (first.length === 0) return print(listed.none);
   const { head, linesOf } = isTTY
-    ? forTerminal(terminalColumnsOf(listed, options), first, isWide ? Infinity : available || DEFAULT_WIDTH)
+    ? forTerminal(
+        await withNames(terminalColumnsOf(listed, options), options),
+        first,
+        isWide ? Infinity : available || DEFAULT_WIDTH,
+      )
     : forPipe(columnsOf(listed, options), first);
   await print(head());
   for (const item of first) for (const line of linesOf(item)) await print(line);
@@ -65,6 +71,13 @@ function terminalColumnsOf<T>(listed: ListLayout<T>, options: TableOptions): rea
   if (isWide) return [...usual, ...others];
   // The column that the user sorts by gets a low rank, so that a narrow terminal drops other columns first.
   return [...usual, ...others.filter(({ name }) => name === sort).map((column) => ({ ...column, rank: 2 }))];
+}
+
+async function withNames<T>(columns: readonly OutputColumn<T>[], { loadNames }: TableOptions) {
+  const names = columns.some(({ named }) => named) ? await loadNames?.() : undefined;
+  return columns.map(({ named, ...column }) =>
+    named && names ? { ...column, readable: (item: T) => named(item, names) } : column,
+  );
 }
 
 function forPipe<T>(columns: readonly OutputColumn<T>[], first: readonly T[]): Formatter<T> {

@@ -1,5 +1,6 @@
 import measure from 'fast-string-truncated-width';
 import { isAscii } from './printable.ts';
+import type { NetworkNamer } from './network-names.ts';
 
 export interface OutputColumn<T> {
   /** The CSV header and the value for --sort. It is usually also the name of the field in JSON. */
@@ -8,6 +9,8 @@ export interface OutputColumn<T> {
   readonly cell: (item: T) => string;
   /** Replaces `cell` in a terminal, if people need other words than scripts. */
   readonly readable?: (item: T) => string;
+  /** Replaces `cell` in a terminal, if it refers to networks. Their names are requested only for a table with such a column. */
+  readonly named?: (item: T, names: NetworkNamer) => string;
   /** Replaces `cell` in a terminal, if a cell may take several lines. */
   readonly lines?: (item: T) => readonly string[];
   /** Returns the full value for CSV and --sort, if `cell` shortens it. */

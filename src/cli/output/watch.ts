@@ -2,7 +2,7 @@ import { Writable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Unreachable } from '../../client/errors.ts';
 import type { Context } from '../command.ts';
-import { Output, type OutputStream } from './output.ts';
+import type { OutputStream, Streams } from './output.ts';
 import type { ListView } from './view.ts';
 
 const INTERVAL_MS = 2000;
@@ -16,7 +16,7 @@ const REDRAW = '\u001B[H\u001B[J';
  * @throws what the first run throws
  */
 export async function watch(
-  run: (out: Output) => Promise<number>,
+  run: (streams: Streams) => Promise<number>,
   { out, printError }: Context,
   view: ListView,
 ): Promise<never> {
@@ -25,7 +25,7 @@ export async function watch(
   for (let isFirst = true; ; isFirst = false) {
     const frame = new Frame(stdout);
     try {
-      await run(new Output({ stdout: frame, stderr }, view));
+      await run({ stdout: frame, stderr });
       const lines = view.format === 'json' ? objectsOf(frame.text) : frame.text.trimEnd().split('\n');
       if (stdout.isTTY === true) {
         // The last line stays free for the cursor.

@@ -5,6 +5,9 @@ import { metadataFacts, nameFacts } from '../flags/metadata.ts';
 import { shortAge } from '../output/age.ts';
 import type { ListLayout, OutputColumn } from '../output/table.ts';
 import { shortColumnsOf, VM_WIDTH } from './short-list.ts';
+import { LABELS_COLUMN } from './network-columns.ts';
+import { fullTitleOf } from '../../api/wording/network-title.ts';
+import type { Context } from '../command.ts';
 
 // How the command line shows an allocation.
 
@@ -20,12 +23,20 @@ export function expandAddresses({ prefix, ip, count }: NetworkAllocation): strin
   return Array.from({ length: Number(count) }, (_, at) => formatAddress(first.family, first.value + BigInt(at)));
 }
 
-export function allocationFactsOf(allocation: NetworkAllocation): [string, string | undefined][] {
-  const { ip, end_ip, prefix, vrf, status, host, missing_since } = allocation;
+export async function printAllocation(context: Context, allocation: NetworkAllocation, title: string): Promise<void> {
+  await context.out.value(allocation, title, await allocationFactsOf(context, allocation));
+}
+
+export async function allocationFactsOf(
+  { out, client }: Context,
+  allocation: NetworkAllocation,
+): Promise<[string, string | undefined][]> {
+  const { ip, end_ip, prefix, vrf, status, host, missing_since, network_id } = allocation;
+  const network = out.isForPeople ? await (await client()).networks.get(network_id).catch(() => undefined) : undefined;
   return [
     ['ID', allocation.id],
-    ['Network ID', allocation.network_id],
-    ['Network', allocation.network],
+    ['Network ID', network ? '' : network_id],
+    ['Network', network ? fullTitleOf(network) : allocation.network],
     ['VRF', vrf === 'default' ? '' : vrf],
     ['Prefix', prefix],
     end_ip === undefined ? ['IP', ip] : ['IP Range', prefix === undefined ? `${ip} - ${end_ip}` : ''],
@@ -86,7 +97,13 @@ export const ALLOCATIONS: ListLayout<NetworkAllocation> = {
     { name: 'id', head: 'ID', rank: 3, shrinksTo: 17, cell: ({ id }) => id },
     { name: 'vm_id', head: 'VM', rank: 2, shrinksTo: VM_WIDTH, cell: formatOwner, exact: ({ vm_id }) => vm_id ?? '' },
     { name: 'hostname', head: 'Hostname', rank: 4, shrinksTo: 16, cell: ({ hostname }) => hostname },
-    { name: 'network', head: 'Network', rank: 5, cell: ({ network }) => network },
+    {
+      name: 'network',
+      head: 'Network',
+      rank: 5,
+      cell: ({ network }) => network,
+      named: (row, names) => names.describe(row.network_id, row.network),
+    },
     { name: 'vrf', head: 'VRF', rank: 7, cell: ({ vrf }) => (vrf === 'default' ? '' : vrf), exact: ({ vrf }) => vrf },
     {
       name: 'status',
@@ -167,7 +184,7 @@ export function withShortTable(listed: ListLayout<NetworkAllocation>): ListLayou
   });
   const seen = listed.columns.flatMap((column) => (column.name === 'seen_mac' ? [SEEN_AGO, column] : []));
   const others = listed.columns.filter(({ name }) => !['ip', 'hostname', 'vrf', 'status', 'seen_mac'].includes(name));
-  return { ...listed, terminal: { usual: [...short, ...seen], others } };
+  return { ...listed, terminal: { usual: [...short, ...seen], others: [...others, LABELS_COLUMN] } };
 }
 
 /** Shortens a time to the form `2026-01-31T12:00Z`. The result has no space, so awk sees one field. */

@@ -4,6 +4,7 @@ import type { Client, Network } from '../../client/client.ts';
 import { DEFAULT_VRF } from '../../base/net/vrf.ts';
 import { readableCount } from '../output/count.ts';
 import type { ListLayout, OutputColumn } from '../output/table.ts';
+import { nameFirst, vlanColumnBy } from './network-columns.ts';
 
 /** The number of ranges in a page. */
 const PAGE = 1000;
@@ -36,11 +37,19 @@ const COLUMNS: readonly OutputColumn<FreeRange>[] = [
   { name: 'vrf', head: 'VRF', rank: 3, cell: ({ vrf }) => (vrf === DEFAULT_VRF ? '' : vrf), exact: ({ vrf }) => vrf },
 ];
 
+const POOL: OutputColumn<FreeRange> = { name: 'pool', head: 'Pool', rank: 2, cell: ({ pool = '' }) => pool };
+
 export const FREE_RANGES: ListLayout<FreeRange> = {
   none: 'No address is free.',
   nameOf: ({ range }) => range,
   columns: COLUMNS,
-  terminal: { usual: [...COLUMNS, { name: 'pool', head: 'Pool', rank: 2, cell: ({ pool = '' }) => pool }], others: [] },
+  terminal: {
+    usual: nameFirst(
+      [...COLUMNS, POOL],
+      vlanColumnBy(({ network_id }) => network_id),
+    ),
+    others: [],
+  },
 };
 
 export interface FreeFindings {

@@ -57,7 +57,7 @@ export async function printVms(
   filter: Parameters<Client['vms']['list']>[0],
 ): Promise<void> {
   const service = await client();
-  const needsState = (out.isTable && out.stdout.isTTY === true) || input.text('sort') === 'state';
+  const needsState = out.isForPeople || input.text('sort') === 'state';
   // A limited token may list its VMs, but not the hosts. Any other failure is reported by the request for the VMs.
   const hosts = needsState ? await service.hosts.list().catch(() => []) : [];
   await out.list(service.vms.list(filter), vmLayoutOf(hosts));

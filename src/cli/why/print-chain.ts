@@ -54,7 +54,9 @@ export async function printChain(out: Output, client: Client, { chain, vm, probe
   const named = (text: string) => (isForPeople ? names.apply(text) : Promise.resolve(text));
   const printLine = (text: string): unknown => out.line(text);
   const printRow = async (title: string, { status, text, remedy }: Row, print = printLine) => {
-    await print(`  ${paint[status](status.padEnd(STATUS_WIDTH))}  ${title.padEnd(TITLE_WIDTH)}  ${fit(text, INDENT)}`);
+    await print(
+      `  ${paint[status](status.padEnd(STATUS_WIDTH))}  ${title.padEnd(TITLE_WIDTH)}  ${fit(await out.named(text), INDENT)}`,
+    );
     if (remedy !== null) await print(`${' '.repeat(INDENT)}→ ${fit(await named(remedy), INDENT + 2)}`);
   };
   const name = isForPeople && isUuid(vm_id) ? vm?.hostname : undefined;

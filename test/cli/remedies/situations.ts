@@ -259,6 +259,15 @@ const REPLACEMENTS: readonly Situation[] = [
     changes: [IP, FREE],
   },
   {
+    title: "a VM's address is edited as if it were a device's",
+    advice: ['cli/commands/allocation.ts: vm set'],
+    make: async ({ run, printedBy, vrf }) => {
+      await run(`vm set vm1 ${NICS} --nic eth2,network=office`);
+      return printedBy(`allocation edit ${IP} --ip ${FREE} --vrf ${vrf}`);
+    },
+    changes: [IP, FREE],
+  },
+  {
     title: 'a device is in an excluded range',
     advice: ['core/pool/decide/choice/demand.ts: reservation add', 'core/pool/decide/choice/demand.ts: network update'],
     make: async ({ admin, office }) => {

@@ -3,7 +3,7 @@ import { allocationEdit } from '../../../src/cli/commands/allocation.ts';
 import { HOST_COMMANDS } from '../../../src/cli/commands/host.ts';
 import { release } from '../../../src/cli/commands/release.ts';
 import { VM_COMMANDS } from '../../../src/cli/commands/vm.ts';
-import { printError } from '../../../src/cli/exit.ts';
+import { errorReportOf } from '../../../src/cli/exit.ts';
 import { Output } from '../../../src/cli/output/output.ts';
 import { viewOf } from '../../../src/cli/output/view.ts';
 import { canonicalArguments, parseLine } from '../../../src/cli/parse/line.ts';
@@ -26,7 +26,7 @@ export async function ippool({ admin }: Pick<Site, 'admin'>, line: string): Prom
   const command = parsed.command!;
   const input = inputOf(command, canonicalArguments(parsed, command));
   const out = new Output({ stdout: sink, stderr: sink }, viewOf(input, command.flags));
-  const report = (error: unknown) => printError(sink, error, { isJson: false, command });
+  const report = (error: unknown) => out.note(errorReportOf(error, { isJson: false, command }));
   try {
     const code = await command.run({ input, out, env: {}, printError: report, client: async () => admin, commands });
     return { isOk: code === 0, text };

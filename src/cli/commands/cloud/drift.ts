@@ -8,6 +8,7 @@ import { DRIFT_FILTER_FLAGS, driftFilterOf } from '../../flags/drift-filter.ts';
 import { missingInputError } from '../../parse/input.ts';
 import type { Color, ListLayout } from '../../output/table.ts';
 import { viewFlags } from '../../output/view.ts';
+import { messageCells } from '../../views/network-columns.ts';
 
 const COLORS: Readonly<Record<Drift['severity'], Color>> = { critical: 'red', warning: 'yellow', info: 'dim' };
 
@@ -26,7 +27,14 @@ const DRIFTS: ListLayout<Drift> = {
     },
     { name: 'kind', head: 'Kind', rank: 5, cell: ({ kind }) => kind },
     { name: 'vrf', head: 'VRF', rank: 6, shrinksTo: 12, cell: ({ vrf }) => vrf },
-    { name: 'problem', head: 'Problem', rank: 1, shrinksTo: 40, wraps: true, cell: ({ problem }) => problem },
+    {
+      name: 'problem',
+      head: 'Problem',
+      rank: 1,
+      shrinksTo: 40,
+      wraps: true,
+      ...messageCells(({ problem }) => problem),
+    },
     { name: 'remedies', head: 'Remedies', rank: 4, cell: ({ remedies }) => remedies.join(', ') },
   ],
 };

@@ -22,7 +22,13 @@ const LINKS: ListLayout<Link> = {
   none: 'No links found.',
   nameOf: ({ network_id }) => network_id,
   columns: [
-    { name: 'network_id', head: 'Network', rank: 3, cell: ({ network_id }) => network_id },
+    {
+      name: 'network_id',
+      head: 'Network',
+      rank: 3,
+      cell: ({ network_id }) => network_id,
+      named: ({ network_id }, names) => names.title(network_id),
+    },
     { name: 'cidr', head: 'CIDR', rank: 1, cell: ({ cidr }) => cidr },
     { name: 'vrf', head: 'VRF', rank: 4, shrinksTo: 12, cell: ({ vrf }) => vrf },
     ...PLACE,

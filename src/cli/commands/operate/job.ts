@@ -3,6 +3,8 @@ import type { Job, UseOfNetwork } from '../../../client/client.ts';
 import type { Command } from '../../command.ts';
 import type { ListLayout, OutputColumn } from '../../output/table.ts';
 import { viewFlags } from '../../output/view.ts';
+import { nameFirst, vlanColumnBy } from '../../views/network-columns.ts';
+import { readableCount } from '../../output/count.ts';
 
 const countsText = (counts: Readonly<Record<string, number>> = {}) =>
   Object.entries(counts)
@@ -65,38 +67,45 @@ function digitsOf(row: Readonly<Record<string, number | string>>, name: string):
 }
 
 const numbers = (names: readonly (readonly [keyof UseOfNetwork, string, number])[]): OutputColumn<UseOfNetwork>[] =>
-  names.map(([name, head, rank]) => ({ name, head, rank, right: true, cell: (row) => digitsOf(row, name) }));
+  names.map(([name, head, rank]) => ({
+    name,
+    head,
+    rank,
+    right: true,
+    cell: (row) => digitsOf(row, name),
+    readable: (row) =>
+      name === 'utilization_percent' ? roundPercent(utilizationOf(row)) : readableCount(digitsOf(row, name)),
+  }));
+
+const COLUMNS: readonly OutputColumn<UseOfNetwork>[] = [
+  { name: 'cidr', head: 'CIDR', rank: 1, cell: ({ cidr }) => cidr },
+  { name: 'vrf', head: 'VRF', rank: 5, cell: ({ vrf }) => (vrf === 'default' ? '' : vrf), exact: ({ vrf }) => vrf },
+  { name: 'network_id', head: 'ID', rank: 9, cell: ({ network_id }) => network_id },
+  { name: 'name', head: 'Name', rank: 4, shrinksTo: 12, cell: ({ name }) => name },
+  { name: 'tenant', head: 'Tenant', rank: 6, cell: ({ tenant }) => tenant },
+  ...numbers([
+    ['total', 'Total', 8],
+    ['allocated', 'Allocated', 2],
+    ['available', 'Available', 3],
+    ['cooling', 'Cooling', 10],
+    ['reserved', 'Reserved', 10],
+    ['utilization_percent', 'Used %', 2],
+    ['recent_allocations', 'New (24 h)', 7],
+    ['expiring_soon', 'Expire (7 d)', 7],
+  ]),
+];
 
 const REPORT: ListLayout<UseOfNetwork> = {
   none: 'No networks found.',
   nameOf: ({ network_id }) => network_id,
-  columns: [
-    { name: 'cidr', head: 'CIDR', rank: 1, cell: ({ cidr }) => cidr },
-    { name: 'vrf', head: 'VRF', rank: 5, cell: ({ vrf }) => (vrf === 'default' ? '' : vrf), exact: ({ vrf }) => vrf },
-    { name: 'network_id', head: 'ID', rank: 9, cell: ({ network_id }) => network_id },
-    { name: 'name', head: 'Name', rank: 4, shrinksTo: 12, cell: ({ name }) => name },
-    { name: 'tenant', head: 'Tenant', rank: 6, cell: ({ tenant }) => tenant },
-    ...numbers([
-      ['total', 'Total', 8],
-      ['allocated', 'Allocated', 2],
-      ['available', 'Available', 3],
-      ['cooling', 'Cooling', 10],
-      ['reserved', 'Reserved', 10],
-      ['utilization_percent', 'Used %', 2],
-      ['recent_allocations', 'New (24 h)', 7],
-      ['expiring_soon', 'Expire (7 d)', 7],
-    ]),
-  ],
-};
-
-/** In a terminal, the percentage is rounded as in the web console. A pipe gets the plain number, which scripts rely on. */
-const REPORT_IN_TERMINAL: ListLayout<UseOfNetwork> = {
-  ...REPORT,
-  columns: REPORT.columns.map((column) =>
-    column.name === 'utilization_percent'
-      ? { ...column, cell: (row) => roundPercent(utilizationOf(row)), exact: column.cell }
-      : column,
-  ),
+  columns: COLUMNS,
+  terminal: {
+    usual: nameFirst(
+      COLUMNS,
+      vlanColumnBy(({ network_id }) => network_id),
+    ),
+    others: [],
+  },
 };
 
 export const report: Command = {
@@ -108,7 +117,7 @@ export const report: Command = {
   missingFolder: 'empty',
   run: async ({ out, client }) => {
     const rows = await (await client()).jobs.report();
-    await out.list(rows, out.isTable && out.stdout.isTTY === true ? REPORT_IN_TERMINAL : REPORT);
+    await out.list(rows, REPORT);
     return 0;
   },
 };
