@@ -26,7 +26,7 @@ export interface RemedyContext {
 }
 
 /** Names a network for people, as in `lan (10.0.1.0/24)`. */
-export function networkTitleOf({ settings: { name }, cidrText, vrf }: Network): string {
+export function shortageSubjectOf({ settings: { name }, cidrText, vrf }: Network): string {
   return `${name ? `${name} (${cidrText})` : cidrText}${vrf === DEFAULT_VRF ? '' : ` in the VRF ${vrf}`}`;
 }
 
@@ -40,7 +40,7 @@ export function undersized(shortage: AddressShortage, context: RemedyContext): C
   const [cause, remedy] = causeOf(shortage, context);
   const where = isOutsidePools ? ' outside its pools, where a request without a pool gets its address' : '';
   const use = `has ${allocated} of ${capacity} addresses allocated${where}${cause === undefined ? '' : `, and ${cause}`}`;
-  const title = `${pool ? `The pool ${pool.settings.name} of` : 'Network'} ${networkTitleOf(network)}`;
+  const title = `${pool ? `The pool ${pool.settings.name} of` : 'Network'} ${shortageSubjectOf(network)}`;
   return findingOf(
     'undersized',
     [subjectOf(network)],

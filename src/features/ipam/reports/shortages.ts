@@ -13,7 +13,7 @@ import { findFree } from '../networks/free-space.ts';
 import { DEFAULT_NETWORK_ID } from '../networks/networks.ts';
 
 export { type AddressShortage };
-export { networkTitleOf } from '../../checks/shortage-words.ts';
+export { shortageSubjectOf } from '../../checks/shortage-words.ts';
 
 export interface ShortagesOptions {
   readonly occupancy: Occupancy;

@@ -2,7 +2,7 @@ import type { Summary } from '../../../api/schemas/summary.ts';
 import { NEARLY_FULL } from '../../../api/wording/percent.ts';
 import type { Network } from '../../../features/ipam/networks/networks.ts';
 import type { Scope } from '../../../core/engine/scope.ts';
-import { type AddressShortage, networkTitleOf, type Shortages } from '../../../features/ipam/reports/shortages.ts';
+import { type AddressShortage, shortageSubjectOf, type Shortages } from '../../../features/ipam/reports/shortages.ts';
 
 const MAX_FULL = 10;
 const MAX_NEARLY_FULL = 3;
@@ -32,7 +32,7 @@ export async function viewShortages(
       count: nearlyFull.length,
       first: nearlyFull.slice(0, MAX_NEARLY_FULL).map(({ network, isOutsidePools }) => ({
         network_id: network.id,
-        title: `${networkTitleOf(network)}${isOutsidePools ? ' outside its pools' : ''}`,
+        title: `${shortageSubjectOf(network)}${isOutsidePools ? ' outside its pools' : ''}`,
       })),
     },
   };
