@@ -8,7 +8,7 @@
 import { TimeSlicer } from '../../base/timing/time-slicer.ts';
 import type { Core } from '../engine/core.ts';
 import type { Scope } from '../engine/scope.ts';
-import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
+import type { Network } from '../pool/network/network.ts';
 import { canonicalHost } from '../pool/owner/normalize.ts';
 import { foldVm } from '../pool/owner/uuid.ts';
 import { LatestLists, type ListSender } from './latest-lists.ts';
@@ -93,14 +93,15 @@ export class HostLists {
       this.#log?.warn({ ...facts, host }, `Cannot bring back ${facts.ip} for ${facts.vm_id}: ${reason}`);
   }
 
-  /** For each list that has not come from one of these hosts, returns a test of whether it names the VM of an allocation. */
-  otherThan(hosts: ReadonlySet<string> | undefined): ((located: LocatedAllocation) => boolean)[] {
+  /** Returns the lists that have not come from one of these hosts, each with a test of whether it speaks for the VMs of a network. */
+  otherThan(hosts: ReadonlySet<string> | undefined): { list: LiveVms; covers: (network: Network) => boolean }[] {
     const { visibility } = this.#core;
     const others = this.#latest.all.filter(({ host, isForeign }) => isForeign || !hosts?.has(host));
     // The same ID in another tenant's network, or in another VRF, may be another VM.
-    return others.map(({ list, scope, vrf }) => ({ network, allocation }) => {
-      return list.has(allocation) && (vrf ?? network.vrf) === network.vrf && visibility.canSee(scope, network);
-    });
+    return others.map(({ list, scope, vrf }) => ({
+      list,
+      covers: (network) => (vrf ?? network.vrf) === network.vrf && visibility.canSee(scope, network),
+    }));
   }
 
   /**

@@ -261,7 +261,11 @@ export class Reclaim {
     const networks = only ? [only] : this.#visibility.networks(scope, vrf);
     const slicer = new TimeSlicer();
     const isSkipped = this.#skipTest(scope, request);
-    const otherLists = isComplete ? this.#lists.otherThan(hosts) : [];
+    const lists = isComplete ? [{ list, covers: () => true }, ...this.#lists.otherThan(hosts)] : [];
+    // A list may name a VM by a host name that only one of the VM's addresses has.
+    const listsWith = this.#oncePerVm(scope, (addresses) =>
+      lists.filter((each) => addresses.some(({ allocation }) => each.list.has(allocation))),
+    );
     const hostNames = new Set<string>();
     const missing: LocatedAllocation[] = [];
     const back: LocatedAllocation[] = [];
@@ -295,8 +299,8 @@ export class Reclaim {
         }
         checked++;
         if (isLive) continue;
-        if (slicer.isDue(otherLists.length)) await slicer.pause();
-        if (otherLists.some((has) => has({ network, allocation }))) {
+        if (slicer.isDue(lists.length)) await slicer.pause();
+        if (isComplete && listsWith(vm_id).some(({ covers }) => covers(network))) {
           if (missing_since !== undefined) back.push({ network, allocation });
           continue;
         }
@@ -321,21 +325,24 @@ export class Reclaim {
     };
   }
 
-  /**
-   * A complete list skips the whole VM if another program releases one of its addresses, because the guest may use the others too. The
-   * returned test decides once for each VM.
-   */
+  /** A complete list skips the whole VM if another program releases one of its addresses, because the guest may use the others too. */
   #skipTest(scope: Scope, { isComplete, hosts }: ReclaimRequest): (allocation: Allocation) => boolean {
-    const decided = new Map<string, boolean>();
     const isReleasedByOther = (located: LocatedAllocation) => {
       const { attributes } = located.allocation;
       const isLocal = attributes.host === undefined || hosts?.has(attributes.host) === true;
       return isLocal && (hasOwnCleanup(attributes) || isReleasedByAgent(this.#hosts, located));
     };
-    return ({ vm_id }) => {
-      if (!isComplete) return false;
-      if (!decided.has(vm_id)) decided.set(vm_id, this.#vms.of(scope, vm_id).some(isReleasedByOther));
-      return decided.get(vm_id) === true;
+    const isSkipped = this.#oncePerVm(scope, (addresses) => addresses.some(isReleasedByOther));
+    return ({ vm_id }) => isComplete === true && isSkipped(vm_id);
+  }
+
+  /** Caches a decision about all addresses of a VM. Repeating it for each address would take quadratic time. */
+  #oncePerVm<T>(scope: Scope, decide: (addresses: LocatedAllocation[]) => T): (vmId: string) => T {
+    const decided = new Map<string, T>();
+    return (vmId) => {
+      const decision = decided.get(vmId) ?? decide(this.#vms.of(scope, vmId));
+      decided.set(vmId, decision);
+      return decision;
     };
   }
 

@@ -82,6 +82,17 @@ describe('a complete list of VMs', () => {
     assert.deepEqual([await owners(), without_address], [['a', UUID], ['nobody']]);
   });
 
+  for (const host of ['hv1', 'hv2'])
+    it(`a host name in the list of ${host} also protects the VM's addresses that have no name, and clears their marks`, async (t) => {
+      const { admin, allocate, cleanUp, cleanUpTwice, owners } = await start(t);
+      await allocate('two-nics', { hostname: 'web1' });
+      await admin.allocations.create({ network: 'lan', vm_id: 'two-nics', nic: 'eth1', host: 'hv1' });
+      await cleanUp(['a']);
+      if (host === 'hv2') await cleanUp(['web1'], { host });
+      await cleanUpTwice(host === 'hv1' ? ['a', 'web1'] : ['a']);
+      assert.deepEqual([await owners(), await owners({ missing: true })], [['a', 'two-nics', 'two-nics'], []]);
+    });
+
   it("a complete list whose known VMs are all another host's is refused if it would mark something", async (t) => {
     const { allocate, cleanUp, cleanUpTwice, owners } = await start(t);
     await allocate('other', { host: 'hv2' });
