@@ -1,5 +1,6 @@
 import { HOUR_MS } from '../../base/time-units.ts';
 import type { Scope } from '../engine/scope.ts';
+import { foldVm } from '../pool/owner/uuid.ts';
 import type { Repairs } from './list-repair.ts';
 import type { LiveVms } from './vm-list.ts';
 
@@ -55,6 +56,7 @@ export class LatestLists {
     const isWhole = received.selection === '' && !received.isDryRun;
     for (const [other, each] of this.#all)
       if (isWhole ? each.origin === origin : other === key) this.#all.delete(other);
+    if (isWhole) this.#endRefusedClaims(received);
     this.#all.set(key, { ...received, origin, at: this.#now(), size: sizeOf(received) });
     let excess = [...this.#all.values()].reduce((sum, { size }) => sum + size, -MAX_SIZE);
     for (const [other, { size }] of excess > 0 ? [...this.#all].sort(([, a], [, b]) => b.size - a.size) : []) {
@@ -62,10 +64,21 @@ export class LatestLists {
       excess -= size;
     }
   }
+
+  /** The corrected list of a refused timer has another origin, and so does not replace the refused one. It is newer for the VMs it names. */
+  #endRefusedClaims({ list, scope }: ReceivedList): void {
+    for (const { isForeign, scope: other, repairs } of this.#all.values())
+      if (isForeign && limitsOf(other) === limitsOf(scope))
+        repairs.claimed = repairs.claimed.filter(({ address }) => !list.ids.has(foldVm(address.owner.vm_id)));
+  }
 }
 
 function originOf({ host, isForeign, scope }: ListSender): string {
-  return JSON.stringify([host, isForeign, scope.tenant, [...(scope.networks ?? [])]]);
+  return JSON.stringify([host, isForeign, limitsOf(scope)]);
+}
+
+function limitsOf({ tenant, networks }: Scope): string {
+  return JSON.stringify([tenant, [...(networks ?? [])]]);
 }
 
 function keyOf(sender: ListSender): string {

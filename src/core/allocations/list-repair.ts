@@ -149,7 +149,11 @@ export class ListRepair {
     const named = networkId === undefined ? undefined : visibility.find(scope, networkId);
     const all = named?.offsetOf(ip) === undefined ? visibility.containing(scope, ip, vrf) : [named];
     const selected = all.filter((each) => (request.network ?? each) === each && (request.vrf ?? each.vrf) === each.vrf);
-    if (selected.length === 0 && (request.network ?? request.vrf) !== undefined) return undefined;
+    if (selected.length === 0 && (request.network ?? request.vrf) !== undefined) {
+      if (request.network || all.length > 0 || vrf !== request.vrf) return undefined;
+      // An entry without a VRF has been given the request's, although it may be recorded in another.
+      return visibility.containing(scope, ip).some((each) => isRecorded(each, address)) ? undefined : [];
+    }
     if (selected.length < 2 || selected.some((each) => isRecorded(each, address))) return selected;
     const same = selected.filter(({ cidrText }) => cidrText === cidr);
     return same.length > 0 ? same : selected;

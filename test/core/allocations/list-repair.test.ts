@@ -99,6 +99,18 @@ describe('a complete list with addresses', () => {
     assert.deepEqual(await owners(), ['a 10.9.0.5', 'either 10.7.0.5', 'red 10.7.0.6']);
   });
 
+  it('a list for one VRF names the entries whose network is missing there, and leaves those of other VRFs alone', async (t) => {
+    const { allocate, send } = await start(t);
+    const live = [
+      { vm_id: 'red', ip: '10.9.0.5', vrf: 'red' },
+      { vm_id: 'unsaid', ip: '10.7.0.6' },
+      { vm_id: 'blue', ip: '10.7.0.7', vrf: 'blue' },
+      await allocate('in-lan'),
+    ];
+    const codes = ['10.9.0.5 network_not_found', '10.7.0.6 network_not_found'];
+    assert.deepEqual(codesOf(await send(live, { vrf: 'red' })), codes);
+  });
+
   it('an invalid entry, or an entry in a list that is not complete, is refused before anything changes', async (t) => {
     const { send, owners } = await start(t);
     const good = { vm_id: 'a', ip: '10.9.0.2' };
@@ -239,6 +251,17 @@ describe('a complete list with addresses', () => {
     app.pass(3_599_999);
     assert.equal((await alarms()).length, 1);
     app.pass(1);
+    assert.deepEqual(await alarms(), []);
+  });
+
+  it('the alarm of a refused list ends when an accepted list has the VM with a new address', async (t) => {
+    const { allocate, send, alarms } = await start(t);
+    await allocate('new');
+    const other = await allocate('other', { host: 'hv2' });
+    await assert.rejects(send([other, { vm_id: 'old', ip: '10.9.0.2' }]), { code: 'unsafe_reconcile' });
+    await send(['new']);
+    assert.equal((await alarms()).length, 1);
+    await send([other, await allocate('old', { host: 'hv2' })], { host: 'hv2' });
     assert.deepEqual(await alarms(), []);
   });
 
