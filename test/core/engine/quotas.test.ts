@@ -132,6 +132,36 @@ describe('what counts against a quota', () => {
     assert.throws(() => quotas.refuseMove(SCOPE, lan, 'blue'), EXCEEDED);
   });
 
+  it("a deleted network can be restored only if its addresses fit the caller's quota", () => {
+    const { setting, quotas, releaseOf } = startQuotas();
+    const lan = setting.add('lan', '10.0.0.0/24');
+    for (const vm of ['a', 'b']) setting.allocate(lan, vm);
+    quotas.refuseRestore(CI, lan, releaseOf(lan, 'a'));
+    assert.throws(() => quotas.refuseRestore(CI, lan, [...releaseOf(lan, 'a'), ...releaseOf(lan, 'b')]), EXCEEDED);
+  });
+
+  it('a tenant counts as full once it has as many addresses as its quota allows', () => {
+    const { setting, quotas, setTenant } = startQuotas();
+    const networks = [setting.add('own', '10.0.0.0/24'), setting.add('other', '10.1.0.0/24')];
+    setTenant({ networks: [['own', 0]], addresses: 1 });
+    assert.deepEqual(networks.map(quotas.tenantsAtQuota()), [undefined, undefined]);
+    setting.allocate(networks[0]!, 'a');
+    assert.deepEqual(networks.map(quotas.tenantsAtQuota()), ['acme', undefined]);
+  });
+
+  it("changes in two networks wait for each other if they share a tenant's quota", () => {
+    const { setting, quotas, setTenant } = startQuotas();
+    setTenant({ vrfs: [['default', 0]], addresses: 1 });
+    const [first, second] = [1, 2].map((n) => quotas.lockKeysOf(SCOPE, [setting.add(`lan${n}`, `10.${n}.0.0/24`)]));
+    assert.deepEqual([first!.length, first], [1, second]);
+  });
+
+  it('a token is charged for an address in a network that does not exist before the change', () => {
+    const other = new Setting();
+    const events = other.decide(other.add('new', '10.0.0.0/24'), 'web');
+    assert.deepEqual(startQuotas().quotas.charge(CI, events), [{ ...events[0], allocated_by: 'ci' }]);
+  });
+
   it('a pool without a quota does not make changes wait for each other', () => {
     const { setting, quotas } = startQuotas();
     const lan = setting.add('lan', '10.0.0.0/24', { pools: [POOL] });

@@ -48,6 +48,7 @@ describe('Visibility', () => {
       assert.equal(find(only('n-1', 'n-3'), text), 'n-1', 'not ambiguous for whoever sees one of them');
       assert.equal(find(only('n-1'), text, 'blue'), undefined);
     }
+    assert.equal(find(ALL, 'n-2', 'blue'), 'n-2');
     assert.equal(find(ALL, 'n-2', 'default'), undefined, 'an id in another VRF');
   });
 
@@ -166,6 +167,36 @@ describe('Visibility: what a limited caller sees', () => {
     assert.throws(() => visibility.requireAccounts(TENANT, naming('theirs')), { code: 'forbidden' });
   });
 
+  it('a tenant lists and finds only its own networks and containers', () => {
+    const { visibility, own } = startTenant();
+    const listed = (scope: Scope) => finish(visibility.listBlocks(scope)).map(({ id }) => id);
+    assert.deepEqual(listed(ALL), ['shared', 'own', 'c-shared', 'c-own']);
+    assert.deepEqual(listed(TENANT), ['own', 'c-own']);
+    assert.deepEqual([visibility.find(TENANT, 'own'), visibility.find(TENANT, 'shared')], [own, undefined]);
+    assert.equal(visibility.resolveContainer(TENANT, '10.0.0.0/8').id, 'c-own');
+    assert.throws(() => visibility.resolveBlock(TENANT, 'c-shared'), { code: 'network_not_found' });
+  });
+
+  it('a tenant may add networks only in its own VRF, and a token for certain networks in none', () => {
+    const { visibility } = startTenant();
+    visibility.requireVrf(TENANT, 'blue');
+    assert.throws(() => visibility.requireVrf(TENANT, 'red'), { code: 'forbidden' });
+    assert.throws(() => visibility.requireVrf(only('own'), 'blue'), { code: 'forbidden' });
+  });
+
+  it("a host's token sees only the allocations of its host, and their events", () => {
+    const { visibility, setting, shared } = startTenant();
+    for (const [host, isSeen] of [
+      ['hv1', true],
+      ['hv2', false],
+    ] as const) {
+      const events = setting.decide(shared, `on-${host}`, { attributes: { host } });
+      setting.apply(events);
+      assert.equal(visibility.canSeeEvent(HOST, events[0]!), isSeen);
+      assert.equal(visibility.ofOwner(HOST, shared, { vm_id: `on-${host}`, nic: '' }) !== undefined, isSeen);
+    }
+  });
+
   it('a list of networks and containers has only those of the requested VRF', () => {
     const { visibility } = startTenant();
     const ids = finish(visibility.listBlocks(ALL, 'blue')).map(({ id }) => id);
@@ -196,6 +227,13 @@ describe('Visibility: what a limited caller sees', () => {
     assert.equal(visibility.findAllocation(TENANT, id), undefined);
   });
 
+  it("a join secret cannot use the ID of another host's allocation", () => {
+    const { visibility, setting, shared } = startTenant();
+    const ip = setting.allocate(shared, 'web', { attributes: { host: 'hv2' } });
+    const id = new AllocationIds().ofDerived({ vrf: 'default', ip, allocated_at: setting.now });
+    assert.throws(() => visibility.findAllocation(JOINING, id), { code: 'forbidden' });
+  });
+
   it("a join secret sees an address's owner unless the address, or else its VM, is on another host", () => {
     const { visibility, setting, shared } = startTenant();
     setting.allocate(shared, 'web', { attributes: { host: 'hv2' } });
@@ -220,6 +258,12 @@ describe('Visibility: errors for a limited caller', () => {
       { field: 'ip', index: 0, vm_id: 'web' },
       { field: 'ip', index: 0 },
     ],
+    'a tenant is not told which hosts a network waits for': [
+      TENANT,
+      'agents_pending',
+      { network: 'own', hosts: ['hv1'] },
+      { network: 'own' },
+    ],
     'a tenant is not told which hidden container its network overlaps': [
       TENANT,
       'network_overlap',
@@ -241,6 +285,9 @@ describe('Visibility: errors for a limited caller', () => {
   const unchanged: Record<string, [Scope, Error]> = {
     'an unexpected error': [JOINING, new TypeError('a bug')],
     'an error that names no owner, for a join secret': [JOINING, new PoolError('invalid_request', 'mac is invalid')],
+    'the error for an unknown network': [TENANT, new PoolError('network_not_found', 'no', { network: 'none' })],
+    'an error that names hosts, for an operator': [ALL, new PoolError('agents_pending', 'no', { hosts: ['hv1'] })],
+    "an overlap with the tenant's network": [TENANT, new PoolError('network_overlap', 'no', { network: 'own' })],
     "an overlap with the tenant's container": [TENANT, new PoolError('network_overlap', 'no', { network: 'c-own' })],
   };
   for (const [what, [scope, error]] of Object.entries(unchanged)) {
