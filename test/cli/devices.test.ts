@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { before, describe, it } from 'node:test';
-import type { NetworkAllocation } from '../../src/client/client.ts';
+import { Client, type NetworkAllocation } from '../../src/client/client.ts';
+import { ippool } from './in-process.ts';
 import { served } from './served.ts';
 
 const site = served();
@@ -21,10 +22,23 @@ describe('the address of a device', () => {
   });
 
   it('allocate --ip neither chooses between VRFs nor overrules --network', async () => {
-    for (const flags of ['10.2.0.5', '10.1.0.12 -n default', '10.9.0.1'])
+    await json('network add 10.3.0.0/24 --vrf red');
+    for (const flags of ['10.2.0.5', '10.3.0.5', '10.1.0.12 -n default', '10.9.0.1'])
       assert.equal((await run(`allocate --ip ${flags}`)).code, 2, flags);
     assert.equal((await json('allocate --ip 10.2.0.5 --vrf red')).vrf, 'red');
     assert.match((await run('allocate --ip 10.9.0.1 --vrf red')).stderr, /No network contains 10\.9\.0\.1/);
+  });
+
+  it('search finds an unrecorded device, but only on a terminal', async () => {
+    const { url } = site.server;
+    const resources = [{ kind: 'address', id: 'door', ip: '10.1.0.77', source: 'lease', hostname: 'doorbell' }];
+    await new Client({ server: url }).discovery.push({
+      provider: 'router',
+      listings: [{ kind: 'address', complete: true, resources }],
+    });
+    const { stdout } = await ippool(['search', 'doorbell'], { columns: 80, env: { IPPOOL_SERVER: url } });
+    assert.equal(stdout, 'Unrecorded device: 10.1.0.77 doorbell\n');
+    assert.equal((await run('search doorbell')).stdout, 'Nothing found for doorbell.\n');
   });
 
   it('allocation edit --ip moves a device with its attributes, and releases the old address', async () => {

@@ -155,7 +155,8 @@ export async function networkInsteadOfDefault({ input, out, client }: Context, e
   if (error.code !== 'network_not_found' && !misplaced) throw error;
   const [service, ip] = [await client(), input.text('ip')];
   const [only, second] = ip === undefined ? [] : await networksAround(service, ip, input.text('vrf'));
-  if (only && !second) return only.id;
+  // A mistyped address must not end up in another VRF.
+  if (only?.vrf === (input.text('vrf') ?? DEFAULT_VRF) && !second) return only.id;
   if (out.isJson) throw error;
   if (ip !== undefined && !only && !misplaced)
     throw rewordedError(error, lengthAdvice(ip) ?? `No network contains ${ip}: see ippool network list`);
@@ -217,6 +218,10 @@ async function networksFor(
 }
 
 async function networksAround(client: Client, ip: string | undefined, vrf: string | undefined): Promise<Network[]> {
-  const networks = await client.networks.list({ vrf }).catch(returnRefusal);
+  const listed =
+    ip === undefined
+      ? client.networks.list({ vrf })
+      : client.networks.page({ vrf, kind: 'network', containing: ip }).then(({ rows }) => rows);
+  const networks = await listed.catch(returnRefusal);
   return networks instanceof ApiError ? [] : networks.filter(({ cidr }) => ip === undefined || isInRanges([cidr], ip));
 }

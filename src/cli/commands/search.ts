@@ -2,6 +2,7 @@ import type { AddressReport, Tenure } from '../../client/client.ts';
 import { PoolError } from '../../base/errors.ts';
 import { lengthAdvice } from '../../base/net/cidr.ts';
 import { lineInVrf } from '../advice/command-line.ts';
+import { oneLine } from '../output/printable.ts';
 import { allocationFactsOf, ALLOCATIONS, lastSeenFact, withShortTable } from '../views/allocation.ts';
 import { type Command, type Context, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
 import { missingInputError } from '../parse/input.ts';
@@ -20,16 +21,23 @@ export const search: Command = {
   missingFolder: 'empty',
   run: async ({ input, out, client }) => {
     const { operand: text = '' } = input;
-    const found = await (await client()).search(text, { limit: input.whole('limit', 1, 100) });
+    const [service, limit] = [await client(), input.whole('limit', 1, 100)];
+    // An older service may refuse `devices`.
+    const withDevices = out.isForPeople
+      ? await service.search(text, { limit, devices: true }).catch(() => undefined)
+      : undefined;
+    const found = withDevices ?? (await service.search(text, { limit }));
     if (out.isJson) {
       await out.json(found);
       return 0;
     }
-    const { networks, allocations, has_more } = found;
+    const { networks, allocations, devices = [], has_more } = found;
     if (networks.length > 0) await out.list(networks, TREE_TABLE);
     if (networks.length > 0 && allocations.length > 0) await out.line('');
     if (allocations.length > 0) await out.list(allocations, withShortTable(ALLOCATIONS));
-    if (networks.length + allocations.length === 0) await out.line(`Nothing found for ${text}.`);
+    for (const { ip, name, mac } of devices)
+      await out.line(oneLine(['Unrecorded device:', ip, name, mac].filter(Boolean).join(' ')));
+    if (networks.length + allocations.length + devices.length === 0) await out.line(`Nothing found for ${text}.`);
     if (has_more) await out.line('There is more: use --limit, or a longer text.');
     return 0;
   },

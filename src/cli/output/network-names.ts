@@ -9,6 +9,9 @@ type Known = Pick<Network, 'id' | 'name' | 'vlan' | 'cidr' | 'vrf'>;
 /** Matches a generated ID, unless it is part of a path, a host name, or another ID such as `resize:net-56l6vyoo`. */
 const NETWORK_ID = /(?<![\w/:.-])net-[\w-]+(?![\w/-]|[.:]\w)/;
 
+/** A larger site keeps its IDs and CIDRs: loading it would slow every command, and a part of it cannot show that a name is unique. */
+const MAX_NAMED = 2000;
+
 export function hasNetworkId(text: string): boolean {
   return NETWORK_ID.test(text);
 }
@@ -28,7 +31,8 @@ export class NetworkNamer {
 
   /** Knows no names if the request fails, because a command must not fail for the sake of a name. */
   static async load(client: Client | undefined, typed?: readonly unknown[]): Promise<NetworkNamer> {
-    return new NetworkNamer((await client?.networks.tree().catch(() => undefined)) ?? [], typed);
+    const page = await client?.networks.page({ limit: MAX_NAMED }).catch(() => undefined);
+    return new NetworkNamer(page && page.next === undefined ? page.rows : [], typed);
   }
 
   find(id: string): Known | undefined {
