@@ -111,9 +111,10 @@ export function UseBar({ stats }: { readonly stats: NetworkStats }) {
   const total = Number(stats.total_ips);
   const parts = [
     ['used', stats.allocated_ips],
+    ['withheld', stats.withheld_ips ?? 0],
     ['cooling', stats.cooling_ips],
     ['reserved', stats.reserved_ips],
-    ['free', stats.available_ips],
+    ['free', Number(stats.available_ips) - (stats.withheld_ips ?? 0)],
   ] as const;
   const label = parts
     .filter(([, value]) => Number(value) > 0)
@@ -121,7 +122,7 @@ export function UseBar({ stats }: { readonly stats: NetworkStats }) {
     .join(', ');
   return (
     <span class="bar" role="img" aria-label={label} title={label}>
-      {parts.slice(0, 3).map(([name, value]) => (
+      {parts.slice(0, -1).map(([name, value]) => (
         <span class={name} style={{ width: `${(Number(value) / total) * 100}%` }} />
       ))}
     </span>

@@ -278,7 +278,7 @@ export const NetworkStats = Type.Object({
   ),
   withheld_ips: Type.Optional(
     Type.Integer({
-      description: "only in a network's summary, unless 0: how many of available_ips an unknown device or a pin has",
+      description: "only in a network's summary, unless 0: how many of available_ips a device, a guest, or a pin has",
     }),
   ),
   free_ranges: Type.Optional(

@@ -1,6 +1,7 @@
 import { shownTagsOf } from '../../api/wording/drift-words.ts';
 import type { ComponentChildren } from 'preact';
 import type { Drift } from '../../client/client.ts';
+import { fullTitleOf } from '../../api/wording/network-title.ts';
 import { formatLabels, LocalTime } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import { fieldLabelOf } from '../../api/wording/field-labels.ts';
@@ -43,7 +44,11 @@ function plannedSide({ desired, observed, subject }: Drift): Side {
     };
   }
   if (observed?.kind === 'address' || !subject.includes('/'))
-    return { title, href, facts: { Addresses: `not allocated in ${cidr}`, Account: account, Region: region } };
+    return {
+      title,
+      href,
+      facts: { Addresses: `not allocated in ${fullTitleOf({ cidr, name })}`, Account: account, Region: region },
+    };
   return {
     title,
     href,

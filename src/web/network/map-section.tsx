@@ -69,7 +69,7 @@ export function MapSection(props: SectionProps) {
             })
           ).rows
         : undefined,
-    [id, props.map.prefix, props.stats.withheld_ips],
+    [id, props.map],
   );
   const map = useMemo(() => {
     const shown = withWithheld(at === '' ? withoutEmptyEnd(props.map) : props.map, withheld ?? []);

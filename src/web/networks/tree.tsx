@@ -32,7 +32,7 @@ const DETAILS = [
   ['site', 'Site'],
   ['description', 'Description'],
 ] as const;
-/** The row of a gap names this many of its blocks, in address order. */
+/** The row of a gap names this many of its largest blocks, in address order. */
 const NAMED_BLOCKS = 3;
 const BLANK: readonly unknown[] = [undefined, ''];
 
@@ -154,6 +154,7 @@ function GapRow({
 }: Pick<RowProps, 'details'> & { readonly gap: ContainerGap; readonly onAdd: TreeProps['onAdd'] | undefined }) {
   const { container, range, blocks } = gap;
   const cidrs = blocks.map(formatCidr);
+  const largest = blocks.toSorted((a, b) => a.prefixLength - b.prefixLength).slice(0, NAMED_BLOCKS);
   const text = cidrs.length === 1 ? cidrs.join() : formatRange(range);
   return (
     <tr class="gap">
@@ -166,7 +167,12 @@ function GapRow({
         </span>
       </td>
       <td class="medium" colSpan={3 + details.length} title={cidrs.join('\n')}>
-        <span class="address">{cidrs.slice(0, NAMED_BLOCKS).join(', ')}</span>
+        <span class="address">
+          {blocks
+            .filter((block) => largest.includes(block))
+            .map(formatCidr)
+            .join(', ')}
+        </span>
         {cidrs.length > NAMED_BLOCKS && `, and ${cidrs.length - NAMED_BLOCKS} more`}
       </td>
       <td class="number">

@@ -163,13 +163,13 @@ export class AddressLister {
     return [...found.values()].slice(0, limit);
   }
 
-  /** Counts the addresses that the statistics call available, although a device or a pin has them. */
+  /** Counts the addresses that the statistics call available, although a device, a guest, or a pin has them. */
   async countWithheld(scope: Scope, network: Network): Promise<number> {
     const slicer = new TimeSlicer(scope.isAbandoned);
     let count = 0;
     for (const at of await this.#candidatesIn(network, slicer)) {
       const cause = network.free.has(at) && whyWithheld(network, { first: at, last: at }, this.#strangers, false);
-      if (cause === 'device' || cause === 'pin') count++;
+      if (cause === 'device' || cause === 'pin' || cause === 'static_address') count++;
       if (slicer.isDue(RUN)) await slicer.pause();
     }
     return count;

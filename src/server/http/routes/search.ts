@@ -50,12 +50,12 @@ export function searchHandlers({
           field: 'q',
         });
       const { blocks, allocations, hasMore } = await search.search(scopeOf(ctx), q, limit);
-      const found = devices ? await addressList.findDevices(scopeOf(ctx), q, limit) : undefined;
+      const found = devices ? await addressList.findDevices(scopeOf(ctx), q, limit + 1) : undefined;
       respondJson(ctx, 200, {
         networks: blocks.map(view.block),
         allocations: allocations.map(view.allocation),
-        devices: found?.map(({ network, ...device }) => ({ network_id: network.id, ...device })),
-        has_more: hasMore,
+        devices: found?.slice(0, limit).map(({ network, ...device }) => ({ network_id: network.id, ...device })),
+        has_more: hasMore || (found?.length ?? 0) > limit,
       });
     },
 

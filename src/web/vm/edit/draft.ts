@@ -116,13 +116,14 @@ export function withNetwork(
   return { ...nic, addresses: twin === undefined ? [chosen] : [chosen, { ...NEW_ADDRESS, network: twin }] };
 }
 
-/** The ID of the only network of the other address family in the same VLAN. Other sites and VRFs may reuse a VLAN's number. */
+/** The ID of the only network of the other address family in the same VLAN. Other places may reuse a VLAN's number. */
 function twinOf(id: string, networks: readonly ListedNetwork[]): string | undefined {
   const own = networks.find((each) => each.id === id);
   if (own?.vlan === undefined) return undefined;
   const twins = networks.filter(
-    ({ vlan, vrf, site, cidr }) =>
-      vlan === own.vlan && vrf === own.vrf && site === own.site && cidr.includes(':') !== own.cidr.includes(':'),
+    (each) =>
+      (['vlan', 'vrf', 'site', 'region', 'account'] as const).every((name) => each[name] === own[name]) &&
+      each.cidr.includes(':') !== own.cidr.includes(':'),
   );
   return twins.length === 1 ? twins[0]?.id : undefined;
 }

@@ -165,11 +165,13 @@ export const SCOPED_REQUESTS: Table = {
   'GET /api/v1/search': ({ networks, addresses, vms, macs }) =>
     [...networks, ...addresses, ...vms, ...macs, 'host-web', 'a'.repeat(2), 'vm', '10.0.0.0/8'].flatMap((q) => [
       at('/search', { q }),
-      at('/search', { q, limit: '1' }),
+      at('/search', { q, limit: '1', devices: 'true' }),
     ]),
   'GET /api/v1/networks/{network}/addresses': (targets) => [
     ...inNetworks('/addresses')(targets),
-    ...inNetworks('/addresses', undefined, { q: 'web', sort: '-vm', limit: '1' })(targets),
+    ...inNetworks('/addresses', undefined, { q: 'web', sort: '-vm', limit: '1', devices: 'true', withheld: 'false' })(
+      targets,
+    ),
   ],
   'GET /api/v1/networks/{network}/addresses/{ip}': (targets) =>
     targets.addresses.flatMap((ip) => inNetworks(`/addresses/${ip}`)(targets)),
