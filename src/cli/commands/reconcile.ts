@@ -23,7 +23,13 @@ const MISSING: ListLayout<Missing> = {
   columns: [
     { name: 'ip', head: 'IP', rank: 1, cell: ({ ip }) => ip },
     { name: 'vm_id', head: 'VM', rank: 2, shrinksTo: VM_WIDTH, cell: formatOwner, exact: ({ vm_id }) => vm_id },
-    { name: 'network_id', head: 'Network', rank: 5, cell: ({ network_id }) => network_id },
+    {
+      name: 'network_id',
+      head: 'Network',
+      rank: 5,
+      cell: ({ network_id }) => network_id,
+      named: (row, names) => names.describe(row.network_id),
+    },
     { name: 'missing_since', head: 'Missing since', rank: 4, cell: ({ missing_since }) => missing_since },
     {
       name: 'released',
