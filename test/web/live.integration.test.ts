@@ -28,7 +28,7 @@ describe('an open page', () => {
     await page.locator('.state.lost').waitFor();
     await client.networks.add({ cidr: '10.74.0.0/24', name: 'missed' });
     isCut = false;
-    await page.getByRole('link', { name: '10.74.0.0/24' }).waitFor();
+    await page.getByRole('row', { name: '10.74.0.0/24' }).waitFor();
     assert.equal(await page.locator('.state').innerText(), 'live');
   });
 
@@ -41,7 +41,7 @@ describe('an open page', () => {
     await page.locator('.state.lost').waitFor();
     await client.networks.add({ cidr: '10.74.1.0/24', name: 'refused' });
     await page.unroute('**/activity');
-    await page.getByRole('link', { name: '10.74.1.0/24' }).waitFor();
+    await page.getByRole('row', { name: '10.74.1.0/24' }).waitFor();
   });
 
   it('after 700 allocations at once, open console pages count all of them in the activity chart, and list the latest', async (t) => {

@@ -1,6 +1,6 @@
 export interface NetworkNaming {
   readonly cidr: string;
-  readonly name?: string | undefined;
+  readonly name?: string | null | undefined;
   readonly vlan?: number | undefined;
 }
 
