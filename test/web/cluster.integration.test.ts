@@ -40,7 +40,7 @@ describe('the overview of a cluster', () => {
     await problem('Database member 3 is unhealthy').getByText('ippool cluster status').waitFor();
     // It repeats some of them as the cluster changes.
     const paths = new Set(calls.map((call) => call.replace(/\?.*/, '')));
-    assert.deepEqual([...paths].sort(), ['/audit', '/summary', '/summary/forecast']);
+    assert.deepEqual([...paths].sort(), ['/audit', '/networks', '/summary', '/summary/forecast']);
 
     await cluster.kill(2);
     await problem('Node 1 reaches only 1 of 3 nodes').getByText('Start node 2 or node 3, or repair').waitFor();
