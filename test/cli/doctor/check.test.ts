@@ -1,0 +1,40 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { type CheckList, findFaults, runChecks } from '../../../src/cli/doctor/check.ts';
+import { doctorOnly, problem, unknown, warning } from '../../../src/cli/doctor/diagnosis.ts';
+
+const fault = (what: string, level = problem) => level('Test', what, 'mend it');
+const alarms = async (list: CheckList, ignored: string[] = []) =>
+  (await findFaults(async () => list, ignored)).map(({ code, what }) => `${code}: ${what}`);
+
+describe('the list of checks', () => {
+  it('status --check leaves out what is ignored or only for doctor, and doctor reports everything', async () => {
+    const list: CheckList = {
+      first: { doctorOnly: 'writes', run: () => [fault('slow disk')] },
+      second: { code: 'hooks', run: () => [doctorOnly('advice', fault('edited')), fault('missing')] },
+      third: { code: 'gateway', run: () => [fault('moved')] },
+    };
+    assert.deepEqual(await alarms(list, ['gateway']), ['hooks: missing']);
+    assert.deepEqual(
+      await runChecks(list),
+      ['slow disk', 'edited', 'missing', 'moved'].map((what) => fault(what)),
+    );
+  });
+
+  it('a check that cannot tell stays silent, unless it must tell', async () => {
+    for (const run of [() => [unknown('Test', 'no access')], () => Promise.reject(new Error('no access'))]) {
+      assert.deepEqual(await alarms({ only: { code: 'gateway', run } }), []);
+      assert.deepEqual(await alarms({ only: { code: 'backup', mustTell: true, run } }), ['backup: no access']);
+    }
+  });
+
+  it('a problem hides the later findings of its code, but a warning does not', async () => {
+    const list: CheckList = {
+      first: { code: 'agent', run: () => [fault('disabled', warning)] },
+      second: { code: 'agent', run: () => [fault('stopped')] },
+      third: { code: 'agent', run: () => [fault('silent')] },
+      fourth: { code: 'hooks', run: () => [fault('missing')] },
+    };
+    assert.deepEqual(await alarms(list), ['agent: disabled', 'agent: stopped', 'hooks: missing']);
+  });
+});
