@@ -107,6 +107,20 @@ describe('two hosts with the cron line', { skip: missingRealHost() }, () => {
     assert.deepEqual(await cron(hv1), SILENT);
   });
 
+  for (const [fault, cause] of [
+    ['systemctl stop ippool-backup.timer', 'ippool-backup.timer is stopped'],
+    ['systemctl disable --now ippool-backup.timer', 'ippool-backup.timer is disabled'],
+    ['systemctl mask --now ippool-agent', 'ippool-agent.service is masked'],
+    ['ip address flush dev ippool0', 'ippool0 of the libvirt network ippool has lost its address'],
+  ])
+    it(`the check says that ${cause}, and its command ends the alarm`, async () => {
+      await hv1.run(fault);
+      const report = await alarm(hv1, cause);
+      const [, command] = /^1 .*\n +→ (.*)/.exec(report) ?? assert.fail(report);
+      await hv1.run(command);
+      await hv1.until('ippool status --check');
+    });
+
   it('show, vm show, and vm list work on the joined host, and say what they leave out', async () => {
     for (const words of ['show vm1', 'show 10.1.0.101', 'vm show vm1', 'vm list']) {
       const { code, stdout, stderr } = await hv2.attempt(`ippool ${words}`);

@@ -3,6 +3,7 @@ import { shellWord } from '../../base/shell-quote.ts';
 import { HOUR_MS } from '../../base/time-units.ts';
 import { BACKUP_FOLDER, seriesIn } from '../backup/series.ts';
 import { Programs } from '../setup/programs.ts';
+import { readRecord } from '../setup/record.ts';
 import { hasSystemd } from '../setup/systemd.ts';
 import { type Diagnosis, ok, problem, unknown, warning } from './diagnosis.ts';
 
@@ -17,6 +18,9 @@ const TIMER = [
 
 /** Checks the backups of setup's timer. Returns nothing on a machine without that timer. */
 export async function checkNightlyBackups(now: number, env: NodeJS.ProcessEnv): Promise<Diagnosis[]> {
+  // Other checks report a record that cannot be read.
+  const stopped = await checkTimer(new Programs(env)).catch(() => undefined);
+  if (stopped) return [stopped];
   if (!TIMER.some((path) => existsSync(path))) return [];
   try {
     const remedy = 'find the cause with journalctl -u ippool-backup, and then run systemctl start ippool-backup';
@@ -32,6 +36,17 @@ export async function checkNightlyBackups(now: number, env: NodeJS.ProcessEnv): 
   } catch (error) {
     return [unknown('Backups', (error as Error).message, 'run this command as root')];
   }
+}
+
+/** Warns if the timer that setup has enabled is off. A service that was retired together with its timer needs no backups. */
+async function checkTimer(programs: Programs): Promise<Diagnosis | undefined> {
+  if (!hasSystemd() || !readRecord().server?.has_timer) return undefined;
+  const { timer } = (await import('../setup/server/backups.ts')).backupUnits(programs);
+  const { serviceUnit } = await import('../setup/local-service.ts');
+  if ((await timer.state()) !== 'inactive' || !(await serviceUnit(programs).isActive())) return undefined;
+  const { cause = `${timer.name} is stopped`, command = `systemctl start ${timer.name}` } =
+    (await timer.obstacle()) ?? {};
+  return warning('Backups', `no nightly backup is made, because ${cause}`, command);
 }
 
 /** Checks the age of the newest backup in a folder. @param now milliseconds since 1970 */

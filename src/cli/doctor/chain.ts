@@ -1,4 +1,5 @@
 // The checks that are the same for every hypervisor.
+import { restartDnsmasqCommand } from '../../features/hypervisors/agent/commands.ts';
 import {
   HOOK_SETTINGS_PATH,
   hookSettings,
@@ -46,6 +47,14 @@ export function checkBridge(
     return problem(about, `${label} has no address, so dnsmasq cannot answer there`, remedy);
   }
   return ok(about, `${label} exists`);
+}
+
+/** Checks the bridge of a libvirt network, which libvirt still calls active after another program has reset that bridge. */
+export function checkNetworkBridge(binding: Binding, links: readonly HostInterface[]): Diagnosis[] {
+  const [link, restart] = [links.find(({ name }) => name === binding.bridge), restartDnsmasqCommand(binding)];
+  if (!link || restart === undefined || (link.isUp && link.addresses.length > 0)) return [];
+  const what = `the bridge ${link.name} of ${bindingLabelOf(binding)} ${link.isUp ? 'has lost its address' : 'is down'}`;
+  return [problem('libvirt', what, restart)];
 }
 
 /** Returns a problem if the hooks' settings differ from the agent's, and undefined if they match. */

@@ -21,7 +21,7 @@ import { currentCidrOf, findNetwork, STICKY_DAYS } from '../setup/networks.ts';
 import { Programs } from '../setup/programs.ts';
 import { bindingOf, readRecord, type SetupSegment } from '../setup/record.ts';
 import { ifPermitted } from '../setup/service.ts';
-import { checkBridge, refusedTokenProblem, repairOf } from './chain.ts';
+import { checkBridge, checkNetworkBridge, refusedTokenProblem, repairOf } from './chain.ts';
 import { type CheckList, lazily, REBOOT_MS, RESTART_MS, RECHECK_MS } from './check.ts';
 import { AGENT_TO_SERVICE, type Diagnosis, offer, ok, problem, unknown, warning } from './diagnosis.ts';
 import { checkFilter, checkLeftoverFilter } from './filter.ts';
@@ -30,7 +30,7 @@ import { checkGateway } from './gateway.ts';
 import { checkBlockedOffer, checkChecksums, checkConfinement, checkOffer, diagnosePorts } from './guests.ts';
 import { checkKeepDhcp } from './keep-dhcp.ts';
 import { libvirtChecks } from './libvirt.ts';
-import { agentLogAdvice, checkRunningAgent, checkWatch, silentAgentProblem } from './local-agent.ts';
+import { agentLogAdvice, checkWatch, silentAgentProblem } from './local-agent.ts';
 import { checkOtherServers } from './other-dhcp.ts';
 import { proxmoxChecks } from './proxmox.ts';
 import { checkResolver } from './resolver.ts';
@@ -79,6 +79,11 @@ function checksFor(settings: AgentSettings, segments: readonly SetupSegment[], p
       const served = (await status())?.agent.bindings.find(({ dnsmasq }) => dnsmasq === binding.dnsmasq);
       return served && checkDnsmasq(binding, await status(), repair).level === 'ok' ? check(binding, served) : [];
     });
+  const withAgent = async (check: (running: AgentSocketStatus) => Promise<Diagnosis> | Diagnosis | undefined) => {
+    const running = await status();
+    const finding = await (running ? check(running) : silentAgentProblem(settings, programs));
+    return finding ? [finding] : [];
+  };
   const bridges = bindings.filter(
     ({ libvirt_network, bridge }) => libvirt_network === undefined && bridge !== undefined,
   );
@@ -93,13 +98,20 @@ function checksFor(settings: AgentSettings, segments: readonly SetupSegment[], p
       ...dhcp,
       run: each(bridges, async (binding) => [checkBridge(binding, await links(), settings, isSetUp(binding))]),
     },
+    networkBridges: {
+      ...dhcp,
+      run: each(
+        bindings.filter((binding) => binding.libvirt_network !== undefined && isSetUp(binding)),
+        async (binding) => checkNetworkBridge(binding, await links()),
+      ),
+    },
     ...hooks,
     agent: {
       code: 'agent',
       graceMs: RESTART_MS,
-      run: async () => [checkAgent(settings, await status(), await isServiceFine())],
+      run: () => withAgent(async (running) => checkAgent(settings, running, await isServiceFine())),
       // The service reports what else the agent knows.
-      unattended: async () => (usesHook(settings) ? checkRunningAgent(settings, await status()) : []),
+      unattended: () => (usesHook(settings) ? withAgent((running) => checkWatch(settings, running)) : []),
     },
     nodes: { doctorOnly: 'reported', run: service },
     confinement: { doctorOnly: 'advice', run: () => checkConfinement(programs, repair) },
@@ -180,10 +192,9 @@ function checkHostNames(binding: Binding, repair: string | undefined): Diagnosis
  * @param isServiceFine false if the check of the service has failed; the agent's connection problems would then repeat that finding, so
  * they are left out
  */
-function checkAgent(settings: AgentSettings, status: AgentSocketStatus | undefined, isServiceFine: boolean): Diagnosis {
+function checkAgent(settings: AgentSettings, status: AgentSocketStatus, isServiceFine: boolean): Diagnosis {
   const about = 'Agent';
   const log = agentLogAdvice();
-  if (!status) return silentAgentProblem(settings);
   const { agent, [hypervisorOf(settings)]: watch } = status;
   if (!watch) return problem(about, 'it runs with older settings', repairOf(settings));
   if (isOtherRelease(status))

@@ -77,6 +77,14 @@ export class SystemdUnit {
     return (await this.#programs.attempt('systemctl', 'is-enabled', '--quiet', this.name)).isSuccess;
   }
 
+  /** Returns what keeps systemd from starting an installed unit at boot, and the command that enables and starts the unit. */
+  async obstacle(): Promise<{ readonly cause: string; readonly command: string } | undefined> {
+    const state = (await this.#programs.attempt('systemctl', 'is-enabled', this.name)).stdout.trim();
+    const [cause, command] = [`${this.name} is ${state}`, `systemctl enable --now ${this.name}`];
+    if (state === 'masked') return { cause, command: `systemctl unmask ${this.name} && ${command}` };
+    return state === 'disabled' ? { cause, command } : undefined;
+  }
+
   /** Returns the last line that the unit's program has logged since the boot, or an empty string. */
   async lastMessage(): Promise<string> {
     const flags = ['--boot', '--quiet', '--lines=30', '--all', '--output=json', `--unit=${this.name}`];
