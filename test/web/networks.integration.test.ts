@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { assertAccessible } from '../support/programs/chromium.ts';
 import { networksPage } from './pages/networks.ts';
-import { consoleSite } from './site.ts';
+import { consoleSite, sampleSite } from './site.ts';
 
 describe('the page of networks', () => {
   it("the console's networks page creates a network in a chosen free block, splits it, and edits and deletes several networks", async () => {
@@ -73,6 +73,18 @@ describe('the page of networks', () => {
     await row('10.0.4.0/24').waitFor({ state: 'detached' });
     assert.deepEqual((await outline()).slice(-3), ['10.0.3.0/24 free', '10.0.4.0/22', '10.0.8.0/21 free']);
     assert.deepEqual(problems, []);
+  });
+
+  it("a container lists the free space on both sides of a provider's subnet", async () => {
+    const { page } = await (await sampleSite()).open('#/networks/net_production');
+    const { row, outline } = networksPage(page);
+    await row('customers').waitFor();
+    assert.deepEqual((await outline()).slice(-4), [
+      '10.20.4.0/23 free',
+      '10.20.7.0/24 free',
+      '10.20.8.0/22',
+      '10.20.12.0/22 free',
+    ]);
   });
 
   it("the console's network list paginates a container with 192 networks, shows the container's utilization, and can collapse it", async () => {

@@ -19,31 +19,37 @@ export interface ContainerGap {
  * one page.
  *
  * @param containers the containers that are shown, and those around them; other entries are ignored
+ * @param isLastPage if false, the row after the last one is unknown, so only the gaps that adjoin the last row are found
  */
 export function gapFinder(
   containers: readonly ListedNetwork[],
-): (row: ListedNetwork, isOpen: boolean) => ContainerGap[] {
+  isLastPage: boolean,
+): (row: ListedNetwork, isOpen: boolean, next: ListedNetwork | undefined) => ContainerGap[] {
   const byId = new Map(containers.map((container) => [container.id, { container, free: freeRangesOf(container) }]));
-  return (row, isOpen) => {
+  return (row, isOpen, next) => {
     const range = parseRange(row.cidr);
     if (!range) return [];
     const isInside = row.kind === 'container' && isOpen;
+    const following = next?.vrf === row.vrf ? parseRange(next.cidr) : undefined;
+    const end = following?.family === range.family ? following.first : next || isLastPage ? Infinity : 0;
     const gaps: ContainerGap[] = [];
     let at = isInside ? range.first : range.last + 1n;
     for (let around = byId.get(isInside ? row.id : (row.parent ?? '')); around;) {
       const { container, free } = around;
-      const next = free.get(at);
-      if (next) gaps.push({ container, range: next, blocks: blocksOf(next) });
-      at = next ? next.last + 1n : at;
-      if (at <= (parseRange(container.cidr)?.last ?? at)) break; // another child follows
+      // A provider's subnet that is not in the plan has no row, so several gaps may follow one row.
+      for (const gap of free) {
+        if (gap.first < at || (gap.first > at && gap.first >= end)) continue;
+        gaps.push({ container, range: gap, blocks: blocksOf(gap) });
+        at = gap.last + 1n;
+      }
       around = byId.get(container.parent ?? '');
     }
     return gaps;
   };
 }
 
-function freeRangesOf({ free_ranges = [] }: ListedNetwork): ReadonlyMap<bigint, Range> {
-  return new Map(free_ranges.flatMap((text) => parseRange(text) ?? []).map((range) => [range.first, range]));
+function freeRangesOf({ free_ranges = [] }: ListedNetwork): Range[] {
+  return free_ranges.flatMap((text) => parseRange(text) ?? []);
 }
 
 function blocksOf({ family, first, last }: Range): Cidr[] {

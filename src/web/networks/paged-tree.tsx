@@ -68,6 +68,7 @@ export function PagedTree({ client, live, filters, selection, hasGaps }: PagedTr
           onCarve={setContainer}
           onAdd={setGap}
           hasGaps={hasGaps}
+          isLastPage={next === undefined}
         />
       )}
       {value?.rows.length === 0 && (

@@ -22,6 +22,7 @@ interface TreeProps {
   readonly closed: readonly string[] | undefined;
   readonly selection: NetworkSelection;
   readonly hasGaps: boolean;
+  readonly isLastPage: boolean;
   readonly onToggle: (id: string) => void;
   readonly onCarve: (container: ListedNetwork) => void;
   readonly onAdd: (gap: ContainerGap) => void;
@@ -37,9 +38,9 @@ const NAMED_BLOCKS = 3;
 const BLANK: readonly unknown[] = [undefined, ''];
 
 /** Containers and networks as rows that open and close, with the free space of each container between its children. */
-export function NetworkTree({ networks, around, hasGaps, onAdd, ...props }: TreeProps) {
+export function NetworkTree({ networks, around, hasGaps, isLastPage, onAdd, ...props }: TreeProps) {
   const { closed, selection } = props;
-  const gapsAfter = gapFinder(closed && hasGaps ? [...around, ...networks] : []);
+  const gapsAfter = gapFinder(closed && hasGaps ? [...around, ...networks] : [], isLastPage);
   const session = useSession();
   // A column in which no row has a value would only take room.
   const details = DETAILS.filter(
@@ -65,9 +66,9 @@ export function NetworkTree({ networks, around, hasGaps, onAdd, ...props }: Tree
         </tr>
       </thead>
       <tbody>
-        {networks.flatMap((network) => [
+        {networks.flatMap((network, index) => [
           <Row key={network.id} network={network} details={details} {...props} />,
-          ...gapsAfter(network, closed?.includes(network.id) !== true).map((gap) => (
+          ...gapsAfter(network, closed?.includes(network.id) !== true, networks[index + 1]).map((gap) => (
             <GapRow
               key={`${gap.container.id} ${gap.range.first}`}
               gap={gap}
@@ -81,7 +82,7 @@ export function NetworkTree({ networks, around, hasGaps, onAdd, ...props }: Tree
   );
 }
 
-type RowProps = Omit<TreeProps, 'networks' | 'around' | 'hasGaps' | 'onAdd'> & {
+type RowProps = Omit<TreeProps, 'networks' | 'around' | 'hasGaps' | 'isLastPage' | 'onAdd'> & {
   readonly network: ListedNetwork;
   readonly details: readonly (typeof DETAILS)[number][];
 };
