@@ -19,7 +19,7 @@ export interface ConsoleSession {
   readonly has_polled_providers?: true;
   /** Set if the user can see more than one VRF. */
   readonly has_vrfs?: true;
-  /** Set if the user can see an account, or a network with an account, a platform, a region, or a tier. */
+  /** Set if the user can see a cloud account, or a network with an account, a platform, a region, or a tier. */
   readonly has_cloud_fields?: true;
   /** Set if a proposal is waiting for approval. */
   readonly has_proposals?: true;

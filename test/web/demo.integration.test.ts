@@ -8,6 +8,7 @@ import { ippool } from '../cli/in-process.ts';
 import { startDemo } from '../support/demo.ts';
 import { openPage, startChromium } from '../support/programs/chromium.ts';
 import type { Server } from '../support/server.ts';
+import { eventually } from '../support/until.ts';
 import { overviewPage } from './pages/overview.ts';
 
 describe('ippool demo', () => {
@@ -65,8 +66,11 @@ describe('ippool demo', () => {
     // The provider that stores the sightings of agents is neither a change nor a cloud.
     assert.doesNotMatch((await latest.allInnerTexts()).join(), /ippool-agents/);
     assert.equal(await page.getByText('Clouds', { exact: true }).count(), 0);
-    const { attention } = JSON.parse((await ippool(['status', '--json', '--server', demo.url])).stdout);
-    assert.equal(await problem('').count(), attention.length);
+    // The camera's drift is found in the background.
+    await eventually(async () => {
+      const { attention } = JSON.parse((await ippool(['status', '--json', '--server', demo.url])).stdout);
+      assert.equal(await problem('').count(), attention.length);
+    });
     await link('Allocations').click();
     await page
       .locator('tbody tr', { hasText: 'web1' })

@@ -37,6 +37,8 @@ describe('the sidebar', () => {
     await page.reload();
     await consolePage(page).shows('Allocate an address');
     assert.equal(await page.getByText(/Clouds|Create at a provider/).count(), 0);
+    const session = await page.request.get(new URL('/login/session', page.url()).href);
+    assert.equal((await session.json()).has_cloud_fields, undefined);
     await client.providers.set({ name: 'lab', type: 'fake', interval_seconds: 0 });
     await page.getByText('Create at a provider').waitFor({ state: 'attached' });
   });

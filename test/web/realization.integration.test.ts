@@ -52,7 +52,7 @@ describe('a realized network', () => {
     await form.send('Preview');
     await form.submit('Propose');
     await realization.getByText('is to be created').waitFor();
-    await act('Let go of it', 'Let go');
+    await act('Detach the subnet', 'Detach');
     await realization.waitFor({ state: 'detached' });
     assert.deepEqual(problems, []);
   });

@@ -51,6 +51,11 @@ export function storyOf(operator: Client, agentOf: (host: string) => DemoAgent):
   const leaked = { vm_id: 'load-test-7', network: 'build', description: 'Its script never released the address' };
   const findLeak = () =>
     operator.reconcile({ live: [], scope: { vm_id_prefix: 'load-test-' }, dry_run: true, force: true });
+  const pushLeases = () =>
+    operator.discovery.push({
+      provider: 'router',
+      listings: [{ kind: 'address', complete: true, resources: [CAMERA] }],
+    });
   const steps: Step[] = [
     ...DEMO_NETWORKS.map((network): Step => [DAYS, () => operator.networks.add(network)]),
     [
@@ -66,14 +71,7 @@ export function storyOf(operator: Client, agentOf: (host: string) => DemoAgent):
     [0.08, () => losePower(agentOf('hv4'))],
     ...named('wiki').map(({ id }): Step => [0.02, () => operator.vms.delete(id)]),
     ...named('db2').map((vm): Step => [0, () => addClone(vm)]),
-    [
-      0,
-      () =>
-        operator.discovery.push({
-          provider: 'router',
-          listings: [{ kind: 'address', complete: true, resources: [CAMERA] }],
-        }),
-    ],
+    ...[DAYS, 0].map((age): Step => [age, pushLeases]),
     ...HOSTS.map((host): Step => [0, () => agentOf(host).report()]),
     [0, () => operator.jobs.run('utilization_report', { dry_run: false })],
   ];

@@ -88,7 +88,11 @@ export function TokensTab({ client, live, route }: PageProps) {
         concerns={({ type }) => type.startsWith('token')}
         path="/api/v1/tokens"
         version={client}
-        empty="There is no token yet, so everybody who reaches this service may do everything. The first token is an admin."
+        empty={
+          <p class="caution">
+            There is no token yet, so everybody who reaches this service may do everything. The first token is an admin.
+          </p>
+        }
       >
         <button type="button" class="primary" onClick={() => void create()}>
           Create a token

@@ -80,7 +80,7 @@ const COLUMNS: readonly TableColumn<NetworkAllocation>[] = [
     title: 'Network',
     value: ({ network }) => network,
     cell: ({ network, network_id }) => <NetworkLink id={network_id} cidr={network} />,
-    look: 'medium',
+    look: 'medium stacked',
   },
   { name: 'vrf', value: ({ vrf }) => vrf },
   {

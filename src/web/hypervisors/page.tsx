@@ -8,7 +8,7 @@ import { Age } from '../age.tsx';
 import { useLoaded } from '../live.ts';
 import { NetworkLink } from '../networks/names.tsx';
 import type { PageProps } from '../page.ts';
-import { amount, CommandText, CopyButton, ErrorMessage, Pending } from '../parts.tsx';
+import { amount, CommandText, CopyButton, ErrorMessage, Pending, counted } from '../parts.tsx';
 import { consoleUrlOf } from '../root.ts';
 import { linkTo } from '../route.ts';
 import type { TableColumn } from '../table/column.ts';
@@ -95,12 +95,17 @@ const COLUMNS: readonly TableColumn<Row>[] = [
     cell: ({ host }) =>
       host && (
         <>
-          {sortedNetworksOf(host).map(({ id, cidr, vrf, name }) => (
-            <span key={id} class="served">
-              <NetworkLink id={id} cidr={cidr} name={name} />{' '}
-              {vrf !== 'default' && <small class="tag">VRF {vrf}</small>}
-            </span>
-          ))}
+          {host.networks.length > 0 && (
+            <details open={host.networks.length <= 2}>
+              <summary>{counted(host.networks.length, 'network')}</summary>
+              {sortedNetworksOf(host).map(({ id, cidr, vrf, name }) => (
+                <span key={id} class="served">
+                  <NetworkLink id={id} cidr={cidr} name={name} />{' '}
+                  {vrf !== 'default' && <small class="tag">VRF {vrf}</small>}
+                </span>
+              ))}
+            </details>
+          )}
           {describeSettings(host) && <small class="below">{describeSettings(host)}</small>}
         </>
       ),

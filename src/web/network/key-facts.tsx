@@ -22,7 +22,9 @@ export function KeyFacts({ network, stats }: { readonly network: Network; readon
   return (
     <div class="key-facts">
       <FactList facts={facts} look="across" />
-      {stats && !hasPlenty && <Use stats={stats} />}
+      {stats && !hasPlenty && (
+        <Use stats={network.status === 'active' ? stats : { ...stats, withheld_ips: Number(stats.available_ips) }} />
+      )}
     </div>
   );
 }

@@ -80,7 +80,7 @@ export function NetworkPage(props: PageProps & { readonly id: string }) {
                 ['Delete', () => setForm(realization ? 'decommission' : 'delete'), 'danger'],
               ]}
             />
-            <button class={stats ? '' : 'primary'} onClick={() => setForm('edit')}>
+            <button class={stats && isActive ? '' : 'primary'} onClick={() => setForm('edit')}>
               Edit
             </button>
           </>

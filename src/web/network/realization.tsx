@@ -47,7 +47,7 @@ export function RealizationBadge({ realization, onOpen }: StateProps) {
         {onOpen && remedy !== undefined && <button onClick={() => onOpen('realize')}>{remedy}</button>}
         {onOpen && (
           <button class="danger" onClick={() => onOpen('letGo')}>
-            Let go of it
+            Detach the subnet
           </button>
         )}
       </p>
@@ -83,8 +83,8 @@ export function LetGo({ client, network: { id, cidr }, onClose }: FormProps) {
   const body = { realize: false };
   return (
     <Dialog
-      title={`Let go of the subnet of ${cidr}?`}
-      action="Let go"
+      title={`Detach the subnet of ${cidr}?`}
+      action="Detach"
       isDangerous
       onClose={onClose}
       onSubmit={() => client.networks.update(id, body)}

@@ -44,7 +44,6 @@ export function SummaryTiles({ summary, selection, perMinute }: TilesProps) {
           name="Nearly full"
           value={amount(nearly)}
           note={`of ${counted(networks, 'network')}`}
-          isBad
           href={fullestLinkOf(selection)}
         />
       )}

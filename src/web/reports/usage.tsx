@@ -3,7 +3,7 @@ import { DAY_MS } from '../../base/time-units.ts';
 import { useLoaded } from '../live.ts';
 import { userLabelGroupsOf } from '../overview/facets.tsx';
 import type { PageProps } from '../page.ts';
-import { counted, CurlCommand, Dropdown, Pending } from '../parts.tsx';
+import { CurlCommand, Dropdown, Pending } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import { siteUses } from '../session.ts';
 import { useSession } from '../store.ts';
@@ -94,10 +94,7 @@ function groupsOf(all: readonly UseOfGroup[], by: string): LineGroup[] {
   }));
   const rest = all.slice(LINES);
   if (rest.length === 0) return first;
-  return [
-    ...first,
-    { name: counted(rest.length, 'other'), href: undefined, steps: rest.flatMap(({ steps }) => steps) },
-  ];
+  return [...first, { name: 'others', href: undefined, steps: rest.flatMap(({ steps }) => steps) }];
 }
 
 function linkOf(by: string, name: string): string {

@@ -45,7 +45,7 @@ const COLUMNS: readonly TableColumn<UseOfNetwork>[] = [
   { name: 'total', value: ({ total, total_exact }) => total_exact ?? total },
   count('allocated', 'Used'),
   count('cooling', 'Cooling'),
-  count('reserved', 'Reserved'),
+  count('reserved', 'Reserved or excluded'),
   { ...count('available', 'Free'), cell: ({ available }) => freeAmount(available) },
   count('recent_allocations', 'New in 24 h'),
   count('expiring_soon', 'Expire in 7 d'),

@@ -28,10 +28,11 @@ export class Accounts {
     return all.filter(({ account }) => used.has(account));
   }
 
-  /** Whether a scope can see an account, or a network or container with one of the {@link CLOUD_FIELDS}. */
+  /** Whether a scope can see a cloud account, or a network or container with one of the {@link CLOUD_FIELDS}. */
   hasCloudFields(scope: Scope): boolean {
     const { system, visibility } = this.#core;
-    if (!isLimited(scope) && system.accounts.size > 0) return true;
+    // Even a lease file has an account, such as onprem:router.
+    if (!isLimited(scope) && [...system.accounts.keys()].some((key) => !key.startsWith('onprem:'))) return true;
     return visibility
       .blocks(scope)
       .some(({ settings: { meta } }) => CLOUD_FIELDS.some((name) => meta?.[name] !== undefined));

@@ -75,6 +75,7 @@ export function AddressTable({ client, live, route, can, network, stats, reserva
   const states = (Object.keys(SHOWN_STATES) as ShownState[]).filter(
     (state) => state === current || counts[state] !== 0,
   );
+  const explained = states.filter((state) => SHOWN_STATES[state].length > 1 && (current === '' || state === current));
   return (
     <div class="addresses">
       <Table
@@ -115,7 +116,7 @@ export function AddressTable({ client, live, route, can, network, stats, reserva
             ))}
           </span>
         }
-        note={<p class="hint">{explainStates(...states.filter((state) => SHOWN_STATES[state].length > 1))}.</p>}
+        note={explained.length > 0 && <p class="hint">{explainStates(...explained)}.</p>}
       />
       {dialog}
       {ended && (

@@ -7,7 +7,7 @@ export const AWS_SETTINGS = {
   accounts: 'comma-separated account IDs, or organization; default: the account of the credentials',
   role: 'the name of the role to assume in each other account',
   external_id: 'the external id that the role requires',
-  credentials: "a secret with AccessKeyId and SecretAccessKey as JSON; default: the SDK's credential chain",
+  credentials: "the name of a secret with AccessKeyId and SecretAccessKey as JSON; default: the SDK's credential chain",
   ipam: 'true: also read VPC IPAM pools',
   queue: 'the URL of an SQS queue to which EventBridge sends changes',
 } as const;

@@ -5,10 +5,10 @@ import { invalidSetting, listSetting, textSetting } from '../setting.ts';
 export const AZURE_SETTINGS = {
   subscriptions: 'comma-separated subscription IDs',
   regions: 'comma-separated regions, such as westeurope,eastus',
-  credentials: 'a secret with a service principal, as az ad sp create-for-rbac --json-auth prints it',
+  credentials: 'the name of a secret with a service principal, as az ad sp create-for-rbac --json-auth prints it',
   identity: "managed or workload: use the server's own identity instead of credentials",
   default_outbound_access: 'true: VMs in the subnets that ippool creates get implicit internet access; default: false',
-  ca: "a secret with CA certificates in PEM format, such as those of a TLS-inspecting proxy; default: the system's CAs",
+  ca: "the name of a secret with CA certificates in PEM format, such as those of a TLS-inspecting proxy; default: the system's CAs",
 } as const;
 
 export type IdentityKind = 'managed' | 'workload';

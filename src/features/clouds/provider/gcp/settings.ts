@@ -5,7 +5,8 @@ import { invalidSetting, listSetting, textSetting } from '../setting.ts';
 export const GCP_SETTINGS = {
   projects: 'comma-separated project IDs; with a shared VPC, the host project and its service projects',
   regions: 'comma-separated regions; default: all',
-  credentials: 'a secret with the key of a service account as JSON; default: Application Default Credentials',
+  credentials:
+    'the name of a secret with the key of a service account as JSON; default: Application Default Credentials',
   subscription: 'a Pub/Sub subscription to which a log sink sends changes: projects/PROJECT/subscriptions/NAME',
 } as const;
 
