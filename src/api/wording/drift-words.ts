@@ -46,6 +46,6 @@ export function shownTagsOf({
 /** Says how to end a conflict at an allocated address. @param rival whether the other device is a VM that ippool knows */
 export function conflictRemedyOf(ip: string, rival: 'guest' | 'device'): string {
   return rival === 'guest'
-    ? `Remove ${ip} from the network configuration inside that guest`
+    ? `Remove ${ip} from the network configuration of the guest that does not own it`
     : 'Give that device or the VM another address, or correct the MAC of the VM';
 }
