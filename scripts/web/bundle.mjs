@@ -20,6 +20,7 @@ export async function bundleConsole() {
     bundle: true,
     write: false,
     minify: true,
+    charset: 'utf8',
     metafile: true,
     format: 'esm',
     splitting: true,

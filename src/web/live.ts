@@ -1,4 +1,4 @@
-import { useContext, useLayoutEffect, useState } from 'preact/hooks';
+import { useContext, useEffect, useLayoutEffect, useState } from 'preact/hooks';
 import type { LiveConnection } from './connection.ts';
 import { Load, type Loaded } from './load.ts';
 import { type Concerns, StoreContext } from './store.ts';
@@ -10,15 +10,24 @@ export type { LiveConnection as Live, Loaded };
  *
  * @param live undefined if changes on the server should not cause a reload
  * @param concerns selects the relevant changes; by default, all are relevant
+ * @param pollMs for data that also changes without an event: the pause after a response, in milliseconds, or undefined for no polling
  */
 export function useLoaded<T>(
   live: LiveConnection | undefined,
   read: () => Promise<T>,
   keys: readonly unknown[],
   concerns: Concerns = () => true,
+  pollMs?: (value: T | undefined) => number | undefined,
 ): Loaded<T> {
   const store = useContext(StoreContext);
   const [state, setState] = useState<Loaded<T>>({});
+  const [round, setRound] = useState(0);
+  useEffect(() => {
+    const pause = (state.value ?? state.error) === undefined ? undefined : pollMs?.(state.value);
+    if (pause === undefined) return undefined;
+    const timer = setTimeout(() => setRound((last) => last + 1), pause);
+    return () => clearTimeout(timer);
+  }, [state]);
   // Unlike useEffect, it does not wait for the next paint.
   useLayoutEffect(() => {
     // After an error, the previous value is kept.
@@ -31,6 +40,6 @@ export function useLoaded<T>(
       end?.();
       load.stop();
     };
-  }, [live, ...keys]);
+  }, [live, round, ...keys]);
   return state;
 }

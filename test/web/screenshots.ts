@@ -37,7 +37,7 @@ async function take(name: string, url: string, selectors: readonly string[]): Pr
     await page.emulateMedia({ colorScheme });
     await page.setViewportSize(size);
     await page.waitForTimeout(500); // maps and charts are drawn again
-    await page.screenshot({ path });
+    await page.screenshot({ path, fullPage: reviewFolder === undefined });
   }
   await page.close();
   if (problems.length > 0) process.stderr.write(`${name}: ${problems.join(', ')}\n`);

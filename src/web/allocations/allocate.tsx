@@ -176,28 +176,14 @@ function NetworkField(props: {
     value.trim().length < 2 ? [] : (await client.search(value, { limit: SUGGESTIONS })).networks;
   const { value: found = [] } = useLoaded(undefined, load, [client, value]);
   return (
-    <label class="field">
-      <span>Network</span>
-      <input
-        type="text"
-        list="networks"
-        required={!around}
-        autocomplete="off"
-        spellcheck={false}
-        placeholder={around ? fullTitleOf(around) : 'web or 10.1.0.0/24; or enter an address below'}
-        value={value}
-        onInput={({ currentTarget }) => onInput(currentTarget.value)}
-      />
-      <datalist id="networks">
-        {found
-          .filter(({ kind }) => kind === 'network')
-          .map(({ id, cidr, name }) => (
-            <option key={id} value={cidr}>
-              {name}
-            </option>
-          ))}
-      </datalist>
-    </label>
+    <Field
+      label="Network"
+      value={value}
+      onInput={onInput}
+      isRequired={!around}
+      placeholder={around ? fullTitleOf(around) : 'web or 10.1.0.0/24; or enter an address below'}
+      suggestions={found.filter(({ kind }) => kind === 'network').map(({ cidr, name }) => [cidr, name])}
+    />
   );
 }
 

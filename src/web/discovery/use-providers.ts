@@ -1,4 +1,4 @@
-import { useEffect, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
 import type { Provider } from '../../client/client.ts';
 import { type Loaded, useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
@@ -22,11 +22,7 @@ export function useProviders({ client, live }: PageProps): Loaded<Provider[]> & 
     () => client.providers.list(),
     [client, round],
     ({ type }) => type.startsWith('provider_'),
+    (providers) => (providers?.some(isSyncing) ? RUNNING_MS : IDLE_MS),
   );
-  useEffect(() => {
-    if (loaded.value === undefined && loaded.error === undefined) return undefined;
-    const timer = setTimeout(reload, loaded.value?.some(isSyncing) ? RUNNING_MS : IDLE_MS);
-    return () => clearTimeout(timer);
-  }, [loaded]);
   return { ...loaded, reload };
 }

@@ -1,4 +1,4 @@
-import { useEffect, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
 import type { Client, Host, Summary } from '../../client/client.ts';
 import { shellWord } from '../../base/shell-quote.ts';
 import { useLoaded } from '../live.ts';
@@ -123,13 +123,6 @@ function HypervisorSetup({ client, cidr }: { readonly client: Client; readonly c
 
 /** Polls until a host has registered, because the stream of changes does not report the registration of an agent. */
 function useFirstHost(client: Client): Host | undefined {
-  const [round, setRound] = useState(0);
-  const loaded = useLoaded(undefined, () => client.hosts.list(), [client, round]);
-  const host = loaded.value?.[0];
-  useEffect(() => {
-    if (host || !loaded.value) return undefined;
-    const timer = setTimeout(() => setRound((last) => last + 1), POLL_MS);
-    return () => clearTimeout(timer);
-  }, [loaded]);
-  return host;
+  const pollMs = (hosts: Host[] | undefined) => (hosts?.length === 0 ? POLL_MS : undefined);
+  return useLoaded(undefined, () => client.hosts.list(), [client], undefined, pollMs).value?.[0];
 }

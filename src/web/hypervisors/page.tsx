@@ -1,4 +1,4 @@
-import { useEffect, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
 import { sortedNetworksOf } from '../../api/wording/host-networks.ts';
 import { describeSettings } from '../../api/wording/host-settings.ts';
 import { MAX_HOSTS_WITHOUT_AGENT } from '../../api/values/limits.ts';
@@ -171,17 +171,13 @@ async function loadRows(client: Client): Promise<Row[]> {
 
 /** The hypervisors that run an agent, followed by the other hosts of VMs. */
 export function HypervisorsPage({ client, live, route, can }: PageProps) {
-  const [round, setRound] = useState(0);
   const { value, error } = useLoaded(
     live,
     () => loadRows(client),
-    [round],
+    [],
     ({ type }) => /^(?:host|ip|reservation)_/.test(type),
+    () => POLL_MS,
   );
-  useEffect(() => {
-    const timer = setTimeout(() => setRound(round + 1), POLL_MS);
-    return () => clearTimeout(timer);
-  }, [round]);
   const [chosen, choose] = useState<{ readonly action: Action; readonly name: string }>();
   const [isAdding, setAdding] = useState(false);
   if (!value) return <Pending error={error} />;

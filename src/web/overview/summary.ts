@@ -1,4 +1,3 @@
-import { useEffect, useState } from 'preact/hooks';
 import type { Summary } from '../../client/client.ts';
 import { type Loaded, useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
@@ -16,15 +15,10 @@ export function useSummary(
   { client, live }: Pick<PageProps, 'client' | 'live'>,
   selection: FacetSelection,
 ): Loaded<Summary> {
-  const [round, setRound] = useState(0);
   const load = () => client.summary({ ...selection, include: 'cluster', vms: true });
-  const loaded = useLoaded(live, load, [client, JSON.stringify(selection), round]);
-  useEffect(() => {
-    const { value } = loaded;
-    if (!value || (value.vms && !value.cluster_mode && value.hosts.total === 0)) return;
-    const pollMs = value.cluster_mode ? CLUSTER_MS : POLL_MS;
-    const timer = setTimeout(() => setRound((last) => last + 1), value.vms ? pollMs : COUNTING_MS);
-    return () => clearTimeout(timer);
-  }, [loaded]);
-  return loaded;
+  return useLoaded(live, load, [client, JSON.stringify(selection)], undefined, (value) => {
+    if (!value || (value.vms && !value.cluster_mode && value.hosts.total === 0)) return undefined;
+    if (!value.vms) return COUNTING_MS;
+    return value.cluster_mode ? CLUSTER_MS : POLL_MS;
+  });
 }

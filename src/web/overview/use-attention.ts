@@ -1,4 +1,3 @@
-import { useEffect, useState } from 'preact/hooks';
 import { type Attention, causesOf } from '../../client/attention.ts';
 import type { Summary } from '../../client/client.ts';
 import { type Loaded, useLoaded } from '../live.ts';
@@ -13,18 +12,13 @@ export function useAttention(
   summary: Summary,
 ): Loaded<Attention[]> & { readonly isPending: boolean } {
   const hasAgents = summary.hosts.total > 0;
-  const [round, setRound] = useState(0);
   const loaded = useLoaded(
     live,
     async () => (hasAgents ? client.hosts.list() : []),
-    [client, hasAgents, summary.hosts.out_of_step, round],
+    [client, hasAgents, summary.hosts.out_of_step],
     ({ type }) => type.startsWith('host_'),
+    () => (hasAgents ? POLL_MS : undefined),
   );
-  useEffect(() => {
-    if (!hasAgents) return undefined;
-    const timer = setTimeout(() => setRound((last) => last + 1), POLL_MS);
-    return () => clearTimeout(timer);
-  }, [loaded]);
   const { value: hosts = [], error } = loaded;
   const stranded = (summary.vms?.hosts ?? [])
     .filter(({ status, vms, in_served_network, runs_scripts }) =>

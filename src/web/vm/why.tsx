@@ -1,4 +1,3 @@
-import { useEffect, useState } from 'preact/hooks';
 import {
   IN_ORDER,
   isGuestRunning,
@@ -24,18 +23,13 @@ interface WhyProps extends Pick<PageProps, 'client' | 'live'> {
 
 /** Loads the diagnosis of a VM, and keeps it current. */
 export function useChain({ client, live, id, vrf }: WhyProps): Loaded<Chain> {
-  const [round, setRound] = useState(0);
-  const loaded = useLoaded(
+  return useLoaded(
     live,
     () => client.vms.why(id, { vrf }),
-    [id, vrf, round],
+    [id, vrf],
     ({ type }) => /^(?:ip_|network|host_)/.test(type),
+    () => POLL_MS,
   );
-  useEffect(() => {
-    const timer = setTimeout(() => setRound((last) => last + 1), POLL_MS);
-    return () => clearTimeout(timer);
-  }, [loaded]);
-  return loaded;
 }
 
 /** Shows the chain of checks from a VM's allocation to its DHCP lease. Only the failed checks are expanded. */
