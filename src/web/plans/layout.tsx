@@ -1,8 +1,9 @@
-import { formatPlan } from '../../api/wording/plan-text.ts';
+import { useState } from 'preact/hooks';
+import type { PlanFormat } from '../../api/wording/plan-text.ts';
 import type { Plan } from '../../client/client.ts';
 import { PlaceBar } from '../networks/place-bar.tsx';
 import { spaceOf } from '../networks/space.ts';
-import { counted } from '../parts.tsx';
+import { counted, ErrorMessage } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import { save } from '../table/save.ts';
 
@@ -22,6 +23,12 @@ const FILES = [
 /** Where a plan puts each block, and what does not fit. */
 export function PlanLayoutView({ plan, isApplied = false }: { readonly plan: Plan; readonly isApplied?: boolean }) {
   const { blocks, container } = plan;
+  const [error, setError] = useState<unknown>();
+  const download = async (format: PlanFormat, ending: string) => {
+    const { formatPlan } = await import('../../api/wording/plan-text.ts');
+    const { type, text } = formatPlan(plan, format);
+    save(`${plan.name || 'plan'}.${ending}`, type, [text]);
+  };
   const depths = new Map<string | null, number>();
   for (const { ref, parent_ref } of blocks) depths.set(ref, (depths.get(parent_ref) ?? -1) + 1);
   return (
@@ -69,17 +76,11 @@ export function PlanLayoutView({ plan, isApplied = false }: { readonly plan: Pla
           The first {MAX_ROWS} of {counted(blocks.length, 'block')}. The files have all of them.
         </p>
       )}
+      <ErrorMessage error={error} />
       <p class="tools">
         <span class="hint">Export</span>
         {FILES.map(([format, ending, title]) => (
-          <button
-            type="button"
-            key={format}
-            onClick={() => {
-              const { type, text } = formatPlan(plan, format);
-              save(`${plan.name || 'plan'}.${ending}`, type, [text]);
-            }}
-          >
+          <button type="button" key={format} onClick={() => void download(format, ending).catch(setError)}>
             {title}
           </button>
         ))}
