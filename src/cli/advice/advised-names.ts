@@ -1,6 +1,6 @@
 // Replaces the UUIDs of VMs and the IDs of networks with their names in the commands that ippool suggests to the user.
 import type { Client } from '../../client/client.ts';
-import { isUuid } from '../../core/pool/owner/uuid.ts';
+import { isUuid } from '../../base/uuid.ts';
 import { shellWord } from '../../base/shell-quote.ts';
 import { isOwnName, vmIdOf } from '../find/find-vm.ts';
 import { hasNetworkId, NetworkNamer } from '../output/network-names.ts';

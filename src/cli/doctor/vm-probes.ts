@@ -7,7 +7,7 @@ import type { Vm } from '../../client/client.ts';
 import { isIn } from '../../features/hypervisors/dnsmasq/datagrams.ts';
 import { readOwnAddresses } from '../../base/linux/own-addresses.ts';
 import { parseCidr } from '../../base/net/cidr.ts';
-import { foldVm } from '../../core/pool/owner/uuid.ts';
+import { foldVm } from '../../base/uuid.ts';
 import { shellWord } from '../../base/shell-quote.ts';
 import { Libvirtd } from '../setup/libvirt/libvirtd.ts';
 import type { Programs } from '../setup/programs.ts';

@@ -2,7 +2,7 @@
 import type { Client } from '../../client/client.ts';
 import { DEFAULT_VRF } from '../../base/net/vrf.ts';
 import { additionalNicName } from '../../core/pool/owner/nic-name.ts';
-import { isUuid } from '../../core/pool/owner/uuid.ts';
+import { isUuid } from '../../base/uuid.ts';
 import { commandLine, connectionFlagsOf, lineInVrf } from '../advice/command-line.ts';
 import { type Command, type Context } from '../command.ts';
 import { hostNameFact, idsNamed, isOnTerminal, livingNamesakeOf, wasId } from './find-vm.ts';

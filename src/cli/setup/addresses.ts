@@ -2,7 +2,7 @@ import type { Client, Network, NetworkAllocation, Reservation } from '../../clie
 import { isInRanges } from '../../base/net/range.ts';
 import { DEFAULT_VRF } from '../../base/net/vrf.ts';
 import { newNicName } from '../../core/pool/owner/nic-name.ts';
-import { isUuid } from '../../core/pool/owner/uuid.ts';
+import { isUuid } from '../../base/uuid.ts';
 import { shellWord } from '../../base/shell-quote.ts';
 import { findNetwork } from './networks.ts';
 import { recordAddress } from './outside-ranges.ts';

@@ -10,7 +10,7 @@ import {
 } from '../../api/wording/chain-words.ts';
 import type { Chain } from '../../api/schemas/why.ts';
 import type { Client, Vm } from '../../client/client.ts';
-import { isUuid } from '../../core/pool/owner/uuid.ts';
+import { isUuid } from '../../base/uuid.ts';
 import { shellWord } from '../../base/shell-quote.ts';
 import { AdvisedNames } from '../advice/advised-names.ts';
 import type { VmProbe } from '../doctor/vm-probes.ts';

@@ -4,7 +4,7 @@ import { TimeSlicer } from '../../base/timing/time-slicer.ts';
 import type { Core } from '../engine/core.ts';
 import type { Scope } from '../engine/scope.ts';
 import type { IpAdopted, IpReleased } from '../pool/events/events.ts';
-import { foldVm } from '../pool/owner/uuid.ts';
+import { foldVm } from '../../base/uuid.ts';
 import { isPoolEvent } from '../pool/reducer.ts';
 import type { LiveEntry } from './vm-list.ts';
 

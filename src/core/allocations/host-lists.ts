@@ -10,7 +10,7 @@ import type { Core } from '../engine/core.ts';
 import type { Scope } from '../engine/scope.ts';
 import type { Network } from '../pool/network/network.ts';
 import { canonicalHost } from '../pool/owner/normalize.ts';
-import { foldVm } from '../pool/owner/uuid.ts';
+import { foldVm } from '../../base/uuid.ts';
 import { LatestLists, type ListSender } from './latest-lists.ts';
 import { conflictOf, type ListConflict } from './list-conflict.ts';
 import type { ClaimedAddress, ListRepair, RepairRequest, Repairs, VmAtAddress } from './list-repair.ts';

@@ -3,7 +3,7 @@ import { inflect } from '../../base/plural.ts';
 import type { Attributes } from '../pool/allocation/attributes.ts';
 import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
 import { isStartedByScript } from '../pool/allocation/script-hosts.ts';
-import { isUuid } from '../pool/owner/uuid.ts';
+import { isUuid } from '../../base/uuid.ts';
 import { shellWord } from '../../base/shell-quote.ts';
 import type { ListSurvey } from './vm-list.ts';
 

@@ -4,7 +4,7 @@ import type { Allocation } from '../pool/allocation/allocation.ts';
 import { VM_EXISTS } from '../pool/allocation/leak-mark.ts';
 import { decideRelease } from '../pool/decide/release.ts';
 import { decideUpdate } from '../pool/decide/update.ts';
-import { foldVm } from '../pool/owner/uuid.ts';
+import { foldVm } from '../../base/uuid.ts';
 import { PoolError } from '../../base/errors.ts';
 import type { Network } from '../pool/network/network.ts';
 import type { AddressSpace } from '../pool/address-space.ts';

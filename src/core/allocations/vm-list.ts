@@ -5,7 +5,7 @@ import { isOnHost } from '../pool/decide/host.ts';
 import type { Owner } from '../pool/events/events.ts';
 import { guestIdOf } from '../pool/owner/link.ts';
 import { canonicalHost } from '../pool/owner/normalize.ts';
-import { foldVm } from '../pool/owner/uuid.ts';
+import { foldVm } from '../../base/uuid.ts';
 import type { RequestedAllocation } from './request-types.ts';
 import type { VmAddresses } from './vm-addresses.ts';
 

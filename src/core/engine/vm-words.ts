@@ -1,6 +1,6 @@
 import type { Allocation } from '../pool/allocation/allocation.ts';
 import type { Network } from '../pool/network/network.ts';
-import { isUuid } from '../pool/owner/uuid.ts';
+import { isUuid } from '../../base/uuid.ts';
 
 /** Names the owner of an address in a message, such as `VM web1 on hv1`. If the VM's ID is a UUID, its host name is preferred. */
 export function describeVm({ vm_id, attributes: { hostname, host } }: Allocation): string {

@@ -11,7 +11,7 @@ import { strategyIn } from '../pool/space/network-pools.ts';
 import type { AddressSpace } from '../pool/address-space.ts';
 import { spellingsOf, storedOwner } from '../pool/owner/normalize.ts';
 import { strategyNamed } from '../pool/space/strategy.ts';
-import { isInBothCases } from '../pool/owner/uuid.ts';
+import { isInBothCases } from '../../base/uuid.ts';
 import type { Strangers } from '../pool/network/strangers.ts';
 
 /** The progress of an old address: its VM is `waiting` for a new address or has `both`, or the operator must move it (`manual`). */

@@ -1,6 +1,6 @@
 // Tells a host that only runs scripts, and needs no agent, from a host whose name was misspelled.
 import { deriveMac, firstAttemptIn } from '../../../base/net/mac.ts';
-import { isUuid } from '../owner/uuid.ts';
+import { isUuid } from '../../../base/uuid.ts';
 import { attachmentKeysOf } from './attachment.ts';
 import { declaredPosition } from './declaration.ts';
 import type { LocatedAllocation } from './located-allocation.ts';

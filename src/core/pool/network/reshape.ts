@@ -9,7 +9,7 @@ import type { CoolingSpan } from '../space/cooling-span.ts';
 import type { LocatedAllocation } from '../allocation/located-allocation.ts';
 import type { Network } from './network.ts';
 import { cursorAt, regionsOf } from '../space/network-pools.ts';
-import { foldVm } from '../owner/uuid.ts';
+import { foldVm } from '../../../base/uuid.ts';
 
 // The approximate times to read and to copy one allocation, in the units of {@link Steps}.
 const READ = 6;

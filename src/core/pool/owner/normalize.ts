@@ -1,6 +1,6 @@
 import type { Owner } from '../events/events.ts';
 import type { Network } from '../network/network.ts';
-import { foldVm, isUuid } from './uuid.ts';
+import { foldVm, isUuid } from '../../../base/uuid.ts';
 
 // Compares VM IDs and host names that are spelled differently but mean the same. Events and responses keep the first request's spelling.
 

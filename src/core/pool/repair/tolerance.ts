@@ -6,7 +6,7 @@ import type { IpAdopted, IpAllocated, IpReleased, IpUpdated, Origin, PoolEvent }
 import type { Network } from '../network/network.ts';
 import { RecentLosses } from './recent-losses.ts';
 import { violation } from '../rules/invariants.ts';
-import { isUuid } from '../owner/uuid.ts';
+import { isUuid } from '../../../base/uuid.ts';
 
 /**
  * How long two commits are assumed to have been in flight together, at most. A change that is this close to a snapshot's time may have

@@ -28,7 +28,7 @@ import type { AddressSpace } from '../address-space.ts';
 import { reshapeRequirements } from './reshape-claims.ts';
 import { declaredPosition } from '../allocation/declaration.ts';
 import { foldCapitals, storedOwner } from '../owner/normalize.ts';
-import { foldVm } from '../owner/uuid.ts';
+import { foldVm } from '../../../base/uuid.ts';
 
 /** Derives the claims of a commit from its events; see {@link ../../claim.ts}. @param pool the state on which the commit was decided */
 export function requirementsOf(pool: AddressSpace, events: readonly PoolEvent[], limitsOf?: LimitsOf): Requirements {

@@ -15,7 +15,7 @@ import { makeIntervals, resizeIntervals } from '../../../base/collections/make-i
 import type { Interval, Intervals } from '../../../base/collections/intervals.ts';
 import { LeaseExpiry } from './lease-expiry.ts';
 import type { RecordPredicate } from './record-cursor.ts';
-import { foldVm, isInBothCases } from '../owner/uuid.ts';
+import { foldVm, isInBothCases } from '../../../base/uuid.ts';
 import { MacIndex } from './mac-index.ts';
 import { scan, type Scan } from './scan.ts';
 import type { AllocationRecords } from './allocation-records.ts';

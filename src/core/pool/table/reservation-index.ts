@@ -3,7 +3,7 @@ import { SetMap } from '../../../base/collections/set-map.ts';
 import type { Span } from '../../../base/collections/span.ts';
 import { isFromGrowth } from '../reservation/growth.ts';
 import { type Reservation, reservingHostOf } from '../reservation/reservation.ts';
-import { foldVm } from '../owner/uuid.ts';
+import { foldVm } from '../../../base/uuid.ts';
 
 /** Finds reservations without a scan, because a network may have thousands of holds. */
 export class ReservationIndex {

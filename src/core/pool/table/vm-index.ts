@@ -1,5 +1,5 @@
 import { HashIndex } from '../../../base/collections/hash-index.ts';
-import { foldVm } from '../owner/uuid.ts';
+import { foldVm } from '../../../base/uuid.ts';
 
 /**
  * Maps each VM and each MAC to the networks in which it has an allocation. An entry takes 11 to 13 bytes: the hash of the VM's ID or of the

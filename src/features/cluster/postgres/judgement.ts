@@ -7,7 +7,7 @@ import type { Attributes, PoolEvent } from '../../../core/pool/events/events.ts'
 import { isPoolEvent } from '../../../core/pool/reducer.ts';
 import { networkStatusOf } from '../../../core/pool/network/network-status.ts';
 import { spellingsOf } from '../../../core/pool/owner/normalize.ts';
-import { foldVm } from '../../../core/pool/owner/uuid.ts';
+import { foldVm } from '../../../base/uuid.ts';
 import { isSystemEvent } from '../../../core/installation/reducer.ts';
 import type { DomainEvent } from '../../../core/store/reducers.ts';
 import type { CommitUnit } from '../log/record.ts';

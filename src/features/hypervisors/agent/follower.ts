@@ -3,7 +3,7 @@ import type { Client } from '../../../client/client.ts';
 import { KeyedHash } from '../../../base/collections/keyed-hash.ts';
 import type { TextLog } from '../../../base/text-log.ts';
 import { DEFAULT_VRF } from '../../../base/net/vrf.ts';
-import { foldVm } from '../../../core/pool/owner/uuid.ts';
+import { foldVm } from '../../../base/uuid.ts';
 import { backoffMs, sleep } from '../../../base/timing/retry.ts';
 import type { AddressBook } from './address-book.ts';
 import { withPossibleLease } from './memory.ts';

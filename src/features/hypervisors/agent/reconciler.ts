@@ -4,7 +4,7 @@ import type { ApiError } from '../../../client/client.ts';
 import type { HostsClient } from '../../../client/hosts.ts';
 import type { TextLog } from '../../../base/text-log.ts';
 import { DEFAULT_VRF } from '../../../base/net/vrf.ts';
-import { foldVm } from '../../../core/pool/owner/uuid.ts';
+import { foldVm } from '../../../base/uuid.ts';
 import { shellWord } from '../../../base/shell-quote.ts';
 import type { AddressBook } from './address-book.ts';
 import { lostOf, withEntries } from './entries.ts';

@@ -1,6 +1,6 @@
 import { Mutex } from 'async-mutex';
 import type { TextLog } from '../../../base/text-log.ts';
-import { foldVm } from '../../../core/pool/owner/uuid.ts';
+import { foldVm } from '../../../base/uuid.ts';
 import type { AddressBook } from './address-book.ts';
 import { UnansweredStarts } from './attempts.ts';
 import { addedOf, hasLostSince, onlyGuarded, withEntries, withoutEntries } from './entries.ts';

@@ -5,7 +5,7 @@
  *     after a restore        the reconciler registers the guest with a higher epoch than any host without a guest remembers
  *     without the service    a guest that was forced, or that has seen a restore since, claims its VM once; see claims.ts
  */
-import { foldVm } from '../../../core/pool/owner/uuid.ts';
+import { foldVm } from '../../../base/uuid.ts';
 import type { VmRecord } from './record.ts';
 import type { LocalVm } from './local-vm.ts';
 

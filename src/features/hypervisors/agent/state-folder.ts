@@ -8,7 +8,7 @@ import type { TextLog } from '../../../base/text-log.ts';
 import { PoolError } from '../../../base/errors.ts';
 import { lockFolder, syncFolder, unwritableText } from '../../../base/process/folder.ts';
 import { replaceFile } from '../../../base/process/replace-file.ts';
-import { isUuid } from '../../../core/pool/owner/uuid.ts';
+import { isUuid } from '../../../base/uuid.ts';
 import type { VmRecord } from './record.ts';
 import { formatFile, parseFile, READERS } from './state-files.ts';
 import { asOutdated } from './transitions.ts';

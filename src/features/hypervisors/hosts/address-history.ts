@@ -1,7 +1,7 @@
 import { DEFAULT_VRF } from '../../../base/net/vrf.ts';
 import { latestStartOf } from '../../../core/pool/allocation/epoch.ts';
 import type { PoolEvent } from '../../../core/pool/events/events.ts';
-import { foldVm } from '../../../core/pool/owner/uuid.ts';
+import { foldVm } from '../../../base/uuid.ts';
 import type { History } from '../../../core/store/history.ts';
 import type { Scope } from '../../../core/engine/scope.ts';
 import type { LocalVms, VmOnHost } from './local-vm.ts';

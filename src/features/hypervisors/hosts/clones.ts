@@ -7,7 +7,7 @@ import { instanceOf } from '../../../core/pool/allocation/declaration.ts';
 import { hasStarted } from '../../../core/pool/allocation/epoch.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
 import { fixedMacAt } from '../../../core/pool/decide/fixed-macs.ts';
-import { isUuid } from '../../../core/pool/owner/uuid.ts';
+import { isUuid } from '../../../base/uuid.ts';
 import type { InventoryGuest } from '../host-state/inventory.ts';
 import type { Scope } from '../../../core/engine/scope.ts';
 import { isFixedAddress } from '../vms/replacer.ts';

@@ -1,6 +1,6 @@
 import { invalid, PoolError } from '../../../base/errors.ts';
 import { guestIdOf } from '../../../core/pool/owner/link.ts';
-import { foldVm, isUuid } from '../../../core/pool/owner/uuid.ts';
+import { foldVm, isUuid } from '../../../base/uuid.ts';
 import type { FencedGroupEvent, FencedGroupSet } from '../host-state/fenced-groups.ts';
 import { requireWholeSite, type Scope } from '../../../core/engine/scope.ts';
 import { requireHost } from './access.ts';

@@ -1,7 +1,7 @@
 import { isOnHost } from '../../../core/pool/decide/host.ts';
 import { guestIdOf } from '../../../core/pool/owner/link.ts';
 import { isSameVm } from '../../../core/pool/owner/normalize.ts';
-import { foldVm } from '../../../core/pool/owner/uuid.ts';
+import { foldVm } from '../../../base/uuid.ts';
 import type { StartForced } from '../host-state/forced-start.ts';
 import type { Scope } from '../../../core/engine/scope.ts';
 import { requireRegistered } from './access.ts';

@@ -1,7 +1,7 @@
 import { type ErrorCode, PoolError } from '../../../base/errors.ts';
 import { isOnHost } from '../../../core/pool/decide/host.ts';
 import type { Origin } from '../../../core/pool/events/events.ts';
-import { foldVm } from '../../../core/pool/owner/uuid.ts';
+import { foldVm } from '../../../base/uuid.ts';
 import type { GuestAddressState, GuestsReported, ReportedDhcpFault, ReportedRefusal } from '../host-state/guests.ts';
 import type { Scope } from '../../../core/engine/scope.ts';
 import { requireRegistered } from './access.ts';

@@ -7,7 +7,7 @@ import { type AttributesSpec, decideUpdate } from '../../../core/pool/decide/upd
 import type { Origin, PoolEvent } from '../../../core/pool/events/events.ts';
 import { outlivesDomain } from '../../../core/pool/owner/link.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
-import { foldVm } from '../../../core/pool/owner/uuid.ts';
+import { foldVm } from '../../../base/uuid.ts';
 import type { Assurances } from '../../../core/engine/decision.ts';
 import type { Scope } from '../../../core/engine/scope.ts';
 import { affectedOf } from '../vms/changes.ts';

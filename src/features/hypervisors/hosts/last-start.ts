@@ -2,7 +2,7 @@
 // addresses shows such a start. If those addresses have been released, this file finds the start in the history.
 import { hasStarted } from '../../../core/pool/allocation/epoch.ts';
 import type { IpAllocated, IpReleased, IpUpdated } from '../../../core/pool/events/events.ts';
-import { foldVm } from '../../../core/pool/owner/uuid.ts';
+import { foldVm } from '../../../base/uuid.ts';
 import type { StartForced } from '../host-state/forced-start.ts';
 import type { Scope } from '../../../core/engine/scope.ts';
 import { heldOfVm } from '../holds/held-addresses.ts';

@@ -8,7 +8,7 @@ import type { Attributes } from '../../../core/pool/events/events.ts';
 import { guestIdOf } from '../../../core/pool/owner/link.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
 import { isSameVm } from '../../../core/pool/owner/normalize.ts';
-import { foldVm, isUuid } from '../../../core/pool/owner/uuid.ts';
+import { foldVm, isUuid } from '../../../base/uuid.ts';
 import type { Scope } from '../../../core/engine/scope.ts';
 import { isSameAllocation } from '../vms/vm.ts';
 import type { DomainPast, ReportedDomain } from './domain.ts';

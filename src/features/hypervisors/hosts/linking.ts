@@ -4,7 +4,7 @@ import { hasStarted } from '../../../core/pool/allocation/epoch.ts';
 import { guestIdOf, isOfGuest } from '../../../core/pool/owner/link.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
 import { isSameVm } from '../../../core/pool/owner/normalize.ts';
-import { isUuid } from '../../../core/pool/owner/uuid.ts';
+import { isUuid } from '../../../base/uuid.ts';
 import { command, vrfFlagOf } from '../../../core/engine/remedy.ts';
 import { heldAt, heldOfVm } from '../holds/held-addresses.ts';
 import type { Scope } from '../../../core/engine/scope.ts';

@@ -1,7 +1,7 @@
 import { SetMap } from '../../../base/collections/set-map.ts';
 import { guestIdOf } from '../../../core/pool/owner/link.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
-import { isUuid } from '../../../core/pool/owner/uuid.ts';
+import { isUuid } from '../../../base/uuid.ts';
 import type { StoredUnservedNic } from '../host-state/events.ts';
 import type { HostTable } from '../host-state/table.ts';
 import { heldWithMac } from '../holds/held-addresses.ts';

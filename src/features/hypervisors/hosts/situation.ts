@@ -2,7 +2,7 @@ import { PoolError } from '../../../base/errors.ts';
 import { isOnHost } from '../../../core/pool/decide/host.ts';
 import { hasStarted } from '../../../core/pool/allocation/epoch.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
-import { isUuid } from '../../../core/pool/owner/uuid.ts';
+import { isUuid } from '../../../base/uuid.ts';
 import type { HostTable } from '../host-state/table.ts';
 import { command, vrfFlagOf } from '../../../core/engine/remedy.ts';
 import type { Scope } from '../../../core/engine/scope.ts';

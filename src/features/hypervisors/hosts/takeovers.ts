@@ -11,7 +11,7 @@ import { invalid, PoolError } from '../../../base/errors.ts';
 import { isOnHost } from '../../../core/pool/decide/host.ts';
 import type { Origin } from '../../../core/pool/events/events.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
-import { foldVm } from '../../../core/pool/owner/uuid.ts';
+import { foldVm } from '../../../base/uuid.ts';
 import { sleep } from '../../../base/timing/retry.ts';
 import type { Scope } from '../../../core/engine/scope.ts';
 import { decideAddedHold } from '../holds/added-hold.ts';

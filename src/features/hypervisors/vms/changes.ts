@@ -5,7 +5,7 @@ import { declaredPosition, instanceOf } from '../../../core/pool/allocation/decl
 import type { Origin } from '../../../core/pool/events/events.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
 import { storedOwner } from '../../../core/pool/owner/normalize.ts';
-import { foldVm } from '../../../core/pool/owner/uuid.ts';
+import { foldVm } from '../../../base/uuid.ts';
 import type { AllocationResult } from '../../../core/allocations/request-types.ts';
 import type { Affected, Assurances, Decision, Earmark } from '../../../core/engine/decision.ts';
 import { ownerLockKey } from '../../../core/engine/inflight.ts';

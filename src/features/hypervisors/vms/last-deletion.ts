@@ -1,7 +1,7 @@
 import type { IpReleased } from '../../../core/pool/events/events.ts';
 import { isSameVm } from '../../../core/pool/owner/normalize.ts';
 import { isPoolEvent } from '../../../core/pool/reducer.ts';
-import { foldVm, isUuid } from '../../../core/pool/owner/uuid.ts';
+import { foldVm, isUuid } from '../../../base/uuid.ts';
 import type { HistorySearch } from '../../../core/store/history.ts';
 import type { DomainEvent } from '../../../core/store/reducers.ts';
 import type { HostTable } from '../host-state/table.ts';

@@ -3,7 +3,7 @@ import { hasStarted } from '../../../core/pool/allocation/epoch.ts';
 import { decideUpdate } from '../../../core/pool/decide/update.ts';
 import type { Origin } from '../../../core/pool/events/events.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
-import { isUuid } from '../../../core/pool/owner/uuid.ts';
+import { isUuid } from '../../../base/uuid.ts';
 import { shellWord } from '../../../base/shell-quote.ts';
 import { allocationAfter } from '../../../core/allocations/allocation-request.ts';
 import type { Decision } from '../../../core/engine/decision.ts';

@@ -1,5 +1,5 @@
 import { WARNING_LIMITS } from '../../../api/values/warning-limits.ts';
-import { isUuid } from '../../../core/pool/owner/uuid.ts';
+import { isUuid } from '../../../base/uuid.ts';
 import { command, vrfFlagOf } from '../../../core/engine/remedy.ts';
 import type { Scope } from '../../../core/engine/scope.ts';
 import { findLastDeletion } from '../vms/last-deletion.ts';

@@ -6,7 +6,7 @@ import { isAboutSecondGuest, vmNamedIn } from '../../../api/values/lost-address-
 import { standsForHost } from '../../../core/pool/decide/host.ts';
 import { guestIdOf } from '../../../core/pool/owner/link.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
-import { foldVm } from '../../../core/pool/owner/uuid.ts';
+import { foldVm } from '../../../base/uuid.ts';
 import { HOUR_MS } from '../../../base/time-units.ts';
 import { command } from '../../../core/engine/remedy.ts';
 import { isLimited, seesHosts } from '../../../core/engine/scope.ts';

@@ -4,7 +4,7 @@ import { awaitedRemedy } from '../../../api/wording/reconnect-words.ts';
 import { dhcpObstacleOf } from '../guest/dhcp.ts';
 import { isStartedByScript, resemblesAgent } from '../../../core/pool/allocation/script-hosts.ts';
 import { guestIdOf } from '../../../core/pool/owner/link.ts';
-import { foldVm } from '../../../core/pool/owner/uuid.ts';
+import { foldVm } from '../../../base/uuid.ts';
 import type { Host } from '../host-state/table.ts';
 import { command } from '../../../core/engine/remedy.ts';
 import { describeVm } from '../../../core/engine/vm-words.ts';

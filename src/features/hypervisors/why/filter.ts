@@ -1,7 +1,7 @@
 import type { Network } from '../../../core/pool/network/network.ts';
 import { runningCopyRemedy } from '../guest/copy-words.ts';
 import { isSameHost, isSameVm } from '../../../core/pool/owner/normalize.ts';
-import { foldVm } from '../../../core/pool/owner/uuid.ts';
+import { foldVm } from '../../../base/uuid.ts';
 import { shellWord } from '../../../base/shell-quote.ts';
 import type { StoredFilterFinding } from '../host-state/filter.ts';
 import { command, vrfFlagOf } from '../../../core/engine/remedy.ts';

@@ -3,7 +3,7 @@ import { DAY_MS } from '../../../base/time-units.ts';
 import { nearestHostName } from '../../../base/net/host-name.ts';
 import { hasStarted } from '../../../core/pool/allocation/epoch.ts';
 import { isSameHost } from '../../../core/pool/owner/normalize.ts';
-import { foldVm } from '../../../core/pool/owner/uuid.ts';
+import { foldVm } from '../../../base/uuid.ts';
 import type { ReportedRefusal } from '../host-state/guests.ts';
 import type { HostTable } from '../host-state/table.ts';
 import { isLimited, type Scope, seesHosts } from '../../../core/engine/scope.ts';

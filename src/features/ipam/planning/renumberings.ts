@@ -15,7 +15,7 @@ import type { Allocation } from '../../../core/pool/allocation/allocation.ts';
 import type { Origin } from '../../../core/pool/events/events.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
 import { spellingsOf } from '../../../core/pool/owner/normalize.ts';
-import { foldVm } from '../../../core/pool/owner/uuid.ts';
+import { foldVm } from '../../../base/uuid.ts';
 import { notFoundError } from '../../../core/allocations/address-errors.ts';
 import type { NetworkReference } from '../../../core/allocations/request-types.ts';
 import type { Decision } from '../../../core/engine/decision.ts';

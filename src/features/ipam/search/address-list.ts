@@ -5,7 +5,7 @@ import { parseRange } from '../../../base/net/range.ts';
 import type { AddressSpace } from '../../../core/pool/address-space.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
 import type { Strangers } from '../../../core/pool/network/strangers.ts';
-import { isUuid } from '../../../core/pool/owner/uuid.ts';
+import { isUuid } from '../../../base/uuid.ts';
 import { predicateOf } from '../../../core/allocations/list-predicate.ts';
 import type { DeviceDirectory, UnrecordedDevice } from '../../../core/engine/devices.ts';
 import type { Scope } from '../../../core/engine/scope.ts';

@@ -1,5 +1,5 @@
 import type { Steps } from '../../../base/collections/steps.ts';
-import { foldVm, isUuid } from '../../../core/pool/owner/uuid.ts';
+import { foldVm, isUuid } from '../../../base/uuid.ts';
 
 // The earliest exports have no format version, so they are imported as ordinary rows. They may contain data that a new request would
 // refuse.

@@ -1,4 +1,4 @@
-import { isUuid } from '../../../../core/pool/owner/uuid.ts';
+import { isUuid } from '../../../../base/uuid.ts';
 import type { Agent, LocalVm } from '../agent.ts';
 
 /**

@@ -1,5 +1,5 @@
 import type { DomainDefinition } from '../../../../base/linux/libvirt/definition.ts';
-import { isUuid } from '../../../../core/pool/owner/uuid.ts';
+import { isUuid } from '../../../../base/uuid.ts';
 import type { Agent, KnownVm, LocalNic, VmInspection } from '../agent.ts';
 import { linkable, unlinkedMacs } from '../hooks/links.ts';
 import { hasNic } from '../hooks/nics.ts';

@@ -42,7 +42,7 @@
  * restores, and only guests without the hookscript migrate live. test/features/hypervisors/agent/proxmox/takeovers.integration.test.ts checks step 5.
  */
 import type { PeerStates } from '../../../../api/schemas/hosts.ts';
-import { isUuid } from '../../../../core/pool/owner/uuid.ts';
+import { isUuid } from '../../../../base/uuid.ts';
 import { shellWord } from '../../../../base/shell-quote.ts';
 import type { Agent } from '../agent.ts';
 import type { Loan, Peers } from '../peers.ts';

@@ -1,5 +1,5 @@
 import type { Steps } from '../../../../base/collections/steps.ts';
-import { foldVm } from '../../../../core/pool/owner/uuid.ts';
+import { foldVm } from '../../../../base/uuid.ts';
 import type { Lane } from '../../../../base/timing/time-slicer.ts';
 import type { LocalVms, VmOnHost } from '../local-vm.ts';
 import type { Directories, NameListener } from './directories.ts';

@@ -1,5 +1,5 @@
 import { SetMap } from '../../../../base/collections/set-map.ts';
-import { foldVm } from '../../../../core/pool/owner/uuid.ts';
+import { foldVm } from '../../../../base/uuid.ts';
 import type { LocalVms, VmOnHost } from '../local-vm.ts';
 
 /** Remembers which VMs each feed has sent, so that an event finds the feeds that it concerns without asking all of them. */

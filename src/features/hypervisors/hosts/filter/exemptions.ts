@@ -1,7 +1,7 @@
 import { PoolError } from '../../../../base/errors.ts';
 import { guestIdOf } from '../../../../core/pool/owner/link.ts';
 import type { LocatedAllocation } from '../../../../core/pool/allocation/located-allocation.ts';
-import { foldVm, isUuid } from '../../../../core/pool/owner/uuid.ts';
+import { foldVm, isUuid } from '../../../../base/uuid.ts';
 import type { ExemptionEvent } from '../../host-state/filter.ts';
 import type { HostTable } from '../../host-state/table.ts';
 import { requireWholeSite, type Scope } from '../../../../core/engine/scope.ts';

@@ -5,7 +5,7 @@ export function isUuid(vm_id: string): boolean {
   return vm_id.length === 36 && UUID.test(vm_id);
 }
 
-/** Whether a VM ID is a UUID in mixed case; see {@link ./normalize.ts}. */
+/** Whether a VM ID is a UUID in mixed case; see core/pool/owner/normalize.ts. */
 export function isInBothCases(vm_id: string): boolean {
   return vm_id.length === 36 && /[A-F]/.test(vm_id) && /[a-f]/.test(vm_id) && UUID.test(vm_id);
 }
