@@ -4,8 +4,8 @@ import { isObject } from '../../base/input/json.ts';
 import { isSameHostOrShortName } from '../../base/net/host-name.ts';
 import { DEFAULT_VRF } from '../../base/net/vrf.ts';
 import { shellWord } from '../../base/shell-quote.ts';
+import { foldVm } from '../../base/uuid.ts';
 import { userLabelsOf } from '../../core/own-labels.ts';
-import { isSameVm } from '../../core/pool/owner/normalize.ts';
 import type { NetworkAllocation } from '../../client/client.ts';
 import type { FileRows, NetworkOfImport } from '../rows/file-rows.ts';
 import type { ImportClient } from '../requests/import-run.ts';
@@ -89,7 +89,7 @@ function asServiceReads(row: Row): Row {
 }
 
 function isOfSameNic(row: Row, { vm_id, nic }: NetworkAllocation): boolean {
-  return vm_id !== null && isSameVm(vm_id, String(row.vm_id)) && nic === (row.nic ?? '');
+  return vm_id !== null && foldVm(vm_id) === foldVm(String(row.vm_id)) && nic === (row.nic ?? '');
 }
 
 /** Says what a row takes from the allocation that it updates. */
