@@ -114,7 +114,7 @@ describe('the page of hypervisors', () => {
     assert.match(await row('hv-ill').innerText(), /Online.*Out of step.*<img/s);
     assert.match(
       await row('hv-well').innerText(),
-      /Online\s+Unknown\s+(just now|1 minute ago)\s+In step\s+10\.181\.1\.0\/28/,
+      /Online\s+Unknown\s+(just now|1 minute ago)\s+In step\s+1 network\s+10\.181\.1\.0\/28/,
     );
     assert.equal(await countImages(), 0);
     await assertAccessible(page);

@@ -142,9 +142,7 @@ export function AddressMap({ map, choice, onMove, onRange, describe, actions }: 
             describe(text, part.isExact && shown.first === shown.last)
           )}
         </p>
-        <span class="map-actions" style={{ visibility: selection === start ? 'hidden' : undefined }}>
-          {actions(part.textOf(first, last), part.sizeOf(first, last))}
-        </span>
+        <span class="map-actions">{actions(part.textOf(first, last), part.sizeOf(first, last))}</span>
       </div>
       {width > 0 && (
         <Axes part={part} side={side}>
