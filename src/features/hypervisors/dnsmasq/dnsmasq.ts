@@ -94,8 +94,6 @@ export class Dnsmasq {
   /** A subnet in which dnsmasq answered at its last confirmation. */
   #answeredIn: DnsmasqSubnet | undefined;
   #unreached: readonly Cidr[] = [];
-  /** The unreached subnets in which this host's address is still tentative. dnsmasq will reach them by itself when a guest starts. */
-  #idle: readonly Cidr[] = [];
   /** The CIDRs of the subnets whose ranges the running dnsmasq has read. */
   #loaded: ReadonlySet<string> = new Set();
   #pid: number | undefined;
@@ -172,7 +170,7 @@ export class Dnsmasq {
 
   /** The CIDRs of the subnets in which the running dnsmasq has no address. {@link sync} confirms nothing about them. */
   get unreached(): string[] {
-    return this.#unreached.filter((cidr) => !this.#idle.includes(cidr)).map(formatCidr);
+    return this.#unreached.map(formatCidr);
   }
 
   /** Returns, for each subnet, what this host still needs in order to serve all of it. */
@@ -278,7 +276,7 @@ export class Dnsmasq {
       this.#needsReload ||= this.#localNames.update(configuration, this.#version);
     // A process that we have not reloaded yet may still know files that were removed before a crash.
     if (pid !== this.#pid || this.#needsReload) this.#reload(pid);
-    if (!this.#isSettled) await this.#settle(pid);
+    if (!this.#isSettled && !(await this.#settle(pid))) return this.#pass();
     this.#isServing = true;
     const { ranges } = configuration;
     const source = this.#sourceOf(configuration);
@@ -365,13 +363,20 @@ export class Dnsmasq {
     if (ip !== undefined) this.#changed.set(ip, this.#changed.get(ip) ?? formerMac);
   };
 
-  /** Waits until dnsmasq has read the files, and then releases stale leases. If released earlier, their clients could get them again. */
-  async #settle(pid: number): Promise<void> {
+  /**
+   * Waits until dnsmasq has read the files, and then releases stale leases. If released earlier, their clients could get them again.
+   *
+   * @returns false if the process has ended before it answered
+   */
+  async #settle(pid: number): Promise<boolean> {
     const { subnets } = this.#files;
     const cidrs = subnets.map(({ cidr }) => cidr);
-    this.#idle = cidrs.filter(hasTentativeAddress);
+    // A tentative address is no fault: dnsmasq will listen on it by itself when a guest starts.
+    const idle = cidrs.filter(hasTentativeAddress);
     const servers = await findServers([...this.#formerSubnets, ...subnets]);
-    this.#unreached = cidrs.filter((cidr) => !servers.some((server) => server.cidr === cidr));
+    const unanswered = cidrs.filter((cidr) => !servers.some((server) => server.cidr === cidr));
+    if (unanswered.length > 0 && findDnsmasq(this.#pidFile) !== pid) return false;
+    this.#unreached = unanswered.filter((cidr) => !idle.includes(cidr));
     this.#answeredIn = subnets.find(({ cidr }) => servers.some((server) => server.cidr === cidr));
     const [first] = servers;
     if (first) {
@@ -389,10 +394,10 @@ export class Dnsmasq {
       // dnsmasq answers a query before it handles a release that has arrived at the same time.
       if (stale.length > 0) await roundTrip(first.ip);
     }
-    for (const ip of this.#changed.keys())
-      if (!this.#unreached.some((cidr) => isIn(cidr, ip))) this.#changed.delete(ip);
+    for (const ip of this.#changed.keys()) if (!unanswered.some((cidr) => isIn(cidr, ip))) this.#changed.delete(ip);
     this.#formerSubnets = subnets;
-    this.#isSettled = this.#unreached.length === 0;
+    this.#isSettled = unanswered.length === 0;
+    return true;
   }
 
   /**

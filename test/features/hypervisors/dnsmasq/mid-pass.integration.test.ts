@@ -1,0 +1,33 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { fileURLToPath } from 'node:url';
+import { compiled } from '../../../support/bundle.ts';
+import { quoted } from '../../../support/programs/machine.ts';
+import { Host, missingHost } from './host.ts';
+
+const SCRIPT = fileURLToPath(new URL('mid-pass.ts', import.meta.url));
+
+/** Returns the problem of a sync, and every subnet that was reported as unreached before, during, or after it. */
+async function sync(t, { beforePass = 'true', beforeEachQuery = 'true' }) {
+  const host = await Host.make();
+  t.after(() => host.machine.stop());
+  // The IPv6 address is tentative while the other end of the link is down.
+  await host.run(`ip link add eth0 up type veth peer name guest
+    ip address add 10.88.0.1/24 dev eth0; ip address add fd88::1/64 dev eth0`);
+  const command = [process.execPath, ...(await compiled(SCRIPT)), beforePass, beforeEachQuery];
+  return JSON.parse(await host.run(command.map(quoted).join(' ')));
+}
+
+describe('a sync that waits for dnsmasq', { skip: missingHost() }, () => {
+  it('an IPv6 address that has just become usable is not reported as a fault while ippool waits for dnsmasq', async (t) => {
+    const beforePass = 'ip link set guest up; until ss -uln | grep -F "[fd88::1]:53"; do sleep 0.1; done';
+    assert.deepEqual(await sync(t, { beforePass }), { unreached: [] });
+  });
+
+  it('a dnsmasq that dies during a sync is reported as not running, and not as lacking an address', async (t) => {
+    const beforeEachQuery = 'while kill -9 $(cat /var/lib/dnsmasq/pid); do sleep 0.1; done';
+    const { problem, unreached } = await sync(t, { beforeEachQuery });
+    assert.deepEqual(unreached, []);
+    assert.match(problem, /^dnsmasq is not running/);
+  });
+});
