@@ -373,9 +373,13 @@ export class Dnsmasq {
     const cidrs = subnets.map(({ cidr }) => cidr);
     // A tentative address is no fault: dnsmasq will listen on it by itself when a guest starts.
     const idle = cidrs.filter(hasTentativeAddress);
-    const servers = await findServers([...this.#formerSubnets, ...subnets]);
+    const hasEnded = () => findDnsmasq(this.#pidFile) !== pid;
+    const servers = await findServers([...this.#formerSubnets, ...subnets]).catch((error: unknown) => {
+      if (hasEnded()) return [];
+      throw error;
+    });
     const unanswered = cidrs.filter((cidr) => !servers.some((server) => server.cidr === cidr));
-    if (unanswered.length > 0 && findDnsmasq(this.#pidFile) !== pid) return false;
+    if (unanswered.length > 0 && hasEnded()) return false;
     this.#unreached = unanswered.filter((cidr) => !idle.includes(cidr));
     this.#answeredIn = subnets.find(({ cidr }) => servers.some((server) => server.cidr === cidr));
     const [first] = servers;

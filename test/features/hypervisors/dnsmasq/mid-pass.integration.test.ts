@@ -30,4 +30,10 @@ describe('a sync that waits for dnsmasq', { skip: missingHost() }, () => {
     assert.deepEqual(unreached, []);
     assert.match(problem, /^dnsmasq is not running/);
   });
+
+  it('a dnsmasq that dies with an unanswered query is reported as not running, and not as overloaded', async (t) => {
+    const beforePass = `pid=$(cat /var/lib/dnsmasq/pid); kill -STOP $pid
+      (until ss -uln | grep -E "^UNCONN +[1-9].*:53 "; do sleep 0.1; done; kill -9 $pid) > /dev/null 2>&1 &`;
+    assert.match((await sync(t, { beforePass })).problem, /^dnsmasq is not running/);
+  });
 });
