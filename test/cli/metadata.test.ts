@@ -33,6 +33,16 @@ describe('the flags for guests', () => {
   });
 });
 
+describe('the flags that take pairs', () => {
+  it('the error for a wrong --labels or --routes gives an example that the flag accepts', () => {
+    for (const flag of ['labels', 'routes'])
+      assert.throws(
+        () => metadataIn(new Input({ [flag]: 'wrong' }, [])),
+        ({ message }) => flag in metadataIn(new Input({ [flag]: /such as (\S+)/.exec(message)[1] }, [])),
+      );
+  });
+});
+
 describe('--fixed-macs', () => {
   it("a network's --fixed-macs flag, which ties addresses to MACs, accepts a comma-separated list of IP=MAC pairs", () => {
     assert.deepEqual(parse(`10.1.0.5=${A},10.1.0.6=${B}`), { fixed_macs: { '10.1.0.5': A, '10.1.0.6': B } });

@@ -11,6 +11,13 @@ export type MetadataValues = Readonly<Record<string, unknown>>;
 
 const FIELDS: readonly (readonly [string, MetadataField])[] = Object.entries(METADATA_FIELDS);
 
+/** The rules of the fields that a flag spells as pairs, whereas the API's rules show JSON. */
+const PAIR_RULES: Readonly<Partial<Record<MetadataField['kind'], string>>> = {
+  labels: 'a list of KEY=VALUE such as team=web,env=prod',
+  routes: 'a list of CIDR=GATEWAY such as 10.0.0.0/8=10.1.0.1',
+  macs: 'a list of IP=MAC that has each address once',
+};
+
 const LABEL_FLAG: Flag = {
   name: 'label',
   kind: 'list',
@@ -59,7 +66,7 @@ export function metadataIn(input: Input): MetadataValues {
     const text = field.kind === 'flag' ? input.switch(flagOf(name)) : input.clearable(flagOf(name));
     if (text === undefined) return [];
     const value = typeof text === 'string' ? parseMetadata(field, text) : text;
-    const rule = field.kind === 'macs' ? 'a list of IP=MAC that has each address once' : field.rule;
+    const rule = PAIR_RULES[field.kind] ?? field.rule;
     if (value === undefined) throw flagError(flagOf(name), `must be ${rule}, not ${String(text)}`);
     return [[name, value] as const];
   });
