@@ -106,6 +106,16 @@ export function fullness(stats: Pick<NetworkStats, 'available_ips' | 'allocated_
   return isPlenty(stats.available_ips) ? `${amount(stats.allocated_ips)} used` : percent(stats.utilization_percent);
 }
 
+/** Returns the counts of a network as people should see them: one that is not active withholds all of its available addresses. */
+export function shownStatsOf(status: string, stats: NetworkStats): NetworkStats {
+  return status === 'active' ? stats : { ...stats, withheld_ips: Number(stats.available_ips) };
+}
+
+/** The number of available addresses that are not withheld. */
+export function freeCountOf({ available_ips, withheld_ips = 0 }: NetworkStats): number {
+  return Number(available_ips) - withheld_ips;
+}
+
 /** How the addresses of a network are used. */
 export function UseBar({ stats }: { readonly stats: NetworkStats }) {
   const total = Number(stats.total_ips);
@@ -114,7 +124,7 @@ export function UseBar({ stats }: { readonly stats: NetworkStats }) {
     ['withheld', stats.withheld_ips ?? 0],
     ['cooling', stats.cooling_ips],
     ['reserved', stats.reserved_ips],
-    ['free', Number(stats.available_ips) - (stats.withheld_ips ?? 0)],
+    ['free', freeCountOf(stats)],
   ] as const;
   const label = parts
     .filter(([, value]) => Number(value) > 0)

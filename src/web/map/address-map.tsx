@@ -39,8 +39,8 @@ interface MapProps {
   readonly onRange: (addresses: string) => void;
   /** Renders a description of the given addresses. @param isExact whether they are a single address */
   readonly describe: (addresses: string, isExact: boolean) => ComponentChildren;
-  /** Renders the buttons for the selected addresses, which are given as an address, a CIDR, or a range. */
-  readonly actions: (addresses: string, count: bigint) => ComponentChildren;
+  /** Renders the buttons for the selected addresses, which are given as an address, a CIDR, or a range. @param marks those of their cells */
+  readonly actions: (addresses: string, count: bigint, marks: string) => ComponentChildren;
 }
 
 /**
@@ -106,6 +106,7 @@ export function AddressMap({ map, choice, onMove, onRange, describe, actions }: 
 
   const shown = hovered === undefined ? { first, last } : { first: hovered, last: hovered };
   const text = part.textOf(shown.first, shown.last);
+  const canZoom = (part.closer(to) ?? part.farther()) !== undefined;
   return (
     <div ref={frame}>
       <div class="map-title">
@@ -116,6 +117,7 @@ export function AddressMap({ map, choice, onMove, onRange, describe, actions }: 
           type="button"
           class="zoom"
           aria-label="Look closer"
+          hidden={!canZoom}
           disabled={part.closer(to) === undefined}
           onClick={() => move(part.closer(to))}
         >
@@ -125,6 +127,7 @@ export function AddressMap({ map, choice, onMove, onRange, describe, actions }: 
           type="button"
           class="zoom"
           aria-label="Look from farther away"
+          hidden={!canZoom}
           disabled={part.farther() === undefined}
           onClick={() => move(part.farther())}
         >
@@ -142,7 +145,9 @@ export function AddressMap({ map, choice, onMove, onRange, describe, actions }: 
             describe(text, part.isExact && shown.first === shown.last)
           )}
         </p>
-        <span class="map-actions">{actions(part.textOf(first, last), part.sizeOf(first, last))}</span>
+        <span class="map-actions">
+          {actions(part.textOf(first, last), part.sizeOf(first, last), map.marks.slice(first, last + 1))}
+        </span>
       </div>
       {width > 0 && (
         <Axes part={part} side={side}>

@@ -2,7 +2,7 @@ import { DEFAULT_VRF } from '../../base/net/vrf.ts';
 import type { Network, NetworkStats } from '../../client/client.ts';
 import { type Fact, FactList } from '../facts.tsx';
 import { fillLook } from '../fill.tsx';
-import { amount, isPlenty, percent, UseBar } from '../parts.tsx';
+import { amount, isPlenty, percent, UseBar, freeCountOf, shownStatsOf } from '../parts.tsx';
 import { explainStates, SHOWN_STATES } from './addresses/states.ts';
 
 /** Shows the most important facts about a network or a container at the top of its page. */
@@ -22,9 +22,7 @@ export function KeyFacts({ network, stats }: { readonly network: Network; readon
   return (
     <div class="key-facts">
       <FactList facts={facts} look="across" />
-      {stats && !hasPlenty && (
-        <Use stats={network.status === 'active' ? stats : { ...stats, withheld_ips: Number(stats.available_ips) }} />
-      )}
+      {stats && !hasPlenty && <Use stats={shownStatsOf(network.status, stats)} />}
     </div>
   );
 }
@@ -36,7 +34,7 @@ function Use({ stats }: { readonly stats: NetworkStats }) {
     ['withheld', withheld_ips, 'withheld'],
     ['cooling', stats.cooling_ips, 'cooling'],
     ['reserved', stats.reserved_ips, 'reserved', 'excluded'],
-    ['free', Number(stats.available_ips) - withheld_ips, 'free'],
+    ['free', freeCountOf(stats), 'free'],
   ] as const;
   return (
     <div class={`network-use ${fillLook(stats.utilization_percent)}`}>

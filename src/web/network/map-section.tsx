@@ -26,6 +26,8 @@ const FEW_CELLS = 1024;
 const NARROW = 600;
 /** The maximum number of withheld addresses that the map tells apart from reserved ones. */
 const MAX_WITHHELD = 1000;
+/** Matches the marks of cells that are all reserved or excluded. */
+const ALL_SET_ASIDE = /^x+$/;
 
 /** Converts the query of the page's URL to the API parameters for the map. */
 export function viewIn(query: URLSearchParams) {
@@ -102,12 +104,15 @@ export function MapSection(props: SectionProps) {
             <AboutAddresses {...{ client, network, map, addresses, isExact }} />
           );
         }}
-        actions={(addresses, count) =>
+        actions={(addresses, count, marks) =>
           can('operate') && (
             <>
               <button onClick={() => onOpen('reserve', addresses)}>Reserve this</button>
               <button onClick={() => onOpen('exclude', addresses)}>Exclude this</button>
-              <button onClick={() => onOpen('allocate', toAllocate(network, addresses))} disabled={count > most}>
+              <button
+                onClick={() => onOpen('allocate', toAllocate(network, addresses))}
+                disabled={count > most || ALL_SET_ASIDE.test(marks)}
+              >
                 Allocate this
               </button>
             </>

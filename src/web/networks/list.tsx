@@ -7,7 +7,7 @@ import { networkTitleOf } from '../../api/wording/network-title.ts';
 import { fillLook, FillTag } from '../fill.tsx';
 import { closeOnEscape, type MenuAction } from '../menu.tsx';
 import type { PageProps } from '../page.ts';
-import { freeAmount, fullness, LocalTime, UseBar, formatLabels } from '../parts.tsx';
+import { freeAmount, fullness, LocalTime, UseBar, formatLabels, freeCountOf, shownStatsOf } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import type { TableColumn } from '../table/column.ts';
 import { changeQuery } from '../table/filter-bar.tsx';
@@ -50,6 +50,8 @@ export const NETWORK_LIST_COLUMNS: readonly TableColumn<Row>[] = [
     cell: (network) => (
       <span data-name={network.name && network.cidr}>
         <a href={linkTo('networks', network.id)}>{networkTitleOf(network)}</a>{' '}
+        {network.kind === 'container' && <small class="tag">container</small>}{' '}
+        {network.status !== 'active' && <small class="tag">{network.status}</small>}{' '}
         <FillTag percent={network.stats?.utilization_percent} />
       </span>
     ),
@@ -77,12 +79,12 @@ export const NETWORK_LIST_COLUMNS: readonly TableColumn<Row>[] = [
   {
     ...{ name: 'allocated_ips', title: 'Use', look: 'medium space', canSort: true },
     value: ({ stats }) => stats?.allocated_ips,
-    cell: ({ stats }) => stats && <UseBar stats={stats} />,
+    cell: ({ status, stats }) => stats && <UseBar stats={shownStatsOf(status, stats)} />,
   },
   {
     ...{ name: 'available_ips', title: 'Free', look: 'number medium', canSort: true },
     value: ({ stats }) => stats?.available_ips,
-    cell: ({ stats }) => stats && freeAmount(stats.available_ips),
+    cell: ({ status, stats }) => stats && freeAmount(freeCountOf(shownStatsOf(status, stats))),
   },
   {
     ...{ name: 'utilization_percent', title: 'Full', look: 'number share', canSort: true },

@@ -3,7 +3,7 @@ import { formatCidr } from '../../base/net/cidr.ts';
 import { formatRange } from '../../base/net/range.ts';
 import { networkTitleOf } from '../../api/wording/network-title.ts';
 import { fillLook, FillTag } from '../fill.tsx';
-import { freeAmount, fullness, percent, UseBar } from '../parts.tsx';
+import { freeAmount, fullness, percent, UseBar, freeCountOf, shownStatsOf } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import { siteUses } from '../session.ts';
 import { useSession } from '../store.ts';
@@ -88,7 +88,8 @@ type RowProps = Omit<TreeProps, 'networks' | 'around' | 'hasGaps' | 'isLastPage'
 };
 
 function Row({ network, details, closed, selection, onToggle, onCarve }: RowProps) {
-  const { id, kind, cidr, name, status, stats } = network;
+  const { id, kind, cidr, name, status } = network;
+  const stats = network.stats && shownStatsOf(status, network.stats);
   const depth = closed ? (network.depth ?? 0) : 0;
   const isContainer = kind === 'container';
   const isOpen = closed?.includes(id) !== true;
@@ -135,8 +136,8 @@ function Row({ network, details, closed, selection, onToggle, onCarve }: RowProp
         </td>
       ))}
       <td class="medium space">{space ? <PlaceBar space={space} /> : stats && <UseBar stats={stats} />}</td>
-      <td class="number medium">{stats && freeAmount(stats.available_ips)}</td>
-      <td class="number share">
+      <td class="number medium">{stats && freeAmount(freeCountOf(stats))}</td>
+      <td class="number share" title={space && 'Includes subnets that only a provider has'}>
         {space && percent(space.share)}
         {stats && fullness(stats)}
       </td>

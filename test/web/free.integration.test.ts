@@ -1,0 +1,24 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { openNewSite } from './new-site.ts';
+import { consolePage } from './pages/console.ts';
+
+describe('free addresses in the console', () => {
+  for (const view of ['tree', 'table']) {
+    it(`the ${view} of networks shows no free address in a network that gives out none`, async (t) => {
+      const { client, page } = await openNewSite(t, '#/access/roles');
+      await client.networks.add({ cidr: '10.1.0.0/24', name: 'later', status: 'reserved' });
+      await consolePage(page).visit(`#/networks?view=${view}`);
+      const row = page.locator('tr', { hasText: 'later' });
+      assert.equal(await row.locator('td.number').first().innerText(), '0');
+      assert.equal(await row.locator('.tag').innerText(), 'reserved');
+    });
+  }
+
+  it('the map offers to allocate a free address, but not the network address', async (t) => {
+    const { page } = await openNewSite(t, '#/networks/default?tab=map');
+    assert.ok(await page.getByRole('button', { name: 'Allocate this' }).isDisabled());
+    await page.getByRole('application').press('ArrowDown');
+    await page.getByRole('button', { name: 'Allocate this', disabled: false }).waitFor();
+  });
+});
