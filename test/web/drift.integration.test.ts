@@ -38,7 +38,7 @@ describe('the page of drift', () => {
       '192.168.30.0/24',
       '192.168.30.0/23',
     ]);
-    await pressIn('192.168.30.0/23', 'Correct the plan');
+    await pressIn('192.168.30.0/23', 'Correct in ippool');
     await form.submit('Apply');
     assert.equal((await client.networks.get('grows')).cidr, '192.168.30.0/23');
     assert.deepEqual(problems, []);
@@ -100,7 +100,7 @@ describe('the page of drift', () => {
     const { client, report, pressIn, form } = await start('late', [subnet('goes', '192.168.70.0/24')]);
     await client.drift.remedy({ remedy: 'import', dry_run: false }, { provider: 'late' });
     await report([]);
-    await pressIn('192.168.70.0/24', 'Correct the plan');
+    await pressIn('192.168.70.0/24', 'Correct in ippool');
     await form.says('1 change to the plan');
     await client.allocations.create({ network: 'goes', vm_id: 'just-in-time' });
     await form.send('Apply');

@@ -50,7 +50,7 @@ describe('the overview', () => {
     const tile = page.locator('.tiles > div', { hasText: 'Hypervisors' }).locator('dd');
     const colorOf = (element: Element) => element.ownerDocument.defaultView!.getComputedStyle(element).color;
     assert.equal(await tile.evaluate(colorOf), await page.locator('body').evaluate(colorOf));
-    assert.notEqual(await tile.getByText('1 not in step').evaluate(colorOf), await tile.evaluate(colorOf));
+    assert.notEqual(await tile.getByText('1 offline or out of step').evaluate(colorOf), await tile.evaluate(colorOf));
   });
 
   it("the console's overview shows the first five problems with their remedies, and collapses the rest", async (t) => {

@@ -80,7 +80,7 @@ const COLUMNS: readonly TableColumn<NetworkAllocation>[] = [
     title: 'Network',
     value: ({ network }) => network,
     cell: ({ network, network_id }) => <NetworkLink id={network_id} cidr={network} />,
-    look: 'medium stacked',
+    look: 'medium',
   },
   { name: 'vrf', value: ({ vrf }) => vrf },
   {

@@ -19,7 +19,7 @@ const COLUMNS: readonly TableColumn<Recommendation>[] = [
     cell: ({ kind, objects, reasons, command }) => (
       <>
         <div class="subjects">
-          <strong class="sentence">{kind}</strong>
+          <strong class="sentence">{kind === 'allocate' ? 'Add a network for' : kind}</strong>
           <Subjects objects={objects} />
         </div>
         {reasons.map((reason) => (

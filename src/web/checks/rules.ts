@@ -13,7 +13,7 @@ const TITLES: ReadonlyMap<string, string> = new Map([
   ['guest_settings', 'Settings that do not reach guests'],
   ['overlap', 'Networks that overlap across VRFs'],
   ['fragmentation', 'Containers with scattered free space'],
-  ['address_space', 'Networks outside the usual private ranges'],
+  ['address_space', 'Ranges that other sites may use too'],
   ['oversized', 'Networks that could be smaller'],
   ['empty_container', 'Empty containers'],
   ['naming', 'Missing or unusual names'],

@@ -60,7 +60,7 @@ const COLUMNS: readonly TableColumn<Provider>[] = [
     value: ({ sync_state }) => sync_state.last?.status,
     cell: ({ sync_state: { last } }) => (last ? <SyncState sync={last} /> : <span class="hint">never</span>),
   },
-  timeColumn('last_success_at', 'Last success', () => 'never'),
+  timeColumn('last_success_at', 'Last full sync', () => 'never'),
   timeColumn('next_at', 'Next sync', ({ type }) => (type === 'push' ? 'when pushed' : 'on request')),
 ];
 const FILTERS = [

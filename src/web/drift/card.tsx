@@ -31,7 +31,7 @@ const ABOUT: Readonly<Partial<Record<Drift['kind'], readonly Fact[]>>> = {
 };
 
 function plannedSide({ desired, observed, subject }: Drift): Side {
-  const title = 'In the plan';
+  const title = 'In ippool';
   if (!desired) return { title, facts: { Addresses: 'nothing' } };
   const { network_id, cidr, name, account, region, labels, allocation } = desired;
   const href = linkTo('networks', network_id);

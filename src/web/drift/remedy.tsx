@@ -12,9 +12,9 @@ export const TITLES: Readonly<Record<RemedyName, string>> = {
   import: 'Import',
   link: 'Link',
   unlink: 'Unlink',
-  correct: 'Correct the plan',
+  correct: 'Correct in ippool',
   adopt: 'Adopt',
-  decline: 'Decline',
+  decline: 'Decline and exclude',
   release: 'Release',
 };
 /** The maximum number of dry-run results that the dialog lists. */

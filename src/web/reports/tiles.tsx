@@ -32,7 +32,7 @@ export function SummaryTiles({ summary, selection, perMinute }: TilesProps) {
         <Tile
           name="Hypervisors"
           value={amount(hosts.total)}
-          note={hosts.out_of_step === 0 ? 'all in step' : <em>{amount(hosts.out_of_step)} not in step</em>}
+          note={hosts.out_of_step === 0 ? 'all in step' : <em>{amount(hosts.out_of_step)} offline or out of step</em>}
           href={linkTo('hypervisors')}
         />
       )}
@@ -104,7 +104,7 @@ function Space({ family, networks, total, allocated, cooling, reserved, availabl
       <dd>
         {amount(allocated)}{' '}
         <small>
-          of {amount(capacity)} used, {percent(capacity === 0 ? 0 : (allocated / capacity) * 100)}
+          of {amount(capacity)} usable, {percent(capacity === 0 ? 0 : (allocated / capacity) * 100)}
         </small>
         <span class="bar" aria-hidden="true">
           {parts.slice(0, 3).map(([name, value]) => (
