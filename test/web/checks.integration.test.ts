@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { healthPage } from './pages/health.ts';
+import { checksPage } from './pages/checks.ts';
 import { consoleSite, MARKUP, sampleSite } from './site.ts';
 
 describe('the checks in Reports', () => {
@@ -8,7 +8,7 @@ describe('the checks in Reports', () => {
     const { client, open } = await consoleSite();
     const { id: network } = await client.networks.add({ cidr: '10.72.0.0/28' });
     const { page, problems } = await open('#/health?text=10.72.0.2');
-    const { heading, shows, countImages, row, checkAgain } = healthPage(page);
+    const { heading, shows, countImages, row, checkAgain } = checksPage(page);
     await shows('Nothing matches these filters');
     for (const vm_id of ['twin-1', 'twin-2'])
       await client.allocations.create({ network, vm_id, hostname: `twin${MARKUP}` });
@@ -39,7 +39,7 @@ describe('the checks in Reports', () => {
     }
     for (const query of ['platform=checked', 'within=10.143.0.0/28', 'containing=10.143.0.2']) {
       const { page } = await open(`#/health?${query}`);
-      const { row } = healthPage(page);
+      const { row } = checksPage(page);
       await row('on-checked').waitFor();
       assert.equal(await row('on-other').count(), 0, query);
     }
@@ -47,7 +47,7 @@ describe('the checks in Reports', () => {
 
   it('the tab Checks groups findings by rule, and keeps groups of minor findings collapsed until they are opened', async () => {
     const { page, problems } = await (await sampleSite()).open('#/health');
-    const { group } = healthPage(page);
+    const { group } = checksPage(page);
     await group('Networks that are nearly full').getByText('2 findings').waitFor();
     await group('Networks that are nearly full').getByRole('link', { name: '10.40.0.0/26' }).waitFor();
     const overlaps = group('Networks that overlap across VRFs');
@@ -61,7 +61,7 @@ describe('the checks in Reports', () => {
   it('the tab Recommendations dismisses a recommendation with a reason', async () => {
     const { client, open } = await sampleSite();
     const { page, problems } = await open('#/health/recommendations?kind=resize');
-    const { row, dismiss } = healthPage(page);
+    const { row, dismiss } = checksPage(page);
     await dismiss('10.40.0.0/26', 'the office is closing');
     await row('10.40.0.0/26').waitFor({ state: 'detached' });
     const { rows } = await client.auditPage({ action: 'recommendation_dismissed' });

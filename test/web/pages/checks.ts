@@ -2,7 +2,7 @@ import type { Page } from 'playwright-core';
 import { tablePage } from './table.ts';
 
 /** Findings and recommendations. */
-export function healthPage(page: Page) {
+export function checksPage(page: Page) {
   const base = tablePage(page);
   return {
     ...base,
