@@ -47,7 +47,7 @@ export function TableGrid<Row>(props: GridProps<Row>) {
                 type="checkbox"
                 aria-label="Select all rows on this page"
                 checked={areAll}
-                hidden={selectable.length === 0}
+                disabled={selectable.length === 0}
                 onChange={() => mark(new Set(areAll ? [] : selectable.map(keyOf)))}
               />
             </th>
