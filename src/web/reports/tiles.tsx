@@ -104,7 +104,7 @@ function Space({ family, networks, total, allocated, cooling, reserved, availabl
       <dd>
         {amount(allocated)}{' '}
         <small>
-          of {amount(capacity)} usable, {percent(capacity === 0 ? 0 : (allocated / capacity) * 100)}
+          used of {amount(capacity)} usable, {percent(capacity === 0 ? 0 : (allocated / capacity) * 100)}
         </small>
         <span class="bar" aria-hidden="true">
           {parts.slice(0, 3).map(([name, value]) => (
