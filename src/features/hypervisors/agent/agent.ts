@@ -202,6 +202,13 @@ export class Agent {
     return this.#status.local();
   }
 
+  /** Like {@link status}, but the service learns of a repaired dnsmasq first, so that `ippool why` agrees as soon as setup has ended. */
+  async reportedStatus(): Promise<AgentStatus> {
+    const status = this.status();
+    if (this.isConnected) await this.guests.reportRepairs();
+    return status;
+  }
+
   /** Stops the agent. The files of dnsmasq stay, so guests keep renewing their leases. */
   async close(): Promise<void> {
     this.#stopped.abort();

@@ -11,7 +11,7 @@ import type { HostsClient } from '../../../../client/hosts.ts';
 import { readOwnAddresses } from '../../../../base/linux/own-addresses.ts';
 import type { TextLog } from '../../../../base/text-log.ts';
 import { nearestHostName } from '../../../../base/net/host-name.ts';
-import { backoffMs, sleep } from '../../../../base/timing/retry.ts';
+import { backoffMs, sleep, within } from '../../../../base/timing/retry.ts';
 import type { AddressBook } from '../address-book.ts';
 import type { Nft } from '../../../../base/linux/nft.ts';
 import { hasNic } from '../hooks/nics.ts';
@@ -34,6 +34,8 @@ const MAX_BACKOFF_MS = 60_000;
 const REPEAT_MS = 300_000;
 /** The maximum number of refused starts that are queued for the next report. */
 const MAX_WAITING = 100;
+/** How long {@link GuestReporter.reportRepairs} waits for the service; milliseconds. */
+const REPAIR_WAIT_MS = 1000;
 
 interface GuestReporterOptions {
   readonly hosts: HostsClient;
@@ -59,6 +61,8 @@ export class GuestReporter {
   #refusals: readonly (Omit<RefusedStart, 'age'> & { readonly at: number })[] = [];
   /** The addresses and faults that were last sent to the service, as JSON, and the time of the last full report. */
   #sent: { readonly addresses: ReadonlyMap<string, string>; readonly faults: string; readonly at: number } | undefined;
+  /** The texts of dnsmasq's faults that the service has, or is being sent. */
+  #toldFaults: readonly string[] = [];
   /** The IDs of the VMs whose guests cannot answer, because they are paused or suspended. */
   #paused: ReadonlySet<string> = new Set();
   /** The number of failed rounds since the last successful report. */
@@ -152,6 +156,17 @@ export class GuestReporter {
     return this.#rounds.runExclusive(() => this.#round(true));
   }
 
+  /** Reports now if the service still has a fault of dnsmasq that has ended. */
+  async reportRepairs(): Promise<void> {
+    const current = new Set(this.#options.book.segments.flatMap(({ faults }) => faults.map(({ text }) => text)));
+    if (!this.isWorking || this.#toldFaults.every((text) => current.has(text))) return;
+    await within(
+      REPAIR_WAIT_MS,
+      () => this.reportNow(),
+      () => undefined,
+    );
+  }
+
   get #expectsNews(): boolean {
     const { latest, lasting } = this.#portFaults;
     return !this.#sent || this.#refusals.length > 0 || this.#states.expectsLease || latest.length > lasting.length;
@@ -192,6 +207,8 @@ export class GuestReporter {
     const news = all.filter(
       (each) => sent?.addresses.get(addressKeyOf(each)) !== current.addresses.get(addressKeyOf(each)),
     );
+    const texts = ofDnsmasq.map(({ text }) => text);
+    this.#toldFaults = [...new Set([...this.#toldFaults, ...texts])];
     for (let isDue = current.faults !== sent?.faults; isDue || news.length + this.#refusals.length > 0; isDue = false) {
       const refusals = this.#refusals.slice(0, GUEST_LIMITS.refusals);
       await this.#send({
@@ -202,6 +219,7 @@ export class GuestReporter {
       this.#refusals = this.#refusals.filter((each) => !refusals.includes(each));
     }
     this.#sent = current;
+    this.#toldFaults = texts;
     this.#failures = 0;
   }
 

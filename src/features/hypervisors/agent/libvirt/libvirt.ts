@@ -195,7 +195,7 @@ export function connectLibvirt(
       return `The addresses of ${uuid} on this host are released.\n`;
     },
     'POST /find': (text) => `${JSON.stringify(findLocalVms(agent, text))}\n`,
-    'GET /status': () => `${JSON.stringify({ agent: agent.status(), libvirt: watcher.status })}\n`,
+    'GET /status': async () => `${JSON.stringify({ agent: await agent.reportedStatus(), libvirt: watcher.status })}\n`,
   };
   return {
     routes,

@@ -106,7 +106,7 @@ export async function startProxmox({ agent, log, PATH }: ProxmoxOptions): Promis
     }),
     'POST /new-hardware': () => agent.gate.acceptHardware(),
     'POST /find': (text) => `${JSON.stringify(findLocalVms(agent, text))}\n`,
-    'GET /status': () => `${JSON.stringify({ agent: agent.status(), proxmox: status })}\n`,
+    'GET /status': async () => `${JSON.stringify({ agent: await agent.reportedStatus(), proxmox: status })}\n`,
   });
 
   const stop = new AbortController();

@@ -62,6 +62,17 @@ describe('the reports about guests', () => {
     assert.deepEqual(sent, ['10.9.0.7']);
   });
 
+  it('an agent can report a repaired dnsmasq without waiting for a round, and sends nothing while the fault lasts', async (t) => {
+    const { reporter, book, service, round } = startReporter(t, 1);
+    book.segments[0].faults = [{ subjects: ['10.9.0.0/16'], text: 'dnsmasq is not running' }];
+    await round();
+    await reporter.reportRepairs();
+    assert.equal(service.calls, 1);
+    book.segments[0].faults = [];
+    await reporter.reportRepairs();
+    assert.deepEqual(await round(0), [{ addresses: [], faults: [], refusals: [] }]);
+  });
+
   it('an agent sends its guest status reports less often while the service is down', async (t) => {
     const { service, round } = startReporter(t, 1);
     service.isDown = true;
