@@ -55,6 +55,7 @@ describe('clones on a Proxmox node', { skip: missingHypervisor() }, () => {
 
   const get = async (path: string) => JSON.parse(await node.run(`curl -fsS '${API}/${path}'`));
   const owners = async () => (await get('allocations')).map(({ vm_id, ip }) => `${vm_id} ${ip}`).sort();
+  const holdsEnded = () => node.machine.until(`curl -fsS ${API}/hosts/pve1 | jq -e '.holds == []'`);
   const inTerminal = (line: string) => node.run(`NO_COLOR=1 script -qec '${line}' /dev/null </dev/null`);
 
   /** Declares a VM as config/terraform does. */
@@ -149,7 +150,11 @@ describe('clones on a Proxmox node', { skip: missingHypervisor() }, () => {
         const calls = pauses === 'no pause' ? `${clone}\n${set}` : set;
         const startsUnseen = template === PLAIN && pauses !== 'a pause after each call';
         await unseen(startsUnseen ? `${calls}\n${start}` : calls);
-        if (pauses === 'a pause after each call') await reconciled(node);
+        if (pauses === 'a pause after each call') {
+          await reconciled(node);
+          // One pass releases the first address. Without a hook, only a later one can tell that the guest has not started with it.
+          if (template === PLAIN) await holdsEnded();
+        }
         if (!startsUnseen) await node.run(start);
 
         await reconciled(node);
@@ -162,7 +167,7 @@ describe('clones on a Proxmox node', { skip: missingHypervisor() }, () => {
         }
         // A guest that has started before the agent saw the change may be using its first address.
         if (startsUnseen) await node.run(each(({ vmid }) => `qm stop ${vmid}`));
-        await node.machine.until(`curl -fsS ${API}/hosts/pve1 | jq -e '.holds == []'`);
+        await holdsEnded();
         await remove(vms);
       });
     }
