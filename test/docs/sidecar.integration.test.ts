@@ -47,6 +47,13 @@ async function failure(host: Host, lines: string): Promise<string> {
 const poolOf = (host: Host) =>
   host.run(`curl -sS localhost:8080/api/v1/allocations | jq -r '.[] | [.vm_id, .ip, .mac, .host] | join(" ")' | sort`);
 
+/** Waits for the end of the process: QEMU removes its tap device some time before it exits. */
+async function stopVm(host: Host, vm: string): Promise<void> {
+  const pid = Number(await host.run(`cat vms/${vm}/pid`));
+  await host.run(`kill ${pid}`);
+  await host.machine.until(`! grep -qs qemu /proc/${pid}/cmdline`);
+}
+
 async function loseData(host: Host): Promise<void> {
   await host.crash();
   await host.run('rm -r ippool-data');
@@ -131,16 +138,12 @@ describe(PAGE, { skip }, () => {
     const before = await poolOf(host);
     assert.match(await failure(host, 'hv2/start-vm.sh web1'), /web1 runs on host .*--take-over/);
 
-    const stop = async () => {
-      await host.run('kill $(cat vms/web1/pid)');
-      await host.machine.until('! ip link | grep tap02');
-    };
-    await stop();
+    await stopVm(host, 'web1');
     host.install('uname', `sh -c '[ "$1" != -n ] || exec echo new-container; exec /usr/bin/uname "$@"' uname`);
     await host.run('./start-vm.sh web1');
     assert.equal(await poolOf(host), before);
 
-    await stop();
+    await stopVm(host, 'web1');
     assert.match(await host.run('hv2/start-vm.sh web1 --take-over; ./delete-vm.sh web1'), /keeps its address/);
     assert.equal(await poolOf(host), before.replace(/\S+\n/, await host.run('cat hv2/vms/.host')));
   });
@@ -149,7 +152,8 @@ describe(PAGE, { skip }, () => {
     const host = await makeHost(t);
     await addBridge(host);
     await host.serve('ippool serve');
-    await host.run('for vm in web1 web2 web3; do ./start-vm.sh $vm; done; kill $(cat vms/web3/pid)');
+    await host.run('for vm in web1 web2 web3; do ./start-vm.sh $vm; done');
+    await stopVm(host, 'web3');
     const before = await poolOf(host);
 
     await loseData(host);
@@ -161,7 +165,7 @@ describe(PAGE, { skip }, () => {
     await host.run('ippool allocate --vm early');
     assert.match(await failure(host, './clean-up.sh'), /^(?=.*web1)(?=.*early).*172\.16\.0\.2/);
     assert.match(await failure(host, './clean-up.sh'), /Stop web1, and start it/);
-    await host.run('pid=$(cat vms/web1/pid); kill $pid; while grep -qs qemu /proc/$pid/cmdline; do sleep 0.1; done');
+    await stopVm(host, 'web1');
     assert.match(await host.run('./start-vm.sh web1; ./clean-up.sh'), /ip=172\.16\.0\.5:/);
 
     await host.crash();
