@@ -3,6 +3,7 @@ import { describe, it } from 'node:test';
 import type { Wrong } from './checker.ts';
 import { checkGrants } from './grant-checker.ts';
 import type { Act, Grant, Story, Tenure } from './grants.ts';
+import { checkTimes } from './time-checker.ts';
 
 // Histories written by hand, times in seconds. Each line is one attempt of an owner: verb, begin-end (no end: no
 // response), addresses, and their expiry. A number before the line joins the attempts of an all-or-nothing request.
@@ -50,14 +51,14 @@ function tenure(line: string): Tenure {
 }
 
 /** @param reported the history that a node reports at second 100; undefined: not requested */
-function verdict(lines: readonly string[], reported?: readonly string[]): Wrong[] {
+function verdict(lines: readonly string[], reported?: readonly string[], check = checkGrants): Wrong[] {
   const story = (tenures: readonly string[]): Story => ({
     where: 'n2',
     began: 100 * MS,
     ended: 101 * MS,
     tenures: tenures.map(tenure),
   });
-  const found = checkGrants(lines.map(act), reported ? [story(reported)] : []);
+  const found = check(lines.map(act), reported ? [story(reported)] : []);
   return [...new Set(found.map(({ wrong }) => wrong))].sort();
 }
 
@@ -238,4 +239,20 @@ describe('grant-checker.checkGrants', () => {
     it(`the fault tests' consistency checker for ranges and leases reports no violation for ${name}`, () =>
       assert.deepEqual(verdict(lines, reported), []));
   }
+});
+
+describe('time-checker.checkTimes', () => {
+  const retried = ['x allocate 10-', 'x allocate 15-16 4', 'x release 17-18 4'];
+  const repeated = ['x allocate 10-11 4@12', 'x allocate 20-21 5'];
+
+  it("the fault tests' time checker accepts a request that takes effect after its retry and a release", () =>
+    assert.deepEqual(verdict(retried, ['x 4 15-17', 'x 5 30-'], checkTimes), []));
+
+  it("the fault tests' time checker accepts a second allocation after the first has expired", () =>
+    assert.deepEqual(verdict(repeated, ['x 4@12 10-12 expired', 'x 5 20-'], checkTimes), []));
+
+  it("the fault tests' time checker reports an allocation that is dated before any request, or after it was seen", () => {
+    for (const history of ['x 4 5-17', 'x 4 19-20', 'x 5 110-'])
+      assert.deepEqual(verdict(retried, [history], checkTimes), ['wrong time'], history);
+  });
 });

@@ -22,8 +22,9 @@ export function checkTimes(acts: readonly Act[], stories: readonly Story[]): Vio
     if (grant && ttl !== undefined)
       compare(holder, `${verb} at ${where}: the expiry`, grant.expires - ttl * 1000, ended);
   for (const { where, tenures, ended } of stories) {
-    for (const { holder, from, until } of tenures) {
-      const granted = byHolder.get(holder)?.find(({ grant }) => grant !== undefined)?.ended ?? ended;
+    for (const { holder, grant, from, until } of tenures) {
+      // An owner may have several allocations in turn: a request that timed out can take effect after its retry has been released.
+      const granted = byHolder.get(holder)?.find((act) => act.grant?.id === grant.id)?.ended ?? ended;
       compare(holder, `the history of ${where}: the allocation`, from, granted);
       if (until !== Infinity) compare(holder, `the history of ${where}: the release`, until, ended);
     }
