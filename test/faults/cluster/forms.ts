@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { text } from 'node:stream/consumers';
 import { describe, it, type TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { compiled } from '../../support/bundle.ts';
@@ -62,17 +64,12 @@ async function assertSurvives(t: TestContext, ...args: readonly string[]): Promi
   assert.match(output, NO_VIOLATIONS);
 }
 
+/** The output begins with the problems, because the list of failures shows only the first lines of a message. */
 async function suite(t: TestContext, ...args: readonly string[]): Promise<{ code: number | null; output: string }> {
   const program = await compiled(MAIN);
-  return new Promise((resolve, reject) => {
-    const child = spawn(process.execPath, [...program, ...args], { signal: t.signal });
-    let output = '';
-    for (const stream of [child.stdout, child.stderr])
-      stream.setEncoding('utf8').on('data', (text: string) => (output += text));
-    child.on('error', reject);
-    child.on('close', (code) => {
-      t.diagnostic(output);
-      resolve({ code, output });
-    });
-  });
+  const child = spawn(process.execPath, [...program, ...args], { signal: t.signal });
+  const [problems, progress] = await Promise.all([text(child.stderr), text(child.stdout), once(child, 'close')]);
+  const output = problems + progress;
+  t.diagnostic(output);
+  return { code: child.exitCode, output };
 }

@@ -38,7 +38,7 @@ function chosen(): Fault[] {
 }
 
 async function round(): Promise<never> {
-  const { rows, isRight } = await run({
+  const { rows, problems } = await run({
     start: suite.start,
     faults: chosen(),
     flaw: flaw as Flaw | undefined,
@@ -47,7 +47,8 @@ async function round(): Promise<never> {
     print: (text) => process.stdout.write(text),
   });
   appendFileSync(process.env[ROWS] ?? '', `${JSON.stringify(rows)}\n`);
-  process.exit(isRight ? 0 : 1);
+  for (const problem of problems) process.stderr.write(`${problem}\n`);
+  process.exit(problems.length === 0 ? 0 : 1);
 }
 
 if (isEnclosed) await round();

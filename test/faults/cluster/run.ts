@@ -47,7 +47,8 @@ export interface RunOptions extends Pick<Suite, 'start'> {
 
 export interface Verdict {
   readonly rows: readonly Row[];
-  readonly isRight: boolean;
+  /** The faults that failed, and the first violations. Empty if the cluster has passed. */
+  readonly problems: readonly string[];
 }
 
 /** Runs clients on a cluster under one fault after another, and checks the responses. */
@@ -107,12 +108,10 @@ export async function run({ start, faults, flaw, calm, seed, print }: RunOptions
     ...checkTimes(acts, stories),
   ];
   print(`${asTold(grantRecorder)}\n${countsOf(violations)}\n`);
-  for (const { wrong, what } of violations.slice(0, 10)) print(`${wrong}: ${what}\n`);
-  for (const failure of failures) print(`${failure}\n`);
   const attempts = [...operations, ...acts];
   return {
     rows: phases.map((phase) => rowOf(phase, attempts, violations)),
-    isRight: violations.length === 0 && failures.length === 0,
+    problems: [...failures, ...violations.slice(0, 10).map(({ wrong, what }) => `${wrong}: ${what}`)],
   };
 }
 
