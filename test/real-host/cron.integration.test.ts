@@ -183,6 +183,7 @@ describe('two hosts with the cron line', { skip: missingRealHost() }, () => {
 
   it('a failed backup is reported at the next check, until a backup succeeds', async () => {
     await hv1.run(`mv /etc/ippool/backup.env .; ! systemctl start ippool-backup; mv backup.env /etc/ippool`);
+    await hv1.run('journalctl --sync');
     assert.match(
       await alarm(hv1, 'warning backup: Backups: the last backup has failed'),
       /It has logged: ippool: .*\n.*systemctl start ippool-backup/,

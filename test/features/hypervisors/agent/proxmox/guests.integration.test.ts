@@ -9,7 +9,7 @@ import { ProxmoxReconciler } from '../../../../../src/features/hypervisors/agent
 import { TagWriter } from '../../../../../src/features/hypervisors/agent/proxmox/tag-writer.ts';
 import { ApiError } from '../../../../../src/client/client.ts';
 import { HostsClient } from '../../../../../src/client/hosts.ts';
-import { eventually } from '../../../../support/until.ts';
+import { eventually, until } from '../../../../support/until.ts';
 import { startLan } from '../service.ts';
 import { Hypervisor, macOf, withoutProcess } from '../site.ts';
 import { Root } from './root.ts';
@@ -45,7 +45,10 @@ async function start(t: TestContext, { all_guests = true, networks = ['lan'] } =
       const hooks = new ProxmoxHookCalls(host.agent, root.files);
       return { hooks, reconciler: new ProxmoxReconciler(host.agent, hooks, root.files) };
     };
+    // On a busy machine, an agent may start before it has reached the service.
+    const caughtUp = () => until(() => host.agent.isConnected && host.agent.book.isComplete);
     await host.start();
+    await caughtUp();
     const node = {
       host,
       root,
@@ -59,6 +62,7 @@ async function start(t: TestContext, { all_guests = true, networks = ['lan'] } =
       },
       async restart(how: 'cutOff' | 'reconnect') {
         await host[how]();
+        if (how === 'reconnect') await caughtUp();
         Object.assign(node, connect());
       },
       async preStart(vmid: number) {
