@@ -1,3 +1,4 @@
+import { eventually } from '../../support/until.ts';
 import { Http, type HttpResponse, NoResponse, NotSent } from './http.ts';
 import type { Node } from './node.ts';
 import type { Answer, Listing, Recorder, Verb } from './record.ts';
@@ -56,8 +57,7 @@ export class Caller {
   /** Records everything that a node knows, after it has caught up. */
   async list(node: Node): Promise<void> {
     await this.#recorder.list(node.name, async () => {
-      // A lookup waits until the node has seen everything committed before it.
-      await this.#repeat(node, 'GET', '/api/v1/ip/nobody');
+      await eventually(() => this.catchUp(node));
       const { body } = await this.#repeat(node, 'GET', '/api/v1/ip/allocations');
       return (body as { vm_id: string; ip: string }[]).map(({ vm_id, ip }): Listing['held'][number] => [vm_id, ip]);
     });

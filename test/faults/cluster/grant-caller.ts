@@ -1,4 +1,5 @@
 import { parseAddress } from '../../../src/base/net/address.ts';
+import { until } from '../../support/until.ts';
 import { REFUSED } from './caller.ts';
 import type { Asked, Grant, GrantRecorder, Tenure, Told } from './grants.ts';
 import { Http, NoResponse, NotSent } from './http.ts';
@@ -88,7 +89,8 @@ export class GrantCaller {
   async tell(node: Node, networks: readonly string[]): Promise<void> {
     await this.#recorder.tell(node.name, async () => {
       const tenures: Tenure[] = [];
-      await this.#slow.ask(node.url, 'GET', '/api/v1/ip/nobody'); // waits until it has caught up
+      const lookUp = () => this.#slow.ask(node.url, 'GET', '/api/v1/ip/nobody');
+      await until(`${node.name} has caught up`, async () => (await lookUp()).status === 404);
       for (const network of networks) {
         await this.#slow.ask(node.url, 'GET', `/api/v1/networks/${network}/stats`); // expired leases are recorded
         const { status, body } = await this.#slow.ask(node.url, 'GET', `${PATH}?network=${network}&status=all`);

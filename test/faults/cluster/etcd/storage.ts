@@ -30,10 +30,12 @@ export const STORAGE: readonly Fault<EtcdCluster>[] = [
           await sleep(500);
           last = await compact(cluster);
         }
+        // The clients soon all wait for the suspended node, so the next write may take a while.
+        await until('another node has written', async () => (last = await compact(cluster)) > first);
       } finally {
         await node!.kill('SIGCONT');
       }
-      return fired(last > first, `from revision ${first} to ${last}, ${node!.name} asleep`);
+      return `from revision ${first} to ${last}, ${node!.name} asleep`;
     },
   },
   {

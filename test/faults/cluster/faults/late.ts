@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { eventually, until } from '../../../support/until.ts';
 import type { Caller } from '../caller.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Delay } from '../delay.ts';
@@ -26,11 +27,11 @@ export const LATE: readonly Fault[] = [
     async strike({ cluster, caller }) {
       const [node] = cluster.nodes as [Node];
       await sleep(SETTLED_MS);
-      await caller.choose(node, 'random');
+      await eventually(() => caller.choose(node, 'random'));
       for (let i = 0; i < ATTEMPTS; i++) {
         const bytes = await arrivesLate(cluster, caller, `late-${i}`);
         if (bytes === 0) continue;
-        await caller.choose(node, 'round-robin');
+        await eventually(() => caller.choose(node, 'round-robin'));
         return `${bytes} bytes arrived late`;
       }
       throw new Error('the fault did not fire: nothing arrived late');
@@ -56,7 +57,12 @@ async function arrivesLate({ nodes, delays }: Cluster, caller: Caller, owner: st
   const released = await caller.release(node, owner);
   const late = holding?.flush() ?? '';
   await sleep(ARRIVAL_MS);
-  const found = [await caller.lookup(node, owner), await caller.lookup(other, owner)].find((each) => each.ip);
+  const lookUp = (at: Node) =>
+    until(`${at.name} answers a lookup`, async () => {
+      const answer = await caller.lookup(at, owner);
+      return answer.outcome === 'done' && answer;
+    });
+  const found = [await lookUp(node), await lookUp(other)].find((each) => each.ip);
   if (outcome !== 'done' || released.outcome !== 'done') return 0;
   // The checker cannot tell if the caller has retried: it allows a request without a response to take effect at any time.
   if (found) throw new Error(`the late attempt took effect: ${owner} has ${found.ip} after its release`);
