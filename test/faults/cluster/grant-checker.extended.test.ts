@@ -177,6 +177,11 @@ const WRONG: readonly Case[] = [
 
 const RIGHT: readonly Omit<Case, 'wrong'>[] = [
   {
+    name: 'a lease that a renewal has shortened',
+    lines: ['x allocate 1-2 4@30', 'x renew 3-4 4@29'],
+    told: ['x 4@29 1-29 expired'],
+  },
+  {
     name: 'adjacent ranges',
     lines: ['x allocate 1-2 4..7', 'y allocate 3-4 8..9'],
     told: ['x 4..7 1-', 'y 8..9 3-'],
@@ -255,4 +260,7 @@ describe('time-checker.checkTimes', () => {
     for (const history of ['x 4 5-17', 'x 4 19-20', 'x 5 110-'])
       assert.deepEqual(verdict(retried, [history], checkTimes), ['wrong time'], history);
   });
+
+  it("the fault tests' time checker reports a release that is dated after its response", () =>
+    assert.deepEqual(verdict(retried, ['x 4 15-90'], checkTimes), ['wrong time']));
 });

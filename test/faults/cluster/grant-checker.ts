@@ -204,9 +204,12 @@ function lostIn({ where, ended, tenures }: Story, acts: readonly Act[]): Violati
 /** A lease lasts until the expiry that was acknowledged last. */
 function endedEarly({ where, ended, tenures }: Story, acts: readonly Act[]): Violation[] {
   const expired = new Map(tenures.filter(({ hasExpired }) => hasExpired).map((tenure) => [tenure.grant.id, tenure]));
-  return acts.flatMap(({ outcome, grant }) => {
-    const tenure = outcome === 'done' && grant ? expired.get(grant.id) : undefined;
-    if (!grant || !tenure || tenure.until >= grant.expires) return [];
+  const latest = new Map<string, Grant>();
+  for (const { verb, grant } of acts)
+    if (grant && (verb === 'allocate' || verb === 'renew')) latest.set(grant.id, grant);
+  return [...latest.values()].flatMap((grant) => {
+    const tenure = expired.get(grant.id);
+    if (!tenure || tenure.until >= grant.expires) return [];
     return [wrong('early', `${where} reports that ${reported(tenure)} expired; its expiry is ${grant.expires}`, ended)];
   });
 }

@@ -24,9 +24,11 @@ export function checkTimes(acts: readonly Act[], stories: readonly Story[]): Vio
   for (const { where, tenures, ended } of stories) {
     for (const { holder, grant, from, until } of tenures) {
       // An owner may have several allocations in turn: a request that timed out can take effect after its retry has been released.
-      const granted = byHolder.get(holder)?.find((act) => act.grant?.id === grant.id)?.ended ?? ended;
+      const shown = byHolder.get(holder)?.filter((act) => act.grant?.id === grant.id) ?? [];
+      const granted = shown[0]?.ended ?? ended;
+      const released = shown.find(({ verb }) => verb === 'release')?.ended ?? ended;
       compare(holder, `the history of ${where}: the allocation`, from, granted);
-      if (until !== Infinity) compare(holder, `the history of ${where}: the release`, until, ended);
+      if (until !== Infinity) compare(holder, `the history of ${where}: the release`, until, released);
     }
   }
   return found;
