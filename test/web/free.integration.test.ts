@@ -15,8 +15,10 @@ describe('free addresses in the console', () => {
     });
   }
 
-  it('the map offers to allocate a free address, but not the network address', async (t) => {
-    const { page } = await openNewSite(t, '#/networks/default?tab=map');
+  it('the map offers to allocate a reserved address, but not the network address', async (t) => {
+    const { client, page } = await openNewSite(t, '#/access/roles');
+    await client.networks.reserve('default', { range: '172.16.0.2-172.16.0.200', reason: 'printers' });
+    await consolePage(page).visit('#/networks/default?tab=map');
     assert.ok(await page.getByRole('button', { name: 'Allocate this' }).isDisabled());
     await page.getByRole('application').press('ArrowDown');
     await page.getByRole('button', { name: 'Allocate this', disabled: false }).waitFor();

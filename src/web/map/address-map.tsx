@@ -39,8 +39,8 @@ interface MapProps {
   readonly onRange: (addresses: string) => void;
   /** Renders a description of the given addresses. @param isExact whether they are a single address */
   readonly describe: (addresses: string, isExact: boolean) => ComponentChildren;
-  /** Renders the buttons for the selected addresses, which are given as an address, a CIDR, or a range. @param marks those of their cells */
-  readonly actions: (addresses: string, count: bigint, marks: string) => ComponentChildren;
+  /** Renders the buttons for the selected addresses, which are given as an address, a CIDR, or a range. */
+  readonly actions: (addresses: string, count: bigint) => ComponentChildren;
 }
 
 /**
@@ -145,9 +145,7 @@ export function AddressMap({ map, choice, onMove, onRange, describe, actions }: 
             describe(text, part.isExact && shown.first === shown.last)
           )}
         </p>
-        <span class="map-actions">
-          {actions(part.textOf(first, last), part.sizeOf(first, last), map.marks.slice(first, last + 1))}
-        </span>
+        <span class="map-actions">{actions(part.textOf(first, last), part.sizeOf(first, last))}</span>
       </div>
       {width > 0 && (
         <Axes part={part} side={side}>

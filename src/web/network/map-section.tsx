@@ -26,8 +26,6 @@ const FEW_CELLS = 1024;
 const NARROW = 600;
 /** The maximum number of withheld addresses that the map tells apart from reserved ones. */
 const MAX_WITHHELD = 1000;
-/** Matches the marks of cells that are all reserved or excluded. */
-const ALL_SET_ASIDE = /^x+$/;
 
 /** Converts the query of the page's URL to the API parameters for the map. */
 export function viewIn(query: URLSearchParams) {
@@ -104,14 +102,14 @@ export function MapSection(props: SectionProps) {
             <AboutAddresses {...{ client, network, map, addresses, isExact }} />
           );
         }}
-        actions={(addresses, count, marks) =>
+        actions={(addresses, count) =>
           can('operate') && (
             <>
               <button onClick={() => onOpen('reserve', addresses)}>Reserve this</button>
               <button onClick={() => onOpen('exclude', addresses)}>Exclude this</button>
               <button
                 onClick={() => onOpen('allocate', toAllocate(network, addresses))}
-                disabled={count > most || ALL_SET_ASIDE.test(marks)}
+                disabled={count > most || isUnusableNetworkAddress(map, network, addresses)}
               >
                 Allocate this
               </button>
@@ -128,6 +126,11 @@ export function MapSection(props: SectionProps) {
 function toAllocate({ subnet_length }: Network, addresses: string): string {
   const [subnets, range] = [subnetsOf(subnet_length, 0n), parseRange(addresses)];
   return subnets && range ? formatAddress(4, subnets.vmAt(range.first)) : addresses;
+}
+
+/** Whether the selection is the network address, on which the map opens, and the network does not give it out. */
+function isUnusableNetworkAddress({ marks }: Pick<NetworkMap, 'marks'>, { cidr }: Network, addresses: string): boolean {
+  return cidr.startsWith(`${addresses}/`) && marks.startsWith('x');
 }
 
 interface SubjectProps {
