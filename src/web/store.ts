@@ -124,8 +124,13 @@ export class ConsoleStore {
 
   #receive(activity: Activity | undefined): void {
     const { session } = this;
-    if (session && this.can('read') && activity?.changes.some(({ type }) => mayChangeFlags(session, type)))
-      this.identify();
+    if (session && this.can('read')) {
+      // If a page was loaded before the stream opened, it may have missed any change.
+      const isStale = activity
+        ? activity.changes.some(({ type }) => mayChangeFlags(session, type))
+        : this.#loads.size > 0;
+      if (isStale) this.identify();
+    }
     for (const [load, concerns] of this.#loads) {
       if (!activity) load.run();
       else if (activity.has_more) load.changed(activity.count);

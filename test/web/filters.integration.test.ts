@@ -49,6 +49,16 @@ describe('the filters of networks', () => {
     });
   }
 
+  it('the console shows the column for the VRF if the second VRF appeared while its event stream was down', async (t) => {
+    const { client, page } = await openNewSite(t, '#/networks');
+    await page.route('**/activity', (route) => route.abort('connectionreset'));
+    await page.reload();
+    await tablePage(page).row('172.16.0.0/24').waitFor();
+    await client.networks.add({ cidr: '10.1.0.0/24', vrf: 'blue' });
+    await page.unroute('**/activity');
+    await page.locator('th', { hasText: 'VRF' }).waitFor();
+  });
+
   it("filtering the console's access page by network attributes lists only the tenants and tokens that can access a matching network", async (t) => {
     const server = await startServer({ args: ['--memory'] });
     t.after(() => server.stop());
