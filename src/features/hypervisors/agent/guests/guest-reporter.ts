@@ -34,8 +34,8 @@ const MAX_BACKOFF_MS = 60_000;
 const REPEAT_MS = 300_000;
 /** The maximum number of refused starts that are queued for the next report. */
 const MAX_WAITING = 100;
-/** How long {@link GuestReporter.reportRepairs} waits for the service; milliseconds. */
-const REPAIR_WAIT_MS = 1000;
+/** How long {@link GuestReporter.reportRepairs} waits for the service; milliseconds. A command waits much longer for the status. */
+const REPAIR_WAIT_MS = 5000;
 
 interface GuestReporterOptions {
   readonly hosts: HostsClient;

@@ -9,7 +9,7 @@ function startReporter(t: TestContext, count: number) {
   t.mock.timers.enable({ apis: ['setTimeout', 'Date'] });
   const entryOf = (n: number) => ({ vrf: 'default', ip: `10.9.${n >> 8}.${n & 255}`, mac: '52:54:00:00:00:01' });
   const all = Array.from({ length: count }, (_, n) => ({ id: `vm${n}`, state: 'stopped', dhcp: [entryOf(n)] }));
-  const [reports, service] = [[], { isDown: false, isOld: false, calls: 0 }];
+  const [reports, service] = [[], { isDown: false, isHung: false, isOld: false, calls: 0 }];
   const records = { all, changes: 0 };
   const expiries = [];
   const segment = { binding: {}, faults: [], includes: () => false, expiries: () => expiries };
@@ -19,6 +19,7 @@ function startReporter(t: TestContext, count: number) {
       reportGuests: async (_, report) => {
         service.calls++;
         if (service.isDown) throw new Error('down');
+        if (service.isHung) await new Promise(() => undefined);
         if (service.isOld && report.addresses.some(({ external }) => external))
           throw new ApiError({ status: 400, code: 'invalid_request', error: 'Unknown field', details: {} });
         reports.push(report);
@@ -71,6 +72,20 @@ describe('the reports about guests', () => {
     book.segments[0].faults = [];
     await reporter.reportRepairs();
     assert.deepEqual(await round(0), [{ addresses: [], faults: [], refusals: [] }]);
+  });
+
+  it('an agent waits 5 s at most for the service to accept the report of a repair', async (t) => {
+    const { reporter, book, service, round } = startReporter(t, 1);
+    book.segments[0].faults = [{ subjects: ['10.9.0.0/16'], text: 'dnsmasq is not running' }];
+    await round();
+    book.segments[0].faults = [];
+    service.isHung = true;
+    let hasEnded = false;
+    void reporter.reportRepairs().then(() => (hasEnded = true));
+    await round(4999);
+    assert.equal(hasEnded, false);
+    await round(1);
+    assert.equal(hasEnded, true);
   });
 
   it('an agent sends its guest status reports less often while the service is down', async (t) => {
