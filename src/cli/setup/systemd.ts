@@ -136,6 +136,8 @@ export class SystemdUnit {
   launchStep(verb: 'Start' | 'Restart'): Required<SetupStep> {
     const command = verb.toLowerCase();
     const run = async () => {
+      // This clears systemd's count of recent starts, whose limit a few setup commands in a row would reach.
+      await this.#programs.attempt('systemctl', 'reset-failed', this.name);
       const { isSuccess, stderr } = await this.#programs.attempt('systemctl', command, this.name);
       if (isSuccess) {
         rmSync(this.#pauseMark, { force: true });
