@@ -7,9 +7,29 @@ const DECLARATION = /^export (?:abstract |async )?(?:class|const|function\*?|int
 
 /** The things of the model that keep their name as a schema of the API, which describes the same thing as JSON. */
 const ALSO_SCHEMAS = [
-  ...['Allocation', 'BlockStatus', 'CarveStrategy', 'CooldownPolicy', 'Drift', 'Host', 'Lifetime', 'Network'],
-  ...['LostQuorum', 'NetworkStatus', 'PlanStrategy', 'Policy', 'Proposal', 'Provider', 'Renumbering', 'Reservation'],
-  ...['ReservationKind', 'Resource', 'ResourceKind', 'Tenure', 'Token', 'Vm', 'Webhook'],
+  'Allocation',
+  'BlockStatus',
+  'CarveStrategy',
+  'CooldownPolicy',
+  'Drift',
+  'Host',
+  'Lifetime',
+  'Network',
+  'LostQuorum',
+  'NetworkStatus',
+  'PlanStrategy',
+  'Policy',
+  'Proposal',
+  'Provider',
+  'Renumbering',
+  'Reservation',
+  'ReservationKind',
+  'Resource',
+  'ResourceKind',
+  'Tenure',
+  'Token',
+  'Vm',
+  'Webhook',
 ];
 /** The library's `Pool` and the schema `Pool` are unrelated, but both are released. */
 const RELEASED_TWICE = ['Pool'];

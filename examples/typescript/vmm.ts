@@ -24,10 +24,21 @@ export async function boot(id: string, allocation: Allocation): Promise<void> {
   const tap = `tap${mac.replaceAll(':', '')}`;
   const netmask = [24, 16, 8, 0].map((shift) => ((2 ** 32 - 2 ** (32 - prefix_length)) >>> shift) & 255).join('.');
   await run('qemu-system-x86_64', [
-    ...['-daemonize', '-display', 'none', '-m', '512', '-pidfile', fileOf(id, 'pid')],
-    ...['-kernel', join(HERE, 'vmlinuz'), '-initrd', join(HERE, 'initrd.cpio')],
-    ...['-append', `quiet ip=${ip}::${gateway ?? ''}:${netmask}:::off`],
-    ...['-nic', `tap,ifname=${tap},script=no,downscript=no,model=virtio-net-pci,mac=${mac}`],
+    '-daemonize',
+    '-display',
+    'none',
+    '-m',
+    '512',
+    '-pidfile',
+    fileOf(id, 'pid'),
+    '-kernel',
+    join(HERE, 'vmlinuz'),
+    '-initrd',
+    join(HERE, 'initrd.cpio'),
+    '-append',
+    `quiet ip=${ip}::${gateway ?? ''}:${netmask}:::off`,
+    '-nic',
+    `tap,ifname=${tap},script=no,downscript=no,model=virtio-net-pci,mac=${mac}`,
   ]);
   await run('ip', ['link', 'set', tap, 'master', 'br0', 'up']);
 }

@@ -192,10 +192,8 @@ function vmAttention(summary: Summary): Unrated[] {
     command: `ippool drift show ${drift}`,
   });
   const conflicts = address_conflicts.map((conflict): Unrated => {
-    const [own, [finding]] = [
-      ofDrift('address_conflict', 'Address conflict', conflict),
-      findingsFor(conflict, summary),
-    ];
+    const own = ofDrift('address_conflict', 'Address conflict', conflict);
+    const [finding] = findingsFor(conflict, summary);
     if (!finding) return own;
     return { ...attentionFor(finding), ...(finding.severity === 'error' ? own : { command: own.command }) };
   });

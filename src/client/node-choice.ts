@@ -81,7 +81,8 @@ interface Probed {
 
 /** Looks for a node that is ready. The first URL has a head start. */
 export async function probeUrls(urls: readonly string[], fetch: Fetch): Promise<Probed> {
-  const [done, firstFailed] = [new AbortController(), new AbortController()];
+  const done = new AbortController();
+  const firstFailed = new AbortController();
   const timer = setTimeout(() => done.abort(), PROBE_MS);
   const answering = new Set<string>();
   const probe = async (url: string, index: number) => {

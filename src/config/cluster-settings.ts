@@ -49,7 +49,9 @@ export function memberOf(path: string, written: ClusterFile, values: SettingValu
     const rule = `differs from the node ID in the cluster file, ${file.node_id}: omit the flag`;
     throw new PoolError('usage', `--node-id ${JSON.stringify(id)} ${rule}`, { field: 'node-id' });
   }
-  const [ca, cert, key] = [values.written('etcd-ca'), values.written('etcd-cert'), values.written('etcd-key')];
+  const ca = values.written('etcd-ca');
+  const cert = values.written('etcd-cert');
+  const key = values.written('etcd-key');
   const binary = values.get('etcd-binary');
   if (file.tls_auto) {
     if ((ca ?? cert ?? key) !== undefined) {

@@ -29,7 +29,9 @@ const ON_SOCKET = 'has no effect on a Unix socket: omit either this flag or --so
  */
 export function certificateFiles(values: SettingValues): CertificateFiles | undefined {
   const socket = values.get('socket');
-  const [cert, key, clientCa] = [values.get(SETTINGS.cert), values.get(SETTINGS.key), values.get(SETTINGS.ca)];
+  const cert = values.get(SETTINGS.cert);
+  const key = values.get(SETTINGS.key);
+  const clientCa = values.get(SETTINGS.ca);
   if (values.get('tls-auto')) {
     if ((cert ?? key) !== undefined)
       throw refused(
@@ -106,7 +108,8 @@ function checked(files: Tls): Tls {
 
 function isSame(one: Tls, other: Tls): boolean {
   return (Object.keys(one) as (keyof Tls)[]).every((name) => {
-    const [a, b] = [one[name], other[name]];
+    const a = one[name];
+    const b = other[name];
     return a && b ? a.equals(b) : a === b;
   });
 }

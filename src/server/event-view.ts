@@ -23,8 +23,22 @@ const ADDRESS = [
 ] as const;
 const ALLOCATION = [...ADDRESS, 'floating', 'lifetime', 'prefix_length', 'allocated_at', 'expires_at'] as const;
 const SETTINGS = [
-  ...['cidr', 'gateway', 'name', 'description', 'tags', 'ranges', 'excluded', 'strategy', 'drain', 'unique_mac'],
-  ...['cooldown_seconds', 'cooldown_policy', 'sticky_seconds', 'pools', 'max_addresses', 'max_prefixes'],
+  'cidr',
+  'gateway',
+  'name',
+  'description',
+  'tags',
+  'ranges',
+  'excluded',
+  'strategy',
+  'drain',
+  'unique_mac',
+  'cooldown_seconds',
+  'cooldown_policy',
+  'sticky_seconds',
+  'pools',
+  'max_addresses',
+  'max_prefixes',
   'subnet_length',
 ] as const;
 const QUOTA = ['addresses', 'prefixes', 'requests'] as const;
@@ -131,7 +145,10 @@ const TIMES: ReadonlySet<string> = new Set([
 ]);
 /** The event types whose `data` always includes a `status`. An event that stores no status means `active`. */
 const WITH_STATUS: ReadonlySet<string> = new Set([
-  ...['network_added', 'network_updated', 'container_added', 'container_updated'],
+  'network_added',
+  'network_updated',
+  'container_added',
+  'container_updated',
 ]);
 
 export const isPublished: Selects = ({ type }) => isEventType(type);

@@ -48,7 +48,8 @@ export class Load<T> {
   /** Loads the data now, or as soon as the previous request and the wait after it (see {@link RESTS}) are over. */
   run(): void {
     clearTimeout(this.#waiting);
-    [this.#waiting, this.#isDue] = [undefined, this.#isBusy];
+    this.#waiting = undefined;
+    this.#isDue = this.#isBusy;
     if (this.#isBusy || this.#isStopped) return;
     this.#isBusy = true;
     const began = performance.now();

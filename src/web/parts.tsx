@@ -74,7 +74,8 @@ export function CopyButton({ text }: { readonly text: string }) {
  * @param props.hasDay whether to include the date even if it is today, as for the start or end of a period
  */
 export function LocalTime({ at, hasDay = false }: { readonly at: string; readonly hasDay?: boolean }) {
-  const [date, now] = [new Date(at), new Date()];
+  const date = new Date(at);
+  const now = new Date();
   const isToday = date.toDateString() === now.toDateString();
   const withDay = date.getFullYear() === now.getFullYear() ? ofThisYear : ofAnotherYear;
   return (

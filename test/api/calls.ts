@@ -94,7 +94,10 @@ export const STATE: readonly (
   { type: 'container_added', network: 'net-5', cidr: '10.96.0.0/13', name: 'spare', ...origin },
   { type: 'container_added', network: 'net-9', cidr: '10.112.0.0/16', name: 'planned', ...origin },
   {
-    ...{ type: 'network_removed', network: 'net-6', cidr: '10.6.0.0/24', ...origin },
+    type: 'network_removed',
+    network: 'net-6',
+    cidr: '10.6.0.0/24',
+    ...origin,
     kept: { until: NOW + 1e9, events: [{ ...added, network: 'net-6', cidr: '10.6.0.0/24', name: 'deleted' }] },
   },
   { ...added, network: 'old', cidr: '10.200.0.0/29', drain: true },
@@ -108,11 +111,16 @@ export const STATE: readonly (
   { ...renumbered, source: 'net-8', status: 'completed' },
   { ...added, network: 'net-4', vrf: 'blue', cidr: '10.9.0.0/29', name: 'twin' },
   {
-    ...{ ...planned, plan: 'plan-1', container: 'net-9', blocks: [blockOf('net-20', '10.112.0.0/24')] },
+    ...planned,
+    plan: 'plan-1',
+    container: 'net-9',
+    blocks: [blockOf('net-20', '10.112.0.0/24')],
     request: { container: 'planned', requirements: [{ prefix_length: 24 }] },
   },
   {
-    ...{ ...planned, plan: 'plan-2', blocks: [blockOf('net-21', '10.1.0.0/28')] },
+    ...planned,
+    plan: 'plan-2',
+    blocks: [blockOf('net-21', '10.1.0.0/28')],
     request: { container: 'twin', requirements: [{ prefix_length: 24 }] },
   },
   {

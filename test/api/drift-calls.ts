@@ -10,7 +10,8 @@ import type { Call } from './calls.ts';
 
 const origin = { at: NOW, actor: 'test', request_id: 'start' };
 const place = { provider: 'cloud', account: 'aws:2', region: 'north' };
-const [vpc, subnet] = [observationKey('cloud', place, 'network', 'vpc'), observationKey('cloud', place, 'subnet', 's')];
+const vpc = observationKey('cloud', place, 'network', 'vpc');
+const subnet = observationKey('cloud', place, 'subnet', 's');
 const other = observationKey('cloud', place, 'network', 'other');
 const drift = `drift-${shortDigestOf(`unmanaged ${other} 10.201.0.0/16`)}`;
 
@@ -20,14 +21,20 @@ export const DRIFT_NAMES = { drift, rule: 'labs' };
 export const DRIFT_STATE: readonly (ProviderEvent | DriftEvent | PoolEvent)[] = [
   { type: 'provider_set', provider: 'cloud', provider_type: 'push', settings: {}, ...origin },
   {
-    ...{ type: 'resources_observed', at: NOW, ...place, kind: 'network' },
+    type: 'resources_observed',
+    at: NOW,
+    ...place,
+    kind: 'network',
     resources: [
       { kind: 'network', id: 'vpc', cidrs: ['10.200.0.0/16'] },
       { kind: 'network', id: 'other', cidrs: ['10.201.0.0/16'] },
     ],
   },
   {
-    ...{ type: 'resources_observed', at: NOW, ...place, kind: 'subnet' },
+    type: 'resources_observed',
+    at: NOW,
+    ...place,
+    kind: 'subnet',
     resources: [
       { kind: 'subnet', id: 's', network: 'vpc', cidrs: ['10.200.0.0/24'] },
       { kind: 'subnet', id: 't', network: 'vpc', cidrs: ['10.200.1.0/24'] },

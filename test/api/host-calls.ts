@@ -26,8 +26,13 @@ const guest = { network: 'net-dhcp', ip: '10.230.0.6', vm_id: 'resident', nic: '
 
 export const HOST_STATE: readonly (HostEvent | FencedGroupEvent | ExemptionEvent | PoolEvent | TokenEvent)[] = [
   {
-    ...{ type: 'network_added', network: 'net-dhcp', cidr: '10.230.0.0/29', excluded: [], strategy: 'lowest' },
-    ...{ unique_mac: true, ...origin },
+    type: 'network_added',
+    network: 'net-dhcp',
+    cidr: '10.230.0.0/29',
+    excluded: [],
+    strategy: 'lowest',
+    unique_mac: true,
+    ...origin,
   },
   { type: 'ip_allocated', ...guest, ...origin },
   ...['hv-8', 'hv-9'].map((name) => ({ ...reported, name })),

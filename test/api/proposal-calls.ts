@@ -13,7 +13,13 @@ const observation = observationKey('acting', place, 'subnet', 's');
 const call = { proposal: 'prop-failed', call: 1, provider: 'acting', operation: 'DeleteSubnet', ...origin };
 
 const made = (proposal: string): ProposalMade => ({
-  ...{ type: 'proposal_made', proposal, target, token: 't', required: 2, expires_at: NOW + 1000, ...origin },
+  type: 'proposal_made',
+  proposal,
+  target,
+  token: 't',
+  required: 2,
+  expires_at: NOW + 1000,
+  ...origin,
   action: { kind: 'delete_subnet', ...place, subnet: proposal, cidr: '10.202.1.0/24' },
   description: 'Delete a subnet',
   calls: [{ operation: 'DeleteSubnet', detail: 'Cidr=10.202.1.0/24' }],
@@ -25,7 +31,10 @@ export const PROPOSAL_NAMES = { proposal: 'prop-1', policy: 'deletions' };
 export const PROPOSAL_STATE: readonly (ProviderEvent | ProposalEvent)[] = [
   { type: 'provider_set', provider: 'acting', ...target, ...origin },
   {
-    ...{ type: 'resources_observed', at: NOW, ...place, kind: 'subnet' },
+    type: 'resources_observed',
+    at: NOW,
+    ...place,
+    kind: 'subnet',
     resources: [{ kind: 'subnet', id: 's', network: 'n', cidrs: ['10.202.0.0/24'] }],
   },
   { type: 'freeze_set', provider: 'acting', ...origin },

@@ -7,25 +7,45 @@ import type { Call } from './calls.ts';
 // The part of calls.ts that is about realized networks.
 
 const origin = { at: NOW, actor: 'test', request_id: 'start' };
-const [provider, account, region] = ['site', 'onprem:fake-1', 'region-1'];
+const provider = 'site';
+const account = 'onprem:fake-1';
+const region = 'region-1';
 const network = { vrf: 'fake', excluded: [], strategy: 'lowest', ...origin } as const;
 
 /** The network `realized` has a subnet, and `lost` lacks one. */
 export const REALIZATION_STATE: readonly (ProviderEvent | RealizationEvent | PoolEvent)[] = [
   { type: 'provider_set', provider, provider_type: 'fake', settings: {}, ...origin },
   {
-    ...{ type: 'listings_completed', provider, accounts: [account], regions: [region], kinds: ['subnet'] },
-    ...{ sync: 1, listed_at: NOW + 1, at: NOW },
+    type: 'listings_completed',
+    provider,
+    accounts: [account],
+    regions: [region],
+    kinds: ['subnet'],
+    sync: 1,
+    listed_at: NOW + 1,
+    at: NOW,
   },
   {
-    ...{ type: 'resources_observed', provider, account, region, kind: 'network', at: NOW },
+    type: 'resources_observed',
+    provider,
+    account,
+    region,
+    kind: 'network',
+    at: NOW,
     resources: [{ kind: 'network', id: 'empty', cidrs: [] }],
   },
   { type: 'network_added', network: 'realized', cidr: '10.210.0.0/24', ...network },
   { type: 'network_added', network: 'lost', cidr: '10.210.1.0/24', meta: { account, region }, ...network },
   {
-    ...{ type: 'realization_set', block: 'realized', phase: 'realized', provider, account, region },
-    ...{ subnet: 'subnet-1', reserved: [], ...origin },
+    type: 'realization_set',
+    block: 'realized',
+    phase: 'realized',
+    provider,
+    account,
+    region,
+    subnet: 'subnet-1',
+    reserved: [],
+    ...origin,
   },
 ];
 

@@ -16,7 +16,8 @@ describe('the cost of odd bodies', () => {
       ...Object.fromEntries(Array.from({ length: count }, (_, n) => [`column${n}`, n])),
     });
     finish(check(row(1), new Map()));
-    const [body, ignored] = [row(50), new Map<string, Ignored>()];
+    const body = row(50);
+    const ignored = new Map<string, Ignored>();
     const lowered = t.mock.method(String.prototype, 'toLowerCase');
     finish(check(body, ignored));
     lowered.mock.restore();

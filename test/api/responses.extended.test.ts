@@ -73,7 +73,8 @@ async function made(document: Document, api: Api, calls: readonly Call[]): Promi
 
 /** The calls of invitations, which need a CA and real tokens. Returns their operations with the status. */
 async function madeInvitations(document: Document, t: TestContext): Promise<string[]> {
-  const [invite, claim] = ['post /api/v1/cluster/invitations', 'post /api/v1/cluster/invitations/{name}/claim'];
+  const invite = 'post /api/v1/cluster/invitations';
+  const claim = 'post /api/v1/cluster/invitations/{name}/claim';
   const { keyFiles, seal } = await nodeFolder(t);
   const store = new MemoryStore();
   const membership = new FakeMembership([member('hv1')]);
@@ -82,7 +83,8 @@ async function madeInvitations(document: Document, t: TestContext): Promise<stri
   const bearer = ({ body }: request.Response) => ({ Authorization: `Bearer ${body.secret}` });
   const admin = bearer(await api.post('/api/v1/tokens').send({ name: 'root', role: 'admin' }));
   const invited = async (name: string) => bearer(await ask(api, invite).set(admin).send(seal(name).request));
-  const [hv2, hv3] = [await invited('hv2'), await invited('hv3')];
+  const hv2 = await invited('hv2');
+  const hv3 = await invited('hv3');
   const body = { secret: 's'.repeat(32) };
   const given = await made(document, api, [
     [invite, 201, '', seal('hv4').request, admin],
@@ -213,7 +215,8 @@ describe('every response', () => {
     const names = new Set(provoked.map(({ name }) => name));
     // The sample leaves out only the responses that the loop above provokes. For 405 and 500, see the tests below.
     const isCompared = (one: string) => {
-      const [name, status] = [one.slice(0, -4), one.slice(-3)];
+      const name = one.slice(0, -4);
+      const status = one.slice(-3);
       return status !== '405' && status !== '500' && (names.has(name) || !(status in ALIKE || status === '503'));
     };
     const missing = all.filter((one) => isCompared(one) && !given.has(one));

@@ -15,7 +15,8 @@ interface Schema {
 /** @param outer the descriptions of the same field, which a refusal quotes */
 function* unstated(schema: Schema, path: string, outer = ''): Generator<string> {
   const { type, description = '', maxItems, maxProperties, properties = {}, items, anyOf = [] } = schema;
-  const [limit, text] = [maxItems ?? maxProperties, `${outer} ${description}`];
+  const limit = maxItems ?? maxProperties;
+  const text = `${outer} ${description}`;
   if (limit === undefined ? type === 'array' : limit > 1 && !text.replaceAll(',', '').includes(String(limit)))
     yield path;
   for (const [name, inner] of Object.entries(properties)) yield* unstated(inner, `${path}.${name}`);

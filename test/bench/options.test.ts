@@ -22,8 +22,15 @@ describe('bench options', () => {
     assert.deepEqual(
       { rounds, seconds, connections, callers, kills, allocations, folder, out, format },
       {
-        ...{ rounds: 3, seconds: 0.5, connections: [1, 64], callers: [8], kills: 2, allocations: 1_000_000 },
-        ...{ folder: 'a', out: 'b', format: 'json' },
+        rounds: 3,
+        seconds: 0.5,
+        connections: [1, 64],
+        callers: [8],
+        kills: 2,
+        allocations: 1_000_000,
+        folder: 'a',
+        out: 'b',
+        format: 'json',
       },
     );
   });

@@ -42,7 +42,11 @@ export async function measureLoad(
   const { p50, p90, p99, p999, max } = result;
   return {
     rate: result.requests / result.seconds,
-    ...{ p50, p90, p99, p999, max },
+    p50,
+    p90,
+    p99,
+    p999,
+    max,
     cpu: cpu / result.requests,
     busy: cpu / 1e6 / result.seconds,
     loadBusy: result.busy,
@@ -60,8 +64,15 @@ async function tell(load: ChildProcess, message: ToLoad): Promise<Exclude<FromLo
 export function sampleSpread(samples: readonly Sample[]): SampleSpread {
   const of = (key: keyof Sample) => spreadOf(samples.map((sample) => sample[key]));
   return {
-    ...{ rate: of('rate'), cpu: of('cpu'), busy: of('busy'), loadBusy: of('loadBusy') },
-    ...{ p50: of('p50'), p90: of('p90'), p99: of('p99'), p999: of('p999'), max: of('max') },
+    rate: of('rate'),
+    cpu: of('cpu'),
+    busy: of('busy'),
+    loadBusy: of('loadBusy'),
+    p50: of('p50'),
+    p90: of('p90'),
+    p99: of('p99'),
+    p999: of('p999'),
+    max: of('max'),
   };
 }
 

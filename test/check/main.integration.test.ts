@@ -8,8 +8,16 @@ import { makeRepository } from './repository.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const CONFIGS = [
-  ...['.dependency-cruiser.js', '.gitignore', '.oxlintrc.json', '.prettierrc.json', 'eslint.config.js', 'package.json'],
-  ...['scripts/lint/layers.js', 'scripts/lint/rules.js', 'src/web/tsconfig.json', 'tsconfig.json'],
+  '.dependency-cruiser.js',
+  '.gitignore',
+  '.oxlintrc.json',
+  '.prettierrc.json',
+  'eslint.config.js',
+  'package.json',
+  'scripts/lint/layers.js',
+  'scripts/lint/rules.js',
+  'src/web/tsconfig.json',
+  'tsconfig.json',
 ];
 
 /** A tiny project with the tools and the settings of this one, and caches of its own. */

@@ -9,7 +9,11 @@ import { makeRepository } from './repository.ts';
 const testIn = (folder: string) => join('test', folder, 'a.test.ts');
 const FILES = Object.fromEntries(
   [
-    ...['README.md', 'src/http/a.ts', 'src/http/limits/a.ts', 'src/http/routes/a.ts', 'test/http/a.extended.test.ts'],
+    'README.md',
+    'src/http/a.ts',
+    'src/http/limits/a.ts',
+    'src/http/routes/a.ts',
+    'test/http/a.extended.test.ts',
     ...['.', 'docs', 'faults', 'http', 'http/limits', 'http/networks', 'core/pool'].map(testIn),
   ].map((path) => [path, '']),
 );

@@ -7,7 +7,8 @@ import request from 'supertest';
 import type { DualAllocation } from '../../src/api/schema.ts';
 import { ippool, startService } from './in-process.ts';
 
-const [MAC, NEW_MAC] = ['52:54:00:00:01:50', '52:54:00:00:01:51'];
+const MAC = '52:54:00:00:01:50';
+const NEW_MAC = '52:54:00:00:01:51';
 
 /** A new site, after some commands that must print no warning. */
 async function start(t: TestContext, lines: readonly string[] = [], network = '10.0.1.0/24') {

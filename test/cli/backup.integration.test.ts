@@ -31,7 +31,8 @@ const modeOf = (path: string) => (statSync(path).mode & 0o777).toString(8);
 
 describe('ippool backup', () => {
   it('backup writes a file that only its owner can read, and replaces an older file', async () => {
-    const [db, file] = [join(dir, 'one'), join(dir, 'one.gz')];
+    const db = join(dir, 'one');
+    const file = join(dir, 'one.gz');
     await ippool(['restore', FIXTURE, '--db', db]);
     writeFileSync(file, 'older');
     chmodSync(file, 0o666);
@@ -142,7 +143,8 @@ describe('ippool restore', () => {
   });
 
   it('ippool restore changes nothing if the backup file is damaged, and reports the damaged line', async () => {
-    const [file, db] = [join(dir, 'cut.gz'), join(dir, 'never')];
+    const file = join(dir, 'cut.gz');
+    const db = join(dir, 'never');
     writeFileSync(file, readFileSync(FIXTURE).subarray(0, 1200));
     const { code, stdout, stderr } = await ippool(['restore', file, '--db', db]);
     assert.deepEqual([code, stdout, existsSync(db)], [65, '', false]);
@@ -181,10 +183,7 @@ describe('a folder of backups', () => {
     const db = join(dir, 'served');
     const first = await startServer({ args: ['--data', db] });
     t.after(() => first.kill('SIGKILL'));
-    const child = spawn(node[0], [
-      node[1],
-      ...['backup', folder, '--every', '1s', '--keep', '2', '--server', first.url],
-    ]);
+    const child = spawn(node[0], [node[1], 'backup', folder, '--every', '1s', '--keep', '2', '--server', first.url]);
     t.after(() => child.kill('SIGKILL'));
     let errors = '';
     const changes = new EventEmitter();

@@ -162,7 +162,8 @@ describe('ippool doctor', () => {
     assert.match(away.open.join(), /^problem etcd: .*ECONNREFUSED/);
     const noServer = await examine('--postgres', 'postgresql://x@127.0.0.1:1/x', ...NOBODY);
     assert.match(noServer.open.join(), /^problem PostgreSQL: .*ECONNREFUSED/);
-    const [db, backups] = [await folder(), join(dir, 'backups')];
+    const db = await folder();
+    const backups = join(dir, 'backups');
     mkdirSync(backups);
     assert.match(
       (await examine('--data', db, ...NOBODY, '--backups', backups)).open.join(),

@@ -98,7 +98,8 @@ describe('a host name in place of the ID of a VM', () => {
   it('if several VMs have the given host name, vm show and list print the IDs of those VMs', async () => {
     await declare('id-3', 'twin');
     await run('vm', 'set', 'id-4', '-n', 'default', '--hostname', 'twin');
-    const [shown, listed] = [await run('vm', 'show', 'twin'), await run('list', '--vm', 'twin', '-o', 'name')];
+    const shown = await run('vm', 'show', 'twin');
+    const listed = await run('list', '--vm', 'twin', '-o', 'name');
     assert.deepEqual([shown.code, listed.code, listed.stdout], [1, 0, '']);
     for (const { stderr } of [shown, listed]) assert.match(stderr, /several VMs \(id-3, id-4\)/);
   });

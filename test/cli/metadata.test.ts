@@ -4,7 +4,8 @@ import { metadataIn } from '../../src/cli/flags/metadata.ts';
 import { nicsOf } from '../../src/cli/flags/nic-flags.ts';
 import { Input } from '../../src/cli/parse/input.ts';
 
-const [A, B] = ['00:50:56:00:00:0a', '00:50:56:00:00:0b'];
+const A = '00:50:56:00:00:0a';
+const B = '00:50:56:00:00:0b';
 const parse = (text: string) => metadataIn(new Input({ 'fixed-macs': text }, []));
 
 describe('the flags for guests', () => {

@@ -42,7 +42,8 @@ describe('the names of networks', () => {
 
   it('a message has the name on a terminal, and the ID in a pipe and in JSON', async () => {
     for (const line of ['network delete office', 'network add 10.1.0.0/25', 'network update office -d Desks']) {
-      const [shown, piped] = [await run(line, 80), await run(line)];
+      const shown = await run(line, 80);
+      const piped = await run(line);
       assert.ok(piped.text.includes(id) && (await run(`${line} --json`, 80)).text.includes(id), line);
       assert.equal(
         shown.text.split('\n')[0],

@@ -45,7 +45,8 @@ describe('a plan file is declarative', () => {
       const { run, plan, cidrs } = await start(t);
       const file = { supernet, requirements };
       await plan(file, '--apply');
-      const [first, audit] = [await cidrs(), await run('audit')];
+      const first = await cidrs();
+      const audit = await run('audit');
       assert.match(await plan(file, '--apply'), /\(exists\)\n(.|\n)*^Nothing was changed/m);
       assert.equal(await run('audit'), audit);
 

@@ -46,7 +46,8 @@ async function start(t: TestContext) {
   Object.defineProperty(site.app.health, 'isCluster', { value: true });
   const { admin, app } = site;
   await admin.networks.update('lan', { ranges: ['10.9.0.2-10.9.0.49'] });
-  const [hv1, hv2] = [await site.register(1), await site.register(2)];
+  const hv1 = await site.register(1);
+  const hv2 = await site.register(2);
   await hv1.declare(1);
   await hv2.declare(2);
   await admin.allocations.create({ network: 'lan', vm_id: 'micro', host: 'hv9' });

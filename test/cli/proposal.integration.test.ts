@@ -17,11 +17,9 @@ it('two people approve a proposed change on the command line, and a backup keeps
   const server = await startServer({ args: ['--memory', '--oidc-issuer', issuer, '--oidc-audience', audience] });
   t.after(() => server.kill('SIGKILL'));
   const person = (sub: string, roles: string) => sign({ aud: audience, sub, roles });
-  const [ada, bea, carl] = [
-    await person('ada', 'admin'),
-    await person('bea', 'approver'),
-    await person('carl', 'approver'),
-  ];
+  const ada = await person('ada', 'admin');
+  const bea = await person('bea', 'approver');
+  const carl = await person('carl', 'approver');
   const run = async (token: string | undefined, words: string, expected = 0): Promise<string> => {
     const env = token === undefined ? {} : { IPPOOL_SERVER: server.url, IPPOOL_TOKEN: token };
     const { code, stdout, stderr } = await runCli(words.split(' '), { env });
@@ -48,7 +46,8 @@ it('two people approve a proposed change on the command line, and a backup keeps
     /^ippool_proposals\{status="done"\} 1$/m,
   );
 
-  const [file, db] = [join(dir, 'backup'), join(dir, 'data')];
+  const file = join(dir, 'backup');
+  const db = join(dir, 'data');
   await run(ada, `backup ${file}`);
   await run(undefined, `restore ${file} --db ${db}`);
   const restored = JSON.parse(await run(undefined, `proposal show ${id} --json --db ${db}`)) as Proposal;

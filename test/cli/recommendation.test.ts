@@ -13,7 +13,8 @@ it('the command "ippool recommendation" lists and dismisses suggested changes, a
     await client.allocations.create({ network: id, count: 13 });
     return id;
   };
-  const [grown, kept] = [await full('10.1.0.0/28'), await full('10.2.0.0/28')];
+  const grown = await full('10.1.0.0/28');
+  const kept = await full('10.2.0.0/28');
   assert.equal((await run('dismiss', `resize:${kept}`, '--reason', 'two\nlines')).code, 2);
   assert.equal((await run('dismiss', `resize:${kept}`, '--reason', 'moves next month')).code, 0);
   assert.equal((await run('list', '-o', 'name')).stdout, `resize:${grown}\n`);

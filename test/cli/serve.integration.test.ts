@@ -87,7 +87,8 @@ describe('ippool refuses in one line, with exit code 2,', () => {
   });
 
   it('invalid values in the environment or a settings file cause a one-line error and exit code 2', async () => {
-    const [best, torn] = [join(dir, 'best.json'), join(dir, 'torn.json')];
+    const best = join(dir, 'best.json');
+    const torn = join(dir, 'torn.json');
     writeFileSync(best, '{\n  "strategy": "best"\n}');
     writeFileSync(torn, '{\n  "strategy": oops\n}');
     await Promise.all([

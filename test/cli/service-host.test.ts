@@ -108,7 +108,8 @@ describe('after the restore, while hv3 has the old URL', () => {
 
   async function start(t: TestContext) {
     const site = await startSite(t);
-    const [hv2, hv3] = [await site.register(2), await site.register(3)];
+    const hv2 = await site.register(2);
+    const hv3 = await site.register(3);
     await hv3.declare(3);
     const done = site.restore();
     return { ...site, hv2, done };

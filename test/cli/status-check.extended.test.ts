@@ -13,7 +13,8 @@ import { ippool } from './in-process.ts';
 
 async function start(t: TestContext) {
   const site = await startSite(t);
-  const [hv1, hv2] = [await site.register(1), await site.register(2)];
+  const hv1 = await site.register(1);
+  const hv2 = await site.register(2);
   const { secret } = await site.admin.tokens.create({ name: 'cron', role: 'viewer' });
   const check = (flags: string, env = {}) =>
     ippool(`status --check ${flags}`.trim().split(' '), {
@@ -119,7 +120,8 @@ describe('ippool status --check', () => {
 
   it("a host's token learns why a start on its own host was refused, and nothing about another host's", async (t) => {
     const { hv1, hv2 } = await start(t);
-    const [text, mac] = ['The network is full', '52:54:00:00:00:15'];
+    const text = 'The network is full';
+    const mac = '52:54:00:00:00:15';
     await hv1.client.hosts.reportGuests('hv1', {
       refusals: [{ vm_id: 'new', hostname: 'late', macs: [mac], text, age: 0 }],
     });

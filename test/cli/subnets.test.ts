@@ -54,7 +54,8 @@ describe('--subnet-length', () => {
 
   it('a network with a subnet for each VM (--subnet-length) still allocates subnets after a backup and a restore', async (t) => {
     const dir = mkdtempSync(join(tmpdir(), 'ippool-subnets-'));
-    const [file, data] = [join(dir, 'backup.gz'), join(dir, 'restored')];
+    const file = join(dir, 'backup.gz');
+    const data = join(dir, 'restored');
     await (await startWithVms(t)).run(`backup ${file}`);
     assert.equal((await ippool(['restore', file, '--db', data])).code, 0);
     const { client } = await start(t, dir, data);
@@ -69,7 +70,8 @@ describe('--subnet-length', () => {
   ] as const) {
     it(`each VM's own subnet (--subnet-length) is preserved when the data is exported as ${name} and imported into another server`, async (t) => {
       const dir = folder(t);
-      const [from, to] = [await startWithVms(t, dir), await start(t, dir)];
+      const from = await startWithVms(t, dir);
+      const to = await start(t, dir);
       for (const flags of files) {
         await from.run(`export ${flags}`);
         assert.doesNotMatch(await to.run(`import ${flags.split(' ').at(-1)}`), /warning/i);

@@ -32,7 +32,8 @@ describe('ippool backup and restore', () => {
       ['backup', file],
       ['restore', file, '--dry-run'],
     ]) {
-      const [shown, piped] = [await atTerminal(...args), await output(...args)];
+      const shown = await atTerminal(...args);
+      const piped = await output(...args);
       assert.ok(shown.includes(short) && !shown.includes('Checksum:'), shown);
       assert.match(shown, / and 1 cooling or sticky address\n/);
       assert.match(piped, / and 1 cooling address\n/);
@@ -53,7 +54,8 @@ describe('ippool backup and restore', () => {
 
   it('"ippool backup" and "restore" accept --data as the flag for the data folder, as "ippool serve" does', async () => {
     await output('allocate', '-n', 'default', '--vm', 'kept');
-    const [file, folder] = [join(dir, 'data.gz'), join(dir, 'restored')];
+    const file = join(dir, 'data.gz');
+    const folder = join(dir, 'restored');
     await output('backup', file);
     await output('restore', file, '--data', folder);
     assert.match(await output('vm', 'list', '--data', folder), /^kept /m);

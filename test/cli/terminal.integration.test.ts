@@ -70,7 +70,8 @@ describe('ippool at a terminal', { skip: missingTools({ script: 'bsdutils' }) },
 
     for (const [at, command] of ['vm delete', 'release', 'release --vm'].entries())
       it(`given a VM's host name in a terminal, "ippool ${command}" shows the VM's addresses and asks for confirmation before releasing them`, async () => {
-        const [first, second] = [`10.73.0.1${at}`, `10.73.0.2${at}`];
+        const first = `10.73.0.1${at}`;
+        const second = `10.73.0.2${at}`;
         const nics = `--nic eth0,network=acme,ip=${first} --nic eth1,network=acme,ip=${second}`;
         await piped(`vm set id-${at} ${nics} --hostname web${at}`);
         const facts = `ID: +id-${at}\\s+Tenant: +acme\\s+Addresses: +${first}, ${second}\\s`;

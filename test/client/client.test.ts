@@ -87,10 +87,8 @@ describe('client.allocations', () => {
 
   it('the client gets the same allocation for the same idempotency key', async () => {
     const options = { idempotencyKey: 'order-1' };
-    const [first, second] = [
-      await client.allocations.create({ network: 'default' }, options),
-      await client.allocations.create({ network: 'default' }, options),
-    ];
+    const first = await client.allocations.create({ network: 'default' }, options);
+    const second = await client.allocations.create({ network: 'default' }, options);
     assert.equal(second.id, first.id);
   });
 });

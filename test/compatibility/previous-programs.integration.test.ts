@@ -92,7 +92,8 @@ for (const [commit, fixture] of Object.entries(FIXTURES)) {
           ['10.7.0', true],
           ['10.8.0', false],
         ] as const) {
-          const [where, ranges] = [{ network: `${prefix}.0/24`, vrf: 'default' }, [`${prefix}.100-${prefix}.199`]];
+          const where = { network: `${prefix}.0/24`, vrf: 'default' };
+          const ranges = [`${prefix}.100-${prefix}.199`];
           await client.networks.add({ cidr: where.network, ranges: hasRanges ? ranges : [] });
           await recordAddress(client, { ...where, vm_id: 'nas', ip: `${prefix}.37` });
           if (!hasRanges) await limitRanges(client, where, ranges);

@@ -14,7 +14,8 @@ describe('the backup service and its timer', { skip: missingTools({ 'systemd-ana
   it('the backup service and its timer are valid, and sandboxed as strictly as the server', async (t) => {
     const folder = await mkdtemp(join(tmpdir(), 'ippool-units-'));
     t.after(() => rm(folder, { recursive: true }));
-    const [service, timer] = [join(folder, 'ippool-backup.service'), join(folder, 'ippool-backup.timer')];
+    const service = join(folder, 'ippool-backup.service');
+    const timer = join(folder, 'ippool-backup.timer');
     // systemd checks that the program exists.
     await writeFile(service, pageText('config/ippool-backup.service').replace('/usr/local/bin/ippool', '/bin/true'));
     await writeFile(timer, pageText('config/ippool-backup.timer'));

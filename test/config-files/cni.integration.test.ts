@@ -47,7 +47,8 @@ describe('config/cni/ippool', { skip: missingTools(TOOLS) }, () => {
 
   before(async () => {
     folder = mkdtempSync(join(tmpdir(), 'ippool cni-'));
-    const [socket, token_file] = [join(folder, 'socket'), join(folder, 'token')];
+    const socket = join(folder, 'socket');
+    const token_file = join(folder, 'token');
     const admin = 'a'.repeat(32);
     writeFileSync(join(folder, 'admin'), admin);
     server = await startServer({ args: ['--memory', '--socket', socket, '--admin-token-file', join(folder, 'admin')] });

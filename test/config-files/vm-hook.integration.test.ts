@@ -128,7 +128,8 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
   });
 
   it('a migrated VM keeps its address when the source host runs "vm-hook.sh destroy" after the migration', async () => {
-    const [a, b] = [{ IPPOOL_HOST: 'a' }, { IPPOOL_HOST: 'b' }];
+    const a = { IPPOOL_HOST: 'a' };
+    const b = { IPPOOL_HOST: 'b' };
     const ip = ipIn((await hookWith(a, 'start', 'vm-m')).stdout);
     assert.equal(ipIn((await hookWith(b, 'migrate-begin', 'vm-m')).stdout), ip);
     assert.equal(ipIn((await hookWith(b, 'start', 'vm-m')).stdout), ip);

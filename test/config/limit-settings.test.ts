@@ -3,7 +3,8 @@ import { describe, it } from 'node:test';
 import { loadConfig, type Raw } from '../../src/config/load.ts';
 import { refusal } from './scratch.ts';
 
-const [a, b] = ['redis://a:1', 'rediss://user:secret@b'];
+const a = 'redis://a:1';
+const b = 'rediss://user:secret@b';
 
 const ROWS: readonly [flags: Raw, env: NodeJS.ProcessEnv, profile: string, redis: string | undefined][] = [
   [{}, {}, 'off', undefined],

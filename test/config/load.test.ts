@@ -8,7 +8,8 @@ import { fileWith, refusal } from './scratch.ts';
 
 describe('loadConfig', () => {
   it('loadConfig finds the settings file by IPPOOL_CONFIG, unless --config names another', () => {
-    const [one, two] = [fileWith({ port: 1 }), fileWith({ port: 2, '// port': 'a comment' })];
+    const one = fileWith({ port: 1 });
+    const two = fileWith({ port: 2, '// port': 'a comment' });
     assert.equal(loadConfig({}, undefined, { IPPOOL_CONFIG: one }).port, 1);
     assert.equal(loadConfig({}, two, { IPPOOL_CONFIG: one }).port, 2);
     assert.equal(loadConfig({}, undefined, { IPPOOL_CONFIG: '' }).port, 8080);

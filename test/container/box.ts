@@ -42,7 +42,8 @@ export class Box {
     this.#image = options.image;
     writeFileSync(join(this.#bundle, 'config.json'), JSON.stringify(specOf(options)));
     const running = this.#runc(['run', '--bundle', this.#bundle, '--pid-file', this.#pidFile('init'), this.#id], 0);
-    [this.exited, this.#runtime] = [running, running.child];
+    this.exited = running;
+    this.#runtime = running.child;
     keepOutput(running.child, 'ippool');
     running.child.stdout?.on('data', (text: string) => (this.#log += text));
   }

@@ -90,7 +90,8 @@ async function node(args: readonly string[], options: object) {
 describe(PAGE, () => {
   it("the client guide's orchestrator, and an import of ippool, compile without skipLibCheck", async (t) => {
     const folder = makeProject(t);
-    const [tsc, installed] = [join(ROOT, 'node_modules/typescript/bin/tsc'), join(folder, 'node_modules/ippool')];
+    const tsc = join(ROOT, 'node_modules/typescript/bin/tsc');
+    const installed = join(folder, 'node_modules/ippool');
     await node([tsc, '-p', 'tsconfig.build.json', '--outDir', join(installed, 'dist')], { cwd: ROOT });
     cpSync(join(ROOT, 'package.json'), join(installed, 'package.json'));
     for (const name of ['typebox', '@types'])
@@ -114,7 +115,8 @@ describe(PAGE, () => {
     };
     const churn = spawn(process.execPath, [...main, 'churn'], options);
     try {
-      let [lives, errors] = [0, ''];
+      let lives = 0;
+      let errors = '';
       churn.stdout.on('data', ({ length }) => (lives += length));
       churn.stderr.on('data', (text) => (errors += text));
       const closed = once(churn, 'close');

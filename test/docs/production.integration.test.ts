@@ -70,7 +70,8 @@ describe(PAGE, { skip: missingHypervisor() }, () => {
     await host.run(
       `${keepCa}; systemctl start ippool-backup; cp -rL /var/lib/ippool-backups /etc/ippool/admin.token .`,
     );
-    const [other, from] = [await makeHost(t), host.machine.folder];
+    const other = await makeHost(t);
+    const from = host.machine.folder;
     await other.run(`cp -r ${from}/{ca.pem,hv-1.token,ippool-ca.tar,admin.token,ippool-backups} .`);
     await other.run(`${lines[0]} --restore .`);
     assert.equal(await statusOn(other, HOST_TOKEN), '200');

@@ -11,7 +11,8 @@ const allocate = ({ url }: Server, vm_id: string) => call(url, 'POST', '/ip/allo
 
 it('a server whose data folder was deleted stops accepting changes, but still provides a backup that restores its state', async (t) => {
   const root = mkdtempSync(join(tmpdir(), 'ippool-deleted-'));
-  const [data, file] = [join(root, 'd'), join(root, 'rescue.gz')];
+  const data = join(root, 'd');
+  const file = join(root, 'rescue.gz');
   let server = await startServer({ args: ['--data', data], skipReplay: 'the test deletes the folder' });
   t.after(() => server.stop().finally(() => rmSync(root, { recursive: true })));
   const { ip } = (await allocate(server, 'a')).body;

@@ -41,7 +41,8 @@ describe('a server that is killed with SIGKILL', () => {
     };
     const loads = [load(), load(), load()];
     for (let kill = 0; kill < KILLS; kill++) {
-      const [streamed, sent] = [seen.length, receiver.received.length];
+      const streamed = seen.length;
+      const sent = receiver.received.length;
       await until(() => seen.length >= streamed + 30 && receiver.received.length >= sent + 5, { everyMs: 5 });
       await server.kill('SIGKILL');
       server = await startServer({ args, port: Number(new URL(url).port) });

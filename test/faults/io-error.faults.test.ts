@@ -58,8 +58,17 @@ describe('a disk that fails', { skip: missingTools({ strace: 'strace' }) }, () =
         // strace counts calls per thread, so use only one.
         env: { UV_THREADPOOL_SIZE: '1', UV_USE_IO_URING: '0' },
         under: [
-          ...['strace', '-D', '-f', '-y', '-qq', '-o', log, '-e', `trace=rename,${call}`],
-          ...['-e', `inject=${call}:error=EIO:when=${when}`],
+          'strace',
+          '-D',
+          '-f',
+          '-y',
+          '-qq',
+          '-o',
+          log,
+          '-e',
+          `trace=rename,${call}`,
+          '-e',
+          `inject=${call}:error=EIO:when=${when}`,
         ],
       });
       let time = 0;
@@ -105,8 +114,17 @@ describe('a disk that fails', { skip: missingTools({ strace: 'strace' }) }, () =
       const { code, stdout, stderr } = await refusal(['--data', data], {
         env: { UV_THREADPOOL_SIZE: '1', UV_USE_IO_URING: '0' },
         under: [
-          ...['strace', '-D', '-f', '-y', '-qq', '-o', log, '-e', `trace=${call}`],
-          ...['-e', `inject=${call}:error=ENOSPC:when=1`],
+          'strace',
+          '-D',
+          '-f',
+          '-y',
+          '-qq',
+          '-o',
+          log,
+          '-e',
+          `trace=${call}`,
+          '-e',
+          `inject=${call}:error=ENOSPC:when=1`,
         ],
       });
       const [injected = ''] = readFileSync(log, 'utf8')

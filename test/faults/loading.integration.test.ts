@@ -71,7 +71,8 @@ function longJournal(): Buffer {
   const network = { network: 'default', cidr: '10.0.0.0/8', gateway: '10.0.0.1', excluded: [] };
   const { line, crc } = encodeHeader(0, 0, 'now');
   const lines = [line];
-  let [end, chain] = [line.length, crc];
+  let end = line.length;
+  let chain = crc;
   const add = (event: PoolEvent) => {
     const record = encodeRecord(lines.length, event, false, end, chain);
     lines.push(record.line);

@@ -9,23 +9,24 @@ import { logged, scratch, serve } from './serving.ts';
 
 /** All reads of a state that every type of event has contributed to. */
 const QUESTIONS = [
-  ...[
-    'networks',
-    'networks?deleted=true',
-    'allocations',
-    'allocations?all=true',
-    'ip/allocations',
-    'ip/stats',
-    'ip/allocations?network=ten',
-  ],
-  ...['networks/ten/stats?free_ranges=true', 'networks/six/stats', 'networks/odd/stats', 'networks/ten/reservations'],
-  ...[
-    'networks/six/reservations',
-    'allocations?mac=52:54:00:00:00:07',
-    'allocations?tag=prod',
-    'allocations?status=expired',
-  ],
-  ...['history?vm_id=back', 'history?ip=10.1.0.20', 'audit?limit=1000'],
+  'networks',
+  'networks?deleted=true',
+  'allocations',
+  'allocations?all=true',
+  'ip/allocations',
+  'ip/stats',
+  'ip/allocations?network=ten',
+  'networks/ten/stats?free_ranges=true',
+  'networks/six/stats',
+  'networks/odd/stats',
+  'networks/ten/reservations',
+  'networks/six/reservations',
+  'allocations?mac=52:54:00:00:00:07',
+  'allocations?tag=prod',
+  'allocations?status=expired',
+  'history?vm_id=back',
+  'history?ip=10.1.0.20',
+  'audit?limit=1000',
 ];
 
 function client(url: string) {

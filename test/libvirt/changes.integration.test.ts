@@ -4,7 +4,8 @@ import { after, before, describe, it } from 'node:test';
 import { type Hypervisor, missingHypervisor } from '../support/programs/hypervisor.ts';
 import { compared, domainOf, macOf, refusal, Site, uuidOf } from './site.ts';
 
-const [OLD, NEW] = ['10.50.0.100', '10.50.0.101'];
+const OLD = '10.50.0.100';
+const NEW = '10.50.0.101';
 
 describe('a running guest', { skip: missingHypervisor() }, () => {
   let site: Site;

@@ -3,7 +3,8 @@ import type { Hypervisor } from '../support/programs/hypervisor.ts';
 
 export const mac = (number: number) => `52:54:00:00:00:${String(number).padStart(2, '0')}`;
 
-export const [CAP_KILL, CAP_NET_ADMIN] = [1n << 5n, 1n << 12n];
+export const CAP_KILL = 1n << 5n;
+export const CAP_NET_ADMIN = 1n << 12n;
 
 /** A field of /proc/PID/status for the main process of a service. */
 export function processStatus(host: Hypervisor, service: string, field: string): Promise<string> {

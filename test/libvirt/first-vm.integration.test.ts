@@ -4,7 +4,8 @@ import { after, before, describe, it } from 'node:test';
 import { Hypervisor, missingHypervisor, nicXml } from '../support/programs/hypervisor.ts';
 import { CAP_KILL, CAP_NET_ADMIN, capabilitiesOf, processStatus } from './checks.ts';
 
-const [GATEWAY, IP] = ['10.20.0.1', '10.20.0.2'];
+const GATEWAY = '10.20.0.1';
+const IP = '10.20.0.2';
 
 describe('the first VM', { skip: missingHypervisor() }, () => {
   let host: Hypervisor;

@@ -5,7 +5,8 @@ import { type Hypervisor, nicXml } from '../support/programs/hypervisor.ts';
 import { domainOf, HOOK, macOf, refusal, SERVER, Site, uuidOf } from './site.ts';
 import { folderOf, missingUpgrade, switchTo } from './upgrade.ts';
 
-const [FIRST, SECOND] = ['10.50.0.100', '10.50.0.101'];
+const FIRST = '10.50.0.100';
+const SECOND = '10.50.0.101';
 const CARD = '/sys/class/net/card0';
 
 describe('ippool force', { skip: missingUpgrade() }, () => {

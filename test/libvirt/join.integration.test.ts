@@ -28,7 +28,8 @@ describe('ippool setup --join', { skip: missingUpgrade() }, () => {
   }
 
   before(async () => {
-    [pve1, hv2] = [await makeNode('pve1'), await Hypervisor.make('hv2')];
+    pve1 = await makeNode('pve1');
+    hv2 = await Hypervisor.make('hv2');
     await Hypervisor.connect([pve1, hv2], ['10.50.0.11/24', '10.50.0.12/24']);
     await pve1.run('ippool token create root --role admin --db data --quiet > token');
     await serve();

@@ -5,7 +5,10 @@ import { after, before, describe, it } from 'node:test';
 import { type Hypervisor, missingHypervisor } from '../support/programs/hypervisor.ts';
 import { compared, domainOf, HOOK, macOf, nicOf, refusal, Site, uuidOf } from './site.ts';
 
-const [FIRST, SECOND, THIRD, FOURTH] = ['10.50.0.100', '10.50.0.101', '10.50.0.102', '10.50.0.103'];
+const FIRST = '10.50.0.100';
+const SECOND = '10.50.0.101';
+const THIRD = '10.50.0.102';
+const FOURTH = '10.50.0.103';
 const VM = `vms/${uuidOf(1)}`;
 const TARGET = 'qemu+tcp://hv2/system';
 
@@ -102,7 +105,8 @@ describe('the memory of a guest', { skip: missingHypervisor() }, () => {
 
   describe('in a snapshot', () => {
     // The addresses of the two NICs. FIRST is given out last if an agent has seen the forced guest use it, so their order varies.
-    let [kept, unplugged] = ['', ''];
+    let kept = '';
+    let unplugged = '';
     const detach = async () => {
       await hv1.run(`virsh detach-interface vm1 bridge --mac ${macOf(11)} --persistent`);
       await hv1.machine.until(`! virsh dumpxml vm1 | grep ${macOf(11)}`);

@@ -6,10 +6,14 @@ import { makeCertificates } from '../support/programs/certificates.ts';
 import { Hypervisor, missingHypervisor, nicXml } from '../support/programs/hypervisor.ts';
 import { brokenLinks } from './checks.ts';
 
-const [HV1, HV2, ROUTER, IP] = ['10.50.0.11', '10.50.0.12', '10.50.0.1', '10.50.0.100'];
+const HV1 = '10.50.0.11';
+const HV2 = '10.50.0.12';
+const ROUTER = '10.50.0.1';
+const IP = '10.50.0.100';
 const ADMIN = 'a'.repeat(40);
 const IPPOOL = `IPPOOL_TOKEN=${ADMIN} IPPOOL_SERVER=https://${HV1}:8080 IPPOOL_CACERT=ca.pem ippool`;
-const [UUID, MAC] = ['00000000-0000-4000-8000-000000000001', '52:54:00:00:00:01'];
+const UUID = '00000000-0000-4000-8000-000000000001';
+const MAC = '52:54:00:00:00:01';
 
 const migrate = (to: string, flags = '') =>
   `virsh migrate --live --persistent --undefinesource ${flags} web1 qemu+tcp://${to}/system tcp://${to}`;

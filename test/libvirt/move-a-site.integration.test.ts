@@ -6,9 +6,14 @@ import { type Hypervisor, missingHypervisor } from '../support/programs/hypervis
 import { domainOf, macOf, refusal, SERVER, Site, uuidOf } from './site.ts';
 
 const GUIDE = pageText('docs/guides/move-a-site.md');
-const [OLD_SERVER, HV1, HV2] = ['10.50.0.1', '10.50.0.11', '10.50.0.12'];
+const OLD_SERVER = '10.50.0.1';
+const HV1 = '10.50.0.11';
+const HV2 = '10.50.0.12';
 /** web1 uses DHCP, db1 has a static address, and build1 is stopped and missing from the sheet. */
-const [WEB, DB, BUILD, STRANGER] = ['10.50.0.100', '10.50.0.20', '10.50.0.102', '10.50.0.103'];
+const WEB = '10.50.0.100';
+const DB = '10.50.0.20';
+const BUILD = '10.50.0.102';
+const STRANGER = '10.50.0.103';
 
 const blocksOf = (language: string) =>
   [...GUIDE.matchAll(new RegExp(`^\`\`\`${language}.*\n([^]*?)\n\`\`\`$`, 'gm'))].map(([, block = '']) => block);

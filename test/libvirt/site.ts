@@ -18,7 +18,8 @@ export const nicOf = (number: number) => nicXml('bridge', 'br0', macOf(number));
 export const domainOf = (number: number) => ({ name: `vm${number}`, uuid: uuidOf(number), nics: nicOf(number) });
 
 /** The guest that runs on hv2 before the setup, with a lease of the router. */
-const [EXISTING, EXISTING_IP] = [90, '10.50.0.37'];
+const EXISTING = 90;
+const EXISTING_IP = '10.50.0.37';
 
 /** Two hosts, hv1 and hv2, whose bridges br0 are joined as 10.50.0.0/24. The service runs on hv1, without tokens. */
 export class Site {
@@ -27,7 +28,8 @@ export class Site {
   #keepsDhcp = false;
 
   private constructor(hv1: Hypervisor, hv2: Hypervisor) {
-    [this.hv1, this.hv2] = [hv1, hv2];
+    this.hv1 = hv1;
+    this.hv2 = hv2;
   }
 
   /** A site with a router that serves DHCP, a laptop, and an existing guest. {@link setUp} uses `--keep-dhcp`. */

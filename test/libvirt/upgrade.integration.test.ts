@@ -7,7 +7,10 @@ import { compared, domainOf, macOf, Site, uuidOf } from './site.ts';
 import { deleteRunning, folderOf, isHeld, missingUpgrade } from './upgrade.ts';
 
 /** The domains: one that runs, one that is saved, one that is stopped, and one that runs although it was deleted in ippool. */
-const [RUNNING, SAVED, STOPPED, DELETED] = [1, 2, 3, 4] as const;
+const RUNNING = 1;
+const SAVED = 2;
+const STOPPED = 3;
+const DELETED = 4;
 
 describe('an upgrade in place', { skip: missingUpgrade() }, () => {
   let site: Site;

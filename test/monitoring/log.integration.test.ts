@@ -49,7 +49,12 @@ describe('the log', () => {
       assert.deepEqual(made, {
         level: 30,
         change: 'ip_allocated',
-        ...{ actor: 'hook', network: 'default', vrf: 'default', ip: '172.16.0.2', vm_id: 'vm-1', request_id: TRACE },
+        actor: 'hook',
+        network: 'default',
+        vrf: 'default',
+        ip: '172.16.0.2',
+        vm_id: 'vm-1',
+        request_id: TRACE,
         msg: 'Allocated 172.16.0.2 to web',
       });
       const { request_id, actor, msg } = changes.at(-1) ?? {};

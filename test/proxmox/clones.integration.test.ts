@@ -16,7 +16,8 @@ import { assertFails, HOOK, macOf, makeNode, reconciled } from './node.ts';
 
 const API = 'http://127.0.0.1:8080/api/v1';
 const SETUP = 'ippool setup proxmox --all-guests --bridge vmbr0 --range 10.1.0.100-10.1.0.199 --keep-dhcp';
-const [PLAIN, HOOKED] = [900, 901];
+const PLAIN = 900;
+const HOOKED = 901;
 
 interface Declared {
   readonly vmid: number;

@@ -8,7 +8,8 @@ const ADMIN = 'a'.repeat(40);
 const SERVER = 'http://10.1.0.11:8080';
 const IPPOOL = `IPPOOL_TOKEN=${ADMIN} IPPOOL_SERVER=${SERVER} ippool`;
 const API = `curl -sS -H 'Authorization: Bearer ${ADMIN}' ${SERVER}/api/v1`;
-const [FIRST, SECOND] = ['10.1.0.100', '10.1.0.101'];
+const FIRST = '10.1.0.100';
+const SECOND = '10.1.0.101';
 const UUID = 'abcdef00-0000-4000-8000-000000000001';
 const fileOf = (vmid: number) => `/etc/pve/qemu-server/${vmid}.conf`;
 

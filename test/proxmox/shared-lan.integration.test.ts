@@ -25,7 +25,8 @@ class Guest {
   readonly #hasFirewall: boolean;
 
   constructor(node: Hypervisor, vmid: number) {
-    [this.node, this.vmid] = [node, vmid];
+    this.node = node;
+    this.vmid = vmid;
     this.#tool = vmid % 2 === 0 ? 'qm' : 'pct';
     this.#hasFirewall = vmid % 4 < 2;
   }

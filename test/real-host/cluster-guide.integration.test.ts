@@ -65,7 +65,8 @@ describe('three hypervisors as a cluster', { skip: missingRealHost() }, () => {
     const page = unwrappedText('docs/guides/cluster.md');
     const commands = commandsIn(page.slice(page.indexOf(`## ${from}`), page.indexOf(`## ${to}`)), 'shell');
     assert.notEqual(commands.length, 0, from);
-    let [names, secret] = [[] as string[], 'SECRET'];
+    let names = [] as string[];
+    let secret = 'SECRET';
     for (const [command = '', ...expected] of commands) {
       if (command.startsWith('# on')) names = command.match(/hv\d/g)!;
       for (const name of command.startsWith('#') ? [] : names) {
@@ -108,7 +109,9 @@ describe('three hypervisors as a cluster', { skip: missingRealHost() }, () => {
 
   before(async () => {
     lan = await Switch.make();
-    [hv1, hv2, hv3] = [await addHost(1), await addHost(2), await addHost(3)];
+    hv1 = await addHost(1);
+    hv2 = await addHost(2);
+    hv3 = await addHost(3);
     for (const host of [hv1, hv2, hv3]) await host.run('dpkg --no-triggers --install /srv/ippool.deb');
     await hv1.run('ippool setup libvirt --bridge br0 --range 10.1.0.100-10.1.0.199; ippool setup server');
     for (const host of [hv2, hv3]) await host.run(await hv1.run(`ippool host add ${host.name} --network 10.1.0.0/24`));

@@ -72,7 +72,8 @@ describe('a node of a cluster, set up by ippool setup server', { skip }, () => {
   });
 
   it('converting a single server to a cluster node keeps its data, history, and tokens, and allocation works at once', async () => {
-    const [address, history] = [await lease(hv1, 1, 'br0'), await allocations(hv1)];
+    const address = await lease(hv1, 1, 'br0');
+    const history = await allocations(hv1);
     assert.match(history, /meanwhile[^]*gone/);
     // With a stopped agent, a restore would block the network.
     await hv1.run('systemctl stop ippool-agent');

@@ -47,7 +47,8 @@ describe('two hypervisors with the package', { skip: missingRealHost() }, () => 
   after(() => Promise.all([hv1?.stop(), hv2?.stop()]));
 
   it('two hypervisors are set up by following the guide exactly, each command in a new shell', async () => {
-    let [host, secret] = [hv1, 'SECRET'];
+    let host = hv1;
+    let secret = 'SECRET';
     for (const [command = '', ...expected] of commandsIn(unwrappedText('docs/start/second-hypervisor.md'), 'shell')) {
       if (command.startsWith('#')) {
         host = { '# on hv1': hv1, '# on hv2': hv2 }[command] ?? assert.fail(command);

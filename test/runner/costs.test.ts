@@ -16,7 +16,9 @@ describe('the costs of the test files', () => {
   it('saving the durations of a quick test run leaves the recorded durations of other files and of full runs unchanged', (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'ippool-costs-'));
     t.after(() => rmSync(folder, { recursive: true }));
-    const [path, a, b] = [join(folder, 'costs.json'), 'test/base/errors.test.ts', 'test/base/timing/retry.test.ts'];
+    const path = join(folder, 'costs.json');
+    const a = 'test/base/errors.test.ts';
+    const b = 'test/base/timing/retry.test.ts';
     const old = { elapsed: 2 };
     writeFileSync(
       path,

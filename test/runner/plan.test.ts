@@ -119,7 +119,8 @@ describe('the plan of a run', () => {
 describe('the schedule', () => {
   /** On two cores. The files end in the order in which they have started. @returns the files that ran whenever one started */
   async function run(tasks: readonly Task[], { isIdle = false, canceled = '' } = {}): Promise<string[]> {
-    const [running, seen] = [new Set<string>(), [] as string[]];
+    const running = new Set<string>();
+    const seen = [] as string[];
     const start = async ([first]: Batch) => {
       seen.push([...running.add(first!.file)].join(''));
       await turn();

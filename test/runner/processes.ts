@@ -57,7 +57,9 @@ function youngerProcesses(): Process[] {
 function processOf(pid: number): Process | undefined {
   const field = statOf(pid);
   if (field === undefined) return undefined;
-  const [parent, session, started] = [Number(field(4)), Number(field(6)), Number(field(22))];
+  const parent = Number(field(4));
+  const session = Number(field(6));
+  const started = Number(field(22));
   return { pid, parent, session, started, isZombie: field(3) === 'Z' };
 }
 

@@ -77,7 +77,8 @@ function fits(next: Batch, running: readonly Batch[], { cores, minProcesses }: C
 /** This counts busy time rather than idle time, because a container sees all processors of its host, and may use only some. */
 async function staysIdle(cores: number): Promise<boolean> {
   const busyMs = () => cpus().reduce((sum, { times }) => sum + times.user + times.nice + times.sys + times.irq, 0);
-  const [before, started] = [busyMs(), performance.now()];
+  const before = busyMs();
+  const started = performance.now();
   await sleep(WATCH_MS, undefined, { ref: false });
   return cores - (busyMs() - before) / (performance.now() - started) >= MIN_IDLE_CORES;
 }

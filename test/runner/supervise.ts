@@ -48,12 +48,17 @@ export async function supervise(batch: Batch, { shared, signal, onEnd }: Supervi
   const scratch = new Scratch(shared);
   const child = start(await launchOf(batch, scratch.folder, shared), scratch);
   const cgroup = cgroupFor(child.pid!, basename(scratch.folder));
-  const [exited, closed] = [once(child, 'exit'), once(child, 'close')];
+  const exited = once(child, 'exit');
+  const closed = once(child, 'close');
   const { promise: mustStop, resolve: stop } = withResolvers();
   signal.addEventListener('abort', stop);
   if (signal.aborted) stop();
 
-  let [index, started, printed, cpuBefore, isOverdue] = [0, performance.now(), 0, 0, false];
+  let index = 0;
+  let started = performance.now();
+  let printed = 0;
+  let cpuBefore = 0;
+  let isOverdue = false;
   const startTimer = () =>
     setTimeout(
       () => {
@@ -66,12 +71,16 @@ export async function supervise(batch: Batch, { shared, signal, onEnd }: Supervi
     const { passed = 0, failed = [], skipped = [] } = end;
     const cpu = cgroup ? cgroup.cpuSeconds() - cpuBefore : (end.cpu ?? 0);
     const output = readFileSync(scratch.output).subarray(printed, end.printed).toString();
-    const [task, elapsed] = [batch[index]!, (performance.now() - started) / 1000];
+    const task = batch[index]!;
+    const elapsed = (performance.now() - started) / 1000;
     const hasFailed = failed.length > 0 || problem !== undefined;
     const failedAt = notes.find(({ kind }) => kind === 'failure')?.at;
     const logs = hasFailed ? saveEvidence(task, output, scratch.evidence(), failedAt) : '';
     onEnd({ task, passed, failed, skipped, elapsed, cpu, output, problem, notes, logs });
-    [index, started, printed, cpuBefore] = [index + 1, performance.now(), end.printed ?? 0, cpuBefore + cpu];
+    index = index + 1;
+    started = performance.now();
+    printed = end.printed ?? 0;
+    cpuBefore = cpuBefore + cpu;
   };
 
   // The last file ends only with the process, which may still hang or fail.

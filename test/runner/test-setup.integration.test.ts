@@ -142,7 +142,8 @@ describe('the programs that scripts/test-setup.sh chooses', () => {
     assert.deepEqual(programsFor('test', '.ci'), programsFor()));
 
   it('test-setup.sh can install every external program that a test expects to find in the download cache', () => {
-    const [known, reached] = [[...programsFor(), ...Object.keys(COMPUTED)], wordsOf('sources_of test', [])];
+    const known = [...programsFor(), ...Object.keys(COMPUTED)];
+    const reached = wordsOf('sources_of test', []);
     const files = readdirSync('test', { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.ts'));
     for (const file of files.map((name) => join('test', name))) {
       for (const [, name = ''] of readFileSync(file, 'utf8').matchAll(/\bcached\(['`](.+?)['`]\)/g)) {

@@ -18,7 +18,8 @@ const imageOf = (job?: Job) => (typeof job?.container === 'object' ? job.contain
 
 // CI checks their syntax with actionlint.
 describe('the workflows', () => {
-  const [test, release] = [jobsOf('test'), jobsOf('release')];
+  const test = jobsOf('test');
+  const release = jobsOf('release');
 
   it('the CI workflows build no release file before the tests have passed', () => {
     const followsTests = (job?: Job): boolean =>

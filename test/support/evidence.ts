@@ -82,7 +82,10 @@ export function keepEvidenceOf(test: TestContext): void {
   if (tests.running++ === 0) tests.since = now();
   // The signal aborts when the test has ended, after its own hooks.
   test.signal.addEventListener('abort', () => {
-    if (!test.passed) [tests.since, discarded.length] = [now(), 0];
+    if (!test.passed) {
+      tests.since = now();
+      discarded.length = 0;
+    }
     if (--tests.running === 0) dropEvidenceSince(tests.since);
   });
 }

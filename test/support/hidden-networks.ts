@@ -105,9 +105,25 @@ export async function fill(site: Site, hasHidden: boolean): Promise<Targets> {
   assert.ok((await listing.get(SETUP, { network: 'default', owner: { vm_id: 'web', nic: '' } })).allocation);
   return {
     networks: [
-      ...['default', 'net_past', 'net_twin', 'net_hidden', 'net_gone', 'net_none', 'vms', 'secret', 'gone'],
-      ...['net_around', '10.1.0.0/20', 'net_box', '10.1.0.0/16', 'spy-box'],
-      ...['10.1.0.0/24', '10.2.0.0/24', '10.3.0.0/24', '10.4.0.0/24', '10.7.0.0/24'],
+      'default',
+      'net_past',
+      'net_twin',
+      'net_hidden',
+      'net_gone',
+      'net_none',
+      'vms',
+      'secret',
+      'gone',
+      'net_around',
+      '10.1.0.0/20',
+      'net_box',
+      '10.1.0.0/16',
+      'spy-box',
+      '10.1.0.0/24',
+      '10.2.0.0/24',
+      '10.3.0.0/24',
+      '10.4.0.0/24',
+      '10.7.0.0/24',
     ],
     addresses: [
       '10.1.0.2',

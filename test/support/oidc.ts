@@ -35,7 +35,8 @@ export async function startProvider(
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');
   const issuer = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  const [clientId, clientSecret] = ['ippool', 'secret-of-the-client'];
+  const clientId = 'ippool';
+  const clientSecret = 'secret-of-the-client';
   let extra: object = {};
   const { privateKey } = await generateKeyPair('RS256', { extractable: true });
   const provider = new Provider(issuer, {

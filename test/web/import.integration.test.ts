@@ -152,7 +152,10 @@ describe('the import page', () => {
     const { client, problems, choose, press, shows } = await start(t);
     // The library would unpack a sheet above 512 KiB in a worker.
     const hosts = Array.from({ length: 1000 }, (_, n) => [
-      ...[`10.8.${1 + (n >> 8)}.${n & 255}`, `vm-${n}`, 'spare '.repeat(80).trim(), new Date('2099-01-31')],
+      `10.8.${1 + (n >> 8)}.${n & 255}`,
+      `vm-${n}`,
+      'spare '.repeat(80).trim(),
+      new Date('2099-01-31'),
     ]);
     const workbook = workbookOf({
       Subnets: [

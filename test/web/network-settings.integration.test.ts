@@ -117,8 +117,14 @@ describe('the form of a network', () => {
     await form.submit('Add', { 'Maximum addresses': '0', 'Reserved until': '2099-01-31' });
     const { id } = await has({
       expires_at: '2099-01-31T00:00:00.000Z',
-      ...{ gateway: '10.151.0.254', mtu: 9000, routes: [{ to: '10.0.0.0/8', via: '10.151.0.253' }] },
-      ...{ cooldown_seconds: 5400, sticky_seconds: 0, strategy: 'lowest', unique_mac: true, max_addresses: 0 },
+      gateway: '10.151.0.254',
+      mtu: 9000,
+      routes: [{ to: '10.0.0.0/8', via: '10.151.0.253' }],
+      cooldown_seconds: 5400,
+      sticky_seconds: 0,
+      strategy: 'lowest',
+      unique_mac: true,
+      max_addresses: 0,
       excluded: ['10.151.0.1-10.151.0.9'],
     });
 
@@ -131,8 +137,13 @@ describe('the form of a network', () => {
     await form.fill({ 'Reserved until': '' });
     await form.submit('Save', { CIDR: '10.151.0.0/23', 'Cool-down': '', 'Maximum addresses': '', Excluded: '' });
     const changed = await has({
-      ...{ cidr: '10.151.0.0/23', gateway: null, cooldown_seconds: 0, unique_mac: false, max_addresses: null },
-      ...{ excluded: [], mtu: 9000 },
+      cidr: '10.151.0.0/23',
+      gateway: null,
+      cooldown_seconds: 0,
+      unique_mac: false,
+      max_addresses: null,
+      excluded: [],
+      mtu: 9000,
     });
     assert.equal(changed.expires_at, undefined);
   });

@@ -42,7 +42,8 @@ describe('the page of a network', () => {
   it("the console's network page keeps the map in place when the pointer hovers over a long name", async () => {
     const { client, open } = await consoleSite();
     const { id } = await client.networks.add({ cidr: '10.11.1.0/26', name: 'wordy' });
-    const [vm_id, hostname] = ['vm-wordy'.repeat(12), 'host-wordy'.repeat(6)];
+    const vm_id = 'vm-wordy'.repeat(12);
+    const hostname = 'host-wordy'.repeat(6);
     await client.allocations.create({ network: id, vm_id, hostname, ip: '10.11.1.9' });
     const { page } = await open(`#/networks/${id}?tab=map`);
     const { map, point, says } = networkPage(page);

@@ -56,8 +56,13 @@ describe('the page of networks', () => {
     await row('10.0.1.128/25, 10.0.2.0/23').waitFor();
     const nested = ['10.0.4.0/22', '10.0.4.0/24', '10.0.5.0/24, 10.0.6.0/23 free'];
     assert.deepEqual(await outline(), [
-      ...['10.0.0.0/20', '10.0.0.0/25 free', '10.0.0.128/25', '10.0.1.0/25', '10.0.1.128/25, 10.0.2.0/23 free'],
-      ...[...nested, '10.0.8.0/21 free'],
+      '10.0.0.0/20',
+      '10.0.0.0/25 free',
+      '10.0.0.128/25',
+      '10.0.1.0/25',
+      '10.0.1.128/25, 10.0.2.0/23 free',
+      ...nested,
+      '10.0.8.0/21 free',
     ]);
     await assertAccessible(page);
     for (const [gap, cidr] of [

@@ -5,8 +5,15 @@ import { NETWORK_FILTERS, TEXT_FILTER } from '../../src/web/table/filter.ts';
 import { pageOf, type RowsRequest, type Valued } from '../../src/web/table/rows.ts';
 
 const web = {
-  ...{ cidr: '10.1.0.0/24', name: 'web', account: 'aws:1', platform: 'aws', environment: 'production' },
-  ...{ tier: 'prd', region: 'eu-west-1', role: 'vms', labels: { team: 'web' } },
+  cidr: '10.1.0.0/24',
+  name: 'web',
+  account: 'aws:1',
+  platform: 'aws',
+  environment: 'production',
+  tier: 'prd',
+  region: 'eu-west-1',
+  role: 'vms',
+  labels: { team: 'web' },
 };
 const lab = { cidr: '10.20.0.0/16', name: '=lab, "old"', region: 'us-east-1', labels: { team: 'lab' } };
 const plain = { cidr: '10.3.0.0/16', name: 'plain', region: 'ap-south-1' };

@@ -96,7 +96,8 @@ const AddressConflict = Type.Object({
 });
 
 export const Summary = Type.Object({
-  ...{ status: HealthReport.properties.status, reason: HealthReport.properties.reason },
+  status: HealthReport.properties.status,
+  reason: HealthReport.properties.reason,
   lost_quorum: HealthReport.properties.lost_quorum,
   replaced_services: HealthReport.properties.replaced_services,
   cluster_mode: Type.Boolean(),

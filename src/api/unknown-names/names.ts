@@ -67,7 +67,9 @@ const NONE: readonly Ignored[] = [];
 /** Work that its caller can interrupt. Each step yields about how much it has done, in quarters of a microsecond. */
 type Steps<T> = Generator<number, T, void>;
 /** The costs of visiting an entry of a list, of comparing an unknown name with the known ones, and of describing an invalid value. */
-const [VISIT, COMPARISON, DESCRIPTION] = [2, 30, 400] as const;
+const VISIT = 2;
+const COMPARISON = 30;
+const DESCRIPTION = 400;
 
 type StepwiseRule = (value: unknown, handling?: Handling) => Steps<readonly Ignored[]>;
 
@@ -185,7 +187,8 @@ function memberChooser(all: Members, added: readonly AddedMembers[]): (body: obj
   const { names, onlyWith } = first;
   const [name, value] = onlyWith;
   const original = membersFrom([...all.byName].filter(([each]) => !names.includes(each)));
-  const [ifMet, otherwise] = [memberChooser(all, rest), memberChooser(original, rest)];
+  const ifMet = memberChooser(all, rest);
+  const otherwise = memberChooser(original, rest);
   return (body) => (Reflect.get(body, name) === value ? ifMet : otherwise)(body);
 }
 

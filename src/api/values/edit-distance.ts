@@ -13,7 +13,8 @@ export function editDistance(from: string, to: string): number {
       const swapped = isSwap ? (beforeLast[column - 2] ?? 0) + 1 : replaced;
       current.push(Math.min((last[column] ?? 0) + 1, (current[column - 1] ?? 0) + 1, replaced, swapped));
     }
-    [beforeLast, last] = [last, current];
+    beforeLast = last;
+    last = current;
   }
   return last[to.length] ?? 0;
 }

@@ -86,7 +86,8 @@ function dayOf(text: string): number | undefined {
 
 function minutesOf(offset: string): number | undefined {
   if (/^z$/i.test(offset)) return 0;
-  const [hours, minutes] = [Number(offset.slice(1, 3)), Number(offset.slice(4))];
+  const hours = Number(offset.slice(1, 3));
+  const minutes = Number(offset.slice(4));
   if (hours > 23 || minutes > 59) return undefined;
   return (offset.startsWith('-') ? -1 : 1) * (hours * 60 + minutes);
 }

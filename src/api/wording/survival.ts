@@ -24,7 +24,8 @@ export function survivalOf(cluster: ClusterStatus): Survival {
 function withOwnMembers({ members }: ClusterStatus): Survival {
   const voters = members.filter(({ role }) => role !== 'learner');
   const down = voters.filter(({ healthy }) => !healthy).map(({ node_id }) => node_id);
-  const [working, needed] = [voters.length - down.length, Math.floor(voters.length / 2) + 1];
+  const working = voters.length - down.length;
+  const needed = Math.floor(voters.length / 2) + 1;
   // Count from each node's point of view, so that no node promises what another denies.
   const isolated = voters.find(
     ({ cannot_reach = [] }) => voters.length - new Set([...down, ...cannot_reach]).size <= needed,

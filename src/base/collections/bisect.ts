@@ -3,7 +3,8 @@
  * the test must come before those that pass it.
  */
 export function bisect<T>(list: readonly T[], test: (entry: T) => boolean): number {
-  let [low, high] = [0, list.length];
+  let low = 0;
+  let high = list.length;
   while (low < high) {
     const middle = (low + high) >>> 1;
     if (test(list[middle] as T)) high = middle;

@@ -35,7 +35,10 @@ export class GramFilter {
    * modify `bytes`, because the result is cached by the array's identity.
    */
   mayContain(bytes: Uint8Array): boolean {
-    if (bytes !== this.#tested) [this.#tested, this.#mayContain] = [bytes, this.#hasGrams(bytes)];
+    if (bytes !== this.#tested) {
+      this.#tested = bytes;
+      this.#mayContain = this.#hasGrams(bytes);
+    }
     return this.#mayContain;
   }
 

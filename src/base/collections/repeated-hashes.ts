@@ -35,7 +35,8 @@ export class RepeatedHashes {
 
   /** Several searches may be interleaved, and each may be abandoned at any step. @param lists must not contain the same list twice */
   *find(lists: readonly HashList[]): Steps<Repeated> {
-    const [previous, all] = [this.#previous, new Set<HashList>()];
+    const previous = this.#previous;
+    const all = new Set<HashList>();
     const added = yield* select(lists, (list) => {
       all.add(list);
       return !previous?.all.has(list);

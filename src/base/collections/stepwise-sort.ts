@@ -15,8 +15,9 @@ export function* sortStepwise<T extends object>(
   const right = yield* sortStepwise(entries.slice(half), compare);
   if (compare(right[0] as T, left.at(-1) as T) >= 0) return left.concat(right); // many lists are nearly in order
   const merged: T[] = [];
-  for (let [l, r] = [0, 0]; ;) {
-    const [a, b] = [left[l], right[r]];
+  for (let l = 0, r = 0; ;) {
+    const a = left[l];
+    const b = right[r];
     if (!a || !b) return merged.concat(left.slice(l), right.slice(r));
     const isRight = compare(b, a) < 0;
     if (isRight) r++;

@@ -81,7 +81,8 @@ function activeIpv4Addresses(): OwnAddress[] {
 }
 
 function ipv6Addresses(table = ''): OwnAddress[] {
-  const [HOST, LINK] = ['10', '20'];
+  const HOST = '10';
+  const LINK = '20';
   // ADDRESS INDEX PREFIX-LENGTH SCOPE FLAGS INTERFACE, with hexadecimal numbers.
   return [...table.matchAll(/^(\w{32}) \w+ (\w+) (\w+) \w+ +(\S+)/gm)].flatMap(
     ([, hex = '', length = '', scope, device = '']) => {

@@ -34,10 +34,14 @@ export function startsIn(
 ): Pick<Range, 'first' | 'last'> | undefined {
   let { first, last } = cidrRangeOf(whole);
   if ([within, containing].some((range) => range && range.family !== whole.family)) return undefined;
-  if (within) [first, last] = [greater(first, within.first), less(last, within.last)];
+  if (within) {
+    first = greater(first, within.first);
+    last = less(last, within.last);
+  }
   if (containing) {
     const around = containing.first - (containing.first % sizeOf({ ...whole, prefixLength }));
-    [first, last] = [greater(first, around), less(last, containing.first)];
+    first = greater(first, around);
+    last = less(last, containing.first);
   }
   return first <= last ? { first, last } : undefined;
 }

@@ -54,7 +54,8 @@ export function foreignFileAdvice(cause: unknown): string | undefined {
   if (path === undefined || (code !== 'EACCES' && code !== 'EPERM')) return undefined;
   const dir = dirname(resolve(path));
   try {
-    const [file, { uid, gid }] = [lstatSync(path), statSync(dir)];
+    const file = lstatSync(path);
+    const { uid, gid } = statSync(dir);
     if (!file.isFile() || file.uid === uid || uid !== process.geteuid?.()) return undefined;
     const owner = file.uid === 0 ? 'root' : `user ${file.uid}`;
     // Without the slash, chown would change only the link that systemd puts in the folder's place.

@@ -14,7 +14,9 @@ import {
 } from 'node:crypto';
 
 const CIPHER = 'aes-256-gcm';
-const [PASSWORD_BYTES, NONCE_BYTES, TAG_BYTES] = [32, 12, 16] as const;
+const PASSWORD_BYTES = 32;
+const NONCE_BYTES = 12;
+const TAG_BYTES = 16;
 
 /** Both values are in base64url. */
 export interface SealedKey {
@@ -24,7 +26,8 @@ export interface SealedKey {
 
 /** @param key the CA's key in PEM format @param node the name of the invited node */
 export function sealKey(key: string, node: string): SealedKey & { readonly password: string } {
-  const [password, nonce] = [randomBytes(PASSWORD_BYTES), randomBytes(NONCE_BYTES)];
+  const password = randomBytes(PASSWORD_BYTES);
+  const nonce = randomBytes(NONCE_BYTES);
   const cipher = createCipheriv(CIPHER, password, nonce);
   const sealed_key = Buffer.concat([nonce, cipher.update(key), cipher.final(), cipher.getAuthTag()]).toString(
     'base64url',

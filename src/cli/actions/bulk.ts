@@ -47,7 +47,8 @@ export async function allocateRows(context: Context, file: string): Promise<numb
   const invalid: Outcome[] = source.invalid.map(({ line, reason, code }) => ({ line, refusal: `${reason} (${code})` }));
   const vms = new Map<number, string>();
   for (const index of allocations) {
-    const [line, row] = [source.allocations.lineOf(index), source.allocations.at(index)];
+    const line = source.allocations.lineOf(index);
+    const row = source.allocations.at(index);
     if (isObject(row) && typeof row.vm_id === 'string') vms.set(line, row.vm_id);
     // The service refuses a whole list if one of its requests breaks the schema.
     const checked = checkRow(row);

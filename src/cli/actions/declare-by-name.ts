@@ -29,7 +29,8 @@ export async function confirmOmittedNics({ input, out }: Context, { vm_id, relea
 
 /** Refuses to declare a new VM whose ID is the host name of another, which the user has probably meant. */
 export async function refuseNameOfVm({ input, client }: Context, text: string): Promise<void> {
-  const [service, vrf] = [await client(), input.text('vrf')];
+  const service = await client();
+  const vrf = input.text('vrf');
   const ids = await idsNamed(service, text, vrf);
   if (ids.length === 0 || (await exists(service, text, vrf))) return;
   const [id = 'ID'] = ids.length === 1 ? ids : [];

@@ -35,7 +35,8 @@ export async function confirmByName(
 ): Promise<[NetworkAllocation, ...NetworkAllocation[]]> {
   const { input, out, client } = context;
   if (!isUnknownName(error) || input.on('ignore-not-found')) throw error;
-  const [service, nic] = [await client(), input.text('nic')];
+  const service = await client();
+  const nic = input.text('nic');
   const place = searchAreaOf(input);
   const { vm_id, allocations } = await allocationsNamed(service, name, place).catch((refusal: unknown) => {
     if (!(refusal instanceof PoolError)) throw refusal;

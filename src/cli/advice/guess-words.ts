@@ -66,7 +66,8 @@ export function readWords(typed: readonly string[], names: readonly string[]): R
   /** Returns undefined for an unknown word, and for one that must not be overlooked, as in `remove label` or `remove vm from network`. */
   const withWord = (phrase: Phrase | undefined, word: string): Phrase | undefined => {
     if (!phrase || FILLERS.includes(word)) return phrase;
-    const [singular, verb] = [VERBS.has(word) ? undefined : singularOf(word), verbOf(word)];
+    const singular = VERBS.has(word) ? undefined : singularOf(word);
+    const verb = verbOf(word);
     if (singular !== undefined) {
       const noun = nounOf(singular);
       const isLate = phrase.noun !== '' && phrase.verb !== '' && noun !== 'ip' && noun !== 'nic';

@@ -126,7 +126,8 @@ function readingsOf(argv: readonly string[], commands: readonly Command[]) {
     ...commands.flatMap(({ words, aliases = [] }) => [words, ...aliases]),
     ...GUESSES.flatMap(([meanings]) => meanings.split(', ')),
   ];
-  const [own, longest] = [readWords(name, names), readWords([...name, ...operands], names)];
+  const own = readWords(name, names);
+  const longest = readWords([...name, ...operands], names);
   // One of our nouns without a known verb has a better error, which lists the verbs.
   if (command ? !offered.includes(command) : longest.words.length < 2 && isNoun(operands[0], commands)) return [];
   return (name.length > 1 ? [own, longest] : [longest, own]).map(({ words, meanings }) => {

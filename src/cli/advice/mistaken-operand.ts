@@ -108,7 +108,9 @@ export async function refuseMistakenVm({ input, client }: Context, text: string)
   };
   if (text.includes('/')) throw refusal('a network, not a VM', { network: text });
   if (/[:-]/.test(text) && parseMac(text) !== undefined) throw refusal('a MAC address, not a VM', { mac: text });
-  const [service, vrf, range] = [await client(), input.text('vrf'), parseRange(text)];
+  const service = await client();
+  const vrf = input.text('vrf');
+  const range = parseRange(text);
   if (range) {
     const ip = formatAddress(range.family, range.first);
     const count = range.last > range.first && { count: String(range.last - range.first + 1n) };
@@ -153,7 +155,8 @@ export async function networkInsteadOfDefault({ input, out, client }: Context, e
   const { operands, flags } = input;
   const misplaced = ['ip', 'pool'].find((name) => name === error.details.field && name in flags);
   if (error.code !== 'network_not_found' && !misplaced) throw error;
-  const [service, ip] = [await client(), input.text('ip')];
+  const service = await client();
+  const ip = input.text('ip');
   const [only, second] = ip === undefined ? [] : await networksAround(service, ip, input.text('vrf'));
   // A mistyped address must not end up in another VRF.
   if (only?.vrf === (input.text('vrf') ?? DEFAULT_VRF) && !second) return only.id;

@@ -31,7 +31,9 @@ export const allocationShow: Command = {
   missingFolder: 'empty',
   run: async (context) => {
     const { input, out, client } = context;
-    const [service, place, { operand: text = '' }] = [await client(), searchAreaOf(input), input];
+    const service = await client();
+    const place = searchAreaOf(input);
+    const { operand: text = '' } = input;
     const found = await findAllocation(service, text, place).catch((error: unknown) => shownByName(context, error));
     if ('nics' in found) await out.value(found, `VM ${found.vm_id}`, vmFactsOf(found));
     else await printAllocation(context, found, formatSpan(found));
@@ -181,7 +183,9 @@ export const allocationClaim: Command = {
 /** Finds a VM by any of its names, or with --network its allocation there. @param error why the operand is not an allocation */
 async function shownByName(context: Context, error: unknown): Promise<Vm | NetworkAllocation> {
   const { input, client } = context;
-  const [service, place, { operand: text = '' }] = [await client(), searchAreaOf(input), input];
+  const service = await client();
+  const place = searchAreaOf(input);
+  const { operand: text = '' } = input;
   if (!isUnknownName(error) || parseAddress(text)) throw error;
   const id = await vmIdToShow(context, text);
   if (await exists(service, id, place.vrf)) {

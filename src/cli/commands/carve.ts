@@ -155,7 +155,8 @@ export const networkBlocks: Command = {
       status: input.oneOf('status', STATUSES),
       vrf: input.text('vrf'),
     };
-    const [{ networks }, container] = [await client(), input.operand ?? ''];
+    const { networks } = await client();
+    const container = input.operand ?? '';
     const asked = { length: filter.prefix_length, limit: input.whole('limit', 1, Number.MAX_SAFE_INTEGER) };
     const regions = () => networks.blocks(container, { ...filter, prefix_length: undefined });
     await out.list(refuseEndless(networks.blocks(container, filter), asked, regions), BLOCKS);

@@ -26,7 +26,9 @@ export const exporting: Command = {
   ],
   examples: ['export --out ippool.json', 'export --format csv -n default', 'export --networks -o networks.csv'],
   run: async ({ input, out, client }) => {
-    const [file, network, isOfNetworks] = [input.text('out'), input.text('network'), input.on('networks')];
+    const file = input.text('out');
+    const network = input.text('network');
+    const isOfNetworks = input.on('networks');
     // In other commands, -o chooses the format.
     if (out.stdout.isTTY && input.text('format') === undefined && FORMATS.some((each) => each === file)) {
       const line = commandLine('export', { operands: [], flags: { ...input.flags, out: undefined, format: file } });

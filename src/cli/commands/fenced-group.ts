@@ -59,7 +59,8 @@ const set: Command = {
   examples: ['fenced-group set ha --hosts hv1,hv2 --vms web1,db1'],
   run: async (context) => {
     const { input } = context;
-    const [hosts, names] = [input.list('hosts'), input.list('vms')];
+    const hosts = input.list('hosts');
+    const names = input.list('vms');
     if (!hosts) throw flagError('hosts', 'is missing: pass all hosts of the group, such as hv1,hv2');
     if (!names) throw flagError('vms', 'is missing: pass all VMs that the cluster manager runs, such as web1,db1');
     const client = await context.client();

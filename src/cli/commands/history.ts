@@ -68,7 +68,9 @@ export const history: Command = {
   missingFolder: 'empty',
   run: async (context) => {
     const { input, out, client } = context;
-    const [{ operand }, at, vrf] = [input, atOf(input), input.text('vrf')];
+    const { operand } = input;
+    const at = atOf(input);
+    const vrf = input.text('vrf');
     const limit = input.whole('limit', 1, MAX_ENTRIES);
     const hasVm = input.text('vm') !== undefined;
     if (operand === undefined && !hasVm) throw missingInputError('an address or a VM', 'history 192.168.1.7');

@@ -96,7 +96,8 @@ async function listFree(context: Context): Promise<number> {
   );
   const other = list.flags.find(({ name }) => !allowed.includes(name) && input.flags[name] !== undefined);
   if (other) throw flagError(other.name, 'cannot be combined with --free');
-  const [service, name] = [await client(), input.operand ?? input.text('network')];
+  const service = await client();
+  const name = input.operand ?? input.text('network');
   const networks =
     name === undefined ? await service.networks.list({ vrf: input.text('vrf') }) : [await networkNamed(context, name)];
   const found: FreeFindings = { ranges: 0, withheld: new Set() };

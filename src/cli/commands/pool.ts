@@ -150,7 +150,8 @@ export const poolList: Command = {
   missingFolder: 'empty',
   run: async ({ input, out, client }) => {
     const { networks } = await client();
-    const [network, where] = [input.text('network'), { vrf: input.text('vrf') }];
+    const network = input.text('network');
+    const where = { vrf: input.text('vrf') };
     const rows: Row[] = [];
     for (const each of network === undefined ? await networks.list(where) : [await networks.get(network, where)]) {
       if (each.pools) rows.push(...(await rowsOf(networks, each)));
@@ -177,7 +178,8 @@ async function change(
   { input, client }: Context,
   decide: (pools: readonly PoolRequest[]) => readonly PoolRequest[],
 ): Promise<Network> {
-  const [name, vrf] = [input.text('network') ?? 'default', input.text('vrf')];
+  const name = input.text('network') ?? 'default';
+  const vrf = input.text('vrf');
   return changeNetwork(await client(), name, { vrf }, ({ pools = [] }) => ({ pools: [...decide(pools)] }));
 }
 

@@ -31,7 +31,9 @@ export const release: Command = {
   run: async (context) => {
     const { input, client } = context;
     const { operands } = input;
-    const [vm_id, nic, place] = [input.text('vm'), input.text('nic'), searchAreaOf(input)];
+    const vm_id = input.text('vm');
+    const nic = input.text('nic');
+    const place = searchAreaOf(input);
     if (operands.length > 0 && vm_id !== undefined) throw flagError('vm', 'cannot be combined with an address');
     if (nic !== undefined && vm_id === undefined) throw flagError('nic', 'needs --vm');
     if (operands.length === 0 && vm_id === undefined) throw missingInputError('the address', 'release 192.168.1.1');

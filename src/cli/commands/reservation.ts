@@ -134,7 +134,8 @@ function withName(name: string, known: readonly Row[]): Row {
 }
 
 function endOf(input: Input): string | undefined {
-  const [ttl, until] = [input.seconds('ttl'), input.time('until', 'future')];
+  const ttl = input.seconds('ttl');
+  const until = input.time('until', 'future');
   if (ttl !== undefined && until !== undefined) throw flagError('until', 'cannot be combined with --ttl');
   return ttl === undefined ? until : new Date(Date.now() + ttl * 1000).toISOString();
 }

@@ -21,7 +21,8 @@ export const search: Command = {
   missingFolder: 'empty',
   run: async ({ input, out, client }) => {
     const { operand: text = '' } = input;
-    const [service, limit] = [await client(), input.whole('limit', 1, 100)];
+    const service = await client();
+    const limit = input.whole('limit', 1, 100);
     // An older service may refuse `devices`.
     const withDevices = out.isForPeople
       ? await service.search(text, { limit, devices: true }).catch(() => undefined)

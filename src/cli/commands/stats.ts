@@ -112,7 +112,8 @@ export const stats: Command = {
   missingFolder: 'empty',
   run: async ({ input, out, client }) => {
     const name = input.operand ?? input.text('network');
-    const [freeRanges, vrf] = [input.on('free'), input.text('vrf')];
+    const freeRanges = input.on('free');
+    const vrf = input.text('vrf');
     const { networks } = await client();
     const found = name === undefined ? await networks.list({ vrf }) : [await networks.get(name, { vrf })];
     const rows: NetworkStats[] = [];

@@ -94,7 +94,9 @@ async function declare(context: Context): Promise<DeclaredVm> {
     ttl: input.seconds('ttl'),
   });
   const nics = nicsOf(input);
-  const [service, options, { operand = '' }] = [await client(), optionsOf(input), input];
+  const service = await client();
+  const options = optionsOf(input);
+  const { operand = '' } = input;
   if (!request.replace && isOnTerminal(context)) await refuseNameOfVm(context, operand);
   const id = request.replace ? await ownVmIdOf(service, operand, options.vrf) : operand;
   // Check that the VM exists. Otherwise, a misspelled name would create a second VM.
@@ -127,14 +129,17 @@ async function replaceAddresses({ input, client }: Context): Promise<DeclaredVm>
   if (!ips) throw missingInputError('the new address', 'vm set web1 --ip 10.1.0.50 --replace');
   if (second !== undefined) throw flagError('nic', 'can choose only one NIC for --ip');
   allowWithoutNics(input, ['ip', 'replace', 'nic']);
-  const [service, options] = [await client(), optionsOf(input)];
+  const service = await client();
+  const options = optionsOf(input);
   const id = await ownVmIdOf(service, input.operand ?? '', options.vrf);
   return service.vms.replaceAddresses(id, { ips, ...defined({ nic }) }, options);
 }
 
 async function updateNames({ input, client }: Context): Promise<DeclaredVm> {
   allowWithoutNics(input, NAMING_FLAGS);
-  const [hostname, names, options] = [input.text('hostname'), readNameFlags(input), optionsOf(input)];
+  const hostname = input.text('hostname');
+  const names = readNameFlags(input);
+  const options = optionsOf(input);
   const service = await client();
   const id = await ownVmIdOf(service, input.operand ?? '', options.vrf);
   const vm = await service.vms.update(id, { ...defined({ hostname }), ...names }, options).catch((error: unknown) => {
@@ -181,7 +186,9 @@ const vmMove: Command = {
   ],
   examples: ['vm move web1 --to hv2', 'vm move --from hv1 --to hv2'],
   run: async ({ input, out, client, printError }) => {
-    const [host, from, options] = [input.text('to'), input.text('from'), optionsOf(input)];
+    const host = input.text('to');
+    const from = input.text('from');
+    const options = optionsOf(input);
     if (host === undefined) throw missingInputError('the new hypervisor', 'vm move web1 --to hv2');
     const request = { host, force: input.on('force') };
     if (input.operand !== undefined) {
@@ -208,7 +215,8 @@ const vmRestore: Command = {
   flags: [VRF_FLAG, DRY_RUN_FLAG],
   examples: ['vm restore web1'],
   run: async ({ input, out, client }) => {
-    const [service, options] = [await client(), optionsOf(input)];
+    const service = await client();
+    const options = optionsOf(input);
     const vm = await service.vms.restore(await formerVmIdOf(service, input.operand ?? '', options.vrf), options);
     await out.value(vm, vmTitleOf(`VM ${vm.vm_id} ${vm.restored ? 'restored' : 'was already restored'}`, vm), [
       ...vmFactsOf(vm),
@@ -235,7 +243,9 @@ const vmShow: Command = {
   usesAgentSettings: 'unless-local',
   run: async (context) => {
     const { input, out, client } = context;
-    const [service, vrf, { operand: text = '' }] = [await client(), input.text('vrf'), input];
+    const service = await client();
+    const vrf = input.text('vrf');
+    const { operand: text = '' } = input;
     const vm = await service.vms.get(await vmIdToShow(context, text), { vrf }).catch(async (error: unknown) => {
       const { withLineFor } = await import('../advice/mistaken-operand.ts');
       throw await withLineFor(context, error, { address: lineInVrf(input, 'address', text) });

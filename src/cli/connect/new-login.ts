@@ -64,7 +64,8 @@ async function tlsFor(server: string, { input, env }: Context): Promise<ClientTl
 
 /** Returns the CAs to try: the CA of an earlier login to this server, and the CA that this host's agent trusts. */
 function knownAuthorities(server: string, env: NodeJS.ProcessEnv): string[] {
-  const [former, file] = [usableLogin(env), localAgent()?.ca_file];
+  const former = usableLogin(env);
+  const file = localAgent()?.ca_file;
   const saved = former?.ca !== undefined && isSameServer(former.server, server) ? [former.ca] : [];
   try {
     return file === undefined ? saved : [...saved, readFileSync(file, 'utf8')];

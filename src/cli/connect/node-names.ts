@@ -9,7 +9,8 @@ import { loginNodes, usableLogin } from './login.ts';
 
 /** Prefers the agent's list of nodes, because the login's list is only as new as its last command. */
 export function withLocalNames(lost: LostQuorum, server: string, env: NodeJS.ProcessEnv): LostQuorum {
-  const [agent, login] = [localAgent(), usableLogin(env)];
+  const agent = localAgent();
+  const login = usableLogin(env);
   const named = agent ? withKnownNames(lost, readNodes(nodesPath(agent), serversOf(agent)), server) : lost;
   return login ? withKnownNames(named, loginNodes(login), server) : named;
 }

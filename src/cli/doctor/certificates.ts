@@ -51,7 +51,8 @@ export function checkServed(served: X509Certificate | undefined, { tls }: Config
 
 function checkExpiry(about: string, pem: Buffer, now: number): Diagnosis {
   const { validFrom, validTo } = new X509Certificate(pem);
-  const [from, to] = [Date.parse(validFrom), Date.parse(validTo)];
+  const from = Date.parse(validFrom);
+  const to = Date.parse(validTo);
   const day = new Date(to).toISOString().slice(0, 10);
   const remedy = 'replace the file with a new certificate; ippool reloads --tls-cert without a restart';
   if (from > now) return problem(about, `valid only from ${validFrom}`, 'wait, or correct the clock');

@@ -32,7 +32,8 @@ export function checkBridge(
   isSetUp: boolean,
 ): Diagnosis {
   const { bridge = '', networks = [] } = binding;
-  const [about, label] = [settings.hypervisor === 'proxmox' ? 'Proxmox' : 'libvirt', bindingLabelOf(binding)];
+  const about = settings.hypervisor === 'proxmox' ? 'Proxmox' : 'libvirt';
+  const label = bindingLabelOf(binding);
   const link = links.find(({ name }) => name === bridge);
   if (!link) {
     const successor = isSetUp ? successorOf(binding, links) : undefined;
@@ -51,7 +52,8 @@ export function checkBridge(
 
 /** Checks the bridge of a libvirt network, which libvirt still calls active after another program has reset that bridge. */
 export function checkNetworkBridge(binding: Binding, links: readonly HostInterface[]): Diagnosis[] {
-  const [link, restart] = [links.find(({ name }) => name === binding.bridge), restartDnsmasqCommand(binding)];
+  const link = links.find(({ name }) => name === binding.bridge);
+  const restart = restartDnsmasqCommand(binding);
   if (!link || restart === undefined || (link.isUp && link.addresses.length > 0)) return [];
   const what = `the bridge ${link.name} of ${bindingLabelOf(binding)} ${link.isUp ? 'has lost its address' : 'is down'}`;
   return [problem('libvirt', what, restart)];

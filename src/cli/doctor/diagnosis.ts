@@ -20,7 +20,9 @@ export const ok = (about: string, what: string): Diagnosis => ({ about, level: '
 /** Suggests an improvement that an operator may decline. It does not affect the exit code. */
 export const offer = (about: string, what: string, remedy: string): Diagnosis => ({ ...ok(about, what), remedy });
 export const unknown = (about: string, what: string, remedy?: string): Diagnosis => ({
-  ...{ about, level: 'unknown', what },
+  about,
+  level: 'unknown',
+  what,
   ...(remedy !== undefined && { remedy }),
 });
 export const warning = (about: string, what: string, remedy: string): Diagnosis => {

@@ -35,7 +35,8 @@ export async function checkDisks(config: Config, agent: AgentSettings | undefine
 /** An agent's files are small, so a small file system is in order until it is nearly full. */
 async function checkAgentSpace(dir: string): Promise<Diagnosis[]> {
   const stats = await statfs(dir);
-  const [free, total] = [stats.bavail * stats.bsize, stats.blocks * stats.bsize];
+  const free = stats.bavail * stats.bsize;
+  const total = stats.blocks * stats.bsize;
   if (total === 0) return [];
   const text = `${sizeText(free)} free (${Math.floor((100 * free) / total)} %) for ${dir}`;
   const remedy = 'free space, or enlarge the volume: without space, no new VM can start on this host';
@@ -52,7 +53,8 @@ async function checkAgentSpace(dir: string): Promise<Diagnosis[]> {
 /** Checks that there is enough free space for the next compaction, and enough free inodes. */
 export async function checkSpace(dir: string, hasSubfolders = false): Promise<Diagnosis[]> {
   const stats = await statfs(dir);
-  const [free, total] = [stats.bavail * stats.bsize, stats.blocks * stats.bsize];
+  const free = stats.bavail * stats.bsize;
+  const total = stats.blocks * stats.bsize;
   const used = await sizeOf(dir, hasSubfolders);
   const text = `${sizeText(free)} free (${Math.floor((100 * free) / total)} %), ${sizeText(used)} used by ippool`;
   const remedy = 'free space, or enlarge the volume: without space, ippool refuses all changes';

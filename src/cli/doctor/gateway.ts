@@ -14,13 +14,16 @@ const ABOUT = 'Gateway';
 
 /** Guests may use another router than their host on purpose, so a gateway that answers is accepted. */
 export async function checkGateway({ bridge }: Binding, network: Network, programs: Programs): Promise<Diagnosis[]> {
-  const [{ id, gateway }, cidr, own] = [network, parseCidr(network.cidr), readOwnAddresses()];
+  const { id, gateway } = network;
+  const cidr = parseCidr(network.cidr);
+  const own = readOwnAddresses();
   if (bridge === undefined || !cidr || !gateway || own.some(({ ip }) => ip === gateway)) return [];
   try {
     const routers = (await readRoutes(programs)).flatMap(({ to, via, link }) =>
       !to && link === bridge && via !== undefined && isIn(cidr, via) ? via : [],
     );
-    const [[router], from] = [routers, attachmentTo(cidr, own, bridge)];
+    const [router] = routers;
+    const from = attachmentTo(cidr, own, bridge);
     if (router === undefined || routers.includes(gateway) || !from || !isIn(cidr, gateway)) return [];
     if ((await ask(from, [gateway])).get(gateway) !== null) return [];
     const what = `${bridge}: guests get the gateway ${gateway}, which does not answer, while this host uses ${router}`;

@@ -71,7 +71,8 @@ function checkLibvirtNetwork(
   network: LibvirtNetwork | undefined,
   { dnsmasq: folder, networks = [] }: Binding,
 ): Diagnosis {
-  const [about, label] = ['libvirt', `the network ${name}`];
+  const about = 'libvirt';
+  const label = `the network ${name}`;
   if (!network) return problem(about, `${label} does not exist`, REPAIR);
   if (network.live === undefined) return problem(about, `${label} is not active`, REPAIR);
   for (const [xml, when] of [

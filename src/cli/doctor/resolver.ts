@@ -104,7 +104,8 @@ async function remedyFor(segment: SetupSegment, vm: NamedVm, programs: Programs,
   const { libvirt_network, bridge, dedicated_domain } = segment;
   if (libvirt_network !== undefined && !(await hasResolved(programs))) return NSS_ADVICE;
   if (dedicated_domain === undefined || !vm.name.endsWith(`.${dedicated_domain}`)) {
-    const [domain, command] = [domainToAdvise(segment, vm), `${repair} ${selectorOf(segment)}`];
+    const domain = domainToAdvise(segment, vm);
+    const command = `${repair} ${selectorOf(segment)}`;
     return domain === undefined
       ? `if its domain contains only VMs, ${command} --dedicated-domain`
       : `if ${domain} contains only VMs, ${command} --domain ${domain} --dedicated-domain`;

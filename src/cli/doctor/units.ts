@@ -79,7 +79,8 @@ function canAskSystemd(): boolean {
 /** @returns undefined for a unit that is not in use, and if systemd does not answer */
 async function checkUnit(unit: SystemdUnit, findFault?: FindFault): Promise<Diagnosis | undefined> {
   const { name } = unit;
-  const [state, isEnabled] = [await unit.state(), await unit.isEnabled()];
+  const state = await unit.state();
+  const isEnabled = await unit.isEnabled();
   if (state === '' || (!isEnabled && state !== 'active' && state !== 'activating')) return undefined;
   const fault = await findFault?.(unit);
   if (fault)

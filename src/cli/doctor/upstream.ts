@@ -13,7 +13,9 @@ import { type Diagnosis, warning } from './diagnosis.ts';
 import { servedLines } from './served-lines.ts';
 
 const ABOUT = 'Resolver';
-const [TRIES, ANSWER_MS, POLL_MS] = [3, 1500, 10] as const;
+const TRIES = 3;
+const ANSWER_MS = 1500;
+const POLL_MS = 10;
 /**
  * `version.bind CH TXT`, `localhost A`, and `. NS`; RFC 1035, section 4.1. Some servers drop the first, and a forwarder without the
  * internet never answers the last.
@@ -29,7 +31,8 @@ export async function checkUpstreams(binding: Binding): Promise<Diagnosis[]> {
   const { dnsmasq, pid_file = defaultPidFile(dnsmasq), libvirt_network, bridge, networks = [], vrf } = binding;
   const pid = findDnsmasq(pid_file);
   if (pid === undefined) return [];
-  const [name, own] = [libvirt_network ?? bridge ?? dnsmasq, readOwnAddresses()];
+  const name = libvirt_network ?? bridge ?? dnsmasq;
+  const own = readOwnAddresses();
   const isOwn = (ip: string) => own.some((each) => each.ip === ip);
   // A more distant server is also silent at a site without the internet.
   const isNear = (ip: string) => {

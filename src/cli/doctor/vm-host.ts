@@ -33,7 +33,8 @@ export async function checkHostOfVm(chain: Chain, vm: Vm | undefined, env: NodeJ
   if (host !== (status?.agent ?? settings).host) return { firewall };
   if (!status) return { silentHost: host, firewall };
   if (!isGuestRunning(chain)) return { firewall };
-  const [{ bindings }, programs] = [status.agent, new Programs(env)];
+  const { bindings } = status.agent;
+  const programs = new Programs(env);
   const served = bindings.flatMap(({ dnsmasq, bridge, networks }) => {
     const vrf = settings.bindings.find((each) => each.dnsmasq === dnsmasq)?.vrf ?? DEFAULT_VRF;
     return networks.map((cidr) => ({ cidr, vrf, bridge }));

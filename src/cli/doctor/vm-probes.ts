@@ -52,7 +52,8 @@ export async function probeVm(
 }
 
 async function probeNetwork(vm: Vm, { cidr: network, vrf, bridge }: ServedNetwork): Promise<VmProbe[]> {
-  const [cidr, own] = [parseCidr(network), readOwnAddresses()];
+  const cidr = parseCidr(network);
+  const own = readOwnAddresses();
   // Skip floating addresses, which may have moved to another VM, and ranges, which need not be in use.
   const addresses = vm.nics
     .flatMap(({ mac, addresses }) => addresses.map((address) => ({ ...address, hasMac: mac !== null })))

@@ -102,7 +102,8 @@ export function isOnTerminal({ out }: Pick<Context, 'out'>): boolean {
 
 /** Like {@link shownVmIdOf}, but on a terminal, the host name of a living VM takes precedence over the ID of a deleted one. */
 export async function vmIdToShow(context: Context, text: string): Promise<string> {
-  const [client, vrf] = [await context.client(), context.input.text('vrf')];
+  const client = await context.client();
+  const vrf = context.input.text('vrf');
   const id = await shownVmIdOf(client, text, vrf);
   return id === text && isOnTerminal(context) ? ((await livingNamesakeOf(client, text, vrf)) ?? text) : id;
 }
@@ -157,7 +158,8 @@ export async function withIdHint({ input, client }: Context, error: unknown, wor
   const { code, details } = error.code === 'usage' && error.cause instanceof ApiError ? error.cause : error;
   const { vm_id } = details;
   if (code !== 'allocation_not_found' || typeof vm_id !== 'string') return error;
-  const [service, vrf] = [await client(), input.text('vrf')];
+  const service = await client();
+  const vrf = input.text('vrf');
   const guest = /^\d+$/.test(vm_id) ? await service.vms.getByVmid(vm_id, { vrf }).catch(() => undefined) : undefined;
   if (guest && guest.vm_id !== vm_id) {
     error.message = `${vm_id} is the VMID of ${guest.hostname ?? guest.vm_id}. ${vmidRemedy(input, vm_id, guest, words)}`;

@@ -7,7 +7,8 @@ type NicRequest = VmRequest['nics'][number];
 const NIC_KEYS = ['network', 'mac', 'ip', 'pool', 'vrf', 'primary'] as const;
 
 export function nicsOf(input: Input): NicRequest[] {
-  const [networks, parts] = [input.list('network'), input.list('nic')];
+  const networks = input.list('network');
+  const parts = input.list('nic');
   const details = defined({ mac: input.text('mac'), ips: input.list('ip'), pool: input.text('pool') });
   if (networks && parts) throw flagError('nic', 'cannot be combined with --network');
   if (networks) return [{ name: 'eth0', networks, ...details }];

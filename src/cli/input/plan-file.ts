@@ -61,7 +61,8 @@ function yamlOf(text: string, file: string): unknown {
 
 function checkSize(text: string, file: string): void {
   const maxItems = Math.floor(getHeapStatistics().heap_size_limit / HEAP_PER_ITEM);
-  let [items, depth] = [0, 0];
+  let items = 0;
+  let depth = 0;
   for (const [mark] of text.matchAll(/[\n,[\]{}]|(?:[-?] +){256}/g)) {
     if (mark === ']' || mark === '}') depth = Math.max(depth - 1, 0);
     else if (mark === '[' || mark === '{') depth++;

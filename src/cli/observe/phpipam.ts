@@ -153,7 +153,8 @@ function splitNested(cidrs: readonly Cidr[]): { outermost: string[]; innermost: 
   const outermost: Cidr[] = [];
   const innermost = new Set<string>();
   for (const [at, cidr] of sorted.entries()) {
-    const [next, outer] = [sorted[at + 1], outermost.at(-1)];
+    const next = sorted[at + 1];
+    const outer = outermost.at(-1);
     if (!next || !contains(cidr, next)) innermost.add(formatCidr(cidr));
     else if (!outer || !contains(outer, cidr)) outermost.push(cidr);
   }

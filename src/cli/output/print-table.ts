@@ -132,7 +132,8 @@ function forTerminal<T>(columns: readonly OutputColumn<T>[], first: readonly T[]
     const before = fitted;
     if (rows.some(needsRoom)) {
       measured.push(...rows);
-      [fitted, blank] = [fit(columns, measured, available), blankColumnsIn(measured)];
+      fitted = fit(columns, measured, available);
+      blank = blankColumnsIn(measured);
     }
     const hasSameColumns = fitted.length === before.length && fitted.every(({ at }, place) => at === before[place]?.at);
     const paint = (text: string, at: number) => {

@@ -192,7 +192,8 @@ function helpFor({ words, examples: [example] = [] }: Command): string {
 }
 
 function unknownFlagError(name: string, command: Command): PoolError {
-  const [own, meant] = [command.unknownFlagHints?.[name], flagMeantBy(name, command)];
+  const own = command.unknownFlagHints?.[name];
+  const meant = flagMeantBy(name, command);
   const hint = own === undefined && meant !== undefined ? `. Did you mean ${meant}?` : `: ${own ?? helpFor(command)}`;
   return new PoolError('usage', `Unknown flag ${name}${hint}`, { field: name });
 }

@@ -16,7 +16,8 @@ const NAME_OPTION = /,(?:option:domain-name|12)(?:,|$)/m;
 
 /** Whether guests do not get their host names, because ippool.conf does not include tags.conf. */
 export function withholdsHostNames({ dnsmasq: folder }: Binding): boolean {
-  const [config, options] = [readTextIfExists(join(folder, 'ippool.conf')), join(folder, 'options')];
+  const config = readTextIfExists(join(folder, 'ippool.conf'));
+  const options = join(folder, 'options');
   if (config === undefined || /^conf-file=/m.test(config) || !existsSync(options)) return false;
   return readdirSync(options).some(
     (name) => name.startsWith('ippool-') && NAME_OPTION.test(readTextIfExists(join(options, name)) ?? ''),
@@ -36,7 +37,9 @@ export function hasDedicatedDomain({ dnsmasq: folder, dedicated_domain }: Bindin
 export function configUpgradeSteps(binding: Binding, pending = ''): SetupStep[] {
   if (!withholdsHostNames(binding)) return [];
   const { dnsmasq: folder, pid_file = defaultPidFile(folder) } = binding;
-  const [config, tags, names] = [join(folder, 'ippool.conf'), join(folder, 'tags.conf'), join(folder, 'local-names')];
+  const config = join(folder, 'ippool.conf');
+  const tags = join(folder, 'tags.conf');
+  const names = join(folder, 'local-names');
   const run = () => {
     if (!withholdsHostNames(binding)) return; // The restarted agent has rewritten it.
     const pid = findDnsmasq(pid_file);

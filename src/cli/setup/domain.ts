@@ -42,7 +42,8 @@ export function planDomain(segment: SetupSegment, setup: DomainSetup): DomainPla
   const unchanged = { segment, steps: [], notes: [] };
   if (selected && bindingLabelOf(selected) !== label) return unchanged;
 
-  const [given, isWanted] = [guestSettings(input).domain ?? undefined, input.switch(FLAG)];
+  const given = guestSettings(input).domain ?? undefined;
+  const isWanted = input.switch(FLAG);
   const isNew = !recorded.some((each) => bindingLabelOf(each) === label);
   // Without a selection, --domain may repeat the domain of the first segment.
   const reference = selected ? segment : (recorded[0] ?? segment);

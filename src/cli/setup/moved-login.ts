@@ -12,7 +12,9 @@ import type { SetupStep } from './steps.ts';
  * it has the login's CA.
  */
 export function movedLoginSteps({ settings, ca, join }: Service, env: NodeJS.ProcessEnv): SetupStep[] {
-  const [former, login, urls] = [readAgent(), rootLogin(env), serversOf(settings)];
+  const former = readAgent();
+  const login = rootLogin(env);
+  const urls = serversOf(settings);
   const [url] = urls;
   if (join || !former || login?.ca === undefined || login.cert_file !== undefined || !url?.startsWith('https:'))
     return [];

@@ -127,7 +127,8 @@ function obstacle({ cidr }: NetworkRequest, vrf: string, { networks, host }: Set
 }
 
 export function doCidrsOverlap(first: string, second: string): boolean {
-  const [a, b] = [parseCidr(first), parseCidr(second)];
+  const a = parseCidr(first);
+  const b = parseCidr(second);
   return a !== undefined && b !== undefined && overlaps(a, b);
 }
 

@@ -36,7 +36,8 @@ export async function checkRemoval({ env, out }: Context): Promise<number> {
 
 /** Copies the service's data if its next start will convert it. @throws PoolError */
 export async function copyData(context: Context): Promise<number> {
-  const [programs, progress] = [new Programs(context.env), new SetupProgress(context)];
+  const programs = new Programs(context.env);
+  const progress = new SetupProgress(context);
   await progress.run(await planCopyBeforeStart(serviceUnit(programs), programs));
   return progress.finish([]);
 }

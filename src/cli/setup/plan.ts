@@ -155,7 +155,9 @@ export async function planSegments(
   const { client, ca } = service;
   const site = { client, host: former.host, networks: networks ?? [] };
   const addsGuests = hypervisor.name === 'proxmox' && setup.allGuests && former.all_guests !== true;
-  const [adoptions, connections, notes]: [SetupStep[], SetupStep[], string[]] = [[], [], []];
+  const adoptions: SetupStep[] = [];
+  const connections: SetupStep[] = [];
+  const notes: string[] = [];
   const own: Binding[] = [];
   const registrations: SetupStep[] = [];
   for (const segment of record.segments) {

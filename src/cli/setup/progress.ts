@@ -40,7 +40,9 @@ export class SetupProgress {
    * @returns the exit code
    */
   async finish(summary: readonly string[], fields: object = {}): Promise<number> {
-    const [steps, pending, notes] = [this.#steps, this.#pending?.text ?? null, this.#notes];
+    const steps = this.#steps;
+    const pending = this.#pending?.text ?? null;
+    const notes = this.#notes;
     if (this.#out.isJson) await this.#out.json({ dry_run: this.#isDryRun, steps, pending, notes, ...fields });
     if (steps.length > 0) await this.#print('');
     if (pending !== null) {

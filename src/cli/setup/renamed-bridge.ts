@@ -33,13 +33,15 @@ export async function followRenamedBridge(
   selected: Pick<Binding, 'bridge'> | undefined,
   programs: Programs,
 ): Promise<Renaming> {
-  const [unchanged, bridge] = [{ record, settings, before: [], after: [] }, selected?.bridge];
+  const unchanged = { record, settings, before: [], after: [] };
+  const bridge = selected?.bridge;
   if (bridge === undefined || record.segments.some((each) => each.bridge === bridge)) return unchanged;
   const links = await readHostInterfaces(programs);
   const old = record.segments.find((each) => successorOf(bindingOf(each), links) === bridge);
   if (!old) return unchanged;
   const renamed = { ...old, bridge };
-  const [from, to] = [bindingOf(old).dnsmasq, bindingOf(renamed).dnsmasq];
+  const from = bindingOf(old).dnsmasq;
+  const to = bindingOf(renamed).dnsmasq;
   const bindings = settings.bindings.map((each) => (each.dnsmasq === from ? { ...each, bridge, dnsmasq: to } : each));
   return {
     record: { ...record, segments: record.segments.map((each) => (each === old ? renamed : each)) },

@@ -13,7 +13,8 @@ export async function switchVlanOf(
   if (!links.some(({ name, isOpenVswitch }) => name === wanted && isOpenVswitch)) return undefined;
   const ask = async (...args: string[]) => (await programs.run('ovs-vsctl', '--timeout=30', ...args)).trim();
   if ((await ask('list-br')).split('\n').includes(wanted)) return undefined;
-  const [bridge, tag] = [await ask('port-to-br', wanted), await ask('get', 'Port', wanted, 'tag')];
+  const bridge = await ask('port-to-br', wanted);
+  const tag = await ask('get', 'Port', wanted, 'tag');
   if (/^[1-9]\d*$/.test(tag)) return { bridge, tag: Number(tag) };
   throw portError(wanted, bridge, `Give ${bridge} an address, and pass it instead`);
 }

@@ -80,7 +80,8 @@ export class SystemdUnit {
   /** Returns what keeps systemd from starting an installed unit at boot, and the command that enables and starts the unit. */
   async obstacle(): Promise<{ readonly cause: string; readonly command: string } | undefined> {
     const state = (await this.#programs.attempt('systemctl', 'is-enabled', this.name)).stdout.trim();
-    const [cause, command] = [`${this.name} is ${state}`, `systemctl enable --now ${this.name}`];
+    const cause = `${this.name} is ${state}`;
+    const command = `systemctl enable --now ${this.name}`;
     if (state === 'masked') return { cause, command: `systemctl unmask ${this.name} && ${command}` };
     return state === 'disabled' ? { cause, command } : undefined;
   }
@@ -124,7 +125,8 @@ export class SystemdUnit {
    * @param isOutdated whether a running process must be restarted
    */
   async startSteps(isOutdated: boolean): Promise<SetupStep[]> {
-    const [isActive, isEnabled] = [await this.isActive(), await this.isEnabled()];
+    const isActive = await this.isActive();
+    const isEnabled = await this.isEnabled();
     const enable = { text: `Enable ${this.name} at boot`, run: () => this.#systemctl('enable', this.name) };
     return [
       ...(isActive && !isOutdated ? [] : [this.launchStep(isActive ? 'Restart' : 'Start')]),

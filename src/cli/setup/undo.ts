@@ -130,7 +130,8 @@ async function planNetworkRemoval(
   existing: readonly Network[],
   { client, settings }: Service,
 ): Promise<StepPlan> {
-  const [steps, notes]: [SetupStep[], string[]] = [[], []];
+  const steps: SetupStep[] = [];
+  const notes: string[] = [];
   // Test for an admin token by listing the tokens. Setup may have fallen back on the agent's token, which cannot delete networks.
   const isAdmin = (await ifPermitted(client.tokens.list())) !== undefined;
   for (const { networks, created, vrf, is_local } of segments.map((each) => withCurrentCidrs(each, existing))) {

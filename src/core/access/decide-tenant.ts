@@ -35,7 +35,8 @@ export function decideSetTenant({ tenants }: TokenTable, spec: TenantSpec, origi
   }
   const since = (kind: 'vrfs' | 'networks'): Since[] =>
     [...new Set(spec[kind])].map((id) => known?.[kind].find(([each]) => each === id) ?? [id, origin.at]);
-  const [vrfs, networks] = [since('vrfs'), since('networks')];
+  const vrfs = since('vrfs');
+  const networks = since('networks');
   const { name } = spec;
   const isSame = known && String([known.vrfs, known.networks]) === String([vrfs, networks]) && isSameQuota(known, spec);
   if (isSame) return [];

@@ -35,7 +35,8 @@ export class EndedAddresses {
     addresses: Iterable<LiveEntry>,
     previous = new EndedAddresses(0),
   ): Promise<EndedAddresses> {
-    const [result, slicer] = [new EndedAddresses(now()), new TimeSlicer()];
+    const result = new EndedAddresses(now());
+    const slicer = new TimeSlicer();
     const open = new Map<string, LiveEntry[]>();
     const vmIds = new Set<string>();
     let since = Infinity;

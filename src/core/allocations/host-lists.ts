@@ -128,7 +128,8 @@ export class HostLists {
 
   /** Returns the first of the conflicts that the latest lists have shown, and that still last. */
   async conflicts(scope: Scope): Promise<ListConflict[]> {
-    const [found, slicer] = [new Map<string, ListConflict>(), new TimeSlicer(scope.isAbandoned)];
+    const found = new Map<string, ListConflict>();
+    const slicer = new TimeSlicer(scope.isAbandoned);
     for (const { host, repairs } of this.#latest.all) {
       for (const claimed of repairs.claimed) {
         const conflict = conflictOf(this.#core.visibility, scope, host, claimed);

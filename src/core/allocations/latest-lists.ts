@@ -51,7 +51,8 @@ export class LatestLists {
   }
 
   add(received: ReceivedList): void {
-    const [key, origin] = [keyOf(received), originOf(received)];
+    const key = keyOf(received);
+    const origin = originOf(received);
     // A timer's whole list also outdates what somebody has tried by hand.
     const isWhole = received.selection === '' && !received.isDryRun;
     for (const [other, each] of this.#all)

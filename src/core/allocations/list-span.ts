@@ -28,7 +28,8 @@ export function listSpanOf(
     if (only.family !== family) return undefined;
     const offset = only.value - origin;
     if (offset < first || offset > last) return undefined;
-    [first, last] = [offset, offset];
+    first = offset;
+    last = offset;
   }
   for (const range of [cidr && cidrRangeOf(cidr), within, containing]) {
     if (!range) continue;

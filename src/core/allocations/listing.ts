@@ -44,7 +44,8 @@ export interface ListFilter extends AddressFilter, ContentFilter {
 }
 
 /** The costs, in steps of the time slicer, of reading and sending an allocation, and of visiting a network. */
-const [READ, VISIT] = [32, 16] as const;
+const READ = 32;
+const VISIT = 16;
 /**
  * The maximum number of expiring leases that a list takes from the lease index and sorts, which takes a few milliseconds. If more leases
  * match, scanning the network fills a page sooner.

@@ -270,9 +270,13 @@ export class Reclaim {
     const missing: LocatedAllocation[] = [];
     const back: LocatedAllocation[] = [];
     const markedAt = new Map<string, number>();
-    const [hostsOfLive, hostsOfMissing, withOwnCleanup] = [new Set<string>(), new Set<string>(), new Set<string>()];
+    const hostsOfLive = new Set<string>();
+    const hostsOfMissing = new Set<string>();
+    const withOwnCleanup = new Set<string>();
     const elsewhere = { vms: new Set<string>(), hosts: new Set<string>() };
-    let [checked, withoutHost, skipped] = [0, 0, 0];
+    let checked = 0;
+    let withoutHost = 0;
+    let skipped = 0;
     for (const network of networks) {
       if (slicer.isDue(READ)) await slicer.pause();
       for (const allocation of network.allocations()) {

@@ -68,8 +68,10 @@ interface SentList {
 
 export async function surveyList(vms: VmAddresses, scope: Scope, sent: SentList): Promise<ListSurvey> {
   const { completeFor: host, live, addresses } = sent;
-  const [list, slicer] = [new LiveVms(), new TimeSlicer()];
-  const [withAddress, otherHosts] = [new Set<string>(), new Set<string>()];
+  const list = new LiveVms();
+  const slicer = new TimeSlicer();
+  const withAddress = new Set<string>();
+  const otherHosts = new Set<string>();
   await slicer.each(addresses, ({ owner }) => withAddress.add(foldVm(owner.vm_id)));
   // Otherwise the entries of a timer that was copied with its host's token would pass for lost addresses, and release that host's VMs.
   const anyHost = { ...scope, host: undefined };

@@ -178,7 +178,8 @@ export class Feed {
     at: (number) => this.#ring[number - this.#first],
     numberAfter: (position) => {
       if (position < (this.#before?.position ?? START)) return undefined;
-      let [low, high] = [0, this.#ring.length];
+      let low = 0;
+      let high = this.#ring.length;
       // The search starts with the last but one delivery, because most listeners have already received that one.
       for (let middle = Math.max(0, high - 2); low < high; middle = (low + high) >> 1) {
         if ((this.#ring[middle]?.position ?? '') <= position) low = middle + 1;

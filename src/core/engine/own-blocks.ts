@@ -70,7 +70,10 @@ export function ownEvents(tenants: TenantTable, scope: Pick<Scope, 'networks' | 
   let own = eventsOf(known, scope);
   const current = () => {
     const found = find(); // every change of a tenant replaces this object
-    if (found !== known) [known, own] = [found, eventsOf(found, scope)];
+    if (found !== known) {
+      known = found;
+      own = eventsOf(found, scope);
+    }
     return own;
   };
   return {

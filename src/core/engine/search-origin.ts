@@ -32,7 +32,8 @@ export class SearchOrigin {
     const network = this.#pool.find(id);
     if (!network) return;
     for (const { spans, cursor } of regionsOf(network)) {
-      const [first, last] = [spans[0]?.first, spans.at(-1)?.last];
+      const first = spans[0]?.first;
+      const last = spans.at(-1)?.last;
       if (first === undefined || last === undefined) continue;
       cursor.startAt(randomStrategy(this.#random).start({ first, last }, undefined));
     }

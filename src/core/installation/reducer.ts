@@ -33,7 +33,11 @@ export const HOUSEKEEPING_TYPES: readonly string[] = [
   'guests_reported',
 ];
 /** The aspects (see ../claim.ts) on which decisions depend. */
-const [WEBHOOKS, ACCOUNTS, JOBS, ADVICE, CLUSTER] = ['webhooks', 'accounts', 'jobs', 'advice', 'cluster'] as const;
+const WEBHOOKS = 'webhooks';
+const ACCOUNTS = 'accounts';
+const JOBS = 'jobs';
+const ADVICE = 'advice';
+const CLUSTER = 'cluster';
 
 /** Whether an event belongs to this family. */
 export function isSystemEvent(event: { readonly type: string }): event is SystemEvent {

@@ -11,7 +11,8 @@ export function* splitForEvents<T>(items: Iterable<T>, most = PART_LENGTH): Gene
     const more = JSON.stringify(item).length + 1;
     if (length + more > most && part.length > 0) {
       yield part;
-      [part, length] = [[], 0];
+      part = [];
+      length = 0;
     }
     part.push(item);
     length += more;

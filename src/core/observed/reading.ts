@@ -81,7 +81,8 @@ export class ListingComparison {
 
   /** Ends a complete listing. Missing resources become stale, and resources that have been stale for {@link FORGET_MS} are forgotten. */
   *complete(at: number): Steps<SyncChange[]> {
-    const [missed, forgotten]: [string[], string[]] = [[], []];
+    const missed: string[] = [];
+    const forgotten: string[] = [];
     for (const [id, { stale_since }] of this.#known?.sightings ?? []) {
       yield VISIT;
       if (this.#ids.has(id)) continue;

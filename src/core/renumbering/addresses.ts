@@ -108,7 +108,8 @@ export function decideMirror(network: Network, event: IpUpdated, other: Network,
   const twin = before && findTwin(other, { network, allocation: before });
   if (!twin) return [];
   const changed = SHARED.filter((name) => event[name] !== before.attributes[name]);
-  const [was, now] = [writtenOn(before.attributes), writtenOn(event)];
+  const was = writtenOn(before.attributes);
+  const now = writtenOn(event);
   const spec = {
     ...Object.fromEntries(changed.map((name) => [name, event[name] ?? null])),
     ...changedFields(was, now),

@@ -128,10 +128,8 @@ export function isRecordNumber(text: string): boolean {
 
 /** Whether the record `id` is newer than the record `other`. */
 export function isNewerRecord(id: string, other: string): boolean {
-  const [[record = 0, place = 0], [otherRecord = 0, otherPlace = 0]] = [
-    id.split('-').map(Number),
-    other.split('-').map(Number),
-  ];
+  const [record = 0, place = 0] = id.split('-').map(Number);
+  const [otherRecord = 0, otherPlace = 0] = other.split('-').map(Number);
   return record === otherRecord ? place > otherPlace : record > otherRecord;
 }
 
@@ -182,7 +180,9 @@ function isOfVm(wanted: string, vm_id: string | undefined): boolean {
 /** Whether the range from an event's `ip` to its `end_ip` includes an address. False if the event has no `end_ip`. */
 export function includesAddress({ ip = '', end_ip }: DomainEvent, address: string): boolean {
   if (end_ip === undefined) return false;
-  const [first, last, value] = [parseAddress(ip), parseAddress(end_ip), parseAddress(address)];
+  const first = parseAddress(ip);
+  const last = parseAddress(end_ip);
+  const value = parseAddress(address);
   if (!first || !last || value?.family !== first.family) return false;
   return value.value >= first.value && value.value <= last.value;
 }

@@ -40,7 +40,8 @@ export class AllocationCheck {
     const { id, cidrText } = network;
     const found = [this.#checkSize(now)];
     const sumOf = (field: Lack | 'count') => parts.reduce((sum, part) => sum + part[field], 0);
-    const [withoutOwner, withoutLease] = [sumOf('withoutOwner'), sumOf('withoutLease')];
+    const withoutOwner = sumOf('withoutOwner');
+    const withoutLease = sumOf('withoutLease');
     const leases = sumOf('count') - withoutLease;
     const [nobody, ...unowned] = this.#firstWith('withoutOwner', parts);
     if (nobody) {

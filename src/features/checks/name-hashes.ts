@@ -60,7 +60,8 @@ export class NameHashes {
 
   /** Returns a function that hashes the name of one of the network's allocations, and collects the hash for {@link take}. */
   noter(network: Network): (cursor: RecordCursor) => void {
-    const [hash, hasName] = [this.#hash, this.#hasher(network)];
+    const hash = this.#hash;
+    const hasName = this.#hasher(network);
     return (cursor) => {
       if (!hasName(cursor)) return;
       this.#noted[this.#length++] = hash[0] as number;

@@ -104,7 +104,8 @@ class Survey {
   #findUnread(from: number): number {
     const { cidrText, settings, assignable } = this.#network;
     if (cidrText !== this.#cidrText || settings.meta?.domain !== this.#domain) {
-      [this.#cidrText, this.#domain] = [cidrText, settings.meta?.domain];
+      this.#cidrText = cidrText;
+      this.#domain = settings.meta?.domain;
       this.#entries = [entryOf(assignable.space)];
     }
     const entries = this.#entries;
@@ -130,11 +131,16 @@ class Survey {
     const read: Entry[] = [];
     let work = 0;
     const note = this.#hashes.noter(network);
-    let [count, withoutOwner, withoutLease] = [0, 0, 0];
+    let count = 0;
+    let withoutOwner = 0;
+    let withoutLease = 0;
     const endAt = (end: bigint) => {
       const part = { network, first, last: end, hashes: this.#hashes.take(), count, withoutOwner, withoutLease };
       read.push(entryOf(part, part));
-      [first, count, withoutOwner, withoutLease] = [end + 1n, 0, 0, 0];
+      first = end + 1n;
+      count = 0;
+      withoutOwner = 0;
+      withoutLease = 0;
     };
     const isStepOver = (cursor: RecordCursor) => {
       const { facts, hasVm } = cursor;

@@ -39,7 +39,8 @@ export function gatewayFinder(rows: FileRows): (cidr: Cidr, line: number) => str
   const qualified = mentioned('qualified');
   let owned: readonly Range[] | undefined;
   return (cidr, line) => {
-    const [low, high] = [firstHost(cidr), lastHost(cidr)];
+    const low = firstHost(cidr);
+    const high = lastHost(cidr);
     const inside = named.filter(({ family, first }) => family === cidr.family && low <= first && first <= high);
     // Only its address tells a `Lab gateway` from a `Zigbee gateway`.
     const atEdge = qualified.filter(({ family, first }) => family === cidr.family && (first === low || first === high));

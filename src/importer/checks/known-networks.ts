@@ -43,7 +43,8 @@ export class KnownNetworks {
     for (const network of known) {
       const { index, cidr, ranges = [] } = network;
       if (index === undefined || ranges.length > 0) continue;
-      const [stored, listed] = [existing.get(keyOf(network)), addressIn(String(network.gateway))];
+      const stored = existing.get(keyOf(network));
+      const listed = addressIn(String(network.gateway));
       if (stored && listed !== undefined && listed !== stored.gateway) this.#addGap(stored, listed);
       const gateway =
         stored || network.gateway !== undefined ? undefined : this.#gatewayOf(cidr, networks.lineOf(index));

@@ -21,7 +21,8 @@ function* withSameKey(allocations: RowList, batches: readonly ImportBatch[]): Ge
   const all = batches.flatMap(({ allocations: some }) => some);
   const batchOf = new Uint16Array(all.length);
   const entries = new Float64Array(3 * all.length);
-  let [position, count] = [0, 0];
+  let position = 0;
+  let count = 0;
   for (const [number, batch] of batches.entries()) {
     for (const index of batch.allocations) {
       for (const key of keysOf(allocations.at(index))) entries[count++] = hashOf(key) * POSITIONS + position;
@@ -34,7 +35,8 @@ function* withSameKey(allocations: RowList, batches: readonly ImportBatch[]): Ge
   for (const entry of entries.subarray(0, count).sort()) {
     if (Math.floor(entry / POSITIONS) !== hash) {
       if (isSpread()) yield group.map((each) => all[each] ?? 0);
-      [group, hash] = [[], Math.floor(entry / POSITIONS)];
+      group = [];
+      hash = Math.floor(entry / POSITIONS);
     }
     group.push(entry % POSITIONS);
   }

@@ -22,8 +22,26 @@ const NEWER_SETTINGS: readonly string[] = Object.keys(METADATA_FIELDS).filter(
 
 /** A row is still useful without any of these fields. */
 const OPTIONAL: ReadonlySet<string> = new Set([
-  ...['hostname', 'mac', 'description', 'tags', 'vm_id', 'nic', 'expires_at', 'role', 'purpose', 'environment'],
-  ...['labels', 'aliases', 'ptr', 'host', 'name', 'vlan', 'site', 'region', 'owner', 'gateway'],
+  'hostname',
+  'mac',
+  'description',
+  'tags',
+  'vm_id',
+  'nic',
+  'expires_at',
+  'role',
+  'purpose',
+  'environment',
+  'labels',
+  'aliases',
+  'ptr',
+  'host',
+  'name',
+  'vlan',
+  'site',
+  'region',
+  'owner',
+  'gateway',
   ...NEWER_SETTINGS,
 ]);
 

@@ -51,7 +51,8 @@ export function listUnusedAddresses(
 /** Whether a mention is the network itself, its usable range, or an address that it never allocates. */
 function describesNetwork({ range, cidr: prefix, text }: Mention, { cidr, gateway }: NetworkOfImport): boolean {
   const { family, first, last } = range;
-  const [base, end] = [cidr.base, lastAddress(cidr)];
+  const base = cidr.base;
+  const end = lastAddress(cidr);
   if (first === last) return first === base || first === end || formatAddress(family, first) === gateway;
   if (prefix) return prefix.prefixLength <= cidr.prefixLength;
   // A usable range omits the network address and the broadcast address, and may omit the gateway.

@@ -13,11 +13,9 @@ import { hashOf } from './rivals.ts';
 export async function deriveVmIds(rows: FileRows, client: ImportClient): Promise<void> {
   const { allocations, invalidNames } = rows;
   if (invalidNames.size === 0) return;
-  const [listed, stored, namesById] = [
-    new Map<string, Set<unknown>>(),
-    new Map<string, Set<unknown>>(),
-    new Map<string, Set<unknown>>(),
-  ];
+  const listed = new Map<string, Set<unknown>>();
+  const stored = new Map<string, Set<unknown>>();
+  const namesById = new Map<string, Set<unknown>>();
   for (const { name, row } of vmRowsOf(rows)) {
     addTo(listed, name, row.ip, row.mac);
     addTo(namesById, plainIdOf(name), name);

@@ -20,7 +20,8 @@ export async function completeVms(rows: FileRows, client: ImportClient): Promise
   checkAgainstStored(rows, stored);
   const resendsMarks = hasLabelColumns && (await erasesMarks(client));
   for (const index of allocations.indexes()) {
-    const [row, line] = [allocations.at(index), allocations.lineOf(index)];
+    const row = allocations.at(index);
+    const line = allocations.lineOf(index);
     if (!isObject(row)) continue;
     const name = typeof row.vm_id === 'string' ? row.vm_id : '';
     const known = stored.ofRow(row);

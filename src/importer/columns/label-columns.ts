@@ -39,7 +39,8 @@ export function labelFieldsOf(choices: readonly ColumnChoice[]): Vocabulary {
 /** Adds the cells of the label columns to the field `labels`. They replace a label with the same key. */
 export function withLabels(values: Fields, choices: readonly ColumnChoice[]): Fields {
   const added = choices.flatMap(({ field }) => {
-    const [key, cell] = [labelKeyOf(field), values[field]];
+    const key = labelKeyOf(field);
+    const cell = values[field];
     return key === undefined || cell === undefined ? [] : formatMetadata('labels', { [key]: onOneLine(cell) });
   });
   return added.length === 0 ? values : { ...values, labels: [values.labels ?? [], added].flat().join() };

@@ -11,10 +11,25 @@ import { flagOf, parseWholeNumber } from './cells.ts';
 type Kind = 'text' | 'whole' | 'flag' | 'list' | 'json';
 
 const SETTINGS: Readonly<Record<string, Kind>> = {
-  ...{ kind: 'text', cidr: 'text', vrf: 'text', name: 'text', description: 'text', tags: 'list', gateway: 'text' },
-  ...{ strategy: 'text', ranges: 'list', excluded: 'list', pools: 'json', status: 'text', unique_mac: 'flag' },
-  ...{ cooldown_seconds: 'whole', cooldown_policy: 'text', sticky_seconds: 'whole' },
-  ...{ max_addresses: 'whole', max_prefixes: 'whole', special: 'flag' },
+  kind: 'text',
+  cidr: 'text',
+  vrf: 'text',
+  name: 'text',
+  description: 'text',
+  tags: 'list',
+  gateway: 'text',
+  strategy: 'text',
+  ranges: 'list',
+  excluded: 'list',
+  pools: 'json',
+  status: 'text',
+  unique_mac: 'flag',
+  cooldown_seconds: 'whole',
+  cooldown_policy: 'text',
+  sticky_seconds: 'whole',
+  max_addresses: 'whole',
+  max_prefixes: 'whole',
+  special: 'flag',
 };
 /** The column of `subnet_length`. In other programs' files, that heading would mean the length of the network's own prefix. */
 const SUBNET_LENGTH = 'vm_subnet_length';

@@ -163,7 +163,8 @@ export function checkAgainstStored(rows: FileRows, stored: StoredAllocations): v
   const strangers = new Map<string, { readonly line: number; readonly problem: string }>();
   const recognized = new Set<string>();
   for (const index of rows.withGuessedVm.size === 0 ? [] : rows.allocations.indexes()) {
-    const [row, line] = [rows.allocations.at(index), rows.allocations.lineOf(index)];
+    const row = rows.allocations.at(index);
+    const line = rows.allocations.lineOf(index);
     if (!isObject(row) || typeof row.vm_id !== 'string') continue;
     const { vm_id, host, ip, mac } = row;
     const own = stored.ofVm(vm_id, row.vrf);

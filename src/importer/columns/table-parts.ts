@@ -35,8 +35,10 @@ export function* partsOf(table: InputTable, count: HeadingCounter): Generator<Ta
       buffer = undefined;
     }
     const plain = 'header' in part ? part.header : part;
-    if (isHeader) [header, buffer] = [part.header, []];
-    else if (buffer) buffer.push(plain);
+    if (isHeader) {
+      header = part.header;
+      buffer = [];
+    } else if (buffer) buffer.push(plain);
     else yield plain;
   }
   if (buffer) yield* begin(buffer);
@@ -80,7 +82,8 @@ function* withNeighbors({ header, rows }: InputTable): Generator<RowInContext> {
   let row: InputRow | undefined;
   for (const next of rows) {
     if (row) yield { previous, row, next };
-    [previous, row] = [row ?? header, next];
+    previous = row ?? header;
+    row = next;
   }
   if (row) yield { previous, row, next: undefined };
 }

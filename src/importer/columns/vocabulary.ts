@@ -14,8 +14,19 @@ export const RANGE_HEADINGS: readonly string[] = ['start ip', 'start address', '
 
 export const ADDRESS_FIELDS: Vocabulary = {
   ip: [
-    ...['address', 'ip address', 'ip addr', 'ipv4 address', 'ipv4', 'ipv6 address', 'ipv6', 'host ip', 'host address'],
-    ...['static ip', 'ip adresse', 'adresse ip', ...RANGE_HEADINGS],
+    'address',
+    'ip address',
+    'ip addr',
+    'ipv4 address',
+    'ipv4',
+    'ipv6 address',
+    'ipv6',
+    'host ip',
+    'host address',
+    'static ip',
+    'ip adresse',
+    'adresse ip',
+    ...RANGE_HEADINGS,
   ],
   end_ip: ['end address', 'last ip', 'last address', 'ip end'],
   count: [],
@@ -48,8 +59,21 @@ export const ADDRESS_FIELDS: Vocabulary = {
 
 /** The headings of the hypervisor, beside a column of VMs. The best one comes first. */
 export const HYPERVISOR_HEADINGS: readonly string[] = [
-  ...['hypervisor', 'hypervisor host', 'hypervisor name', 'hv', 'kvm host', 'libvirt host', 'vm host', 'host server'],
-  ...['physical host', 'proxmox node', 'proxmox host', 'pve node', 'compute node', 'runs on', 'node'],
+  'hypervisor',
+  'hypervisor host',
+  'hypervisor name',
+  'hv',
+  'kvm host',
+  'libvirt host',
+  'vm host',
+  'host server',
+  'physical host',
+  'proxmox node',
+  'proxmox host',
+  'pve node',
+  'compute node',
+  'runs on',
+  'node',
 ];
 
 /** The headings of a column that may name the machines, best first. */

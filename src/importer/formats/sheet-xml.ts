@@ -26,7 +26,8 @@ export function normalized(xml: string): string {
     .replace(/<dimension\b[^<>]*>(?:<\/dimension>)?/, '')
     // The library would read an error such as #REF!, and an inline string in <v>, as an empty cell.
     .replaceAll(/(<c\s[^<>]*)\bt=["'](?:e["']|inlineStr["'](?=[^<>]*>\s*<v>))/g, '$1t="str"');
-  const [start, end] = [plain.indexOf('<sheetData'), plain.indexOf('</sheetData>')];
+  const start = plain.indexOf('<sheetData');
+  const end = plain.indexOf('</sheetData>');
   if (start === -1 || end < start) return plain;
   const data = plain.slice(start, end);
   const lacksPositions = /<(?:c|row)(?=[\s/>])(?![^<>]*\sr\s*=)/.test(data);
@@ -35,7 +36,8 @@ export function normalized(xml: string): string {
 
 /** A row or a cell without the attribute `r` follows the one before it. */
 function withPositions(data: string): string {
-  let [row, column] = [0, 0];
+  let row = 0;
+  let column = 0;
   return data.replaceAll(/<(row|c)(?=[\s/>])([^<>]*)>/g, (tag, element: string, attributes: string) => {
     const [given, letters = '', number] = /\sr\s*=\s*["']([A-Z]*)(\d+)["']/.exec(attributes) ?? [];
     row = number === undefined ? row + Number(element === 'row') : Number(number);
@@ -62,7 +64,9 @@ export function mergesOf(xml: string): Merge[] {
 
 /** The number of cells from A1 to the last row and column that have a value. */
 export function areaOf(xml: string): number {
-  let [rows, columns, area] = [0, 0, 0];
+  let rows = 0;
+  let columns = 0;
+  let area = 0;
   for (const [tag, letters = '', row] of xml.matchAll(/\sr=["']([A-Z]{0,9})(\d+)["'][^<>]{0,200}>/g)) {
     rows = Math.max(rows, Number(row));
     if (letters === '' || tag.endsWith('/>')) continue;

@@ -25,7 +25,8 @@ const PART_ALLOCATIONS = 10_000;
  *   requests and a second run could not safely finish an interrupted import
  */
 export function batchesOf(rows: FileRows, file: string): ImportBatch[] {
-  const [networks, allocations] = [rows.networks.indexes(), rows.allocations.indexes()];
+  const networks = rows.networks.indexes();
+  const allocations = rows.allocations.indexes();
   if (allocations.length === 0) {
     const runs = fill(singly(networks), MAX_NETWORKS, MAX_BYTES, (index) => rows.networks.sizeOf(index));
     return runs.map((some) => ({ networks: some, allocations: [], isRepeating: false }));
@@ -44,7 +45,8 @@ export function batchesOf(rows: FileRows, file: string): ImportBatch[] {
 
 /** The allocations that name their address, and those that leave it to the service. */
 function byAddress(rows: FileRows, file: string): [fixed: number[], picked: number[]] {
-  const [fixed, picked]: [number[], number[]] = [[], []];
+  const fixed: number[] = [];
+  const picked: number[] = [];
   for (const index of rows.allocations.indexes()) {
     const row = rows.allocations.at(index);
     const isPicked = isObject(row) && !row.ip && !row.prefix;
@@ -93,7 +95,8 @@ function fill(groups: Iterable<readonly number[]>, count: number, bytes: number,
   const makeRoom = (rows: number, size: number) => {
     if (run.size === 0 || (run.size + rows <= count && used + size <= bytes)) return;
     runs.push(run);
-    [run, used] = [new Set(), 0];
+    run = new Set();
+    used = 0;
   };
   for (const group of groups) {
     const size = group.reduce((sum, index) => sum + sizeOf(index) + 1, 0);

@@ -10,7 +10,9 @@ export type ImportClient = Pick<Client, 'import' | 'health' | 'networks' | 'allo
 export function withReservationsOpen(client: ImportClient): ImportClient {
   const { networks, allocations, hosts } = client;
   return {
-    ...{ networks, allocations, hosts },
+    networks,
+    allocations,
+    hosts,
     health: () => client.health(),
     import: (request, options) => client.import({ ...request, in_reservation: true }, options),
   };

@@ -67,7 +67,9 @@ function linesOf({ counts, updated }: Totals, ...notes: readonly (readonly RowNo
   return LISTS.flatMap((list) => {
     const linesIn = (some: readonly RowNote[]) =>
       new Set(some.filter((row) => row.list === list).map(({ line }) => line));
-    const [noted, leaveOut, refuse] = [linesIn(added).size, linesIn(leftOut).size, linesIn(refused).size];
+    const noted = linesIn(added).size;
+    const leaveOut = linesIn(leftOut).size;
+    const refuse = linesIn(refused).size;
     // The service counts nothing if it refuses a row. Otherwise it has the last word: a network with a note may exist already.
     const change = refused.length > 0 ? noted : Math.min(noted + (updated[list] ?? 0), counts[list]);
     const take = Math.max(counts[list] - change, 0);

@@ -39,7 +39,9 @@ export async function* exportPartsOf(
     const isBehindNetworks = !isFirst && !isNetwork && rows.at(-1)?.list === 'networks';
     if (rows.length > 0 && (isFull || isBehindNetworks)) {
       yield partOf(rows, isFirst ? undefined : networks);
-      [rows, bytes, isFirst] = [[], 0, false];
+      rows = [];
+      bytes = 0;
+      isFirst = false;
     }
     if (isNetwork) networks.set((record.value as { id?: unknown } | null)?.id, record);
     rows.push(record);

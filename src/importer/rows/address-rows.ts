@@ -152,7 +152,10 @@ export class AddressRows {
   #note(line: number, text: string): void {
     const note = this.#notes.get(text);
     if (!note) this.#notes.set(text, { line, last: line, count: 1 });
-    else if (note.last !== line) [note.last, note.count] = [line, note.count + 1];
+    else if (note.last !== line) {
+      note.last = line;
+      note.count = note.count + 1;
+    }
   }
 
   #noteRange(values: Fields, row: InputRow): void {

@@ -39,7 +39,8 @@ function requestOf(
   { ip: text, mac, name, hostname = name, otherNames = [], unread = [] }: StaticHost,
   vm_id?: string,
 ): Converted {
-  const [ip, prefix] = [addressIn(text.split('/')[0] ?? ''), text.includes('/') ? text : undefined];
+  const ip = addressIn(text.split('/')[0] ?? '');
+  const prefix = text.includes('/') ? text : undefined;
   if (ip === undefined || (prefix !== undefined && !parseCidr(prefix)))
     return { invalid: `${quotedExcerpt(text)} is not an IP address`, field: 'ip' };
   const changes = [

@@ -43,11 +43,9 @@ export function rvToolsColumns(table: InputTable, chosen: readonly ColumnChoice[
  * outdated.
  */
 export function conflictingLinesOf(table: InputTable): number[] {
-  const [vmOf, ipsOf, stateOf] = [
-    readerOf(table, HEADINGS.vm_id),
-    readerOf(table, HEADINGS.ip),
-    readerOf(table, ['powerstate']),
-  ];
+  const vmOf = readerOf(table, HEADINGS.vm_id);
+  const ipsOf = readerOf(table, HEADINGS.ip);
+  const stateOf = readerOf(table, ['powerstate']);
   const owners = new Map<string, string>();
   const lines: number[] = [];
   for (const row of table.rows) {
@@ -66,11 +64,14 @@ export function joinRvTools(tables: readonly InputTable[]): readonly InputTable[
   const nics = own.find((table) => /vNetwork/i.test(table.sheet ?? '') || indexOf(table, HEADINGS.mac) !== -1);
   const info = own.find((table) => table !== nics);
   const hasIds = own.every((table) => indexOf(table, ['vmid']) !== -1);
-  const [ofInfo, ofNics] = [rowsByVm(info, hasIds), rowsByVm(nics, hasIds)];
-  const [primaryOf, dnsNameOf] = [readerOf(info, HEADINGS.ip), readerOf(info, HEADINGS.hostname)];
+  const ofInfo = rowsByVm(info, hasIds);
+  const ofNics = rowsByVm(nics, hasIds);
+  const primaryOf = readerOf(info, HEADINGS.ip);
+  const dnsNameOf = readerOf(info, HEADINGS.hostname);
   const joined = new Map<InputTable, InputTable>();
   if (nics) {
-    const [at, ipv6Of] = [indexOf(nics, HEADINGS.ip), readerOf(nics, HEADINGS.second_ip)];
+    const at = indexOf(nics, HEADINGS.ip);
+    const ipv6Of = readerOf(nics, HEADINGS.second_ip);
     const headings = nics.header.cells;
     const ipAt = at === -1 ? headings.length + 2 : at;
     const rows = [...ofNics].flatMap(([key, some]) => {
@@ -102,7 +103,8 @@ function rowsByVm(table: InputTable | undefined, hasIds: boolean): Map<string, I
   const byVm = new Map<string, InputRow[]>();
   if (!table) return byVm;
   const nameAt = indexOf(table, HEADINGS.vm_id);
-  const [idOf, stateOf] = [readerOf(table, hasIds ? ['vmid'] : []), readerOf(table, ['powerstate'])];
+  const idOf = readerOf(table, hasIds ? ['vmid'] : []);
+  const stateOf = readerOf(table, ['powerstate']);
   const rankOf = (row: InputRow) => Number(stateOf(row) !== 'poweredOn');
   const rows = [...table.rows].sort((a, b) => rankOf(a) - rankOf(b));
   const lastIds = new Map(rows.map((row) => [row.cells[nameAt], idOf(row)]));

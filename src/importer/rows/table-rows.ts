@@ -216,7 +216,12 @@ function startSection(
   for (const field of guessedFieldsOf(layout)) rows.guessed.add(field);
   const reader = new ColumnReader(layout.columns);
   const addresses = new AddressRows({
-    ...{ file, layout, choices, vrfs, titled: text.titled, isInUse },
+    file,
+    layout,
+    choices,
+    vrfs,
+    titled: text.titled,
+    isInUse,
     onHeading: (row) => text.retitle([row]),
     onVmGateway: (ip) => rows.vmGateways.add(ip),
     imply: (network) => rows.imply({ ...network, line: offset + network.line }),

@@ -16,7 +16,8 @@ const REMEDY = `Restore ${CA_KEY} and ${CA_CERTIFICATE} from your copy, or delet
  * @throws PoolError `usage`
  */
 export async function openAuthority(dir: string): Promise<Authority & { readonly isNew: boolean }> {
-  const [keyPath, certificatePath] = [resolve(dir, CA_KEY), resolve(dir, CA_CERTIFICATE)];
+  const keyPath = resolve(dir, CA_KEY);
+  const certificatePath = resolve(dir, CA_CERTIFICATE);
   const hasCertificate = existsSync(certificatePath);
   const isNew = !hasCertificate && !existsSync(keyPath);
   if (isNew) await create(keyPath, keyText(newKey()), 0o600);
@@ -45,7 +46,8 @@ async function read<T>(path: string, parse: (pem: Buffer) => T): Promise<T> {
 
 /** Creates a file atomically and durably. If several nodes share the folder, the first one wins. */
 async function create(path: string, text: string, mode: number): Promise<void> {
-  const [dir, temporary] = [dirname(path), `${path}.${randomUUID()}.tmp`];
+  const dir = dirname(path);
+  const temporary = `${path}.${randomUUID()}.tmp`;
   try {
     const firstCreated = await mkdir(dir, { recursive: true, mode: 0o700 });
     try {

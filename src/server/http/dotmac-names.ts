@@ -17,9 +17,22 @@ import { scopeOf } from './access.ts';
 
 /** Names that only DotMac's clients send. */
 const REQUESTED: readonly string[] = [
-  ...['tenant_id', 'assigned_to', 'mac_address', 'ip_address', 'lease_time', 'allocation_type', 'reserved_for'],
-  ...['assigned_resource_id', 'assigned_resource_type'],
-  ...['network_name', 'network_type', 'site_id', 'vlan_id', 'location', 'dhcp_enabled', 'is_active'],
+  'tenant_id',
+  'assigned_to',
+  'mac_address',
+  'ip_address',
+  'lease_time',
+  'allocation_type',
+  'reserved_for',
+  'assigned_resource_id',
+  'assigned_resource_type',
+  'network_name',
+  'network_type',
+  'site_id',
+  'vlan_id',
+  'location',
+  'dhcp_enabled',
+  'is_active',
   'reservation_time',
 ];
 
@@ -61,14 +74,16 @@ export function dotmacNames(listing: Pick<AllocationListing, 'now' | 'find'>) {
 
 function ofNetwork({ id, cidr, name, labels, tags, dns_servers = [], site, vlan, region, drain }: NetworkBody) {
   return {
-    ...{
-      network_id: id,
-      network_name: dotmacNameOf(name, labels),
-      network_type: tagged(tags, 'type'),
-      tenant_id: tagged(tags, 'tenant'),
-    },
-    ...{ dns_servers, dhcp_enabled: tags.includes('dhcp') },
-    ...{ site_id: site ?? null, vlan_id: vlan ?? null, location: region ?? null, is_active: !drain },
+    network_id: id,
+    network_name: dotmacNameOf(name, labels),
+    network_type: tagged(tags, 'type'),
+    tenant_id: tagged(tags, 'tenant'),
+    dns_servers,
+    dhcp_enabled: tags.includes('dhcp'),
+    site_id: site ?? null,
+    vlan_id: vlan ?? null,
+    location: region ?? null,
+    is_active: !drain,
     ...sizesOf(cidr),
   };
 }
@@ -94,13 +109,19 @@ function ofAllocation(allocation: NetworkAllocation, now: number, ttlOf: TtlOf) 
   const begin = end - ttl * 1000;
   const renewed_at = begin > Date.parse(allocated_at) ? new Date(begin).toISOString() : null;
   return {
-    ...{ allocation_id: id, ip_address: ip, assigned_to: vm_id, mac_address: mac, tenant_id: tagged(tags, 'tenant') },
+    allocation_id: id,
+    ip_address: ip,
+    assigned_to: vm_id,
+    mac_address: mac,
+    tenant_id: tagged(tags, 'tenant'),
     allocation_type: tagged(tags, 'type') ?? typeOf(expires_at),
     allocation_status: status,
     assigned_resource_id: tagged(tags, 'resource'),
     assigned_resource_type: tagged(tags, 'resource-type'),
     lease_time: expires_at === null ? null : ttl,
-    ...{ renewed_at, created_at: allocated_at, updated_at: renewed_at ?? allocated_at },
+    renewed_at,
+    created_at: allocated_at,
+    updated_at: renewed_at ?? allocated_at,
     last_seen: null, // always null in DotMac's format
     days_until_expiry: expires_at === null ? null : Math.max(Math.floor((end - now) / DAY_MS), 0),
     is_expired: status === 'expired',
@@ -111,9 +132,16 @@ function ofAllocation(allocation: NetworkAllocation, now: number, ttlOf: TtlOf) 
 function ofReservation({ id, range, reason, vm_id, expires_at, created_at }: Reservation, now: number) {
   const seconds = expires_at === null ? null : Math.round((Date.parse(expires_at) - Date.parse(created_at)) / 1000);
   return {
-    ...{ reservation_id: id, ip_address: range, reserved_for: vm_id, description: reason, reserved_at: created_at },
+    reservation_id: id,
+    ip_address: range,
+    reserved_for: vm_id,
+    description: reason,
+    reserved_at: created_at,
     updated_at: created_at, // nothing changes a reservation
-    ...{ reservation_status: 'reserved', is_expired: false, is_active: true, reservation_time: seconds },
+    reservation_status: 'reserved',
+    is_expired: false,
+    is_active: true,
+    reservation_time: seconds,
     priority: Number(/\(priority (\d+)\)$/.exec(reason)?.[1] ?? 0),
     minutes_until_expiry: expires_at === null ? null : Math.floor((Date.parse(expires_at) - now) / MINUTE_MS),
   };
@@ -123,7 +151,8 @@ function ofReservation({ id, range, reason, vm_id, expires_at, created_at }: Res
 export async function usageOf(listing: AllocationListing, scope: Scope, { id, settings }: Network) {
   const { name = '', tags = [], meta } = settings;
   const breakdown = new Map<string, number>();
-  let [recent_allocations, expiring_soon] = [0, 0];
+  let recent_allocations = 0;
+  let expiring_soon = 0;
   const now = listing.now();
   for await (const slice of listing.list(scope, { network: id })) {
     for (const { allocation } of slice) {

@@ -122,7 +122,8 @@ function parsersOf(id: string, method: string, operation: Operation): Parsers {
 function bodyOf(id: string, operation: Operation): ReadBody {
   const { body: schema, bodyLimit, isBodyOptional } = operation;
   if (!schema) {
-    const [readStray, ignoredIn] = [strayReader(), strayMemberRule(id, operation)];
+    const readStray = strayReader();
+    const ignoredIn = strayMemberRule(id, operation);
     return async (ctx, query, ignored) => {
       if (hasBody(ctx)) ignored.push(...ignoredIn(await readStray(ctx)));
       return { query, body: undefined };

@@ -26,7 +26,8 @@ export function mounted({ prefix, errorHandler, routes }: MountedApi, admit: Mid
 
 /** Returns the services that a mounted API shares with ours: access checks, rate limits, body parsing, and the logging of failures. */
 export function sharedServicesOf({ health, identify = anonymous, limits, revisions }: AppOptions, bodyLimit?: number) {
-  const [read, readStray] = [bodyReader(bodyLimit), strayReader()];
+  const read = bodyReader(bodyLimit);
+  const readStray = strayReader();
   const callerOf = ({ req, state }: Context) =>
     new Caller({ identify, limits, revisions }, req, state.requestId as string, state.operation as OperationId);
   return {

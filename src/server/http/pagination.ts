@@ -73,7 +73,8 @@ export async function respondList<T>(
   const page: Buffer[] = [];
   const { isAbandoned } = scopeOf(ctx);
   const slicer = new TimeSlicer(isAbandoned);
-  let [text, count] = ['[', 0];
+  let text = '[';
+  let count = 0;
   let last: T | undefined;
   for await (const slice of slices) {
     stopIfAbandoned(isAbandoned);

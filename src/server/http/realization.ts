@@ -87,7 +87,14 @@ function viewRealization(realization: StoredRealization): Realization {
   const ending = outcome?.status === 'done' ? undefined : outcome;
   return {
     state: stateOfRealization(realization),
-    ...{ provider, account, region, provider_network: parent, zone, range_of, subnet, proposal },
+    provider,
+    account,
+    region,
+    provider_network: parent,
+    zone,
+    range_of,
+    subnet,
+    proposal,
     problem: ending ? [ending.status.replace('_', ' '), ending.reason].filter(Boolean).join(': ') : null,
   };
 }

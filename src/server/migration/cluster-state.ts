@@ -122,7 +122,9 @@ export class ClusterState implements ClusterSource {
   async writeHistory({ count, read }: Past): Promise<void> {
     if (count === 0) return;
     const indexer = new ArchiveIndexer();
-    let [until, chunks, bytes] = [0, 0, 0];
+    let until = 0;
+    let chunks = 0;
+    let bytes = 0;
     let events: DomainEvent[] = [];
     const put = async (units: readonly ArchivedUnit[]) => {
       for await (const { items, value } of packed(units, this.#engine.maxDocumentBytes)) {

@@ -111,11 +111,15 @@ export class EtcdConversion {
   async #waitForOther(silentMs: number): Promise<void> {
     const { log, clock } = this.#options;
     log('info', {}, 'another node is converting the data: waiting for it');
-    let [seen, since] = [0, clock()];
+    let seen = 0;
+    let since = clock();
     while (clock() - since < silentMs) {
       if (!(await this.#legacy.isPresent()) || (await this.#isPublished())) return;
       const { position } = await this.#engine.last();
-      if (position !== seen) [seen, since] = [position, clock()];
+      if (position !== seen) {
+        seen = position;
+        since = clock();
+      }
       await sleep(POLL_MS);
     }
   }

@@ -116,7 +116,8 @@ async function readCommits(file: string, receive: (commits: readonly BackupCommi
       for (const [, events] of commits) count += events.length;
       if (count < BATCH) return;
       await receive(batch);
-      [batch, count] = [[], 0];
+      batch = [];
+      count = 0;
     },
   });
   if (batch.length > 0) await receive(batch);

@@ -57,7 +57,8 @@ export class SuccessorWatch {
   }
 
   get statement(): SuccessionStatement {
-    const [{ own }, stored] = [this.#file, this.#site?.recovery()];
+    const { own } = this.#file;
+    const stored = this.#site?.recovery();
     if (stored && stored.rank > (own?.rank ?? 0))
       return { recovered_at: stored.recovered_at, rank: stored.rank, is_copy: stored.is_copy };
     return own ? { recovered_at: own.recovered_at, rank: own.rank } : ORIGINAL;
@@ -121,7 +122,8 @@ export class SuccessorWatch {
   }
 
   #current(): SuccessionFile {
-    const [{ own, candidates }, stored] = [this.#file, this.#site?.recovery()];
+    const { own, candidates } = this.#file;
+    const stored = this.#site?.recovery();
     const isNewer = stored && !stored.is_copy && stored.rank > (own?.rank ?? 0);
     return {
       ...this.#file,

@@ -35,7 +35,8 @@ const POLL_INTERVAL_MS = 500;
  * All webhooks together send at most 500 messages a second, and fewer when this process is busy: 140 at 10% utilization, and 30 at 20%. A
  * message costs as much as three allocations. While many VMs start, the events wait in the history.
  */
-const [MAX_PER_TURN, TURN_MS] = [50, 100] as const;
+const MAX_PER_TURN = 50;
+const TURN_MS = 100;
 /** Progress is saved once in this many polls, if it has changed. After a crash, the events since the last save are sent again. */
 const SAVE_TURNS = 20;
 

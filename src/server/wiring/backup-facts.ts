@@ -26,7 +26,8 @@ export interface SiteFacts {
 
 /** @param now milliseconds since 1970 */
 export function siteFactsOf(reducers: Reducers, now: number): SiteFacts {
-  const [tokens, hosts] = [new TokenTable(), new HostTable()];
+  const tokens = new TokenTable();
+  const hosts = new HostTable();
   const members: MemberChanged[] = [];
   let { rank } = ORIGINAL;
   for (const event of reducers.snapshot().events) {

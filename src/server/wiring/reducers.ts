@@ -41,8 +41,12 @@ export function allReducers(
 
 /** Creates the reducers of a service, together with new states for everything except the given pool. */
 export function reducersWithStates(pool: AddressSpace) {
-  const [tokens, system, plans] = [new TokenTable(), new SystemState(), new PlanTable()];
-  const [observed, records, proposalTable] = [new Observed(), new DriftRecords(), new ProposalTable()];
+  const tokens = new TokenTable();
+  const system = new SystemState();
+  const plans = new PlanTable();
+  const observed = new Observed();
+  const records = new DriftRecords();
+  const proposalTable = new ProposalTable();
   const hosts = new HostTable();
   const reducers = allReducers(pool, tokens, system, plans, observed, records, proposalTable, hosts);
   return { reducers, tokens, system, plans, observed, records, proposalTable, hosts };

@@ -69,7 +69,8 @@ export class StartSettings {
   /** A sentence for each setting that differs from the network, for the log. */
   differences(): string[] {
     return (Object.keys(this.#current) as Name[]).flatMap((name) => {
-      const [current, stored] = [this.#current[name], this.#stored[name]];
+      const current = this.#current[name];
+      const stored = this.#stored[name];
       if (stored === undefined || current === stored) return [];
       if (name === 'network')
         return `--network ${current} has no effect: ippool allocates from the stored network ${stored}. Update the flag, or omit it`;

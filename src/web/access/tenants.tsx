@@ -22,7 +22,10 @@ export function Tenants({ client, live, route }: PageProps) {
     { name: 'prefixes', title: 'Prefixes', value: ({ prefixes }) => prefixes ?? 'any', look: 'wide' },
     { name: 'requests', title: 'Requests per minute', value: ({ requests }) => requests ?? 'any', look: 'wide' },
     {
-      ...{ name: 'actions', title: '', look: 'actions', value: () => '' },
+      name: 'actions',
+      title: '',
+      look: 'actions',
+      value: () => '',
       cell: (tenant) => (
         <>
           <button onClick={() => setEdited(tenant)}>Edit</button>

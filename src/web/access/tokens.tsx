@@ -36,19 +36,27 @@ export function TokensTab({ client, live, route }: PageProps) {
     { name: 'role', title: 'Role', value: ({ role }) => role, canSort: true },
     { name: 'tenant', title: 'Tenant', value: ({ tenant }) => tenant, canSort: true, look: 'medium text' },
     {
-      ...{ name: 'networks', title: 'Networks', look: 'medium' },
+      name: 'networks',
+      title: 'Networks',
+      look: 'medium',
       value: ({ networks }) => (networks === null ? 'all' : networks.join(' ')),
       cell: ({ networks }) => (networks === null ? 'all' : networks.length),
     },
     { name: 'addresses', title: 'Quota', value: ({ addresses }) => addresses, look: 'wide' },
     { name: 'created_by', title: 'Created by', value: (token) => token.created_by, look: 'wide text' },
     {
-      ...{ name: 'expires_at', title: 'Expires', look: 'medium', canSort: true as const },
+      name: 'expires_at',
+      title: 'Expires',
+      look: 'medium',
+      canSort: true as const,
       value: (token) => token.expires_at,
       cell: (token) => (token.expires_at === null ? 'never' : <LocalTime at={token.expires_at} />),
     },
     {
-      ...{ name: 'actions', title: '', look: 'actions', value: () => '' },
+      name: 'actions',
+      title: '',
+      look: 'actions',
+      value: () => '',
       cell: (token) => (
         <>
           <button onClick={() => setForm({ kind: 'rotate', token })}>Replace</button>
@@ -144,7 +152,8 @@ function CreateToken({ client, isFirst, onClose }: CreateProps) {
   const [expires, setExpires] = useState('');
   const [limits, setLimits] = useState(NO_LIMITS);
   const body = {
-    ...{ name: name.trim(), role },
+    name: name.trim(),
+    role,
     ...(tenant.trim() !== '' && { tenant: tenant.trim() }),
     ...(listOf(networks).length > 0 && { networks: listOf(networks) }),
     ...(expires !== '' && { expires_at: expires }),

@@ -25,7 +25,10 @@ export function WebhooksTab({ client, live, route }: PageProps) {
     { name: 'types', title: 'Events', value: ({ types }) => types?.join(', ') ?? 'all', look: 'medium text' },
     { name: 'problem', title: 'Last problem', value: ({ problem }) => problem, look: 'medium text' },
     {
-      ...{ name: 'failed', title: 'Not delivered', look: 'number', canSort: true as const },
+      name: 'failed',
+      title: 'Not delivered',
+      look: 'number',
+      canSort: true as const,
       value: ({ failed }) => failed,
       cell: (webhook) =>
         webhook.failed === 0 ? (
@@ -35,7 +38,10 @@ export function WebhooksTab({ client, live, route }: PageProps) {
         ),
     },
     {
-      ...{ name: 'actions', title: '', look: 'actions', value: () => '' },
+      name: 'actions',
+      title: '',
+      look: 'actions',
+      value: () => '',
       cell: (webhook) => (
         <>
           <button onClick={() => setForm({ kind: 'test', webhook })}>Test</button>

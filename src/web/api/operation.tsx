@@ -8,10 +8,8 @@ export function OperationView({ call: { method, path, operation } }: { readonly 
   const body = operation.requestBody?.content['application/json']?.schema;
   const curlOf = useCurl();
   const example = curlOf({ method, path, body: body && exampleOf(body) });
-  const [good, bad] = [
-    Object.entries(operation.responses).filter(isSuccess),
-    Object.entries(operation.responses).filter((each) => !isSuccess(each)),
-  ];
+  const good = Object.entries(operation.responses).filter(isSuccess);
+  const bad = Object.entries(operation.responses).filter((each) => !isSuccess(each));
   return (
     <details class="operation" id={operation.operationId}>
       <summary>

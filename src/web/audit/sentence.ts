@@ -41,7 +41,8 @@ function flat({ meta, ...facts }: Facts): Facts {
 }
 
 function changeText(name: string, before: unknown, after: unknown): string {
-  const [old, next] = [shortened(valueText(before)), shortened(valueText(after))];
+  const old = shortened(valueText(before));
+  const next = shortened(valueText(after));
   if (name === 'migrating_to') return next === '' ? `migration to ${old} ended` : `migration to ${next} began`;
   if (name === 'missing_since') return next === '' ? 'no longer missing' : 'reported missing';
   const words = name === 'expires_at' ? 'expiry' : fieldWordsOf(name);

@@ -43,7 +43,9 @@ async function networkTest(
   client: Client,
   metadata: Filters,
 ): Promise<(object: FindingTarget, range: Range) => boolean> {
-  const [ids, keys, sizes] = [new Set<string>(), new Set<string>(), new Set<bigint>()];
+  const ids = new Set<string>();
+  const keys = new Set<string>();
+  const sizes = new Set<bigint>();
   const keyOf = (vrf: string, { family, first }: Range, size: bigint) => `${vrf} ${family} ${size} ${first / size}`;
   for await (const { id, kind, vrf, cidr } of networksMatching(client, { ...metadata, tree: 'true' })) {
     ids.add(id);

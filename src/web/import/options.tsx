@@ -111,7 +111,9 @@ export function commandOf(
   server: string,
 ): string {
   const words = [
-    ...['ippool', 'import', file.startsWith('-') ? `./${file}` : file],
+    'ippool',
+    'import',
+    file.startsWith('-') ? `./${file}` : file,
     ...columns.map(({ column, field }) => `--map=${column}=${field}`),
     ...sheets.map((sheet) => `--sheet=${sheet}`),
     ...[...vrfs].map(([from, to]) => `--rename-vrf=${from}=${to}`),
@@ -121,7 +123,8 @@ export function commandOf(
     ...(skipsUnnamed ? ['--skip-unnamed'] : []),
     ...(opensReservations ? ['--set-aside'] : []),
     ...(isStrict ? ['--strict'] : []),
-    ...['--server', server],
+    '--server',
+    server,
   ];
   return words.map(shellWord).join(' ');
 }

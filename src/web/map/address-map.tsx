@@ -58,8 +58,10 @@ export function AddressMap({ map, choice, onMove, onRange, describe, actions }: 
   const width = Math.min(room - (part.hasRowLabels ? ROW_LABEL_WIDTH : 0), part.isCurve ? WIDEST : Infinity);
   const { columns, rows, placeOf, indexAt } = part.grid;
   const side = Math.floor(width / Math.max(columns, inRow));
-  const [from, to] = [part.indexOf(selection.from), part.indexOf(selection.to)];
-  const [first, last] = [Math.min(from, to), Math.max(from, to)];
+  const from = part.indexOf(selection.from);
+  const to = part.indexOf(selection.to);
+  const first = Math.min(from, to);
+  const last = Math.max(from, to);
   const { cells, tiles } = usePicture(part, side);
   const numbers = useMemo(() => <CellNumbers part={part} side={side} />, [part, side]);
   const range = first === last ? '' : part.textOf(first, last);
@@ -69,7 +71,8 @@ export function AddressMap({ map, choice, onMove, onRange, describe, actions }: 
   }, [range]);
 
   const indexOf = ({ offsetX, offsetY }: MouseEvent): number | undefined => {
-    const [x, y] = [Math.floor(offsetX / side), Math.floor(offsetY / side)];
+    const x = Math.floor(offsetX / side);
+    const y = Math.floor(offsetY / side);
     return x < 0 || y < 0 || x >= columns ? undefined : indexAt[y * columns + x];
   };
   const selectTo = (index: number, isMore: boolean) => {

@@ -33,8 +33,10 @@ function pathOf({ grid: { columns, rows, placeOf, indexAt }, side, first, last }
     `M${left} ${top}h${width}v${height}h${-width}z`;
   let path = '';
   for (const place of placeOf.subarray(first, last + 1)) {
-    const [x, y] = [place % columns, Math.floor(place / columns)];
-    const [left, top] = [x * side, y * side];
+    const x = place % columns;
+    const y = Math.floor(place / columns);
+    const left = x * side;
+    const top = y * side;
     if (!isSelected(x - 1, y)) path += bar(left, top, line, side);
     if (!isSelected(x + 1, y)) path += bar(left + side - line, top, line, side);
     if (!isSelected(x, y - 1)) path += bar(left, top, side, line);

@@ -21,7 +21,8 @@ export class MapPart {
 
   /** @param inRow the maximum number of cells in a row, unless they follow a curve */
   constructor(map: NetworkMap, inRow?: number) {
-    const [whole, range] = [parseRange(map.cidr), parseRange(map.prefix)];
+    const whole = parseRange(map.cidr);
+    const range = parseRange(map.prefix);
     if (!whole || !range) throw new Error(`The map of ${map.prefix} is of no network`);
     const addresses = range.last - range.first + 1n;
     this.map = map;
@@ -55,7 +56,8 @@ export class MapPart {
 
   /** Formats the addresses of the cells from `first` to `last` as an address, a CIDR, or a range. */
   textOf(first: number, last = first): string {
-    const [start, end] = [this.addressOf(first), this.addressOf(last + 1) - 1n];
+    const start = this.addressOf(first);
+    const end = this.addressOf(last + 1) - 1n;
     const { family } = this.#range;
     if (start === end) return formatAddress(family, start);
     if (first === last) return `${formatAddress(family, start)}/${this.map.cell_prefix_length}`;
@@ -126,7 +128,8 @@ export function withoutEmptyEnd(map: NetworkMap): NetworkMap {
 /** Gives withheld addresses the mark `w`. The service marks them `x`, like reserved ones. */
 export function withWithheld(map: NetworkMap, withheld: readonly { readonly ip: string }[]): NetworkMap {
   if (withheld.length === 0) return map;
-  const [part, ips] = [new MapPart(map), new Set(withheld.map(({ ip }) => ip))];
+  const part = new MapPart(map);
+  const ips = new Set(withheld.map(({ ip }) => ip));
   return {
     ...map,
     marks: map.marks.replace(/x/g, (mark, index: number) => (ips.has(part.textOf(index)) ? 'w' : mark)),

@@ -9,9 +9,22 @@ export interface SettingDifference {
 
 /** The fields of an event that are not settings. */
 const OTHERS: ReadonlySet<string> = new Set([
-  ...['network', 'vrf', 'created_at', 'updated_at', 'restored', 'changed', 'before'],
+  'network',
+  'vrf',
+  'created_at',
+  'updated_at',
+  'restored',
+  'changed',
+  'before',
   // The fields of an allocation's events:
-  ...['ip', 'requested', 'selected', 'ttl', 'from', 'allocated_at', 'was_cooling_until', 'pool'],
+  'ip',
+  'requested',
+  'selected',
+  'ttl',
+  'from',
+  'allocated_at',
+  'was_cooling_until',
+  'pool',
 ]);
 /** The settings that an update event includes only if it changes them. */
 const IF_CHANGED: ReadonlySet<string> = new Set(['cidr', 'gateway']);
@@ -23,7 +36,8 @@ const IF_CHANGED: ReadonlySet<string> = new Set(['cidr', 'gateway']);
  * @param after the details of the update's own entry
  */
 export function settingDifferencesOf(before: Facts, after: Facts): SettingDifference[] {
-  const [old, next] = [flat(before), flat(after)];
+  const old = flat(before);
+  const next = flat(after);
   return [...new Set([...Object.keys(old), ...Object.keys(next)])]
     .filter((name) => !OTHERS.has(name) && !(IF_CHANGED.has(name) && next[name] === undefined))
     .map((name) => ({

@@ -29,7 +29,8 @@ const MAX_WITHHELD = 1000;
 
 /** Converts the query of the page's URL to the API parameters for the map. */
 export function viewIn(query: URLSearchParams) {
-  const [at, by] = [query.get('at') ?? '', query.get('by') ?? 'use'];
+  const at = query.get('at') ?? '';
+  const by = query.get('by') ?? 'use';
   return {
     ...(at !== '' && { prefix: at }),
     ...(innerWidth < NARROW && { cells: FEW_CELLS }),
@@ -52,7 +53,8 @@ interface SectionProps extends PageProps {
 export function MapSection(props: SectionProps) {
   const { client, route, can, network, changes, label_keys, onRange, onOpen } = props;
   const { id } = network;
-  const [at, subject] = [route.query.get('at') ?? '', route.query.get('by') ?? 'use'];
+  const at = route.query.get('at') ?? '';
+  const subject = route.query.get('by') ?? 'use';
   const hasChanges = can('audit');
   // A shared link may ask for coloring by last change although this user may not read the audit log.
   const by = subject === 'change' && !hasChanges ? 'use' : subject;
@@ -99,7 +101,7 @@ export function MapSection(props: SectionProps) {
               withheld: used by {device.name} {device.mac}
             </a>
           ) : (
-            <AboutAddresses {...{ client, network, map, addresses, isExact }} />
+            <AboutAddresses client={client} network={network} map={map} addresses={addresses} isExact={isExact} />
           );
         }}
         actions={(addresses, count) =>
@@ -124,7 +126,8 @@ export function MapSection(props: SectionProps) {
 
 /** In a network with a subnet for each VM, converts the selection to the VM's address, by which the API allocates the subnet. */
 function toAllocate({ subnet_length }: Network, addresses: string): string {
-  const [subnets, range] = [subnetsOf(subnet_length, 0n), parseRange(addresses)];
+  const subnets = subnetsOf(subnet_length, 0n);
+  const range = parseRange(addresses);
   return subnets && range ? formatAddress(4, subnets.vmAt(range.first)) : addresses;
 }
 

@@ -77,7 +77,8 @@ export function EditNetwork({ client, network, onClose }: FormProps) {
  */
 function changesBetween(before: Network, after: Network, names: readonly string[]): string[] {
   const settings = NETWORK_FORM_SETTINGS.filter(({ name }) => names.includes(name));
-  const [old, texts] = [textsOf(settings, before), textsOf(settings, after)];
+  const old = textsOf(settings, before);
+  const texts = textsOf(settings, after);
   const changes = settings.flatMap(({ name, label }) => {
     const text = texts[name] ?? '';
     return text === old[name] ? [] : `"${label}" to ${text === '' ? 'nothing' : text}`;

@@ -58,7 +58,8 @@ function blocksOf({ family, first, last }: Range): Cidr[] {
     const block = { family, base, prefixLength };
     if (base % sizeOf(block) !== 0n || lastAddress(block) > last) continue;
     blocks.push(block);
-    [base, prefixLength] = [lastAddress(block) + 1n, 0];
+    base = lastAddress(block) + 1n;
+    prefixLength = 0;
   }
   return blocks;
 }

@@ -77,17 +77,26 @@ export const NETWORK_LIST_COLUMNS: readonly TableColumn<Row>[] = [
   },
   field('description', 'Description'),
   {
-    ...{ name: 'allocated_ips', title: 'Use', look: 'medium space', canSort: true },
+    name: 'allocated_ips',
+    title: 'Use',
+    look: 'medium space',
+    canSort: true,
     value: ({ stats }) => stats?.allocated_ips,
     cell: ({ status, stats }) => stats && <UseBar stats={shownStatsOf(status, stats)} />,
   },
   {
-    ...{ name: 'available_ips', title: 'Free', look: 'number medium', canSort: true },
+    name: 'available_ips',
+    title: 'Free',
+    look: 'number medium',
+    canSort: true,
     value: ({ stats }) => stats?.available_ips,
     cell: ({ status, stats }) => stats && freeAmount(freeCountOf(shownStatsOf(status, stats))),
   },
   {
-    ...{ name: 'utilization_percent', title: 'Full', look: 'number share', canSort: true },
+    name: 'utilization_percent',
+    title: 'Full',
+    look: 'number share',
+    canSort: true,
     value: ({ stats }) => stats?.utilization_percent,
     cell: ({ stats }) => stats && fullness(stats),
   },
@@ -105,7 +114,10 @@ interface ListProps extends PageProps {
 export function NetworkTable({ client, live, route, selection, menu, children }: ListProps) {
   const names = (route.query.get('columns') ?? USUAL).split(',');
   const pick: TableColumn<Row> = {
-    ...{ name: 'pick', title: '', look: 'pick', value: () => '' },
+    name: 'pick',
+    title: '',
+    look: 'pick',
+    value: () => '',
     cell: (network) => <Pick network={network} selection={selection} />,
   };
   const chosen = NETWORK_LIST_COLUMNS.filter(({ name }) => names.includes(name)).sort(

@@ -43,7 +43,8 @@ function spaceIn(container: string, takenOf: (whole: Span) => readonly Span[]): 
   let used = 0n;
   for (const { first, last } of takenOf(whole)) {
     used += last - first + 1n;
-    const [from, to] = [shareOf(first - whole.first), shareOf(last + 1n - whole.first)];
+    const from = shareOf(first - whole.first);
+    const to = shareOf(last + 1n - whole.first);
     const before = parts.at(-1);
     if (before && from - before.to < INVISIBLE) before.to = to;
     else parts.push({ from, to });

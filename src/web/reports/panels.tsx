@@ -56,7 +56,8 @@ export function ContainersPanel({ containers }: Pick<Summary, 'containers'>) {
     <Panel title="By container" note="in networks" look="containers">
       <ul>
         {containers.slice(0, 8).map(({ id, name, cidr, total, used, allocated }) => {
-          const [given, taken] = [(used / total) * 100, (allocated / total) * 100];
+          const given = (used / total) * 100;
+          const taken = (allocated / total) * 100;
           const text = `${percent(given)} in networks, ${percent(taken)} allocated`;
           return (
             <li key={id}>

@@ -209,7 +209,13 @@ export const NETWORK_FORM_SETTINGS: readonly FormSetting[] = [
 export const ONLY_WHEN_NEW: readonly string[] = ['vrf', 'reserve_first', 'reserve_last', 'template'];
 /** The settings that apply to containers, which provide no addresses. */
 export const OF_CONTAINERS: readonly string[] = [
-  ...['cidr', 'name', 'vrf', 'description', 'status', 'tags', 'template'],
+  'cidr',
+  'name',
+  'vrf',
+  'description',
+  'status',
+  'tags',
+  'template',
   ...Object.keys(METADATA_FIELDS).filter((name) => name !== 'fixed_macs'),
 ];
 

@@ -13,13 +13,33 @@ interface SettingProps {
 export function SettingField({ setting, text = '', onInput, isRequired = false }: SettingProps) {
   const { name, label, kind, choices, example, hint, isAlwaysSet } = setting;
   if (kind === 'flag')
-    return <Check {...{ name, label, hint }} isChecked={text === 'true'} onChange={(isOn) => onInput(String(isOn))} />;
+    return (
+      <Check
+        name={name}
+        label={label}
+        hint={hint}
+        isChecked={text === 'true'}
+        onChange={(isOn) => onInput(String(isOn))}
+      />
+    );
   if (choices) {
     const unset = isAlwaysSet ? text === '' && { '': 'Default' } : { '': 'Not set' };
-    return <Dropdown<string> {...{ name, label }} value={text} options={{ ...unset, ...choices }} onChange={onInput} />;
+    return (
+      <Dropdown<string> name={name} label={label} value={text} options={{ ...unset, ...choices }} onChange={onInput} />
+    );
   }
   if (kind !== 'labels' && kind !== 'routes')
-    return <Field {...{ name, label, hint, isRequired, onInput }} value={text} placeholder={example} />;
+    return (
+      <Field
+        name={name}
+        label={label}
+        hint={hint}
+        isRequired={isRequired}
+        onInput={onInput}
+        value={text}
+        placeholder={example}
+      />
+    );
   return (
     <label class="field">
       <span>{label}, one on each line</span>

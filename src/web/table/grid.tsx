@@ -93,7 +93,8 @@ function Heading<Row>({
   const { title, look = '', canSort, sortKey: name = column.name } = column;
   if (title === '') return <td class={look} />;
   if (!canSort) return <th class={look}>{title}</th>;
-  const [isUp, isDown] = [sort === name, sort === `-${name}`];
+  const isUp = sort === name;
+  const isDown = sort === `-${name}`;
   return (
     <th class={look} aria-sort={isUp ? 'ascending' : isDown ? 'descending' : 'none'}>
       <button type="button" class="sort" onClick={() => changeQuery(query, { sort: isUp ? `-${name}` : name })}>

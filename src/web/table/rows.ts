@@ -46,7 +46,8 @@ function hasValue<Row extends object>(row: Row, columns: readonly Valued<Row>[],
       .every((word) => text.toLowerCase().includes(word));
   }
   if (name === 'within' || name === 'containing') {
-    const [here, place] = [parseRange(String(fields.cidr ?? fields.ip)), parseRange(wanted)];
+    const here = parseRange(String(fields.cidr ?? fields.ip));
+    const place = parseRange(wanted);
     return here !== undefined && place !== undefined && isPlaced(here, { [name]: place });
   }
   if (name === 'label') {

@@ -32,7 +32,8 @@ describe('a search in slabs with filters', () => {
     const slabs = new SlabAllocator();
     const slots = Array.from({ length: 100_000 }, (_, n) => put(slabs, `vm-${n}`));
     const search = () => [...slabs.containing(new BytePattern('VM-76543'))];
-    const [first, second] = [search(), search()];
+    const first = search();
+    const second = search();
     assert.deepEqual(second.flat(), [slots[76_543]]);
     assert.ok(second.length < first.length / 5, `${second.length} of ${first.length} blocks`);
   });

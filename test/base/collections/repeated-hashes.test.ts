@@ -21,7 +21,8 @@ function countAll(lists: readonly HashList[]) {
 }
 
 function finish<Result>(steps: Generator<number, Result, void>): { result: Result; work: number } {
-  let [step, work] = [steps.next(), 0];
+  let step = steps.next();
+  let work = 0;
   for (; !step.done; step = steps.next()) work += step.value;
   return { result: step.value, work };
 }

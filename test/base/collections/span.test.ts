@@ -44,7 +44,8 @@ for (const base of BASES) {
     it('subtractSpans returns the offsets that are in the first list but not in the second', () => {
       fc.assert(
         fc.property(spans(base), spans(base), (list, without) => {
-          const [a, b] = [joinSpans(list), joinSpans(without)];
+          const a = joinSpans(list);
+          const b = joinSpans(without);
           const rest = subtractSpans(a, b);
           const gone = members(b);
           assert.ok(isJoined(rest));

@@ -88,7 +88,8 @@ describe('net.normalizeRanges', () => {
         assert.deepEqual(ranges, before);
         assert.deepEqual(members(joined), members(ranges));
         for (let i = 1; i < joined.length; i++) {
-          const [before, after] = [joined[i - 1]!, joined[i]!];
+          const before = joined[i - 1]!;
+          const after = joined[i]!;
           assert.ok(after.family > before.family || after.first > before.last + 1n);
         }
         assert.deepEqual(normalizeRanges(joined), joined);

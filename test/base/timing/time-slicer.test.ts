@@ -8,7 +8,8 @@ const ITEMS = Array.from({ length: 5000 }, (_, n) => ({ n, key: (n * 7919) % 100
 describe('TimeSlicer', () => {
   it('the non-blocking filter and sort helpers yield to the event loop, and return the same results as the built-in array methods', async (t) => {
     const turns = t.mock.method(TimeSlicer.prototype, 'pause');
-    const [isEven, byKey] = [({ n }) => n % 2 === 0, (a, b) => a.key - b.key];
+    const isEven = ({ n }) => n % 2 === 0;
+    const byKey = (a, b) => a.key - b.key;
     assert.deepEqual(await new TimeSlicer().filter(ITEMS, isEven), ITEMS.filter(isEven));
     assert.equal(turns.mock.callCount(), 5);
     assert.deepEqual(await new TimeSlicer().sort(ITEMS, byKey), ITEMS.toSorted(byKey));
@@ -16,7 +17,9 @@ describe('TimeSlicer', () => {
   });
 
   it('concurrent long-running jobs take turns, so that only one batch of work runs in each iteration of the event loop', async () => {
-    let [visited, mostInOneTurn, isDone] = [0, 0, false];
+    let visited = 0;
+    let mostInOneTurn = 0;
+    let isDone = false;
     const jobs = [1, 2, 3].map(() => new TimeSlicer().each(ITEMS, () => visited++));
     void Promise.all(jobs).then(() => (isDone = true));
     while (!isDone) {
@@ -48,7 +51,8 @@ describe('TimeSlicer', () => {
 
 describe('Lane', () => {
   it('the job queue Lane runs jobs in the order of their addition, also after a job fails and after the queue was empty', async () => {
-    const [lane, log] = [new Lane(), []];
+    const lane = new Lane();
+    const log = [];
     const add = (name, more) => {
       const job = function* () {
         yield 10_000;

@@ -15,7 +15,9 @@ const OTHER_DEVICES = Array.from(
 
 /** What libvirt passes to the hooks when a VM starts in the network `lan`. */
 export function inputOf(number: number): { domain: string; port: string } {
-  const [uuid, name, mac] = [uuidOf(number), `vm${number}`, macOf(number)];
+  const uuid = uuidOf(number);
+  const name = `vm${number}`;
+  const mac = macOf(number);
   return {
     domain: domainXml(uuid, name, interfaceXml(mac, "network='lan'"), ...OTHER_DEVICES),
     port: portXml(uuid, name, mac, 'lan', 'br0'),

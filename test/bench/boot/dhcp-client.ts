@@ -2,8 +2,14 @@ import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 
 // RFC 2131, section 2, and RFC 2132.
-const [DISCOVER, OFFER, REQUEST, ACK] = [1, 2, 3, 5];
-const [REQUESTED_ADDRESS, MESSAGE_TYPE, SERVER, END] = [50, 53, 54, 255];
+const DISCOVER = 1;
+const OFFER = 2;
+const REQUEST = 3;
+const ACK = 5;
+const REQUESTED_ADDRESS = 50;
+const MESSAGE_TYPE = 53;
+const SERVER = 54;
+const END = 255;
 const MAGIC_COOKIE = [99, 130, 83, 99];
 const TIMEOUT_MS = 30_000;
 

@@ -56,7 +56,12 @@ for (let number = first; number < first + starts; number++) {
 await Promise.all(running);
 client.close();
 const storm: Storm = {
-  ...{ starts, refusals, answered: leases.length, addresses: new Set(leases).size },
-  ...{ seconds: (performance.now() - began) / 1000, hookMs: spreadOf(hookMs), leaseMs: spreadOf(leaseMs) },
+  starts,
+  refusals,
+  answered: leases.length,
+  addresses: new Set(leases).size,
+  seconds: (performance.now() - began) / 1000,
+  hookMs: spreadOf(hookMs),
+  leaseMs: spreadOf(leaseMs),
 };
 process.stdout.write(JSON.stringify(storm));

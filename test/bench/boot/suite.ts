@@ -52,7 +52,8 @@ export const boot: Suite<Boot> = {
   async measure({ quick, rounds, guests: starts = quick ? 20 : 500 }, progress) {
     const missing = missingHost();
     if (missing) throw new Error(missing);
-    const [pool, pairs] = [(quick ? 25 : 40) * starts, quick ? 3 : 20];
+    const pool = (quick ? 25 : 40) * starts;
+    const pairs = quick ? 3 : 20;
     const host = await Host.make();
     try {
       await setUp(host, pool, progress);
@@ -90,7 +91,9 @@ export const boot: Suite<Boot> = {
       head: ['', 'curl, ms', 'hook, ms', 'hook ÷ curl'],
       rows: comparisons.map(({ name, curlMs, hookMs, ratio }) => [
         name,
-        ...[formatSpread(curlMs, 1), formatSpread(hookMs, 1), formatSpread(ratio, 2)],
+        formatSpread(curlMs, 1),
+        formatSpread(hookMs, 1),
+        formatSpread(ratio, 2),
       ]),
       notes: [
         'The goal for one call is at most 1.5. The two alternate, and both wait until dnsmasq serves the address.',
@@ -105,7 +108,9 @@ export const boot: Suite<Boot> = {
           ...[storm.starts, storm.refusals.length, storm.answered, storm.addresses].map((count) =>
             formatNumber(count, 0),
           ),
-          ...[formatNumber(storm.seconds, 1), formatSpread(storm.hookMs, 0), formatSpread(storm.leaseMs, 0)],
+          formatNumber(storm.seconds, 1),
+          formatSpread(storm.hookMs, 0),
+          formatSpread(storm.leaseMs, 0),
         ],
       ],
       notes: [

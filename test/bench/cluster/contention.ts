@@ -54,7 +54,8 @@ export async function measureContention(
     }
   }
   return {
-    ...{ rounds, seconds },
+    rounds,
+    seconds,
     cases: taken.map(({ name, counts }) => ({
       name,
       done: spreadOf(counts.map(({ done }) => done)),

@@ -120,14 +120,12 @@ export function cpuOf(processes: readonly { readonly pid: number }[]): number {
 function summaryOf(samples: readonly Sample[], ours: readonly Sample[]) {
   const of = (key: keyof Sample) => spreadOf(samples.map((sample) => sample[key]));
   return {
-    ...{
-      rate: of('rate'),
-      p50: of('p50'),
-      p99: of('p99'),
-      database: of('database'),
-      nodes: of('nodes'),
-      failed: of('failed'),
-    },
+    rate: of('rate'),
+    p50: of('p50'),
+    p99: of('p99'),
+    database: of('database'),
+    nodes: of('nodes'),
+    failed: of('failed'),
     below: spreadOf(ours.map(({ rate }, round) => rate / (samples[round]?.rate ?? Number.NaN))),
   };
 }

@@ -69,7 +69,8 @@ export async function measureRecovery(etcd: Etcd, options: Options, progress: Pr
       kills.push({
         gapMs: longestGap(acknowledged, killedAt, endedAt),
         quietMs: longestGap(acknowledged, began, killedAt),
-        ...{ acknowledged: acknowledged.length, failed },
+        acknowledged: acknowledged.length,
+        failed,
         duplicates: responses.duplicates - reported.duplicates,
         moved: responses.moved - reported.moved,
         lost: responses.lostIn(await eventually(() => heldAt(urls[0] ?? ''))),

@@ -104,7 +104,8 @@ async function measure({ node, allocate }: Pick<Place, 'node' | 'allocate'>, { c
 
 function plain({ prefix }: Order, client: EtcdClient): (vm: string) => Promise<unknown> {
   return (vm) => {
-    const [ip, owner] = [`${prefix}ip/${vm}`, `${prefix}vm/${vm}`];
+    const ip = `${prefix}ip/${vm}`;
+    const owner = `${prefix}vm/${vm}`;
     return client.txn({
       compare: [ip, owner].map((key) => ({ target: 'CREATE', result: 'EQUAL', key, create_revision: 0 })),
       success: [

@@ -29,7 +29,8 @@ export async function measureDiff(accounts: number, rounds: number): Promise<Dif
   const measure = (name: string): Diffed => {
     let drifts = 0;
     const times = Array.from({ length: rounds }, () => {
-      const [began, before] = [performance.now(), process.cpuUsage()];
+      const began = performance.now();
+      const before = process.cpuUsage();
       const steps = diff({ observed, desired: new DesiredPool(world.pool), records: world.records });
       let step = steps.next();
       while (!step.done) step = steps.next();
@@ -46,7 +47,8 @@ export async function measureDiff(accounts: number, rounds: number): Promise<Dif
 
 async function observe(accounts: number): Promise<Observed> {
   const observed = new Observed();
-  const [provider, settings] = ['bench', siteOf(accounts)];
+  const provider = 'bench';
+  const settings = siteOf(accounts);
   observed.apply({ type: 'provider_set', provider, provider_type: FAKE.name, settings, ...ORIGIN });
   for (const { resources: all, ...location } of await readSite(FAKE.create(settings, testContext()))) {
     for (const kind of ['network', 'subnet'] as const) {

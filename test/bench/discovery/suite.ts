@@ -21,7 +21,9 @@ async function measure(options: Options, progress: Progress): Promise<Result> {
   const { rounds, quick, folder } = options;
   const accounts = quick ? 2 : 200;
   const servers = new Servers(folder);
-  const [syncs, without, during]: [Result['syncs'][number][], Sample[], Sample[]] = [[], [], []];
+  const syncs: Result['syncs'][number][] = [];
+  const without: Sample[] = [];
+  const during: Sample[] = [];
   try {
     for (let round = 1; round <= rounds; round++) {
       progress(`round ${round} of ${rounds}: two syncs`);

@@ -8,7 +8,8 @@ import { MAX_REQUESTS, measureLoad, NETWORK, type Sample } from '../sample.ts';
 import type { Servers } from '../servers.ts';
 
 export const CONNECTIONS = 8;
-export const [REGIONS, SUBNETS] = [20, 50] as const;
+export const REGIONS = 20;
+export const SUBNETS = 50;
 
 /** The settings of a fake site. Each of its regions has one network besides its subnets. */
 export const siteOf = (accounts: number) => ({
@@ -44,7 +45,8 @@ export async function syncTwice(servers: Servers, accounts: number): Promise<rea
     return [...journals.values()].reduce((sum, bytes) => sum + bytes, 0);
   };
   const sync = async (expected: number): Promise<Synced> => {
-    const [before, cpuBefore] = [written(), cpuMicroseconds(server.pid)];
+    const before = written();
+    const cpuBefore = cpuMicroseconds(server.pid);
     await server.longestHold();
     let last = await providers.sync('bench');
     const hasEnded = async () => {

@@ -54,7 +54,9 @@ export async function measureFill(servers: Servers, options: Options, progress: 
   wire.close();
   await server.stop();
   return {
-    ...{ rounds, seconds, pinned: servers.pinned },
+    rounds,
+    seconds,
+    pinned: servers.pinned,
     levels: levels.map(({ percent, latency, cpu }) => ({
       percent,
       latency: latencySpread(latency),

@@ -45,7 +45,10 @@ export async function measurePercentiles(
   }
   load.disconnect();
   return {
-    ...{ rounds, seconds, warmUp, pinned: servers.pinned },
+    rounds,
+    seconds,
+    warmUp,
+    pinned: servers.pinned,
     steps: samples.map(({ connections, taken }) => ({ connections, sample: sampleSpread(taken) })),
   };
 }

@@ -70,7 +70,8 @@ function measureRushes(options: Options, progress: Progress): Promise<Part> {
     for (let round = 1; round <= options.rounds; round++) {
       progress(`connecting at once, round ${round} of ${options.rounds}`);
       for (const [index, [small, large]] of sites.entries()) {
-        const [few, all] = [await longestWait(small!), await longestWait(large!)];
+        const few = await longestWait(small!);
+        const all = await longestWait(large!);
         builds[index]!.push(comparison(many, few, all));
       }
     }
@@ -101,7 +102,8 @@ function measureSteady(options: Options, progress: Progress): Promise<Part> {
 
 /** Two sites with the same VMs: by default 20,000, on 10 hosts and on 500. */
 function fewAndMany(options: Options): { many: number; vms: number; sizes: Omit<SiteOptions, 'build'>[] } {
-  const [many, vms] = [Math.max(FEW_HOSTS + 1, Math.ceil(options.hosts / 2)), Math.ceil(options.allocations / 5)];
+  const many = Math.max(FEW_HOSTS + 1, Math.ceil(options.hosts / 2));
+  const vms = Math.ceil(options.allocations / 5);
   return { many, vms, sizes: [FEW_HOSTS, many].map((hosts) => ({ hosts, real: 0, vms })) };
 }
 

@@ -77,10 +77,13 @@ export function tenfold(
   prepare: (size: number, ...site: Parameters<Case>) => Promise<() => Promise<Costs>>,
 ): Case {
   return async (options, startSite) => {
-    const [many, few] = [size / options.divisor, size / options.divisor / 10];
-    const [large, small] = [await prepare(many, options, startSite), await prepare(few, options, startSite)];
+    const many = size / options.divisor;
+    const few = size / options.divisor / 10;
+    const large = await prepare(many, options, startSite);
+    const small = await prepare(few, options, startSite);
     return async () => {
-      const [costs, beside] = [await large(), await small()];
+      const costs = await large();
+      const beside = await small();
       return Object.entries(costs).map(([name, cost]): Figure => {
         return { what: `${name}: ${count(many)} ${unit} ÷ ${count(few)}`, cost, beside: beside[name]!, limit: 1.5 };
       });
@@ -89,7 +92,8 @@ export function tenfold(
 }
 
 export const exportDuringChanges: Case = async ({ divisor, meter }, startSite) => {
-  const [vms, changed] = [6000 / divisor, 1500 / divisor];
+  const vms = 6000 / divisor;
+  const changed = 1500 / divisor;
   const { app, client } = await startSite(vms);
   const ids = Array.from({ length: vms }, (_, vm) => `vm-${vm}`);
   const reconcile = (live: string[]) => client.reconcile({ live, dry_run: false, force: true });
@@ -141,7 +145,8 @@ export const dryRun: Case = async ({ divisor, meter }, startSite) => {
 };
 
 export const sharedStaticAddress: Case = async ({ divisor, meter }, startSite) => {
-  const [many, few] = [1000 / divisor, 100 / divisor];
+  const many = 1000 / divisor;
+  const few = 100 / divisor;
   const costsWith = async (guests: number) => {
     const { client } = await startSite(0);
     const inventory = Array.from({ length: guests }, (_, guest) => {
@@ -154,10 +159,12 @@ export const sharedStaticAddress: Case = async ({ divisor, meter }, startSite) =
     const list = async () => assert.match((await client.hosts.list())[0]?.problems[0] ?? '', /is claimed by/);
     return async () => ({ report: await costOf(meter, report, 3), list: await costOf(meter, list, 3) });
   };
-  const [large, small] = [await costsWith(many), await costsWith(few)];
+  const large = await costsWith(many);
+  const small = await costsWith(few);
   const sizes = `${count(many)} guests with one static address ÷ ${count(few)}`;
   return async () => {
-    const [cost, beside] = [await large(), await small()];
+    const cost = await large();
+    const beside = await small();
     return [
       { what: `a host's report: ${sizes}`, cost: cost.report, beside: beside.report, limit: 12 },
       { what: `the list of hosts: ${sizes}`, cost: cost.list, beside: beside.list, limit: 12 },
@@ -166,7 +173,8 @@ export const sharedStaticAddress: Case = async ({ divisor, meter }, startSite) =
 };
 
 export const firstPageOfVms: Case = async ({ divisor, meter }, startSite) => {
-  const [many, few] = [100_000 / divisor, 10_000 / divisor];
+  const many = 100_000 / divisor;
+  const few = 10_000 / divisor;
   const costsWith = async (vms: number) => {
     const { client } = await startSite(vms);
     const page = () => client.vms.page({ sort: 'name' }, { limit: 100 });
@@ -177,10 +185,12 @@ export const firstPageOfVms: Case = async ({ divisor, meter }, startSite) => {
       return { calm, changed: await costOf(meter, async () => assert.equal((await page()).rows[0]?.vm_id, vm_id)) };
     };
   };
-  const [large, small] = [await costsWith(many), await costsWith(few)];
+  const large = await costsWith(many);
+  const small = await costsWith(few);
   const what = `the console's first page of VMs: ${count(many)} VMs ÷ ${count(few)}`;
   return async () => {
-    const [cost, beside] = [await large(), await small()];
+    const cost = await large();
+    const beside = await small();
     return [
       { what, cost: cost.calm, beside: beside.calm, limit: 2 },
       { what: `${what}, after a change`, cost: cost.changed, beside: beside.changed, limit: 2 },

@@ -23,7 +23,8 @@ export const history: Suite<Result> = {
         progress(store);
         // A cluster keeps its history for 30 days.
         const share = store === 'journal' ? 1 : 1 / 3;
-        const [dir, days] = [servers.makeFolder(), Math.round((quick ? 3 : 90) * share)];
+        const dir = servers.makeFolder();
+        const days = Math.round((quick ? 3 : 90) * share);
         const sampleMs = quick ? 100 : 1000;
         const measured = await measureReads(store, dir, { releases: allocations * share, days, rounds, sampleMs });
         reads.push(...measured.map((comparison) => ({ ...comparison, store })));

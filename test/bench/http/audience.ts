@@ -13,7 +13,8 @@ export interface Audience {
 
 /** @param server that may reach 127.0.0.1 with webhooks */
 export async function startAudience({ url }: BenchServer): Promise<Audience> {
-  let [bytes, messages] = [0, 0];
+  let bytes = 0;
+  let messages = 0;
   const receiver = createServer((incoming, response) => {
     messages++;
     incoming.resume().once('end', () => response.writeHead(204).end());

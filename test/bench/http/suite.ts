@@ -70,7 +70,10 @@ async function measure(options: Options, progress: Progress): Promise<Result> {
     ];
     const samples = loads.map((step) => ({
       ...step,
-      ...{ raw: [] as Sample[], ippool: [] as Sample[], token: [] as Sample[], uncounted: [] as Sample[] },
+      raw: [] as Sample[],
+      ippool: [] as Sample[],
+      token: [] as Sample[],
+      uncounted: [] as Sample[],
       events: [] as Sample[],
     }));
     for (let round = 1; round <= rounds; round++) {
@@ -109,7 +112,11 @@ async function measure(options: Options, progress: Progress): Promise<Result> {
       for (const [, server] of running) await server.stop();
     }
     return {
-      ...{ rounds, seconds, slices, warmUp, pinned: servers.pinned },
+      rounds,
+      seconds,
+      slices,
+      warmUp,
+      pinned: servers.pinned,
       steps: samples.map(({ connections, reconnect, raw, ippool, token, uncounted, events: told }) => ({
         connections,
         reconnect,

@@ -50,7 +50,8 @@ export async function measureGrowth(
  * time between the turns counts too, so that garbage collection in other threads does.
  */
 async function ratioOf(server: BenchServer, other: BenchServer, round: number, turns: number): Promise<number> {
-  const [door, otherDoor] = [new Door(server), new Door(other)];
+  const door = new Door(server);
+  const otherDoor = new Door(other);
   let otherCpu = 0;
   try {
     const cpu = await door.cpuOf(async () => {

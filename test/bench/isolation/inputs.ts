@@ -28,11 +28,13 @@ export async function measureInputs(
   progress: Progress,
 ): Promise<Input[]> {
   const start = async (part: number) => {
-    const [networks, large] = [Math.max(100, Math.ceil(part * 1000)), Math.ceil(part * 100_000)];
+    const networks = Math.max(100, Math.ceil(part * 1000));
+    const large = Math.ceil(part * 100_000);
     const site = { networks, each: 1, large, heapMiB: HEAP_MIB, isComplete: true };
     return new Meter(await startSite(servers, site), quick);
   };
-  const [small, large] = [await start(share / 10), await start(share)];
+  const small = await start(share / 10);
+  const large = await start(share);
   const smaller = new Map(requestsOf(samplesOf(share / 10)).map((request) => [request.name, request]));
   const bodyOf = ({ sample }: NamedSample) => JSON.stringify(sample.body?.());
   const inputs: Input[] = [];

@@ -102,7 +102,9 @@ async function writeJournal(folder: string, site: Site, receiver?: string): Prom
 
 /** A webhook that is paused, because its receiver was gone. @param count of the earlier events, some of which it has missed */
 function failuresOf(url: string, count: number): SystemEvent[] {
-  const [webhook, at, length] = ['failing', Date.now(), Math.min(MAX_FAILED, Math.ceil(count / 100))];
+  const webhook = 'failing';
+  const at = Date.now();
+  const length = Math.min(MAX_FAILED, Math.ceil(count / 100));
   const origin = { at, actor: 'bench', request_id: 'r' };
   const secret = `whsec_${btoa(randomUUID())}`;
   return [

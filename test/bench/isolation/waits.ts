@@ -152,7 +152,8 @@ export class Meter {
     await server.ask('block');
     const before = cpuMicroseconds(server.pid);
     const wait = await this.#longestDuring(work(), pauseMs);
-    const [block, gc] = [await server.ask('block'), await server.ask('gc')];
+    const block = await server.ask('block');
+    const gc = await server.ask('gc');
     return { block, gc, wait, baseline, cpu: (cpuMicroseconds(server.pid) - before) / 1000 };
   }
 
@@ -171,7 +172,8 @@ export class Meter {
   }
 
   async #allocate(): Promise<void> {
-    const [hook, body] = [this.#hook, { vm_id: `hook-${this.#vms++}` }];
+    const hook = this.#hook;
+    const body = { vm_id: `hook-${this.#vms++}` };
     // After a block of more than 5 s, the server closes the connection as idle.
     await hook.post('/ip/allocate', body).catch(() => hook.post('/ip/allocate', body));
   }

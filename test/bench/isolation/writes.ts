@@ -163,7 +163,8 @@ function planSamples(part: Part): Samples {
 
 function renumberingSamples(part: Part, makeNetwork: MakeNetwork): Samples {
   const path = '/api/v1/networks/{network}/renumbering';
-  let [source, to] = ['', ''];
+  let source = '';
+  let to = '';
   const pair = async (door: Door, allocations: number) => {
     to = (await makeNetwork(door)).network;
     source = (await makeNetwork(door, allocations)).network;
@@ -348,9 +349,12 @@ function discoverySamples(part: Part): Samples {
 /** Each sample pushes a provider of its own, with a /8 from 40.0.0.0 on whose subnets ippool does not have. */
 function driftSamples(part: Part): Samples {
   let count = 0;
-  let [provider, observation, base] = ['', '', 0];
+  let provider = '';
+  let observation = '';
+  let base = 0;
   const pushed = async (door: Door) => {
-    [provider, base] = [`cloud-${count}`, (40 + count++) * 2 ** 24];
+    provider = `cloud-${count}`;
+    base = (40 + count++) * 2 ** 24;
     const network = { kind: 'network', id: provider, cidrs: [`${address(base, 0)}/8`] };
     const subnets = list(part(1000), (n) => {
       return { kind: 'subnet', id: `subnet-${n}`, network: provider, cidrs: [`${address(base, 256 * n)}/24`] };
@@ -430,7 +434,8 @@ function settingSamples(part: Part): Samples {
       [`DELETE /api/v1${path}/{${parameter}}`, [{ prepare }]],
     ];
   });
-  let [url, count] = ['', 0];
+  let url = '';
+  let count = 0;
   const listen = async () => void (url ||= await startReceiver());
   const webhook = () => ({ url: `${url}/${count++}`, types: ['network_added'] });
   const subscribed = async (door: Door) => {

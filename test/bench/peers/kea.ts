@@ -103,7 +103,8 @@ function settings(folder: string): object {
 }
 
 function programs(): { server: string; load: string; env: NodeJS.ProcessEnv } {
-  const [server, load] = [pathOf('kea-dhcp4'), pathOf('perfdhcp')];
+  const server = pathOf('kea-dhcp4');
+  const load = pathOf('perfdhcp');
   if (server !== undefined && load !== undefined) return { server, load, env: {} };
   const root = cached('kea');
   return { server: join(root, 'usr/sbin/kea-dhcp4'), load: join(root, 'usr/sbin/perfdhcp'), env: libraries(root) };

@@ -15,7 +15,8 @@ export function parsePerfdhcp(output: string): Exchanges {
     const number = (label: string) => Number(new RegExp(`^${label}: (\\d+)`, 'm').exec(text)?.[1]);
     return { received: number('received packets'), drops: number('drops') };
   };
-  const [offers, acks] = [block('DISCOVER-OFFER'), block('REQUEST-ACK')];
+  const offers = block('DISCOVER-OFFER');
+  const acks = block('REQUEST-ACK');
   const drops = offers.drops + acks.drops;
   if ([rate, acks.received, drops].some(Number.isNaN)) throw new Error(`perfdhcp: ${output}`);
   return { rate, leases: acks.received, drops };

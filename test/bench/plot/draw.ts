@@ -141,8 +141,11 @@ function bars(
 /** A whisker from the lowest to the highest value; nothing if they are equal. */
 function whisker(x: number, { min, max }: Spread, place: Range['place'], stroke: string): string {
   if (min === max) return '';
-  const [low, high] = [down(place(min)).toFixed(2), down(place(max)).toFixed(2)];
-  const [left, right, at] = [(x - CAP).toFixed(2), (x + CAP).toFixed(2), x.toFixed(2)];
+  const low = down(place(min)).toFixed(2);
+  const high = down(place(max)).toFixed(2);
+  const left = (x - CAP).toFixed(2);
+  const right = (x + CAP).toFixed(2);
+  const at = x.toFixed(2);
   const path = `M${left} ${low}H${right}M${at} ${low}V${high}M${left} ${high}H${right}`;
   return element('path', { d: path, fill: 'none', stroke, 'stroke-width': 1.2 });
 }

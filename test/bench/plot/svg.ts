@@ -15,8 +15,14 @@ export function text(attributes: Attributes, words: string): string {
 /** A self-contained picture. @param title for screen readers */
 export function picture(width: number, height: number, title: string, content: readonly string[]): string {
   const attributes = {
-    ...{ xmlns: 'http://www.w3.org/2000/svg', width, height, viewBox: `0 0 ${width} ${height}` },
-    ...{ role: 'img', 'font-family': 'sans-serif', 'font-size': 13, fill: '#222222' },
+    xmlns: 'http://www.w3.org/2000/svg',
+    width,
+    height,
+    viewBox: `0 0 ${width} ${height}`,
+    role: 'img',
+    'font-family': 'sans-serif',
+    'font-size': 13,
+    fill: '#222222',
   };
   const background = element('rect', { width, height, fill: '#ffffff' });
   const lines = [element('title', {}, escape(title)), background, ...content];

@@ -34,7 +34,8 @@ export async function measureFewCallers(
         servers.push(await startNodeOn(flags(schema), { node, cidr: CIDR, build }));
       return servers.slice(-count);
     };
-    const [single, cluster] = [await start('one_node', 1), await start('three_nodes', NODES)];
+    const single = await start('one_node', 1);
+    const cluster = await start('three_nodes', NODES);
     const other = against === undefined ? undefined : await start('other_build', NODES, against);
     const sides = [
       { name: '1 of 1', measure: measureNodes(cpu, single) },

@@ -34,7 +34,8 @@ export async function measureHeldByPostgres(
   progress(`writing ${formatNumber(allocations, 0)} allocations`);
   await fill(postgres.url, 'held', allocations);
   await postgres.sql('VACUUM ANALYZE');
-  const [starts, copies]: number[][] = [[], []];
+  const starts: number[] = [];
+  const copies: number[] = [];
   for (let round = quick ? 1 : 0; round <= rounds; round++) {
     progress(`a node that finds them: round ${round} of ${rounds}`);
     const start = await secondsOf(async () => {

@@ -34,7 +34,8 @@ export const proxmox: Suite<Result> = {
       // The agent is still reporting the leases.
       await sleep(seconds * 250);
       progress(`idling for ${seconds} s`);
-      const [cpu, began] = [await agentCpuMs(node), performance.now()];
+      const cpu = await agentCpuMs(node);
+      const began = performance.now();
       await sleep(seconds * 1000);
       const percentOfCore = (100 * ((await agentCpuMs(node)) - cpu)) / (performance.now() - began);
       const created = performance.now();
@@ -64,7 +65,8 @@ async function startGuests(node: Hypervisor, existing: number, total: number): P
     vmid: FIRST_VMID + index,
     type: index % 2 === 0 ? 'lxc' : 'qemu',
   }));
-  const [cgroups, pidFiles]: string[][] = [[], []];
+  const cgroups: string[] = [];
+  const pidFiles: string[] = [];
   for (const { vmid, type } of all.slice(existing)) {
     const nic = `${deriveMac(4, BigInt(vmid), 0)},bridge=vmbr0`;
     if (type === 'lxc') {

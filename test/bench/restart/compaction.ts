@@ -55,7 +55,9 @@ export async function measureCompaction(servers: Servers, options: Options, prog
   }
   const { usual, compacting } = samples;
   return {
-    ...{ rounds, seconds, allocations },
+    rounds,
+    seconds,
+    allocations,
     kinds: { usual: summary(usual), compacting: summary(compacting) },
     ratio: spreadOf(compacting.map(({ p99 }, round) => p99 / (usual[round]?.p99 ?? Number.NaN))),
   };

@@ -46,7 +46,8 @@ export async function ageAgent({ quick }: Options, progress: Progress): Promise<
   };
   process.once('exit', stop);
   try {
-    const [runOld, runYoung] = [await startHost(), await startHost()];
+    const runOld = await startHost();
+    const runYoung = await startHost();
     const readings: HostReading[] = [];
     let young: HostReading | undefined;
     for (let period = 1; period <= PERIODS; period++) {

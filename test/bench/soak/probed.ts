@@ -50,7 +50,8 @@ export class Probed {
 
   /** Adds the CPU time of the work for some VMs to the next reading. */
   async timed(vms: number, work: () => Promise<unknown>): Promise<void> {
-    const [own, client] = [cpuMicroseconds(this.#pid), process.cpuUsage()];
+    const own = cpuMicroseconds(this.#pid);
+    const client = process.cpuUsage();
     await work();
     const { user, system } = process.cpuUsage(client);
     this.#cost.own += cpuMicroseconds(this.#pid) - own;

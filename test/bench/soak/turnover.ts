@@ -21,7 +21,8 @@ export interface HostReading {
 }
 
 const HOST_NETWORK = '--net=/proc/1/ns/net';
-const [SERVER_SOCKET, AGENT_SOCKET] = ['/run/server.sock', '/run/agent.sock'];
+const SERVER_SOCKET = '/run/server.sock';
+const AGENT_SOCKET = '/run/agent.sock';
 /** Holds the files of the agent and of dnsmasq. */
 const FOLDER = '/var/lib/soak';
 const DNSMASQ = `${FOLDER}/dnsmasq`;

@@ -95,7 +95,12 @@ for (const { name, skip, start } of [ETCD, POSTGRES]) {
           'export',
           'history?vm_id=vm-of-red',
           'search?q=10.',
-          ...['summary', 'usage?by=vrf', 'check', 'verify', 'recommendations', 'report'],
+          'summary',
+          'usage?by=vrf',
+          'check',
+          'verify',
+          'recommendations',
+          'report',
         ]) {
           const { status, text } = await send(node, 'blue', 'GET', path);
           assert.equal(status, 200, text);

@@ -24,7 +24,8 @@ describe("doctor's checks of a node", { skip: missingEtcd() }, () => {
   });
 
   it("ippool doctor reports that a cluster node's etcd binary is missing, even though the service responds", async (t) => {
-    const [service, dir] = [await startService(), mkdtempSync(join(tmpdir(), 'ippool-member-'))];
+    const service = await startService();
+    const dir = mkdtempSync(join(tmpdir(), 'ippool-member-'));
     t.after(() => service.stop().finally(() => rmSync(dir, { recursive: true })));
     const { host, port } = new URL(service.url);
     const file = {

@@ -128,8 +128,12 @@ describe('ippool import of several columns of addresses', () => {
       'VM,IPv6 Address,IP Address,Netmask\nfir,fd00:1::6,10.0.1.6,24\noak,fd00:1::7,,\nash,-,10.0.1.8,24',
     );
     assert.deepEqual(await site.held('vm_id', 'hostname'), [
-      ...['10.0.1.5 alder', '10.0.1.6 fir fir', '10.0.1.8 ash ash'],
-      ...['fd00:1::5 alder', 'fd00:1::6 fir fir', 'fd00:1::7 oak oak'],
+      '10.0.1.5 alder',
+      '10.0.1.6 fir fir',
+      '10.0.1.8 ash ash',
+      'fd00:1::5 alder',
+      'fd00:1::6 fir fir',
+      'fd00:1::7 oak oak',
     ]);
   });
 

@@ -3,9 +3,14 @@ import { after, before, beforeEach, describe, it } from 'node:test';
 import { fixture } from '../../importer/formats/samples.ts';
 import { startSite } from './site.ts';
 
-const [A, B, C] = ['10.0.1.50', '10.0.1.51', '10.0.1.52'];
-const [M1, M2, M3] = ['52:54:00:00:01:50', '52:54:00:00:01:51', '52:54:00:00:01:52'];
-const [U1, U2] = ['abcdef00-0000-4000-8000-000000000001', 'abcdef00-0000-4000-8000-000000000002'];
+const A = '10.0.1.50';
+const B = '10.0.1.51';
+const C = '10.0.1.52';
+const M1 = '52:54:00:00:01:50';
+const M2 = '52:54:00:00:01:51';
+const M3 = '52:54:00:00:01:52';
+const U1 = 'abcdef00-0000-4000-8000-000000000001';
+const U2 = 'abcdef00-0000-4000-8000-000000000002';
 const VMS = [`${A} alder alder`, `${B} birch birch`];
 const NAMED = [`${A} alder`, `${B} birch`];
 const FREE = ['10.0.1.2 maple'];

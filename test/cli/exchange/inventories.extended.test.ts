@@ -7,8 +7,12 @@ import { workbookOf } from '../../importer/formats/workbook.ts';
 import { ippool } from '../in-process.ts';
 import { startSite } from './site.ts';
 
-const [A, B, C] = ['10.0.1.50', '10.0.1.51', '10.0.1.52'];
-const [M1, M2, M3] = ['52:54:00:00:00:01', '52:54:00:00:00:02', '52:54:00:00:00:03'];
+const A = '10.0.1.50';
+const B = '10.0.1.51';
+const C = '10.0.1.52';
+const M1 = '52:54:00:00:00:01';
+const M2 = '52:54:00:00:00:02';
+const M3 = '52:54:00:00:00:03';
 const UUID = 'abcdef00-0000-4000-8000-000000000001';
 const BOTH = [`${A} alder alder`, `${B} birch birch`];
 const TWO_NICS = [`${A} alder alder ${M1}`, `${B} alder eth1 alder ${M2}`];

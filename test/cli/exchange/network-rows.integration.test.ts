@@ -7,11 +7,27 @@ import { Client } from '../../../src/client/client.ts';
 import { ippool, startService } from '../in-process.ts';
 
 const METADATA = {
-  ...{ role: 'vms', purpose: '=cmd|calc', environment: "'+prod", tier: 'prd', region: 'eu-west-1', site: 'ams,1' },
-  ...{ platform: 'kvm', owner: '@team "web"', account: 'aws:123456789012', vlan: 7, domain: 'example.net', mtu: 9000 },
-  ...{ dns_servers: ['10.0.0.53', 'fd00::53'], routes: [{ to: '10.0.0.0/8', via: '10.1.0.1' }] },
-  ...{ gateway_on_link: true, search_domains: ['b.test', 'a.test'], ntp_servers: ['10.0.0.123'] },
-  ...{ dhcp_lease_seconds: 600, boot_server: '10.0.0.69', boot_file: '=a, "b"', boot_file_uefi: 'boot\\x64.efi' },
+  role: 'vms',
+  purpose: '=cmd|calc',
+  environment: "'+prod",
+  tier: 'prd',
+  region: 'eu-west-1',
+  site: 'ams,1',
+  platform: 'kvm',
+  owner: '@team "web"',
+  account: 'aws:123456789012',
+  vlan: 7,
+  domain: 'example.net',
+  mtu: 9000,
+  dns_servers: ['10.0.0.53', 'fd00::53'],
+  routes: [{ to: '10.0.0.0/8', via: '10.1.0.1' }],
+  gateway_on_link: true,
+  search_domains: ['b.test', 'a.test'],
+  ntp_servers: ['10.0.0.123'],
+  dhcp_lease_seconds: 600,
+  boot_server: '10.0.0.69',
+  boot_file: '=a, "b"',
+  boot_file_uefi: 'boot\\x64.efi',
   labels: { team: 'web, db', 'a/b': ' back\\slash ', c: '', z: '=1' },
 } as const;
 
@@ -27,16 +43,34 @@ it('networks and containers are the same after an export to CSV and an import in
     return { run, networks: new Client({ server: server.url }).networks };
   };
   t.after(() => rmSync(dir, { recursive: true }));
-  const [one, other] = [await start(), await start()];
+  const one = await start();
+  const other = await start();
   await one.networks.add({ cidr: '10.0.0.0/8', kind: 'container', name: 'site', ...METADATA });
   await one.run(
-    ...['network', 'add', '203.0.113.0/24', '--gateway', '198.51.100.1', '--gateway-on-link', '--point-to-point'],
-    ...['--fixed-macs', '203.0.113.7=00:50:56:00:00:07,203.0.113.9=00:50:56:00:00:09'],
+    'network',
+    'add',
+    '203.0.113.0/24',
+    '--gateway',
+    '198.51.100.1',
+    '--gateway-on-link',
+    '--point-to-point',
+    '--fixed-macs',
+    '203.0.113.7=00:50:56:00:00:07,203.0.113.9=00:50:56:00:00:09',
   );
   await one.networks.add({
-    ...{ cidr: '10.1.0.0/16', vrf: 'blue', gateway: 'first', description: '-1', tags: ['a', 'b'], strategy: 'random' },
-    ...{ ranges: ['10.1.0.0-10.1.3.255', '10.1.9.0/24'], excluded: ['10.1.0.9'], cooldown_seconds: 60, drain: true },
-    ...{ max_addresses: 0, unique_mac: true, pools: [{ name: 'vip', range: '10.1.0.16/28', purpose: 'a, "b"' }] },
+    cidr: '10.1.0.0/16',
+    vrf: 'blue',
+    gateway: 'first',
+    description: '-1',
+    tags: ['a', 'b'],
+    strategy: 'random',
+    ranges: ['10.1.0.0-10.1.3.255', '10.1.9.0/24'],
+    excluded: ['10.1.0.9'],
+    cooldown_seconds: 60,
+    drain: true,
+    max_addresses: 0,
+    unique_mac: true,
+    pools: [{ name: 'vip', range: '10.1.0.16/28', purpose: 'a, "b"' }],
     ...METADATA,
   });
   await one.networks.add({ cidr: 'fd00::/64' });

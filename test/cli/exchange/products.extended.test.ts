@@ -136,7 +136,8 @@ describe('ippool import of its own exports', () => {
   });
 
   it('importing a CSV export restores floating addresses, VM hosts, and allocations in deprecated networks', async (t) => {
-    const [source, site] = [await startSite(t), await startSite(t)];
+    const source = await startSite(t);
+    const site = await startSite(t);
     const { id: network } = await source.client.networks.add({ cidr: '10.7.0.0/24' });
     await source.client.allocations.create({ network, vm_id: 'fir', nic: 'vip', ip: '10.7.0.9', floating: true });
     await source.client.allocations.create({

@@ -72,7 +72,9 @@ describe('ippool import into a site with devices', () => {
 
   it('import names exactly the values that a row of JSON replaces', async (t) => {
     const site = await startSite(t);
-    const [ip, vm_id, network] = ['10.6.0.11', 'wiki', 'default'];
+    const ip = '10.6.0.11';
+    const vm_id = 'wiki';
+    const network = 'default';
     const notes = { hostname: 'old1', labels: { old2: 'a' }, tags: ['old3'], aliases: ['old4'], description: 'old5' };
     for (const row of [
       { ip, vm_id, hostname: '', labels: {}, tags: [], aliases: [], description: '' },

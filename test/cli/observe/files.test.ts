@@ -103,7 +103,8 @@ Office;10.1.0.0/24;Guests;NA;;guest;/
 Office,10.1.0.1,,,default,10.1.0.0/24,,,,,,Yes
 Office,10.1.0.7,printer,By the stairs,default,10.1.0.0/24,52-54-00-AB-CD-01,,,,,No
 `;
-    const [network, subnet] = ['Office/default', 'Office/default/10.1.0.0/24'];
+    const network = 'Office/default';
+    const subnet = 'Office/default/10.1.0.0/24';
     const address = (ip: string) => ({
       kind: 'address',
       id: `${network}/${ip}`,

@@ -51,7 +51,9 @@ export async function startBusySite(t: TestContext, vrf: string, otherVrf: strin
       agent.client.hosts.declareVm(`hv${number}`, id, { reason: 'start', hostname: 'web1', nics, ...more });
     return { ...agent, report, boot };
   };
-  const [hv1, hv2, hv3] = [await register(1), await register(2), await register(3)];
+  const hv1 = await register(1);
+  const hv2 = await register(2);
+  const hv3 = await register(3);
   await admin.allocations.create({ network: office, vm_id: 'db', ip: '10.1.0.198', mac: macOf(8), host: 'hv3' });
   await admin.allocations.create({ network: office, vm_id: 'mail', ip: '10.1.0.199', host: 'scripted' });
 

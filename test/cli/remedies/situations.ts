@@ -36,7 +36,9 @@ export interface Situation {
 
 const UUID = '6f1c2a90-3b7d-4e15-9c48-d2a07be5f301';
 /** The addresses of the first VM in `office` and `storage`, and a free one. */
-const [IP, SECOND, FREE] = ['10.1.0.100', '10.2.0.2', '10.1.0.150'];
+const IP = '10.1.0.100';
+const SECOND = '10.2.0.2';
+const FREE = '10.1.0.150';
 const NICS = `--nic eth0,network=office,mac=${macOf(1)} --nic eth1,network=storage,mac=${macOf(2)}`;
 
 const refusalOf = (request: () => Promise<unknown>) => () =>

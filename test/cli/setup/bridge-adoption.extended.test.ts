@@ -53,8 +53,12 @@ describe('adoption on a bridge', () => {
     await site.import(`VM,IP,MAC\nshop,${ip(11)},${mac(1)}`);
     const stopped = { isRunning: false };
     const vms = [
-      ...[vm(1), vm(2, stopped), vm(3), vm(4, {}, { ...seen(4, 14), source: 'guest agent' })],
-      ...[vm(5, stopped, { ...seen(5, 15), source: 'ipconfig' }), vm(6)],
+      vm(1),
+      vm(2, stopped),
+      vm(3),
+      vm(4, {}, { ...seen(4, 14), source: 'guest agent' }),
+      vm(5, stopped, { ...seen(5, 15), source: 'ipconfig' }),
+      vm(6),
     ];
     const flags = { leases: site.write(lease(2, 100) + lease(3, 33)), sweep: true };
     await assert.rejects(site.adopt(vms, [seen(3, 13)], { leases: flags.leases }), /its lease is for 10\.6\.0\.33/);
@@ -204,7 +208,9 @@ describe('adoption on a bridge', () => {
 
   it("when setup asks a QEMU guest agent for a VM's addresses, it ignores autoconfigured IPv6 addresses and interfaces with unknown MACs", () => {
     const reported = [
-      ...[seen(1, 11), seen(2, 12), { mac: mac(1), ip: 'none' }],
+      seen(1, 11),
+      seen(2, 12),
+      { mac: mac(1), ip: 'none' },
       ...[64, 128].map((prefixLength) => ({ mac: mac(1), ip: `FD00::${prefixLength}`, prefixLength })),
     ];
     assert.deepEqual(

@@ -5,8 +5,12 @@ import { bridgeSegment } from '../../../src/cli/setup/bridge.ts';
 import { parseCidr } from '../../../src/base/net/cidr.ts';
 
 const PUBLIC = {
-  ...{ kind: 'network', cidr: '203.0.113.0/24', vrf: 'default', ranges: ['203.0.113.7'] },
-  ...{ gateway: '10.255.0.1', gateway_on_link: true },
+  kind: 'network',
+  cidr: '203.0.113.0/24',
+  vrf: 'default',
+  ranges: ['203.0.113.7'],
+  gateway: '10.255.0.1',
+  gateway_on_link: true,
 };
 
 function servedBy(network: object, flags = {}, ip = '10.255.0.1', subnet = '10.255.0.0/30'): string[] {

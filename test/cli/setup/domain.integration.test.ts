@@ -18,12 +18,19 @@ import { optionLines } from '../../../src/features/hypervisors/dnsmasq/options.t
 import { parseCidr } from '../../../src/base/net/cidr.ts';
 
 const bridge = (domain?: string, more = {}) => ({
-  ...{ bridge: 'br0', is_local: false, vrf: 'default', created: [] },
+  bridge: 'br0',
+  is_local: false,
+  vrf: 'default',
+  created: [],
   networks: [{ cidr: '10.1.0.0/24', ...(domain && { domain }) }],
   ...more,
 });
 const network = (domain?: string, mark?: string) => ({
-  ...{ id: 'lan', kind: 'network', cidr: '10.1.0.0/24', vrf: 'default', domain },
+  id: 'lan',
+  kind: 'network',
+  cidr: '10.1.0.0/24',
+  vrf: 'default',
+  domain,
   labels: mark ? { 'ippool/dedicated-domain': mark } : {},
 });
 const DEDICATED = bridge('a.test', { dedicated_domain: 'a.test' });
@@ -141,7 +148,8 @@ describe('the DNS domain of a setup', () => {
   });
 
   it("if the service records that a network's DNS domain is used only by VMs, setup of a new bridge for that network inherits the setting", () => {
-    const [marked, isNew] = [network('a.test', 'a.test'), { recorded: [] }];
+    const marked = network('a.test', 'a.test');
+    const isNew = { recorded: [] };
     assert.deepEqual(plan(bridge(), {}, marked, isNew).slice(0, 2), ['a.test', 'a.test']);
     for (const [, dedicated] of [
       plan(bridge(), {}, marked),

@@ -9,7 +9,11 @@ const range = (start: number, end: number) => `<range start="10.0.0.${start}" en
 const ip = (address: string, prefix: number, dhcp = '') =>
   `<ip address="${address}" prefix="${prefix}">${dhcp && `<dhcp>${dhcp}</dhcp>`}</ip>`;
 const SEGMENT: SetupSegment = {
-  ...{ libvirt_network: 'lab', bridge: 'virbr0', is_local: true, vrf: 'default', created: [] },
+  libvirt_network: 'lab',
+  bridge: 'virbr0',
+  is_local: true,
+  vrf: 'default',
+  created: [],
   networks: [{ cidr: '10.0.0.0/24' }],
   former_dhcp: { '10.0.0.1': `<dhcp>${range(100, 199)}${host(1, 11)}</dhcp>` },
 };

@@ -60,7 +60,8 @@ describe('joining', () => {
   });
 
   it('a new hypervisor does not send its join secret to a server whose certificate is not signed by the expected CA, even if the chain includes that CA', async (t) => {
-    const [files, other] = [makeCertificates(folderFor(t)), makeCertificates(folderFor(t))];
+    const files = makeCertificates(folderFor(t));
+    const other = makeCertificates(folderFor(t));
     for (const { cert } of [files, other]) appendFileSync(cert, readFileSync(files.ca));
     const { url, open, secret } = await start(t, files, { 'tls-client-ca': files.ca });
     assert.equal(secret.ca, undefined);
@@ -80,7 +81,8 @@ describe('joining', () => {
   });
 
   it('if two hypervisors use the same one-time join secret concurrently on different cluster nodes, only one succeeds', async (t) => {
-    const [files, etcd] = [makeCertificates(folderFor(t)), await startEtcd()];
+    const files = makeCertificates(folderFor(t));
+    const etcd = await startEtcd();
     const node = (id: string) => ({ memory: false, etcd: etcd.endpoints.join(), 'node-id': id });
     const other = await startService({ ...node('a'), 'tls-cert': files.cert, 'tls-key': files.key });
     t.after(other.stop);
@@ -115,7 +117,8 @@ describe('joining', () => {
     { skip: missingNginx() },
     async (t) => {
       const { url, add, open } = await start(t, makeCertificates(folderFor(t)));
-      const [{ ca, cert, key }, address] = [makeCertificates(folderFor(t)), `127.0.0.1:${await freePort()}`];
+      const { ca, cert, key } = makeCertificates(folderFor(t));
+      const address = `127.0.0.1:${await freePort()}`;
       const site = `server { listen ${address} ssl; ssl_certificate ${cert}; ssl_certificate_key ${key};
       location /ippool/ { proxy_pass ${url}/; proxy_set_header Host $http_host; } }`;
       t.after((await startNginx(site, `http://${address}`)).stop);
@@ -136,12 +139,14 @@ describe('joining', () => {
     'in a PostgreSQL cluster, "host add" puts every node\'s URL into a new hypervisor\'s join secret, and reports nodes whose CAs differ',
     { skip: missingPostgres() },
     async (t) => {
-      const [postgres, shared] = [await Postgres.start(), folderFor(t)];
+      const postgres = await Postgres.start();
+      const shared = folderFor(t);
       const running: { stop(): Promise<void> }[] = [postgres];
       t.after(async () => {
         for (const each of running) await each.stop();
       });
-      const [IPPOOL_TOKEN, file] = ['a'.repeat(32), join(shared, 'token')];
+      const IPPOOL_TOKEN = 'a'.repeat(32);
+      const file = join(shared, 'token');
       writeFileSync(file, IPPOOL_TOKEN);
       const common = { postgres: postgres.url, host: '0.0.0.0', 'admin-token-file': file, 'tls-auto': true };
       const startNode = async (id: string, dir: string) => {
@@ -229,7 +234,8 @@ describe('joining', () => {
     }
     await open(secret);
 
-    const [text, file] = [formatJoinSecret(secret), join(folderFor(t), 'secret')];
+    const text = formatJoinSecret(secret);
+    const file = join(folderFor(t), 'secret');
     const read = (flags: object) => readJoinSecret(new Input(flags, []));
     writeFileSync(file, `\uFEFF${text}\r\n`, 'utf16le');
     assert.deepEqual(read({ 'join-file': file }), secret);

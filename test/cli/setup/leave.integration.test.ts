@@ -8,7 +8,8 @@ import { missingProgram } from '../../support/programs/tools.ts';
 import { eventually } from '../../support/until.ts';
 
 const skip = missingHypervisor() || missingEtcd() || missingProgram(() => cached('etcdctl'));
-const [OWN, OTHER] = ['https://127.0.0.1:8080', 'https://10.1.0.12:8080'];
+const OWN = 'https://127.0.0.1:8080';
+const OTHER = 'https://10.1.0.12:8080';
 
 describe('a node without a quorum', { skip }, () => {
   for (const order of [

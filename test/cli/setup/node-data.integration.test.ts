@@ -26,7 +26,8 @@ const NODES = [1, 2, 3];
 
 describe('a recovery on a node', { skip: missingEtcd() }, () => {
   const folder = evidenceFolder('ippool-node-data-');
-  const [data, copies] = [join(folder, 'hv1'), join(folder, 'copies')];
+  const data = join(folder, 'hv1');
+  const copies = join(folder, 'copies');
   const running = new Map<number, Running>();
   let config: Config;
   let backup: Backup;

@@ -12,7 +12,8 @@ import { libraries } from '../../support/programs/libraries.ts';
 
 // The database and ovs-vsctl are real. No switch runs, so the test needs no kernel module and creates no interface.
 describe('setup with an interface of Open vSwitch', () => {
-  const [root, dir] = [cached('openvswitch'), mkdtempSync(join(tmpdir(), 'ovs-'))];
+  const root = cached('openvswitch');
+  const dir = mkdtempSync(join(tmpdir(), 'ovs-'));
   const env = { PATH: `${root}/usr/bin:${root}/usr/sbin`, OVS_RUNDIR: dir, ...libraries(root) };
   // Setup passes only PATH to a program.
   const variables = Object.entries(env).map(([name, value]) => `${name}='${value}'`);

@@ -34,7 +34,8 @@ describe('a JSON export of an earlier release imports whole', () => {
       it(`the JSON export ${release}/${file} imports completely, also a second time`, async (t) => {
         const dir = mkdtempSync(join(ramdir(), 'ippool-export-'));
         t.after(() => rmSync(dir, { recursive: true, force: true }));
-        const [path, db] = [join(FOLDER, release, file), ['--db', join(dir, 'data'), '--json']];
+        const path = join(FOLDER, release, file);
+        const db = ['--db', join(dir, 'data'), '--json'];
         await withClockAt(at, async () => {
           const { code, stderr } = await ippool(['import', path, ...db]);
           assert.equal(code, 0, stderr);

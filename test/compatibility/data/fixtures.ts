@@ -78,7 +78,8 @@ export function clockAt(at: number): Record<string, string> {
 
 /** Like {@link clockAt}, for this process until `work` has ended. */
 export async function withClockAt(at: number, work: () => Promise<void>): Promise<void> {
-  const [{ now }, shift] = [Date, at - Date.now()];
+  const { now } = Date;
+  const shift = at - Date.now();
   Date.now = () => now() + shift;
   try {
     await work();

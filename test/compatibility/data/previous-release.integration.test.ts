@@ -42,7 +42,8 @@ function assertExits(code: number, commit: string, ...args: string[]): void {
 /** Stores through a current node what an earlier release may not know. */
 async function fill(url: string, commit: string): Promise<void> {
   const { networks, allocations, vms, hosts, fencedGroups } = new Client({ server: url });
-  const [agent, clone] = [hosts.as(machineOf(1)), hosts.as(machineOf(2))];
+  const agent = hosts.as(machineOf(1));
+  const clone = hosts.as(machineOf(2));
   const bindings = [{ networks: ['lan'] }];
   await networks.add({ name: 'lan', cidr: '10.9.0.0/24', gateway: '10.9.0.1', strategy: 'lowest', unique_mac: true });
   await networks.reserve('lan', { range: '10.9.0.10-10.9.0.19', reason: 'mail', vm_id: 'mail', nic: 'eth0' });
@@ -109,7 +110,8 @@ async function assertWorksBeside(commit: string, store: readonly string[]): Prom
       ...(WITH_FENCED_GROUPS.includes(commit) ? ['/fenced-groups'] : []),
     ]);
   try {
-    const [follower, current] = [await serve(mainOf(commit), 'old'), await serve(MAIN, 'new')];
+    const follower = await serve(mainOf(commit), 'old');
+    const current = await serve(MAIN, 'new');
     await fill(current.url, commit);
     const assertSame = async (old: Server) => {
       // An agent's request waits until the node has applied the whole log.
@@ -141,7 +143,8 @@ async function assertWorksBeside(commit: string, store: readonly string[]): Prom
 for (const [commit, format] of Object.entries({ '568267cc': 6, '8ca1b2e1': 9, '82748a21': 10 })) {
   describe(`release ${commit}`, { skip: missingProgram(() => mainOf(commit)) }, () => {
     it(`an earlier release refuses a data folder in the newer storage format ${format}, and changes no file in the folder`, (t) => {
-      const [source, dir] = [fixture(`journal/fixture-v${format}`), folder(t)];
+      const source = fixture(`journal/fixture-v${format}`);
+      const dir = folder(t);
       cpSync(source, dir, { recursive: true });
       assertExits(78, commit, 'serve', '--port', '0', '--data', dir);
       const filesIn = (path: string) =>
@@ -161,7 +164,9 @@ for (const commit of WITH_CURRENT_FORMATS) {
   describe(`release ${commit}, which has the current formats`, { skip: missingProgram(() => mainOf(commit)) }, () => {
     it(`release ${commit} can open the current server's data folder and its backup, and gives the same API responses`, async (t) => {
       const dir = folder(t);
-      const [data, backup, restored] = [join(dir, 'data'), join(dir, 'backup.gz'), join(dir, 'restored')];
+      const data = join(dir, 'data');
+      const backup = join(dir, 'backup.gz');
+      const restored = join(dir, 'restored');
       const current = await startServer({ args: ['--data', data] });
       const answers = await fillScenario(current.url)
         .then(async () => answersOf(current.url, await questionsFor(current.url)))

@@ -153,7 +153,10 @@ export async function questionsFor(url: string): Promise<string[]> {
   const networks = (await ask(url, '/networks')) as { id: string; name: string; kind?: string }[];
   const ips = ['172.16.0.2', '10.1.0.2', '10.1.0.5', '10.1.0.100', '10.2.0.1', 'fd00:1:0:9::5'];
   return [
-    ...['/networks', '/allocations', '/ip/allocations', '/audit'],
+    '/networks',
+    '/allocations',
+    '/ip/allocations',
+    '/audit',
     ...networks
       .filter(({ kind }) => kind !== 'container')
       .flatMap(({ id }) => [`/networks/${id}/stats`, `/networks/${id}/reservations`]),

@@ -54,7 +54,9 @@ describe('the data of an earlier release opens with the same answers', { skip: m
     }
 
     it(`a cluster node's folder of release ${release}, and its backup, give the same API responses as they did in that release`, async (t) => {
-      const [dir, other, [port = 0]] = [folder(t), folder(t), await freePorts(1)];
+      const dir = folder(t);
+      const other = folder(t);
+      const [port = 0] = await freePorts(1);
       unpack(release, 'node.tar.gz', dir);
       await succeeds('backup', join(other, 'backup.gz'), '--node-data', dir, '--etcd-binary', etcdBinary());
       await assertSameAnswers(recordedOf(release, 'node'), placeNode(dir, port));

@@ -44,7 +44,8 @@ const macOf = (row: number) => `52:54:00:00:01:5${row}`;
 export function sheetOf(random: Random): Sheet {
   const maybe = (oneIn = 2) => random.below(oneIn) === 0;
   const count = 3 + random.below(4);
-  const [names, hypervisors] = [random.pick(NAMES), random.pick(HYPERVISORS)];
+  const names = random.pick(NAMES);
+  const hypervisors = random.pick(HYPERVISORS);
   const nameOf = (row: number) => names[row]!;
   const hostOf = (row: number) => hypervisors[row % 3 === 2 ? 1 : 0]!;
   const hasMacs = maybe();

@@ -92,9 +92,11 @@ describe('allocations.allocate', () => {
   it('if an allocation cannot be stored, its address becomes free again, and concurrent allocations keep their addresses', async () => {
     const { allocate, commit, counts, visible, hold, network } = await startService();
     await hold('a');
-    const [b, c] = [allocate('b'), allocate('c')];
+    const b = allocate('b');
+    const c = allocate('c');
     await settled();
-    const [lost, kept] = [ipIn(commit(0).events[0]), ipIn(commit(1).events[0])];
+    const lost = ipIn(commit(0).events[0]);
+    const kept = ipIn(commit(1).events[0]);
     commit(0).fail();
     await rejects(b, 'storage_full');
     assert.equal(network.free.has(network.offsetOf(lost) ?? -1n), true);

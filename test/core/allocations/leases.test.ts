@@ -59,9 +59,17 @@ describe('a lease', () => {
     const [event] = commit().events;
     assert.deepEqual(event, {
       type: 'ip_released',
-      ...{ network: 'default', ip: '10.0.0.2', vm_id: 'a', nic: '', reason: 'expired' },
-      ...{ allocated_at: NOW, expires_at: NOW + MINUTE, ttl: 60, at: NOW + MINUTE },
-      ...{ actor: 'ippool', request_id: 'expiry' },
+      network: 'default',
+      ip: '10.0.0.2',
+      vm_id: 'a',
+      nic: '',
+      reason: 'expired',
+      allocated_at: NOW,
+      expires_at: NOW + MINUTE,
+      ttl: 60,
+      at: NOW + MINUTE,
+      actor: 'ippool',
+      request_id: 'expiry',
     });
     commit().succeed();
     await swept;
@@ -104,7 +112,8 @@ describe('a lease', () => {
       await settled();
       pass(MINUTE);
       const swept = sweep();
-      const [late, byIp] = [release('a'), releaseByIp('10.0.0.2')];
+      const late = release('a');
+      const byIp = releaseByIp('10.0.0.2');
       assert.equal(await isPending(swept), true);
       assert.equal(store.commits.length, 1);
       commit().succeed();

@@ -156,7 +156,8 @@ describe('a filtered list of allocations', () => {
 
   it('a text search counts building its index as work when it decides whether to pause for other requests', async () => {
     const { network } = await startSite(5);
-    const [first, second] = [workOf(network, { text: 'none' }), workOf(network, { text: 'none' })];
+    const first = workOf(network, { text: 'none' });
+    const second = workOf(network, { text: 'none' });
     assert.ok(first > second + 1000, `${first} glances, and then ${second}`);
   });
 

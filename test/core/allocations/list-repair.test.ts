@@ -36,7 +36,8 @@ const codesOf = ({ not_restored }) => not_restored.map(({ ip, code }) => `${ip} 
 
 describe('a complete list with addresses', () => {
   it('the responses of /ip/allocate and /allocations bring back their allocations, and a repeated list writes nothing', async (t) => {
-    const [old, lost] = [await start(t), await start(t)];
+    const old = await start(t);
+    const lost = await start(t);
     for (const { admin } of [old, lost]) await admin.networks.add({ name: 'six', cidr: 'fd00:1::/48' });
     const create = (more) => old.admin.allocations.create({ host: 'hv1', ...more });
     const entries = [
@@ -226,7 +227,8 @@ describe('a complete list with addresses', () => {
   });
 
   it('the entry of a floating address counts as an ID', async (t) => {
-    const [old, lost] = [await start(t), await start(t)];
+    const old = await start(t);
+    const lost = await start(t);
     const float = (vm_id: string) =>
       old.admin.allocations.create({ network: 'lan', vm_id, nic: 'vip', ip: '10.9.0.5', floating: true, host: 'hv1' });
     const entry = await float('lb1');

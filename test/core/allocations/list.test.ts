@@ -4,7 +4,8 @@ import { createTestApp } from '../../support/app.ts';
 import { ELSEWHERE } from '../../support/service.ts';
 
 const HELD = 20_000;
-const [READ, SKIPPED] = [250, 10_000];
+const READ = 250;
+const SKIPPED = 10_000;
 
 describe('listing.list', () => {
   it('listing allocations lets other requests run after every 250 allocations that it returns, or 10,000 that it filters out', async () => {

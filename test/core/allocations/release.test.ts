@@ -36,7 +36,8 @@ describe('allocations.release', () => {
     const { hold, release, releaseByIp, commit } = await startService();
     await hold('a');
     const first = release('a');
-    const [second, third] = [release('a'), releaseByIp('10.0.0.2')];
+    const second = release('a');
+    const third = releaseByIp('10.0.0.2');
     assert.equal(await isPending(second), true);
     assert.equal(await isPending(third), true);
     commit().succeed();

@@ -26,7 +26,8 @@ const TODAY = Date.parse('2026-01-02T03:04:05.678Z');
  */
 async function boot(earlier: readonly PoolEvent[] = []) {
   const pool = new AddressSpace();
-  const [store, events] = [new MemoryStore(), [...earlier]];
+  const store = new MemoryStore();
+  const events = [...earlier];
   for (const event of earlier) pool.apply(event);
   await store.open((delivered) => {
     for (const event of delivered.events as PoolEvent[]) pool.apply(event);

@@ -66,9 +66,17 @@ describe('the epoch of an allocation', () => {
   it("a VM's epoch appears in no user-facing API response", async () => {
     const { id, get } = await start();
     for (const path of [
-      ...['/allocations', `/allocations/${id}`, '/vms', '/vms/web', '/export', '/search?q=web'],
-      ...['/audit', '/audit?details=object', `/history?ip=${IP}`],
-      ...['/networks/default/addresses', `/networks/default/addresses/${IP}`],
+      '/allocations',
+      `/allocations/${id}`,
+      '/vms',
+      '/vms/web',
+      '/export',
+      '/search?q=web',
+      '/audit',
+      '/audit?details=object',
+      `/history?ip=${IP}`,
+      '/networks/default/addresses',
+      `/networks/default/addresses/${IP}`,
     ]) {
       const { status, text } = await get(path);
       assert.equal(status, 200, `${path}: ${text}`);

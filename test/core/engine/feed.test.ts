@@ -130,7 +130,8 @@ describe('service.feed', () => {
       await store.commit(Array(40_000).fill(event(commit)));
     }
     // The history of this store is shorter than one of these commits, so only the ring can serve them.
-    const [early, late] = [noting(), noting()];
+    const early = noting();
+    const late = noting();
     feed.subscribe(early.listener, positions[1]);
     feed.subscribe(late.listener, positions[3]);
     await untilLoopIdle();

@@ -48,7 +48,8 @@ describe(`the checks of the gate, seed ${SEED}`, () => {
   it('the validation before a commit accepts exactly the commits that could be replayed after a restart', () => {
     const counts = { accepted: 0, refused: 0 };
     forEachState((history, decide, random) => {
-      const [stored, draft] = [replayed(history), replayed(history)];
+      const stored = replayed(history);
+      const draft = replayed(history);
       const events: PoolEvent[] = [];
       for (let part = 0; part < 6; part++) {
         // A part that is decided on the stored state ignores the earlier parts, as a use case with a bug does.

@@ -81,7 +81,8 @@ type Request = () => Promise<unknown>;
 
 function largeRequests({ allocations, imports, networks, add }: Service, random: Random): Request[] {
   const someOf = (network: string) => {
-    const [first, ttl] = [random.below(3) * 200, random.below(3) === 0 ? 20 : undefined];
+    const first = random.below(3) * 200;
+    const ttl = random.below(3) === 0 ? 20 : undefined;
     const attributes = { hostname: `name${random.below(1000)}` };
     return Array.from({ length: MANY }, (_, n) => requestOf(`vm-${first + n}`, { network, ttl, attributes }));
   };
@@ -139,7 +140,8 @@ function smallRequests(service: Service, random: Random): Request[] {
 async function run(random: Random): Promise<void> {
   const service = await start(random);
   const { store, feed, reducers } = service;
-  const [large, small] = [largeRequests(service, random), smallRequests(service, random)];
+  const large = largeRequests(service, random);
+  const small = smallRequests(service, random);
   const requests: Promise<unknown>[] = [];
   const unexpected: unknown[] = [];
   const send = (request: Request) => {
@@ -149,7 +151,8 @@ async function run(random: Random): Promise<void> {
     requests.push(ended);
     return ended;
   };
-  let [largeUnderWay, overlapping] = [0, 0];
+  let largeUnderWay = 0;
+  let overlapping = 0;
   for (let turn = 0; turn < TURNS; turn++) {
     if (largeUnderWay < 2) {
       largeUnderWay++;

@@ -32,7 +32,8 @@ type Service = Awaited<ReturnType<typeof start>>;
 /** Commits everything until a change has ended. @returns the most records that were read in one turn of the event loop */
 async function mostReads(t: TestContext, { store }: Service, change: () => Promise<unknown>): Promise<number> {
   const read = Object.getOwnPropertyDescriptor(AllocationRecords.prototype, 'read')!;
-  let [reads, most] = [0, 0];
+  let reads = 0;
+  let most = 0;
   AllocationRecords.prototype.read = function (record) {
     most = Math.max(most, ++reads);
     return read.value.call(this, record);
@@ -64,7 +65,8 @@ describe('a change of a network with many allocations', () => {
     const { pool, commit, allocate, ask, durable } = service;
     const moved = changes.move(service);
     await settled();
-    const [inside, outside] = [ask('inside', { network: 'large' }), allocate('outside')];
+    const inside = ask('inside', { network: 'large' });
+    const outside = allocate('outside');
     assert.deepEqual(
       commit().events.map(({ type, network }) => [type, network]),
       [['ip_allocated', 'default']],
@@ -119,7 +121,8 @@ describe('a change with many parts', () => {
     const { allocate, askAll, durable, network } = service;
     const all = askAll(...many((n) => requestOf(`vm-${n}`)));
     await settled();
-    const [other, own] = [allocate('other'), allocate(`vm-${MANY - 1}`)];
+    const other = allocate('other');
+    const own = allocate(`vm-${MANY - 1}`);
     await service.store.untilCommit();
     assert.deepEqual([vmsOf(service).length, network.count], [MANY, 0]);
     const [results, repeated] = await durable(Promise.all([all, own, other]));

@@ -29,7 +29,8 @@ async function all<T>(items: AsyncIterable<T>): Promise<T[]> {
 /** A service on a journal, with the networks `default` and `large`. */
 async function start(t: TestContext, options: Partial<JournalOptions> = {}) {
   const place = await Place.make(t);
-  const [pool, tokens] = [new AddressSpace(), new TokenTable()];
+  const pool = new AddressSpace();
+  const tokens = new TokenTable();
   const first = await place.open();
   const origin = { at: 1, actor: 'test', request_id: 'start' };
   for (const [network, cidr] of Object.entries({ default: '10.0.0.0/24', large: '10.1.0.0/20' }))
@@ -104,7 +105,8 @@ describe('while a large commit is being applied', () => {
     const { allocations, allocate, store } = service;
     const resume = await service.stopped(() => allocations.allocateAll(SCOPE, requests()));
     const commit = t.mock.method(store, 'commit');
-    const [other, repeated] = [allocate('other', 'large'), allocate(`vm-${MANY - 1}`, 'large')];
+    const other = allocate('other', 'large');
+    const repeated = allocate(`vm-${MANY - 1}`, 'large');
     const released = allocations.release(SCOPE, { network: 'large', owner: { vm_id: 'vm-0', nic: '' } });
     await settled();
     assert.equal(commit.mock.callCount(), 0);
@@ -217,7 +219,8 @@ describe('a large commit in a store that the test controls', () => {
     const { ip } = commit().events.at(-1) as { ip: string };
     commit().fail();
     await settled();
-    const [inside, outside] = [ask('inside', { network: 'large', ip }), ask('outside')];
+    const inside = ask('inside', { network: 'large', ip });
+    const outside = ask('outside');
     await durable(Promise.all([failed, outside]));
     assert.equal(ipOf(await durable(inside)), ip);
     assert.deepEqual([pool.network('large').count, pool.network('large').free.count], [1, 4093n]);
@@ -227,7 +230,8 @@ describe('a large commit in a store that the test controls', () => {
     const { imports, pool } = await start();
     const { free } = pool.network('large');
     const rows = importRows();
-    const [total, refused] = [free.count, imports.import(SCOPE, [...rows, rows[0]], false)];
+    const total = free.count;
+    const refused = imports.import(SCOPE, [...rows, rows[0]], false);
     let least = total;
     await until(() => free.count > (least = free.count < least ? free.count : least), EVERY_TURN);
     assert.notEqual(free.count, total);

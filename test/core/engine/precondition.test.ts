@@ -16,7 +16,10 @@ const CHANGE: NetworkUpdated = {
   excluded: [],
   strategy: 'round-robin',
   description: 'theirs',
-  ...{ network: ELSEWHERE.network, at: ELSEWHERE.at, actor: ELSEWHERE.actor, request_id: ELSEWHERE.request_id },
+  network: ELSEWHERE.network,
+  at: ELSEWHERE.at,
+  actor: ELSEWHERE.actor,
+  request_id: ELSEWHERE.request_id,
 };
 
 describe('a change with a precondition', () => {

@@ -9,7 +9,8 @@ const IP = '10.9.0.2';
 async function start(t: TestContext) {
   const site = await startSite(t);
   await site.admin.networks.update('lan', { pools: [{ name: 'vms', range: '10.9.0.2-10.9.0.6', ttl: 6 }] });
-  const [hv1, hv2] = [await site.register(1), await site.register(2)];
+  const hv1 = await site.register(1);
+  const hv2 = await site.register(2);
   const started = await hv1.declare(1);
   site.app.pass(7000);
   await site.app.networks.sweep(SCOPE);

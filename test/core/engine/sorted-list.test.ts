@@ -6,7 +6,9 @@ const LENGTH = 10_500;
 
 describe('sortList', () => {
   it('the server sorts a long list of results in small steps, so that the sort does not block the event loop', async (t) => {
-    let [reads, mostReads, longest] = [0, 0, 0];
+    let reads = 0;
+    let mostReads = 0;
+    let longest = 0;
     let turn = setImmediate(function next() {
       reads = 0;
       turn = setImmediate(next);

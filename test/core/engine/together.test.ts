@@ -207,7 +207,8 @@ describe('an idempotency key', () => {
 
   it('a request waits for an earlier one with the same idempotency key, and gets the same address', async () => {
     const { ask, commit, store } = await startService();
-    const [first, second] = [ask('', key('k-1')), ask('', key('k-1'))];
+    const first = ask('', key('k-1'));
+    const second = ask('', key('k-1'));
     assert.equal(await isPending(second), true);
     assert.equal(store.commits.length, 1);
     commit().succeed();

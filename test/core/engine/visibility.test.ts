@@ -67,7 +67,8 @@ describe('Visibility', () => {
       tenants.apply({ type: 'tenant_set', name: 'acme', at: 9, actor: 'anna', request_id: 'r-1', ...more });
     };
     set({ 'n-1': 7 });
-    const [all, one] = [visibility.within({ tenant: 'acme' }), visibility.within({ ...only('n-2'), tenant: 'acme' })];
+    const all = visibility.within({ tenant: 'acme' });
+    const one = visibility.within({ ...only('n-2'), tenant: 'acme' });
     assert.deepEqual([[...all!.networks], [...all!.vrfs]], [[['n-1', 7]], [['blue', 5]]]);
     assert.deepEqual([[...one!.networks], [...one!.vrfs]], [[['n-2', 5]], []]);
     set({ 'n-1': 7, 'n-2': 8 });

@@ -122,7 +122,8 @@ describe('observed state', () => {
   it('a snapshot of the discovered resources omits changes that are made after the snapshot was requested', () => {
     const { list, reducer } = start();
     list(1, [vm('a')]);
-    const [expected, snapshot] = [[...reducer.snapshot()], reducer.snapshot()];
+    const expected = [...reducer.snapshot()];
+    const snapshot = reducer.snapshot();
     list(2, [vm('b')]);
     assert.deepEqual([...snapshot], expected);
   });

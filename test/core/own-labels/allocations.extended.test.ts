@@ -146,7 +146,8 @@ describe('the marks of an allocation', () => {
 describe('labels on a linked VM', () => {
   it("if a libvirt domain adds a NIC to an imported VM, deleting the domain releases that NIC's address, even after a user has labeled it", async (t) => {
     const { admin, register } = await startHostSite(t);
-    const [uuid, identity] = ['abcdef00-0000-4000-8000-000000000001', machineOf(1)];
+    const uuid = 'abcdef00-0000-4000-8000-000000000001';
+    const identity = machineOf(1);
     const hosts = (await register(1, { identity, networks: ['lan'] })).client.hosts.as(identity);
     await admin.import({ allocations: [{ vm_id: 'web1', ip: '10.9.0.5', mac: macOf(1) }] });
     const { epoch } = await hosts.declareVm('hv1', uuid, { reason: 'start', nics: [nicOf(1), nicOf(2)] });

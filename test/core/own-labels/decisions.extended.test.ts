@@ -105,7 +105,8 @@ it('random edits to labels, tags, descriptions, and reasons do not change the ou
     fc.array(fc.oneof({ arbitrary: fc.constant(undefined), weight: 3 }, edits), length),
     fc.array(fc.constantFrom(...WORDINGS), length),
     async (turns, edit, reasons) => {
-      const [plain, edited] = [await startMarkSite(), await startMarkSite()];
+      const plain = await startMarkSite();
+      const edited = await startMarkSite();
       for (const [at, story] of turns.entries()) {
         const step = turns.slice(0, at).filter((each) => each === story).length;
         const send = STORIES[story][step];

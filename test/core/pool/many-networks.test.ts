@@ -117,7 +117,8 @@ describe('a pool with many networks', () => {
   it('an export shows networks as they were before a merge that happens while it is read', () => {
     const pool = poolOf(4);
     for (const n of [2, 3]) allocate(pool, n, `vm-${n}`);
-    const [expected, events] = [[...snapshotOf(pool)], snapshotOf(pool)];
+    const expected = [...snapshotOf(pool)];
+    const events = snapshotOf(pool);
     const parts = [{ network: 'n2', cidr: '10.0.2.0/23', ...SETTINGS }];
     pool.apply({ type: 'networks_reshaped', network: 'n2', merged: ['n3'], parts, ...ORIGIN });
     assert.equal(pool.network('n2').count, 2);
@@ -127,8 +128,10 @@ describe('a pool with many networks', () => {
   it('an export or snapshot shows the data as of the moment it was requested, whatever changes before it is read', () => {
     const pool = poolOf(4);
     allocate(pool, 1, 'a');
-    const [expected, expectedEvents] = [read(sectionsOf(pool)), [...snapshotOf(pool)]];
-    const [sections, events] = [sectionsOf(pool), snapshotOf(pool)];
+    const expected = read(sectionsOf(pool));
+    const expectedEvents = [...snapshotOf(pool)];
+    const sections = sectionsOf(pool);
+    const events = snapshotOf(pool);
     const later = { ...ORIGIN, at: ORIGIN.at + 1000 };
     allocate(pool, 0, 'first');
     allocate(pool, 1, 'second', 3);

@@ -31,7 +31,8 @@ describe('Backlog', () => {
   it("the store's task queue catches up even if 1,000 new tasks arrive in every event loop turn", async () => {
     const backlog = new Backlog();
     backlog.add([Infinity][Symbol.iterator]());
-    let [added, done] = [0, 0];
+    let added = 0;
+    let done = 0;
     for (let turn = 0; turn < 100 && backlog.pending; turn++) {
       for (let count = 0; count < 1000; count++, added++) backlog.after(() => done++);
       await new Promise(setImmediate);

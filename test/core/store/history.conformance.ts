@@ -173,7 +173,8 @@ export function conformance({ name, place }: Subject): void {
       const store = await place(t);
       await store.open(() => undefined);
       const plain = (type: string) => event({ type, network: undefined, hostname: 'x'.repeat(20_000) });
-      const [often, seldom] = [plain('container_updated'), plain('container_removed')];
+      const often = plain('container_updated');
+      const seldom = plain('container_removed');
       for (const events of [
         [often],
         [seldom],

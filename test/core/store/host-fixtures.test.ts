@@ -87,7 +87,8 @@ function assertFormat6({ pool, reducers }: State): void {
 
 /** `web1` and `web2` were imported, and linked to domains on `hv1`. The domain of `web2` was then deleted. */
 function assertFormat7({ pool }: State): void {
-  const [first, second] = ['abcdef00-0000-4000-8000-000000000001', 'abcdef00-0000-4000-8000-000000000002'];
+  const first = 'abcdef00-0000-4000-8000-000000000001';
+  const second = 'abcdef00-0000-4000-8000-000000000002';
   assert.deepEqual(
     [first, second].map((uuid) => pool.ofVm(uuid)[0]?.allocation.vm_id),
     ['web1', undefined],

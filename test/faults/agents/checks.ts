@@ -52,7 +52,8 @@ export class Checks {
     for (const spot of guests) {
       const { vm } = spot.domain;
       for (const ip of spot.guest.addresses) {
-        const [other, outsider] = [users.get(ip), outsiders.get(ip)];
+        const other = users.get(ip);
+        const outsider = outsiders.get(ip);
         users.set(ip, spot);
         if ((!other && outsider === undefined) || other === spot || exceptions.mayShare(ip)) continue;
         const isTwin = other?.domain.vm === vm;

@@ -181,7 +181,8 @@ function grantOf(allocation: Allocation): Grant | undefined {
 }
 
 function placeOf({ id, ip, end_ip = ip, expires_at }: Allocation): Grant {
-  const [first, last] = [parseAddress(ip)!.value, parseAddress(end_ip)!.value];
+  const first = parseAddress(ip)!.value;
+  const last = parseAddress(end_ip)!.value;
   return { id, first, last, expires: expires_at === null ? Infinity : Date.parse(expires_at) };
 }
 

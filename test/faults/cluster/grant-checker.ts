@@ -154,7 +154,8 @@ function halvesIn({ where, ended, tenures }: Story, acts: readonly Act[]): Viola
   const known = new Set(tenures.map(({ holder }) => holder));
   return whole(acts).flatMap((attempt) => {
     const names = attempt.map(({ holder }) => holder);
-    const [had, not] = [names.filter((name) => known.has(name)), names.filter((name) => !known.has(name))];
+    const had = names.filter((name) => known.has(name));
+    const not = names.filter((name) => !known.has(name));
     if (had.length === 0 || not.length === 0) return [];
     return [
       wrong('half', `${where} reports an allocation for ${had.join(', ')}, and none for ${not.join(', ')}`, ended),

@@ -28,7 +28,8 @@ export class Checks {
   /** Sends a list, and checks what it does. */
   async around(list: SentList, send: () => Promise<object>) {
     const { service, faults, now, steps } = this.#site;
-    const [before, from] = [service.allocations, service.events.length];
+    const before = service.allocations;
+    const from = service.events.length;
     const response = await send();
     const events = service.events.slice(from);
     const { restored, conflicts, not_restored, isRefused } = response;
@@ -104,7 +105,8 @@ export class Checks {
     const owner = service.allocations.find(({ ip }) => ip === entry.ip);
     const isTrue = vms.some((vm) => vm.isRunning && vm.entry === entry);
     if (!isTrue) {
-      const [since, end] = [Date.parse(entry.allocated_at), Date.parse(entry.expires_at)];
+      const since = Date.parse(entry.allocated_at);
+      const end = Date.parse(entry.expires_at);
       const isEnd = (event) =>
         event.type === 'ip_released' &&
         keyOf(event) === keyOf(entry) &&

@@ -39,7 +39,8 @@ export class Service {
     const pool = new AddressSpace();
     const states = reducersWithStates(pool);
     const store = new MemoryStore();
-    const [feed, applier] = [feedOf(store), new Applier(states.reducers)];
+    const feed = feedOf(store);
+    const applier = new Applier(states.reducers);
     for (const event of events) states.reducers.apply(event);
     await store.open((delivered) => feed.publish(delivered));
     if (events.length > 0) await store.commit([...events]);
@@ -48,7 +49,8 @@ export class Service {
       feed.publish(delivered);
     };
     await store.open(applier.deliverTo({ publish }, store.backlog));
-    const [clock, random] = [new Clock(this.#now, this.#now), () => this.#random.next()];
+    const clock = new Clock(this.#now, this.#now);
+    const random = () => this.#random.next();
     this.pool = pool;
     this.cases = useCases({ ...states, pool, store, feed, applier, clock, random, position: () => feed.position });
     if (events.length > 0) return;
@@ -63,10 +65,8 @@ export class Service {
 
   /** As `POST /allocations` with a `ttl`, which also renews the lease. */
   async lease(scope, { vm_id, hostname, host }, ttl: number, ip?: string) {
-    const [owner, attributes] = [
-      { vm_id, nic: '' },
-      { hostname, mac: 'auto' },
-    ];
+    const owner = { vm_id, nic: '' };
+    const attributes = { hostname, mac: 'auto' };
     const request = { network: NETWORK, owner, attributes, report: { host }, takesOver: false, ttl, ip };
     return asJson(new Views().allocation(await this.cases.allocations.allocate(scope, request)));
   }

@@ -11,7 +11,8 @@ import { Checks } from './checks.ts';
 import { NETWORK, OPERATOR, Service } from './service.ts';
 
 const MINUTE = 60_000;
-const [WORK, CALM] = [120, 110];
+const WORK = 120;
+const CALM = 110;
 const LEASE_SECONDS = 900;
 const FAULTS = ['slow timers', 'cut lists', 'copied timer', 'restarts', 'restores', 'lost folder'] as const;
 /** The refusals that a script can meet on any site. */
@@ -115,7 +116,8 @@ export class Site {
       if (step === 'crash' || this.#chance(0.7)) vm.host.files.delete(vm);
       return;
     }
-    const [from, to] = [vm.host, random.pick(this.#hosts.filter((host) => host !== vm.host))];
+    const from = vm.host;
+    const to = random.pick(this.#hosts.filter((host) => host !== vm.host));
     // A call for a VM that the pool has lost would return another address than the guest has.
     const isKnown = this.service.allocations.some(({ vm_id, ip }) => vm_id === vm.id && ip === vm.entry.ip);
     const report = (by: Host, migrating: boolean) =>
@@ -135,7 +137,8 @@ export class Site {
     const earlier = again ?? (ended.length > 0 && this.#chance(0.2) ? this.#random.pick(ended) : undefined);
     const { id = `id-${this.vms.length}`, hostname = `web${this.vms.length}` } = earlier ?? {};
     for (const vm of host.files) if (vm.id === id) host.files.delete(vm);
-    const [scope, body] = [this.#scopeOf(host), { vm_id: id, hostname, host: host.name }];
+    const scope = this.#scopeOf(host);
+    const body = { vm_id: id, hostname, host: host.name };
     const entry = await usual(
       this.#chance(0.25)
         ? this.service.lease(scope, body, LEASE_SECONDS)

@@ -52,7 +52,8 @@ export async function runSeed(site: Site, seed: number, settings: Partial<Config
   const fork = () => new Random(random.below(2 ** 32));
   const patches = new Patches();
   const users = profile.hasUsers ? usersOf(await site.identityProvider(), patches) : undefined;
-  const [chance, pauses] = [fork(), fork()];
+  const chance = fork();
+  const pauses = fork();
   patches.add(Math, 'random', () => () => chance.next());
   if (profile.pauses > 0) patches.add(TimeSlicer.prototype, 'isDue', () => () => pauses.next() < profile.pauses);
   const time = site.store === 'journal' ? new VirtualTime(patches, profile, fork()) : REAL_TIME;

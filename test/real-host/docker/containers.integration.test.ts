@@ -248,7 +248,8 @@ describe('ippool under Docker', { skip: missingDockerHost() }, () => {
     await site.checkOut('previous');
     await site.run(...start);
     const first = { 'vm-1': await site.allocate('vm-1') };
-    const [names, [old]] = [await site.names(), await images()];
+    const names = await site.names();
+    const [old] = await images();
 
     await site.checkOut('current');
     await upgrade();

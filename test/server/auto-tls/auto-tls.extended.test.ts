@@ -72,7 +72,8 @@ describe('serve --tls-auto', () => {
   );
 
   it("if the CA key of --tls-auto is copied to a second server, clients that trust the first server's CA also trust the second server", async (t) => {
-    const [first, second] = [folder(t), folder(t)];
+    const first = folder(t);
+    const second = folder(t);
     await openAuthority(first);
     copyFileSync(join(first, 'ca.key'), join(second, 'ca.key'));
     assert.equal(await statusOf(await serve(t, second), first), 200);
@@ -92,7 +93,8 @@ describe('serve --tls-auto', () => {
   });
 
   it('a server with --tls-auto and --tls-client-ca rejects a client that has no certificate', async (t) => {
-    const [dir, clients] = [folder(t), folder(t)];
+    const dir = folder(t);
+    const clients = folder(t);
     await openAuthority(clients);
     assert.equal(await statusOf(await serve(t, dir, { 'tls-client-ca': join(clients, 'ca.pem') }), dir), 403);
   });
@@ -111,7 +113,8 @@ describe('serve --tls-auto', () => {
 
 describe('RenewingCertificate', () => {
   it("the --tls-auto certificate is renewed after 30 days, after the clock goes back, and when the machine's address changes", async (t) => {
-    let [now, address] = [20_000 * DAY, '192.0.2.1'];
+    let now = 20_000 * DAY;
+    let address = '192.0.2.1';
     const options = { files: new ServerTls({}), names: () => [address], now: () => now };
     const certificate = await RenewingCertificate.issue({ authority: await openAuthority(folder(t)), ...options });
     const renewsAfter = async (ms: number) => {
@@ -127,7 +130,8 @@ describe('RenewingCertificate', () => {
   });
 
   it('when the machine loses an IP address, the --tls-auto certificate keeps listing it until the next scheduled renewal', async (t) => {
-    let [now, addresses] = [20_000 * DAY, ['192.0.2.1', '192.0.2.2']];
+    let now = 20_000 * DAY;
+    let addresses = ['192.0.2.1', '192.0.2.2'];
     const options = { names: () => addresses, now: () => now };
     const certificate = await RenewingCertificate.issue({ authority: await openAuthority(folder(t)), ...options });
     addresses = ['192.0.2.1'];
@@ -149,7 +153,8 @@ describe('openAuthority', () => {
   });
 
   it("--tls-auto never replaces its CA if the CA's key is mismatched, damaged, or missing", async (t) => {
-    const [dir, other] = [folder(t), folder(t)];
+    const dir = folder(t);
+    const other = folder(t);
     const { certificate } = await openAuthority(dir);
     await openAuthority(other);
     const key = join(dir, 'ca.key');

@@ -20,7 +20,8 @@ async function start() {
 
 /** Sends a request whose every step is a slice, and disconnects during its first pause. Returns the outcome of each pause. */
 async function leaveDuring(t: TestContext, app: Awaited<ReturnType<typeof start>>, request: string): Promise<string[]> {
-  let handled, closed;
+  let handled;
+  let closed;
   const { url } = await serve(t, (incoming, response) => {
     closed = once(response, 'close');
     handled = app.koa().callback()(incoming, response);

@@ -90,7 +90,8 @@ describe('HEAD', () => {
     const { api } = await start();
     await api.post(ALLOCATE).send({ vm_id: 'vm-1' }).expect(201);
     for (const path of ['/livez', '/readyz', '/api/v1/health', '/api/v1/ip/stats', '/api/v1/ip/vm-1']) {
-      const [get, head] = [await api.get(path), await api.head(path)];
+      const get = await api.get(path);
+      const head = await api.head(path);
       assert.equal(head.status, 200);
       assert.equal(head.get('Content-Length'), get.get('Content-Length'));
       assert.equal(head.get('Content-Type'), get.get('Content-Type'));

@@ -12,8 +12,11 @@ const RESOURCE = { assigned_resource_id: '42', assigned_resource_type: 'router' 
 async function start() {
   const site = await startSite();
   const network = await site.post<Body>('/networks', {
-    ...{ ...NETWORK, enable_planning: true, custom_fields: { rack: 7 } },
-    ...{ vlan_id: 7, location: 'Amsterdam' },
+    ...NETWORK,
+    enable_planning: true,
+    custom_fields: { rack: 7 },
+    vlan_id: 7,
+    location: 'Amsterdam',
   });
   assert.equal(network.status, 201, network.text);
   const network_id = String(network.body.network_id);
@@ -29,9 +32,17 @@ describe("DotMac's documented calls", () => {
     const { network, get, patch, network_id } = await start();
     const theirs = {
       ...NETWORK,
-      ...{ network_id: network.id, description: '', gateway: null, dns_servers: [], dhcp_enabled: false },
-      ...{ site_id: null, vlan_id: 7, location: 'Amsterdam', is_active: true },
-      ...{ total_addresses: 256, usable_addresses: 254 },
+      network_id: network.id,
+      description: '',
+      gateway: null,
+      dns_servers: [],
+      dhcp_enabled: false,
+      site_id: null,
+      vlan_id: 7,
+      location: 'Amsterdam',
+      is_active: true,
+      total_addresses: 256,
+      usable_addresses: 254,
     };
     assert.deepEqual({ ...network, ...theirs }, network);
     assert.deepEqual((await get(`/networks/${network_id}?names=dotmac`)).body, network);
@@ -44,11 +55,23 @@ describe("DotMac's documented calls", () => {
     const { post, get, request, device, pass } = await start();
     const { body } = await post<Body>('/allocations', { ...device, ...RESOURCE });
     const theirs = {
-      ...{ ...device, ...RESOURCE, renewed_at: null, last_seen: null },
-      ...{ created_at: body.allocated_at, updated_at: body.allocated_at },
-      ...{ allocation_id: body.id, ip_address: body.ip, allocation_type: 'dynamic', allocation_status: 'allocated' },
-      ...{ hostname: '', description: '', expires_at: '2026-01-03T03:04:05.678Z', released_at: null },
-      ...{ is_expired: false, is_active: true, days_until_expiry: 1 },
+      ...device,
+      ...RESOURCE,
+      renewed_at: null,
+      last_seen: null,
+      created_at: body.allocated_at,
+      updated_at: body.allocated_at,
+      allocation_id: body.id,
+      ip_address: body.ip,
+      allocation_type: 'dynamic',
+      allocation_status: 'allocated',
+      hostname: '',
+      description: '',
+      expires_at: '2026-01-03T03:04:05.678Z',
+      released_at: null,
+      is_expired: false,
+      is_active: true,
+      days_until_expiry: 1,
     };
     assert.deepEqual({ ...body, ...theirs }, body);
     pass(3_600_000);
@@ -72,10 +95,18 @@ describe("DotMac's documented calls", () => {
     await post('/allocations', device);
     const { body } = await get<Body>(`/networks/${network_id}/stats?names=dotmac`);
     const theirs = {
-      ...{ network_id, network_name: 'Customer-A', cidr: '10.0.1.0/24', network_type: 'customer' },
-      ...{ total_addresses: 256, usable_addresses: 254, allocated_addresses: 11, reserved_addresses: 2 },
-      ...{ available_addresses: 243, allocation_breakdown: { static: 10, dynamic: 1 } },
-      ...{ recent_allocations: 1, expiring_soon: 1 },
+      network_id,
+      network_name: 'Customer-A',
+      cidr: '10.0.1.0/24',
+      network_type: 'customer',
+      total_addresses: 256,
+      usable_addresses: 254,
+      allocated_addresses: 11,
+      reserved_addresses: 2,
+      available_addresses: 243,
+      allocation_breakdown: { static: 10, dynamic: 1 },
+      recent_allocations: 1,
+      expiring_soon: 1,
     };
     assert.deepEqual({ ...body, ...theirs }, body);
     assert.equal(typeof body.utilization_percent, 'number');
@@ -87,8 +118,14 @@ describe("DotMac's documented calls", () => {
     const { body } = await post<Body>(`/networks/${network_id}/reservations`, reservation);
     const theirs = {
       ...reservation,
-      ...{ reservation_id: body.id, network_id, reservation_status: 'reserved', reserved_at: body.created_at },
-      ...{ expires_at: '2026-01-02T04:04:05.678Z', is_expired: false, is_active: true, minutes_until_expiry: 60 },
+      reservation_id: body.id,
+      network_id,
+      reservation_status: 'reserved',
+      reserved_at: body.created_at,
+      expires_at: '2026-01-02T04:04:05.678Z',
+      is_expired: false,
+      is_active: true,
+      minutes_until_expiry: 60,
     };
     assert.deepEqual({ ...body, ...theirs }, body);
     const taken = (await post<Body>('/allocations', { ...request, ip_address: '10.0.1.8' })).body;

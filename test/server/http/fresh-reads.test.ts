@@ -34,13 +34,15 @@ async function start(t: TestContext) {
   const shelf = new Shelf();
   const time = { elapsed: 0 };
   const startNode = async (node: string, engine: MemoryEngine) => {
-    const [pool, tokens] = [new AddressSpace(), new TokenTable()];
+    const pool = new AddressSpace();
+    const tokens = new TokenTable();
     const options = { node, reducers: reducersOf(pool, tokens), clock: () => time.elapsed };
     const store = logStore(t, engine, options);
     return request((await createTestApp({ store, revisions: store, pool, tokens, random: seededRandom() })).handler);
   };
   const engine = new LaggingEngine(shelf);
-  const [writer, reader] = [await startNode('a', new MemoryEngine(shelf)), await startNode('b', engine)];
+  const writer = await startNode('a', new MemoryEngine(shelf));
+  const reader = await startNode('b', engine);
   const allocate = (vm_id: string) => writer.post('/api/v1/ip/allocate').send({ vm_id }).expect(201);
   const list = async () => {
     const { body, headers } = await reader.get(LIST).expect(200);

@@ -51,8 +51,11 @@ describe('the quick start of go-ipam, by curl', { skip: missingTools({ curl: 'cu
     assert.deepEqual(
       { ...health, version: 0, uptime_seconds: 0 },
       {
-        ...{ status: 'healthy', service: 'ipam', cluster_mode: false },
-        ...{ version: 0, uptime_seconds: 0 },
+        status: 'healthy',
+        service: 'ipam',
+        cluster_mode: false,
+        version: 0,
+        uptime_seconds: 0,
       },
     );
     const released = `curl -s -o /dev/null -w '%{http_code}' -X POST http://localhost:8080/api/v1/allocations/${allocation.id}/release`;

@@ -140,7 +140,8 @@ describe('with a /32 of IPv6, delegated prefixes, and large ranges and reservati
   }
 
   it('restoring an export does not iterate over every address of a huge range', async () => {
-    const [{ send }, empty] = [await siteFor('GET'), await startSite()];
+    const { send } = await siteFor('GET');
+    const empty = await startSite();
     await empty.remove('/networks/default?purge=true');
     await assertFewSteps(async () => {
       const restored = await empty.post('/import', (await send('GET', `${V1}/export`)).body);

@@ -10,12 +10,30 @@ const MOST = 2500;
 const ORIGIN = { at: NOW - 100 * 86_400_000, actor: 'test', request_id: 'r' };
 
 const READS = [
-  ...['/networks', '/networks?label=none', '/networks?tree=true&sort=name', '/networks?tree=true&sort=name&limit=4000'],
-  ...['/allocations?vm_id=none', '/allocations?label=none', '/allocations?tier=none', '/vms?host=none'],
-  ...['/search?q=none', '/search?q=vm-3999', '/audit?tier=none', '/history?vm_id=none'],
-  ...['/summary', '/summary/forecast', '/usage?by=vrf', '/report', '/report?within=11.0.0.0/8'],
-  ...['/check', '/check?network=all', '/recommendations', '/verify'],
-  ...['/export', '/export?vrf=default', '/backup'],
+  '/networks',
+  '/networks?label=none',
+  '/networks?tree=true&sort=name',
+  '/networks?tree=true&sort=name&limit=4000',
+  '/allocations?vm_id=none',
+  '/allocations?label=none',
+  '/allocations?tier=none',
+  '/vms?host=none',
+  '/search?q=none',
+  '/search?q=vm-3999',
+  '/audit?tier=none',
+  '/history?vm_id=none',
+  '/summary',
+  '/summary/forecast',
+  '/usage?by=vrf',
+  '/report',
+  '/report?within=11.0.0.0/8',
+  '/check',
+  '/check?network=all',
+  '/recommendations',
+  '/verify',
+  '/export',
+  '/export?vrf=default',
+  '/backup',
 ];
 
 /** Runs some work. @returns the most networks whose shape or contents were read in one turn */
@@ -47,7 +65,8 @@ describe('a read of a large site', () => {
     app = await createTestApp();
     app.pool.apply({ type: 'container_added', network: 'all', cidr: '10.0.0.0/8', ...ORIGIN });
     for (let n = 0; n < NETWORKS; n++) {
-      const [network, prefix] = [`n${n}`, `10.${n >> 8}.${n % 256}`];
+      const network = `n${n}`;
+      const prefix = `10.${n >> 8}.${n % 256}`;
       const settings = { excluded: [], strategy: 'lowest' } as const;
       app.pool.apply({ type: 'network_added', network, cidr: `${prefix}.0/24`, ...settings, ...ORIGIN });
       const lease = { vm_id: `vm-${n}`, nic: '', expires_at: NOW + 86_400_000 };

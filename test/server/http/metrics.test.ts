@@ -62,12 +62,15 @@ describe('GET /metrics', () => {
     const origin = { at: NOW, actor: 'test', request_id: 'r' };
     const settings = { excluded: [], strategy: 'lowest', ...origin } as const;
     for (let i = 0; i < 1001; i++) {
-      const [network, cidr, vrf] = [`n${i}`, `10.${i >> 8}.${i & 255}.0/24`, i % 2 ? 'blue' : 'red'];
+      const network = `n${i}`;
+      const cidr = `10.${i >> 8}.${i & 255}.0/24`;
+      const vrf = i % 2 ? 'blue' : 'red';
       site.reducers.apply({ type: 'network_added', network, cidr, vrf, ...settings });
     }
     const tenant = { type: 'tenant_set', name: 'acme', vrfs: [['blue', NOW]], networks: [], ...origin };
     site.reducers.apply(tenant);
-    let [turns, isDone] = [0, false];
+    let turns = 0;
+    let isDone = false;
     void site.addressCounts.count({ actor: 'test', requestId: 'r' }).then(() => (isDone = true));
     for (; !isDone; turns++) await new Promise(setImmediate);
     assert.ok(turns >= 4, `${turns} turns of the event loop`);

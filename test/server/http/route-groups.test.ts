@@ -7,7 +7,8 @@ import { RouteGroups } from '../../../src/server/http/route-groups.ts';
 const ENDPOINTS = listEndpoints({ ...NODE_ENDPOINTS, ...CLUSTER_ENDPOINTS });
 
 function routers() {
-  const [groups, single] = [new RouteGroups(), new Router({ sensitive: true })];
+  const groups = new RouteGroups();
+  const single = new Router({ sensitive: true });
   for (const { id, method, path } of ENDPOINTS) {
     const note: RouterMiddleware = (ctx, next) => {
       (ctx.state.calls as unknown[]).push([id, ctx.params]);

@@ -87,7 +87,8 @@ for (const name of ['two-takeovers', 'import-of-one-uuid', 'takeover-beside-dele
     it("migrating a cluster's data repairs conflicting allocations that an earlier version of ippool wrote", async (t) => {
       const { commits, expected } = await folderOf(t, name);
       const cluster = await logOf(t, commits);
-      const [{ dir }, engine] = [await Place.make(t), new MemoryEngine()];
+      const { dir } = await Place.make(t);
+      const engine = new MemoryEngine();
       await fromCluster(cluster, dir, allReducers(), 0);
       assert.deepEqual(stateSummaryOf(await load(dir, allReducers())), expected);
       await betweenClusters(cluster, clusterOn(engine), allReducers());
@@ -97,7 +98,8 @@ for (const name of ['two-takeovers', 'import-of-one-uuid', 'takeover-beside-dele
     it('backing up and restoring a cluster repairs conflicting allocations from an earlier version, and records the repairs in the history', async (t) => {
       const { commits, expected, corrections } = await folderOf(t, name);
       const backup = await backupOf(t, await logOf(t, commits));
-      const [{ dir }, engine] = [await Place.make(t), new MemoryEngine()];
+      const { dir } = await Place.make(t);
+      const engine = new MemoryEngine();
       const history = [...commits.flat(), ...corrections];
 
       await restoreFolder(backup, dir, 0, undefined);

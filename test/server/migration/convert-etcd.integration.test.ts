@@ -37,7 +37,8 @@ describe('converting the legacy layout of etcd', { skip: missingEtcd() }, () => 
   /** @param step milliseconds that pass with each look at the clock */
   function convert(client: EtcdClient, prefix: string, step = 0): Promise<void> {
     let time = 0;
-    const [clock, word] = [() => (time += step), () => crypto.randomUUID()];
+    const clock = () => (time += step);
+    const word = () => crypto.randomUUID();
     return new EtcdConversion({ client, prefix, reducers: allReducers(), log: () => undefined, clock, word }).run();
   }
 

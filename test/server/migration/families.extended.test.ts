@@ -18,7 +18,8 @@ import { MemoryEngine } from '../../features/cluster/log/memory-engine.ts';
 
 describe('a migration of several event families', () => {
   it('migrating from a data folder to a cluster and back preserves other kinds of stored data as well as allocations', async (t) => {
-    const [from, to] = [await Place.make(t), await Place.make(t)];
+    const from = await Place.make(t);
+    const to = await Place.make(t);
     const registry = new Reducers([new PoolReducer(), new NoteReducer()]);
     const events = [added, allocated(2), noted('a', 'first')];
     await createDataFolder(from.dir, { families: ['pool', 'notes'], events }, '2026-01-01T00:00:00.000Z');
@@ -31,7 +32,9 @@ describe('a migration of several event families', () => {
   });
 
   it("migrating data to a cluster and back keeps each proposal's approvals, and the number of approvals that it requires", async (t) => {
-    const [from, to, table] = [await Place.make(t), await Place.make(t), new ProposalTable()];
+    const from = await Place.make(t);
+    const to = await Place.make(t);
+    const table = new ProposalTable();
     propose(table, ['p']);
     table.apply({ type: 'proposal_approved', proposal: 'p', person: 'bea', ...originAt(1) });
     commit(table, decideSetPolicy(table, { name: 'careful', approvals: 'two' }, originAt(2)));
@@ -43,7 +46,8 @@ describe('a migration of several event families', () => {
   });
 
   it('an older version of ippool refuses to migrate a kind of data that it does not know, and creates no target folder', async (t) => {
-    const [from, to] = [await Place.make(t), await Place.make(t)];
+    const from = await Place.make(t);
+    const to = await Place.make(t);
     const registry = new Reducers([new PoolReducer(), new NoteReducer()]);
     await createDataFolder(
       from.dir,

@@ -22,7 +22,8 @@ describe('a migration of 10,000 allocations in two VRFs', { skip: missingEtcd() 
   after(() => site.stop());
 
   it('10,000 allocations in two VRFs migrate to etcd and back, byte for byte', async (t) => {
-    const [from, to] = [await Place.make(t), await Place.make(t)];
+    const from = await Place.make(t);
+    const to = await Place.make(t);
     const reducers = reducersOf();
     for (const event of events()) assert.equal(reducers.admit(event), undefined);
     await createDataFolder(from.dir, reducers.snapshot(), new Date(CREATED).toISOString());
@@ -35,7 +36,8 @@ describe('a migration of 10,000 allocations in two VRFs', { skip: missingEtcd() 
       await fromCluster(new ClusterState(engine, prefix, 'word'), to.dir, reducersOf(), CREATED),
       summary,
     );
-    const [before, after] = [await from.files(), await to.files()];
+    const before = await from.files();
+    const after = await to.files();
     const names = [...before.keys()].filter((name) => name !== 'LOCK');
     assert.ok(names.some((name) => (before.get(name)?.length ?? 0) > COUNT * 100));
     for (const name of names) assert.ok(after.get(name)?.equals(before.get(name)!), name);

@@ -23,7 +23,8 @@ export async function checkClusterTrip(site: Site, { pool, now }: RandomState): 
   const text = await throughFolder(pool, now);
   const expected = withoutExpired(text, now);
   const prefix = site.prefix();
-  const [one, two] = [nodeOf(site, prefix, 'one'), nodeOf(site, prefix, 'two')];
+  const one = nodeOf(site, prefix, 'one');
+  const two = nodeOf(site, prefix, 'two');
   try {
     const service = await serviceOn(one.store, one.pool, now, AT_ONCE);
     assert.deepEqual((await restore(service, text)).refused, []);

@@ -52,8 +52,14 @@ const DESCRIPTIONS = ['a "quoted" text', 'U+FFFD \ufffd, half a pair \ud800', 't
 /** Several VMs may have it, also in a network that permits it no longer. */
 const SHARED_MAC = '52:54:00:00:00:01';
 const GUEST_SETTINGS = {
-  ...{ gateway_on_link: true, point_to_point: true, search_domains: ['b.test', 'a.test'], ntp_servers: ['10.9.0.123'] },
-  ...{ dhcp_lease_seconds: 600, boot_server: '10.9.0.69', boot_file: 'a, "b"', boot_file_uefi: 'ipxe.efi' },
+  gateway_on_link: true,
+  point_to_point: true,
+  search_domains: ['b.test', 'a.test'],
+  ntp_servers: ['10.9.0.123'],
+  dhcp_lease_seconds: 600,
+  boot_server: '10.9.0.69',
+  boot_file: 'a, "b"',
+  boot_file_uefi: 'ipxe.efi',
 };
 const LIFETIMES = [undefined, 'run', 'kept'] as const;
 const STEPS = 60;
@@ -111,9 +117,13 @@ class World implements RandomState {
         return;
       }
       case 'contain': {
-        const [cidr, vrf] = [parseCidr(dice.pick(CONTAINERS))!, dice.pick(VRFS)];
+        const cidr = parseCidr(dice.pick(CONTAINERS))!;
+        const vrf = dice.pick(VRFS);
         const spec = {
-          ...{ cidr, vrf, name: dice.maybe(() => `box-${this.#count++}`), tags: dice.maybe(() => ['a', 'b']) },
+          cidr,
+          vrf,
+          name: dice.maybe(() => `box-${this.#count++}`),
+          tags: dice.maybe(() => ['a', 'b']),
           meta: dice.maybe(() => this.#metadata()),
           status: dice.pick(NETWORK_STATUSES),
         };

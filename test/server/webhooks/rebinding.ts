@@ -30,7 +30,8 @@ const sender = new WebhookSender({
 const own = await sender
   .send(`http://11.0.0.2:${port}/`, 'whsec_AAAA', { id: 'm', body: '{}' })
   .then(() => 'sent', String);
-let [refused, tried] = [0, 0];
+let refused = 0;
+let tried = 0;
 // Often the file is empty just then, and the name has no address.
 for (let n = 0; n < 200 || (Math.min(refused, tried) <= 10 && n < 20_000); n++) {
   await sender

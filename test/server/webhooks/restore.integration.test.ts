@@ -15,7 +15,8 @@ import { startSite } from '../../support/site.ts';
 import { SECRET, startReceiver } from './receiver.ts';
 
 async function serve(t: TestContext, place: Place) {
-  const [pool, system] = [new AddressSpace(), new SystemState()];
+  const pool = new AddressSpace();
+  const system = new SystemState();
   const store = place.journal({ reducers: reducersOf(pool, undefined, system) });
   const site = await startSite({ store, pool, system, webhookAllow: ['127.0.0.1'] });
   t.after(() => site.deliveries.close());
@@ -24,7 +25,8 @@ async function serve(t: TestContext, place: Place) {
 
 it('after a backup is restored, a webhook receives the events that were still undelivered, followed by new events', async (t) => {
   const { url, received, until } = await startReceiver(t);
-  const [original, restored] = [await Place.make(t), await Place.make(t)];
+  const original = await Place.make(t);
+  const restored = await Place.make(t);
   const first = await serve(t, original);
   await first.add('10.1.0.0/24', { name: 'lab' });
   await first.post('/webhooks', { url, secret: SECRET, types: ['ip_allocated'] });

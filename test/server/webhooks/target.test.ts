@@ -33,8 +33,21 @@ describe('a webhook', () => {
   // Nothing is sent here, so that a defect cannot make the test connect to these addresses.
   it('by default, private, loopback, link-local, and multicast addresses are refused as webhook targets', () => {
     const addresses = [
-      ...['0.0.0.0', '10.0.0.1', '172.16.0.1', '192.168.0.1', '100.64.0.1', '169.254.169.254', '224.0.0.1'],
-      ...['255.255.255.255', '::1', '::', '64:ff9b::7f00:1', '2002:7f00:1::', 'fe80::1', 'fd00::1', 'fd00:ec2::254'],
+      '0.0.0.0',
+      '10.0.0.1',
+      '172.16.0.1',
+      '192.168.0.1',
+      '100.64.0.1',
+      '169.254.169.254',
+      '224.0.0.1',
+      '255.255.255.255',
+      '::1',
+      '::',
+      '64:ff9b::7f00:1',
+      '2002:7f00:1::',
+      'fe80::1',
+      'fd00::1',
+      'fd00:ec2::254',
     ];
     const targets = new Targets([]);
     for (const address of addresses) assert.match(targets.refusal(address, address) ?? '', /--webhook-allow/, address);

@@ -88,7 +88,8 @@ describe('webhooks', { concurrency: true }, () => {
   it("if a webhook's receiver refuses a network's event, that network's later events wait in order, while other networks' events are sent", async (t) => {
     const { give, add, hook } = await start(t);
     const other = await add('10.1.0.0/24');
-    let [refusals, others] = [0, 0];
+    let refusals = 0;
+    let others = 0;
     const { url, received, until } = await startReceiver(t, (event, response) => {
       if (event.network_id === other.id) others++;
       // At least twice, and until all events of the other network have arrived.
@@ -104,7 +105,9 @@ describe('webhooks', { concurrency: true }, () => {
     await until(() => received.length >= refusals + 6);
     const of = (network: string) =>
       received.filter((each) => each.network_id === network).map(({ resource }) => resource);
-    const [first, second, third] = ['172.16.0.2', '172.16.0.3', '172.16.0.4'];
+    const first = '172.16.0.2';
+    const second = '172.16.0.3';
+    const third = '172.16.0.4';
     assert.deepEqual(of('default'), [...Array(refusals + 1).fill(first), second, third]);
     assert.deepEqual(of(other.id), ['10.1.0.1', '10.1.0.2', '10.1.0.3']);
     const last = received.findLastIndex((each) => each.network_id === other.id);

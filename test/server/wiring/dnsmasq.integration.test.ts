@@ -9,7 +9,8 @@ import { type Running, start } from '../../../src/server/wiring/compose.ts';
 import { loadConfig, type Raw } from '../../../src/config/load.ts';
 import { EVERY_TURN, until } from '../../support/until.ts';
 
-const [A, B] = ['52:54:00:00:00:0a', '52:54:00:00:00:0b'];
+const A = '52:54:00:00:00:0a';
+const B = '52:54:00:00:00:0b';
 
 /** A service on 10.0.0.0/24. Its intervals run only when the test advances them. */
 async function serve(t: TestContext, flags: Raw = {}) {

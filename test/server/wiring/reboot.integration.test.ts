@@ -60,7 +60,8 @@ describe('a VM that stops and starts again', () => {
 
   it('60 VMs that released their addresses get the same addresses back, even though 60 new VMs have started in the meantime', async (t) => {
     const { start, stop, call } = await serve(t, '--memory', '--strategy', 'lowest');
-    const [old, next] = [named('old', 60), named('next', 60)];
+    const old = named('old', 60);
+    const next = named('next', 60);
     const before = await start(old);
     await stop(old);
     const { body } = await call('GET', 'ip/stats');

@@ -20,7 +20,9 @@ export function missingAutomation(): string | false {
  * @param home a folder that they may fill
  */
 export function automationVariables(home: string): Record<string, string> {
-  const [tofu, ansible, netbox] = [cached('opentofu'), cached('ansible'), cached('netbox-clients')];
+  const tofu = cached('opentofu');
+  const ansible = cached('ansible');
+  const netbox = cached('netbox-clients');
   // conda-forge files every provider under "hashicorp".
   const source = join(tofu, 'plugins/registry.terraform.io/hashicorp/restapi/3.0.0');
   const target = join(home, 'plugins/registry.opentofu.org/mastercard/restapi/3.0.0');
@@ -46,7 +48,8 @@ export function automationVariables(home: string): Record<string, string> {
  * IPPOOL_PYNETBOX names, or else Debian's, because conda-forge has none.
  */
 export function currentNetboxVariables(home: string): Record<string, string> {
-  const [debian, modules] = [join(cached('netbox-clients'), PACKAGES), join(home, 'modules')];
+  const debian = join(cached('netbox-clients'), PACKAGES);
+  const modules = join(home, 'modules');
   mkdirSync(modules);
   symlinkSync(join(process.env.IPPOOL_PYNETBOX ?? debian, 'pynetbox'), join(modules, 'pynetbox'));
   symlinkSync(join(debian, 'six.py'), join(modules, 'six.py'));

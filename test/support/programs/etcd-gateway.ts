@@ -81,7 +81,8 @@ export class EtcdGateway {
   async status(): Promise<MemberStatus> {
     const response = await this.#ask('maintenance/status', {});
     const { member_id: memberId, revision } = response.header;
-    const [dbSize, dbSizeInUse] = [Number(response.dbSize ?? 0), Number(response.dbSizeInUse ?? 0)];
+    const dbSize = Number(response.dbSize ?? 0);
+    const dbSizeInUse = Number(response.dbSizeInUse ?? 0);
     return { memberId, revision, leader: (response.leader ?? '0') as string, dbSize, dbSizeInUse };
   }
 

@@ -32,8 +32,11 @@ export class Lan {
   readonly #bridge: string;
 
   private constructor(host: Host, prefix: string, bridge: string) {
-    [this.#host, this.#prefix, this.#bridge] = [host, prefix, bridge];
-    [this.routerIp, this.laptopIp] = [`${prefix}.1`, `${prefix}.55`];
+    this.#host = host;
+    this.#prefix = prefix;
+    this.#bridge = bridge;
+    this.routerIp = `${prefix}.1`;
+    this.laptopIp = `${prefix}.55`;
   }
 
   static async attach(host: Host, { prefix, bridge = 'br0', leases = {} }: Options): Promise<Lan> {
@@ -83,9 +86,16 @@ export class Lan {
   async startDhcp(...flags: string[]): Promise<void> {
     const dns = flags.includes('--no-resolv') ? [] : ['--port=0'];
     const all = [
-      ...['--conf-file=/dev/null', ...dns, '--user=root', `--pid-file=${FOLDER}/pid`, '--dhcp-authoritative'],
-      ...['--no-ping', `--dhcp-range=${this.#prefix}.20,${this.#prefix}.99,12h`, `--dhcp-leasefile=${FOLDER}/leases`],
-      ...[`--log-facility=${LOG}`, ...flags],
+      '--conf-file=/dev/null',
+      ...dns,
+      '--user=root',
+      `--pid-file=${FOLDER}/pid`,
+      '--dhcp-authoritative',
+      '--no-ping',
+      `--dhcp-range=${this.#prefix}.20,${this.#prefix}.99,12h`,
+      `--dhcp-leasefile=${FOLDER}/leases`,
+      `--log-facility=${LOG}`,
+      ...flags,
     ];
     await this.run('router', `dnsmasq ${all.map(quoted).join(' ')}`);
   }

@@ -36,7 +36,8 @@ export function networkPage(page: Page) {
     /** Where the border around the selection is, in cells. */
     outline: async () => {
       const side = Number(await map.getAttribute('data-side'));
-      const [whole, box] = [await map.boundingBox(), await map.locator('path').boundingBox()];
+      const whole = await map.boundingBox();
+      const box = await map.locator('path').boundingBox();
       if (!whole || !box) return undefined;
       const pixels = [box.x - whole.x, box.y - whole.y, box.width, box.height];
       const [x, y, width, height] = pixels.map((length) => Math.round(Math.abs(length) / side));

@@ -82,7 +82,8 @@ export class Virsh {
 
   /** Defines a network, without retries. The XML goes through a file, because virsh cannot open the socket that Node gives it as stdin. */
   async define(xml: string, signal: AbortSignal): Promise<void> {
-    const [folder, file] = [this.#context.environment.TMPDIR ?? tmpdir(), `ippool-${randomUUID()}.xml`];
+    const folder = this.#context.environment.TMPDIR ?? tmpdir();
+    const file = `ippool-${randomUUID()}.xml`;
     await writeFile(join(folder, file), xml, { flag: 'wx', mode: 0o600 }).catch((error: unknown) => {
       const { code } = error as NodeJS.ErrnoException;
       throw new ProviderError('denied', `The definition cannot be written to ${folder} (${code}): set TMPDIR`);

@@ -186,7 +186,8 @@ const driftIgnore: Command = {
   examples: ['drift ignore drift-73ac7edc056a69d7 --reason "the lab moves" --until 2030-01-31'],
   run: async ({ input, out, client }) => {
     const { operand: id = '' } = input;
-    const [reason, until] = [input.text('reason'), input.time('until', 'future')];
+    const reason = input.text('reason');
+    const until = input.time('until', 'future');
     if (reason === undefined || until === undefined)
       throw missingInputError(
         'a reason and an end date',

@@ -224,7 +224,13 @@ const ruleDelete: Command = {
 };
 
 export const LINK_COMMANDS: readonly Command[] = [
-  ...[linkList, linkAdd, linkDelete],
-  ...[mappingList, mappingSet, mappingDelete],
-  ...[ruleList, ruleSet, ruleDelete],
+  linkList,
+  linkAdd,
+  linkDelete,
+  mappingList,
+  mappingSet,
+  mappingDelete,
+  ruleList,
+  ruleSet,
+  ruleDelete,
 ];

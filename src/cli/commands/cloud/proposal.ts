@@ -84,7 +84,8 @@ const proposalList: Command = {
   examples: ['proposal list --status pending', 'proposal list --provider aws --status failed,half_done'],
   missingFolder: 'empty',
   run: async ({ input, out, client }) => {
-    const [status, kind] = [input.list('status')?.join(), input.list('kind')?.join()];
+    const status = input.list('status')?.join();
+    const kind = input.list('kind')?.join();
     const filter = { status, kind, provider: input.text('provider'), account: input.text('account') };
     await out.list((await client()).proposals.list(filter), PROPOSALS);
     return 0;
@@ -212,7 +213,10 @@ const proposalComment: Command = {
 };
 
 export const PROPOSAL_COMMANDS: readonly Command[] = [
-  ...[proposalList, proposalShow, proposalAdd, proposalApprove],
+  proposalList,
+  proposalShow,
+  proposalAdd,
+  proposalApprove,
   dropping('reject', 'Reject a proposal that has not changed anything yet (approvers)'),
   dropping('withdraw', 'Withdraw a proposal that has not changed anything yet (operators)'),
   proposalComment,

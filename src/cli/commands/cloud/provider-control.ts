@@ -68,7 +68,9 @@ export const providerLimits: Command = {
   ],
   examples: ['provider limits aws --per-hour 20 --quiet-hours 22:00-06:00 --time-zone Europe/Berlin'],
   run: async ({ input, out, client }) => {
-    const [name, perHour, quiet] = [input.operand ?? '', input.whole('per-hour', 1, 1000), quietHoursOf(input)];
+    const name = input.operand ?? '';
+    const perHour = input.whole('per-hour', 1, 1000);
+    const quiet = quietHoursOf(input);
     const { providers } = await client();
     let limits = await providers.limits(name);
     if (perHour !== undefined || quiet !== undefined) {
@@ -90,7 +92,8 @@ export const providerLimits: Command = {
 
 /** Reads --quiet-hours. Returns null for `none`, which clears them, and undefined without the flag, which leaves them unchanged. */
 function quietHoursOf(input: Input): LimitsRequest['quiet_hours'] | null {
-  const [text, zone] = [input.text('quiet-hours'), input.text('time-zone')];
+  const text = input.text('quiet-hours');
+  const zone = input.text('time-zone');
   if (text === undefined || text === 'none') {
     if (zone !== undefined) throw flagError('time-zone', 'has no effect without a time in --quiet-hours');
     return text === undefined ? undefined : null;

@@ -7,7 +7,9 @@ import type { ListLayout } from '../../output/table.ts';
 import { viewFlags } from '../../output/view.ts';
 
 const timeColumn = (name: string, head: string, rank: number, read: (provider: Provider) => string | null) => ({
-  ...{ name, head, rank },
+  name,
+  head,
+  rank,
   cell: (provider: Provider) => minuteOf(read(provider)),
   exact: (provider: Provider) => read(provider) ?? '',
 });
@@ -54,10 +56,14 @@ export const providerAdd: Command = {
   run: async ({ input, out, client }) => {
     const type = input.text('type');
     if (type === undefined) throw missingInputError('the provider type', 'provider add lab --type fake');
-    const [hosts, grace_seconds] = [input.list('reclaim'), input.seconds('grace')];
+    const hosts = input.list('reclaim');
+    const grace_seconds = input.seconds('grace');
     if (!hosts && grace_seconds !== undefined) throw flagError('grace', 'has no effect without --reclaim');
     const request = defined({
-      ...{ name: input.operand ?? '', type, settings: readSetFlags(input), interval_seconds: input.seconds('every') },
+      name: input.operand ?? '',
+      type,
+      settings: readSetFlags(input),
+      interval_seconds: input.seconds('every'),
       reclaim: hosts && defined({ hosts, grace_seconds }),
     });
     const provider = await (await client()).providers.set(request);

@@ -9,7 +9,8 @@ import type { ListLayout } from '../../output/table.ts';
 import { viewFlags } from '../../output/view.ts';
 
 /** The first and the longest delay between two polls of a sync's status, in milliseconds. */
-const [FIRST_POLL_MS, POLL_INTERVAL_MS] = [50, 1000] as const;
+const FIRST_POLL_MS = 50;
+const POLL_INTERVAL_MS = 1000;
 
 const SYNCS: ListLayout<Sync> = {
   none: 'There was no sync yet.',
@@ -63,7 +64,8 @@ export const providerSync: Command = {
 
 /** Waits for the end of a sync, and shows its progress. */
 async function endOf(providers: Client['providers'], begun: Sync, out: Output): Promise<Sync> {
-  let [sync, shown] = [begun, 0];
+  let sync = begun;
+  let shown = 0;
   let progress: Progress | undefined;
   try {
     for (let ms: number = FIRST_POLL_MS; sync.status === 'running'; ms = Math.min(2 * ms, POLL_INTERVAL_MS)) {

@@ -126,7 +126,8 @@ async function settingsOf({ input, env }: Context): Promise<AgentSettings> {
     const text = input.text(flag);
     return text === undefined ? undefined : resolve(text);
   };
-  const [config, dnsmasq] = [input.text('config'), pathOf('dnsmasq')];
+  const config = input.text('config');
+  const dnsmasq = pathOf('dnsmasq');
   const binding = defined({ dnsmasq, networks: input.list('network'), vrf: input.text('vrf') });
   if (dnsmasq === undefined ? Object.keys(binding).length > 0 : config !== undefined) {
     const text =

@@ -40,7 +40,8 @@ export const migrate: Command = {
   isLocal: true,
   run: async (context) => {
     const { input, out } = context;
-    const [from, to] = [placeOf(input, 'from'), placeOf(input, 'to')];
+    const from = placeOf(input, 'from');
+    const to = placeOf(input, 'to');
     if (from?.kind === to?.kind || !from || !to) throw locationsError();
     const [{ emptyReducers, withClusterSource, withClusterState }, { toCluster, fromCluster, betweenClusters }] =
       await Promise.all([import('../../../server/wiring/offline.ts'), import('../../../server/migration/migrate.ts')]);

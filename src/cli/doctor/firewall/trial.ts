@@ -13,16 +13,19 @@ import { Namespace } from '../namespace.ts';
 import type { Dump } from './rules.ts';
 
 /** The two ends of the uplink, from a range for documentation (RFC 5737). */
-const [UPLINK_IP, OUTSIDE_IP] = ['203.0.113.1', '203.0.113.2'] as const;
+const UPLINK_IP = '203.0.113.1';
+const OUTSIDE_IP = '203.0.113.2';
 /** Except for DHCP, all packets go to the port of DNS, which a firewall is most likely to leave open for guests. */
 const PORT = 53;
-const [DHCP_SERVER_PORT, DHCP_CLIENT_PORT] = [67, 68] as const;
+const DHCP_SERVER_PORT = 67;
+const DHCP_CLIENT_PORT = 68;
 const NO_NETWORK = 'the test network does not work even without the rules';
 /**
  * How many times a test packet is sent at most: `FIRST_ATTEMPTS` before the rules are loaded, while the new links come up, and `ATTEMPTS`
  * afterwards.
  */
-const [FIRST_ATTEMPTS, ATTEMPTS] = [100, 5] as const;
+const FIRST_ATTEMPTS = 100;
+const ATTEMPTS = 5;
 const ANSWER_MS = 150;
 const POLL_MS = 5;
 const FORWARDING = '/proc/sys/net/ipv4/ip_forward';
@@ -58,7 +61,8 @@ export async function tryRules(layout: TrialLayout, rules: readonly Dump[], prog
     return namespace;
   };
   try {
-    const [host, guest] = [await open(PORT), await open(0)];
+    const host = await open(PORT);
+    const guest = await open(0);
     const plug = async (other: Namespace, link: string, address: string, router: string) => {
       await host.configure(`link add ${link} up type veth peer name eth0 netns ${other.pid}`);
       await other.configure('link set eth0 up', `address add ${address} dev eth0`, `route add default via ${router}`);

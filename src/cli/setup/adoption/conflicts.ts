@@ -96,6 +96,7 @@ function inNetwork(found: Found, all: readonly Found[]): string | undefined {
 }
 
 function isForHosts(network: string, ip: string): boolean {
-  const [cidr, address] = [parseCidr(network), parseAddress(ip)];
+  const cidr = parseCidr(network);
+  const address = parseAddress(ip);
   return !!cidr && !!address && firstHost(cidr) <= address.value && address.value <= lastHost(cidr);
 }

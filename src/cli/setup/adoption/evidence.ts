@@ -87,7 +87,8 @@ export interface GuestAgentAddress {
 /** Converts a guest agent's addresses to clues. A guest can report anything, so only addresses on the MACs in `macs` are accepted. */
 export function guestAgentClues(reported: readonly GuestAgentAddress[], macs: readonly string[]): Clue[] {
   return reported.flatMap((address): Clue[] => {
-    const [ip, mac] = [canonicalAddress(address.ip), parseMac(address.mac)];
+    const ip = canonicalAddress(address.ip);
+    const mac = parseMac(address.mac);
     if (ip === undefined || mac === undefined || !macs.includes(mac)) return [];
     // Accept an IPv6 address only if it is a /128, as DHCPv6 assigns it. Others may be temporary addresses that the guest has chosen.
     return ip.includes(':') && address.prefixLength !== 128 ? [] : [{ ip, mac, source: 'guest agent' }];

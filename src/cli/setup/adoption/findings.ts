@@ -43,7 +43,11 @@ export function findAddresses(vms: readonly ExistingVm[], subnet: AdoptionSubnet
       const { ip, others, sources, overruled } = rankEvidence(vm, used, rows);
       const row = rows.find((each) => each.ip === ip);
       return {
-        ...{ vm, mac, subnet, ip, overruled },
+        vm,
+        mac,
+        subnet,
+        ip,
+        overruled,
         alternatives: others.filter((other) => !ownRows.some((each) => each.ip === other)),
         sources: row ? ['ippool', ...sources] : sources,
         isByName: ip !== undefined && !isByMac && row?.vm_id?.toLowerCase() !== vm.id,

@@ -44,14 +44,13 @@ export function restoreDhcp(ips: readonly XmlElement[], address: string, former:
  * next to it.
  */
 function movedInto(text: string, { attributes, children }: XmlElement): XmlElement[] {
-  const [cidr, start, end] = [
-    parseCidr(text),
-    parseAddress(attributes.start ?? ''),
-    parseAddress(attributes.end ?? ''),
-  ];
+  const cidr = parseCidr(text);
+  const start = parseAddress(attributes.start ?? '');
+  const end = parseAddress(attributes.end ?? '');
   if (!cidr || !start || !end) return [];
   const { family, base } = cidr;
-  const [lowest, highest] = [firstHost(cidr), lastAddress(cidr) - (family === 4 ? 1n : 0n)];
+  const lowest = firstHost(cidr);
+  const highest = lastAddress(cidr) - (family === 4 ? 1n : 0n);
   const first = base | (start.value & (lastAddress(cidr) - base));
   const clamped = (value: bigint) => formatAddress(family, value < lowest ? lowest : value > highest ? highest : value);
   return [new XmlElement('range', { start: clamped(first), end: clamped(first + end.value - start.value) }, children)];

@@ -54,7 +54,8 @@ export class LibvirtSetup implements Hypervisor {
   }
 
   async newSegment(input: Input, networks: readonly Network[]): Promise<NewSegment> {
-    const [adopted, bridge] = [input.text('adopt'), input.text('bridge')];
+    const adopted = input.text('adopt');
+    const bridge = input.text('bridge');
     const existing = await this.#libvirtd.networks();
     if (adopted !== undefined) {
       const network = existing.find(({ name }) => name === adopted);
@@ -62,7 +63,8 @@ export class LibvirtSetup implements Hypervisor {
       const names = existing.map(({ name }) => name).join(', ') || 'none';
       throw flagError('adopt', `${adopted} is not a libvirt network of this host, which has ${names}`);
     }
-    const [links, routes] = [await readHostInterfaces(this.#programs), await readRoutes(this.#programs)];
+    const links = await readHostInterfaces(this.#programs);
+    const routes = await readRoutes(this.#programs);
     const definitions = existing.map(({ stored }) => parseNetworkXml(stored));
     if (bridge !== undefined) {
       const owner = definitions.find((each) => each.bridge === bridge && each.prefixes.length > 0);
@@ -98,7 +100,8 @@ export class LibvirtSetup implements Hypervisor {
     if (name === undefined) return { steps: [], used: [], notes: bridgeNotes(segment) };
 
     const network = await this.#find(name);
-    const [start, autostart] = [this.#startStep(name), this.#autostartStep(name)];
+    const start = this.#startStep(name);
+    const autostart = this.#autostartStep(name);
     if (!network) {
       if (former_dhcp)
         throw setupRefusal(`The libvirt network ${name} is gone. Forget it with --undo --adopt ${shellWord(name)}`);

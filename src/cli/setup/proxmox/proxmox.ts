@@ -83,7 +83,8 @@ export class Proxmox implements Hypervisor {
   async newSegment(input: Input, networks: readonly Network[]): Promise<NewSegment> {
     const bridge = input.text('bridge');
     if (bridge === undefined) throw flagError('bridge', 'is missing: pass the bridge of the VMs, such as vmbr0');
-    const [links, routes] = [await readHostInterfaces(this.#programs), await readRoutes(this.#programs)];
+    const links = await readHostInterfaces(this.#programs);
+    const routes = await readRoutes(this.#programs);
     const vlan = (await switchVlanOf(this.#programs, links, bridge)) ?? vlanOf(links, bridge);
     const servable = links.map((link) => (vlan && link.name === bridge ? { ...link, isBridge: true } : link));
     const segment = bridgeSegment(bridge, input, { links: servable, routes, networks });

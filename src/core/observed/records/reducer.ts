@@ -18,7 +18,8 @@ const KINDS: Readonly<Record<DriftEvent['type'], string | undefined>> = {
   drift_resolved: undefined,
 };
 /** The aspects that commits claim; see claim.ts. Announcements have their own, so that they do not delay an operator's decisions. */
-const [DECISIONS, ANNOUNCEMENTS] = ['drift', 'drift_announcements'] as const;
+const DECISIONS = 'drift';
+const ANNOUNCEMENTS = 'drift_announcements';
 
 /** The event family of links, VRF mappings, rules, and what is ignored, declined, or announced; see {@link ../../store/reducers.ts}. */
 export class DriftReducer {

@@ -273,8 +273,10 @@ function settingsOf(
 /** Returns the ranges that `reserve_first` and `reserve_last` exclude at the two ends of a network. */
 function endsOf(cidr: Cidr, { reserve_first, reserve_last }: NetworkSpec): Range[] {
   const { family } = cidr;
-  const [first, last] = [firstHost(cidr), lastHost(cidr)];
-  const [atFirst, atLast] = [BigInt(reserve_first ?? 0), BigInt(reserve_last ?? 0)];
+  const first = firstHost(cidr);
+  const last = lastHost(cidr);
+  const atFirst = BigInt(reserve_first ?? 0);
+  const atLast = BigInt(reserve_last ?? 0);
   if (atFirst + atLast > last - first) {
     const text = `reserve_first and reserve_last would exclude every address of ${formatCidr(cidr)}: choose lower numbers`;
     throw invalid('reserve_first', text);
@@ -311,7 +313,8 @@ function otherVrfError({ id, vrf }: Network): PoolError {
  */
 export function gatewayIn(cidr: Cidr, gateway: Gateway | undefined, meta?: MetadataChange): bigint | undefined {
   if (!gateway) return undefined;
-  const [first, last] = [firstHost(cidr), lastHost(cidr)];
+  const first = firstHost(cidr);
+  const last = lastHost(cidr);
   if (gateway === 'first') return first;
   if (gateway === 'last') return last;
   const { family, value } = gateway;

@@ -109,7 +109,8 @@ export function restoreReservation(
   if (range?.family !== cidr.family || range.first < cidr.base || range.last > lastAddress(cidr)) {
     throw outsideError('range', text, network);
   }
-  const [first, last] = [range.first - base, range.last - base];
+  const first = range.first - base;
+  const last = range.last - base;
   const event: ReservationAdded = {
     type: 'reservation_added',
     network: network.id,
@@ -255,7 +256,8 @@ function isSame(allocation: Allocation, { offset, last, ...owner }: Owner & { of
 }
 
 function spanOf(network: Network, ip: string, end_ip = ip) {
-  const [offset, last] = [network.offsetOf(ip), network.offsetOf(end_ip)];
+  const offset = network.offsetOf(ip);
+  const last = network.offsetOf(end_ip);
   return offset === undefined || last === undefined || last < offset ? undefined : { offset, last };
 }
 

@@ -48,7 +48,8 @@ export function placeShares(shares: readonly Share[], space: SharedSpace): Layou
 function withSizes(shares: readonly Share[], { hosts, assignable, fixed }: SharedSpace): SizedShare[] {
   const total = countIn(assignable, hosts);
   const free = fixed.reduce((rest, span) => rest - countIn(assignable, span), total);
-  let [exact, given] = [0n, 0n];
+  let exact = 0n;
+  let given = 0n;
   return shares.map((share, index) => {
     exact += total * BigInt(Math.round(share.percent * 100));
     const later = BigInt(shares.length - 1 - index);

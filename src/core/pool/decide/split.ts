@@ -113,7 +113,8 @@ function gatewayOf({ gateway, gatewayText = '', settings }: Network, part: Cidr,
   const requested = spec.gateways?.find((each) => contains(part, each))?.value;
   const kept = gateway !== undefined && contains(part, { family: part.family, value: gateway }) ? gateway : undefined;
   const value = requested ?? kept;
-  const [first, last] = [firstHost(part), lastHost(part)];
+  const first = firstHost(part);
+  const last = lastHost(part);
   if (value !== undefined) {
     if (value >= first && value <= last) return value;
     const text = `${formatAddress(part.family, value)} is the network or broadcast address of ${formatCidr(part)}`;

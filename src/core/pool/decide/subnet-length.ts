@@ -71,7 +71,8 @@ export function refuseOtherThanSubnet(
   }
   const offset = ip === undefined ? undefined : network.offsetOf(ip);
   if (offset === undefined || offset === subnets.vmAt(offset)) return;
-  const [own, subnet] = [network.ipAt(subnets.vmAt(offset)), network.subnetAt(offset)];
+  const own = network.ipAt(subnets.vmAt(offset));
+  const subnet = network.subnetAt(offset);
   const text = `ip ${ip} is not the VM's address in the subnet ${subnet}: use ${own}`;
   throw new PoolError('invalid_address', text, { field: 'ip', ip, network: network.id });
 }

@@ -76,7 +76,8 @@ export function* findSharedOwner(networks: readonly Network[]): Steps<LocatedAll
 /** Copies the reservations, released addresses, and allocations of a network to the networks that replace it. */
 export function* copyContents(from: Network, parts: readonly Network[]): Steps {
   const ids = new AllocationIds();
-  const [coolingOnly, returnable] = [from.released?.coolingOnly() ?? [], from.released?.returnable() ?? []];
+  const coolingOnly = from.released?.coolingOnly() ?? [];
+  const returnable = from.released?.returnable() ?? [];
   for (const to of parts) {
     const { first, last } = offsetSpanOf(from, to.cidr);
     const shift = from.origin - to.origin;
@@ -87,7 +88,8 @@ export function* copyContents(from: Network, parts: readonly Network[]): Steps {
     }
     // A released range that spans two new networks can no longer be returned to its owner.
     const cool = (cooling: CoolingSpan, isSuperseded: boolean): number => {
-      const [begin, end] = [max(cooling.offset, first), min(cooling.last, last)];
+      const begin = max(cooling.offset, first);
+      const end = min(cooling.last, last);
       if (begin > end) return 1;
       const isWhole = begin === cooling.offset && end === cooling.last;
       to.cool({ ...cooling, offset: begin + shift, last: end + shift }, isSuperseded || !isWhole);

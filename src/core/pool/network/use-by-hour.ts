@@ -84,7 +84,8 @@ export class UseByHour implements Iterable<StoredHours> {
   }
 
   #count(key: string, event: IpAllocated | IpReleased): void {
-    const [hour, size] = [hourOf(event.at), sizeOf(event)];
+    const hour = hourOf(event.at);
+    const size = sizeOf(event);
     if (event.type === 'ip_released') {
       this.#add(key, hour, 0, size, 0);
       this.#cool(key, event, event.at, size);

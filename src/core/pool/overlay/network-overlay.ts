@@ -59,7 +59,8 @@ export class NetworkOverlay implements NetworkView {
   }
 
   get reservations(): NetworkView['reservations'] {
-    const [stored, changed] = [this.base?.reservations ?? NO_RESERVATIONS, this.#reservations];
+    const stored = this.base?.reservations ?? NO_RESERVATIONS;
+    const changed = this.#reservations;
     if (!changed) return stored;
     return {
       has: (id) => (changed.has(id) ? changed.get(id) !== undefined : stored.has(id)),

@@ -60,7 +60,8 @@ export function ofBrokenCommit(pool: AddressSpace, events: readonly PoolEvent[])
  * are invalid.
  */
 function allocating(pool: AddressSpace, network: Network, event: IpAllocated, also?: LocatedAllocation): PoolEvent[] {
-  const [first, last] = [network.offsetOf(event.ip), network.offsetOf(event.end_ip ?? event.ip)];
+  const first = network.offsetOf(event.ip);
+  const last = network.offsetOf(event.end_ip ?? event.ip);
   if (first === undefined || last === undefined || last < first) return [];
   if (!network.assignable.isForHosts({ first, last }, event.prefix_length !== undefined)) return [];
   if (event.id !== undefined && !isAllocationId(event.id)) return [];

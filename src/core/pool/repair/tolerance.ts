@@ -94,7 +94,8 @@ export class PoolTolerance {
 }
 
 function isStale(network: Network, event: IpUpdated | IpAdopted | IpReleased): boolean {
-  const [first, last] = [network.offsetOf(event.ip), network.offsetOf(event.end_ip ?? event.ip)];
+  const first = network.offsetOf(event.ip);
+  const last = network.offsetOf(event.end_ip ?? event.ip);
   if (first === undefined || last === undefined || event.vrf !== network.vrfField?.vrf) return false;
   // A race cannot explain a takeover whose new owner already has another address, because even the versions that wrote stale changes
   // locked the new owner. Such an event is not tolerated.

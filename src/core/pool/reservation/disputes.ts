@@ -43,7 +43,9 @@ export function disputesIn(network: Network): Dispute[] {
   return [...network.reservations.values()].flatMap(({ id, kind, first, last, owner }) => {
     const holder = kind === 'dispute' ? network.within({ first, last }) : undefined;
     if (!owner || !holder || isSameVm(owner.vm_id, holder.vm_id)) return [];
-    const [ip, promised, name] = [network.ipAt(holder.offset), owner.vm_id, holder.vm_id || 'an owner without a VM'];
+    const ip = network.ipAt(holder.offset);
+    const promised = owner.vm_id;
+    const name = holder.vm_id || 'an owner without a VM';
     const problem = `is allocated to ${name}, but an earlier release also promised it to ${promised}`;
     const remedy =
       `If ${promised} does not use ${ip}, delete the reservation ${id}. ` +

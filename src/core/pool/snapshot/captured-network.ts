@@ -73,7 +73,8 @@ export function captureContainers(containers: readonly Container[]): Generator<C
   const times = containers.map(({ updated_at }) => updated_at);
   return (function* () {
     for (const [index, { id, vrf, vrfField, cidrText, created_at, created_by }] of containers.entries()) {
-      const [settings, updated_at] = [allSettings[index] as Container['settings'], times[index] as number];
+      const settings = allSettings[index] as Container['settings'];
+      const updated_at = times[index] as number;
       yield { id, vrf, vrfField, cidrText, settings, created_at, updated_at, created_by };
     }
   })();

@@ -127,7 +127,8 @@ function containerRecord({
 /** Exports a deleted network or container, with its reservations, as one record, because an import must handle them together. */
 function deletedRecord({ at, kept: { since = at, until, events } }: Deletion, now: number): object {
   const state = addressSpaceOf(events);
-  const [networks, containers] = [[...state.networks], [...state.tree.containers]];
+  const networks = [...state.networks];
+  const containers = [...state.tree.containers];
   const [record] = [...containers.map(containerRecord), ...networks.map((each) => networkRecord(networkAdded(each)))];
   const reservations = networks.flatMap((network) => [...exportedReservationsOf(network)]);
   const current = reservations.filter(({ expires_at = Number.POSITIVE_INFINITY }) => expires_at > now);

@@ -44,7 +44,9 @@ export function snapshotOf(pool: AddressSpace): Iterable<PoolEvent> {
     for (const container of containers) yield containerAdded(container);
     for (const network of captured) {
       const { cursors, reservations, allocations, coolingOnly, returnable } = network;
-      const [added, where, text] = [networkAdded(network), whereOf(network), writer(network)];
+      const added = networkAdded(network);
+      const where = whereOf(network);
+      const text = writer(network);
       yield added;
       for (const reservation of reservations) yield reserved(where, text, reservation);
       // Mark the allocations as `requested`, so that replaying them does not set a cursor that was unset.
@@ -82,12 +84,14 @@ export function snapshotPartsOf(network: Network) {
 }
 
 export function* reservationEventsOf(network: CapturedNetwork): Generator<ReservationAdded> {
-  const [where, text] = [whereOf(network), writer(network)];
+  const where = whereOf(network);
+  const text = writer(network);
   for (const each of network.reservations.toSorted(byFirst)) yield reserved(where, text, each);
 }
 
 export function* allocationEventsOf(network: CapturedNetwork): Generator<IpAllocated> {
-  const [where, text] = [whereOf(network), writer(network)];
+  const where = whereOf(network);
+  const text = writer(network);
   for (const each of network.allocations) yield allocated(where, text, each, undefined);
 }
 
@@ -104,7 +108,8 @@ export function restorableFor(block: Block, ms: number, { at }: Origin): { reado
   if (ms === 0) return undefined;
   const until = at + ms;
   if (block.kind === 'container') return { kept: { until, events: [containerAdded(block)] } };
-  const [where, text] = [whereOf(block), writer(block)];
+  const where = whereOf(block);
+  const text = writer(block);
   const reservations = [...block.reservations.values()].map((each) => reserved(where, text, each));
   return { kept: { until, events: [networkAdded(block), ...reservations] } };
 }

@@ -53,12 +53,14 @@ export class SubnetOffsets implements Offsets {
   }
 
   add(first: bigint, last: bigint): void {
-    const [from, end] = [this.#indexFrom(first), this.#indexFrom(last + 1n)];
+    const from = this.#indexFrom(first);
+    const end = this.#indexFrom(last + 1n);
     if (from < end) this.#indexes.add(from, end - 1n);
   }
 
   delete(first: bigint, last: bigint): void {
-    const [from, end] = [this.#indexFrom(first), this.#indexFrom(last + 1n)];
+    const from = this.#indexFrom(first);
+    const end = this.#indexFrom(last + 1n);
     if (from < end) this.#indexes.delete(from, end - 1n);
   }
 

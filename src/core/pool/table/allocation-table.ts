@@ -157,10 +157,13 @@ export class AllocationTable {
     const mayHavePrefixes = this.#amount.prefixes > 0n;
     const hasOnlySingles = !mayHavePrefixes && this.#addresses === BigInt(this.count);
     const amount = new Amount();
-    let [singles, others, addresses] = [0, 0, 0n];
+    let singles = 0;
+    let others = 0;
+    let addresses = 0n;
     for (let from = first; from <= last;) {
       const batch = this.batch(from);
-      const [begin, end] = [batch[0], batch.at(-1)];
+      const begin = batch[0];
+      const end = batch.at(-1);
       if (begin === undefined || end === undefined) break;
       from = records.last(end) + 1n;
       const isInside = (record: number) => records.offset(record) >= first && records.offset(record) <= last;

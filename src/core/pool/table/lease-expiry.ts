@@ -85,7 +85,8 @@ export class LeaseExpiry {
     // In a heap, no child is earlier than its parent, so the subtree of a later entry can be skipped.
     const open = [0];
     for (let index = open.pop(); index !== undefined && found.size < most; index = open.pop()) {
-      const [offset, at] = [ids[index], values[index]];
+      const offset = ids[index];
+      const at = values[index];
       if (index >= length || offset === undefined || at === undefined || at > until) continue;
       if (this.#isCurrent(offset, at)) found.add(offset);
       open.push(2 * index + 2, 2 * index + 1);

@@ -61,7 +61,8 @@ export function* scan(
 
 /** Returns the records of a batch that begin at or before the offset `last`. */
 function until(last: bigint, batch: readonly number[], records: AllocationRecords): readonly number[] {
-  let [low, high] = [0, batch.length];
+  let low = 0;
+  let high = batch.length;
   // Start the binary search at the end, because a long span usually includes the whole batch.
   for (let middle = high - 1; low < high; middle = (low + high) >>> 1) {
     if (records.offset(batch[middle] as number) <= last) low = middle + 1;

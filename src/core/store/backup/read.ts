@@ -92,7 +92,9 @@ class BackupReader {
     for (let end = chunk.indexOf(NEWLINE); end >= 0; end = chunk.indexOf(NEWLINE, start)) {
       const line = chunk.subarray(start, end);
       await this.#read(this.#rest.length === 0 ? line : Buffer.concat([...this.#rest, line]));
-      [this.#rest, this.#length, start] = [[], 0, end + 1];
+      this.#rest = [];
+      this.#length = 0;
+      start = end + 1;
     }
     if (start === chunk.length) return;
     this.#rest.push(chunk.subarray(start));

@@ -32,7 +32,8 @@ export async function replayFolder(dir: string, replay: Replay, loading?: LoadPr
  */
 async function startOfHidden(dir: string, registry: Reducers): Promise<number | undefined> {
   const { snapshots, journals } = await listFolder(dir);
-  const [newest, from] = [snapshots.at(-1), snapshots.at(-2)?.seq ?? 0];
+  const newest = snapshots.at(-1);
+  const from = snapshots.at(-2)?.seq ?? 0;
   if (!newest || (await isCorrected(newest.path))) return undefined;
   try {
     if (!(await hasChangeOfOwner(journals.filter(({ seq }) => seq >= from && seq < newest.seq)))) return undefined;

@@ -276,7 +276,8 @@ export class Journal implements Store {
   }
 
   async #rotate(): Promise<void> {
-    const [compaction, log] = [this.#compaction, this.#log];
+    const compaction = this.#compaction;
+    const log = this.#log;
     if (!compaction || !log || !this.#checkPlace()) return;
     try {
       this.#log = await compaction.rotate(log);

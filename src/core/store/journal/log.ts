@@ -135,11 +135,13 @@ export class JournalLog {
    */
   async append(commits: readonly LogCommit[], backlog?: Backlog): Promise<void> {
     const pieces: Buffer[] = [];
-    let [seq, crc] = [this.#seq, this.#crc];
+    let seq = this.#seq;
+    let crc = this.#crc;
     for (const piece of this.#encode(commits)) {
       if (pieces.length > 0) await nextUrgentSlice(); // reads are served meanwhile, but all later commits wait
       pieces.push(piece.bytes);
-      [seq, crc] = [piece.seq, piece.crc];
+      seq = piece.seq;
+      crc = piece.crc;
     }
     const bytes = pieces.length === 1 && pieces[0] ? pieces[0] : Buffer.concat(pieces);
     const began = this.#file.position;

@@ -39,7 +39,8 @@ export async function* readableIn(path: string, end: number): AsyncGenerator<Jou
     }
     // If the record numbers are consecutive, the unreadable text replaced no record, and the checksum chain can still be verified.
     if (isInterrupted && (!record || record.seq !== next)) chains = [];
-    [next, isInterrupted] = [record && record.seq + 1, false];
+    next = record && record.seq + 1;
+    isInterrupted = false;
     if (offset === 0 && !record) {
       const crc = crc32(sealed.body, Number.parseInt(String(sealed.value.prev), 16) || 0);
       if (crc !== sealed.crc) yield part();

@@ -185,7 +185,8 @@ async function writePlan(dir: string, plan: Plan): Promise<void> {
 
 /** Replaces the old files with the staged files. Every step is idempotent, so an interrupted repair can be repeated. */
 async function carryOut(dir: string): Promise<Repaired> {
-  const [path, stage] = [join(dir, REPAIR_PLAN), join(dir, STAGE)];
+  const path = join(dir, REPAIR_PLAN);
+  const stage = join(dir, STAGE);
   const { done, lost, notes, time, replaced, indexes } = JSON.parse(await readFile(path, 'utf8')) as Plan;
   for (const name of indexes) await rm(join(dir, basename(name)), { force: true });
   for (const name of replaced.map((each) => basename(each))) {

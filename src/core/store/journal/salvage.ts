@@ -78,7 +78,8 @@ export class Salvage {
         if (error instanceof PoolError && error.code === 'data_corrupt') continue;
         throw error;
       }
-      [this.replay, this.#base] = [replay, seq];
+      this.replay = replay;
+      this.#base = seq;
       return true;
     }
     return false;
@@ -122,7 +123,8 @@ export class Salvage {
 
   async #endCommit(): Promise<void> {
     const records = this.#isBroken ? this.#usablePartOf(this.#commit) : this.#commit;
-    [this.#commit, this.#isBroken] = [[], false];
+    this.#commit = [];
+    this.#isBroken = false;
     await this.#keep(records.filter((record) => record.seq <= this.#base || this.#apply(record)));
   }
 
@@ -130,7 +132,8 @@ export class Salvage {
     const current = records.filter(({ seq }) => seq > this.#base);
     const usable = this.replay.reducers.ofBrokenCommit(current.map(({ event }) => event));
     const unusable = current.filter((_, index) => !usable[index]);
-    const [first, last] = [unusable[0], unusable.at(-1)];
+    const first = unusable[0];
+    const last = unusable.at(-1);
     if (first && last) {
       const which = first === last ? `record ${first.seq} is` : `records ${first.seq} to ${last.seq} are`;
       const events = describeAll(unusable.map(({ event }) => event));

@@ -130,7 +130,8 @@ function isNearlyEmpty(network: Network, now: number): boolean {
 function merged(first: Network, second: Network): ScoredRecommendation {
   const length = first.cidr.prefixLength - 1;
   const together = formatCidr({ ...first.cidr, prefixLength: length });
-  const [allocated, capacity] = [first.allocated + second.allocated, capacityOf(first) + capacityOf(second)];
+  const allocated = first.allocated + second.allocated;
+  const capacity = capacityOf(first) + capacityOf(second);
   return {
     id: `consolidate:${first.id}`,
     kind: 'consolidate',

@@ -62,11 +62,16 @@ export class LegacyKeys {
   /** Checks and counts the history. It is read again on demand, because it may be too large for memory. */
   async history(): Promise<LegacyHistory> {
     const ranges: KeyRange[] = [];
-    let [commits, events] = [0, 0];
+    let commits = 0;
+    let events = 0;
     for await (const page of this.#pages('ev')) {
-      const [first, last] = [page[0], page.at(-1)];
+      const first = page[0];
+      const last = page.at(-1);
       if (first && last) ranges.unshift({ key: first.key, range_end: `${last.key}\0` });
-      for (const commit of this.#commitsOf(page)) [commits, events] = [commits + 1, events + commit.length];
+      for (const commit of this.#commitsOf(page)) {
+        commits = commits + 1;
+        events = events + commit.length;
+      }
     }
     return { commits, events, pages: () => this.#oldestFirst(ranges) };
   }

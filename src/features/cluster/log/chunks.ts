@@ -25,10 +25,16 @@ interface Chunk<T> {
  * @param maxBytes a chunk also ends before an item that would bring it above this size before compression
  */
 export async function* packed<T extends object>(all: Iterable<T>, maxBytes = Infinity): AsyncGenerator<Chunk<T>> {
-  let [items, texts, length, bytes]: [T[], string[], number, number] = [[], [], 0, 0];
+  let items: T[] = [];
+  let texts: string[] = [];
+  let length: number = 0;
+  let bytes: number = 0;
   const endChunk = async () => {
     const chunk = { items, value: await deflate(`[${texts.join(',')}]`, { level: 4 }) };
-    [items, texts, length, bytes] = [[], [], 0, 0];
+    items = [];
+    texts = [];
+    length = 0;
+    bytes = 0;
     return chunk;
   };
   let count = 0;

@@ -231,7 +231,8 @@ export class Compactor {
     // An earlier release knows no limit, and may archive a segment of its format at the same time. Both nodes must write equal chunks.
     const isLimited = supports({ sharedFormat: segmentFormatOf(begins) }, 'subnets');
     const maxBytes = isLimited ? this.#options.engine.maxDocumentBytes : undefined;
-    let [chunks, bytes] = [0, 0];
+    let chunks = 0;
+    let bytes = 0;
     for await (const { items, value } of packed(all, maxBytes)) {
       bytes += value.length;
       written?.(items, chunks);

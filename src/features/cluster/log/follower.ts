@@ -153,7 +153,8 @@ export class LogFollower {
 
   /** Restarts the watch, after checking that the server, which may have changed or restarted, still has everything delivered so far. */
   async #resume(isCompacted: boolean): Promise<void> {
-    const [before, newest] = [this.#position, this.#options.newest()]; // saved now, because a newer response may arrive meanwhile
+    const before = this.#position;
+    const newest = this.#options.newest(); // saved now, because a newer response may arrive meanwhile
     const view = await this.#options.engine.view();
     const there = newest && (await view.get(newest.name));
     if (view.position < before || (there && there.position !== newest.position)) throw restoredError();

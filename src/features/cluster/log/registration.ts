@@ -73,7 +73,8 @@ export class Registration {
 
   constructor(options: RegistrationOptions) {
     this.#options = options;
-    const [own, at] = [options.now(), options.clock()];
+    const own = options.now();
+    const at = options.clock();
     this.#looked = { at, most: own, slowest: own };
     this.#limited = at;
   }
@@ -179,7 +180,8 @@ export class Registration {
 
   #compareClocks(): void {
     const { now, clock, log } = this.#options;
-    const [own, at] = [now(), clock()]; // in this order, or a pause in between would make `time` run ahead
+    const own = now();
+    const at = clock(); // in this order, or a pause in between would make `time` run ahead
     const others = [...this.#others.values()].filter((other) => Number.isFinite(other.clock));
     const clocks = others.map((other) => Number(other.clock) + at - other.at);
     const skew = skewOf(own, clocks);

@@ -127,7 +127,8 @@ export class LogWriter {
 
   #takeBatch(): Commit[] {
     const batch: Commit[] = [];
-    let [bytes, taken] = [0, 0];
+    let bytes = 0;
+    let taken = 0;
     for (const commit of this.#queue) {
       bytes += commit.text.length;
       if (batch.length >= MAX_UNITS || (batch.length > 0 && bytes > RECORD_BYTES)) break;

@@ -178,7 +178,8 @@ export class AddressBook {
   }
 
   #contentAt(place: VrfAddress): ServedContent | undefined {
-    const [named, local] = [this.#names.get(place), this.#localContentAt(place)];
+    const named = this.#names.get(place);
+    const local = this.#localContentAt(place);
     return named ? { ...contentOf(named), ...local } : local;
   }
 

@@ -11,7 +11,8 @@ import { CONFLICT } from './refusals.ts';
 /** How long one node may take to respond: twice as long as a node waits for its store. Milliseconds. */
 const ATTEMPT_MS = 5000;
 /** How many rounds of attempts a request gets while etcd may be electing a new leader, and the pause between them in milliseconds. */
-const [ELECTION_ROUNDS, ELECTION_PAUSE_MS] = [6, 1000] as const;
+const ELECTION_ROUNDS = 6;
+const ELECTION_PAUSE_MS = 1000;
 /**
  * How often an agent checks whether a preferred node is ready again, in milliseconds. Each host waits one to two times this long, depending
  * on a hash of its name.
@@ -147,7 +148,8 @@ export class Failover {
   async #sendToOnlyServer(path: string, init: FetchInit): Promise<FetchResponse> {
     const url = `${this.#server}${path}`;
     if (init.headers.Accept === 'application/json') return this.#options.fetch(url, init);
-    const [connection, moved] = [new AbortController(), this.#moved.signal];
+    const connection = new AbortController();
+    const moved = this.#moved.signal;
     const signal = AbortSignal.any([connection.signal, ...(init.signal ? [init.signal] : [])]);
     const head = await this.#options.fetch(url, { ...init, signal });
     return head.ok ? { ...head, body: until(moved, head.body as AsyncIterable<Uint8Array>, connection) } : head;

@@ -13,7 +13,8 @@ import type { Records } from './records.ts';
 import type { Reporter } from './reporter.ts';
 
 /** The first and the longest pause before reconnecting, in milliseconds. */
-const [FIRST_PAUSE_MS, MAX_PAUSE_MS] = [100, 3000] as const;
+const FIRST_PAUSE_MS = 100;
+const MAX_PAUSE_MS = 3000;
 
 /**
  * Returns the pause before reconnecting, in milliseconds. All agents lose the service at the same moment, so the pause has jitter: it is 50

@@ -90,7 +90,8 @@ export class AgentNodes {
 
   /** Asks the node in use for the nodes. If it does not answer, or is too old to know the request, the list stays as it is. */
   async refresh(): Promise<void> {
-    const [known, used] = [this.#known, this.failover.server];
+    const known = this.#known;
+    const used = this.failover.server;
     const answer = canLearnFrom(used) && (await this.#options.ask(used).catch(() => undefined));
     if (!answer) return;
     const offered = mergeNodes(known, answer, used);

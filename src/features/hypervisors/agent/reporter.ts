@@ -16,7 +16,8 @@ import { refusesMachine } from './refusals.ts';
 import { type AgentSettings, hypervisorOf, isHooked } from './settings.ts';
 
 /** The limits of a report. */
-const [MAX_CONFIRMED, MAX_PROBLEM_LENGTH] = [100, 1000] as const;
+const MAX_CONFIRMED = 100;
+const MAX_PROBLEM_LENGTH = 1000;
 export const MAX_REPORTED_PROBLEMS = 20;
 
 /** What a report says about the state of the host. */
@@ -233,7 +234,8 @@ export class Reporter {
 
   /** Returns the fields of a report that say how far this host has recovered from the restore of a backup. */
   #recovery(): Pick<HostReport, 'recovered_from' | 'disputed'> {
-    const [restored_at, addresses] = [this.#options.checkedAfter(), this.#options.disputed()];
+    const restored_at = this.#options.checkedAfter();
+    const addresses = this.#options.disputed();
     if (restored_at === undefined || !addresses || addresses.length > MAX_KEPT) return {};
     // Wait until the shared files of dead peers are removed, because they may offer addresses that the backup lacks; see peers.ts.
     if (this.#hasDeadPeer && this.#options.peers()?.cleanedAfter !== restored_at) return {};

@@ -36,7 +36,8 @@ import {
 } from './transitions.ts';
 
 /** How long a VM that could start from the cache waits for the service, normally and while disconnected, in milliseconds. */
-const [PATIENCE_MS, SHORT_PATIENCE_MS] = [3000, 500] as const;
+const PATIENCE_MS = 3000;
+const SHORT_PATIENCE_MS = 500;
 
 /** How long a start waits for an agent that has lost its cache to learn the other VMs; milliseconds. */
 const CATCH_UP_MS = 10_000;
@@ -340,7 +341,8 @@ export class Starts {
     isLate?: () => boolean,
   ): Promise<HostVm> {
     const { hosts, host, book, reporter, reconciler, now } = this.#options;
-    let [epoch, seen] = [Math.max(before.epoch, before.view.epoch ?? 0), before.view.epoch];
+    let epoch = Math.max(before.epoch, before.view.epoch ?? 0);
+    let seen = before.view.epoch;
     const declare = async () => {
       // Never force after the hook has given up, because the guest may have stopped since then, and the VM may have started on another
       // host.
@@ -358,7 +360,8 @@ export class Starts {
     const catchUp = (error: unknown, attempt: number) => {
       const current = currentEpochOf(error);
       if (current === undefined || attempt === ATTEMPTS || isLate?.()) return undefined;
-      [epoch, seen] = [current, current];
+      epoch = current;
+      seen = current;
       return 0;
     };
     await reporter.reportNewAddresses();

@@ -141,7 +141,8 @@ export class StateFolder {
    */
   async setOutdated(id: string, isOutdated: boolean): Promise<void> {
     if (isOutdated === this.#outdated.has(id)) return;
-    const [current, old] = [join(this.#dir, fileOf(id, 'json')), join(this.#dir, fileOf(id, 'old'))];
+    const current = join(this.#dir, fileOf(id, 'json'));
+    const old = join(this.#dir, fileOf(id, 'old'));
     try {
       await (isOutdated ? rename(current, old) : rename(old, current));
       if (isOutdated) this.#outdated.add(id);

@@ -136,7 +136,8 @@ export function isDynamicIn(cidr: Cidr, range: string): boolean {
   const fields = range.split(',').map((field) => field.trim());
   if (fields.includes('static')) return false;
   const start = fields.findIndex((field) => parseAddress(field) !== undefined);
-  const [first, last] = [parseAddress(fields[start] ?? ''), parseAddress(fields[start + 1] ?? '')];
+  const first = parseAddress(fields[start] ?? '');
+  const last = parseAddress(fields[start + 1] ?? '');
   return (
     first?.family === cidr.family && last !== undefined && first.value <= lastAddress(cidr) && last.value >= cidr.base
   );

@@ -40,7 +40,8 @@ async function sourceTowards(ip: string, cidr: Cidr): Promise<string | undefined
  * when its link is up, and a bridge is down until its first guest starts.
  */
 export function hasTentativeAddress(cidr: Cidr): boolean {
-  const [TENTATIVE, DUPLICATE] = [0x40, 0x08];
+  const TENTATIVE = 0x40;
+  const DUPLICATE = 0x08;
   // ADDRESS INDEX PREFIX-LENGTH SCOPE FLAGS NAME, with hexadecimal numbers.
   const rows = (readIfExists('/proc/net/if_inet6') ?? '').matchAll(/^(\w{32}) \w+ \w+ \w+ (\w+)/gm);
   return [...rows].some(([, address = '', flags = '']) => {

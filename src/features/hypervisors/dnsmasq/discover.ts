@@ -13,7 +13,9 @@ export interface DhcpOffer extends Omit<OfferOptions, 'serverId'> {
 }
 
 const DISCOVER = 1;
-const [SERVER_PORT, CLIENT_PORT, BROADCAST] = [67, 68, '255.255.255.255'] as const;
+const SERVER_PORT = 67;
+const CLIENT_PORT = 68;
+const BROADCAST = '255.255.255.255';
 const ANSWER_MS = 1500;
 const POLL_MS = 20;
 /** A locally administered MAC that no VM has. It is always the same, so that a server sets aside at most one address for it. */
@@ -41,7 +43,8 @@ export async function discover(socket: Socket, mac: string): Promise<string | un
 export async function discoverServers(ownIp: string): Promise<DhcpOffer[]> {
   // The host's own DHCP client may be bound to the same port.
   const open = () => createSocket({ type: 'udp4', reuseAddr: true });
-  const [sender, listener] = [open(), open()];
+  const sender = open();
+  const listener = open();
   try {
     await once(sender.bind(CLIENT_PORT, ownIp), 'listening');
     await once(listener.bind(CLIENT_PORT, BROADCAST), 'listening');
@@ -58,7 +61,8 @@ export async function discoverServers(ownIp: string): Promise<DhcpOffer[]> {
 
 /** Sends from the first socket until any of them gets an offer, at most `attempts` times. Later offers are added to the returned list. */
 async function ask(sockets: readonly [Socket, ...Socket[]], mac: string, attempts: number): Promise<DhcpOffer[]> {
-  const [message, transaction] = [ipv4Message(DISCOVER, mac, PARAMETER_REQUEST), randomBytes(4)];
+  const message = ipv4Message(DISCOVER, mac, PARAMETER_REQUEST);
+  const transaction = randomBytes(4);
   message.set(transaction, 4);
   message.set([0x80], 10); // asks for a broadcast, because the reply would otherwise go to the owner of the MAC
   const offers: DhcpOffer[] = [];

@@ -413,7 +413,8 @@ export class Files {
 
   #dhcpEdit(ip: string, onChange: (change: DnsmasqChange) => void): Edit[] {
     const entry = this.#macs.servedAt(ip);
-    const [former, line] = [this.#dhcp.get(ip), entry && dhcpLine(entry)];
+    const former = this.#dhcp.get(ip);
+    const line = entry && dhcpLine(entry);
     const mac = macInDhcpLine(line);
     const text = line && mac && this.#getsLabel(ip) ? line + labelDhcpLine(ip, mac) : line;
     if (text === former) return [];
@@ -443,7 +444,8 @@ export class Files {
     const text = lines.join('') + labelsHostsLine(names.flat().filter(isLeaseLabel)) || undefined;
     if (text === this.#hosts.get(block)) return [];
     for (const [index, ip] of all.entries()) {
-      const [before, after] = [namesInHostsLine(former.get(ip)), namesInHostsLine(lines[index])];
+      const before = namesInHostsLine(former.get(ip));
+      const after = namesInHostsLine(lines[index]);
       if (!former.has(ip) || before.join() === after.join()) continue;
       onChange({ dropsName: true });
       if (before[0] === after[0]) continue;

@@ -79,13 +79,16 @@ export function ipv4Message(type: number, mac: string, options: readonly number[
   const message = Buffer.alloc(300);
   message.set([1, 1, 6]); // a request, from Ethernet, with an address of 6 bytes
   message.set(octets(mac), 28);
-  const [cookie, typeOption, end] = [[99, 130, 83, 99], [53, 1, type], 255];
+  const cookie = [99, 130, 83, 99];
+  const typeOption = [53, 1, type];
+  const end = 255;
   message.set([...cookie, ...typeOption, ...options, end], 236);
   return message;
 }
 
 function ipv4Release({ ip, mac }: Ipv4Lease, serverIp: string): Buffer {
-  const [release, serverId] = [7, [54, 4, ...addressBytes(serverIp)]];
+  const release = 7;
+  const serverId = [54, 4, ...addressBytes(serverIp)];
   const message = ipv4Message(release, mac, serverId);
   message.set(addressBytes(ip), 12);
   return message;

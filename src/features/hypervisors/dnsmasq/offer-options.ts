@@ -10,9 +10,13 @@ export interface OfferOptions {
 }
 
 export const OPTIONS_START = 240;
-const [PAD, DNS_SERVERS, DOMAIN_NAME, SERVER_ID, REQUEST_LIST, DOMAIN_SEARCH, END] = [
-  0, 6, 15, 54, 55, 119, 255,
-] as const;
+const PAD = 0;
+const DNS_SERVERS = 6;
+const DOMAIN_NAME = 15;
+const SERVER_ID = 54;
+const REQUEST_LIST = 55;
+const DOMAIN_SEARCH = 119;
+const END = 255;
 /** The option with which a client asks for these settings. */
 export const PARAMETER_REQUEST: readonly number[] = [REQUEST_LIST, 3, DNS_SERVERS, DOMAIN_NAME, DOMAIN_SEARCH];
 const POINTER = 0xc0;

@@ -7,7 +7,8 @@ export function renderProxmox(guest: GuestNetworking, warn: WarnAboutGuest): str
   const { interfaces, nicNames } = guest;
   const hasDeviceNames = nicNames.every((name) => /^net(?:0|[1-9]\d?)$/.test(name));
   const lines = interfaces.map((nic) => {
-    const [four, six] = [onlyAddress(nic, 4, 'proxmox'), onlyAddress(nic, 6, 'proxmox')];
+    const four = onlyAddress(nic, 4, 'proxmox');
+    const six = onlyAddress(nic, 6, 'proxmox');
     const values = { ip: four && withPrefix(four), gw: nic.gateway4, ip6: six && withPrefix(six), gw6: nic.gateway6 };
     const pairs = Object.entries(values).flatMap(([key, value]) => (value === undefined ? [] : `${key}=${value}`));
     return `ipconfig${hasDeviceNames ? nic.name.slice('net'.length) : deviceNumberOf(guest, nic, warn)}: ${pairs.join(',')}`;

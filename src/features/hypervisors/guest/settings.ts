@@ -67,7 +67,8 @@ export const isDefault = ({ to }: Pick<GuestRoute, 'to'>): boolean => to.endsWit
 export function interfaceSettingsOf(nic: GuestNic, nics: readonly GuestNic[] = [nic]): InterfaceSettings {
   const { addresses } = nic;
   const gatewayFor = (family: Family) => (defaultNicOf(nics, family) === nic ? nicGatewayOf(nic, family) : undefined);
-  const [gateway4, gateway6] = [gatewayFor(4), gatewayFor(6)];
+  const gateway4 = gatewayFor(4);
+  const gateway6 = gatewayFor(6);
   const listed = routesOf(addresses).filter((route) => {
     const family = familyOf(route.via);
     if (!isDefault(route)) return hasFamily(nic, family);

@@ -90,7 +90,8 @@ export class GrowthGuard {
   }
 
   #decideResized(id: string, cidrText: string, events: readonly PoolEvent[], origin: Origin): PoolEvent[] {
-    const [network, cidr] = [this.#options.pool.find(id), parseCidr(cidrText)];
+    const network = this.#options.pool.find(id);
+    const cidr = parseCidr(cidrText);
     if (!network || !cidr || cidrText === network.cidrText || this.#namesOf(network).length === 0) return [];
     const reserve = (reason: string, spans: readonly Span[]) =>
       [...clipSpans(spans, firstHost(cidr), lastHost(cidr))].map((span) =>
@@ -131,7 +132,8 @@ export class GrowthGuard {
 
   /** A former network or broadcast address that is in use cannot be reserved. It is excluded instead, so that no VM gets it later. */
   #excludeTakenEnds(update: NetworkUpdated): NetworkUpdated {
-    const [network, cidr] = [this.#options.pool.find(update.network), parseCidr(update.cidr ?? '')];
+    const network = this.#options.pool.find(update.network);
+    const cidr = parseCidr(update.cidr ?? '');
     if (!network || !cidr || update.cidr === network.cidrText || !contains(cidr, network.cidr)) return update;
     const ends = endsOf(network.cidr).filter(({ first }) => isTaken(network, first - network.origin));
     if (ends.length === 0 || this.#namesOf(network).length === 0) return update;

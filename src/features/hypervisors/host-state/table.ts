@@ -33,7 +33,8 @@ function servedBy(host: Host | undefined): string {
 /** Two nodes belong to the same cluster if either lists the other as a peer. */
 function latestAmong(reports: readonly HostReported[]): Map<string, number> {
   const latest = new Map<string, number>();
-  const [newer, peersOfNewer] = [new Set<string>(), new Set<string>()];
+  const newer = new Set<string>();
+  const peersOfNewer = new Set<string>();
   for (const { name, peers = [] } of reports.filter(({ inventory }) => inventory).sort((a, b) => b.at - a.at)) {
     if (!peersOfNewer.has(name) && !peers.some((peer) => newer.has(peer))) latest.set(name, latest.size);
     newer.add(name);

@@ -100,7 +100,8 @@ export function holdConflictAt({ network, offset }: Place, vm_id: string): PoolE
 }
 
 function decideLostHold({ network, offset, mac }: Place, vm_id: string, host: string, origin: Origin): PoolEvent[] {
-  const [allocation, held] = [network.byOffset(offset), heldAt(network, offset)];
+  const allocation = network.byOffset(offset);
+  const held = heldAt(network, offset);
   const { hosts = [], macs = [] } = held ?? {};
   if (hosts.includes(host) && (mac === undefined || macs.includes(mac))) return [];
   const owner = held?.owner ?? storedOwner(network, { vm_id, nic: allocation?.nic ?? '' });

@@ -146,7 +146,8 @@ export class HostTakeovers {
   async #ask(scope: Scope, host: string, address: Address): Promise<number> {
     const { transactions } = this.#options;
     const decide = (origin: Origin) => {
-      const [served, held] = [allocatedOn(host, address), holdFor(host, address)];
+      const served = allocatedOn(host, address);
+      const held = holdFor(host, address);
       if (held) return decideHold(held, held.hosts, origin);
       return served ? decideAddedHold(served, [host], origin) : [];
     };

@@ -61,8 +61,12 @@ export class OwnerChanges {
     const { type } = event;
     if (type !== 'ip_released' && type !== 'ip_adopted' && type !== 'ip_updated' && type !== 'reservation_removed')
       return;
-    if (this.#recent.size >= GENERATION) [this.#older, this.#recent] = [this.#recent, new Map<string, number>()];
-    const [vrf, ip] = [event.vrf ?? DEFAULT_VRF, type === 'reservation_removed' ? event.range : event.ip];
+    if (this.#recent.size >= GENERATION) {
+      this.#older = this.#recent;
+      this.#recent = new Map<string, number>();
+    }
+    const vrf = event.vrf ?? DEFAULT_VRF;
+    const ip = type === 'reservation_removed' ? event.range : event.ip;
     this.#recent.set(`${vrf} ${ip}`, event.at);
     for (const sighting of type === 'ip_updated' ? [] : this.#observed.sightedAt(vrf, ip)) {
       const { host } = sighting.resource.tags;

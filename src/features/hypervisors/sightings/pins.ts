@@ -45,7 +45,8 @@ export function observedPins({ observed, hosts }: SightingOptions): Pins {
   const within = (network: Network, stored: readonly StoredPin[]) =>
     stored.flatMap((pin): Pin[] => {
       const { ip, mac, tags } = pin.resource;
-      const [offset, host] = [offsetIn(network, pin), hosts.all.get(tags.host)];
+      const offset = offsetIn(network, pin);
+      const host = hosts.all.get(tags.host);
       const isServed = host && !host.death && host.report.networks.includes(network.id);
       return offset !== undefined && isServed ? [{ offset, ip, mac, host: tags.host }] : [];
     });

@@ -136,7 +136,8 @@ export class ObservedStrangers implements Strangers {
     for (const each of this.#options.observed.all()) {
       const { resource, stale_since } = each;
       if (resource.kind !== 'address' || resource.source !== 'neighbor' || stale_since !== undefined) continue;
-      const [observation, offset] = [each as Observation<ObservedAddress>, network.offsetOf(resource.ip)];
+      const observation = each as Observation<ObservedAddress>;
+      const offset = network.offsetOf(resource.ip);
       if (offset === undefined || !isObservedIn(this.#options, observation, network)) continue;
       const spot = spotAt(network, offset);
       const isOwner = spot.allocation && (spot.allocation.attributes.mac ?? resource.mac) === resource.mac;
@@ -146,7 +147,8 @@ export class ObservedStrangers implements Strangers {
 
   #memoOf({ cidr, assignable: { space } }: Network): Memo {
     const { observed, ownerChanges } = this.#options;
-    const [known, now] = [this.#memos.get(cidr), this.#options.now()];
+    const known = this.#memos.get(cidr);
+    const now = this.#options.now();
     if (known?.version === observed.version && now < known.until) return known;
     ownerChanges.follow(now);
     const suspected = new SparseOffsets(space.first, space.last - space.first + 1n);

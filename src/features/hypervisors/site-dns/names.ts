@@ -19,7 +19,8 @@ type AddressEvent = IpAllocated | IpUpdated | IpAdopted | IpReleased;
 
 const ADDRESS_EVENTS: ReadonlySet<string> = new Set(['ip_allocated', 'ip_updated', 'ip_adopted', 'ip_released']);
 /** The costs for the time slicer: of processing an address, and of skipping one. */
-const [STEPS, SKIP_STEPS] = [100, 10] as const;
+const STEPS = 100;
+const SKIP_STEPS = 10;
 
 /** The names of an address, and the target of its PTR record. */
 interface Published extends QualifiedNames {
@@ -77,7 +78,8 @@ export class ZoneNames {
   async #work(): Promise<void> {
     const { slicer } = this.#options;
     const addresses = this.#needsScan ? this.#all() : this.#changedBy(this.#events);
-    [this.#needsScan, this.#events] = [false, []];
+    this.#needsScan = false;
+    this.#events = [];
     for (const ip of addresses) {
       if (ip !== undefined) this.#refresh(ip);
       if (slicer.isDue(ip === undefined ? SKIP_STEPS : STEPS)) await slicer.pause();
@@ -121,7 +123,8 @@ export class ZoneNames {
   }
 
   #refresh(ip: string): void {
-    const [before, after] = [this.#byAddress.get(ip), this.#publishedAt(ip)];
+    const before = this.#byAddress.get(ip);
+    const after = this.#publishedAt(ip);
     const address = !isSame(before, after) && parseAddress(ip);
     if (!address) return;
     if (before) this.#withdraw(ip, address, before);

@@ -5,7 +5,9 @@ import { encodeDnsRecord, type Response, sized, uint } from './message.ts';
 
 /** How far the two clocks may differ; seconds. */
 const FUDGE = 300;
-const [BADSIG, BADKEY, BADTIME] = [16, 17, 18] as const;
+const BADSIG = 16;
+const BADKEY = 17;
+const BADTIME = 18;
 const CLASS_ANY = 255;
 /** How many unsigned messages may follow a signed one; RFC 8945, section 5.3.1. */
 const MAX_UNSIGNED = 99;

@@ -6,7 +6,9 @@ import { type DnsSite, isMarker, planName, withoutDisplaced, type ZoneUpdatePlan
 import type { DnsServer } from './server.ts';
 
 /** The longest time until the zone is compared again, in milliseconds: after an error, while a name has a problem, and normally. */
-const [ERROR_MS, PROBLEM_MS, ROUTINE_MS] = [15_000, 60_000, 300_000] as const;
+const ERROR_MS = 15_000;
+const PROBLEM_MS = 60_000;
+const ROUTINE_MS = 300_000;
 const NAMES_PER_UPDATE = 50;
 /** How many problems of a zone are listed and logged. */
 const MAX_LISTED = 20;
@@ -135,7 +137,10 @@ export class SyncedZone {
       this.#error = undefined;
       this.#compareAt = clock() + ROUTINE_MS;
       this.#problemRounds = this.#problems.size > 0 ? this.#problemRounds + 1 : 0;
-      if (isCurrent) [this.#failures, this.#behindSince] = [0, undefined];
+      if (isCurrent) {
+        this.#failures = 0;
+        this.#behindSince = undefined;
+      }
     }
     if (!isCurrent) this.#compareWithin(backoffMs(++this.#failures, 250, ERROR_MS));
     if (this.#problems.size > 0) this.#compareWithin(backoffMs(this.#problemRounds + 1, 1000, PROBLEM_MS));
@@ -177,7 +182,8 @@ export class SyncedZone {
       throw new Error(`${cause}. Check --data and --dns-vrf. If the records are obsolete, delete them`);
     }
     this.#copy = copy;
-    [this.#rejectedBefore, this.#rejected] = [this.#rejected, new Set()];
+    this.#rejectedBefore = this.#rejected;
+    this.#rejected = new Set();
     for (const names of [this.#wanted, copy, this.#problems]) {
       for (const name of names.keys()) {
         if (names === copy && this.#wanted.has(name)) continue;
@@ -242,7 +248,8 @@ export class SyncedZone {
   }
 
   #plan(name: string): ZoneUpdatePlan {
-    const [all, aliases] = [this.#wanted.get(name) ?? new Map<never, never>(), this.#aliases.get(name)];
+    const all = this.#wanted.get(name) ?? new Map<never, never>();
+    const aliases = this.#aliases.get(name);
     const wanted = aliases ? withoutDisplaced(all, aliases, this.#options) : all;
     const state = {
       name,

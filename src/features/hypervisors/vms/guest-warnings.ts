@@ -82,7 +82,8 @@ export class GuestWarnings {
 
   /** Returns the warnings of a request that has succeeded. For most requests it returns undefined, so that they need not wait. */
   of(scope: Scope): Promise<string[]> | undefined {
-    const [ofNames, changed] = [this.#names.of(scope), this.#changed.get(scope)];
+    const ofNames = this.#names.of(scope);
+    const changed = this.#changed.get(scope);
     if (!changed) return ofNames;
     this.#changed.delete(scope);
     const ofSettings = new TimeSlicer().run(this.#check(scope, changed));

@@ -101,7 +101,8 @@ export class DnsNameCheck {
     const best = new Map<string, [string, Network]>();
     for (const [network, { vmId, ip, aliases = [] }] of this.#located(namings)) {
       for (const alias of aliases) {
-        const [key, full] = [`${vmId || ip} ${alias}`, this.#qualify(alias, network)];
+        const key = `${vmId || ip} ${alias}`;
+        const full = this.#qualify(alias, network);
         if (full !== undefined || !(best.has(key) || this.#resolves(vmId, alias))) best.set(key, [alias, network]);
         yield CHECK;
         if (full === undefined) continue;
@@ -157,7 +158,8 @@ export class DnsNameCheck {
    */
   #mayHave(name: string): RecordPredicate {
     const [label = ''] = name.split('.', 1);
-    const [narrow, wide] = [new BytePattern(label), new BytePattern(label, 2)];
+    const narrow = new BytePattern(label);
+    const wide = new BytePattern(label, 2);
     const contains: RecordPredicate = (cursor) => cursor.contains(narrow) || cursor.contains(wide);
     return isLimited(this.#scope)
       ? contains

@@ -19,7 +19,8 @@ export function sharesNames({ floating, hostname }: Attributes, vmName: string |
 
 /** @param all in the order of the NICs */
 export function vmNamesOf(all: readonly LocatedAllocation[], vmName: string | undefined): VmNames {
-  let aliases, ptr;
+  let aliases;
+  let ptr;
   for (const {
     allocation: { attributes },
   } of all) {

@@ -114,7 +114,8 @@ export class VmRestores {
     const { ip, end_ip = ip, vrf = DEFAULT_VRF, vm_id } = release;
     const same = visibility.find(scope, release.network);
     const network = same?.offsetOf(ip) === undefined ? visibility.networkAt(scope, ip, vrf) : same;
-    const [first, last] = [network?.offsetOf(ip), network?.offsetOf(end_ip)];
+    const first = network?.offsetOf(ip);
+    const last = network?.offsetOf(end_ip);
     if (network && first !== undefined && last !== undefined) return { release, network, first, last };
     const text = `Nothing was restored: ${vm_id} had ${ip}, which is no longer in any network. Restore or add its network first`;
     throw new PoolError('network_not_found', text, { ip, network: release.network });

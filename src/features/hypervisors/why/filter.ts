@@ -49,7 +49,8 @@ export async function filterLinks(sources: Sources & DeletionSource, scope: Scop
       host.report.filter?.filter((finding) => isSender(finding) || isOwner(finding, host.report.name)) ?? [];
     if (findings.length === 0 || statuses.statusOf(scope, host, false).status !== 'online') continue;
     for (const finding of findings) {
-      const [hasSent, networks] = [isSender(finding), boundNetworksOf(visibility, scope, host)];
+      const hasSent = isSender(finding);
+      const networks = boundNetworksOf(visibility, scope, host);
       const { vrf, mac, ip = '', blocked, past } = finding;
       const network = networks.find((each) => each.vrf === vrf && each.offsetOf(ip) !== undefined);
       const lease = network && (hasSent || !isLimited(scope)) ? findWrongLease(hosts, network, mac, ip) : undefined;

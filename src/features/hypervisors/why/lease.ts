@@ -61,7 +61,8 @@ export function leaseLink(subject: WhySubject, state: Omit<GuestAddressState, 'v
 /** Says what to do about a running guest that does not use its address. */
 export function silenceRemedyOf(subject: WhySubject, { lease }: Pick<GuestAddressState, 'lease'>): string {
   const { ip, host = 'its host' } = subject;
-  const [isIpv6, isLeased] = [ip.includes(':'), lease === 'current' || lease === 'earlier'];
+  const isIpv6 = ip.includes(':');
+  const isLeased = lease === 'current' || lease === 'earlier';
   if (isIpv6 && isLeased) return DUID;
   const sweep = isIpv6 ? [] : [`If the guest uses another address, run ippool sweep on ${host} to find it`];
   return [`Check ${clientCheckOf(subject)}`, ...sweep, ...(isLeased ? [] : [DECLINE])].join('. ');

@@ -29,7 +29,8 @@ const MAX_EXAMINED = 1000;
 /** The maximum number of problems with one code and severity, and of VMs that one problem names. */
 const MAX_LISTED = 20;
 /** The cost of finding one suspect, and of following its chain, in steps of the time slicer. */
-const [FIND, FOLLOW] = [10, 2000] as const;
+const FIND = 10;
+const FOLLOW = 2000;
 
 export interface VmProblem {
   readonly code: RatedCode;

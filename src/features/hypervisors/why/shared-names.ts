@@ -11,7 +11,8 @@ import { RecentResults } from './recent.ts';
 import type { Sources } from './subject.ts';
 
 /** The maximum number of addresses that are remembered, in all and for one name. */
-const [MAX_ADDRESSES, MAX_FOR_NAME] = [100_000, 100] as const;
+const MAX_ADDRESSES = 100_000;
+const MAX_FOR_NAME = 100;
 /** The cost of reading one allocation, in steps of the time slicer. */
 const READ = 8;
 

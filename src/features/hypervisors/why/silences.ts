@@ -29,7 +29,8 @@ export class Silences {
   linkOf(subject: WhySubject, lease: LinkFinding): LinkFinding | undefined {
     const { network, allocation, ip, host: name = '' } = subject;
     const { all, guests } = this.#options.hosts;
-    const [host, silence] = [all.get(name), guests.get(name)?.silences.get(guestPlaceKeyOf({ vrf: network.vrf, ip }))];
+    const host = all.get(name);
+    const silence = guests.get(name)?.silences.get(guestPlaceKeyOf({ vrf: network.vrf, ip }));
     if (!host || !silence || silence.state.mac !== allocation.attributes.mac) return undefined;
     if (lease.kind === 'other_lease' || !this.#isFailure(host, silence)) return undefined;
     const text = `The guest is running, but has not answered at ${ip} for over ${MINUTES} minutes, although it has used that address before`;

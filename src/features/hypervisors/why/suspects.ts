@@ -164,7 +164,8 @@ export class Suspects {
   }
 
   *#someIn(network: Network, matches: (located: LocatedAllocation) => unknown, wanted = FEW): Found {
-    let [unread, room] = [MAX_READ, wanted];
+    let unread = MAX_READ;
+    let room = wanted;
     for (const allocation of network.allocations()) {
       const suspect = matches({ network, allocation }) ? this.#vmOf({ network, allocation }) : undefined;
       yield suspect;

@@ -34,7 +34,8 @@ export async function auditTest(
   blocksOf: () => readonly Block[],
 ): Promise<(recorded: Recorded) => boolean> {
   const isFiltered = Object.values<unknown>({ ...networks }).some((value) => value !== undefined);
-  const [ids, matches] = [isFiltered ? new Set<string>() : undefined, matcherOf(networks)];
+  const ids = isFiltered ? new Set<string>() : undefined;
+  const matches = matcherOf(networks);
   if (ids) await new TimeSlicer().each(blocksOf(), (block) => matches(block) && ids.add(block.id));
   return ({ event }) => {
     if (ids && ![event, ...otherNetworksOf(event)].some(({ network = '' }) => ids.has(network))) return false;

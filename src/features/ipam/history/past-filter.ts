@@ -26,7 +26,8 @@ export function isPlacedEvent(event: DomainEvent, placement: AddressFilter): boo
 
 /** Whether two events or tenures name a common address, in whichever VRF. */
 export function sharesAddress(one: Named, other: Named): boolean {
-  const [a, b] = [addressesOf(one), addressesOf(other)];
+  const a = addressesOf(one);
+  const b = addressesOf(other);
   return a !== undefined && a.family === b?.family && a.first <= b.last && b.first <= a.last;
 }
 
@@ -38,7 +39,8 @@ function addressesOf({ ip, end_ip = '', range, cidr, address }: Named): Range | 
 export function isListed(event: IpReleased, filter: ListFilter): boolean {
   const { cidr, within, containing, vmIdPrefix = '', tag } = filter;
   if (cidr ?? within ?? containing) {
-    const [first, last] = [parseAddress(event.ip), parseAddress(event.end_ip ?? event.ip)];
+    const first = parseAddress(event.ip);
+    const last = parseAddress(event.end_ip ?? event.ip);
     if (!first || !last) return false;
     if (!isPlaced({ family: first.family, first: first.value, last: last.value }, filter)) return false;
     if (cidr && (first.family !== cidr.family || last.value < cidr.base || first.value > lastAddress(cidr)))

@@ -24,7 +24,8 @@ export function resourceQuery(
   resource: string,
   vrf: string | undefined,
 ): ResourceQuery {
-  const [range, cidr] = [parseRange(resource), parseCidr(resource)];
+  const range = parseRange(resource);
+  const cidr = parseCidr(resource);
   const texts = [...(range ? [formatRange(range)] : []), ...(cidr ? [formatCidr(cidr)] : [])];
   if (range && !resource.includes('/')) {
     const ip = formatAddress(range.family, range.first);

@@ -62,7 +62,8 @@ export interface Carved {
 
 const NAME_LENGTH = 64;
 /** The cost of looking up a block, and of making one for the response; see {@link Steps}. */
-const [FIND, MAKE] = [10, 120] as const;
+const FIND = 10;
+const MAKE = 120;
 /** How many blocks a list visits before it yields to the event loop: about a millisecond of work. */
 const SLICE = 100;
 

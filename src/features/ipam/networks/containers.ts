@@ -179,7 +179,8 @@ export class Containers {
       add(run.filter(isListed), slice);
       if (slice.length + (visited += run.length) / SKIPPED < SLICE) continue;
       yield slice;
-      [slice, visited] = [[], 0];
+      slice = [];
+      visited = 0;
       await nextSlice();
       stopIfAbandoned(scope.isAbandoned);
     }

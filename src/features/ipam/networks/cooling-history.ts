@@ -43,7 +43,8 @@ export async function coolingAtDeletion(
   after?: string,
 ): Promise<IpCooling[]> {
   const [network] = addressSpaceOf(deletion.kept.events).networks;
-  const [range, longestMs] = [parseRange(deletion.cidr), longestCoolingMs(deletion)];
+  const range = parseRange(deletion.cidr);
+  const longestMs = longestCoolingMs(deletion);
   if (!network || !range) return [];
   const search = { network: network.id, since: Math.min(deletion.at - RECENT_MS, now - longestMs) };
   const events: AddressEvent[] = [];
@@ -87,7 +88,8 @@ async function* eventsAt(
 
 function common(a: Range | undefined, b: Range | undefined): Range | undefined {
   if (!a || !b) return undefined;
-  const [first, last] = [a.first > b.first ? a.first : b.first, a.last < b.last ? a.last : b.last];
+  const first = a.first > b.first ? a.first : b.first;
+  const last = a.last < b.last ? a.last : b.last;
   return first <= last ? { family: a.family, first, last } : undefined;
 }
 

@@ -157,7 +157,7 @@ export class Networks {
     keepMs = this.#keepMs,
   ): Promise<void> {
     // Later commits name the network by its ID, because its name or CIDR may belong to a new network by then.
-    for (let [name, released] = [text, 0]; ;) {
+    for (let name = text, released = 0; ;) {
       const removing = this.#transactions.commitExclusive(scope, this.#idOf(scope, name, vrf), (origin) => {
         const network = this.#visibility.resolveNetwork(scope, name, vrf);
         const decide = () => decideRemoveNetwork(network, force, origin, this.#batch, keepMs, released);

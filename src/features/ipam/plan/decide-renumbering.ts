@@ -83,7 +83,8 @@ export function decideMoved(
   old: readonly Allocation[],
   origin: Origin,
 ): RenumberingCommit {
-  const [network, target] = [pool.network(renumbering.source), pool.find(renumbering.target)];
+  const network = pool.network(renumbering.source);
+  const target = pool.find(renumbering.target);
   const events = target ? old.flatMap((allocation) => decideReleaseTwin({ network, allocation }, target, origin)) : [];
   const count = events.filter(({ type }) => type === 'ip_released').length;
   const end = count === network.count ? ({ status: 'completed', problem: undefined } as const) : {};
@@ -97,7 +98,8 @@ export function decideUndo(
   old: readonly Allocation[],
   origin: Origin,
 ): RenumberingCommit {
-  const [source, network] = [pool.network(renumbering.source), pool.find(renumbering.target)];
+  const source = pool.network(renumbering.source);
+  const network = pool.find(renumbering.target);
   if (!network) return NO_STEP;
   const twins = old.flatMap((allocation) => findTwin(network, { network: source, allocation }) ?? []);
   const events = twins.flatMap((allocation) => decideReleaseTwin({ network, allocation }, source, origin));

@@ -57,7 +57,8 @@ export function forecast(levels: readonly number[]): Forecast | undefined {
   const slope = slopeOf(weeks, window);
   const growth = slope / WEEK;
   const today = levels.at(-1) ?? 0;
-  const [drift, daily] = [driftOf(weeks, slope), dailyDeviation(steady, weeks)];
+  const drift = driftOf(weeks, slope);
+  const daily = dailyDeviation(steady, weeks);
   // A jump is not a trend, but another jump may come, so it widens the interval.
   const walk = walkOf(weeksOf(levels), slope, daily);
   const allocatedAt = (days: number) => Math.max(0, today + growth * days);
@@ -110,7 +111,8 @@ function weeksOf(levels: readonly number[]): number[] {
 function bestWindow(weeks: readonly number[]): number {
   let best = { window: weeks.length, error: Infinity };
   for (const window of WINDOWS) {
-    let [error, trials] = [0, 0];
+    let error = 0;
+    let trials = 0;
     for (let back = AHEAD; back < AHEAD + TRIALS && weeks.length - back >= window; back++) {
       const known = weeks.slice(0, -back);
       const expected = (known.at(-1) ?? 0) + AHEAD * slopeOf(known, window);

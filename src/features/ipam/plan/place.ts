@@ -158,7 +158,9 @@ function shortageOf(parts: readonly OutlineNode[], sizes: readonly number[]): nu
   for (const { prefixLength } of parts) needed[prefixLength] = (needed[prefixLength] ?? 0) + 1;
   const longest = Math.max(needed.length, sizes.length) - 1;
   const sizeOf = (length: number) => 1n << BigInt(longest - length);
-  let [missing, most, shortest] = [0n, 0n, 0];
+  let missing = 0n;
+  let most = 0n;
+  let shortest = 0;
   for (let length = 0; length <= longest; length++) {
     missing += BigInt((needed[length] ?? 0) - (sizes[length] ?? 0)) * sizeOf(length);
     if (missing <= 0n) continue;

@@ -77,7 +77,8 @@ export function useInSteps(
   let cool = -end.cooling;
   const current = stepOf(step, now);
   for (let index = steps.length - 1; index >= 0; index--) {
-    const [found, change] = [steps[index], later[index]];
+    const found = steps[index];
+    const change = later[index];
     if (!found || !change) continue;
     found.allocated = Math.max(0, level);
     found.cooling = from + index === current ? cooling : Math.max(0, cool);

@@ -37,7 +37,8 @@ export class RenumberingMirror {
   /** Adds locks for the same owners in the other network of a renumbering, so that changes of a VM's two addresses wait for each other. */
   withPartners(affected: Affected): Affected {
     if (this.#partners.size === 0) return affected;
-    const [networks, owners] = [new Set(affected.networks), new Set(affected.owners)];
+    const networks = new Set(affected.networks);
+    const owners = new Set(affected.owners);
     for (const { id } of new Set(affected.networks)) {
       const partner = this.#partnerOf(id);
       if (!partner) continue;

@@ -184,7 +184,8 @@ export class Renumberings {
 
   #find(scope: Scope, id: string): Found | undefined {
     const { pool, renumberings, visibility } = this.#options;
-    const [renumbering, source] = [renumberings.all.get(id), visibility.find(scope, id)];
+    const renumbering = renumberings.all.get(id);
+    const source = visibility.find(scope, id);
     if (!renumbering || !source) return undefined;
     const target = pool.find(renumbering.target);
     const isVisible = visibility.canSee(scope, target ?? { id: renumbering.target, vrf: renumbering.vrf });
@@ -203,7 +204,8 @@ export class Renumberings {
 /** Returns the old addresses to release when a VM is confirmed. The list is empty if the VM has already moved. */
 function confirmable({ source, target }: Found, vm_id: string): Allocation[] {
   const ofVm = (network: Network | undefined) => spellingsOf(vm_id).flatMap((each) => network?.ofVm(each) ?? []);
-  const [old, hasNew] = [ofVm(source), ofVm(target).length > 0];
+  const old = ofVm(source);
+  const hasNew = ofVm(target).length > 0;
   if (old.length === 0 && !hasNew) throw notFoundError({ network: source.id, vm_id });
   if (hasNew && !old.some((allocation) => stageOf(target, { network: source, allocation }) === 'waiting')) return old;
   const text = `Nothing was released: ${vm_id} has no new address yet (ippool renumber addresses ${source.id})`;

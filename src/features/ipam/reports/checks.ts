@@ -55,7 +55,8 @@ const UNDERSIZED = 90;
 /** The maximum number of findings listed for each rule. */
 const MAX_FINDINGS = 1000;
 /** The cost of reading and checking one allocation, and one network, in steps of the time slicer. */
-const [READ, BLOCK] = [8, 40] as const;
+const READ = 8;
+const BLOCK = 40;
 
 /** Runs health checks on networks and allocations, in slices so that other requests are not delayed. */
 export class Checks {
@@ -173,7 +174,8 @@ export class Checks {
     for (const network of networks) {
       if (slicer.isDue(GLANCE)) await slicer.pause();
       if (network.count === 0 && !surveys.has(network)) continue; // an emptied network still has cached parts to drop
-      const [check, tenant] = [new AllocationCheck(network), tenants.get(network.id)];
+      const check = new AllocationCheck(network);
+      const tenant = tenants.get(network.id);
       const parts = await slicer.run(surveys.partsOf(network));
       // Skip a network that a split, merge, or move has replaced. It is being emptied, and would look unused.
       if (transactions.local().find(network.id) !== network) continue;

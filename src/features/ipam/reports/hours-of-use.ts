@@ -67,7 +67,8 @@ export class HoursOfUse {
         if (slicer.isDue(GLANCE + (hours?.[1].length ?? 0))) await slicer.pause();
       }
     };
-    let [first, after] = [Infinity, ''];
+    let first = Infinity;
+    let after = '';
     for await (const { from, until, use } of history.use()) {
       first = Math.min(first, hourOf(from));
       after = until;
@@ -80,7 +81,8 @@ export class HoursOfUse {
       : '';
     let recent = this.#recent.get(key) ?? { use: new UseByHour(), until: after };
     await transactions.applied();
-    const [end, state] = [position(), stateOf()];
+    const end = position();
+    const state = stateOf();
     await this.#continue(recent, end, within).catch((error: unknown) => {
       // The in-memory store keeps only the newest events, so the cached position may be gone.
       if (!(error instanceof PoolError) || error.code !== 'position_gone' || recent.until === after) throw error;

@@ -136,7 +136,8 @@ export class Jobs {
   #expired(scope: Scope): Readonly<Record<'expired_allocations' | 'expired_reservations', number>> {
     const { transactions, visibility } = this.#core;
     const now = transactions.now();
-    let [expired_allocations, expired_reservations] = [0, 0];
+    let expired_allocations = 0;
+    let expired_reservations = 0;
     for (const network of visibility.expiring(scope, now)) {
       const { leases, reservations } = network;
       if (isExpired(network, now)) expired_reservations++;

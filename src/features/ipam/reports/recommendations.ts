@@ -31,7 +31,8 @@ export interface RecommendationsOptions {
 }
 
 /** The cost of comparing two networks, and of planning one recommendation, in steps of the time slicer. */
-const [COMPARE, PLAN] = [8, 500] as const;
+const COMPARE = 8;
+const PLAN = 500;
 
 /** Recommends how to make better use of the addresses. */
 export class Recommendations {

@@ -26,7 +26,8 @@ export interface NetworkReport extends NetworkCounts {
 }
 
 /** The cost of reading one allocation, and of counting one network, in steps of the time slicer. */
-const [READ, COUNT] = [4, 20] as const;
+const READ = 4;
+const COUNT = 20;
 
 /** Reports on the use of networks at one moment, in slices between which other requests are served. */
 export class Reports {
@@ -62,7 +63,8 @@ export class Reports {
     slicer: TimeSlicer,
   ): Promise<Pick<NetworkReport, 'recent' | 'expiring'>> {
     const now = this.#core.transactions.now();
-    let [recent, expiring] = [0, 0];
+    let recent = 0;
+    let expiring = 0;
     for (const { allocated_at, attributes } of allocations) {
       if (allocated_at > now - DAY_MS) recent++;
       if ((attributes.expires_at ?? Infinity) <= now + 7 * DAY_MS) expiring++;

@@ -58,7 +58,9 @@ export class Shortages {
 
   /** Words shortages as findings of the rule `undersized`. */
   async describe(scope: Scope, shortages: readonly AddressShortage[]): Promise<CheckFinding[]> {
-    const [slicer, rooms, seesSite] = [new TimeSlicer(scope.isAbandoned), new RoomFinder(), !isLimited(scope)];
+    const slicer = new TimeSlicer(scope.isAbandoned);
+    const rooms = new RoomFinder();
+    const seesSite = !isLimited(scope);
     const findings: CheckFinding[] = [];
     for (const shortage of shortages) {
       const around = await this.#surroundingsOf(scope, shortage.network);
@@ -82,7 +84,8 @@ export class Shortages {
     const found: AddressShortage[] = [];
     for (const [index, network] of networks.entries()) {
       const { settings, freeSpace, pools } = network;
-      const [revision, tenantAtQuota] = [freeSpace.revision, context.tenantAtQuota(network)];
+      const revision = freeSpace.revision;
+      const tenantAtQuota = context.tenantAtQuota(network);
       let verdict = verdicts.get(network);
       if (verdict?.revision !== revision || verdict.settings !== settings || verdict.tenantAtQuota !== tenantAtQuota) {
         const whole = yield* shortageOf(network, context, percent);

@@ -74,7 +74,8 @@ const DAYS_OF_FORECAST = 182;
  */
 const MAX_STEPS = 100_000;
 /** The cost of listing one network, and of computing one step of its usage, in units of the time slicer. */
-const [LIST, STEP] = [20, 4] as const;
+const LIST = 20;
+const STEP = 4;
 
 /** Returns the units to count in a network: the network as a whole, or its pools. */
 type SourcesOf = (network: Network) => UsageSource[];
@@ -157,7 +158,8 @@ export class Usage {
     this.#core.transactions.local();
     const slicer = new TimeSlicer(scope.isAbandoned);
     const select = () => this.#core.visibility.ordered(scope);
-    const [sourcesOf, nameOf] = [grouping === 'pool' ? poolSourcesOf : networkSourcesOf, this.#nameIn(grouping)];
+    const sourcesOf = grouping === 'pool' ? poolSourcesOf : networkSourcesOf;
+    const nameOf = this.#nameIn(grouping);
     const span = this.#spanOf(period);
     const names = new Set<string | undefined>();
     await slicer.each(select(), (network) => sourcesOf(network).map((source) => names.add(nameOf(source))), LIST);
@@ -200,7 +202,8 @@ export class Usage {
   async *#read(scope: Scope, select: () => readonly Network[], sourcesOf: SourcesOf, span: Span) {
     const { transactions, visibility } = this.#core;
     const slicer = new TimeSlicer(scope.isAbandoned);
-    const [keys, ids] = [new Set<string>(), new Map<string, number>()];
+    const keys = new Set<string>();
+    const ids = new Map<string, number>();
     const own = visibility.within(scope);
     // Include the VRFs, because a network that was split off gets its first addresses from an event of the original network.
     const within = own && { networks: ids, vrfs: own.vrfs };
@@ -217,7 +220,8 @@ export class Usage {
     await slicer.each(select(), include, LIST);
     const open = () => {
       // A split, merge, or move may have replaced some networks since they were selected.
-      const [pool, networks] = [transactions.local(), select()];
+      const pool = transactions.local();
+      const networks = select();
       if (pool.added > added) for (const network of networks) if (network.sequence >= added) include(network);
       return pool.view(networks, capture);
     };

@@ -94,7 +94,9 @@ export class Verification {
           remedy,
         });
     };
-    let [networks, allocations, compared] = [0, 0, 0];
+    let networks = 0;
+    let allocations = 0;
+    let compared = 0;
     for (const { network, count } of view) {
       networks++;
       allocations += count;
@@ -143,7 +145,8 @@ export class Verification {
   /** Compares a sample of allocations with the latest history events for their addresses. @returns the number of allocations compared */
   async #compare(network: Network, add: Add, slicer: TimeSlicer): Promise<number> {
     const every = Math.max(1, Math.floor(network.count / SAMPLES));
-    let [place, compared] = [0, 0];
+    let place = 0;
+    let compared = 0;
     for (const allocation of network.allocations()) {
       if (place++ % every === 0 && compared < SAMPLES) {
         compared++;

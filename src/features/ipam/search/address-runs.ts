@@ -97,7 +97,8 @@ export function* ofVmsOnly({ subnets }: Network, runs: Runs): Runs {
       yield run;
       continue;
     }
-    const [first, last] = [subnets.nextVm(run.first), subnets.nextVm(run.last + 1n) - subnets.size];
+    const first = subnets.nextVm(run.first);
+    const last = subnets.nextVm(run.last + 1n) - subnets.size;
     yield first <= last ? { ...run, first, last } : 1;
   }
 }

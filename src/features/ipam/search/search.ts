@@ -39,7 +39,8 @@ const PART = 1000;
 /** The cost, in steps, of reading an allocation. */
 const READ = 4;
 /** The cost of scanning a network, measured in lookups of one record: `TRIES` lookups, plus one for every `GLANCES` allocations. */
-const [TRIES, GLANCES] = [2, 64] as const;
+const TRIES = 2;
+const GLANCES = 64;
 
 /**
  * Finds networks and allocations by a search text, such as an address, a MAC, or a part of a name.

@@ -101,7 +101,8 @@ export class Imports {
   }
 
   async #run<R extends Listed>(run: Run<R>, all: Iterable<R>, dryRun: boolean): Promise<CompletedImport> {
-    const [early, late]: [R[], R[]] = [[], []];
+    const early: R[] = [];
+    const late: R[] = [];
     const slicer = new TimeSlicer(run.scope.isAbandoned);
     for (const row of all) {
       (run.mustWait?.(row) ? late : early).push(row); // the iterator validates each row as it yields it

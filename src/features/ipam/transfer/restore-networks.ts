@@ -120,7 +120,8 @@ export class RestoreNetworks {
     this.#refusePurge(spec.id, replaced);
     // Apply the rules for new networks, against the other networks of this import. Exclusions are not checked, because a running service
     // may have exclusions that lie outside their network.
-    const [cidr, gateway] = [parseCidr(spec.cidr), spec.gateway === undefined ? undefined : parseAddress(spec.gateway)];
+    const cidr = parseCidr(spec.cidr);
+    const gateway = spec.gateway === undefined ? undefined : parseAddress(spec.gateway);
     const { id, vrf, name, subnet_length, meta } = spec;
     const ranges = meta?.point_to_point ? spec.ranges?.flatMap((text) => parseRange(text) ?? []) : undefined;
     if (cidr)

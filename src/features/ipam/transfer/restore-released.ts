@@ -24,7 +24,8 @@ export function coolingAgain(network: Network, event: IpCooling, origin: Origin)
  * interrupted, and then only the first occurrence counts.
  */
 export function* restorableOf(released: readonly ReleasedEvent[], origin: Origin): Generator<IpReleased, void, void> {
-  const [ips, owners] = [new Set<string>(), new Set<string | undefined>()];
+  const ips = new Set<string>();
+  const owners = new Set<string | undefined>();
   for (const event of released) {
     if (event.type !== 'ip_released' || hasExpired(event, origin)) continue;
     const owner = ownerKey(event);

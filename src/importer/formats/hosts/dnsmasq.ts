@@ -43,7 +43,9 @@ export function readDnsmasq(text: string): StaticHosts {
 }
 
 function readHost({ hosts, skipped }: StaticHosts, line: number, values: readonly string[]): void {
-  const [addresses, macs, names]: [string[], string[], string[]] = [[], [], []];
+  const addresses: string[] = [];
+  const macs: string[] = [];
+  const names: string[] = [];
   for (const value of values) {
     if (IPV4.test(value) || value.startsWith('[') || addressIn(value) !== undefined)
       addresses.push(value.replaceAll(/^\[|\]$/g, ''));
@@ -51,7 +53,8 @@ function readHost({ hosts, skipped }: StaticHosts, line: number, values: readonl
       macs.push(parseLooseMac(value) ?? value);
     else if (!OTHER_VALUE.test(value)) names.push(value);
   }
-  const [[mac, ...otherMacs], [name, ...otherNames]] = [macs, names];
+  const [mac, ...otherMacs] = macs;
+  const [name, ...otherNames] = names;
   if (addresses.length === 0) skipped.push(withoutAddress(line, name ?? mac));
   for (const ip of addresses) hosts.push({ line, ip, mac, name, otherNames, unread: otherMacs });
 }

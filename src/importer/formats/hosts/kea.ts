@@ -66,7 +66,9 @@ function routersOf(scope: Entry): string[] {
 }
 
 function readReservation({ hosts, skipped }: StaticHosts, entry: Entry): void {
-  const [line, mac, name] = [lineOf(entry), trimmedText(entry['hw-address']), trimmedText(entry.hostname)];
+  const line = lineOf(entry);
+  const mac = trimmedText(entry['hw-address']);
+  const name = trimmedText(entry.hostname);
   const addresses = [entry['ip-address'], entry['ip-addresses'], entry.prefixes]
     .flat()
     .flatMap((value) => trimmedText(value) ?? []);

@@ -11,7 +11,8 @@ export function readLibvirt(text: string, file: string): StaticHosts {
   const root = rootOf(text, file);
   const found = noHosts();
   // The elements are visited in the order of the file.
-  let [line, lineEnd] = [1, text.indexOf('\n')];
+  let line = 1;
+  let lineEnd = text.indexOf('\n');
   const lineOf = ({ start }: XmlElement) => {
     for (; lineEnd !== -1 && lineEnd < start; line++) lineEnd = text.indexOf('\n', lineEnd + 1);
     return line;

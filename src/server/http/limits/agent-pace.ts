@@ -11,7 +11,8 @@ export const MAX_WAITING = 4096;
  * A time slice admits one extra request for every 10 ms since the previous slice, because slices are rare on a busy node. It admits at most
  * 32 requests.
  */
-const [ADMIT_EVERY_MS, MAX_PER_SLICE] = [10, 32] as const;
+const ADMIT_EVERY_MS = 10;
+const MAX_PER_SLICE = 32;
 /** How long newly arriving requests may postpone the next time slice of long-running work, in milliseconds. */
 const MAX_DEFERRAL_MS = 50;
 

@@ -30,7 +30,9 @@ export const BODY_UNIT = 64 * 1024;
 const MAX_UNITS = 128;
 
 /** The priorities of requests. A request with a higher rank is served first, and is shed last. */
-const [OTHER, ALLOCATE, RELEASE] = [0, 1, 2] as const;
+const OTHER = 0;
+const ALLOCATE = 1;
+const RELEASE = 2;
 type Rank = typeof OTHER | typeof ALLOCATE | typeof RELEASE;
 /** Matches the path of a VM, in the API for users or for agents. */
 const VM_PATH = /^\/api\/v1\/(?:hosts\/[^/]+\/)?vms\//;

@@ -31,7 +31,8 @@ export type BodyReader = <T>(
  * @param isEssential see {@link IsEssential}
  */
 export function bodyReader(limit = BODY_LIMIT, isEssential?: IsEssential): BodyReader {
-  const [readSmall, readBytes] = [smallBodyReader(), bytesReader(limit)];
+  const readSmall = smallBodyReader();
+  const readBytes = bytesReader(limit);
   const read = (ctx: Context): Promise<Body> => {
     if (hasSmallBody(ctx.req.headers)) return readSmall(ctx);
     if (hasPlainBody(ctx.req.headers, limit)) return readPlainBody(ctx.req, limit, isEssential);

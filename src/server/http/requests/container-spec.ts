@@ -6,8 +6,19 @@ import type { ContainerSpec } from '../../../features/ipam/networks/containers.t
  * container's response always has values for them, and a client may send that response back.
  */
 const OF_ADDRESSES: readonly string[] = [
-  ...['gateway', 'subnet_length', 'ranges', 'excluded', 'unique_mac', 'expires_at'],
-  ...['reserve_first', 'reserve_last', 'cooldown_seconds', 'sticky_seconds', 'max_addresses', 'max_prefixes', 'pools'],
+  'gateway',
+  'subnet_length',
+  'ranges',
+  'excluded',
+  'unique_mac',
+  'expires_at',
+  'reserve_first',
+  'reserve_last',
+  'cooldown_seconds',
+  'sticky_seconds',
+  'max_addresses',
+  'max_prefixes',
+  'pools',
 ];
 
 /** Picks the settings that apply to a container. @throws PoolError `invalid_request` for a setting that concerns addresses */

@@ -13,9 +13,15 @@ import { type Body, hasDuplicateName, parseSafeJson } from './json.ts';
 /** Bytes after which a piece ends at the next comma. */
 const PIECE = 16 * 1024;
 /** How many bytes are scanned, and how many are parsed, in one unit of {@link Steps}. */
-const [SCANNED, PARSED] = [32, 8] as const;
-const [QUOTE, COMMA, BACKSLASH] = [0x22, 0x2c, 0x5c] as const;
-const [OPEN_LIST, CLOSE_LIST, OPEN_OBJECT, CLOSE_OBJECT] = [0x5b, 0x5d, 0x7b, 0x7d] as const;
+const SCANNED = 32;
+const PARSED = 8;
+const QUOTE = 0x22;
+const COMMA = 0x2c;
+const BACKSLASH = 0x5c;
+const OPEN_LIST = 0x5b;
+const CLOSE_LIST = 0x5d;
+const OPEN_OBJECT = 0x7b;
+const CLOSE_OBJECT = 0x7d;
 
 /**
  * Decides which keys an object keeps after its first {@link MAX_NAMES} keys. If no test is given, such an object is refused. It is never
@@ -107,7 +113,8 @@ class Divider {
   advance(count: number): boolean {
     const bytes = this.#bytes;
     const end = Math.min(bytes.length, this.#at + count);
-    let [at, isInString] = [this.#at, this.#isInString];
+    let at = this.#at;
+    let isInString = this.#isInString;
     for (; at < end; at++) {
       const byte = bytes[at];
       if (byte === QUOTE) isInString = !isInString;
@@ -116,7 +123,8 @@ class Divider {
       else if (byte === OPEN_LIST || byte === OPEN_OBJECT) this.#open(at, byte === OPEN_OBJECT);
       else if (byte === CLOSE_LIST || byte === CLOSE_OBJECT) this.#close(at, byte === CLOSE_OBJECT);
     }
-    [this.#at, this.#isInString] = [at, isInString];
+    this.#at = at;
+    this.#isInString = isInString;
     return at < bytes.length;
   }
 
@@ -137,7 +145,8 @@ class Divider {
   }
 
   #close(at: number, isObject: boolean): void {
-    const [closed, outer] = [this.#current, this.#outer.pop()];
+    const closed = this.#current;
+    const outer = this.#outer.pop();
     if (!outer || closed.isObject !== isObject) throw new SyntaxError('a bracket closes nothing');
     closed.endEntry(at, true);
     closed.to = at + 1;

@@ -46,7 +46,15 @@ function viewAccount({ account: key, at, created_at = at, ...facts }: AccountSet
   const { name = '', provider = key.split(':')[0] ?? '', external_id = '', description = '' } = facts;
   const { platform = '', tier = null, environment = '', regions = [], labels } = facts;
   return {
-    ...{ key, name, provider, external_id, description, platform, tier, environment, regions: [...regions] },
+    key,
+    name,
+    provider,
+    external_id,
+    description,
+    platform,
+    tier,
+    environment,
+    regions: [...regions],
     ...(labels && { labels }),
     created_at: new Date(created_at).toISOString(),
     updated_at: new Date(at).toISOString(),

@@ -75,7 +75,8 @@ export function containerHandlers(
       const { prefix_length: prefixLength, limit, cursor, ...filter } = query;
       const from = parseCursor(cursor, (text) => (/^\d{1,39}$/.test(text) ? BigInt(text) : undefined));
       const selection = pageRequestOf(ctx, limit, PAGE_SIZE);
-      const [scope, wanted] = [scopeOf(ctx), { ...filter, prefixLength, from }];
+      const scope = scopeOf(ctx);
+      const wanted = { ...filter, prefixLength, from };
       const isEndless =
         selection.limit === undefined && (await carving.hasMoreBlocks(scope, params.network, wanted, BLOCK_LIST_LIMIT));
       if (isEndless) addWarnings(ctx, TOO_MANY);

@@ -72,7 +72,12 @@ export function driftHandlers({
         dry_run ? 'preview' : 'apply'
       ](scopeOf(ctx), request);
       respondJson(ctx, 200, {
-        ...{ dry_run, applied, unchanged, failed, remaining, further_addresses },
+        dry_run,
+        applied,
+        unchanged,
+        failed,
+        remaining,
+        further_addresses,
         results: results.map(({ subject = null, code = null, ...result }) => ({ ...result, subject, code })),
       });
     },

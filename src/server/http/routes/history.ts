@@ -33,8 +33,15 @@ const DEFAULT_LIMIT = 100;
 /** The fields of a plan that audit entries omit, because a plan may have thousands of networks. */
 const OF_PLANS = ['blocks', 'unplaced', 'shortages', 'request'] as const;
 const TIMES: ReadonlySet<string> = new Set([
-  ...['expires_at', 'created_at', 'updated_at', 'allocated_at', 'started_at'],
-  ...['cooling_until', 'sticky_until', 'missing_since', 'release_at'],
+  'expires_at',
+  'created_at',
+  'updated_at',
+  'allocated_at',
+  'started_at',
+  'cooling_until',
+  'sticky_until',
+  'missing_since',
+  'release_at',
 ]);
 
 /** The handlers of the audit log, the history, and reclaiming. */
@@ -107,7 +114,8 @@ export function historyHandlers(
       } satisfies Partial<ReconcileResponse>;
       const after = JSON.stringify(withIgnored(summary, ignoredOf(ctx)));
       const entries = await encodeInParts(missing, (one) => viewMissing(one, ids.of(one)));
-      const [head, tail] = [`${before.slice(0, -1)},"missing":[`, `],${after.slice(1)}`];
+      const head = `${before.slice(0, -1)},"missing":[`;
+      const tail = `],${after.slice(1)}`;
       respondParts(ctx, 200, [Buffer.from(head), ...entries, Buffer.from(tail)]);
     },
   };

@@ -141,7 +141,8 @@ export function hostHandlers(
     'POST /api/v1/hosts/{host}/forced-starts': async (ctx, { params, body: { age, ...body } }) => {
       for (const [index, { ip }] of body.addresses.entries()) addressField(`addresses[${index}].ip`, ip);
       const guest = { ...body, macs: body.macs.map((mac, index) => macField(`macs[${index}]`, mac)) };
-      const [scope, agent] = [scopeOf(ctx), agentOf(ctx, params.host)];
+      const scope = scopeOf(ctx);
+      const agent = agentOf(ctx, params.host);
       const { disputed, other_host = null } = await (age === undefined
         ? forcedStarts.check(scope, agent, guest)
         : forcedStarts.record(scope, agent, guest, age));
@@ -149,7 +150,8 @@ export function hostHandlers(
     },
 
     'GET /api/v1/hosts/{host}/vms/{vm_id}': async (ctx, { params, query }) => {
-      const [scope, agent] = [scopeOf(ctx), agentOf(ctx, params.host)];
+      const scope = scopeOf(ctx);
+      const agent = agentOf(ctx, params.host);
       const vm = await hostVms.get(scope, agent, params.vm_id);
       const body = view.vm(vm);
       if (query.history) body.kept_all_addresses = await hostVms.hasKeptAllAddresses(scope, agent, vm);

@@ -42,7 +42,8 @@ export function vmHandlers(
 
   return {
     'GET /api/v1/vms': async (ctx, { query: { cursor, limit, sort, q, ...rest } }) => {
-      const [scope, filter] = [scopeOf(ctx), { ...rest, text: q }];
+      const scope = scopeOf(ctx);
+      const filter = { ...rest, text: q };
       const inOrderOfAddresses = () => {
         const after = parseCursor(cursor, (text) => (parseListPosition(text) ? text : undefined));
         return vmDirectory.list(scope, { ...filter, after });
@@ -59,7 +60,8 @@ export function vmHandlers(
     },
 
     'GET /api/v1/vms/{vm_id}': async (ctx, { params, query: { vrf, by } }) => {
-      const [scope, reference] = [scopeOf(ctx), { vmId: params.vm_id, vrf }];
+      const scope = scopeOf(ctx);
+      const reference = { vmId: params.vm_id, vrf };
       const vm = await (by === 'vmid' ? vmDirectory.getByVmid(scope, reference) : vmDirectory.get(scope, reference));
       respondJson(ctx, 200, view.vm(vm));
     },
@@ -131,7 +133,8 @@ export function vmHandlers(
     },
 
     'POST /api/v1/vms/{vm_id}/restore': async (ctx, { params, query: { vrf, dry_run = false } }) => {
-      const [scope, reference] = [scopeOf(ctx), { vmId: params.vm_id, vrf }];
+      const scope = scopeOf(ctx);
+      const reference = { vmId: params.vm_id, vrf };
       const { vm, deletedAt, allocated, skipped } = await vmRestores.restore(scope, reference, { dryRun: dry_run });
       if (!dry_run) new SameMacs(log).add(allocated).report(ctx);
       warnOfStrangers(ctx, strangers, allocated);

@@ -100,7 +100,9 @@ export class ActivityStreams {
 
   #send(audience: Audience): void {
     const { scope, streams, tally } = audience;
-    [audience.tally, audience.timer, audience.sent] = [new EventTally(), undefined, performance.now()];
+    audience.tally = new EventTally();
+    audience.timer = undefined;
+    audience.sent = performance.now();
     const activity: Activity = { count: tally.count, changes: tally.changes, has_more: tally.hasMore };
     if (canCall(scope, 'GET /api/v1/events')) {
       activity.latest = tally.latest.map(({ id, event }) =>

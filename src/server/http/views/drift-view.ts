@@ -24,7 +24,11 @@ export function viewDrift(drifts: Drifts, prospects: Prospects, drift: Drift): D
   const { action = null, proposal = null } = prospects(drift);
   const ignored = drifts.findIgnored(drift);
   return {
-    ...{ id, kind, severity, vrf, subject },
+    id,
+    kind,
+    severity,
+    vrf,
+    subject,
     problem: describeDrift(drift),
     observed: observation ? viewObserved(drifts, observation) : null,
     desired: viewDesired(drift),
@@ -42,7 +46,12 @@ function viewObserved(drifts: Drifts, observation: Observation): ObservedSide {
   const { kind, id, name, tags = {} } = resource;
   const address = resource.kind === 'address' ? resource : undefined;
   return {
-    ...{ key, provider, account, region, kind, id },
+    key,
+    provider,
+    account,
+    region,
+    kind,
+    id,
     name: name ?? address?.hostname ?? null,
     addresses: 'cidrs' in resource ? [...resource.cidrs] : address ? [address.ip] : [],
     tags,
@@ -58,7 +67,13 @@ function viewDesired({ block, allocation }: Drift): DriftBody['desired'] {
   const { name = null, meta: { account = null, region = null, labels = {} } = {} } = block.settings;
   const { ip = '', vm_id = '', hostname = null, mac = null } = allocation ?? {};
   return {
-    ...{ kind: block.kind, network_id: block.id, cidr: block.cidrText, name, account, region, labels },
+    kind: block.kind,
+    network_id: block.id,
+    cidr: block.cidrText,
+    name,
+    account,
+    region,
+    labels,
     allocation: allocation ? { ip, vm_id: vm_id === '' ? null : vm_id, hostname, mac } : null,
   };
 }
@@ -66,7 +81,9 @@ function viewDesired({ block, allocation }: Drift): DriftBody['desired'] {
 export function viewDriftProposal(result: DriftProposalOutcome, isDryRun: boolean): DriftProposalResult {
   const { id, subject = null, outcome, proposal, warning, error } = result;
   return {
-    ...{ id, subject, outcome },
+    id,
+    subject,
+    outcome,
     description: error?.message ?? proposal?.made.description ?? 'Drift not found; it may have been resolved',
     code: error?.code ?? null,
     proposal: !proposal || (isDryRun && outcome === 'proposed') ? null : proposal.made.proposal,

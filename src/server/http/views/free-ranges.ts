@@ -29,7 +29,8 @@ export async function* withFreeRanges(
     for await (const blocks of carving.blocks(scope, id, { status: 'free' })) {
       if ((count += blocks.length) > MAX_FREE_BLOCKS) return undefined;
       for (const { cidr } of blocks) {
-        const [range, before] = [cidrRangeOf(cidr), ranges.at(-1)];
+        const range = cidrRangeOf(cidr);
+        const before = ranges.at(-1);
         if (before?.last === range.first - 1n) ranges[ranges.length - 1] = { ...before, last: range.last };
         else ranges.push(range);
       }

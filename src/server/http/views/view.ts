@@ -153,7 +153,8 @@ export class Views {
   readonly past = ({ event, network }: PastAllocation): Serializable<NetworkAllocation> => {
     const { ip, end_ip, vm_id, nic, hostname = '', mac = null, description = '', tags = [] } = event;
     const { vrf = DEFAULT_VRF, at, allocated_at = at, expires_at, prefix_length } = event;
-    const [first, last] = [parseAddress(ip), parseAddress(end_ip ?? ip)];
+    const first = parseAddress(ip);
+    const last = parseAddress(end_ip ?? ip);
     const offset = network?.offsetOf(ip);
     return {
       id: this.#ids.ofEvent(event),

@@ -99,7 +99,8 @@ export class CniCall {
    * truncated. So the guest is identified by its MAC.
    */
   #kubeVirtGuest(): { readonly vmId: string; readonly mac: string; readonly name: string } | undefined {
-    const [namespace, pod] = [this.#args.get('K8S_POD_NAMESPACE'), this.#args.get('K8S_POD_NAME')];
+    const namespace = this.#args.get('K8S_POD_NAMESPACE');
+    const pod = this.#args.get('K8S_POD_NAME');
     const mac = parseMac(this.config.runtimeConfig?.mac ?? this.#args.get('MAC') ?? '');
     if (!pod?.startsWith('virt-launcher-') || !namespace || !mac) return undefined;
     return { vmId: vmIdField('CNI_ARGS', `${namespace}.${mac}`), mac, name: pod.slice(0, -5).slice(0, 255) };

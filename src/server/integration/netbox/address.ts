@@ -24,7 +24,8 @@ export interface IpAddress {
 
 export function allocatedAddress({ network, allocation }: LocatedAllocation): IpAddress {
   const { description = '', hostname = '', meta } = allocation.attributes;
-  const [status, role] = [markOf(meta, 'netboxStatus') ?? 'active', meta?.role ?? ''];
+  const status = markOf(meta, 'netboxStatus') ?? 'active';
+  const role = meta?.role ?? '';
   return {
     network,
     allocation,

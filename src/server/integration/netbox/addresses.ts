@@ -19,7 +19,8 @@ import { type AddressBody, hasLengthOf, hostField, type NetboxHostAddress, vrfId
 /** The prefix of the VM IDs that this API generates. */
 const VM_PREFIX = 'netbox:';
 /** The cost of visiting a network, and of reading an allocation; see {@link TimeSlicer.isDue}. */
-const [VISIT, READ] = [16, 32] as const;
+const VISIT = 16;
+const READ = 32;
 
 /** Where addresses are allocated from: a range, or the part of a prefix outside its ranges. */
 export type NetboxAddressSource = Pick<IpRange, 'network'> & Partial<IpRange>;

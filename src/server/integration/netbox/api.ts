@@ -151,7 +151,8 @@ export function netboxApi({ cases, tenants, store }: NetboxOptions, server: Serv
   );
   for (const method of ['PATCH', 'PUT']) {
     route(method, '/ipam/prefixes/:id', AS.changeNetwork, async ({ ctx, scope, root, id }) => {
-      const [body, prefix] = [await server.readBody(ctx, checkPrefixChange), await prefixes.get(scope, id)];
+      const body = await server.readBody(ctx, checkPrefixChange);
+      const prefix = await prefixes.get(scope, id);
       refuseMove(method, prefix, body);
       return prefixView(root, await prefixes.change(scope, prefix, body));
     });

@@ -14,8 +14,18 @@ export const PRESENTATION: readonly string[] = [
 
 /** The fields that NetBox shows with `brief`, for all kinds of objects combined. */
 const BRIEF: readonly string[] = [
-  ...['id', 'url', 'display', 'family', 'description'],
-  ...['address', 'prefix', '_depth', 'start_address', 'end_address', 'name', 'rd'],
+  'id',
+  'url',
+  'display',
+  'family',
+  'description',
+  'address',
+  'prefix',
+  '_depth',
+  'start_address',
+  'end_address',
+  'name',
+  'rd',
 ];
 
 /** Removes the fields of an object that the client does not want. */
@@ -24,7 +34,8 @@ export type FieldSelector = (view: object) => object;
 /** As in NetBox, only the first of `fields`, `omit`, and `brief` counts, and unknown names are ignored. @throws PoolError `invalid_request` */
 export function selectionOf(method: string, query: URLSearchParams): FieldSelector {
   if (!['', 'json', 'api'].includes(query.get('format') ?? '')) throw invalid('format', 'it must be json');
-  const [fields, omitted] = [namesInParameter(query, 'fields'), namesInParameter(query, 'omit')];
+  const fields = namesInParameter(query, 'fields');
+  const omitted = namesInParameter(query, 'omit');
   const keeping =
     (isKept: (name: string) => boolean): FieldSelector =>
     (view) =>

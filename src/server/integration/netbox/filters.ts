@@ -223,7 +223,8 @@ export function addressQuery(query: URLSearchParams): AddressQuery {
   };
   const single = (name: string) => (query.getAll(name).length === 1 ? query.get(name)?.trim() : undefined);
   const [searched, named] = ['q', 'address'].map((name) => parseAddress(single(name)?.split('/')[0] ?? ''));
-  const [address, parent] = [searched ?? named, single('parent')];
+  const address = searched ?? named;
+  const parent = single('parent');
   const text = single('description__ic') ?? single('description') ?? single('dns_name__ic') ?? single('dns_name');
   const hints = {
     ip: address && formatAddress(address.family, address.value),

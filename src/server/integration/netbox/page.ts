@@ -74,7 +74,9 @@ export class NetboxPage<T> {
   /** The response, as JSON. */
   async view(show: (row: T) => object): Promise<string> {
     if (this.#isOrdered) await this.#sort();
-    const [{ count }, limit, { select }] = [this, this.#limit, this.#request];
+    const { count } = this;
+    const limit = this.#limit;
+    const { select } = this.#request;
     const rows = this.#rows.slice(this.#isOrdered ? this.#offset : 0);
     const link = (offset: number) => {
       const url = new URL(this.#request.url);

@@ -124,7 +124,9 @@ export class Prefixes {
   /** Adds a container or a network, or adopts the network that has this CIDR. */
   async add(scope: Scope, body: PrefixBody): Promise<NetboxPrefix> {
     const cidr = cidrField('prefix', body.prefix);
-    const [text, id, isContainer] = [formatCidr(cidr), vrfIdOf(body), body.status === 'container'];
+    const text = formatCidr(cidr);
+    const id = vrfIdOf(body);
+    const isContainer = body.status === 'container';
     const found = isContainer ? [] : await this.#inVrf(scope, id, ({ cidrText }) => cidrText === text);
     if (found.length > 0) {
       const existing = found.find(isGlobal) ?? impliedOf(found);
@@ -191,7 +193,8 @@ export class Prefixes {
 
   /** Adds a pool, unless one with the same start and end exists. Addresses that are already allocated in the range are kept. */
   async addRange(scope: Scope, body: RangeBody): Promise<IpRange> {
-    const [start, end] = [hostField('start_address', body.start_address), hostField('end_address', body.end_address)];
+    const start = hostField('start_address', body.start_address);
+    const end = hostField('end_address', body.end_address);
     const network = await this.around(scope, 'start_address', start, vrfIdOf(body));
     if (!contains(network.cidr, end) || end.value < start.value)
       throw invalid('end_address', `it must be in ${network.cidrText}, and not before start_address`);

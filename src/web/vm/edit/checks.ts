@@ -36,7 +36,8 @@ export function refuseAmbiguous(vm: Vm | undefined, draft: VmDraft): void {
   const rows = draft.nics.flatMap(({ addresses }) => addresses);
   for (const { ip, current } of rows) {
     if (!current) continue;
-    const [cidr, address] = [parseCidr(current.network), parseAddress(ip)];
+    const cidr = parseCidr(current.network);
+    const address = parseAddress(ip);
     if (cidr && address && !contains(cidr, address))
       throw new Error(`${ip} cannot replace ${current.ip}: enter an address in ${current.network}`);
   }

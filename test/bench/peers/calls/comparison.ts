@@ -86,7 +86,10 @@ export function callsTable({ rows, notes, rounds }: CallFigures): Table {
       name,
       formatNumber(held, 0),
       synced,
-      ...[formatSpread(elapsed, 1), formatSpread(elapsedRatio, 2), formatSpread(cpu, 1), formatSpread(cpuRatio, 2)],
+      formatSpread(elapsed, 1),
+      formatSpread(elapsedRatio, 2),
+      formatSpread(cpu, 1),
+      formatSpread(cpuRatio, 2),
     ]),
     notes: [
       ...notes,

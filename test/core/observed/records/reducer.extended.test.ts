@@ -7,12 +7,11 @@ import { Random, SEED } from '../../../faults/random.ts';
 const NAMES = ['a', 'b', 'c'] as const;
 
 function eventsAt(random: Random, at: number): DriftEvent[] {
-  const [one, other] = [random.pick(NAMES), random.pick(NAMES)];
+  const one = random.pick(NAMES);
+  const other = random.pick(NAMES);
   const origin = { at, actor: 'test', request_id: 'r' };
-  const [link, drift] = [
-    { block: one, observation: other },
-    { drift: one, kind: 'moved', subject: '10.0.0.0/24' },
-  ] as const;
+  const link = { block: one, observation: other } as const;
+  const drift = { drift: one, kind: 'moved', subject: '10.0.0.0/24' } as const;
   const source = { provider: 'p', account: 'aws:1', region: '', resource_kind: 'subnet', resource_id: other } as const;
   return [
     { type: 'link_set', ...link, ...source, ...origin },

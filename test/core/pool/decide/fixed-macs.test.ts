@@ -5,7 +5,8 @@ import { decideUpdate } from '../../../../src/core/pool/decide/update.ts';
 import { REASONS } from '../../../../src/core/pool/reservation/reservation-kind.ts';
 import { ownerOf, rangesOf, Setting } from '../setting.ts';
 
-const [FIXED, OTHER] = ['52:54:00:00:00:05', '52:54:00:00:00:01'];
+const FIXED = '52:54:00:00:00:05';
+const OTHER = '52:54:00:00:00:01';
 const IP = '10.0.0.5';
 const WITH_FIXED = { attributes: { mac: FIXED } };
 
@@ -16,8 +17,10 @@ function start(more = {}) {
 
 describe('an address with a fixed MAC', () => {
   it('the NIC with a fixed MAC gets its address, unless that is excluded, cooling, or reserved for another VM', () => {
-    const [free, reserved] = [start(), start()];
-    const [excluded, cooling] = [start({ excluded: rangesOf([IP]) }), start({ cooldown_seconds: 60 })];
+    const free = start();
+    const reserved = start();
+    const excluded = start({ excluded: rangesOf([IP]) });
+    const cooling = start({ cooldown_seconds: 60 });
     reserved.setting.reserve(reserved.network, 'r', IP, 'b');
     cooling.setting.allocate(cooling.network, 'b', { ip: IP });
     cooling.setting.release(cooling.network, 'b');

@@ -16,7 +16,8 @@ import type { Stranger } from '../manual/state.ts';
 import { strangersIn } from '../manual/strangers.ts';
 import { ownerOf, rangesOf, refusalOf, Setting } from '../setting.ts';
 
-const [MAC, OTHER] = ['52:54:00:00:00:01', '52:54:00:00:00:02'];
+const MAC = '52:54:00:00:00:01';
+const OTHER = '52:54:00:00:00:02';
 const at = (last: number) => `10.0.0.${last}`;
 const poolOf = (name: string, range: string, more = {}) => ({ name, range: rangesOf([range])[0], ...more });
 const TOP = { pools: [poolOf('top', '10.0.0.5-10.0.0.6')] };

@@ -124,7 +124,8 @@ export function release(model: Model, allocations: readonly Allocation[], defaul
 function free(model: Model, allocation: Allocation, defaultSticky: number): void {
   const { ip, vm_id, nic } = allocation;
   const network = networkAround(model, ip);
-  const [{ cooldown }, sticky] = [poolOf(network, ip), network.stickySeconds || defaultSticky];
+  const { cooldown } = poolOf(network, ip);
+  const sticky = network.stickySeconds || defaultSticky;
   network.allocations = network.allocations.filter((each) => each.ip !== ip);
   if (cooldown) network.cooling.push({ ip, vm_id, nic, until: model.now + cooldown });
   network.previous.push({ ...allocation, releasedAt: model.now });

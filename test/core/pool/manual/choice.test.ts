@@ -43,8 +43,12 @@ class Pair {
     this.#dice = new Dice(seed, this.#model);
     const { name, cidr, excluded, ranges = [], dns_servers, cooldown_seconds, cooldown_policy, sticky_seconds } = body;
     this.#real = this.#setting.add(name, cidr, {
-      ...{ gateway: network.ips[0], excluded: rangesOf(excluded), ranges: rangesOf(ranges) },
-      ...{ cooldown_seconds, cooldown_policy, sticky_seconds },
+      gateway: network.ips[0],
+      excluded: rangesOf(excluded),
+      ranges: rangesOf(ranges),
+      cooldown_seconds,
+      cooldown_policy,
+      sticky_seconds,
       pools: body.pools.map((pool) => ({ ...pool, range: rangesOf([pool.range])[0] })),
       meta: { dns_servers, ...(Object.keys(fixedMacs).length > 0 && { fixed_macs: fixedMacs }) },
     });
@@ -57,7 +61,9 @@ class Pair {
 
   /** Compares the answers to several requests, and then changes the state. */
   step(): void {
-    const [model, dice, setting] = [this.#model, this.#dice, this.#setting];
+    const model = this.#model;
+    const dice = this.#dice;
+    const setting = this.#setting;
     const seconds = dice.oneIn(15, 25) ?? 1;
     pass(model, seconds);
     setting.pass(seconds);
@@ -96,7 +102,8 @@ class Pair {
   }
 
   #want(): Want {
-    const [dice, { name: network, previous, strangers = [] }] = [this.#dice, this.#network];
+    const dice = this.#dice;
+    const { name: network, previous, strangers = [] } = this.#network;
     const { vm_id, nic } = dice.oneIn(2, dice.among(previous)) ?? { vm_id: dice.vm(), nic: dice.pick(NICS) };
     const { ip, mac } = dice.oneIn(3, dice.among(strangers)) ?? { ip: this.#ip(), mac: dice.pick(MACS) };
     const want = { network, vm_id, nic, pool: dice.pool(network), mac: dice.oneIn(2, mac) };
@@ -114,7 +121,11 @@ class Pair {
     const [expected] = attempt(this.#model, () => [addressFor(this.#model, this.#network, want).ip]);
     try {
       const events = this.#setting.decide(this.#real, `${vm_id}/${nic}`, {
-        ...{ ip, wish, pool, outsideRanges: outside_ranges, inReservation: in_reservation },
+        ip,
+        wish,
+        pool,
+        outsideRanges: outside_ranges,
+        inReservation: in_reservation,
         attributes: { mac, floating },
         demandedByOthers: leftOut?.map((each) => this.#real.offsetOf(each)!),
       });
@@ -151,7 +162,8 @@ class Pair {
   }
 
   #reserveForUser(): void {
-    const [dice, { ips }] = [this.#dice, this.#network];
+    const dice = this.#dice;
+    const { ips } = this.#network;
     const first = 1 + dice.below(ips.length - 1);
     const owner = dice.oneIn(4, { nic: '' }) ?? { vm_id: dice.vm(), nic: dice.pick(['', ...NICS]) };
     this.#reserve({ kind: 'user', ips: ips.slice(first, first + dice.pick([1, 1, 2])), ...owner });

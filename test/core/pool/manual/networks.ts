@@ -24,22 +24,36 @@ export function randomNetworks(random: Random): { network: Network; body: object
       strategy: random.pick(['round-robin', 'round-robin', 'round-robin', 'lowest', 'random']),
       cooldown: random.pick([0, 0, 15, 60]),
     });
-    const [excluded, servers, fixed] = [oneAddress(), oneAddress(), name === 'four' ? oneAddress() : []];
-    const [outsideRanges, pooled] = [sometimes(ips.slice(0, 2)), sometimes(ips.slice(-2))];
+    const excluded = oneAddress();
+    const servers = oneAddress();
+    const fixed = name === 'four' ? oneAddress() : [];
+    const outsideRanges = sometimes(ips.slice(0, 2));
+    const pooled = sometimes(ips.slice(-2));
     const main = poolOf(ips.filter((ip) => !pooled.includes(ip)));
     const pools = pooled.length > 0 ? [{ ...poolOf(pooled), name: 'top' }] : [];
     const network: Network = {
-      ...{ name, ips, outsideRanges, servers },
+      name,
+      ips,
+      outsideRanges,
+      servers,
       excluded: hasSubnets ? excluded : [ips[0]!, ...excluded],
       fixedMacs: Object.fromEntries(fixed.map((ip) => [ip, macOf('a', random.pick(NICS))])),
       pools: [main, ...pools],
       policy: random.pick(['refuse', 'oldest']),
       stickySeconds: random.pick([0, 40, 1000, 1000]),
       hasSubnets,
-      ...{ allocations: [], reservations: [], cooling: [], sticky: [], previous: [] },
+      allocations: [],
+      reservations: [],
+      cooling: [],
+      sticky: [],
+      previous: [],
     };
     const body = {
-      ...{ name, cidr, excluded, dns_servers: servers, fixed_macs: network.fixedMacs },
+      name,
+      cidr,
+      excluded,
+      dns_servers: servers,
+      fixed_macs: network.fixedMacs,
       ...(hasSubnets ? { subnet_length: 30 } : { gateway: 'first', unique_mac: true }),
       ...(outsideRanges.length > 0 && { ranges: [hasSubnets ? '10.1.0.8-10.1.0.31' : rangeOf(ips.slice(2))] }),
       pools: pools.map((pool) => ({

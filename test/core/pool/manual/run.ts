@@ -28,7 +28,8 @@ export async function runSeed(seed: number, storage: Storage): Promise<Set<strin
     usedRows: new Set(),
     anyOf: (allowed) => allowed[0],
   };
-  const [site, dice] = [new Site(storage, seed), new Dice(seed, model)];
+  const site = new Site(storage, seed);
+  const dice = new Dice(seed, model);
   const log = networks.map(({ body }) => `POST networks ${JSON.stringify(body)}`);
   try {
     await site.start();

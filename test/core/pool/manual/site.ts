@@ -52,7 +52,8 @@ export class Site {
     await this.#stop(node);
     // Each node has its own random numbers, so that the timing between nodes does not change a run.
     const numbers = new Random(this.#random.below(2 ** 32));
-    const [pool, random] = [new AddressSpace(), () => numbers.next()];
+    const pool = new AddressSpace();
+    const random = () => numbers.next();
     const searchOrigin = this.#storage.nodes > 1 ? new SearchOrigin(pool, random) : undefined;
     let store!: Store;
     const storeOf = (reducers: Reducers) => (store = this.#storage.storeOf(reducers, node));
@@ -101,7 +102,10 @@ export class Site {
   async send({ route, body, headers }: Call): Promise<{ isOk: boolean; body: Json }> {
     const [method, path = ''] = route.split(' ');
     const sent = request({
-      ...{ method, agent: this.#agent, host: '127.0.0.1', port: (this.#server.address() as AddressInfo).port },
+      method,
+      agent: this.#agent,
+      host: '127.0.0.1',
+      port: (this.#server.address() as AddressInfo).port,
       path: path.startsWith('/') ? path : `/api/v1/${path}`,
       headers: { ...headers, ...(body && { 'Content-Type': 'application/json' }) },
     });

@@ -43,7 +43,8 @@ const refusalOfRow = (body: Json): string => body.details?.refused?.[0].code ?? 
 const allocateAll = (requests: readonly Request[]) => (model: Model) => allocateTogether(model, requests);
 
 const shortCall: StepMaker = (dice) => {
-  const [owner, network] = [{ vm_id: dice.vm(), nic: '' }, dice.network()];
+  const owner = { vm_id: dice.vm(), nic: '' };
+  const network = dice.network();
   const request = {
     network,
     ...owner,
@@ -98,7 +99,8 @@ const floating: StepMaker = (dice, state) => {
 };
 
 const bulk: StepMaker = (dice) => {
-  const [requests, atomic] = [dice.requests(), dice.oneIn(2, true)];
+  const requests = dice.requests();
+  const atomic = dice.oneIn(2, true);
   return {
     route: 'POST allocations/bulk',
     body: { requests, atomic },
@@ -108,7 +110,8 @@ const bulk: StepMaker = (dice) => {
 };
 
 const importRows: StepMaker = (dice) => {
-  const [allocations, in_reservation] = [dice.requests(), dice.oneIn(3, true)];
+  const allocations = dice.requests();
+  const in_reservation = dice.oneIn(3, true);
   const predict = allocateAll(
     allocations.map((row) => ({ ...row, claim: true, outside_ranges: true, in_reservation, isLiteral: true })),
   );
@@ -203,7 +206,9 @@ function cniCall(command: string, vm: string, nic: string, network: readonly str
 }
 
 const cniAdd: StepMaker = (dice, state) => {
-  const [vm_id, nic, networks] = [dice.vm(), dice.pick(['eth0', 'eth1']), dice.networks()];
+  const vm_id = dice.vm();
+  const nic = dice.pick(['eth0', 'eth1']);
+  const networks = dice.networks();
   if (dice.hasMixedMacs(vm_id)) return undefined;
   // CNI refuses leases, and the VMs of other hosts.
   if (allocationsOf(state, vm_id).some(({ host, expiresAt }) => host ?? expiresAt)) return undefined;
@@ -333,20 +338,40 @@ const vmList: StepMaker = (dice) => {
 
 /** A step that is listed several times is that much more likely. */
 export const STEPS: readonly StepMaker[] = [
-  ...[
-    shortCall,
-    shortCall,
-    shortCall,
-    allocation,
-    allocation,
-    dualStack,
-    floating,
-    bulk,
-    importRows,
-    importWithoutVm,
-    netbox,
-  ],
-  ...[vmSet, vmSet, agentStart, agentStart, agentClaim, agentConfirm, cniAdd, cniDel, vmReplace, vmMove],
-  ...[releaseOne, releaseOne, releaseOne, releaseOne, releaseOne, vmDelete, vmDelete, vmList, vmList],
-  ...[reservationAdd, reservationAdd, reservationAdd, reservationDelete, inReservation, inReservation],
+  shortCall,
+  shortCall,
+  shortCall,
+  allocation,
+  allocation,
+  dualStack,
+  floating,
+  bulk,
+  importRows,
+  importWithoutVm,
+  netbox,
+  vmSet,
+  vmSet,
+  agentStart,
+  agentStart,
+  agentClaim,
+  agentConfirm,
+  cniAdd,
+  cniDel,
+  vmReplace,
+  vmMove,
+  releaseOne,
+  releaseOne,
+  releaseOne,
+  releaseOne,
+  releaseOne,
+  vmDelete,
+  vmDelete,
+  vmList,
+  vmList,
+  reservationAdd,
+  reservationAdd,
+  reservationAdd,
+  reservationDelete,
+  inReservation,
+  inReservation,
 ];

@@ -91,7 +91,8 @@ export function addressFor(model: Model, network: Network, want: Want): { ip: st
   const hasFormer = network.reservations.some((each) => each.kind === 'former_address' && isSameOwner(each, want));
   /** Whether the owner has had the address while a reservation for nobody included it. */
   const wasRecordedAt = (ip: string) => {
-    const [reservation, last] = [reservationAt(network, ip), network.previous.find((each) => isSameOwner(each, want))];
+    const reservation = reservationAt(network, ip);
+    const last = network.previous.find((each) => isSameOwner(each, want));
     return reservation?.kind === 'user' && !reservation.vm_id && reservation.addedAt! < (last?.releasedAt ?? 0);
   };
   const rows: Partial<Record<Row, () => string | undefined>> = {

@@ -50,7 +50,8 @@ it(`randomly deleting and restoring networks gives the same result as a referenc
       [...live.values()].every((other) => {
         if (other.vrf !== vrf) return true;
         if (name !== undefined && other.name === name) return false;
-        const [cidr, otherCidr] = [parseCidr(text)!, parseCidr(other.cidr)!];
+        const cidr = parseCidr(text)!;
+        const otherCidr = parseCidr(other.cidr)!;
         if (kind === 'network' && other.kind === 'network') return !overlaps(cidr, otherCidr);
         return kind !== other.kind || text !== other.cidr; // the only container is larger than any network
       });
@@ -58,7 +59,8 @@ it(`randomly deleting and restoring networks gives the same result as a referenc
       const origin = { at: (now += random.below(4)), actor: 'ci', request_id: 'r' };
       pool.advance(now);
       for (const [id, { until }] of deleted) if (until <= now && deleted.delete(id)) seen.forgotten++;
-      const [anyLive, anyDeleted] = [[...live.values()], [...deleted.values()]];
+      const anyLive = [...live.values()];
+      const anyDeleted = [...deleted.values()];
       const choice = random.below(10);
       if (choice < 4) {
         const kind = random.below(5) === 0 ? ('container' as const) : ('network' as const);

@@ -41,7 +41,8 @@ describe('the reservations of a network', () => {
       owned: OWNERS.map((owner) => assignable.reservedFor(owner)),
     });
     for (let step = 0; step < 1000; step++) {
-      const [id, kind] = [`r${random.below(14)}`, random.pick(['user', 'hold', 'host'] as const)];
+      const id = `r${random.below(14)}`;
+      const kind = random.pick(['user', 'hold', 'host'] as const);
       const first = random.pick(offsets);
       const last = kind === 'user' ? random.pick(offsets.slice(Number(first), Number(first) + 12)) : first;
       const others = [...network.reservations.values()].filter((each) => each.first <= last && each.last >= first);

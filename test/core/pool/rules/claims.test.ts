@@ -18,7 +18,8 @@ const EPOCH = 1_767_225_600_000;
 
 describe(`claims, seed ${SEED}`, () => {
   it('a cluster accepts every change that a node computed from current data, and refuses one from stale data if it would corrupt the state', () => {
-    const [seen, counts] = [new Set<string>(), { admitted: 0, refused: 0 }];
+    const seen = new Set<string>();
+    const counts = { admitted: 0, refused: 0 };
     for (let round = 0; round < sized(40, 120); round++) {
       const random = new Random(SEED + round);
       const log = new UnitLog();

@@ -109,8 +109,10 @@ describe('Cooldown', () => {
     cooldown.allocated({ ...owner(2), offset: 3n, last: 4n });
     cooldown.allocated({ ...owner(3), offset: 9n, last: 9n });
     const spans = [...cooldown.from(0n)].map(({ offset, last, vm_id, cooling_until }) => [
-      ...[Number(offset), Number(last)],
-      ...[vm_id, cooling_until],
+      Number(offset),
+      Number(last),
+      vm_id,
+      cooling_until,
     ]);
     assert.deepEqual(spans, [
       [0, 2, 'vm1', 100],

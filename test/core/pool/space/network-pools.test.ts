@@ -126,7 +126,8 @@ describe('pools in a network', () => {
         }
         const vms = { red: 0, blue: 0 }; // the same VMs are in both
         for (const [vrf, each] of steps) {
-          const [network, model] = [setting.pool.network(vrf), models[vrf]];
+          const network = setting.pool.network(vrf);
+          const model = models[vrf];
           setting.now++;
           if ('allocate' in each) {
             if (each.allocate !== undefined && !model.pools.some(({ name }) => name === each.allocate)) continue;

@@ -35,7 +35,8 @@ it(`choosing free CIDRs in a container gives the same result as a naive search o
       for (const cidr of Object.values(WHOLE))
         apply(decideAddContainer(pool, `${vrf}${cidr?.family}`, { cidr: cidr ?? assert.fail(), vrf }, ORIGIN));
     for (let step = 0; step < 40; step++) {
-      const [networks, containers] = [[...pool.networks], [...pool.tree.containers]];
+      const networks = [...pool.networks];
+      const containers = [...pool.tree.containers];
       const container = random.pick(containers);
       if (random.below(4) === 0 && networks.length > 0) {
         apply(decideRemoveNetwork(random.pick(networks), false, ORIGIN));

@@ -76,7 +76,8 @@ function change(pool: AddressSpace, random: Random, step: number): PoolEvent[] {
   const base = FIRST[family] + (BigInt(random.below(64)) / size) * size;
   const cidr: Cidr = { family, base, prefixLength: (family === 4 ? 26 : 122) + length };
   const vrf = random.pick(VRFS);
-  const [networks, containers] = [[...pool.networks], [...pool.tree.containers]];
+  const networks = [...pool.networks];
+  const containers = [...pool.tree.containers];
   const choice = random.below(10);
   if (choice < 3) return decideAddContainer(pool, `c${step}`, { cidr, vrf }, ORIGIN);
   if (choice === 3 && containers.length > 0) return decideRemoveContainer(random.pick(containers), ORIGIN);

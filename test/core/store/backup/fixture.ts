@@ -13,7 +13,12 @@ export const FIXTURE_TIME = 1_797_861_240_000;
 export const FIXTURE_TOKEN = 'ipp_8JFjCFNMiHOKwSygl004f7vycoKpcvMS4VMe9aAm9K037a07ee5';
 
 export const FIXTURE_SUMMARY = {
-  ...{ networks: 3, reservations: 2, remembered: 2, allocations: 7, tenants: 1, tokens: 2 },
+  networks: 3,
+  reservations: 2,
+  remembered: 2,
+  allocations: 7,
+  tenants: 1,
+  tokens: 2,
   allocationsSum: '810ca5805a07bdafd5790c41bd2d70e061f204672d27e440e3b070af245bdfef',
   othersSum: '07b4036c64d41ad018c6c63494793e0091b0015bd55c07aee42d0ca0d70b3a27',
 };

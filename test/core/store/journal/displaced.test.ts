@@ -72,7 +72,8 @@ describe('an open journal', () => {
       t.mock.timers.tick(1000);
     };
     const session = await place.open({ onBatch: () => queueMicrotask(probeDuringWrite) });
-    const [before, logs] = [size(), [...session.logs]];
+    const before = size();
+    const logs = [...session.logs];
     await add(session, 1);
     assert.deepEqual([session.journal.health().writable, session.logs], [true, logs]);
   });

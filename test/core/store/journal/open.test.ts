@@ -64,7 +64,8 @@ describe('journal.open', () => {
   it('a journal file that is a symbolic link is not truncated, even if it ends in an unfinished write', async (t) => {
     const place = await Place.make(t);
     await (await place.open()).close();
-    const [link, other] = [place.path('journal-0.jsonl'), join(dirname(place.dir), 'other')];
+    const link = place.path('journal-0.jsonl');
+    const other = join(dirname(place.dir), 'other');
     await rename(link, other);
     await symlink(other, link);
     await appendFile(other, '{"seq":1,');

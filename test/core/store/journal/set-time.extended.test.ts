@@ -17,7 +17,9 @@ const AHEAD = Date.parse('2099-01-01T00:00:00.000Z');
 const origin = (at: number) => ({ network: 'default', at, actor: 'test', request_id: 'r' });
 const vm = (at: number, last: number, more = {}): PoolEvent => ({
   type: 'ip_allocated',
-  ...{ ip: `10.0.0.${last}`, vm_id: `vm-${last}`, nic: '' },
+  ip: `10.0.0.${last}`,
+  vm_id: `vm-${last}`,
+  nic: '',
   ...origin(at),
   ...more,
 });
@@ -34,12 +36,18 @@ const WHILE_AHEAD: readonly PoolEvent[] = [
   vm(AHEAD, 5),
   {
     type: 'ip_released',
-    ...{ ip: '10.0.0.5', vm_id: 'vm-5', nic: '', cooling_until: AHEAD + 600_000 },
+    ip: '10.0.0.5',
+    vm_id: 'vm-5',
+    nic: '',
+    cooling_until: AHEAD + 600_000,
     ...origin(AHEAD),
   },
   {
     type: 'reservation_added',
-    ...{ reservation: 'res-1', range: '10.0.0.9', reason: 'test', expires_at: AHEAD + DAY },
+    reservation: 'res-1',
+    range: '10.0.0.9',
+    reason: 'test',
+    expires_at: AHEAD + DAY,
     ...origin(AHEAD),
   },
 ];

@@ -59,7 +59,8 @@ export class AgentRun {
       follow: (listener) => machine.libvirt.follow(listener, process),
       missedStops: { list: () => [...cache.stopped], remove: (uuid) => cache.stopped.delete(uuid) },
     });
-    [this.agent, this.routes] = [agent, routes];
+    this.agent = agent;
+    this.routes = routes;
     await watch(new AbortController().signal);
   }
 

@@ -107,9 +107,11 @@ export class Daemon {
     const { vm } = domain;
     const qemu = domain.qemu!;
     if (qemu.phase !== 'starting') domain.stoppedAt = this.now;
-    [qemu.phase, qemu.guest] = ['stopping', undefined];
+    qemu.phase = 'stopping';
+    qemu.guest = undefined;
     await this.#locked(domain, runReleaseHook(this.#machine, vm.uuid, domainXml(vm, qemu.nics, qemu.ticket)));
-    [domain.qemu, domain.reason] = [undefined, reason];
+    domain.qemu = undefined;
+    domain.reason = reason;
     if (!domain.persistent && !domain.hidden) domain.snapshots = [];
     if (detail !== undefined) this.emit(domain, 'Stopped', detail);
   }
@@ -169,14 +171,19 @@ export class Libvirt {
   /** Call it while libvirtd is down. It then starts without definitions, and running domains become transient. */
   unmount(): void {
     for (const domain of this.domains.values())
-      if (domain.persistent && !(domain.qemu && domain.snapshots.length > 0))
-        [domain.hidden, domain.persistent] = [domain.persistent, undefined];
+      if (domain.persistent && !(domain.qemu && domain.snapshots.length > 0)) {
+        domain.hidden = domain.persistent;
+        domain.persistent = undefined;
+      }
   }
 
   /** Call it while libvirtd is down. */
   mount(): void {
     for (const domain of this.domains.values())
-      if (domain.hidden) [domain.persistent, domain.hidden] = [domain.hidden, undefined];
+      if (domain.hidden) {
+        domain.persistent = domain.hidden;
+        domain.hidden = undefined;
+      }
   }
 
   /** As `virsh event`, for the agent that is this process. */

@@ -75,7 +75,9 @@ export class Cluster {
   async start(vm: Vm): Promise<void> {
     const { stage } = this;
     const { node, grant } = vm;
-    const [wasSteady, wasOffered, began] = [this.#isSteady(node), grant?.isOffered, stage.time.now];
+    const wasSteady = this.#isSteady(node);
+    const wasOffered = grant?.isOffered;
+    const began = stage.time.now;
     const [stored] = this.service.ledger.grantsOf(vm.uuid);
     const isFailover = stored && stored.host !== node.name && !node.link.isWorking;
     stage.note('step', `START ${vm.name} on ${node.name}`);
@@ -96,7 +98,10 @@ export class Cluster {
   async #bootUnseen(vm: Vm): Promise<void> {
     const { stage } = this;
     const { node, grant, name } = vm;
-    const [run, began, wasSteady, wasOffered] = [(vm.run = {}), stage.time.now, this.#isSteady(node), grant?.isOffered];
+    const run = (vm.run = {});
+    const began = stage.time.now;
+    const wasSteady = this.#isSteady(node);
+    const wasOffered = grant?.isOffered;
     let agent = node.hooks;
     while (vm.ip === undefined) {
       await stage.wait(1000);

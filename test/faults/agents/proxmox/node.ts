@@ -60,7 +60,8 @@ export class Node {
 
   crashAgent(): void {
     if (this.#process) this.#process.isKilled = true;
-    [this.#process, this.hooks] = [undefined, undefined];
+    this.#process = undefined;
+    this.hooks = undefined;
     this.link.closeFeeds();
     for (const vm of this.#vms) vm.isStarting = false;
   }

@@ -23,7 +23,8 @@ export async function playProxmox(stage: Stage, routes: Routes): Promise<void> {
   const mix = STEPS.flatMap((step) => Array.from({ length: step[1] * stage.random.pick([0, 1, 1, 2]) }, () => step));
   for (let left = 50; left > 0; left--) {
     const [name, , step] = stage.any(mix) ?? STEPS[0]!;
-    const [vm, node] = [stage.random.pick(vms), stage.random.pick(nodes)];
+    const vm = stage.random.pick(vms);
+    const node = stage.random.pick(nodes);
     stage.note('fault', `${name.toUpperCase()} (${vm.name} of ${vm.node.name}; ${node.name})`);
     stage.spawn(Promise.resolve(step(cluster, vm, node)));
     cluster.check();
@@ -86,7 +87,9 @@ async function heal(cluster: Cluster): Promise<void> {
 async function destroyUnanswered(cluster: Cluster): Promise<void> {
   const { stage, service, nodes, vms } = cluster;
   const node = stage.random.pick(nodes.filter(({ isOn }) => isOn));
-  const [uuid, mac, hasHook] = [`${UUID_PREFIX}4`, '52:54:00:00:04:00', !cluster.servesAll];
+  const uuid = `${UUID_PREFIX}4`;
+  const mac = '52:54:00:00:04:00';
+  const hasHook = !cluster.servesAll;
   const vm: Vm = { name: 'vm4', vmid: '104', kind: 'VM', uuid, mac, hasHook, node };
   const isStored = () => service.ledger.grantsOf(uuid).length > 0;
   node.link.unanswered = uuid;
@@ -106,7 +109,9 @@ async function destroyUnanswered(cluster: Cluster): Promise<void> {
 async function configureClone(cluster: Cluster): Promise<void> {
   const { stage, service, admin, nodes, vms } = cluster;
   const node = stage.random.pick(nodes.filter(({ isOn }) => isOn));
-  const [name, uuid, ip] = ['vm5', `${UUID_PREFIX}5`, '10.0.0.50'];
+  const name = 'vm5';
+  const uuid = `${UUID_PREFIX}5`;
+  const ip = '10.0.0.50';
   const { nics } = await admin.vms.set(name, { nics: [{ name: 'eth0', networks: ['lan'], mac: 'auto', ips: [ip] }] });
   const vm: Vm = { name, vmid: '105', kind: 'VM', uuid, mac: '52:54:00:00:05:00', hasHook: !cluster.servesAll, node };
   const addresses = () => service.ledger.grantsOf(uuid).map((grant) => grant.ip);

@@ -75,7 +75,10 @@ export class Past {
 
   update(): void {
     const { service, stage, spots } = this.#site;
-    if (this.#ledger !== service.ledger) [this.#ledger, this.restoredAt] = [service.ledger, stage.time.now];
+    if (this.#ledger !== service.ledger) {
+      this.#ledger = service.ledger;
+      this.restoredAt = stage.time.now;
+    }
     for (const spot of spots) {
       if (spot.domain.qemu) this.#ranAt.set(spot.domain, stage.time.now);
       this.#noteHost(spot);

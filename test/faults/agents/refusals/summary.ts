@@ -5,7 +5,8 @@ export function summaryOf(counts: Counts): string[] {
   const verdicts = rowsOf(counts, 'verdict: ');
   const refusals = verdicts.filter(([verdict]) => verdict !== 'allowed');
   const remedies = rowsOf(counts, 'remedy: ');
-  const [starts, refused] = [totalOf(verdicts), totalOf(refusals)];
+  const starts = totalOf(verdicts);
+  const refused = totalOf(refusals);
   const line = ([what, count]: [string, number]) => `${String(count).padStart(9)} ${what}`;
   return [
     `${refused} of ${starts} starts were refused during the faults (${((100 * refused) / (starts || 1)).toFixed(1)} %)`,

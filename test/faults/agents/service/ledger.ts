@@ -160,7 +160,8 @@ export class Ledger {
 
   /** Fails the seed unless the log leads to this state. */
   compareWith(live: Reducers): void {
-    const [replayed, found] = [linesOf(this.#states.reducers), linesOf(live)];
+    const replayed = linesOf(this.#states.reducers);
+    const found = linesOf(live);
     const odd = replayed.find((line) => !found.includes(line)) ?? found.find((line) => !replayed.includes(line));
     if (odd !== undefined) this.#stage.fail('state differs', `Only the log or only the live state has ${odd}`);
   }

@@ -214,7 +214,8 @@ export class Link {
       close();
     });
     const weather = () => this.weather;
-    const [waiting, waiter] = [this.#waiting, { process }];
+    const waiting = this.#waiting;
+    const waiter = { process };
     return (async function* () {
       for (;;) {
         if (pieces.length === 0 && state === 'open') await new Promise<void>((resolve) => (wake = resolve));

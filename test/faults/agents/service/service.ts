@@ -79,7 +79,8 @@ export class Service {
       await stage.wait(busyUntil - stage.time.now, process);
       this.#store(events);
     });
-    const [feed, applier] = [feedOf(store), new Applier(reducers)];
+    const feed = feedOf(store);
+    const applier = new Applier(reducers);
     await store.loadHistory(this.#history, (delivered) => feed.publish(delivered));
     await store.open(applier.deliverTo({ publish: (delivered) => feed.publish(delivered) }, store.backlog));
     const clock = new Clock(

@@ -113,7 +113,8 @@ function blackout(service: Site['service'], site: Site): Action {
 }
 
 function slowDown(service: Site['service'], { stage }: Site): Action {
-  const [writeMs, ms] = [stage.random.pick([300, 1000, 2000]), stage.random.pick([5000, 15_000, 40_000])];
+  const writeMs = stage.random.pick([300, 1000, 2000]);
+  const ms = stage.random.pick([5000, 15_000, 40_000]);
   const run = () => void (service.slowness = { until: stage.time.now + ms, writeMs });
   return { text: `of ${writeMs} ms, for ${ms / 1000} s`, run };
 }

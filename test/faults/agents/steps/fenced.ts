@@ -11,9 +11,19 @@ import { isIdle, launch } from './users.ts';
 
 /** Nobody resumes a guest beside the cluster manager. */
 const ALLOWED = [
-  ...['stop', 'migrate', 'vm delete', 'replace an address', 'allocate', 'release', 'move the clock'],
-  ...['flaky network', 'partition that refuses', 'deliver late requests'],
-  ...['crash the agent', 'crash libvirtd', 'crash the service'],
+  'stop',
+  'migrate',
+  'vm delete',
+  'replace an address',
+  'allocate',
+  'release',
+  'move the clock',
+  'flaky network',
+  'partition that refuses',
+  'deliver late requests',
+  'crash the agent',
+  'crash libvirtd',
+  'crash the service',
 ];
 
 const siblingsOf = ({ domain }: Spot, { spots }: Site) => spots.filter((each) => each.domain.vm === domain.vm);

@@ -28,7 +28,8 @@ async function grow(network: Network, site: Site): Promise<unknown> {
 async function probe(network: Network, { stage, admin, service, machines, profile }: Site): Promise<void> {
   const isGranted = async (ip: string) =>
     (await call('', () => admin.allocations.create({ network: network.name, ip }), 'invalid_address').run()) === 'done';
-  const [end, added] = [`${network.prefix}15`, `${network.prefix}30`];
+  const end = `${network.prefix}15`;
+  const added = `${network.prefix}30`;
   const granted = [await isGranted(end), await isGranted(added)];
   // Neither a restore nor a dead host is waited for.
   if (service.ledger.log.some((event) => event.type === 'host_declared_dead' || 'restored_at' in event)) return;

@@ -82,7 +82,8 @@ function migration(spot: Spot, site: Site, remark: string, work: (chosen: Migrat
   );
   if (!target || target.domain.snapshots.length > 0 || target.domain.managed) return undefined;
   const endOf = ({ machine, domain }: Spot): End => ({ daemon: machine.libvirt.daemon!, domain });
-  const [isPersistent, undefinesSource] = [!spot.domain.vm.isTransient && stage.chance(0.7), stage.chance(0.5)];
+  const isPersistent = !spot.domain.vm.isTransient && stage.chance(0.7);
+  const undefinesSource = stage.chance(0.5);
   const flags = `${isPersistent ? ' --persistent' : ''}${undefinesSource ? ' --undefinesource' : ''}`;
   const chosen = { source: endOf(spot), target: endOf(target), isPersistent, undefinesSource };
   return {

@@ -37,6 +37,7 @@ function isServable(cidr: string): boolean {
 }
 
 function isLarger(after = '', before = ''): boolean {
-  const [outer, inner] = [parseCidr(after), parseCidr(before)];
+  const outer = parseCidr(after);
+  const inner = parseCidr(before);
   return outer !== undefined && inner !== undefined && after !== before && contains(outer, inner);
 }

@@ -23,10 +23,8 @@ export const isOfVm = ({ vm_id, linked_uuid = vm_id }: Json, id: string | null):
 /** Whether the address or range of an event includes that of another, at least in part. */
 export function overlaps(a: Json, b: Json): boolean {
   if (a.end_ip === undefined && b.end_ip === undefined) return a.ip === b.ip;
-  const [first, last] = [
-    ({ ip }: Json) => parseAddress(ip)!.value,
-    ({ ip, end_ip }: Json) => parseAddress(end_ip ?? ip)!.value,
-  ];
+  const first = ({ ip }: Json) => parseAddress(ip)!.value;
+  const last = ({ ip, end_ip }: Json) => parseAddress(end_ip ?? ip)!.value;
   return first(a) <= last(b) && first(b) <= last(a);
 }
 

@@ -34,7 +34,8 @@ export function checkPromises(exchanges: readonly Exchange[], { log, state }: St
 
 /** The part of the log in which a request took effect: after the changes that were answered before it, and before those sent after it. */
 function windowOf(exchange: Exchange, all: readonly Exchange[], caused: ReadonlyMap<string, number[]>) {
-  let [after, before] = [-1, Infinity];
+  let after = -1;
+  let before = Infinity;
   for (const other of all) {
     // Only the first event counts, because a request may start background work that carries its ID.
     const [first] = caused.get(other.id)!;

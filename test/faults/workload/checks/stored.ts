@@ -34,11 +34,13 @@ export async function readStored(node: Node): Promise<Stored> {
  * @param whose names the node in a failure
  */
 export function checkReplay({ state, log }: Stored, whose: string): Failure[] {
-  const [replayed, live] = [allReducers(), allReducers()];
+  const replayed = allReducers();
+  const live = allReducers();
   const refusal = admitAll(replayed, log, 'log') ?? admitAll(live, state, `snapshot of ${whose}`);
   if (refusal) return [refusal];
   const now = Date.now();
-  const [expected, found] = [linesOf(replayed, now), linesOf(live, now)];
+  const expected = linesOf(replayed, now);
+  const found = linesOf(live, now);
   const differences = [
     ...[...expected].filter((line) => !found.has(line)).map((line) => `lacks ${line}`),
     ...[...found].filter((line) => !expected.has(line)).map((line) => `has ${line}`),

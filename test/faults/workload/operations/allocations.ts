@@ -132,7 +132,8 @@ export const ALLOCATIONS: readonly Operation[] = [
   // The timer of an orchestrator, whose host may also have the VMs of an agent, of vm-run.sh, and of CNI.
   api('POST /reconcile', 4, (draw) => {
     const entry = () => (draw.chance(0.5) ? draw.vm() : { vm_id: draw.vm(), ip: draw.ip(draw.network()) });
-    const [host, live] = [draw.host(), draw.chance(0.4) ? [] : draw.some(3, entry)];
+    const host = draw.host();
+    const live = draw.chance(0.4) ? [] : draw.some(3, entry);
     return {
       body: { host, live, complete: true, grace_seconds: draw.pick([0, 0, 1]), dry_run: false },
       token: draw.maybe(0.2, host),
@@ -154,7 +155,8 @@ export const ALLOCATIONS: readonly Operation[] = [
   }),
   // Rows for one NIC, which name it and its network in different ways.
   api('POST /import', 1.5, (draw) => {
-    const [network, nic] = [draw.network(), draw.maybe(0.6, draw.pick(['eth2', 'eth3']))];
+    const network = draw.network();
+    const nic = draw.maybe(0.6, draw.pick(['eth2', 'eth3']));
     const allocations = draw.some(5, () => ({
       vm_id: draw.pick([UUID, UUID.toUpperCase()]),
       nic,

@@ -35,7 +35,8 @@ export const CNI: readonly Operation[] = [
   })),
   other('POST /cni/v1/DEL', 1.5, (draw) => ({ ...launcher(draw), onlyOf: GUEST })),
   other('POST /cni/v1/ADD', 6, (draw) => {
-    const [vm_id, network] = [draw.vm(), draw.network()];
+    const vm_id = draw.vm();
+    const network = draw.network();
     return {
       ...cni(draw, vm_id, {
         ipam: { network: network.id },

@@ -158,7 +158,8 @@ const CLONE = {
   name: 'clone',
   host: HOST_NAMES[0],
 };
-const [CLONE_MAC, DECLARED_MAC] = ['52:54:00:00:07:01', '52:54:00:00:07:02'];
+const CLONE_MAC = '52:54:00:00:07:01';
+const DECLARED_MAC = '52:54:00:00:07:02';
 
 async function declaredIps(draw: Draw): Promise<string[]> {
   const vm = await draw.read(`/api/v1/vms/${CLONE.name}`);
@@ -192,7 +193,8 @@ export const HOSTS: readonly Operation[] = [
     return { path: [host], token: host, headers: identity(draw), body };
   }),
   api('PUT /hosts/{host}/vms/{vm_id}', 8, async (draw) => {
-    const [host, entered] = [draw.host(), draw.vm()];
+    const host = draw.host();
+    const entered = draw.vm();
     const vm = guestId(draw, entered);
     const reason = draw.pick(['start', 'start', 'migrate', 'attach', 'recover', 'link']);
     return {
@@ -209,7 +211,9 @@ export const HOSTS: readonly Operation[] = [
   }),
   // A domain starts with the MAC of an address that has no VM.
   api('PUT /hosts/{host}/vms/{vm_id}', 2, async (draw) => {
-    const [host, vm, { id }] = [draw.host(), domainId(draw.below(10)), draw.world.networks[0]!];
+    const host = draw.host();
+    const vm = domainId(draw.below(10));
+    const { id } = draw.world.networks[0]!;
     const mac = draw.pick(SHEET_MACS);
     if (!(await draw.listed(`/api/v1/allocations?mac=${mac}`))) return undefined;
     const body = { reason: 'start', nics: [{ mac, networks: [id] }] };
@@ -221,7 +225,8 @@ export const HOSTS: readonly Operation[] = [
     const host = draw.host();
     const { vm_id, addresses } = staticGuest(draw, host);
     const nics = addresses.map(({ mac, ip }) => ({ mac, networks: [draw.world.networks[0]!.id], ips: [ip] }));
-    const [headers, body] = [await headersOf(draw, host, vm_id), { reason: 'start', nics }];
+    const headers = await headersOf(draw, host, vm_id);
+    const body = { reason: 'start', nics };
     return { path: [host, vm_id], token: host, headers, body, granted: ({ vm }) => addressesOf(vm) };
   }),
   api('PUT /vms/{vm_id}', 3, async (draw) => {
@@ -247,7 +252,8 @@ export const HOSTS: readonly Operation[] = [
     return { path: [host, vm_id], token: host, headers, body, granted: ({ vm }) => addressesOf(vm) };
   }),
   api('PATCH /hosts/{host}/vms/{vm_id}', 3, async (draw) => {
-    const [host, vm] = [draw.host(), guestId(draw)];
+    const host = draw.host();
+    const vm = guestId(draw);
     const network = draw.network();
     const body = draw.pick([
       { migration: 'completed' },
@@ -260,25 +266,31 @@ export const HOSTS: readonly Operation[] = [
     return { path: [host, vm], headers: await headersOf(draw, host, vm), body };
   }),
   api('DELETE /hosts/{host}/vms/{vm_id}', 3, async (draw) => {
-    const [host, entered] = [draw.host(), draw.vm()];
+    const host = draw.host();
+    const entered = draw.vm();
     const vm = guestId(draw, entered);
     const headers = await headersOf(draw, host, vm);
     return { path: [host, vm], token: host, headers, query: { mac: draw.maybe(0.3, draw.mac(entered)) }, onlyOf: vm };
   }),
   api('POST /hosts/{host}/sightings', 2, (draw) => {
-    const [host, network] = [draw.host(), draw.network()];
+    const host = draw.host();
+    const network = draw.network();
     const guest = () => ({ vrf: network.vrf, mac: `52:54:00:00:99:0${draw.pick([1, 2])}` });
     const device = () => ({ ...guest(), ip: draw.ip(network) });
     const body = { seen: [{ ...device(), source: 'neighbor', age: 0 }], gone: [device(), device()], guests: [guest()] };
     return { path: [host], token: host, body };
   }),
   api('POST /hosts/{host}/guests', 1, (draw) => {
-    const [host, network, vm_id] = [draw.host(), draw.network(), draw.vm()];
+    const host = draw.host();
+    const network = draw.network();
+    const vm_id = draw.vm();
     const addresses = [{ vrf: network.vrf, ip: draw.ip(network), mac: draw.mac(vm_id), guest: 'stopped' }];
     return { path: [host], token: host, body: { addresses, refusals: [{ vm_id, macs: [], text: 'refused', age: 1 }] } };
   }),
   api('POST /hosts/{host}/forced-starts', 1, (draw) => {
-    const [host, network, vm_id] = [draw.host(), draw.network(), draw.vm()];
+    const host = draw.host();
+    const network = draw.network();
+    const vm_id = draw.vm();
     const addresses = [{ vrf: network.vrf, ip: draw.ip(network) }];
     return { path: [host], token: host, body: { vm_id, macs: [draw.mac(vm_id)], addresses, age: 60 } };
   }),

@@ -75,7 +75,9 @@ describe('a cloud of 50 networks in the built server', { concurrency: true, time
         return requests === 2 ? refusal : requests === 3 ? 'cut' : undefined;
       };
       await new Client({ server: server.url }).providers.set({
-        ...{ name: 'cloud', type: site.type.name, interval_seconds: 86_400 },
+        name: 'cloud',
+        type: site.type.name,
+        interval_seconds: 86_400,
         settings: { ...site.settings, ...events },
       });
       assert.equal((await server.exited).signal, 'SIGKILL');

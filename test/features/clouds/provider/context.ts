@@ -21,7 +21,10 @@ export function testContext(options: TestContextOptions = {}): TestContext {
   const { name = 'test', secrets = {}, environment = {}, now = Date.now, limits } = options;
   const attempts: TestContext['attempts'] = [];
   const calls = new CallLimiter({
-    ...{ attempts: 4, backOffMs: 1, maxBackOffMs: 5, ...limits },
+    attempts: 4,
+    backOffMs: 1,
+    maxBackOffMs: 5,
+    ...limits,
     random: Math.random,
     observe: (operation) => (outcome) => attempts.push({ operation, outcome }),
   });

@@ -60,7 +60,8 @@ async function announced(client: Client) {
 
 async function stateOf({ drift }: Client) {
   const drifts = await collect(drift.list({}, 'all'));
-  const [links, rules] = [await drift.links(), await drift.rules()];
+  const links = await drift.links();
+  const rules = await drift.rules();
   assert.deepEqual(
     drifts.map(({ kind, severity, vrf, ignored }) => [kind, severity, vrf, ignored?.reason]),
     [

@@ -31,7 +31,8 @@ describe('ippool observe', () => {
   };
 
   it('"ippool observe" uploads a dnsmasq lease file, changes nothing when repeated, and marks leases that left the file as stale', async () => {
-    const [first, second] = ['0 52:54:00:00:00:01 10.0.0.1 a *\n', '0 52:54:00:00:00:02 10.0.0.2 * *\n'];
+    const first = '0 52:54:00:00:00:01 10.0.0.1 a *\n';
+    const second = '0 52:54:00:00:00:02 10.0.0.2 * *\n';
     write('leases', first + second);
     assert.match(await observe('--name dhcp leases --dry-run'), /"complete": true/);
     assert.match(await observe('--name dhcp leases'), /^Sync 1 of dhcp \(succeeded\):\n.* 2\n.* 2 new\n$/);

@@ -78,7 +78,8 @@ const SITES = {
 describe('HTTPS_PROXY', () => {
   for (const [name, start] of Object.entries(SITES)) {
     it(`HTTPS_PROXY is used to reach ${name}, unless NO_PROXY has its address`, async (t) => {
-      const [proxy, validate] = [await startProxy(t), await start(t)];
+      const proxy = await startProxy(t);
+      const validate = await start(t);
       await validate({ HTTPS_PROXY: proxy.url, NO_PROXY: 'example.com, 127.0.0.0/8' });
       assert.equal(proxy.tunnels.length, 0);
       await validate({ https_proxy: proxy.url, no_proxy: 'example.com' });
@@ -86,7 +87,8 @@ describe('HTTPS_PROXY', () => {
     });
 
     it(`a proxy that refuses a tunnel to ${name} is named in the error, without its password`, async (t) => {
-      const [proxy, validate] = [await startProxy(t), await start(t)];
+      const proxy = await startProxy(t);
+      const validate = await start(t);
       for (const [status, failure] of [
         [404, 'denied'],
         [503, 'transient'],
@@ -100,7 +102,8 @@ describe('HTTPS_PROXY', () => {
   }
 
   it("through a proxy, the certificate is checked against the target's address, not the proxy's", async (t) => {
-    const [proxy, fake] = [await startProxy(t), await FakeProxmox.start()];
+    const proxy = await startProxy(t);
+    const fake = await FakeProxmox.start();
     t.after(() => fake.close());
     const settings = { ...fake.settings, url: fake.settings.url.replace('127.0.0.1', '127.0.0.9') };
     const context = testContext({ secrets: fake.secrets, environment: { HTTPS_PROXY: proxy.url } });
@@ -108,12 +111,17 @@ describe('HTTPS_PROXY', () => {
   });
 
   it('HTTPS_PROXY is used for Google Cloud and OpenStack', async (t) => {
-    const [proxy, { url }] = [await startProxy(t), await providerOfFake(t)];
+    const proxy = await startProxy(t);
+    const { url } = await providerOfFake(t);
     proxy.refusal = 403;
     const secure = url.replace('http', 'https');
     const environment = {
-      ...{ HTTPS_PROXY: proxy.url, CLOUDSDK_API_ENDPOINT_OVERRIDES_COMPUTE: secure },
-      ...{ OS_AUTH_URL: secure, OS_USERNAME: 'u', OS_PASSWORD: 'p', OS_PROJECT_NAME: 'p' },
+      HTTPS_PROXY: proxy.url,
+      CLOUDSDK_API_ENDPOINT_OVERRIDES_COMPUTE: secure,
+      OS_AUTH_URL: secure,
+      OS_USERNAME: 'u',
+      OS_PASSWORD: 'p',
+      OS_PROJECT_NAME: 'p',
     };
     const context = testContext({ environment, secrets: { key: JSON.stringify(KEY_FILE) } });
     for (const provider of [GCP.create({ projects: 'shop', credentials: 'key' }, context), NEUTRON.create({}, context)])

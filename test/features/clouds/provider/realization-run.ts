@@ -84,7 +84,8 @@ export async function runRealizations(site: WritableSite, firstHost: number): Pr
   for (let before = -1; deaths > before;) {
     before = deaths;
     const commits = cidrs.length;
-    const [cidr, name] = [site.cidr(151 + commits), `r${commits}`];
+    const cidr = site.cidr(151 + commits);
+    const name = `r${commits}`;
     cidrs.push(cidr);
     assert.equal((await post('/networks', { cidr, name, ...request })).status, 'reserved');
     await settle(commits);

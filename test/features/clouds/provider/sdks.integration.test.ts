@@ -19,7 +19,8 @@ const ROOT = fileURLToPath(new URL('../../../..', import.meta.url));
 
 /** Starts a program as the server of both fakes, and tests a provider of each. Returns who it is there, or the problem. */
 async function testProviders(t: TestContext, program: string): Promise<(string | undefined)[]> {
-  const [amazon, google] = [await serve(aws.seededFake().respond), await serve(gcp.seededFake().respond)];
+  const amazon = await serve(aws.seededFake().respond);
+  const google = await serve(gcp.seededFake().respond);
   t.after(() => Promise.all([amazon.close(), google.close()]));
   const data = mkdtempSync(join(tmpdir(), 'ippool-sdks-'));
   const env = defined({ ...awsEnvironment(amazon.url), ...gcpEnvironment(google.url) });

@@ -80,7 +80,8 @@ export function describeWriter(name: string, seed: () => WritableSite | Promise<
     });
 
     it('planning the first API call for creating a cloud subnet does not create the subnet', async () => {
-      const [action, earlier] = [creation(), await listed()];
+      const action = creation();
+      const earlier = await listed();
       const { subnet, next } = await read(action);
       assert.equal(subnet, undefined);
       assert.equal(next?.operation, connect().writer.callsOf(action)[0]?.operation);
@@ -107,7 +108,8 @@ export function describeWriter(name: string, seed: () => WritableSite | Promise<
     });
 
     it('deleting a subnet at a provider removes that subnet and no other', async () => {
-      const [{ subnet, target }, other] = [await created(), await created()];
+      const { subnet, target } = await created();
+      const other = await created();
       const deletion = { kind: 'delete_subnet', ...target } as const;
       const found = await read(deletion);
       assert.deepEqual([found.subnet, found.usedBy], [subnet, undefined]);
@@ -160,7 +162,8 @@ export function describeWriter(name: string, seed: () => WritableSite | Promise<
     }
 
     it('a call to create a cloud subnet fails and creates nothing if its AbortSignal is already aborted', async () => {
-      const [action, reason] = [creation(), new Error('cancelled')];
+      const action = creation();
+      const reason = new Error('cancelled');
       await assert.rejects(connect().writer.inspect(action, AbortSignal.abort(reason)), (error) => error === reason);
       const { next } = await read(action);
       assert.ok(next);

@@ -38,9 +38,11 @@ describe('three nodes with their own etcd members', { skip: missingEtcd() }, () 
   });
 
   it("every node reports the same cluster status, in go-ipam's format", async () => {
-    let [status, other] = [await nodes.status(2), await nodes.status(3)];
+    let status = await nodes.status(2);
+    let other = await nodes.status(3);
     await until('both see all nodes, in one term', async () => {
-      [status, other] = [await nodes.status(2), await nodes.status(3)];
+      status = await nodes.status(2);
+      other = await nodes.status(3);
       return status.term === other.term && [status, other].every(isSettled);
     });
     assert.equal(status.cluster_id, 100);

@@ -30,7 +30,8 @@ const skip = missingEtcd() || missingTools({ jq: 'jq' }) || missingProgram(() =>
 
 describe('a cluster that setup has made', { skip }, () => {
   const home = evidenceFolder('ippool-outages-');
-  const [token, caFile] = [newSecret(), join(home, 'tls/ca.pem')];
+  const token = newSecret();
+  const caFile = join(home, 'tls/ca.pem');
   let nodes: OwnMembers;
   let ca: string;
 

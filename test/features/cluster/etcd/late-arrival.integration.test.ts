@@ -34,17 +34,16 @@ describe('a commit that nobody waits for any more', { skip: missingEtcd() }, () 
     const proxy = await Proxy.start(t, site.etcd.endpoints[0]!);
     const prefix = site.prefix();
     const pools = [new AddressSpace(), new AddressSpace()] as const;
-    const [ofOwn, ofOther] = [reducersOf(pools[0]), reducersOf(pools[1])];
+    const ofOwn = reducersOf(pools[0]);
+    const ofOther = reducersOf(pools[1]);
     const own = site.store(t, { prefix, node: 'own', endpoints: [proxy.url], reducers: ofOwn });
     const other = site.store(t, { prefix, node: 'other', reducers: ofOther });
     const seed = site.store(t, { prefix, node: 'seed' });
     await seed.open(() => undefined);
     await seed.commit([added('default', '10.0.0.0/28')]); // the lowest address first: both nodes give the same next
     await seed.close();
-    const [here, there] = [
-      await createTestApp({ store: own, pool: pools[0] }),
-      await createTestApp({ store: other, pool: pools[1] }),
-    ];
+    const here = await createTestApp({ store: own, pool: pools[0] });
+    const there = await createTestApp({ store: other, pool: pools[1] });
     const ask = (app: typeof here, vm_id: string, count?: number) =>
       app.allocations.allocate(SCOPE, requestOf(vm_id, count === undefined ? {} : { count })).then(ipOf);
     const records = async () => (await site.gateway.range(prefix + RECORD)).entries.length;

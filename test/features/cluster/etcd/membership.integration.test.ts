@@ -102,7 +102,9 @@ describe('the members of an etcd', { skip: missingEtcd() }, () => {
 
   it("revoking a node's right to write to etcd also removes its registration and its join request", async (t) => {
     const { membership, valueOf, write } = place(t, site);
-    const [fence, node, join] = [escapedName(FENCE, 'n3'), escapedName(NODE, 'n3'), escapedName(JOIN, 'n3')];
+    const fence = escapedName(FENCE, 'n3');
+    const node = escapedName(NODE, 'n3');
+    const join = escapedName(JOIN, 'n3');
     for (const name of [fence, node, join]) {
       await write(name);
       assert.equal(await membership.fenceOff('n3'), true, name);

@@ -3,7 +3,9 @@ import type { TestContext } from 'node:test';
 import { until } from '../../../support/until.ts';
 
 /** The header size, a type, and a flag of HTTP/2 frames. */
-const [HEADER_BYTES, DATA, END_STREAM] = [9, 0, 1];
+const HEADER_BYTES = 9;
+const DATA = 0;
+const END_STREAM = 1;
 
 interface HeldRequest {
   readonly upstream: Socket;
@@ -118,7 +120,9 @@ function dataFramesIn(chunks: readonly Buffer[]) {
   const frames: { stream: number; body: Buffer; isLast: boolean }[] = [];
   for (let rest = Buffer.concat(chunks); rest.length >= HEADER_BYTES;) {
     const end = HEADER_BYTES + rest.readUIntBE(0, 3);
-    const [type, flags, stream] = [rest.readUInt8(3), rest.readUInt8(4), rest.readUInt32BE(5)];
+    const type = rest.readUInt8(3);
+    const flags = rest.readUInt8(4);
+    const stream = rest.readUInt32BE(5);
     if (type === DATA && end <= rest.length)
       frames.push({ stream, body: rest.subarray(HEADER_BYTES, end), isLast: (flags & END_STREAM) !== 0 });
     rest = rest.subarray(end);

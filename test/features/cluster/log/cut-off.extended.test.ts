@@ -12,7 +12,8 @@ import { MemoryEngine, Shelf } from './memory-engine.ts';
 import { logStore } from './node.ts';
 
 it('a node that is cut off from its database refuses changes and lookups within three seconds', async (t) => {
-  let [now, isCut] = [0, false];
+  let now = 0;
+  let isCut = false;
   const held: (() => void)[] = [];
   const pass = () => new Promise<void>((resolve) => (isCut ? held.push(resolve) : resolve()));
   const pool = new AddressSpace();

@@ -41,7 +41,8 @@ describe('Fence', () => {
 
   it('a node loses its right to write when another process takes its ID, or when it is removed from the cluster', async () => {
     const shelf = new Shelf();
-    const [first, second] = [fenceOn(shelf), fenceOn(shelf, undefined, 'q')];
+    const first = fenceOn(shelf);
+    const second = fenceOn(shelf, undefined, 'q');
     await first.take();
     await second.take();
     await assert.rejects(first.confirm(), FenceLost);
@@ -69,7 +70,8 @@ describe('Fence', () => {
       what === 'response' && isLost ? Promise.reject(new EngineError('unknown', 'simulated')) : Promise.resolve(),
     );
     await fence.take();
-    const [old, word] = [fence.word, fence.nextWord()];
+    const old = fence.word;
+    const word = fence.nextWord();
     isLost = true;
     await assert.rejects(fence.move(word), EngineError);
     assert.ok(fence.isOwn(old) && fence.isOwn(word), 'either may be delivered');

@@ -30,7 +30,8 @@ const fileOf = (format: number) => new URL(`fixture-${format}.jsonl`, import.met
 
 /** Until the newest format is released, IPPOOL_WRITE_FIXTURE=1 writes it anew. Afterwards, a new format gets a file of its own. */
 function write(): void {
-  const [log, reader] = [new RandomLog(1, FORMAT), new Reader()];
+  const log = new RandomLog(1, FORMAT);
+  const reader = new Reader();
   for (let step = 0; step < 150; step++) log.grow();
   const lines = log.documents.map((document): Line => {
     reader.see(document);

@@ -13,14 +13,17 @@ it('a scheduled job runs only once if two nodes start it at the same time', asyn
   const shelf = new Shelf();
   const schedules = new Map([['ip_conflicts', scheduleOf('0 * * * *')]]);
   const start = async (node: string) => {
-    const [pool, system, engine] = [new AddressSpace(), new SystemState(), new MemoryEngine(shelf)];
+    const pool = new AddressSpace();
+    const system = new SystemState();
+    const engine = new MemoryEngine(shelf);
     const store = logStore(t, engine, { node, reducers: reducersOf(pool, undefined, system) });
     const app = await createTestApp({ store, pool, system, schedules, timeoutMs: 60_000 });
     await app.jobs.runDue(); // learns the next time
     app.pass(3_600_000);
     return { jobs: app.jobs, engine, runs: t.mock.method(app.jobs, 'run').mock };
   };
-  const [a, b] = [await start('n1'), await start('n2')];
+  const a = await start('n1');
+  const b = await start('n2');
   // The other node runs the job between the decision of this one and its commit.
   const append = a.engine.append.bind(a.engine);
   a.engine.append = async (...args) => {

@@ -144,7 +144,9 @@ export class MemoryEngine implements Engine {
 
   watch(after: number, listener: DocumentListener): () => void {
     const shelf = this.#shelf;
-    let [next, isOpen, isRunning] = [after, true, false];
+    let next = after;
+    let isOpen = true;
+    let isRunning = false;
     const end = () => {
       isOpen = false;
       shelf.watchers.delete(wake);

@@ -26,7 +26,8 @@ describe('two nodes with one log', () => {
   /** Two nodes, after some commits that both have seen. */
   async function nodes(t: TestContext, before: readonly PoolEvent[] = []) {
     const shelf = new Shelf();
-    const [a, b] = [await nodeOn(t, shelf, { node: 'a' }), await nodeOn(t, shelf, { node: 'b' })];
+    const a = await nodeOn(t, shelf, { node: 'a' });
+    const b = await nodeOn(t, shelf, { node: 'b' });
     for (const event of before) await a.store.commit([event]);
     await b.store.barrier();
     /** Commits one change at each in the same moment, and returns how they ended. */
@@ -43,7 +44,8 @@ describe('two nodes with one log', () => {
 
   it('two cluster nodes see each commit at the same log position, and each node knows which commits it made itself', async (t) => {
     const shelf = new Shelf();
-    const [a, b] = [await nodeOn(t, shelf, { node: 'a' }), await nodeOn(t, shelf, { node: 'b' })];
+    const a = await nodeOn(t, shelf, { node: 'a' });
+    const b = await nodeOn(t, shelf, { node: 'b' });
     await a.store.commit([added('default', '10.0.0.0/24')]);
     await b.store.barrier();
     await b.store.commit([allocated('vm1', '10.0.0.5')]);

@@ -20,11 +20,13 @@ const propose = async ({ proposals }: Node, subnet: string) =>
 async function start(t: TestContext) {
   const shelf = new Shelf();
   const startNode = async (node: string, seed: number) => {
-    const [pool, engine] = [new AddressSpace(), new MemoryEngine(shelf)];
+    const pool = new AddressSpace();
+    const engine = new MemoryEngine(shelf);
     const store = logStore(t, engine, { node, reducers: reducersOf(pool) });
     return { ...(await createTestApp({ store, pool, random: seededRandom(seed), timeoutMs: 60_000 })), engine };
   };
-  const [a, b] = [await startNode('n1', 1), await startNode('n2', 2)];
+  const a = await startNode('n1', 1);
+  const b = await startNode('n2', 2);
   await a.providers.set(SCOPE, { provider: 'aws', provider_type: 'fake', settings: {} });
   const { proposal: id } = (await propose(a, 's')).made;
   /** The other node acts between the decision of the first one and its commit. */

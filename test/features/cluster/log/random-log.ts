@@ -91,7 +91,8 @@ export class RandomLog {
 
   /** Names are few, so that nodes often want the same. */
   #decideAccess(tokens: TokenTable, at: number): DomainEvent[] {
-    const [choice, name] = [this.#random.below(6), this.#random.pick(['a', 'b', 'c'])];
+    const choice = this.#random.below(6);
+    const name = this.#random.pick(['a', 'b', 'c']);
     const origin = { at, actor: 'test', request_id: `q${this.#steps}` };
     const digest = `digest-${this.#steps}`;
     if (choice === 0) return decideRevokeToken(tokens, name, false, origin);
@@ -136,7 +137,8 @@ export class RandomLog {
     const origin = { name: this.#random.pick(['hv1', 'hv2']), at, actor: 'test', request_id: `q${this.#steps}` };
     const report = { type: 'host_reported', networks: ['n0'], problems: [], ...origin } as const;
     if (this.#format > 9 && this.#random.below(3) === 0) {
-      const [vm_id, ip] = ['web', '10.0.0.2'];
+      const vm_id = 'web';
+      const ip = '10.0.0.2';
       const disputed = [{ vm_id, vrf: 'default', ip, mac: '52:54:00:00:00:01' }];
       const settings = [{ network: 'n0', filter: 'report', keep_dhcp: true }];
       return [

@@ -19,7 +19,8 @@ async function start(t: TestContext) {
   const { type, fake, place } = writableFake(() => NOW);
   const providerAccess = { types: { fake: () => Promise.resolve(type) } };
   const open = async (node: number) => {
-    const [pool, engine] = [new AddressSpace(), new MemoryEngine(shelf)];
+    const pool = new AddressSpace();
+    const engine = new MemoryEngine(shelf);
     const store = logStore(t, engine, { node: `n${node}`, reducers: reducersOf(pool) });
     const app = await createTestApp({ store, pool, providerAccess, random: seededRandom(node), timeoutMs: 60_000 });
     /** Lets something happen between this node's next decision and its commit. */
@@ -40,7 +41,8 @@ async function start(t: TestContext) {
     };
     return { ...app, store, overtake, realize, execute };
   };
-  const [a, b] = [await open(1), await open(2)];
+  const a = await open(1);
+  const b = await open(2);
   await a.providers.set(SCOPE, { provider: 'lab', provider_type: 'fake', settings: {} });
   await a.providers.sync(SCOPE, 'lab');
   await a.syncs.idle();

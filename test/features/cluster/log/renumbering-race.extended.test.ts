@@ -16,7 +16,9 @@ const VM = { owner: { vm_id: 'vm-0', nic: '' } };
 async function start(t: TestContext, count = 2) {
   const shelf = new Shelf();
   const open = async (node: string) => {
-    const [pool, plans, engine] = [new AddressSpace(), new PlanTable(), new MemoryEngine(shelf)];
+    const pool = new AddressSpace();
+    const plans = new PlanTable();
+    const engine = new MemoryEngine(shelf);
     const store = logStore(t, engine, { node, reducers: reducersOf(pool, undefined, undefined, plans) });
     const app = await createTestApp({ store, pool, plans, timeoutMs: 60_000 });
     /** Lets something happen between this node's next decision and its commit. */
@@ -30,7 +32,8 @@ async function start(t: TestContext, count = 2) {
     };
     return { ...app, store, overtake };
   };
-  const [a, b] = [await open('n1'), await open('n2')];
+  const a = await open('n1');
+  const b = await open('n2');
   await a.networks.add(SCOPE, { cidr: parseCidr('10.2.0.0/24')! }, 'new');
   await a.allocations.allocateAll(
     SCOPE,

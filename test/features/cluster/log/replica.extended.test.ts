@@ -15,7 +15,8 @@ describe(`replica, seed ${SEED}`, () => {
   it("a node reaches the same state and checksum whether it loads the cluster's log from records, archives, or a snapshot", () => {
     let refused = 0;
     for (let round = 0; round < ROUNDS; round++) {
-      const [log, random] = [new RandomLog(SEED + round), new Random(SEED + round)];
+      const log = new RandomLog(SEED + round);
+      const random = new Random(SEED + round);
       const whole = new Reader();
       /** Of each segment that has ended: the state at its end, and what took effect in it. */
       const states: State[] = [];

@@ -8,7 +8,8 @@ import { SCOPE } from '../../../support/service.ts';
 import { MemoryEngine, Shelf } from './memory-engine.ts';
 import { logStore } from './node.ts';
 
-const [WHOLE, HALF] = [parseCidr('10.0.0.0/24')!, parseCidr('10.0.0.128/25')!];
+const WHOLE = parseCidr('10.0.0.0/24')!;
+const HALF = parseCidr('10.0.0.128/25')!;
 
 it('if one node restores a network while another adds an overlapping one, only one succeeds', async (t) => {
   const shelf = new Shelf();
@@ -18,10 +19,12 @@ it('if one node restores a network while another adds an overlapping one, only o
     const app = await createTestApp({ store, pool, timeoutMs: 10_000, keepDeletedMs: 1e9 });
     return { ...app, pool, store };
   };
-  const [first, second] = [await start('n1'), await start('n2')];
+  const first = await start('n1');
+  const second = await start('n2');
   const seen = { restored: 0, added: 0 };
   for (let round = 0; round < 30; round++) {
-    const [old, other] = [`old-${round}`, `other-${round}`];
+    const old = `old-${round}`;
+    const other = `other-${round}`;
     await first.networks.add(SCOPE, { cidr: WHOLE }, old);
     await first.networks.remove(SCOPE, old, false);
     await second.store.barrier();

@@ -88,12 +88,14 @@ describe('rule', () => {
   });
 
   it('a cluster rejects a second allocation for the same VM even if the UUID is written in another letter case', () => {
-    const [lower, upper] = [allocate(UUID), allocate(UUID.toUpperCase(), '10.0.0.7')];
+    const lower = allocate(UUID);
+    const upper = allocate(UUID.toUpperCase(), '10.0.0.7');
     assert.deepEqual(allAdmitted(lower, upper), [true, false]);
   });
 
   it("a commit's precondition on an existing allocation holds only if the allocation still exists and is unchanged", () => {
-    const [first, last] = [place('10.0.0.8'), place('10.0.0.11')];
+    const first = place('10.0.0.8');
+    const last = place('10.0.0.11');
     assert.ok(holds(['hold', 'n', first, last]));
     assert.ok(!holds(['hold', 'n', first]), 'its first address alone');
     assert.ok(!holds(['hold', 'n', first + 1, last]));
@@ -155,7 +157,9 @@ describe('rule', () => {
   });
 
   it("the cluster's log refuses to expire or update an allocation that was updated after the commit was prepared", () => {
-    const [expiry, renewal, other] = [release('10.0.0.5'), update('10.0.0.5', 'renewed'), update('10.0.0.5', 'other')];
+    const expiry = release('10.0.0.5');
+    const renewal = update('10.0.0.5', 'renewed');
+    const other = update('10.0.0.5', 'other');
     assert.deepEqual(allAdmitted(renewal, expiry, other), [true, false, false]);
     assert.equal(at('10.0.0.5').attributes.hostname, 'renewed');
   });
@@ -178,7 +182,8 @@ describe('rule', () => {
           origin,
         ),
       );
-    const [over, beside] = [reserve('r1', '10.0.0.12-10.0.0.13'), reserve('r2', '10.0.0.1-10.0.0.2')];
+    const over = reserve('r1', '10.0.0.12-10.0.0.13');
+    const beside = reserve('r2', '10.0.0.1-10.0.0.2');
     assert.deepEqual(allAdmitted(allocate('vm-b', '10.0.0.12'), over, beside), [true, false, true]);
   });
 

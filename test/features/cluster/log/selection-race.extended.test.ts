@@ -24,12 +24,14 @@ it('a VM gets one address even if two nodes select different networks for it', a
       if (what === 'delivery') await silence?.over;
     },
   };
-  const [first, second] = [await start('n1'), await start('n2', late)];
+  const first = await start('n1');
+  const second = await start('n2', late);
   const select = { site: 'ams1' };
   for (const [id, cidr] of Object.entries({ small: '10.1.0.0/32', large: '10.2.0.0/24' }))
     await first.networks.add(SCOPE, { cidr: parseCidr(cidr)!, meta: select }, id);
   for (let round = 0; round < sized(3, 10); round++) {
-    const [other, vm] = [`other-${round}`, `vm-${round}`];
+    const other = `other-${round}`;
+    const vm = `vm-${round}`;
     await first.allocations.allocate(SCOPE, requestOf(other, { network: 'small' }));
     await second.store.barrier();
     let end: () => void = () => undefined;

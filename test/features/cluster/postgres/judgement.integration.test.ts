@@ -96,7 +96,8 @@ describe('the judgement of PostgreSQL', { skip: missingPostgres() }, () => {
 
   for (const seed of [1, 2, 3, 4, 5, 6]) {
     it(`given a random log of commits, PostgreSQL's SQL validation accepts the same commits as a node's in-memory validation: seed ${seed}`, async () => {
-      const [log, reader] = [new RandomLog(seed), new Reader()];
+      const log = new RandomLog(seed);
+      const reader = new Reader();
       for (let step = 0; step < 80; step++) log.grow();
       for (const document of log.documents) reader.see(document);
       const { schema, admitted } = await judged(log.documents);

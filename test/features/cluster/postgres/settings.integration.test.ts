@@ -30,8 +30,12 @@ describe('a PostgreSQL with settings of its own', { skip: missingPostgres() }, (
 
   it('PostgreSQL with non-default settings stores texts and bytes unchanged', async (t) => {
     const engine = await engineWith(t, 'old', [
-      ...['standard_conforming_strings = off', 'escape_string_warning = off', 'bytea_output = escape'],
-      ...[`"DateStyle" = 'SQL, DMY'`, `"TimeZone" = 'Asia/Kolkata'`, 'search_path = nowhere'],
+      'standard_conforming_strings = off',
+      'escape_string_warning = off',
+      'bytea_output = escape',
+      `"DateStyle" = 'SQL, DMY'`,
+      `"TimeZone" = 'Asia/Kolkata'`,
+      'search_path = nowhere',
     ]);
     await engine.open();
     const value = Buffer.from([0, 1, 0x5c, 0x27, 0x80, 0xff]);
@@ -53,7 +57,8 @@ describe('a PostgreSQL with settings of its own', { skip: missingPostgres() }, (
     /** Cancels the wait of a commit for its standby. @returns whether it has waited */
     const cancelWait = async (commit: Promise<unknown>) => {
       const cancel = `SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE wait_event = 'SyncRep'`;
-      let [isSettled, hasWaited] = [false, false];
+      let isSettled = false;
+      let hasWaited = false;
       void Promise.allSettled([commit]).then(() => (isSettled = true));
       while (!isSettled) if ((await site.postgres.sql(cancel)).length > 0) hasWaited = true;
       return hasWaited;
@@ -74,7 +79,8 @@ describe('a PostgreSQL with settings of its own', { skip: missingPostgres() }, (
 
   it("a node's connection to PostgreSQL keeps working when the database's clock jumps a day ahead", async (t) => {
     const schema = site.schema();
-    const [one, other] = [site.engine(schema), site.engine(schema)];
+    const one = site.engine(schema);
+    const other = site.engine(schema);
     t.after(() => [one, other].forEach((engine) => engine.close()));
     await one.open();
     await one.change({ put: [['a', '']] }); // prettier-ignore

@@ -27,7 +27,8 @@ describe('a node of PostgreSQL that writes while others do', { skip: missingPost
   async function nodes(t: TestContext) {
     t.mock.timers.enable({ apis: ['setInterval', 'setTimeout'] });
     const schema = site.schema();
-    const [a, b] = [site.engine(schema), site.engine(schema)];
+    const a = site.engine(schema);
+    const b = site.engine(schema);
     t.after(() => [a, b].forEach((engine) => engine.close()));
     await a.open();
     await b.change({ put: [['log/fence/b', 'w']] });

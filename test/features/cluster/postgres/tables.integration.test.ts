@@ -13,14 +13,12 @@ import { Site } from './site.ts';
 
 const ORIGIN = { at: 1000, actor: 'test', request_id: 'r' };
 const NETWORK: PoolEvent = {
-  ...{
-    type: 'network_added',
-    network: 'n',
-    name: 'lab',
-    cidr: '10.0.0.0/24',
-    excluded: [],
-    strategy: 'lowest',
-  },
+  type: 'network_added',
+  network: 'n',
+  name: 'lab',
+  cidr: '10.0.0.0/24',
+  excluded: [],
+  strategy: 'lowest',
   ...ORIGIN,
 };
 const allocated = (ip: string, vm_id: string, end_ip?: string): PoolEvent => {
@@ -245,7 +243,9 @@ describe('the tables in PostgreSQL', { skip: missingPostgres() }, () => {
     const { sql } = await started(t);
     const insert = (ip: string, end: string, vm: string) =>
       sql(`SET session_replication_role = replica; ${INSERT} '${ip}', '${end}', '${vm}')`);
-    const [unique, exclusion, check] = ['23505', '23P01', '23514'];
+    const unique = '23505';
+    const exclusion = '23P01';
+    const check = '23514';
     for (const [ip, end, vm, code] of [
       ['10.0.0.1', '10.0.0.1', 'vm3', unique],
       ['10.0.0.2', '10.0.0.2', 'vm1', unique],

@@ -14,7 +14,8 @@ async function start(t: TestContext, lan: object = {}) {
   const site = await startLan(t);
   if (Object.keys(lan).length > 0) await site.admin.networks.update('lan', lan);
   const hostOf = async (name: string) => new Hypervisor(t, name, site.url, { token: await site.tokenOf(name) }).start();
-  const [hv1, hv2] = [await hostOf('hv1'), await hostOf('hv2')];
+  const hv1 = await hostOf('hv1');
+  const hv2 = await hostOf('hv2');
   await hv1.boot(1);
   return { ...site, hv1, hv2 };
 }

@@ -26,7 +26,8 @@ function hostsOf(urls: string[], url: string): string[] {
 /** Three nodes, each with a link to its own member of etcd, and two agents for each. */
 async function startSite(t: TestContext) {
   const etcd = await startEtcd({ members: 3 });
-  const [nodes, hosts]: [Server[], Hypervisor[]] = [[], []];
+  const nodes: Server[] = [];
+  const hosts: Hypervisor[] = [];
   t.after(async () => {
     await Promise.all(nodes.map((node) => node.kill('SIGKILL')));
     await etcd.stop();

@@ -13,7 +13,9 @@ const isRunning = ({ details }: { details: { is_running?: boolean } }) => detail
 async function start(t: TestContext, options?: Parameters<typeof startLan>[1]) {
   const { url, admin, tokenOf } = await startLan(t, options);
   const hostOf = async (name: string) => new Hypervisor(t, name, url, { token: await tokenOf(name) }).start();
-  const [hv1, hv2, hv3] = [await hostOf('hv1'), await hostOf('hv2'), await hostOf('hv3')];
+  const hv1 = await hostOf('hv1');
+  const hv2 = await hostOf('hv2');
+  const hv3 = await hostOf('hv3');
   for (const number of [1, 2]) await hv1.boot(number);
   await admin.fencedGroups.set('ha', { hosts: ['hv1', 'hv2', 'hv3'], vms: ['vm1'] });
   return { hv1, hv2, hv3, admin, hostOf };

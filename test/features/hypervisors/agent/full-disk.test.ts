@@ -18,7 +18,8 @@ function fillDisk(t: TestContext, { settings }: Hypervisor): () => void {
     if (String(path).startsWith(dirname(settings.state_dir)))
       throw Object.assign(new Error('ENOSPC: no space left on device'), { code: 'ENOSPC' });
   };
-  const [{ writeFileSync }, { open }] = [fs, fs.promises];
+  const { writeFileSync } = fs;
+  const { open } = fs.promises;
   const mocks = [
     t.mock.method(fs, 'writeFileSync', (path, ...rest) => (refuse(path), writeFileSync(path, ...rest))),
     t.mock.method(fs.promises, 'open', async (path, flags) => (flags === 'wx' && refuse(path), open(path, flags))),

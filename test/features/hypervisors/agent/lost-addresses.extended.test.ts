@@ -28,7 +28,8 @@ async function start(t: TestContext, cidr = '10.9.0.0/29') {
     };
     return new Hypervisor(t, name, url, options).start();
   };
-  const [hv1, hv2] = [await hostOf('hv1'), await hostOf('hv2')];
+  const hv1 = await hostOf('hv1');
+  const hv2 = await hostOf('hv2');
   await hv1.boot(1);
   const env = { IPPOOL_TOKEN: (await admin.tokens.create({ name: 'operator', role: 'admin' })).secret };
   const output = async (...words: string[]) => (await ippool([...words, '--server', url], { env })).stdout;

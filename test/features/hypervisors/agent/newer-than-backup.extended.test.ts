@@ -9,11 +9,13 @@ import { startLan } from './service.ts';
 import { Hypervisor, withoutProcess } from './site.ts';
 
 const IP = '10.9.0.2';
-const [OLD, NEW] = ['dmi:00000001', 'dmi:00000002'];
+const OLD = 'dmi:00000001';
+const NEW = 'dmi:00000002';
 
 describe('a host that has joined after the backup', () => {
   it('after a restore, ippool status names a host that is missing from the backup, until that host joins again', async (t) => {
-    const [before, restored] = [await startLan(t), await startLan(t)];
+    const before = await startLan(t);
+    const restored = await startLan(t);
     const options = { token: await before.tokenOf('hv2'), dnsmasqOf: withoutProcess };
     const hv2 = await new Hypervisor(t, 'hv2', before.url, options).start();
     await hv2.boot(1);
@@ -58,7 +60,9 @@ describe('a host whose hardware was replaced after the backup', () => {
     const token = await tokenOf('hv1');
     const machineOf = (mark: string) =>
       new Hypervisor(t, 'hv1', url, { token, machine: [mark], dnsmasqOf: withoutProcess });
-    const [old, hv, clone] = [machineOf(OLD), machineOf(NEW), machineOf('dmi:00000003')];
+    const old = machineOf(OLD);
+    const hv = machineOf(NEW);
+    const clone = machineOf('dmi:00000003');
     await hv.start();
     await hv.boot(1);
     await hv.agent.vms.stopped('vm1');

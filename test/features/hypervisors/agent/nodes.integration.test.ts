@@ -22,7 +22,8 @@ import { eventually } from '../../../support/until.ts';
 
 describe('an agent and a login with the URL of one node', { skip: missingEtcd() }, () => {
   const folder = mkdtempSync(join(tmpdir(), 'ippool-nodes-'));
-  const [tls, env] = [join(folder, 'tls'), { HOME: folder }];
+  const tls = join(folder, 'tls');
+  const env = { HOME: folder };
   const warnings: string[] = [];
   let members: OwnMembers;
   let urls: string[];

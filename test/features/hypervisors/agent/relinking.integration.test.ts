@@ -9,7 +9,8 @@ describe('a VM that was moved from a dead host', () => {
     const { url, admin, tokenOf } = await startLan(t);
     const hostOf = async (name: string) => new Hypervisor(t, name, url, { token: await tokenOf(name) }).start();
     const boot = (host: Hypervisor, id: string) => host.agent.starts.start({ ...host.vm(1), id });
-    const [hv1, hv2] = [await hostOf('hv1'), await hostOf('hv2')];
+    const hv1 = await hostOf('hv1');
+    const hv2 = await hostOf('hv2');
     await boot(hv1, UUID);
     await hv1.stop();
     await admin.hosts.declareDead('hv1', { force: true });

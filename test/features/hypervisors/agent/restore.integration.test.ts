@@ -13,7 +13,8 @@ async function start(t: TestContext) {
   const site = await startLan(t);
   const { app, admin } = site;
   const hostOf = async (name: string) => new Hypervisor(t, name, site.url, { token: await site.tokenOf(name) }).start();
-  const [stale, current] = [await hostOf('stale'), await hostOf('current')];
+  const stale = await hostOf('stale');
+  const current = await hostOf('current');
   for (const hv of [stale, current]) {
     await hv.boot(1);
     if (hv === stale) await hv.agent.vms.stopped('vm1');
@@ -109,7 +110,8 @@ describe('an address that a restored backup gives to a deleted VM', () => {
   it("if a restored backup assigns a guest's address to a different VM, the agent suggests the release command that resolves the conflict", async (t) => {
     const { app, admin, url, tokenOf } = await startLan(t);
     const hostOf = async (name: string) => new Hypervisor(t, name, url, { token: await tokenOf(name) }).start();
-    const [hv1, hv2] = [await hostOf('hv1'), await hostOf('hv2')];
+    const hv1 = await hostOf('hv1');
+    const hv2 = await hostOf('hv2');
     await hv2.boot(3);
     for (const hv of [hv1, hv2]) await hv.stop();
     await admin.hosts.declareDead('hv2', { force: true });

@@ -83,7 +83,8 @@ for (const [name, skip, nodes, makeStore] of STORES) {
         const own = await admin.tokens.create({ name: host, role: 'allocator', own: true, networks: ['lan'] });
         return new Hypervisor(t, host, server, { token: own.secret }).start();
       };
-      const [hv1, hv2] = [await hypervisor('hv1', first), await hypervisor('hv2', last)];
+      const hv1 = await hypervisor('hv1', first);
+      const hv2 = await hypervisor('hv2', last);
       const held = async (host: string) => (await admin.hosts.get(host)).held_addresses;
 
       await t.test(

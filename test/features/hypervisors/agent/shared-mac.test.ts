@@ -7,7 +7,8 @@ import type { DhcpEntry } from '../../../../src/api/schemas/hosts.ts';
 
 const entryIn = (prefix: string) =>
   ({ vrf: 'default', ip: `${prefix}.2`, network: `${prefix}.0/24`, mac: 'a', expires_at: null }) as DhcpEntry;
-const [A, B] = [entryIn('10.1.0'), entryIn('10.2.0')];
+const A = entryIn('10.1.0');
+const B = entryIn('10.2.0');
 
 describe('a MAC in two networks', () => {
   it("if the service stops listing one of two addresses of a running guest's MAC, the agent keeps the DHCP entries of both addresses", () => {

@@ -103,7 +103,8 @@ describe('the families for which a configuration names resolvers', () => {
 });
 
 describe('needsUntaggedOptions', () => {
-  const [ours, libvirts] = ['set:a,10.0.0.0,static,255.255.255.0,1h', '10.0.0.1,static'];
+  const ours = 'set:a,10.0.0.0,static,255.255.255.0,1h';
+  const libvirts = '10.0.0.1,static';
   const needs = (cidr: string, ...ranges: string[]) => needsUntaggedOptions(parseCidr(cidr)!, ranges);
 
   it('ippool writes untagged DHCP options for a subnet only if libvirt also has a DHCP range there and dnsmasq serves no other subnet of that IP family', () => {

@@ -85,13 +85,14 @@ describe('ippool serve --dnsmasq', { skip: missingHost() }, () => {
     assert.deepEqual(
       { subnet, router, dns, domain, search, mtu, staticroutes, lease },
       {
-        ...{ subnet: '255.255.255.0', router: '10.88.0.254', dns: '10.88.0.53 10.88.0.54', domain: 'vm.test' },
-        ...{
-          search: 'vm.test',
-          mtu: '1400',
-          staticroutes: '10.7.0.0/16 10.88.0.253 0.0.0.0/0 10.88.0.254',
-          lease: '3600',
-        },
+        subnet: '255.255.255.0',
+        router: '10.88.0.254',
+        dns: '10.88.0.53 10.88.0.54',
+        domain: 'vm.test',
+        search: 'vm.test',
+        mtu: '1400',
+        staticroutes: '10.7.0.0/16 10.88.0.253 0.0.0.0/0 10.88.0.254',
+        lease: '3600',
       },
     );
   });

@@ -13,7 +13,8 @@ const subnetOf = (cidr: string, realm: string): DnsmasqSubnet => ({
   cidr: parseCidr(cidr) ?? assert.fail(cidr),
   realm,
 });
-const [A, B] = [subnetOf('10.1.0.0/24', 'a'), subnetOf('10.2.0.0/24', 'b')];
+const A = subnetOf('10.1.0.0/24', 'a');
+const B = subnetOf('10.2.0.0/24', 'b');
 const WEB_OF_A: DnsmasqEntry = { ip: '10.1.0.2', subnet: A, name: 'web' };
 const WEB_OF_B: DnsmasqEntry = { ip: '10.2.0.2', subnet: B, name: 'web' };
 
@@ -41,7 +42,8 @@ describe('the options of a NIC', () => {
     const { dir, open, write } = setUp(t);
     await write(open([entry]));
     const path = join(dir, 'ippool.conf');
-    const [current, earlier] = [readFileSync(path, 'utf8').replace(/^servers-file=.*\n/m, ''), configText(dir, [A, B])];
+    const current = readFileSync(path, 'utf8').replace(/^servers-file=.*\n/m, '');
+    const earlier = configText(dir, [A, B]);
     assert.notEqual(current, earlier);
     writeFileSync(path, earlier);
     const files = open([entry]);

@@ -4,8 +4,11 @@ import { after, before, describe, it } from 'node:test';
 import { quoted } from '../../../support/programs/machine.ts';
 import { Host, missingHost } from './host.ts';
 
-const [SMALL, LARGE, ROUTER] = ['10.88.1.0/24', '10.88.0.0/22', '10.88.1.254'];
-const [OLD_MASK, NEW_MASK] = ['255.255.255.0', '255.255.252.0'];
+const SMALL = '10.88.1.0/24';
+const LARGE = '10.88.0.0/22';
+const ROUTER = '10.88.1.254';
+const OLD_MASK = '255.255.255.0';
+const NEW_MASK = '255.255.252.0';
 const SERVER = 'http://10.88.1.1:8080';
 const HOSTS = {
   hv1: { enter: '', device: 'br0', ip: '10.88.1.1' },

@@ -94,7 +94,8 @@ describe('lease labels', () => {
 
   it('ippool does not give DHCP leases placeholder host names if dnsmasq runs with an incompatible option such as --dhcp-script', (t) => {
     const { dir } = setUp(t);
-    const [config, tags] = [join(dir, 'ippool.conf'), join(dir, 'tags.conf')];
+    const config = join(dir, 'ippool.conf');
+    const tags = join(dir, 'tags.conf');
     const allows = (...flags: string[]) =>
       allowsLabels(parseConfiguration([`--conf-file=${config}`, ...flags]), [config, tags]);
     writeFileSync(config, `conf-file=${tags}\n`);

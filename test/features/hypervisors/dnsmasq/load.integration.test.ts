@@ -73,7 +73,8 @@ describe('dnsmasq under load', { skip: missingHost() }, () => {
   it('dnsmasq reloads once for many changed files, instead of reading each file on its own', async () => {
     // Each name is in a file of its own, and the first one replaces a file.
     const requests = Array.from({ length: NAMES }, (_, index) => {
-      const [name, offset] = [`other${index}`, 16 * index + 15];
+      const name = `other${index}`;
+      const offset = 16 * index + 15;
       return { network: 'default', vm_id: name, hostname: name, ip: `10.88.${offset >> 8}.${offset & 255}` };
     });
     const log = await logOf(async () => {

@@ -13,7 +13,9 @@ export interface Guest {
   readonly names: readonly string[];
 }
 
-const [DISCOVER, REQUEST, INFORM] = [1, 3, 8];
+const DISCOVER = 1;
+const REQUEST = 3;
+const INFORM = 8;
 const option = (code: number, bytes: readonly number[]) => [code, bytes.length, ...bytes];
 const bytesOf = (text: string) => [...Buffer.from(text, 'latin1')];
 const octetsOf = (ip: string) => ip.split('.').map(Number);

@@ -4,7 +4,8 @@ import { MacClaims } from '../../../../src/features/hypervisors/dnsmasq/mac-clai
 import { staticHostConflicts } from '../../../../src/features/hypervisors/dnsmasq/static-hosts.ts';
 import { parseCidr } from '../../../../src/base/net/cidr.ts';
 
-const [OURS, OTHER] = ['52:54:00:00:00:0a', '52:54:00:00:00:0b'];
+const OURS = '52:54:00:00:00:0a';
+const OTHER = '52:54:00:00:00:0b';
 
 describe("somebody else's static host", () => {
   const claims = new MacClaims();

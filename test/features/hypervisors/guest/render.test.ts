@@ -169,7 +169,8 @@ describe('a guest configuration', () => {
 
   it('neither a guest configuration nor DHCP ever uses the zero address as the gateway', () => {
     const routes = [{ to: '0.0.0.0/0', via: '0.0.0.0' }];
-    const [cidr, gateway] = [parseCidr('10.1.0.0/24')!, '10.1.0.254'];
+    const cidr = parseCidr('10.1.0.0/24')!;
+    const gateway = '10.1.0.254';
     const { text, warnings } = renderConfig(withAddresses(address('10.1.0.2', 24, { gateway, routes })), 'proxmox');
     assert.equal(text, `ipconfig0: ip=10.1.0.2/24,gw=${gateway}\n`);
     assert.match(warnings.join(), /uses the gateway instead/);

@@ -111,7 +111,8 @@ for (const writer of ['serve --dnsmasq', 'agent']) {
     });
 
     it("DHCP gives a guest the network's lease time and its BIOS or UEFI boot file name, with special characters intact", async () => {
-      const [boot_file, boot_file_uefi] = ['bios, "a" \\n #1.0', '12s'];
+      const boot_file = 'bios, "a" \\n #1.0';
+      const boot_file_uefi = '12s';
       await declare(23, [{ networks: ['default'] }]);
       const settings = { dhcp_lease_seconds: 600, boot_server: '10.9.0.69', boot_file, boot_file_uefi };
       assert.equal(await site.api('PATCH', 'networks/default', settings), '');

@@ -142,7 +142,8 @@ export class Site {
   async attach(vm: string, nics: readonly Nic[], cniVersion: string, routes: readonly object[] = DEFAULT_ROUTES) {
     const plugins = cniVersion === '1.0.0' ? condaPlugins() : currentPlugins();
     const { folder } = this.host.machine;
-    let [printed, warnings] = ['', ''];
+    let printed = '';
+    let warnings = '';
     for (const { name, networks } of nics) {
       const ipam = {
         type: 'ippool',

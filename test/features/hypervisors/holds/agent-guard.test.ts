@@ -15,8 +15,11 @@ import { startSite } from '../../../support/site.ts';
 
 const LAN = { cidr: '10.9.0.0/28', strategy: 'lowest', sticky_seconds: 0, unique_mac: true } as const;
 const ORIGIN = { at: NOW, actor: 'test', request_id: 'r-0' };
-const [IP, SECOND, THIRD] = ['10.9.0.2', '10.9.0.3', '10.9.0.4'];
-const [MAC, OTHER_MAC] = ['52:54:00:00:00:01', '52:54:00:00:00:02'];
+const IP = '10.9.0.2';
+const SECOND = '10.9.0.3';
+const THIRD = '10.9.0.4';
+const MAC = '52:54:00:00:00:01';
+const OTHER_MAC = '52:54:00:00:00:02';
 const PLACED = { vm_id: 'web', nic: 'eth0', mac: MAC, host: 'hv1' };
 const HOSTLESS = { vm_id: 'web', nic: 'eth1', mac: OTHER_MAC };
 const REPORTS = ['hv1', 'hv2'].map(
@@ -133,7 +136,8 @@ describe('an address that names no host', () => {
 
   it("when an allocation that names no host is released, its address is held even if the VM's only allocation with a host was released first", async () => {
     const { give, release, holds } = await start();
-    const [placed, hostless] = [await give(PLACED), await give(HOSTLESS)];
+    const placed = await give(PLACED);
+    const hostless = await give(HOSTLESS);
     await release(placed);
     await release(hostless);
     assert.deepEqual(holds().sort(), [

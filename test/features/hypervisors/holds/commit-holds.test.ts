@@ -5,10 +5,13 @@ import type { PoolEvent } from '../../../../src/core/pool/events/events.ts';
 import { heldIn } from '../../../../src/features/hypervisors/holds/held-addresses.ts';
 import { at, Guarded, macOf } from './guarded.ts';
 
-const [HV1, HV2, NO_AGENT] = [{ host: 'hv1' }, { host: 'hv2' }, { host: 'hv9' }];
+const HV1 = { host: 'hv1' };
+const HV2 = { host: 'hv2' };
+const NO_AGENT = { host: 'hv9' };
 const NO_MAC = { mac: undefined };
 const RESERVED = { code: 'address_reserved' };
-const [UUID, OTHER] = ['abcdef00-0000-4000-8000-000000000001', 'abcdef00-0000-4000-8000-000000000002'];
+const UUID = 'abcdef00-0000-4000-8000-000000000001';
+const OTHER = 'abcdef00-0000-4000-8000-000000000002';
 const BEFORE_EPOCHS = 6;
 
 describe('the holds that a commit adds', () => {
@@ -114,7 +117,8 @@ describe('a held address', () => {
   });
 
   it('a commit that adds a hold cannot give its address to another VM, and a commit that ends the hold can', () => {
-    const [site, free] = [held(), new Guarded()];
+    const site = held();
+    const free = new Guarded();
     const allocation = site.allocation('db', 5, { mac: macOf(5) });
     assert.throws(() => free.guard([...free.hold('web', 5, 'hv9'), ...allocation]), RESERVED);
     const ended = decideUnreserve(site.lan, heldIn(site.lan)[0]!.id, 'removed', site.origin);

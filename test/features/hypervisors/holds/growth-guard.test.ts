@@ -6,8 +6,11 @@ import { Client } from '../../../../src/client/client.ts';
 import { MemoryStore } from '../../../../src/core/store/memory.ts';
 import { machineOf, nicOf, startSite } from '../hosts/site.ts';
 
-const [SMALL, LARGE, LARGER] = ['10.9.0.0/29', '10.9.0.0/28', '10.9.0.0/27'];
-const [END, ADDED] = ['10.9.0.7', '10.9.0.8-10.9.0.14'];
+const SMALL = '10.9.0.0/29';
+const LARGE = '10.9.0.0/28';
+const LARGER = '10.9.0.0/27';
+const END = '10.9.0.7';
+const ADDED = '10.9.0.8-10.9.0.14';
 const RESERVED = { code: 'address_reserved' };
 const IN_USE = { code: 'network_in_use' };
 const UNRESERVED = /^10\.9\.0\.0\/28: DHCP may not serve .* restart dnsmasq$/;
@@ -34,7 +37,8 @@ async function setUp(...options: Parameters<typeof startSite>) {
 describe('a served network that grows', () => {
   it("enlarging a network keeps the added addresses reserved until every host's agent serves the larger CIDR", async (t) => {
     const { admin, register, resize, reserved, allocate } = await setUp(t);
-    const [hv1, hv2] = [await register(1), await register(2)];
+    const hv1 = await register(1);
+    const hv2 = await register(2);
     const preview = await resize(LARGE, true);
     assert.deepEqual(await reserved(), []);
     const { growth, after } = await resize(LARGE);
@@ -175,7 +179,8 @@ describe('a served network that grows', () => {
   it("an agent configured with a network's CIDR from before an enlargement finds the network once the agent reports serving the new CIDR", async (t) => {
     const { register, resize } = await setUp(t);
     await resize(LARGE);
-    const [hv1, hv2] = [await register(1, { networks: [SMALL] }), await register(2, { networks: [SMALL] })];
+    const hv1 = await register(1, { networks: [SMALL] });
+    const hv2 = await register(2, { networks: [SMALL] });
     assert.deepEqual((await hv1.report()).networks, []);
     assert.equal((await hv1.report(serving(LARGE))).networks[0]?.cidr, LARGE);
     await resize(LARGER);
@@ -231,7 +236,8 @@ describe('a served network that grows', () => {
     ['in several transactions', { atOnce: 3 }],
   ] as const) {
     it(`an import that enlarges an agent-served network ${how} gives a warning`, async (t) => {
-      const [source, target] = [await setUp(t), await setUp(t, options)];
+      const source = await setUp(t);
+      const target = await setUp(t, options);
       await source.resize(LARGE);
       const exported = JSON.parse(await text(source.admin.export()));
       await target.register(1);
@@ -242,7 +248,8 @@ describe('a served network that grows', () => {
   }
 
   it('an export and import keeps the range added to an enlarged network reserved until the hosts serve it', async (t) => {
-    const [source, target] = [await setUp(t), await setUp(t)];
+    const source = await setUp(t);
+    const target = await setUp(t);
     await source.register(1);
     await source.resize(LARGE);
     const exported = JSON.parse(await text(source.admin.export()));

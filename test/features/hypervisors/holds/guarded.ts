@@ -31,7 +31,8 @@ export class Guarded extends Setting {
   /** @param sharedFormat the newest format that all nodes of a cluster can read */
   constructor(spec = {}, sharedFormat?: number) {
     super();
-    const [{ pool, hosts }, tenants] = [this, new TenantTable()];
+    const { pool, hosts } = this;
+    const tenants = new TenantTable();
     const store = Object.assign(new MemoryStore(), { sharedFormat });
     this.options = {
       pool,

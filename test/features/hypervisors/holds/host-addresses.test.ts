@@ -25,7 +25,8 @@ const removalOf = ({ lan, origin }: Guarded, last: number) =>
 describe("the reservation of a host's own address", () => {
   it('a user can remove the reservation of an address only when the host no longer has it, or is declared dead', async (t) => {
     const { admin, register } = await startSite(t);
-    const [hv1, hv2] = [await register(1), await register(2)];
+    const hv1 = await register(1);
+    const hv2 = await register(2);
     await hv1.report({ addresses: ['10.9.0.2'] });
     await hv2.report({ addresses: ['10.9.0.3'] });
     const removals = (await admin.networks.reservations('lan')).map(

@@ -73,7 +73,8 @@ describe("a guest's static address", () => {
   it('an allocation can have a static address if it matches the guest by ID or MAC, or has no MAC and matches by name or VMID', () => {
     const site = new Guarded();
     configure(site, 'hv1');
-    const [own, other] = [{ mac: macOf(1) }, { mac: macOf(2) }];
+    const own = { mac: macOf(1) };
+    const other = { mac: macOf(2) };
     for (const [vm, more] of [[UUID, other], ['db', own], [''], ['101'], ['web'], ['db', { hostname: 'WEB' }]])
       site.guard(site.allocation(vm, 5, more));
     for (const [vm, more] of [['db'], ['web', other]])

@@ -57,7 +57,8 @@ describe('a former gateway', () => {
   });
 
   it('a former gateway address is still withheld from new VMs after a snapshot, an import, a split, and a merge', async (t) => {
-    const [source, target] = [await setUp(t), await setUp(t)];
+    const source = await setUp(t);
+    const target = await setUp(t);
     await source.allocate('a');
     await source.moveGateway();
     const pool = new AddressSpace();

@@ -11,7 +11,8 @@ import { at, Guarded, macOf } from './guarded.ts';
 
 const SCOPE = { actor: 'hv1', requestId: 'r' };
 const FORBIDDEN = { code: 'forbidden' };
-const [HV1, HV2] = [{ host: 'hv1' }, { host: 'hv2' }];
+const HV1 = { host: 'hv1' };
+const HV2 = { host: 'hv2' };
 const LINKED = { ...HV1, linked_uuid: 'abcdef00-0000-4000-8000-000000000001' };
 
 describe('the join secret of hv1', () => {

@@ -39,7 +39,8 @@ describe('whether a VM has kept all its addresses', () => {
   });
 
   it("an agent's query whether a VM still has every address it ever had returns false if the VM's history is incomplete", async (t) => {
-    const [earlier, { app, hv1, hasKeptAll }] = [await start(t), await start(t)];
+    const earlier = await start(t);
+    const { app, hv1, hasKeptAll } = await start(t);
     await earlier.hv1.declare(1);
     for (const event of earlier.app.reducers.snapshot().events)
       if (event.type === 'ip_allocated') app.reducers.apply(event);

@@ -6,7 +6,8 @@ import { macOf, nicOf, startSite } from './site.ts';
 /** `vm1` has started on `hv1`, at 10.9.0.2. */
 async function start(t: TestContext) {
   const site = await startSite(t);
-  const [hv1, hv2] = [await site.register(1), await site.register(2)];
+  const hv1 = await site.register(1);
+  const hv2 = await site.register(2);
   const { epoch = 0 } = await hv1.declare(1, {}, 0);
   return { ...site, hv1, hv2, epoch };
 }
@@ -90,7 +91,8 @@ describe('the epoch of a VM', () => {
 describe('the claim of a running guest', () => {
   it("a host's report that it now runs another host's VM is refused if the report is outdated or invalid", async (t) => {
     const { app, admin, register } = await startSite(t);
-    const [hv1, hv2] = [await register(1), await register(2)];
+    const hv1 = await register(1);
+    const hv2 = await register(2);
     const { epoch } = await hv1.declare(1);
     app.pass(10_000);
     const claim = { reason: 'attach', running_for: 5 } as const;

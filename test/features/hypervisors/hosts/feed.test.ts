@@ -89,7 +89,8 @@ describe('an agent that connects again', () => {
   });
 
   it("an agent that reconnects after a backup restore gets the changed DNS names, even if the server's event counter has the same value as before", async (t) => {
-    const [before, restored] = [await start(t), await start(t)];
+    const before = await start(t);
+    const restored = await start(t);
     await before.declare('lost', 200);
     await restored.declare('new', 200);
     assert.equal(before.app.feed.position, restored.app.feed.position);
@@ -107,7 +108,8 @@ describe('an agent that connects again', () => {
 describe('the feeds of hosts', () => {
   it("all agents receive the same DNS name updates, but only a VM's own host receives the VM's details", async (t) => {
     const { follow, declare } = await start(t);
-    const [one, two] = [await follow('hv1'), await follow('hv2')];
+    const one = await follow('hv1');
+    const two = await follow('hv2');
     assert.equal(one.first.filter((message) => message.names.length > 0 && two.first.includes(message)).length, 3);
     await declare('d', 3, { host: 'hv1' });
     await until(() => one.messages.length === 2 && two.messages.length > 0, EVERY_TURN);
@@ -157,7 +159,8 @@ describe('the feeds of hosts', () => {
 
   it('a slow agent is sent no updates until it reads again, and does not keep other agents waiting', async (t) => {
     const { follow, declare } = await start(t);
-    const [slow, quick] = [await follow('hv1'), await follow('hv2')];
+    const slow = await follow('hv1');
+    const quick = await follow('hv2');
     let read;
     slow.lag = new Promise((resolve) => (read = resolve));
     for (const n of [1, 2, 3]) {

@@ -5,7 +5,8 @@ import { machineOf, macOf, nicOf, startSite } from './site.ts';
 /** `vm1` runs on `hv1` at 10.9.0.2, and has lost 10.9.0.3, which is held for `hv1`. */
 async function start(t: TestContext) {
   const site = await startSite(t);
-  const [hv1, hv2] = [await site.register(1), await site.register(2)];
+  const hv1 = await site.register(1);
+  const hv2 = await site.register(2);
   const { epoch } = await hv1.declare(1, { nics: [nicOf(1), nicOf(2)] });
   await hv1.release(1, epoch, macOf(2));
   return { ...site, hv1, hv2 };

@@ -22,7 +22,8 @@ async function start(t: TestContext) {
     const confirm = (confirmed: string[]) => hosts.report(name, { bindings: BINDINGS, confirmed });
     return { hosts, declare, held, confirm };
   };
-  const [hv1, hv2] = [await hostOf('hv1'), await hostOf('hv2')];
+  const hv1 = await hostOf('hv1');
+  const hv2 = await hostOf('hv2');
   await hv1.declare(1);
   const placeOf = async (vm: string) => {
     const { host, migrating_to } = await site.admin.vms.get(vm);

@@ -3,14 +3,16 @@ import { describe, it, type TestContext } from 'node:test';
 import { uuidOf } from '../agent/libvirt/xml.ts';
 import { macOf, nicOf, startSite } from './site.ts';
 
-const [IP, DOMAIN] = ['10.9.0.6', uuidOf(1)];
+const IP = '10.9.0.6';
+const DOMAIN = uuidOf(1);
 const UNSERVED = { unserved: [{ vm_id: DOMAIN, mac: macOf(1), binding: 0 }] };
 
 /** `vm1` was entered for `hv1` with {@link IP} and deleted. `hv1` may still be serving that address to its MAC. */
 async function start(t: TestContext, { id = 'vm1' } = {}) {
   const site = await startSite(t);
   const { admin } = site;
-  const [hv1, hv2] = [await site.register(1), await site.register(2)];
+  const hv1 = await site.register(1);
+  const hv2 = await site.register(2);
   const enter = (vmId: string, ip: string, host: string, mac = 1) =>
     admin.vms.set(vmId, { host, nics: [{ name: 'eth0', ...nicOf(mac), ips: [ip] }] });
   await enter(id, IP, 'hv1');

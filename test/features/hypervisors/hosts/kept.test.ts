@@ -6,7 +6,8 @@ import { startSite } from './site.ts';
 /** 10.9.0.2 of the deleted `vm1` is held for `hv1`. */
 async function start(t: TestContext) {
   const site = await startSite(t);
-  const [hv1, hv2] = [await site.register(1), await site.register(2)];
+  const hv1 = await site.register(1);
+  const hv2 = await site.register(2);
   await hv1.declare(1);
   await site.admin.vms.delete('vm1');
   const [id = ''] = await hv1.held(1);

@@ -30,7 +30,9 @@ describe('Proxmox nodes with different domains', () => {
 describe('a start on a Proxmox node while the VM runs elsewhere', () => {
   it('a refused start is recorded unless the VM runs on a node of the same cluster', async (t) => {
     const { app, agentOf } = await startSite(t);
-    const [pve1, pve2, outsider] = [await agentOf('pve1'), await agentOf('pve2'), await agentOf('hv1')];
+    const pve1 = await agentOf('pve1');
+    const pve2 = await agentOf('pve2');
+    const outsider = await agentOf('hv1');
     for (const node of [pve1, pve2]) await node.report({ peers: ['pve1', 'pve2'] });
     await outsider.report();
     await pve2.declare(1);

@@ -11,7 +11,8 @@ async function start(t: TestContext, networks: string[]) {
     await admin.tokens.setTenant({ name, networks: [network] });
     return site.clientWith((await admin.tokens.create({ name, role: 'allocator', tenant: name })).secret);
   };
-  const [a, b] = [await clientOf('a', 'lan'), await clientOf('b', 'theirs')];
+  const a = await clientOf('a', 'lan');
+  const b = await clientOf('b', 'theirs');
   const hv1 = await site.register(1, { identity: machineOf(1), networks });
   /** `b` declares a VM with the ID and the MAC of `vm1`. */
   const imitate = async (host: string) => {

@@ -7,7 +7,8 @@ const RECOVERY = { reason: 'recover' as const, nics: [{ ...nicOf(1), ips: ['10.9
 /** The restored backup has `vm1` on `hv1`, at 10.9.0.2. Both hosts are awaited. */
 async function start(t: TestContext) {
   const site = await startSite(t);
-  const [hv1, hv2] = [await site.register(1), await site.register(2)];
+  const hv1 = await site.register(1);
+  const hv2 = await site.register(2);
   const { epoch = 0 } = await hv1.declare(1);
   return { ...site, hv1, hv2, epoch, done: site.restore() };
 }
@@ -220,7 +221,8 @@ describe('a guest that was linked after the backup', () => {
 describe('a disputed address that is held for a running guest of another host', () => {
   it("if a running guest's address is held for a different VM after a backup restore, ippool advises restarting that VM", async (t) => {
     const { admin, register, restore } = await startSite(t);
-    const [hv1, hv2] = [await register(1), await register(2)];
+    const hv1 = await register(1);
+    const hv2 = await register(2);
     const problems = async () => (await admin.hosts.get('hv1')).problems.join();
     await hv1.declare(1);
     const done = restore();

@@ -6,7 +6,9 @@ import { macOf, startSite } from './site.ts';
 /** vm1 has started on hv1, whose agent is silent from then on. */
 async function startRunning(t: TestContext) {
   const site = await startSite(t);
-  const [hv1, hv2, hv3] = [await site.register(1), await site.register(2), await site.register(3)];
+  const hv1 = await site.register(1);
+  const hv2 = await site.register(2);
+  const hv3 = await site.register(3);
   const { epoch } = await hv1.declare(1);
   const declare = (more = {}) =>
     site.admin.vms.set('vm1', { nics: [{ name: 'eth0', mac: macOf(1), networks: ['lan'] }], ...more });

@@ -65,7 +65,8 @@ describe('the static address of a guest', () => {
       const [host] = await admin.hosts.list();
       return { problems: host.problems.length, lookups: mock.callCount() };
     };
-    const [oneAddress, pairs] = [() => 10, (guest: number) => 10 + (guest >> 1)];
+    const oneAddress = () => 10;
+    const pairs = (guest: number) => 10 + (guest >> 1);
     assert.deepEqual(await examine(100, oneAddress), { ...(await examine(2, oneAddress)), problems: 1 });
     assert.deepEqual(await examine(100, pairs), { ...(await examine(40, pairs)), problems: 20 });
   });

@@ -7,11 +7,9 @@ import type { HostEvent } from '../../../../src/features/hypervisors/host-state/
 import type { GuestsReported } from '../../../../src/features/hypervisors/host-state/guests.ts';
 import { HostTable } from '../../../../src/features/hypervisors/host-state/table.ts';
 
-const [NAMES, NETWORKS, IPS] = [
-  ['a', 'b', 'c', 'd'],
-  ['lan', 'dmz'],
-  ['10.0.0.1', '10.0.0.2'],
-];
+const NAMES = ['a', 'b', 'c', 'd'];
+const NETWORKS = ['lan', 'dmz'];
+const IPS = ['10.0.0.1', '10.0.0.2'];
 const MAC = '52:54:00:00:00:01';
 const one = <T>(values: readonly T[]) => fc.constantFrom(...values);
 const few = <T>(item: fc.Arbitrary<T>) => fc.array(item, { maxLength: 2 });
@@ -120,7 +118,8 @@ describe('the table of hosts', () => {
         table.awaitsAnyIn([{ id: network }]),
         disputes,
       ]);
-      const [states, key] = [seen.get(table) ?? new Map<string, string>(), `${table.recoveryRevision} ${network}`];
+      const states = seen.get(table) ?? new Map<string, string>();
+      const key = `${table.recoveryRevision} ${network}`;
       assert.equal(state, states.get(key) ?? state);
       seen.set(table, states.set(key, state));
     });

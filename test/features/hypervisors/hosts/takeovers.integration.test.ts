@@ -26,7 +26,8 @@ async function startDuringStall(t: TestContext, stallMs: number, answerMs: numbe
   for (const id of 'ab')
     nodes.push(await startServer({ args: ['--etcd', etcd.endpoints[0], '--node-id', id], env: timeScaleEnv(SCALE) }));
   const [a, b] = nodes.map(({ url }) => new Client({ server: url, timeout: LIMIT_MS }));
-  const [hv1, hv2] = [a.hosts.as(machineOf(1)), b.hosts.as(machineOf(2))];
+  const hv1 = a.hosts.as(machineOf(1));
+  const hv2 = b.hosts.as(machineOf(2));
   const bindings = [{ networks: ['lan'] }];
   const start = { reason: 'start', nics: [nicOf(1)] };
   const holds = async () => (await hv1.getVm('hv1', 'vm1')).held.map(({ id }) => id);
@@ -73,7 +74,8 @@ describe('a living host in a fenced group', () => {
   it('a host has longer to answer while writes are slow, because its answer may be waiting on another node', async (t) => {
     const store = new MemoryStore();
     const { app, admin, register } = await startSite(t, { store });
-    const [hv1, hv2] = [await register(1), await register(2)];
+    const hv1 = await register(1);
+    const hv2 = await register(2);
     await hv1.declare(1);
     await admin.fencedGroups.set('ha', GROUP);
     const commit = store.commit.bind(store);
@@ -90,7 +92,8 @@ describe('a living host in a fenced group', () => {
   it('a host in a high-availability group keeps its VM if it proves that it is alive, even if the ippool node sees the proof late', async (t) => {
     const store = new MemoryStore();
     const { app, admin, register } = await startSite(t, { store });
-    const [hv1, hv2] = [await register(1), await register(2)];
+    const hv1 = await register(1);
+    const hv2 = await register(2);
     await hv1.declare(1);
     await admin.fencedGroups.set('ha', GROUP);
     const beforeQuestion = app.feed.position;

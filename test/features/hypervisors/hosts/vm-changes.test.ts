@@ -4,7 +4,8 @@ import { Client } from '../../../../src/client/client.ts';
 import { machineOf, macOf, nicOf, startSite } from './site.ts';
 
 const UUID = 'abcdef00-0000-4000-8000-000000000001';
-const [OLD, NEW] = ['10.9.0.2', '10.9.0.6'];
+const OLD = '10.9.0.2';
+const NEW = '10.9.0.6';
 const MISMATCH = { code: 'host_mismatch' };
 const nicsOf = (number: number) => [{ name: 'eth0', ...nicOf(number) }];
 

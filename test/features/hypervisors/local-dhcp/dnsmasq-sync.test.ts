@@ -11,7 +11,8 @@ import type { PoolEvent } from '../../../../src/core/pool/events/events.ts';
 
 const ORIGIN = { at: 1, actor: 'test', request_id: 'r-1' };
 const REQUEST = { actor: 'test', requestId: 'r-1' };
-const [A, B] = ['52:54:00:00:00:0a', '52:54:00:00:00:0b'];
+const A = '52:54:00:00:00:0a';
+const B = '52:54:00:00:00:0b';
 
 const added = (network: string, cidr: string, more: object = {}): PoolEvent => {
   return {

@@ -67,7 +67,8 @@ describe('unrecorded devices', () => {
       const { secret: token } = await admin.tokens.create({ name, role: 'viewer', networks: [name] });
       return new Client({ server: url, token, fetch: nodeFetch() });
     };
-    const [own, other] = [await viewerOf('lan'), await viewerOf('other')];
+    const own = await viewerOf('lan');
+    const other = await viewerOf('other');
     assert.deepEqual(await devicesOf(own), [undefined, { mac: macOf(9) }]);
     assert.deepEqual([await found(own, 'cam'), await listed(own, { q: 'cam', devices: true })], [[], []]);
     assert.deepEqual([await found(own, macOf(9)), await found(other, macOf(9))], [['10.9.0.5'], []]);

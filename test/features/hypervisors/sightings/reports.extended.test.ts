@@ -8,7 +8,8 @@ describe('the sightings of agents', () => {
     const { app, hv1, hv2 } = await startObservedSite(t);
     await hv1.declare(1);
     await hv1.see(seen(2, 1));
-    const [{ position }, { version }] = [app.feed, app.observed];
+    const { position } = app.feed;
+    const { version } = app.observed;
     for (const host of [hv1, hv2]) await host.see(seen(2, 1));
     assert.equal(app.feed.position, position);
     app.pass(HOUR_MS);
@@ -50,7 +51,8 @@ describe('the sightings of agents', () => {
 
   it('a MAC seen at an address counts as drift only if it was seen after the address last changed its owner', async (t) => {
     const { app, admin, hv1, allocate, drift } = await startObservedSite(t);
-    const [released, changed] = [await allocate({ mac: macOf(1) }), await allocate({ mac: macOf(2) })];
+    const released = await allocate({ mac: macOf(1) });
+    const changed = await allocate({ mac: macOf(2) });
     app.pass(60_000);
     await hv1.see(seen(2, 1), seen(3, 9));
     await admin.allocations.release(released.id);

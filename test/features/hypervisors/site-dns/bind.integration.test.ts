@@ -6,7 +6,9 @@ import { quoted } from '../../../support/programs/machine.ts';
 import { eventually } from '../../../support/until.ts';
 import { marked, missingSite, OPEN, Site } from './site.ts';
 
-const [FORWARD, REVERSE, REVERSE6] = ['vm.test', '10.in-addr.arpa', '8.8.d.f.ip6.arpa'];
+const FORWARD = 'vm.test';
+const REVERSE = '10.in-addr.arpa';
+const REVERSE6 = '8.8.d.f.ip6.arpa';
 const DOMAIN = { domain: FORWARD };
 
 describe('updates of BIND', { skip: missingSite() }, () => {

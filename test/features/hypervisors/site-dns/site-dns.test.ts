@@ -16,7 +16,8 @@ function allocated(index: number): PoolEvent {
 }
 
 function recordsOf(index: number): DnsRecord[] {
-  const [name, data] = [`vm${index}.vm.test`, `10.0.${index >> 8}.${index & 255}`];
+  const name = `vm${index}.vm.test`;
+  const data = `10.0.${index >> 8}.${index & 255}`;
   return [
     { name, type: 'A', ttl: 60, data },
     { name, type: 'TXT', ttl: 60, data: txtData('ippool-owner=site1', data) },
@@ -67,7 +68,13 @@ function setUp({ meta = { domain: 'vm.test' } as { domain?: string }, vrf = 'def
     dns.add({ events, position: '', source: 'live' });
   };
   const dns = new SiteDns({
-    ...{ pool, server, renumberings: new RenumberingTable(), tenants, vrf, zones: [zone], owner: 'site1' },
+    pool,
+    server,
+    renumberings: new RenumberingTable(),
+    tenants,
+    vrf,
+    zones: [zone],
+    owner: 'site1',
     isLeader: () => state.isLeader,
     barrier: () => Promise.resolve(apply(...state.atBarrier.splice(0))),
     clock: () => state.now,
@@ -137,7 +144,8 @@ describe('SiteDns', () => {
   it("while the DNS server is down, the DNS updater's status shows the time since the first change that it could not send", async () => {
     const { dns, state, apply } = setUp();
     await dns.sync();
-    [state.now, state.isDown] = [1000, true];
+    state.now = 1000;
+    state.isDown = true;
     apply(allocated(1));
     for (; state.now < 61_000; state.now += 15_000) await dns.sync();
     assert.deepEqual([dns.status.zones[0]?.lag_seconds, dns.status.zones[0]?.error], [60, 'Down']);

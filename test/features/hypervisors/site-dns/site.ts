@@ -86,8 +86,14 @@ export class Site {
   /** Starts a server on 10.88.0.0/24, with its log in PORT.log and its process ID in PORT.pid. */
   async serve(zones: string, flags: Readonly<Record<string, string>> = {}, port = 8080): Promise<void> {
     const all = {
-      ...{ network: '10.88.0.0/24', port, 'dns-server': '127.0.0.1', 'dns-key-file': 'ippool.key' },
-      ...{ 'dns-zones': zones, 'dns-owner': 'site1', ...('etcd' in flags ? {} : { data: `data-${port}` }), ...flags },
+      network: '10.88.0.0/24',
+      port,
+      'dns-server': '127.0.0.1',
+      'dns-key-file': 'ippool.key',
+      'dns-zones': zones,
+      'dns-owner': 'site1',
+      ...('etcd' in flags ? {} : { data: `data-${port}` }),
+      ...flags,
     };
     const words = Object.entries(all).map(([name, value]) => `--${name} ${value}`);
     await this.host.machine.start(`sh -c 'echo $$ > ${port}.pid; exec ippool serve ${words.join(' ')}'`, `${port}.log`);

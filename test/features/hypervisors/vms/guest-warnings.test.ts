@@ -111,7 +111,8 @@ describe('the response that accepts a setting', () => {
       [(dry_run: boolean) => post('/networks/six/resize', { cidr: 'fd07::/56', dry_run }), /needs a \/64/],
       [(dry_run: boolean) => post('/networks/six/split', { prefix_length: 57, dry_run }), /\/57: Guests get no/],
     ] as const) {
-      const [dry, real] = [await send(true), await send(false)];
+      const dry = await send(true);
+      const real = await send(false);
       assert.ok(dry.status < 300, dry.text);
       assert.match(dry.headers.warning ?? '', warning);
       assert.equal(dry.headers.warning, real.headers.warning);

@@ -83,7 +83,8 @@ async function startTwoNodes(t: TestContext) {
     const store = logStore(t, new MemoryEngine(shelf), { node, reducers: reducersOf(pool) });
     return createTestApp({ store, pool, timeoutMs: 60_000 });
   };
-  const [first, second] = [await start('n1'), await start('n2')];
+  const first = await start('n1');
+  const second = await start('n2');
   for (const [id, cidr] of Object.entries({ lan: '10.1.0.0/24', wan: '10.2.0.0/24' }))
     await first.networks.add(SCOPE, { cidr: parseCidr(cidr)! }, id);
   return [first, second] as const;

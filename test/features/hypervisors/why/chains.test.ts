@@ -147,7 +147,8 @@ describe('the chain of a VM', () => {
     await admin.networks.add({ name: 'other', cidr: '10.8.0.0/24' });
     const limitedTo = async (name: string) =>
       clientWith((await admin.tokens.create({ name, role: 'viewer', networks: [name] })).secret);
-    const [inside, outside] = [await limitedTo('lan'), await limitedTo('other')];
+    const inside = await limitedTo('lan');
+    const outside = await limitedTo('other');
     await tell({
       faults: [{ vrf: 'default', subjects: [ADDRESS.ip], text: 'A secret. Another secret' }],
       refusals: [{ vm_id: 'vm1', hostname: 'vm1', macs: [macOf(1)], text: 'A secret', age: 0 }],

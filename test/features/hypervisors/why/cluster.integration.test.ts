@@ -20,7 +20,8 @@ describe('the chain of a VM in a cluster', { skip: missingEtcd() }, () => {
     const { networks, vms } = new Client({ server: nodes[1].url });
     await networks.add({ name: 'lan', cidr: '10.9.0.0/24', unique_mac: true });
     const start = (name: string) => new Hypervisor(t, name, nodes[0].url, { dnsmasqOf: withoutProcess }).start();
-    const [hv1, hv2] = [await start('hv1'), await start('hv2')];
+    const hv1 = await start('hv1');
+    const hv2 = await start('hv2');
     await hv1.boot(1);
     await assert.rejects(hv2.boot(1), { code: 'host_mismatch' });
     await eventually(async () => {

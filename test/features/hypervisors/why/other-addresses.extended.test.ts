@@ -75,7 +75,8 @@ describe('a lease of another DHCP server', () => {
     const { run, tell, catchAt } = await start(t);
     await tell(leased('10.1.0.150'));
     await catchAt('10.1.0.150');
-    const [why, status] = [await run('why web1'), await run('status')];
+    const why = await run('why web1');
+    const status = await run('status');
     assert.match(why, /blocked it\. The DHCP server 10\.1\.0\.1 gave it 10\.1\.0\.150\n.*--keep-dhcp/);
     assert.doesNotMatch(why + status, /Remove that address|exemption/);
     assert.equal(status.match(/10\.1\.0\.150/g)?.length, 1);

@@ -139,10 +139,8 @@ describe('history.tenures of leases', () => {
 
   it('in the history, leases end at their expiry, not when their release was recorded', async () => {
     const { tenures } = await start([], lease, swept, allocated('b', '172.16.0.9', 301));
-    const [a, b] = [
-      ['a', '172.16.0.9', 1, 61],
-      ['b', '172.16.0.9', 301, undefined],
-    ];
+    const a = ['a', '172.16.0.9', 1, 61];
+    const b = ['b', '172.16.0.9', 301, undefined];
     assert.deepEqual(await tenures({ ip: '172.16.0.9' }), [b, a]);
     assert.deepEqual(await tenures({ ip: '172.16.0.9', at: NOW + 60_999 }), [a]);
     assert.deepEqual(await tenures({ ip: '172.16.0.9', at: NOW + 61_000 }), []);

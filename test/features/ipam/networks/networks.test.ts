@@ -191,7 +191,8 @@ describe('a change of a network', () => {
     const { ask, release, networks, commit } = await startService();
     const removed = networks.remove(SCOPE, 'default', false);
     await settled();
-    const [late, gone] = [ask('a'), release('a')];
+    const late = ask('a');
+    const gone = release('a');
     await settled();
     commit().succeed();
     await removed;

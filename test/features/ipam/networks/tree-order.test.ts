@@ -18,7 +18,8 @@ describe('sortTree', () => {
     for (const cidr of ['10.0.0.0/14', '10.1.0.0/16', '10.6.0.0/16'])
       pool.apply({ type: 'container_added', network: cidr, cidr, ...ORIGIN });
     for (let n = 0; n < NETWORKS; n++) {
-      const [cidr, name] = [`10.${n >> 8}.${n & 255}.0/24`, `rack-${(n * 7919) % 2003}`];
+      const cidr = `10.${n >> 8}.${n & 255}.0/24`;
+      const name = `rack-${(n * 7919) % 2003}`;
       pool.apply({
         type: 'network_added',
         network: `n${n}`,

@@ -16,7 +16,8 @@ const KINDS: Readonly<Record<string, Kind>> = {
     return () => (level += growth + noise(random, 6));
   },
   'fewer on weekends': (random) => {
-    const [begin, growth] = [200 + 200 * random(), random() * 3];
+    const begin = 200 + 200 * random();
+    const growth = random() * 3;
     return (day) => begin + growth * day - (day % 7 > 4 ? 30 : 0) + noise(random, 8);
   },
   'the same all the time': (random) => {
@@ -29,7 +30,8 @@ const KINDS: Readonly<Record<string, Kind>> = {
     return (day) => 100 * Math.exp(rate * day) + noise(random, 6);
   },
   'one import': (random) => {
-    const [at, growth] = [40 + random() * 50, random() * 2];
+    const at = 40 + random() * 50;
+    const growth = random() * 2;
     return (day) => 100 + growth * day + (day > at ? 150 : 0) + noise(random, 6);
   },
   'fewer and fewer': (random) => {

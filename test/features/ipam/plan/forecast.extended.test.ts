@@ -39,7 +39,8 @@ describe('forecast', () => {
       for (const days of [MIN_DAYS, 21, 30, 60]) {
         for (let jumpDay = 1; jumpDay < days; jumpDay++) {
           const levels = Array.from({ length: days }, (_, day) => 300 + day + (day >= jumpDay ? jump : 0));
-          const [today, found] = [300 + days - 1 + jump, forecast(levels)];
+          const today = 300 + days - 1 + jump;
+          const found = forecast(levels);
           const actual = [found?.at(0).allocated, found?.at(30).allocated, found?.reaches(today + 10).expected];
           assert.deepEqual(actual, [today, today + 30, 10], `day ${jumpDay} of ${days}`);
         }

@@ -65,7 +65,8 @@ function planned(used: number, lengths: readonly number[], strategy: PlanStrateg
 
 describe('place', () => {
   it('the network planner finds room for all requested networks whenever an exhaustive search does', () => {
-    let [all, some] = [0, 0];
+    let all = 0;
+    let some = 0;
     for (const used of USED)
       for (const lengths of listsOf(LENGTHS, 4, true)) {
         const what = `${lengths.join(' ')} beside ${used.toString(2)}`;

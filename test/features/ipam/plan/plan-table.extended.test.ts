@@ -6,8 +6,15 @@ import { MAX_PLANS } from '../../../../src/features/ipam/plan/plan-table.ts';
 
 const ORIGIN = { at: 1, actor: 'test', request_id: 'r' };
 const setOf = (plan: string, vrf = 'default'): PlanSet => ({
-  ...{ type: 'plan_set', plan, vrf, strategy: 'priority', request: {}, ...ORIGIN },
-  ...{ blocks: [], unplaced: [], shortages: [] },
+  type: 'plan_set',
+  plan,
+  vrf,
+  strategy: 'priority',
+  request: {},
+  ...ORIGIN,
+  blocks: [],
+  unplaced: [],
+  shortages: [],
 });
 const appliedOf = (plan: string): PlanEvent => ({ type: 'plan_applied', plan, ...ORIGIN });
 

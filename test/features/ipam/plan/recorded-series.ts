@@ -27,7 +27,8 @@ const dayOf = (date: string) => Date.parse(date.replace(/(....)(..)(..)/, '$1-$2
 
 /** The addresses that were delegated at the end of each day, from the first delegation until most of the container was used. */
 export function recordedLevels(): number[] {
-  const [first, last] = [dayOf('20090821'), dayOf('20120313')];
+  const first = dayOf('20090821');
+  const last = dayOf('20120313');
   const levels = Array.from({ length: last - first + 1 }, () => 0);
   for (const [size, dates] of Object.entries(DELEGATED)) {
     for (const date of dates.trim().split(/\s+/)) {

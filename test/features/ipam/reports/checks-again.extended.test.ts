@@ -41,7 +41,8 @@ function scan(networks: readonly Network[]): string[] {
     if (2 * all.filter(isEndless).length < all.length) note('no_lease', all.filter(isEndless));
     for (const each of all) {
       const name = dnsNameOf(network, each);
-      const [key, ip] = [`${network.vrf}:${name}`, network.ipAt(each.offset)];
+      const key = `${network.vrf}:${name}`;
+      const ip = network.ipAt(each.offset);
       if (name !== undefined) names.set(key, [...(names.get(key) ?? []), { vm_id: each.vm_id, ip }]);
     }
   }
@@ -131,7 +132,8 @@ describe('surveys.partsOf', () => {
     await fc.assert(
       fc.asyncProperty(fc.array(round, { minLength: 8, maxLength: 8 }), async (rounds) => {
         const { pool } = await createTestApp({ cidr: '192.168.0.0/24' });
-        const [site, surveys] = [new ChangingSite(pool), new Surveys(new NameHashes(1))];
+        const site = new ChangingSite(pool);
+        const surveys = new Surveys(new NameHashes(1));
         const finish = (steps: ReturnType<Surveys['partsOf']>): SurveyPart[] => {
           for (let step = steps.next(); ; step = steps.next()) if (step.done) return step.value;
         };

@@ -10,7 +10,8 @@ const SETTINGS = { excluded: [], strategy: 'round-robin', at: NOW } as const;
 /** Adds networks of one part each. */
 function addNetworks(pool: AddressSpace, networks: number, allocations: number): void {
   for (let index = 0; index < networks; index++) {
-    const [network, prefix] = [`n${index}`, `10.${index >> 8}.${index & 255}`];
+    const network = `n${index}`;
+    const prefix = `10.${index >> 8}.${index & 255}`;
     pool.apply({ type: 'network_added', ...ELSEWHERE, ...SETTINGS, network, cidr: `${prefix}.0/24` });
     for (let n = 1; n <= allocations; n++) {
       const name = `vm-${index}-${n}`;

@@ -47,7 +47,8 @@ const READS = {
   'the usage history': async ({ usage }: App) =>
     sum((await usage.by(SCOPE, 'network', {})).map(({ steps }) => steps.at(-1)?.allocated ?? 0)),
   'the utilization report': async ({ reports }: App) => {
-    let [allocated, recent] = [0, 0];
+    let allocated = 0;
+    let recent = 0;
     for await (const row of reports.utilization(SCOPE)) {
       allocated += Number(row.allocated);
       recent += row.recent;

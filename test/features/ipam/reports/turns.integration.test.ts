@@ -18,7 +18,9 @@ const TENANT = { ...SCOPE, tenant: 'acme' };
 
 /** A tenant with many networks, which were not added in the order of their addresses. It counts the reads of their members. */
 function start() {
-  const [pool, tenants, reads] = [new AddressSpace(), new TenantTable(), { count: 0 }];
+  const pool = new AddressSpace();
+  const tenants = new TenantTable();
+  const reads = { count: 0 };
   tenants.apply({ type: 'tenant_set', name: 'acme', vrfs: [['blue', 0]], networks: [], at: 0, ...ORIGIN });
   for (let at = 1; at <= MANY; at++) {
     const place = (at * 1237) % MANY;

@@ -42,7 +42,8 @@ async function turnsOf(work: () => Promise<unknown>): Promise<number> {
 
 describe('search', () => {
   it("a tenant's search is not slowed down by the allocations of others", async () => {
-    const [full, bare] = [await start('net_other'), await start('net_other', 0)];
+    const full = await start('net_other');
+    const bare = await start('net_other', 0);
     for (const text of ['nobody', 'vm-', 'hv-robot', '10.1.0.9']) {
       const [among, alone] = [full, bare].map(({ search }) => turnsOf(() => search.search(TENANT, text, 9)));
       assert.equal(await among, await alone, text);
@@ -86,7 +87,8 @@ describe('search', () => {
       const pending = search.search(scope, 'vm-', 100);
       for (let turn = 0; turn < 3; turn++) await new Promise(setImmediate);
       for (const { offset, vm_id } of [...(pool.find('default')?.allocations() ?? [])]) {
-        const [ip, origin] = [`10.0.${offset >> 8n}.${offset & 255n}`, { at: NOW, actor: 'x', request_id: 's-4' }];
+        const ip = `10.0.${offset >> 8n}.${offset & 255n}`;
+        const origin = { at: NOW, actor: 'x', request_id: 's-4' };
         pool.apply({ type: 'ip_released', network: 'default', ip, vm_id, nic: '', allocated_at: NOW, ...origin });
       }
       assert.ok((await pending).allocations.length <= 100);

@@ -96,7 +96,8 @@ describe('imports.import', () => {
     });
     const imported = imports.import(SCOPE, rows, false);
     await until('the first rows are decided', () => network.freeSpace.isEarmarked({ first: 2n, last: 2n }), EVERY_TURN);
-    const [known, taken] = [ask('vm-0'), ask('late', { ip: '10.0.0.2' })];
+    const known = ask('vm-0');
+    const taken = ask('late', { ip: '10.0.0.2' });
     const other = ask('other', { ip: '10.0.200.1' });
     await store.untilCommit();
     assert.deepEqual([store.commits.length, commit().events.length], [1, 1000]);

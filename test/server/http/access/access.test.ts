@@ -222,8 +222,15 @@ describe('a token', () => {
     const tokens = new TokenTable();
     const add = (name: string, secret: string) =>
       tokens.apply({
-        ...{ type: 'token_added', token: `token-${name}`, name, role: 'viewer', digest: secretDigestOf(secret) },
-        ...{ id_key: newIdKey(), at: 0, actor: 'root', request_id: 'r-0' },
+        type: 'token_added',
+        token: `token-${name}`,
+        name,
+        role: 'viewer',
+        digest: secretDigestOf(secret),
+        id_key: newIdKey(),
+        at: 0,
+        actor: 'root',
+        request_id: 'r-0',
       });
     add('old', 'ipp_old');
     let asked = 0;
@@ -248,8 +255,12 @@ describe('a token', () => {
     const tokens = new TokenTable();
     const token = { token: 'token-join', name: 'join:hv2', at: 0, actor: 'root', request_id: 'r-0' };
     tokens.apply({
-      ...{ type: 'token_added', ...token, role: 'allocator', join: { host: 'hv2' } },
-      ...{ digest: secretDigestOf('ipp_created'), id_key: newIdKey() },
+      type: 'token_added',
+      ...token,
+      role: 'allocator',
+      join: { host: 'hv2' },
+      digest: secretDigestOf('ipp_created'),
+      id_key: newIdKey(),
     });
     const barrier = () => {
       const join = { host: 'hv2', claimed: true };

@@ -62,10 +62,8 @@ describe('the ids of events', () => {
 
   it("GET /events returns 400 if a limited token passes a plain sequence number or another token's opaque event ID as the cursor", async () => {
     const { list, send } = await start();
-    const [ofAcme, ofRoot] = [
-      (await list('acme', '/events')).entries[0]?.id,
-      (await list('root', '/events')).entries[0]?.id,
-    ];
+    const ofAcme = (await list('acme', '/events')).entries[0]?.id;
+    const ofRoot = (await list('root', '/events')).entries[0]?.id;
     for (const [name, id] of [
       ['guest', ofAcme],
       ['acme', ofRoot],
@@ -78,7 +76,8 @@ describe('the ids of events', () => {
   it('event IDs that are encrypted for a tenant are the same on every cluster node, and any node can decrypt them', async () => {
     const site = await start();
     const acme = { actor: 'acme', requestId: 'r', tenant: 'acme' };
-    const [one, other] = [new CallerIds(site), new CallerIds(site)];
+    const one = new CallerIds(site);
+    const other = new CallerIds(site);
     assert.equal(one.show(acme, '4711'), other.show(acme, '4711'));
     const positions = ['4711', '4711'].map((id) => one.showPosition(acme, id));
     assert.notEqual(positions[0], positions[1]);

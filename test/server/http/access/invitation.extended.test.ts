@@ -162,7 +162,8 @@ describe("a new node's secret", () => {
 
   it("redeeming a cluster node's invitation revokes the token of the previous machine with the same name", async (t) => {
     const { invite, clientWith } = await start(t);
-    const [former, current] = [newSecret(), newSecret()];
+    const former = newSecret();
+    const current = newSecret();
     await (await invite()).claim(former);
     await (await invite()).claim(current);
     await assert.rejects(clientWith(former).tokens.list(), { code: 'unauthorized' });

@@ -15,7 +15,8 @@ import { FakeMembership, UNPROBED } from '../../../support/fake-membership.ts';
 
 const REQUEST = { networks: ['lan'], urls: ['https://ippool.test'] };
 const FORBIDDEN = { code: 'forbidden' };
-const [OLD, NEW] = [['dmi:11111111'], ['dmi:22222222']];
+const OLD = ['dmi:11111111'];
+const NEW = ['dmi:22222222'];
 const mac = (number: number) => `52:54:00:00:00:0${number}`;
 const refusedAs = (reason: string) => ({ code: 'unauthorized', details: { reason } });
 
@@ -72,13 +73,12 @@ describe('a join secret', () => {
       'GET /hosts/{host}/join',
     ];
     const changes = [
-      ...[
-        'POST /allocations',
-        'PATCH /allocations/{id}',
-        'POST /allocations/{id}/release',
-        'PATCH /networks/{network}',
-      ],
-      ...['POST /networks/{network}/reservations', 'DELETE /networks/{network}/reservations/{reservation}'],
+      'POST /allocations',
+      'PATCH /allocations/{id}',
+      'POST /allocations/{id}/release',
+      'PATCH /networks/{network}',
+      'POST /networks/{network}/reservations',
+      'DELETE /networks/{network}/reservations/{reservation}',
       'DELETE /hosts/{host}/join-secret',
     ];
     const secret = await add();
@@ -131,7 +131,8 @@ describe('a join secret', () => {
 
   it('the secret that lets a hypervisor join stops working after an hour, or when it is revoked or replaced', async (t) => {
     const { app, admin, add, claim } = await start(t);
-    const [replaced, revoked] = [await add(), await add()];
+    const replaced = await add();
+    const revoked = await add();
     await assert.rejects(admin.tokens.rotate('join:hv2'), { code: 'invalid_request' });
     await admin.tokens.revoke('join:hv2');
     for (const secret of [replaced, revoked, newSecret()]) await assert.rejects(claim(secret), refusedAs('unknown'));

@@ -47,7 +47,8 @@ async function parsedBy(work: () => Promise<unknown>): Promise<number> {
 for (const [name, place] of Object.entries(STORES)) {
   describe(`a tenant and a token for a network, on ${name}`, () => {
     it("the server answers a tenant's audit, event, and history queries without parsing most of the records of other tenants", async (t) => {
-      const [pool, tokens] = [new AddressSpace(), new TokenTable()];
+      const pool = new AddressSpace();
+      const tokens = new TokenTable();
       const site = await startSite({
         pool,
         tokens,

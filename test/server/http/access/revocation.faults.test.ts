@@ -105,7 +105,8 @@ describe('a long response under way', () => {
     };
     const session = await provider.sign({ aud: provider.clientId, roles: 'viewer' });
     const headers = { Cookie: `__Host-ippool=${session}` };
-    const [complete, interrupted] = [await open('/api/v1/export', headers), await open('/api/v1/export', headers)];
+    const complete = await open('/api/v1/export', headers);
+    const interrupted = await open('/api/v1/export', headers);
     await recheckSessions();
     assert.ok((await complete.text()).length > 20_000_000);
     now += 3_700_000;

@@ -17,7 +17,9 @@ async function start(hosts: Readonly<Record<string, string | undefined>>) {
 }
 
 describe('a release in all networks, when several tenants use the same VM ID', () => {
-  const [A, B, LAN] = ['10.1.0.1', '10.2.0.1', '10.3.0.1'];
+  const A = '10.1.0.1';
+  const B = '10.2.0.1';
+  const LAN = '10.3.0.1';
   const CASES: Record<
     string,
     [hosts: Parameters<typeof start>[0], query: string, outcome: string | number, left: string[]]

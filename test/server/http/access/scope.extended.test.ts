@@ -134,7 +134,8 @@ describe('a scope that is limited to one network', () => {
   const cases = sampled(all, 29);
   for (const [endpoint, limit] of cases) {
     it(`for a caller limited by ${Object.keys(limit).join()}, ${endpoint.id} responds as if the networks hidden from that caller did not exist`, async () => {
-      const [full, bare] = [await start(true, limit), await start(false, limit)];
+      const full = await start(true, limit);
+      const bare = await start(false, limit);
       const before = await hiddenState(full);
       watch(full, called);
       const { targets } = full;
@@ -239,7 +240,8 @@ describe('a scope that is limited to one network', () => {
       false,
     );
     const { text } = await api.post('/api/v1/import?dry_run=true').send({
-      ...{ format: 'ippool', version: 1 },
+      format: 'ippool',
+      version: 1,
       networks: [{ id: 'net_own', vrf: 'green', cidr: '10.8.0.0/24', ...settings, created_at: AT, updated_at: AT }],
       allocations: [{ network: 'net_own', ip: '10.8.0.9', id: 'stored-1', allocated_at: AT }],
     });

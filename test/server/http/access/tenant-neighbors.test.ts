@@ -49,7 +49,8 @@ async function start() {
 
 describe('a tenant with VRFs of its own', () => {
   it('a tenant gets the same reports, search results, and plans whether or not another tenant uses the same network names and addresses', async () => {
-    const [shared, alone] = [await start(), await start()];
+    const shared = await start();
+    const alone = await start();
     const { container, network, spare, plan } = await shared.fill('blue', 2);
     for (const site of [shared, alone]) {
       await site.fill('red', 3);

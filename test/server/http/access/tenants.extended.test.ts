@@ -123,7 +123,8 @@ describe('a tenant', () => {
     const ids = ['secret', blue.body.id ?? '', 'nobody'];
     const settings = { vrf: 'r', excluded: [], strategy: 'lowest', created_at: at, updated_at: at };
     const exported = {
-      ...{ format: 'ippool', version: 1 },
+      format: 'ippool',
+      version: 1,
       networks: ids.map((id, n) => ({ ...settings, id, cidr: `10.${n}.0.0/24` })),
       allocations: ids.map((network, n) => ({ network, ip: `10.${n}.0.9`, vm_id: 'a', allocated_at: at })),
     };

@@ -5,7 +5,9 @@ import { assertError } from '../../../support/error-response.ts';
 import { startSite } from '../../../support/site.ts';
 
 const METADATA = {
-  ...{ role: 'vip', purpose: 'customer 4711', environment: 'production' },
+  role: 'vip',
+  purpose: 'customer 4711',
+  environment: 'production',
   labels: { team: 'web', 'cost/center': '' },
 } as const;
 

@@ -86,14 +86,12 @@ describe('POST /api/v1/allocations/bulk', () => {
       'key-1',
     );
     const { commits } = store;
-    const [again, alike] = [
-      await bulk(vms(1200)),
-      await bulk(
-        Array.from({ length: 1200 }, () => NET),
-        {},
-        'key-1',
-      ),
-    ];
+    const again = await bulk(vms(1200));
+    const alike = await bulk(
+      Array.from({ length: 1200 }, () => NET),
+      {},
+      'key-1',
+    );
     assert.deepEqual([ipsOf(again), ipsOf(alike)], [ipsOf(named), ipsOf(anonymous)]);
     assert.deepEqual(
       [countsOf(again), countsOf(alike)],

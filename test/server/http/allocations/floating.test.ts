@@ -8,7 +8,11 @@ async function start() {
   const site = await startSite({ cidr: '10.0.0.0/24' });
   const take = (vm_id: string, more: object = {}) =>
     site.post('/allocations', {
-      ...{ network: 'default', ip: '10.0.0.240', nic: 'vip', floating: true, vm_id },
+      network: 'default',
+      ip: '10.0.0.240',
+      nic: 'vip',
+      floating: true,
+      vm_id,
       ...more,
     });
   return { ...site, take };

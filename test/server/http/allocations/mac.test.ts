@@ -76,7 +76,9 @@ describe('a MAC that another VM of the network has', () => {
     const network = { id: 'old', cidr: '10.3.0.0/24', excluded: [], strategy: 'lowest' };
     const at = '2026-01-01T00:00:00Z';
     const restored = await post('/import', {
-      ...{ format: 'ippool', version: 1, networks: [{ ...network, created_at: at, updated_at: at }] },
+      format: 'ippool',
+      version: 1,
+      networks: [{ ...network, created_at: at, updated_at: at }],
       allocations: [{ network: 'old', ip: '10.3.0.1', vm_id: 'ü"\n', mac: MAC, allocated_at: at }],
     });
     assert.equal(restored.status, 200, restored.text);

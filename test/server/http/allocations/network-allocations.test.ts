@@ -18,24 +18,36 @@ describe('POST /api/v1/allocations', () => {
   it('a new allocation gets 201 with all its fields, and a repeated request 200 with the same body', async () => {
     const { ask, vms } = await start();
     const said = {
-      ...{ vm_id: 'vm-1', nic: 'eth1', hostname: 'web-1.example.net', mac: '52-54-00-AB-CD-EF' },
-      ...{ description: 'the web', tags: ['prod', 'host=7'], ttl: 3600 },
+      vm_id: 'vm-1',
+      nic: 'eth1',
+      hostname: 'web-1.example.net',
+      mac: '52-54-00-AB-CD-EF',
+      description: 'the web',
+      tags: ['prod', 'host=7'],
+      ttl: 3600,
     };
     const first = await ask({ network: 'vms', ...said });
     assert.equal(first.status, 201);
     assert.deepEqual(first.body, {
-      ...{
-        id: `0a010002-${NOW.toString(36)}`,
-        network_id: vms.id,
-        vrf: 'default',
-        network: '10.1.0.0/24',
-        ip: '10.1.0.2',
-        index: 2,
-        count: 1,
-      },
-      ...{ prefix_length: 24, gateway: '10.1.0.1', vm_id: 'vm-1', nic: 'eth1', hostname: 'web-1.example.net' },
-      ...{ mac: '52:54:00:ab:cd:ef', description: 'the web', tags: ['prod', 'host=7'], status: 'allocated' },
-      ...{ allocated_at: AT, expires_at: new Date(NOW + 3_600_000).toISOString(), released_at: null },
+      id: `0a010002-${NOW.toString(36)}`,
+      network_id: vms.id,
+      vrf: 'default',
+      network: '10.1.0.0/24',
+      ip: '10.1.0.2',
+      index: 2,
+      count: 1,
+      prefix_length: 24,
+      gateway: '10.1.0.1',
+      vm_id: 'vm-1',
+      nic: 'eth1',
+      hostname: 'web-1.example.net',
+      mac: '52:54:00:ab:cd:ef',
+      description: 'the web',
+      tags: ['prod', 'host=7'],
+      status: 'allocated',
+      allocated_at: AT,
+      expires_at: new Date(NOW + 3_600_000).toISOString(),
+      released_at: null,
     });
     const again = await ask({ network_id: vms.id, vm_id: 'vm-1', nic: 'eth1' });
     assert.equal(again.status, 200);
@@ -173,10 +185,8 @@ describe('Idempotency-Key', () => {
 
   it('allocation requests for two different VMs get different IPs even if they have the same Idempotency-Key', async () => {
     const site = await start();
-    const [a, b] = [
-      await keyed(site, 'k', { network: 'vms', vm_id: 'a' }),
-      await keyed(site, 'k', { network: 'vms', vm_id: 'b' }),
-    ];
+    const a = await keyed(site, 'k', { network: 'vms', vm_id: 'a' });
+    const b = await keyed(site, 'k', { network: 'vms', vm_id: 'b' });
     assert.notEqual((a.body as NetworkAllocation).ip, (b.body as NetworkAllocation).ip);
   });
 

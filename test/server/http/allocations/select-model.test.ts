@@ -116,7 +116,10 @@ describe('an allocation that selects a network', () => {
           const select = { site: at ?? (team === undefined ? 'a' : undefined), family, labels: team && { team } };
           const vm_id = `vm-${each.vm}`;
           const { body, text } = await site.post<{ ip?: string; code?: string }>('/allocations', {
-            ...{ select, vm_id, vrf, pool },
+            select,
+            vm_id,
+            vrf,
+            pool,
           });
           assert.equal(body.ip ?? body.code, choose(all, vm_id, { ...each.selector, site: select.site }), text);
         } else if ('release' in each) {

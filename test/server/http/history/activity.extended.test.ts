@@ -66,7 +66,8 @@ function changesIn(messages: readonly Activity[]): Record<string, number> {
 describe('GET /api/v1/activity', () => {
   it('each message of the GET /activity stream counts recent changes by type and network, and includes up to eight of the latest events', async (t) => {
     const { add, give, get, watch } = await start(t);
-    const [first, second] = [await watch('auditor'), await watch('auditor')];
+    const first = await watch('auditor');
+    const second = await watch('auditor');
     const { id } = await add('10.1.0.0/24');
     for (let n = 0; n < 30; n++) await give({ network: n % 3 === 0 ? id : 'default', vm_id: `vm-${n}` });
     const messages = await first(31);
@@ -111,13 +112,17 @@ describe('GET /api/v1/activity', () => {
     const { add, give, post, watch } = await start(t);
     const { id: blue } = await add('10.1.0.0/24', { vrf: 'blue' });
     await post('/tenants', { name: 'acme', vrfs: ['blue'] });
-    const [viewer, acme, hook] = [await watch('viewer'), await watch('acme'), await watch('hv-7')];
-    const [early, auditor] = [await watch('auditor'), await watch('auditor')];
+    const viewer = await watch('viewer');
+    const acme = await watch('acme');
+    const hook = await watch('hv-7');
+    const early = await watch('auditor');
+    const auditor = await watch('auditor');
     await post('/tenants', { name: 'other', vrfs: ['red'] });
     await early(1); // a message for the others would be out by now
     await give({ network: 'default', vm_id: 'secret' });
     await give({ network: blue, vm_id: 'own', host: 'hv-7' });
-    const [ofBlue, ofDefault] = [{ [`ip_allocated ${blue}`]: 1 }, { 'ip_allocated default': 1 }];
+    const ofBlue = { [`ip_allocated ${blue}`]: 1 };
+    const ofDefault = { 'ip_allocated default': 1 };
     assert.deepEqual(changesIn(await auditor(3)), { 'tenant_set null': 1, ...ofBlue, ...ofDefault });
     const seen = await viewer(2);
     assert.deepEqual(changesIn(seen), { ...ofBlue, ...ofDefault });

@@ -191,10 +191,8 @@ describe('GET /api/v1/events', () => {
   it('the server ends all event streams when it stops, so that clients reconnect to another node', async (t) => {
     const { url, feed } = await start(t);
     const headers = { Accept: 'text/event-stream' };
-    const [live, reading] = [
-      await fetch(`${url}/api/v1/events`, { headers }),
-      await fetch(`${url}/api/v1/events`, { headers }),
-    ];
+    const live = await fetch(`${url}/api/v1/events`, { headers });
+    const reading = await fetch(`${url}/api/v1/events`, { headers });
     feed.close();
     assert.match(await live.text(), /^retry: 2000\n/);
     assert.match(await reading.text(), /^retry: 2000\n/);
@@ -230,7 +228,8 @@ describe('GET /api/v1/events', () => {
     const site = await startSite();
     const streams = new EventStreams(site.events, new CallerIds(site), new OpenStreams({ all: 2, each: 1 }));
     const open = () => streams.open({ actor: 'a', requestId: 'r' }, {}, undefined);
-    const [first, second] = [await open(), await open()];
+    const first = await open();
+    const second = await open();
     t.after(() => second.destroy());
     await assert.rejects(open(), { code: 'overloaded' });
     first.destroy();
@@ -253,7 +252,8 @@ describe('GET /api/v1/events', () => {
     });
     const open = (secret: string) =>
       fetch(`${url}/api/v1/events`, { headers: { Authorization: `Bearer ${secret}`, Accept: 'text/event-stream' } });
-    const [other, stream] = [await open(admin.secret), await open(spy.secret)];
+    const other = await open(admin.secret);
+    const stream = await open(spy.secret);
     await tokens.revoke({ actor: 'root', requestId: 'r', role: 'admin' }, 'spy');
     t.mock.timers.tick(5000);
     await assert.rejects(stream.text());

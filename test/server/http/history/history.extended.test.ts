@@ -229,11 +229,9 @@ describe('the history of an address whose network is restored, imported, or move
     await change(`/networks/${first.id}/restore`);
     assert.deepEqual(await spans(`ip=${IP}&at=${after(NOW, 5)}`), [['between', 5, 6]]);
     assert.deepEqual(await spans(`ip=${IP}&at=${after(NOW, 4)}`), []);
-    const [restored, between, original] = [
-      ['first', 7, null],
-      ['between', 5, 6],
-      ['first', 2, 3],
-    ];
+    const restored = ['first', 7, null];
+    const between = ['between', 5, 6];
+    const original = ['first', 2, 3];
     assert.deepEqual(await spans(`ip=${IP}`), [restored, between, original]);
     assert.deepEqual(await spans('vm_id=first'), [restored, original]);
   });

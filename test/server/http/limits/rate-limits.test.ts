@@ -63,7 +63,8 @@ describe('a rate limit', () => {
       return ((await call.expect(201)).body as NewToken).secret;
     };
     const root = await create('root', 'admin');
-    const [greedy, modest] = [await create('greedy', 'allocator', root), await create('modest', 'allocator', root)];
+    const greedy = await create('greedy', 'allocator', root);
+    const modest = await create('modest', 'allocator', root);
     const allocate = async (secret: string, vm_id: string) =>
       (await site.api.post('/api/v1/ip/allocate').set('Authorization', `Bearer ${secret}`).send({ vm_id })).status;
     assert.deepEqual([await allocate(greedy, 'a'), await allocate(greedy, 'b')], [201, 201]);
@@ -102,7 +103,8 @@ describe('a rate limit', () => {
     const root = await create('root', { role: 'admin' });
     await send('post', '/tenants', root, { name: 'acme', vrfs: ['acme'], requests: 3 }).expect(200);
     const ci = await create('ci', { requests: 2 }, root);
-    const [a, b] = [await create('a', { tenant: 'acme' }, root), await create('b', { tenant: 'acme' }, root)];
+    const a = await create('a', { tenant: 'acme' }, root);
+    const b = await create('b', { tenant: 'acme' }, root);
     await send('post', '/ip/allocate', ci, { vm_id: 'a' }).expect(201);
     await send('get', '/networks', ci).expect(200);
     const refused = await send('get', '/networks', ci);

@@ -10,11 +10,9 @@ const via = (hop: string, to = '192.168.0.0/16') => ({ to, via: hop });
 describe('the next hops and DNS servers of a network', () => {
   it('splitting a network adapts its static routes to each new network, and merging those networks combines the routes', async () => {
     const { add, post } = await startSite();
-    const [router, gateway, remote] = [
-      via('10.0.0.2'),
-      via('10.0.0.1', '10.8.0.0/16'),
-      via('169.254.0.1', '10.9.0.0/16'),
-    ];
+    const router = via('10.0.0.2');
+    const gateway = via('10.0.0.1', '10.8.0.0/16');
+    const remote = via('169.254.0.1', '10.9.0.0/16');
     await add('10.0.0.0/24', {
       name: 'vms',
       gateway: 'first',

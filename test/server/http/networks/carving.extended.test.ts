@@ -43,8 +43,13 @@ describe('carving', () => {
   it('every network allocated from a container gets the requested settings', async () => {
     const { carve } = await startContainer('10.0.0.0/16');
     const settings = {
-      ...{ status: 'planned', unique_mac: true, sticky_seconds: 60, cooldown_seconds: 30, cooldown_policy: 'oldest' },
-      ...{ max_addresses: 9, max_prefixes: 2 },
+      status: 'planned',
+      unique_mac: true,
+      sticky_seconds: 60,
+      cooldown_seconds: 30,
+      cooldown_policy: 'oldest',
+      max_addresses: 9,
+      max_prefixes: 2,
     };
     const { body, headers } = await carve({ prefix_length: 24, count: 2, ...settings });
     assert.deepEqual(body, [
@@ -99,11 +104,9 @@ describe('carving', () => {
     ]);
     const keyed = (key: string, request: object) =>
       site.api.post('/api/v1/networks/all/children').set('Idempotency-Key', key).send(request);
-    const [one, two, three] = [
-      await keyed('a', { prefix_length: 30, count: 2 }),
-      await keyed('a', { prefix_length: 30, count: 2 }),
-      await keyed('b', { prefix_length: 30, count: 2 }),
-    ];
+    const one = await keyed('a', { prefix_length: 30, count: 2 });
+    const two = await keyed('a', { prefix_length: 30, count: 2 });
+    const three = await keyed('b', { prefix_length: 30, count: 2 });
     assert.deepEqual([one.status, two.status, two.body], [201, 200, one.body]);
     assert.equal(three.status, 201);
     const count = (await get<Network[]>('/networks/all/children')).body.length;

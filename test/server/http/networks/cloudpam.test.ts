@@ -32,10 +32,18 @@ describe('the migration from CloudPAM', () => {
   });
 
   it('accounts and reservations accept the fields of CloudPAM (another IPAM), and keep the values through an export and an import', async () => {
-    const [site, other] = [await startSite(), await startSite()];
+    const site = await startSite();
+    const other = await startSite();
     const account = {
-      ...{ key: 'aws:123456789012', name: 'shop', provider: 'aws', description: 'Shop', platform: 'eks' },
-      ...{ tier: 'prd', environment: 'production', regions: ['eu-west-1'], labels },
+      key: 'aws:123456789012',
+      name: 'shop',
+      provider: 'aws',
+      description: 'Shop',
+      platform: 'eks',
+      tier: 'prd',
+      environment: 'production',
+      regions: ['eu-west-1'],
+      labels,
     };
     const set = await site.post<Account>('/accounts', { ...account, ext_id: '123456789012' });
     assert.deepEqual(set.body, { ...set.body, ...account, external_id: '123456789012' });

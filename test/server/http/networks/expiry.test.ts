@@ -77,7 +77,8 @@ describe('a reserved network with expires_at', () => {
   });
 
   it('a network that is set to expire keeps its expiry time through a split, an export, and an import', async () => {
-    const [one, other] = [await start(), await start()];
+    const one = await start();
+    const other = await start();
     await one.post(`/networks/${(await one.add('10.1.0.0/23', RESERVED)).id}/split`, { prefix_length: 24 });
     await other.post('/import', (await one.get<object>('/export')).body);
     for (const { reservedAfter } of [one, other]) {
@@ -102,7 +103,8 @@ describe('a reserved network with expires_at', () => {
     'if the network does not have the status "reserved"': { status: 'planned' },
   })) {
     it(`importing an export drops a network's expiry time ${title}`, async () => {
-      const [one, other] = [await start(), await start()];
+      const one = await start();
+      const other = await start();
       const { id } = await one.add('10.1.0.0/24', RESERVED);
       const { body } = await one.get<{ networks: Network[] }>('/export');
       const networks = body.networks.filter((each) => each.id === id).map((each) => ({ ...each, ...change }));

@@ -5,21 +5,17 @@ import { assertError } from '../../../support/error-response.ts';
 import { startSite } from '../../../support/site.ts';
 
 const METADATA = {
-  ...{
-    role: 'vms',
-    purpose: 'customer 4711',
-    environment: 'production',
-    tier: 'prd',
-    region: 'eu-west-1',
-    site: 'ams1',
-  },
-  ...{
-    platform: 'kvm',
-    owner: 'Network team',
-    account: 'aws:123456789012',
-    vlan: 4094,
-    labels: { team: 'web', 'a/b': '' },
-  },
+  role: 'vms',
+  purpose: 'customer 4711',
+  environment: 'production',
+  tier: 'prd',
+  region: 'eu-west-1',
+  site: 'ams1',
+  platform: 'kvm',
+  owner: 'Network team',
+  account: 'aws:123456789012',
+  vlan: 4094,
+  labels: { team: 'web', 'a/b': '' },
 } as const;
 
 describe('the metadata of a network', () => {
@@ -42,7 +38,11 @@ describe('the metadata of a network', () => {
   it("adding a network accepts field names from other IPAMs, such as vlan_id, and prefers ippool's own field if both are given", async () => {
     const { post } = await startSite();
     const { body } = await post<Network>('/networks', {
-      ...{ cidr: '10.1.0.0/16', site_id: 'ams1', vlan_id: 7, location: 'Amsterdam', region: 'eu' },
+      cidr: '10.1.0.0/16',
+      site_id: 'ams1',
+      vlan_id: 7,
+      location: 'Amsterdam',
+      region: 'eu',
     });
     assert.deepEqual([body.site, body.vlan, body.region], ['ams1', 7, 'eu']);
   });
@@ -63,15 +63,18 @@ describe('the metadata of a network', () => {
   it("the response with a VM's address includes the network's settings for guests, such as DNS servers, routes, and MTU", async () => {
     const { post, get, patch } = await startSite();
     const guest = {
-      ...{ dns_servers: ['10.0.0.53', 'fd00::53'], domain: 'example.net', mtu: 9000 },
+      dns_servers: ['10.0.0.53', 'fd00::53'],
+      domain: 'example.net',
+      mtu: 9000,
       routes: [{ to: '10.0.0.0/8', via: '172.16.0.1' }],
-      ...{
-        gateway_on_link: true,
-        point_to_point: true,
-        search_domains: ['b.test', 'a.test'],
-        ntp_servers: ['10.0.0.123', '169.254.0.123'],
-      },
-      ...{ dhcp_lease_seconds: 600, boot_server: '10.0.0.69', boot_file: 'a, "b"', boot_file_uefi: 'ipxe.efi' },
+      gateway_on_link: true,
+      point_to_point: true,
+      search_domains: ['b.test', 'a.test'],
+      ntp_servers: ['10.0.0.123', '169.254.0.123'],
+      dhcp_lease_seconds: 600,
+      boot_server: '10.0.0.69',
+      boot_file: 'a, "b"',
+      boot_file_uefi: 'ipxe.efi',
     };
     const spelled = { ...guest, dns_servers: ['10.0.0.53', 'FD00:0::53'], site: 'ams1' };
     assert.equal((await patch('/networks/default', spelled)).status, 200);

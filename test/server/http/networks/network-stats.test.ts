@@ -26,15 +26,16 @@ describe('GET /api/v1/networks/{id}/stats', () => {
     };
     await look();
     assert.deepEqual(seen[0], {
-      ...{
-        network_id: id,
-        cidr: '10.1.0.0/24',
-        total_ips: 256,
-        allocated_ips: 0,
-        available_ips: 243,
-        reserved_ips: 13,
-      },
-      ...{ cooling_ips: 0, utilization_percent: 0, first_available: '10.1.0.2', last_allocated: null },
+      network_id: id,
+      cidr: '10.1.0.0/24',
+      total_ips: 256,
+      allocated_ips: 0,
+      available_ips: 243,
+      reserved_ips: 13,
+      cooling_ips: 0,
+      utilization_percent: 0,
+      first_available: '10.1.0.2',
+      last_allocated: null,
     });
     const first = await give({ network: id, vm_id: 'a' });
     await give({ network: id, vm_id: 'b', count: 5 });
@@ -44,20 +45,16 @@ describe('GET /api/v1/networks/{id}/stats', () => {
     await post(`/allocations/${first.id}/release`);
     await look();
     assert.deepEqual(seen[3], {
-      ...{
-        network_id: id,
-        cidr: '10.1.0.0/24',
-        total_ips: 256,
-        allocated_ips: 5,
-        available_ips: 227,
-        reserved_ips: 23,
-      },
-      ...{
-        cooling_ips: 1,
-        utilization_percent: (5 / 233) * 100,
-        first_available: '10.1.0.8',
-        last_allocated: '10.1.0.7',
-      },
+      network_id: id,
+      cidr: '10.1.0.0/24',
+      total_ips: 256,
+      allocated_ips: 5,
+      available_ips: 227,
+      reserved_ips: 23,
+      cooling_ips: 1,
+      utilization_percent: (5 / 233) * 100,
+      first_available: '10.1.0.8',
+      last_allocated: '10.1.0.7',
     });
     await patch(`/networks/${id}`, { excluded: ['10.1.0.0/25'] }); // over what is held and what is cooling
     await look();
@@ -92,11 +89,21 @@ describe('GET /api/v1/networks/{id}/stats', () => {
     const found = await stats(id);
     assertAddsUp(found);
     assert.deepEqual(found, {
-      ...{ network_id: id, cidr: 'fd00:1::/64', total_ips: '18446744073709551616', allocated_ips: 1 },
-      ...{ available_ips: '18446744073709551614', reserved_ips: 1, cooling_ips: 0 },
-      ...{ total_ips_float: 2 ** 64, allocated_ips_float: 1, available_ips_float: 2 ** 64 },
-      ...{ reserved_ips_float: 1, cooling_ips_float: 0, utilization_percent: (1 / 2 ** 64) * 100 },
-      ...{ first_available: 'fd00:1::2', last_allocated: 'fd00:1::1' },
+      network_id: id,
+      cidr: 'fd00:1::/64',
+      total_ips: '18446744073709551616',
+      allocated_ips: 1,
+      available_ips: '18446744073709551614',
+      reserved_ips: 1,
+      cooling_ips: 0,
+      total_ips_float: 2 ** 64,
+      allocated_ips_float: 1,
+      available_ips_float: 2 ** 64,
+      reserved_ips_float: 1,
+      cooling_ips_float: 0,
+      utilization_percent: (1 / 2 ** 64) * 100,
+      first_available: 'fd00:1::2',
+      last_allocated: 'fd00:1::1',
     });
     assert.equal('total_ips_float' in (await stats('default')), false);
   });

@@ -41,19 +41,22 @@ describe('POST /api/v1/networks', () => {
   it('adding a network stores all its settings', async () => {
     const { post, get } = await startSite();
     const said = {
-      ...{ cidr: 'fd00:1::/64', gateway: 'fd00:1::fe', name: 'lab-6', description: 'the lab', tags: ['a', 'b/c'] },
-      ...{
-        strategy: 'lowest',
-        cooldown_seconds: 60,
-        sticky_seconds: 3600,
-        cooldown_policy: 'oldest',
-        status: 'planned',
-        drain: true,
-        unique_mac: true,
-        max_addresses: 100,
-        max_prefixes: 4,
-      },
-      ...{ ranges: ['fd00:1::100/120', 'fd00:1::1-fd00:1::f'], excluded: ['fd00:1::110'] },
+      cidr: 'fd00:1::/64',
+      gateway: 'fd00:1::fe',
+      name: 'lab-6',
+      description: 'the lab',
+      tags: ['a', 'b/c'],
+      strategy: 'lowest',
+      cooldown_seconds: 60,
+      sticky_seconds: 3600,
+      cooldown_policy: 'oldest',
+      status: 'planned',
+      drain: true,
+      unique_mac: true,
+      max_addresses: 100,
+      max_prefixes: 4,
+      ranges: ['fd00:1::100/120', 'fd00:1::1-fd00:1::f'],
+      excluded: ['fd00:1::110'],
     };
     const { body } = await post<Network>('/networks', said);
     const ranges = ['fd00:1::1-fd00:1::f', 'fd00:1::100-fd00:1::1ff']; // in one spelling, in order

@@ -117,8 +117,15 @@ describe('the report of a large network', () => {
     const { total_ips, available_ips, reserved_ips } = await stats(id);
     const [counts] = (await get<Summary>('/summary?vrf=red')).body.addresses;
     assert.deepEqual(counts, {
-      ...{ family: 6, networks: 1, allocated: 1, cooling: 0, reserved: reserved_ips },
-      ...{ total: 2 ** 72, total_exact: total_ips, available: 2 ** 72, available_exact: available_ips },
+      family: 6,
+      networks: 1,
+      allocated: 1,
+      cooling: 0,
+      reserved: reserved_ips,
+      total: 2 ** 72,
+      total_exact: total_ips,
+      available: 2 ** 72,
+      available_exact: available_ips,
     });
     for (const path of [`/networks/${id}/usage`, `/networks/${id}/forecast`, '/usage?by=vrf']) {
       const found = [(await get<{ capacity: number; capacity_exact?: string }>(path)).body].flat()[0];

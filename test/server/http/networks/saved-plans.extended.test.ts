@@ -184,10 +184,8 @@ describe('a plan that is kept', () => {
 describe('the list of plans', () => {
   it('GET /plans can be filtered by the region, tier, or prefix of the planned networks', async () => {
     const { keep, get } = await start();
-    const [eu, us] = [
-      { purpose: 'vms', cidr: '10.0.1.0/24', region: 'eu', tier: 'prd' },
-      { purpose: 'storage', cidr: '10.0.2.0/24', region: 'us' },
-    ];
+    const eu = { purpose: 'vms', cidr: '10.0.1.0/24', region: 'eu', tier: 'prd' };
+    const us = { purpose: 'storage', cidr: '10.0.2.0/24', region: 'us' };
     await keep([eu, us], { name: 'both' });
     await keep([us], { name: 'one' });
     for (const [query, names] of Object.entries({

@@ -5,11 +5,20 @@ import { assertError } from '../../../support/error-response.ts';
 import { startSite } from '../../../support/site.ts';
 import { ipsOf, MAC, nic, OTHER_MAC, startVmSite } from '../vms/site.ts';
 
-const [A, B, PLAIN] = ['10.7.0.7', '192.0.2.255', '203.0.113.9'];
-const [MAC_A, MAC_B] = ['00:50:56:00:00:0a', '00:50:56:00:00:0b'];
+const A = '10.7.0.7';
+const B = '192.0.2.255';
+const PLAIN = '203.0.113.9';
+const MAC_A = '00:50:56:00:00:0a';
+const MAC_B = '00:50:56:00:00:0b';
 const PUBLIC = {
-  ...{ cidr: '0.0.0.0/0', name: 'public', vrf: 'public', gateway: '198.51.100.1', point_to_point: true },
-  ...{ ranges: [A, B, PLAIN], fixed_macs: { [A]: MAC_A.toUpperCase(), [B]: MAC_B }, sticky_seconds: 60 },
+  cidr: '0.0.0.0/0',
+  name: 'public',
+  vrf: 'public',
+  gateway: '198.51.100.1',
+  point_to_point: true,
+  ranges: [A, B, PLAIN],
+  fixed_macs: { [A]: MAC_A.toUpperCase(), [B]: MAC_B },
+  sticky_seconds: 60,
 };
 
 async function start() {

@@ -170,10 +170,8 @@ describe('reservations, reconcile and import', () => {
 
   it('mac=auto generates different MACs for the same IP address in two VRFs', async () => {
     const { give } = await start();
-    const [one, blue] = [
-      await give({ network: 'vms', vrf: 'default', vm_id: 'vm-1', mac: 'auto' }),
-      await give({ network: 'vms', vrf: 'blue', vm_id: 'vm-1', mac: 'auto' }),
-    ];
+    const one = await give({ network: 'vms', vrf: 'default', vm_id: 'vm-1', mac: 'auto' });
+    const blue = await give({ network: 'vms', vrf: 'blue', vm_id: 'vm-1', mac: 'auto' });
     assert.equal(one.ip, blue.ip);
     assert.notEqual(one.mac, blue.mac);
   });

@@ -7,7 +7,8 @@ type Found = { networks: { cidr: string }[]; allocations: { vm_id: string }[] };
 describe('a search', () => {
   it('a search finds Latin and Cyrillic text regardless of case, and addresses and MACs in their common notations', async () => {
     const { add, give, get } = await startSite();
-    const [four, six] = ['10.27.0.0/24', 'fd00:a::/48'];
+    const four = '10.27.0.0/24';
+    const six = 'fd00:a::/48';
     await add(four);
     await add(six);
     await give({ network: four, vm_id: 'latin', ip: '10.27.0.23', description: 'Öberg', mac: '52:54:00:0a:bc:01' });

@@ -14,8 +14,12 @@ describe('GET /api/v1/search', () => {
     const names = ['Web-1', 'web-10', 'WEB', 'db', '网络-web', 'ab', 'aab', 'aaab', 'b a'];
     for (let i = 0; i < 300; i++) {
       const given = await give({
-        ...{ network: pick(['one', 'two']), vm_id: `${pick(['vm', 'Web', 'x'])}-${i}`, hostname: pick(names) },
-        ...{ description: pick(['', ...names]), tags: random() < 0.3 ? [pick(['web', 'a:b', 'db'])] : [], mac: 'auto' },
+        network: pick(['one', 'two']),
+        vm_id: `${pick(['vm', 'Web', 'x'])}-${i}`,
+        hostname: pick(names),
+        description: pick(['', ...names]),
+        tags: random() < 0.3 ? [pick(['web', 'a:b', 'db'])] : [],
+        mac: 'auto',
       });
       if (random() < 0.2) await post(`/allocations/${given.id}/release`, {}); // its bytes stay for a while
     }

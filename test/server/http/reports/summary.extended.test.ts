@@ -17,7 +17,13 @@ describe('GET /api/v1/summary', () => {
     const { networks, addresses, levels, fullest, containers, expiring, missing, groups } = body;
     assert.deepEqual({ networks, expiring, missing }, { networks: 3, expiring: 1, missing: 1 });
     assert.deepEqual(addresses[0], {
-      ...{ family: 4, networks: 2, total: 264, allocated: 7, available: 252, cooling: 0, reserved: 5 },
+      family: 4,
+      networks: 2,
+      total: 264,
+      allocated: 7,
+      available: 252,
+      cooling: 0,
+      reserved: 5,
     });
     assert.deepEqual([addresses[1]?.family, addresses[1]?.total], [6, 2 ** 64]);
     assert.deepEqual(

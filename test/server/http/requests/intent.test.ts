@@ -116,7 +116,9 @@ describe('the list of networks', () => {
       }
       return pages;
     };
-    const [a, b, c] = ['10.1.0.0/24', '10.2.0.0/24', '10.3.0.0/24'] as const;
+    const a = '10.1.0.0/24';
+    const b = '10.2.0.0/24';
+    const c = '10.3.0.0/24';
     for (const cidr of [c, a, b]) await add(cidr);
     assert.deepEqual(await pagesOf('/networks?limit=3'), [[a, b, c], ['172.16.0.0/24']]);
     assertRefused(await get('/networks?cursor=nonsense'), 'cursor');

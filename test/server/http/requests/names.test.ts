@@ -218,9 +218,17 @@ describe("DotMac's names", () => {
     const hours = await reserve({ ...ours, ttl_hours: 1 }).expect(201);
     assert.equal((hours.body as { expires_at: string }).expires_at, '2026-01-02T04:04:05.678Z');
     for (const [name, value] of Object.entries({
-      ...{ reservation_time: 0, ttl: 0, ttl_hours: 0, priority: 101 },
-      ...{ tags: ['a'], reserved_resource_id: 'a', reserved_resource_type: 'vm' },
-      ...{ reserved_until: '2027-01-01', end_time: '2027-01-01', start_time: '2027-01-01', valid_for: 60 },
+      reservation_time: 0,
+      ttl: 0,
+      ttl_hours: 0,
+      priority: 101,
+      tags: ['a'],
+      reserved_resource_id: 'a',
+      reserved_resource_type: 'vm',
+      reserved_until: '2027-01-01',
+      end_time: '2027-01-01',
+      start_time: '2027-01-01',
+      valid_for: 60,
     })) {
       assertError(await reserve({ ...ours, range: '172.16.0.11', [name]: value }), 400, 'invalid_request', name);
     }

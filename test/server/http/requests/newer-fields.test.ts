@@ -14,7 +14,8 @@ import { assertError } from '../../../support/error-response.ts';
 
 const start = async () => request((await createTestApp()).handler);
 const LENIENT = Object.entries<Operation>(OPERATIONS_BY_ID).filter(([, each]) => each.isFrozen ?? each.isTolerant);
-const [cidr, network] = ['10.1.0.0/24', 'default'];
+const cidr = '10.1.0.0/24';
+const network = 'default';
 
 describe('a newer field of a lenient call', () => {
   const cases: [method: 'post' | 'patch', path: string, body: object, warning: RegExp][] = [

@@ -7,7 +7,11 @@ import { assertError } from '../../../support/error-response.ts';
 import { startSite } from '../../../support/site.ts';
 
 const VMS = {
-  ...{ reserve_first: 10, reserve_last: 5, gateway: 'first', strategy: 'lowest', dns_servers: ['10.0.0.53'] },
+  reserve_first: 10,
+  reserve_last: 5,
+  gateway: 'first',
+  strategy: 'lowest',
+  dns_servers: ['10.0.0.53'],
   pools: [{ name: 'dhcp', share: 50, purpose: 'dhcp', ttl: 3600 }],
 };
 

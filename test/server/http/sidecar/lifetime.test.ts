@@ -123,7 +123,8 @@ describe('the lifetime of an allocation', () => {
   });
 
   it('exporting and importing an allocation that lasts only until its VM stops does not make the allocation permanent', async () => {
-    const [source, target] = [await start(), await start()];
+    const source = await start();
+    const target = await start();
     await source.run();
     const exported = (await source.api.get('/api/v1/export').expect(200)).body as object;
     await target.api.post('/api/v1/import').send(exported).expect(200);

@@ -63,7 +63,11 @@ describe('/api/v1/ip on a network of IPv6', () => {
     const { api, get } = await startSite({ cidr: 'fd00:1::/64' });
     const answer = await api.post('/api/v1/ip/allocate').send({ vm_id: 'a' });
     const held = {
-      ...{ ip: 'fd00:1::2', vm_id: 'a', gateway: 'fd00:1::1', network: 'fd00:1::/64', prefix_length: 64 },
+      ip: 'fd00:1::2',
+      vm_id: 'a',
+      gateway: 'fd00:1::1',
+      network: 'fd00:1::/64',
+      prefix_length: 64,
       allocated_at: new Date(NOW).toISOString(),
     };
     assert.deepEqual([answer.status, answer.body], [201, held]);

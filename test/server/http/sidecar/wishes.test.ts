@@ -4,7 +4,8 @@ import request from 'supertest';
 import type { Allocation, DualAllocation } from '../../../../src/api/schema.ts';
 import { createTestApp } from '../../../support/app.ts';
 
-const [MAC, OTHER_MAC] = ['52:54:00:00:00:01', '52:54:00:00:00:02'];
+const MAC = '52:54:00:00:00:01';
+const OTHER_MAC = '52:54:00:00:00:02';
 
 // A query takes a request off the fast path.
 for (const path of ['/api/v1/ip/allocate', '/api/v1/ip/allocate?network=default']) {

@@ -6,7 +6,8 @@ import { assertError } from '../../../support/error-response.ts';
 import { startSite } from '../../../support/site.ts';
 
 it('cloud accounts are included in an export, and are identical after an import into another server', async () => {
-  const [one, other] = [await startSite(), await startSite()];
+  const one = await startSite();
+  const other = await startSite();
   const facts = { name: 'shop', regions: ['eu-west-1', 'us-east-1'], tier: 'prd', external_id: '=1', description: 'é' };
   await one.post('/accounts', { key: 'gcp:shop' });
   await one.post('/accounts', { key: 'aws:123456789012', ...facts });

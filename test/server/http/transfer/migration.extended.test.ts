@@ -81,10 +81,8 @@ describe('the release of a VM', () => {
     await send.post('/api/v1/allocations').send({ networks: ['default', 'six'], vm_id: 'vm' });
     await send.post('/api/v1/allocations').send({ network: 'default', vm_id: 'vm', nic: 'eth1' });
     const message = 'IP released successfully';
-    const [v6, eth1] = [
-      { network_id, nic: '', ip: 'fd00::1' },
-      { network_id: 'default', nic: 'eth1', ip: '172.16.0.3' },
-    ];
+    const v6 = { network_id, nic: '', ip: 'fd00::1' };
+    const eth1 = { network_id: 'default', nic: 'eth1', ip: '172.16.0.3' };
     const first = await send.delete('/api/v1/ip/release/vm');
     assert.deepEqual(first.body, { message, vm_id: 'vm', ip: IP, remaining: [eth1, v6] });
     assert.equal((await send.delete('/api/v1/ip/release/vm?network=*&ip=172.16.0.9')).status, 409);

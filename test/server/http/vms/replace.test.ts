@@ -5,7 +5,8 @@ import { nicOf, startSite as startHostSite } from '../../../features/hypervisors
 import { startRenumberable } from '../../../support/renumbering.ts';
 import { ipsOf, MAC, nic, OTHER_MAC, startVmSite } from './site.ts';
 
-const [OLD, NEW] = ['10.1.0.2', '10.1.0.50'];
+const OLD = '10.1.0.2';
+const NEW = '10.1.0.50';
 const DETAILS = { mac: MAC, hostname: 'www', host: 'hv1', description: 'shop', tags: ['a'], labels: { team: 'web' } };
 
 /** A plain allocation has made the VM `web`, so its NIC has no name. */

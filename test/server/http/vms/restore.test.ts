@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { ipsOf, MAC, nic, startVmSite } from './site.ts';
 
-const [LAN, WAN] = ['10.1.0.200', '10.2.0.2'];
+const LAN = '10.1.0.200';
+const WAN = '10.2.0.2';
 const NICS = [nic('eth0', { mac: MAC, ips: [LAN] }), nic('eth1', { networks: ['wan'] })];
 
 async function start() {

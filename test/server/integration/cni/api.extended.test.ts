@@ -300,7 +300,8 @@ describe('the CNI routes', () => {
 
   it('CNI takes a requested address from runtimeConfig first, then from args.cni, and then from CNI_ARGS', async () => {
     const site = await start();
-    const [args, cni] = ['IP=10.1.0.30', { cni: { ips: ['10.1.0.20'] } }];
+    const args = 'IP=10.1.0.30';
+    const cni = { cni: { ips: ['10.1.0.20'] } };
     const runtimeConfig = { ips: ['10.1.0.10/24'] };
     assert.equal(await site.add({ id: 'x', args, config: { args: cni, runtimeConfig } }), '10.1.0.10/24');
     assert.equal(

@@ -64,29 +64,26 @@ describe('the NetBox API', () => {
     const { url, ...read } = await netbox.expect(200, 'GET', path);
     assert.ok(url.endsWith(`/netbox/api/ipam${path}`));
     assert.deepEqual(read, {
-      ...{
-        id,
-        display: '172.16.0.2/24',
-        address: '172.16.0.2/24',
-        family: { value: 4, label: 'IPv4' },
-        vrf: null,
-        tenant: null,
-      },
-      ...{
-        status: { value: 'reserved', label: 'Reserved' },
-        role: null,
-        dns_name: 'web',
-        description: '',
-        comments: '',
-      },
-      ...{
-        assigned_object_type: null,
-        assigned_object_id: null,
-        assigned_object: null,
-        nat_inside: null,
-        nat_outside: [],
-      },
-      ...{ tags: [], custom_fields: {}, created: read.created, last_updated: read.created },
+      id,
+      display: '172.16.0.2/24',
+      address: '172.16.0.2/24',
+      family: { value: 4, label: 'IPv4' },
+      vrf: null,
+      tenant: null,
+      status: { value: 'reserved', label: 'Reserved' },
+      role: null,
+      dns_name: 'web',
+      description: '',
+      comments: '',
+      assigned_object_type: null,
+      assigned_object_id: null,
+      assigned_object: null,
+      nat_inside: null,
+      nat_outside: [],
+      tags: [],
+      custom_fields: {},
+      created: read.created,
+      last_updated: read.created,
     });
     await netbox.expect(204, 'DELETE', path);
     assert.deepEqual(await netbox.expect(404, 'GET', path), { detail: 'Not found.' });
@@ -238,7 +235,8 @@ describe('the NetBox API', () => {
   it('the NetBox API lets other requests run during a search of many small networks', async (t) => {
     const { netbox, add, give, listing } = await startNetbox();
     for (let n = 0; n < 8; n++) await give({ network: (await add(`10.1.${n}.0/24`)).id, count: 60, contiguous: false });
-    const [list, meter] = [listing.list.bind(listing), turnMeter()];
+    const list = listing.list.bind(listing);
+    const meter = turnMeter();
     t.mock.method(listing, 'list', async function* (...words) {
       for await (const slice of list(...words)) {
         meter.add(slice.length);

@@ -59,7 +59,8 @@ describe('the NetBox API in the server', () => {
       const etcd = await startEtcd();
       t.after(() => etcd.stop());
       const flags = ['--etcd', etcd.endpoints.join(','), '--netbox'];
-      const [a, b] = [await start(t, ...flags, '--node-id', 'a'), await start(t, ...flags, '--node-id', 'b')];
+      const a = await start(t, ...flags, '--node-id', 'a');
+      const b = await start(t, ...flags, '--node-id', 'b');
       const { id, address } = await fill(a);
       assert.equal((await b.call('PATCH', `/ip-addresses/${id}/`, { dns_name: 'web' })).address, address);
       assert.deepEqual(await b.ids(), await a.ids());

@@ -60,7 +60,9 @@ describe('a workload of OVN-Kubernetes', () => {
     assert.deepEqual(Object.keys((await api.get('/ovn/v1/status')).body.pools).sort(), networks);
 
     const name = `${'s'.repeat(63)}/${'p'.repeat(253)}`;
-    const [first, second, owner] = [`${name}/${'1'.repeat(36)}`, `${name}/${'2'.repeat(36)}`, `vm/${name}`];
+    const first = `${name}/${'1'.repeat(36)}`;
+    const second = `${name}/${'2'.repeat(36)}`;
+    const owner = `vm/${name}`;
     const listed = async () => (await east.list()).references.map((each) => [each.workload_id, each.owner]);
     assert.equal((await east.allocate(first, { owner })).body.network, networks[0]);
     assert.equal((await east.allocate(second, { owner })).status, 200);
@@ -131,7 +133,8 @@ describe('a workload of OVN-Kubernetes', () => {
   });
 
   it('allocations that were made through the OVN API are unchanged after an export and an import into another server', async () => {
-    const [from, to] = [await startBlue(), await startOvn()];
+    const from = await startBlue();
+    const to = await startOvn();
     await from.east.allocate(`-${'x/ '.repeat(80)}`);
     await from.east.allocate('pod-1', VM);
     const imported = await to.post('/import', (await from.get<object>('/export?vrf=ovn-blue')).body);
@@ -145,7 +148,8 @@ describe('a workload of OVN-Kubernetes', () => {
       const store = logStore(t, new MemoryEngine(shelf), { node, reducers: reducersOf(pool) });
       return startBlue({ store, pool, timeoutMs: 60_000 });
     };
-    const [a, b] = [await open('n1'), await open('n2')];
+    const a = await open('n1');
+    const b = await open('n2');
     const all = await Promise.all([a.east.allocate('1', VM), b.west.allocate('2', VM), b.east.allocate('3', VM)]);
     assert.deepEqual(all.map(({ status }) => status).sort(), [200, 201, 409]);
     await Promise.all([b.east.release('1'), a.west.release('2'), a.east.release('3')]);

@@ -100,7 +100,8 @@ function addressesOf(cidr: Cidr): string[] {
 
 /** Those that a VM can have. */
 function hostsOf(cidr: Cidr): string[] {
-  const [before, after] = [firstHost(cidr) - cidr.base, lastHost(cidr) - cidr.base + 1n];
+  const before = firstHost(cidr) - cidr.base;
+  const after = lastHost(cidr) - cidr.base + 1n;
   return addressesOf(cidr).slice(Number(before), Number(after));
 }
 

@@ -25,7 +25,8 @@ export interface PropertyOptions {
  */
 export async function checkVrfs({ open, seed, seeds, restarts }: PropertyOptions): Promise<void> {
   const api = shareable(await open());
-  let [next, number] = [0, 0];
+  let next = 0;
+  let number = 0;
   const property = fc.asyncProperty(stepsOf(restarts), async (steps) => {
     const run = new VrfRun(api, number++);
     for (const step of steps) await run.take(step);

@@ -63,7 +63,8 @@ function checkPatchReleases(
   ];
   if (!all.some(({ version }) => version.startsWith('3.6.'))) return [];
   const before = (patch: number) => all.find(({ version }) => Number(/^3\.5\.(\d+)/.exec(version)?.[1]) < patch);
-  const [broken, old] = [before(20), before(26)];
+  const broken = before(20);
+  const old = before(26);
   const upgrade = 'every etcd 3.5 to 3.5.26 or later';
   if (broken) {
     const otherwise = own.startsWith('3.6.') ? ', or install etcd 3.5 here' : '';

@@ -61,7 +61,8 @@ export async function requireOldServiceGone(
   const guesses = [...ports].flatMap((port) => guessedUrls([...machines, ...names], port));
   const urls = await remoteUrls([...known, ...rememberedUrls(config.data), ...guesses], settings.users.port);
   const answers = await Promise.all(urls.map((url) => answerAt(url, cas)));
-  const [ready, unready] = [urls[answers.indexOf('ready')], urls[answers.indexOf('unready')]];
+  const ready = urls[answers.indexOf('ready')];
+  const unready = urls[answers.indexOf('unready')];
   if (ready !== undefined)
     throw setupRefusal(
       `The copies are sound, but the old service still answers at ${ready}, ${consequence}. To move it here, first run this on its machine: ${RETIRE_COMMAND}`,

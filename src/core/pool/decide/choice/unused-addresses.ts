@@ -92,7 +92,8 @@ function pickIn(
   fit: Parameters<typeof pickWithin>[3],
 ) {
   const { spans, cursor } = region;
-  const [first, last] = [spans[0]?.first, spans.at(-1)?.last];
+  const first = spans[0]?.first;
+  const last = spans.at(-1)?.last;
   if (first === undefined || last === undefined) return undefined;
   return pickWithin(free, spans, strategy.start({ first, last }, cursor.position), fit);
 }

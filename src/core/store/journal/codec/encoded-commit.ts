@@ -34,7 +34,8 @@ export function* encodeCommit(events: readonly DomainEvent[]): Steps<EncodedComm
   const pieces: Piece[] = [];
   for (let first = 0; first < events.length; first += PIECE) {
     const ends: number[] = [];
-    let [text, end] = ['', 0];
+    let text = '';
+    let end = 0;
     for (const event of events.slice(first, first + PIECE)) {
       const json = encoder.encode(event);
       ends.push((end += Buffer.byteLength(json)));
@@ -58,11 +59,13 @@ export function* sealCommit(
 ): Generator<EncodedLines> {
   let { seq, crc } = before;
   const last = commit.reduce((sum, { ends }) => sum + ends.length, seq);
-  const [tail, lastTail] = [recordTail(true, g), recordTail(false, g)];
+  const tail = recordTail(true, g);
+  const lastTail = recordTail(false, g);
   const overhead = recordHead(last).length + tail.length + SEAL_LENGTH + 1;
   for (const { bytes, ends } of commit) {
     const lines = Buffer.allocUnsafe(bytes.length + ends.length * overhead);
-    let [from, at] = [0, 0];
+    let from = 0;
+    let at = 0;
     for (const end of ends) {
       const start = at;
       at = writeAscii(lines, at, recordHead(++seq));

@@ -105,7 +105,12 @@ export class FastDecoder {
     if (vm_id === undefined || !this.#is(NIC)) return undefined;
     const nic = this.#repeated(this.#nic);
     if (nic === undefined) return undefined;
-    let at, actor, request_id, hostname, mac, requested;
+    let at;
+    let actor;
+    let request_id;
+    let hostname;
+    let mac;
+    let requested;
     while (this.#bytes[this.#at] === COMMA) {
       // A duplicate member makes this return undefined, which leaves the line to JSON.parse, where the last value wins.
       let value: unknown;

@@ -34,7 +34,8 @@ export function byteRangesOf(
   if (!blocks) return undefined;
   const stretches: ByteRange[] = [];
   for (const block of blocks) {
-    const [from, end] = [block * BLOCK, (block + 1) * BLOCK];
+    const from = block * BLOCK;
+    const end = (block + 1) * BLOCK;
     const last = stretches.at(-1);
     if (last?.end === from) stretches[stretches.length - 1] = { from: last.from, end };
     else stretches.push({ from, end });

@@ -3,7 +3,8 @@ import type { Needle } from './file.ts';
 
 const QUOTE = 0x22;
 const DOT = 0x2e;
-const [CAPITAL_A, CAPITAL_Z] = [0x41, 0x5a] as const;
+const CAPITAL_A = 0x41;
+const CAPITAL_Z = 0x5a;
 const TO_LOWER_CASE = 0x20;
 /** The only character outside ASCII whose lower case is ASCII. */
 const KELVIN_SIGN = '\u212a';

@@ -75,7 +75,8 @@ interface StoredHead extends Omit<IndexHead, 'filter' | 'names'> {
 export async function readIndex(dir: string, segment: Numbered): Promise<SegmentIndex | undefined> {
   const opened = await openIndex(dir, segment);
   if (!opened) return undefined;
-  const [use, places] = [[] as StoredHours[], new BlockIndex([], opened.first.types)];
+  const use = [] as StoredHours[];
+  const places = new BlockIndex([], opened.first.types);
   for (let line: StoredLine | undefined = opened.first; line; line = opened.lines.next().value) {
     use.push(...Object.entries(line.use));
     places.load(line.places);
@@ -111,14 +112,17 @@ function* soundLinesOf(file: Buffer): Generator<StoredLine, undefined> {
     const sealed = unseal(file.subarray(from, end));
     if (!sealed || !crcMatches(sealed, chain)) return;
     yield sealed.value as unknown as StoredLine;
-    [from, chain] = [end + 1, sealed.crc];
+    from = end + 1;
+    chain = sealed.crc;
   }
 }
 
 function* storedLinesOf({ use, places }: SegmentIndex): Generator<StoredLine> {
-  const [hours, blocks] = [use[Symbol.iterator](), places[Symbol.iterator]()];
+  const hours = use[Symbol.iterator]();
+  const blocks = places[Symbol.iterator]();
   for (let isLast = false; !isLast;) {
-    const [someHours, someBlocks] = [take(hours), take(blocks)];
+    const someHours = take(hours);
+    const someBlocks = take(blocks);
     isLast = someHours.length < NETWORKS_A_LINE && someBlocks.length < NETWORKS_A_LINE;
     const line = { use: Object.fromEntries(someHours), places: new BlockIndex(someBlocks).stored() };
     yield isLast ? line : { ...line, more: true };
@@ -151,7 +155,8 @@ export async function writeIndex(dir: string, index: SegmentIndex): Promise<void
     for (const stored of storedLinesOf(index)) {
       const { line, crc } = seal(JSON.stringify({ ...head, ...stored }).slice(0, -1), chain);
       await handle.writeFile(line);
-      [head, chain] = [undefined, crc];
+      head = undefined;
+      chain = crc;
     }
     await handle.sync().catch((error: unknown) => {
       throw ioError(`sync ${temporary}`, error);
@@ -168,7 +173,10 @@ export async function indexOf({ path, seq }: Numbered, signal?: AbortSignal): Pr
   const indexer = new Indexer();
   const places = new BlockIndex();
   let commit: { readonly from: number; readonly events: DomainEvent[] } | undefined;
-  let [last_seq, bytes, count, created] = [seq, 0, 0, 0];
+  let last_seq = seq;
+  let bytes = 0;
+  let count = 0;
+  let created = 0;
   for await (const line of readFileLines(path)) {
     if (++count % LINES_A_TURN === 0) await nextSlice();
     signal?.throwIfAborted();

@@ -106,7 +106,9 @@ async function* linesWithout(
   signal: AbortSignal,
 ): AsyncGenerator<string> {
   let sealed = seal(JSON.stringify(header).slice(0, -1), Number.parseInt(header.prev, 16));
-  let [seq, kept, offset] = [base, base, Buffer.byteLength(sealed.line)];
+  let seq = base;
+  let kept = base;
+  let offset = Buffer.byteLength(sealed.line);
   yield sealed.line;
   for await (const block of readLineBlocks(path)) {
     signal.throwIfAborted();

@@ -83,7 +83,8 @@ export class AddressDiff {
     yield* this.#collectWire();
     const shown = new Set<Use | undefined>();
     for (const declined of records.declined) {
-      const [block, address] = [desired.find(declined.block), parseAddress(declined.address)];
+      const block = desired.find(declined.block);
+      const address = parseAddress(declined.address);
       if (!block || !address || !desired.isExcluded(block, address)) continue;
       const use = this.#uses.get(block.id)?.get(declined.address);
       const allocation = desired.findAllocation(block, address);
@@ -122,7 +123,8 @@ export class AddressDiff {
       use.isOwnerSeen ||= isOwnerSeen;
       const rival = use.difference?.isDoubted ? undefined : use.difference?.observation;
       if (isDoubted ? (allocation ?? rival) : rival && !tellsMore(observation, rival)) continue;
-      const [kind, link] = [allocation ? 'mac_mismatch' : 'in_use_but_free', use.difference?.link] as const;
+      const kind = allocation ? 'mac_mismatch' : 'in_use_but_free';
+      const link = use.difference?.link;
       use.difference = {
         kind,
         vrf: block.vrf,

@@ -41,10 +41,12 @@ export class BlockDiff {
   /** The first pass: compares the linked resources, for which the domain's VRF need not be known. */
   *compareLinked(domain: RoutingDomain): DiffSteps<Rest> {
     const { network, subnets } = domain;
-    const [vrfs, unlinked] = [new Set<string>(), [] as ObservedPrefix[]];
+    const vrfs = new Set<string>();
+    const unlinked = [] as ObservedPrefix[];
     this.#noteListing(domain);
     for (const observation of network ? [network, ...subnets] : subnets) {
-      const [cidrs, links] = [cidrsOf(observation), this.#input.records.linksOf(observation.key)];
+      const cidrs = cidrsOf(observation);
+      const links = this.#input.records.linksOf(observation.key);
       const linked = resolveLinks(this.#input, links);
       const pairs = pairCidrs(cidrs, linked);
       this.#reached += links.length;

@@ -48,7 +48,8 @@ export function* diff(input: DiffInput): Generator<undefined, Diff, void> {
 }
 
 function* findDifferences(input: DiffInput): DiffSteps<Omit<Diff, 'drifts'>> {
-  const [blocks, addresses] = [new BlockDiff(input), new AddressDiff(input)];
+  const blocks = new BlockDiff(input);
+  const addresses = new AddressDiff(input);
   const rests = new Map<MappedDomain, readonly ObservedPrefix[]>();
   for (const domain of yield* findDomains(input)) {
     const { vrfs, unlinked } = yield* blocks.compareLinked(domain);

@@ -32,7 +32,8 @@ export function aftermathOf(
   action: Action,
   now: number,
 ): Pick<ExecutionSituation, 'isInDoubt' | 'isSequel'> {
-  let [isInDoubt, isSequel] = [false, false];
+  let isInDoubt = false;
+  let isSequel = false;
   for (const other of all.values()) {
     const end = isSameSubnet(action, other.made.action) ? proposalEndOf(other) : undefined;
     if (!end || !mayHaveChanged(other)) continue;

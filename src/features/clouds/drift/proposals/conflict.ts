@@ -46,7 +46,8 @@ export function canonicalJson(value: object): string {
 
 /** Whether the CIDRs of two actions have an address in common. */
 export function doActionsOverlap(first: ProviderAction, second: ProviderAction): boolean {
-  const [a, b] = [parseCidr(first.cidr), parseCidr(second.cidr)];
+  const a = parseCidr(first.cidr);
+  const b = parseCidr(second.cidr);
   return a !== undefined && b !== undefined && overlaps(a, b);
 }
 

@@ -64,7 +64,8 @@ export class ServicePrincipal implements AzureCredentials {
    * @throws ProviderError, or the reason of the signal
    */
   async access(signal: AbortSignal): Promise<Access> {
-    const [name, caName] = [this.#name, this.#caName];
+    const name = this.#name;
+    const caName = this.#caName;
     const secret = await this.#context.readSecret(name);
     const ca = caName === undefined ? undefined : await this.#context.readSecret(caName);
     const now = this.#context.now();

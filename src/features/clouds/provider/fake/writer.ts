@@ -135,7 +135,8 @@ function gatewayOf({ gateway, cidr }: CreateSubnet): string {
 }
 
 const overlapsWith = (text: string) => (other: string) => {
-  const [a, b] = [parseCidr(text), parseCidr(other)];
+  const a = parseCidr(text);
+  const b = parseCidr(other);
   return a !== undefined && b !== undefined && overlaps(a, b);
 };
 const tagsOf = (action: ProviderAction): Tags => ('tags' in action ? action.tags : {});

@@ -113,7 +113,8 @@ export class GcpApi {
   }
 
   async #request(method: string, url: string, body: object | undefined, signal: AbortSignal): Promise<unknown> {
-    const [headers, { environment }] = [await this.#credentials.headers(), this.#context];
+    const headers = await this.#credentials.headers();
+    const { environment } = this.#context;
     return (await requestJson(url, { method, headers, body, environment, signal, explain })).body;
   }
 

@@ -100,7 +100,8 @@ export function translateGcpNetwork({
  * https://cloud.google.com/vpc/docs/subnets#unusable-ip-addresses-in-every-subnet
  */
 export function reservedByGoogle(primary: Cidr): string[] {
-  const [first, last] = [primary.base, lastAddress(primary)];
+  const first = primary.base;
+  const last = lastAddress(primary);
   return [first, first + 1n, last - 1n, last].map((value) => formatAddress(4, value)).sort();
 }
 

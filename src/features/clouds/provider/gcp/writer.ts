@@ -101,7 +101,8 @@ class Inspector {
   async #usersOf(action: DeleteSubnet | RemoveRange, range?: string): Promise<string | undefined> {
     const isInside = ({ subnetwork = '' }) =>
       nameIn(subnetwork) === action.subnet && projectIn(subnetwork) === projectOf(action);
-    let [nics, statics] = [0, 0];
+    let nics = 0;
+    let statics = 0;
     for (const project of this.#settings.projects) {
       const { interfaces, addresses } = await this.#project(`gcp:${project}`, action.region).listUsers();
       nics += interfaces

@@ -39,10 +39,12 @@ export function neighborsOn(ifnames: ReadonlySet<string>, neighbors: readonly Ne
 
 /** Divides the JSON of a neighbor table into short lists, so that parsing a large one does not delay other requests. */
 export function* piecesOf(json: string): Generator<string> {
-  let [opening, from] = ['', 0];
+  let opening = '';
+  let from = 0;
   for (let end = json.indexOf(NEXT_ENTRY, PIECE); end >= 0; end = json.indexOf(NEXT_ENTRY, from + PIECE)) {
     yield `${opening}${json.slice(from, end)}}]`;
-    [opening, from] = ['[', end + 2];
+    opening = '[';
+    from = end + 2;
   }
   yield opening + json.slice(from);
 }

@@ -41,11 +41,12 @@ const ProxmoxGuestEntry = Type.Object({
 });
 const ProxmoxGuestConfig = Type.Record(Type.String(), Type.Unknown());
 const IpamEntry = Type.Object({
-  ...{ ip: Type.String(), vnet: Type.String(), mac: TextOrNull, hostname: TextOrNull },
-  ...{
-    vmid: Type.Optional(Type.Union([Type.Integer(), Type.String(), Type.Null()])),
-    gateway: Type.Optional(Type.Unknown()),
-  },
+  ip: Type.String(),
+  vnet: Type.String(),
+  mac: TextOrNull,
+  hostname: TextOrNull,
+  vmid: Type.Optional(Type.Union([Type.Integer(), Type.String(), Type.Null()])),
+  gateway: Type.Optional(Type.Unknown()),
 });
 const Refusal = Type.Object({ message: Text, errors: Type.Optional(Type.Record(Type.String(), Type.String())) });
 

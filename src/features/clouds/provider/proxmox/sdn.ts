@@ -25,7 +25,11 @@ const Vnets = Type.Array(
 );
 const Subnets = Type.Array(
   Type.Object({
-    ...{ subnet: Type.String(), cidr: Type.String(), zone: Text, state: Text, gateway: Text },
+    subnet: Type.String(),
+    cidr: Type.String(),
+    zone: Text,
+    state: Text,
+    gateway: Text,
     pending: Type.Optional(Type.Object({ gateway: Text })),
   }),
 );

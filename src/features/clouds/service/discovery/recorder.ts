@@ -109,7 +109,10 @@ export class Recorder {
       return { event: { type: 'listings_completed', at, provider, sync, listed_at, ...block } };
     });
     const findings = [...this.#findings, ...completed];
-    [this.#findings, this.#completed, this.#waiting, this.#flushedAt] = [[], [], 0, this.#options.now()];
+    this.#findings = [];
+    this.#completed = [];
+    this.#waiting = 0;
+    this.#flushedAt = this.#options.now();
     this.#flushed = this.#flushed.then(async () => {
       for (const batch of splitForEvents(findings, COMMIT_LENGTH)) await this.#commit(batch, (running) => running);
     });

@@ -5,7 +5,8 @@ import { nextSlice } from '../../../../base/timing/time-slicer.ts';
  * How long a sync pauses for each page and for each resource while addresses are being allocated, in milliseconds. The pauses are about
  * 60 times as long as the work of a first sync, so that hooks are slowed by less than 2 %.
  */
-const [PAGE_REST_MS, RESOURCE_REST_MS] = [8, 1.2] as const;
+const PAGE_REST_MS = 8;
+const RESOURCE_REST_MS = 1.2;
 /** Pauses are split into steps of this many milliseconds, so that a pause ends soon after the last allocation. */
 const STEP_MS = 50;
 

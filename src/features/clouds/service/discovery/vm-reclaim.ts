@@ -46,7 +46,11 @@ export class VmReclaim {
       const { missing } = await this.#reclaim.run(
         { actor: `provider:${provider}`, requestId: sync.request_id },
         {
-          ...{ network: undefined, vmIdPrefix: undefined, tag: undefined, dryRun: false, force: false },
+          network: undefined,
+          vmIdPrefix: undefined,
+          tag: undefined,
+          dryRun: false,
+          force: false,
           except: hasOwnCleanup,
           hosts: new Set(rule.hosts),
           live: new Set(sources.flatMap(vmsOf)),

@@ -68,7 +68,9 @@ export class AddressRemedy {
 
   /** @returns undefined if the drift is resolved or has changed @throws PoolError if the change of the allocation is refused */
   decide(remedy: Remedy, origin: Origin): RemedyChange | undefined {
-    const [network, allocation, use] = [this.#network, this.#allocation, this.#use];
+    const network = this.#network;
+    const allocation = this.#allocation;
+    const use = this.#use;
     const { kind, subject: ip } = this.#drift;
     if (kind === 'declined') return this.#lift(origin);
     const seen = this.#drift.allocation;
@@ -137,7 +139,8 @@ export class AddressRemedy {
 
   #lift(origin: Origin): RemedyChange | undefined {
     const { pool, records } = this.#options;
-    const [block, address] = [this.#network.id, this.#drift.subject];
+    const block = this.#network.id;
+    const address = this.#drift.subject;
     if (!records.findDeclined(block, address)) return undefined;
     const { family } = this.#address;
     const spans = subtractSpans(exclusionsOf(this.#network), [toRange(this.#address)]);

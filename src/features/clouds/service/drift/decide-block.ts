@@ -88,7 +88,8 @@ export class BlockRemedies {
     visibility.requireVrf(this.#scope, vrf);
     const names = new Set<string | undefined>();
     const changes = prefixes.flatMap(({ observation: { key }, text }): RemedyChange[] => {
-      const [observation, cidr] = [findLinkable(this.#options, key), parseCidr(text)];
+      const observation = findLinkable(this.#options, key);
+      const cidr = parseCidr(text);
       if (!cidr || !observation?.resource.cidrs.includes(text)) return [];
       const kind = blockKindOf(observation);
       const known = desired.findExact(kind, cidr, vrf);

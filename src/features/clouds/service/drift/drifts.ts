@@ -127,7 +127,8 @@ export class Drifts {
       return !isLinked || planned.cidrText === subject;
     }
     if (planned && observation && kind === 'overlap') {
-      const [cidr, blockKind] = [parseCidr(subject), blockKindOf(observation)];
+      const cidr = parseCidr(subject);
+      const blockKind = blockKindOf(observation);
       return !!cidr && (!!desired.findExact(blockKind, cidr, vrf) || !desired.findConflict(blockKind, cidr, vrf));
     }
     const isOfAddress =
@@ -195,7 +196,8 @@ export class Drifts {
 
   #selector(scope: Scope, filter: DriftCriteria): (drift: Drift) => boolean {
     const { kind, severity, provider, account, region, vrf, network, status = 'open', ...others } = filter;
-    const [isInRegion, hasMetadata] = [regionMatcherOf(region), metadataMatcherOf(others)];
+    const isInRegion = regionMatcherOf(region);
+    const hasMetadata = metadataMatcherOf(others);
     const id = network === undefined ? undefined : this.#options.visibility.resolveBlock(scope, network, vrf).id;
     return (drift) => {
       const source = drift.observation ?? drift.link;

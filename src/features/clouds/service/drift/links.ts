@@ -54,7 +54,8 @@ export class DriftLinks {
       scope,
       () => find().id,
       (origin) => {
-        const [observation, found] = [this.#resolve(key), find()];
+        const observation = this.#resolve(key);
+        const found = find();
         const isAlike = (family: number | undefined) => family === found.cidr.family;
         const cidrs = observation.resource.cidrs.filter((cidr) => isAlike(parseCidr(cidr)?.family));
         const others = records

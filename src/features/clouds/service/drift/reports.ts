@@ -66,7 +66,8 @@ export class DriftReports {
   async inBackground(scope?: Scope): Promise<Report> {
     const { transactions, position } = this.#core;
     await transactions.latest(scope);
-    const [number, now] = [this.#begun, position()];
+    const number = this.#begun;
+    const now = position();
     return this.#mutex.runExclusive(async () => {
       const last = this.#last;
       if (last && (last.number >= number || (last.position === now && transactions.now() < last.at + FRESH_MS)))

@@ -51,7 +51,8 @@ export class Reviews {
     requireWholeSite(scope, 'proposals');
     await this.#options.transactions.latest(scope);
     const { status, kind, provider, account, region, drift, plan, ...others } = filter;
-    const [isInRegion, hasMetadata] = [regionMatcherOf(region), metadataMatcherOf(others)];
+    const isInRegion = regionMatcherOf(region);
+    const hasMetadata = metadataMatcherOf(others);
     const isSelected = (proposal: Proposal) => {
       const { made } = proposal;
       const { action } = made;

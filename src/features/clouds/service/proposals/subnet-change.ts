@@ -30,7 +30,8 @@ export function resolveAction(options: ProposalOptions, change: SubnetChange): P
   const id = { provider, account, region, subnet: resource.id };
   const mark = options.table.realizations.findMark(id);
   const subnet = { ...id, cidr: mainPrefixOf(resource), ...(mark !== undefined && { mark }) };
-  const [hasTags, hasUntags] = [Object.keys(tags).length > 0, untags.length > 0];
+  const hasTags = Object.keys(tags).length > 0;
+  const hasUntags = untags.length > 0;
   if (kind === 'delete_subnet') {
     if (hasTags || hasUntags) throw invalid(hasTags ? 'tags' : 'untags', 'it does not apply to delete_subnet; omit it');
     return requireDeletable(options, { kind, ...subnet });

@@ -48,7 +48,8 @@ export class RealizationChange {
    */
   realize(batch: ProposalBatch, request: RealizationSpec, spec: NetworkSpec): RealizationCommit {
     const { pool, observed } = this.#options;
-    const [network, known] = [this.#network, this.#known];
+    const network = this.#network;
+    const known = this.#known;
     const own = decideUpdateNetwork(pool, network, spec, this.#origin);
     const exists = known !== undefined && mayExist(observed, known, network.cidrText);
     if (exists) this.#refuseElsewhere(known, request);
@@ -87,7 +88,8 @@ export class RealizationChange {
    */
   decommission(batch: ProposalBatch): RealizationCommit {
     const { observed, table, renumberings } = this.#options;
-    const [{ id, count, cidrText: cidr }, known] = [this.#network, this.#known];
+    const { id, count, cidrText: cidr } = this.#network;
+    const known = this.#known;
     if (!known)
       throw invalid('network', `${id} is not realized; delete it like any other network (ippool network delete ${id})`);
     if (known.phase === 'deleting' && isRealizationUnderWay(known)) return { events: [], also: [] };
@@ -116,7 +118,8 @@ export class RealizationChange {
   /** Deletes a network whose subnet is gone. If an import has added allocations in the meantime, the network is kept. */
   remove(): RealizationCommit {
     const { records, keepDeletedMs } = this.#options;
-    const [network, known] = [this.#network, this.#known];
+    const network = this.#network;
+    const known = this.#known;
     const id = known && subnetOf(known);
     const links = records.links.get(network.id)?.filter(({ observation }) => id && observation === subnetKey(id)) ?? [];
     const events = network.count > 0 ? [] : decideRemoveNetwork(network, false, this.#origin, Infinity, keepDeletedMs);

@@ -113,7 +113,8 @@ export class DriftProposals {
     const cause = { drift: drift.id, severity: drift.severity, ...(reason !== undefined && { reason }) };
     if (action === 'create_subnet') {
       const choice = { network: drift.block?.id ?? '' };
-      const [request, terms] = [this.#creationOf(drift), { ...cause, isDryRun }];
+      const request = this.#creationOf(drift);
+      const terms = { ...cause, isDryRun };
       // Reuse the observed networks (`domains`) from the last diff. A proposal outdates the diff but not these networks, and a new diff
       // would visit every network.
       const domains = this.#options.reports.last?.domains;

@@ -64,7 +64,8 @@ export class RealizationFollower {
     const { pool, table } = this.#options;
     const realization = table.realizations.due.has(block) ? table.realizations.all.get(block) : undefined;
     if (!realization) return { events: [], also: [] }; // another node has already handled it
-    const [network, id] = [pool.find(block), subnetOf(realization)];
+    const network = pool.find(block);
+    const id = subnetOf(realization);
     if (!network || !id) return { events: [], also: [{ type: 'realization_removed', block, ...origin }] };
     if (realization.phase === 'creating') return this.#activate(network, realization, id, origin);
     const { events, also } = new RealizationChange(this.#options, network, origin).remove();
@@ -78,7 +79,12 @@ export class RealizationFollower {
     const { block, range_of, tag_names } = realization;
     const { subnet: resource_id, ...place } = id;
     const link: ResourceLink = {
-      ...{ type: 'link_set', block, observation: subnetKey(id), ...place, resource_kind: 'subnet', resource_id },
+      type: 'link_set',
+      block,
+      observation: subnetKey(id),
+      ...place,
+      resource_kind: 'subnet',
+      resource_id,
       is_new: true,
       ...(range_of !== undefined && { is_range: true }),
       ...(tag_names && { tag_names }),

@@ -68,7 +68,8 @@ export class RealizationGuard {
         event.type === 'network_updated' || event.type === 'network_removed' || event.type === 'networks_reshaped';
       if (!isEmptying && !isChange) continue;
       for (const id of [event.network, ...(('merged' in event && event.merged) || [])]) {
-        const [realization, network] = [table.realizations.all.get(id), pool.find(id)];
+        const realization = table.realizations.all.get(id);
+        const network = pool.find(id);
         const refusal = realization && network && this.#judge(realization, network, event);
         if (refusal) throw refused(scope, id, `is realized at the provider ${realization.provider}`, refusal);
       }

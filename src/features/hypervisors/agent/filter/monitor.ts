@@ -125,6 +125,7 @@ export class FilterMonitor {
 }
 
 function isBeyondGuard({ ip, network }: { readonly ip: string; readonly network: string }): boolean {
-  const [address, cidr] = [parseAddress(ip), parseCidr(network)];
+  const address = parseAddress(ip);
+  const cidr = parseCidr(network);
   return address !== undefined && cidr !== undefined && address.value - cidr.base >= 2n ** 32n;
 }

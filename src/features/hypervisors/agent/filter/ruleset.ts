@@ -129,7 +129,8 @@ function zoneText({ id }: FilterZone): string {
 }
 
 function differenceOf(before: Rules, after: Rules): string {
-  const [old, current] = [elementsNotIn(before, after), elementsNotIn(after, before)];
+  const old = elementsNotIn(before, after);
+  const current = elementsNotIn(after, before);
   const only = (some: typeof old, others: typeof old) =>
     [...some].flatMap(([id, each]) => (others.has(id) ? [] : each));
   return commandsOf('delete', only(old, current)) + commandsOf('add', only(current, old));

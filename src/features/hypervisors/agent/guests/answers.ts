@@ -13,7 +13,8 @@ import { attachmentTo, probe } from '../wire/probe.ts';
  */
 const ANSWER_MS = 10_000;
 /** How often an address is probed while its guest answers, and otherwise; milliseconds. */
-const [ROUTINE_MS, RETRY_MS] = [300_000, 30_000] as const;
+const ROUTINE_MS = 300_000;
+const RETRY_MS = 30_000;
 const PROBES_PER_ROUND = 100;
 
 interface Question {

@@ -51,7 +51,8 @@ export class GuestStates {
     now: number,
     acksOf: (mac: string) => readonly Ack[] = () => [],
   ): GuestAddress[] {
-    [this.#previous, this.#latest] = [this.#latest, expiries];
+    this.#previous = this.#latest;
+    this.#latest = expiries;
     const ids = new Set(records.map(({ id }) => id));
     for (const id of this.#boots.keys()) if (!ids.has(id)) this.#boots.delete(id);
     const all = records.flatMap((record) =>

@@ -113,7 +113,8 @@ export function virshDomains(uri: string, PATH: string | undefined, signal: Abor
       const persistent = await each('dumpxml --inactive', uuids);
       const definitions = new Map<string, Definitions>();
       for (const uuid of uuids) {
-        const [first, second] = [live.get(uuid), persistent.get(uuid)];
+        const first = live.get(uuid);
+        const second = persistent.get(uuid);
         if (first && second) definitions.set(uuid, { live: parseDomain(first), persistent: parseDomain(second) });
       }
       return definitions;

@@ -7,7 +7,8 @@ import type { LastBoot } from './last-boot.ts';
 import type { MissedStops } from './missed-stops.ts';
 
 /** How long a start waits for the event that explains the previous stop, and the polling interval, in milliseconds. */
-const [MAX_WAIT_MS, POLL_MS] = [1000, 20] as const;
+const MAX_WAIT_MS = 1000;
+const POLL_MS = 20;
 
 /**
  * Finds out why a guest has stopped: it may have migrated away, so that the VM must not start from the cache, or it may have been saved,

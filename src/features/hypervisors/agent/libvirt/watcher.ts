@@ -79,7 +79,9 @@ export class Watcher {
     let attempt = 0;
     const listener: LibvirtEventListener = {
       connected: () => {
-        [attempt, this.#isWatching, this.#connectionError] = [0, true, undefined];
+        attempt = 0;
+        this.#isWatching = true;
+        this.#connectionError = undefined;
         stops.setWatching(true);
         this.requestFull();
       },
@@ -91,7 +93,8 @@ export class Watcher {
     do {
       const error = `Not connected to libvirt, so deleted VMs keep their addresses for now: ${await follow(listener)}`;
       if (error !== this.#connectionError && !signal.aborted) warn(error);
-      [this.#isWatching, this.#connectionError] = [false, error];
+      this.#isWatching = false;
+      this.#connectionError = error;
       stops.setWatching(false);
       this.#endFirstAttempt();
       await sleep(backoffMs(++attempt, PAUSE_MS, MAX_RETRY_MS), signal);
@@ -113,8 +116,11 @@ export class Watcher {
 
   /** @returns whether libvirt has answered */
   async #pass(signal: AbortSignal): Promise<boolean> {
-    const [changed, isFull] = [this.#changed, this.#isFull];
-    [this.#changed, this.#isFull, this.#isDue] = [new Set(), false, false];
+    const changed = this.#changed;
+    const isFull = this.#isFull;
+    this.#changed = new Set();
+    this.#isFull = false;
+    this.#isDue = false;
     try {
       await this.#options.stops.catchUp();
       const { skipped, problems } = await this.#options.reconciler.pass((name) => isFull || changed.has(name));

@@ -199,8 +199,11 @@ export class ProxmoxFiles {
     const { version: changes, ids = {} } = JSON.parse(list) as VmList;
     const sdn = await this.#readSdn();
     // A change of the vnets affects NICs even if their guests' files have not changed, so the cache is cleared.
-    if (sdn !== this.#sdn)
-      [this.#sdn, this.#vlans, this.#cache] = [sdn, this.#vlansIn(sdn), new Map<string, VmConfig>()];
+    if (sdn !== this.#sdn) {
+      this.#sdn = sdn;
+      this.#vlans = this.#vlansIn(sdn);
+      this.#cache = new Map<string, VmConfig>();
+    }
     const vms = new Map<string, VmConfig>();
     for (const [vmid, { node, type, version }] of Object.entries(ids)) {
       if (type !== 'qemu' && type !== 'lxc') continue;

@@ -126,7 +126,8 @@ export function boundNics(options: VmConfigOptions, bindings: readonly Binding[]
     const mac = macInDevice(value);
     if (!binding || mac === undefined) return [];
     const ipconfig = options[device.replace('net', 'ipconfig')] ?? value;
-    const [{ ip, ip6 }, staticIps] = [parseProperties(ipconfig), staticIpsIn(ipconfig)];
+    const { ip, ip6 } = parseProperties(ipconfig);
+    const staticIps = staticIpsIn(ipconfig);
     const hasStaticIpv4 = staticIps.some((each) => !each.includes(':'));
     if (binding.exact_name && !hasStaticIpv4 && !isNamedBy(binding, bridge, tag)) return [];
     const dhcpFamilies = ([4, 6] as const).filter((family) => (family === 4 ? ip : ip6) === 'dhcp');

@@ -130,7 +130,8 @@ export class ProxmoxGuests {
    */
   awaitsName(id: string, config: VmConfig): boolean {
     const { records, book } = this.#agent;
-    const [record, name] = [records.find(id), nearestHostName(guestNameOf(config))];
+    const record = records.find(id);
+    const name = nearestHostName(guestNameOf(config));
     if (name === undefined || record?.lastRun !== undefined || record?.hostname === name) return false;
     // A declared VM with the guest's name and static address is no other VM: the name links the two.
     return this.nicsOf(config.options).some(({ mac, binding, staticIps }) =>

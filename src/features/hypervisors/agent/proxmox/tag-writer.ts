@@ -45,7 +45,8 @@ export class TagWriter {
     this.#polls++;
     const { node, isQuorate } = await files.membership();
     if (!(await writesTags(files, node))) {
-      [this.#done, this.#settled] = [new WeakMap(), undefined];
+      this.#done = new WeakMap();
+      this.#settled = undefined;
       this.#written.clear();
       return;
     }

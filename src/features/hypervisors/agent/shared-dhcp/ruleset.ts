@@ -51,7 +51,8 @@ const DECLARATIONS = `table ${DHCP_TABLE} {
  */
 export function renewalScriptOf(nics: readonly ServedNic[], ownAddresses: readonly string[]): string {
   const pairs = nics.flatMap(({ mac, ip }) => {
-    const [checked, address] = [parseMac(mac), parseAddress(ip)];
+    const checked = parseMac(mac);
+    const address = parseAddress(ip);
     return checked && address ? { mac: `0x${checked.replaceAll(':', '')}`, ip: `0x${address.value.toString(16)}` } : [];
   });
   const elements = {

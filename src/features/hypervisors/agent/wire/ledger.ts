@@ -61,7 +61,10 @@ export class Ledger {
     for (const { isTrusted, ...each } of evidence) {
       const key = keyOf(each);
       const check = this.#checks.get(key);
-      if (check && isTrusted) [check.misses, check.silentSince] = [0, now];
+      if (check && isTrusted) {
+        check.misses = 0;
+        check.silentSince = now;
+      }
       const isNews = check ? now - each.age * 1000 > check.askedAt : !this.#reportedAt.has(key);
       if (isNews && each.age <= (seen.get(key)?.age ?? MAX_AGE)) seen.set(key, each);
     }

@@ -48,8 +48,11 @@ export class Surveyor {
   async take(now: number): Promise<Survey> {
     const links = await readHostInterfaces(SYSTEM_IPROUTE);
     const ports = await readGuestPorts(SYSTEM_IPROUTE, links);
-    const [neighbors, own] = [await readNeighbors(), readOwnAddresses()];
-    const [evidence, guests, attachments]: [WireEvidence[], Guest[], Attachment[]] = [[], [], []];
+    const neighbors = await readNeighbors();
+    const own = readOwnAddresses();
+    const evidence: WireEvidence[] = [];
+    const guests: Guest[] = [];
+    const attachments: Attachment[] = [];
     for (const segment of this.#segments) {
       const { vrf, binding, networks } = segment;
       const bridges = new Set([binding.bridge]);

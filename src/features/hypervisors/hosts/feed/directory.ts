@@ -12,7 +12,8 @@ import type { FeedMessage } from './message.ts';
 
 const NAMES_PER_MESSAGE = 1000;
 /** The cost of reading an allocation, and of hashing or encoding a name; see {@link Steps}. */
-const [READ, ENCODE] = [20, 4] as const;
+const READ = 20;
+const ENCODE = 4;
 
 /** Records that one address of a VM is on a host, or is migrating to it. */
 interface Placement {

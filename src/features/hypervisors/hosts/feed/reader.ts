@@ -11,7 +11,8 @@ import type { VmWatches } from './vm-watches.ts';
 export const MAX_BACKLOG = 65_536;
 const VMS_PER_MESSAGE = 50;
 /** The cost of sending a message, and of looking up and encoding a VM; see {@link Steps}. */
-const [SEND, VIEW] = [100, 80] as const;
+const SEND = 100;
+const VIEW = 80;
 /** Sent at once when a feed opens, so that an agent that is waiting for its turn does not assume that the node is dead. */
 const OPENING: FeedMessage = { names: [], vms: [], isComplete: false };
 const HEARTBEAT: FeedMessage = { names: [], vms: [], isComplete: true };

@@ -14,10 +14,12 @@ describe('a commit that was encoded in advance', () => {
   ] as const) {
     it(`encoding ${count} events as a whole gives the same journal lines as encoding them one by one, in a journal of ${before} records`, () => {
       const events = Array.from({ length: count }, (_, n) => {
-        const [vm_id, ip] = [`${TEXTS[n % TEXTS.length]}-${n}`, `10.0.${n >> 8}.${n % 256}`];
+        const vm_id = `${TEXTS[n % TEXTS.length]}-${n}`;
+        const ip = `10.0.${n >> 8}.${n % 256}`;
         return { type: 'ip_allocated', network: 'n', ip, vm_id, nic: '', at: 1, actor: 'a', request_id: 'r' };
       });
-      let [expected, crc] = ['', 0xfedc_ba98];
+      let expected = '';
+      let crc = 0xfedc_ba98;
       const pieces = [...sealCommit(finish(encodeCommit(events)), { seq: before, crc }, 4711)];
       for (const [index, event] of events.entries()) {
         const sealed = encodeRecord(before + index + 1, event, index < count - 1, 4711, crc);

@@ -48,7 +48,8 @@ const event: fc.Arbitrary<DomainEvent> = fc.oneof(allocation, withOptional, inco
 
 describe('journal: an event that is written and read back', () => {
   it('an event of any kind is read back unchanged from a journal record, including its vrf and id', () => {
-    let [fast, general] = [0, 0];
+    let fast = 0;
+    let general = 0;
     fc.assert(
       fc.property(fc.array(event, { maxLength: 8 }), (events) => {
         const encoder = new FastEncoder();

@@ -9,7 +9,8 @@ import { Place } from '../place.ts';
 async function written(t: TestContext) {
   const place = await Place.make(t);
   await mkdir(place.dir, { recursive: true });
-  const [indexer, places] = [new Indexer(), new BlockIndex()];
+  const indexer = new Indexer();
+  const places = new BlockIndex();
   for (let n = 0; n < 1200; n++) {
     const event = { type: 'ip_allocated', network: `n${n}`, vrf: `v${n % 2}`, ip: '10.0.0.1', at: n * 3_600_000 };
     indexer.add(event);

@@ -141,7 +141,8 @@ describe('history: thinning', () => {
     const history = historyOf(place.dir);
     for (const seq of new Set(KEPT.flatMap(({ id }) => [Number(id) - 2, Number(id) - 1, Number(id)]))) {
       if (seq < 0) continue;
-      const [newer, older] = [KEPT.filter(({ id }) => Number(id) > seq), KEPT.filter(({ id }) => Number(id) < seq)];
+      const newer = KEPT.filter(({ id }) => Number(id) > seq);
+      const older = KEPT.filter(({ id }) => Number(id) < seq);
       assert.deepEqual(await listed(history, seq), newer, `after ${seq}`);
       assert.deepEqual(await listed(history, seq, { network: 'default' }), newer, `a network after ${seq}`);
       assert.deepEqual(await searched(history, { after: String(seq) }), older, `before ${seq}`);

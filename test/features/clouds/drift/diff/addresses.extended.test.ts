@@ -5,7 +5,8 @@ import type { Location, ObservedAddress } from '../../../../../src/core/observed
 import { parseAddress } from '../../../../../src/base/net/address.ts';
 import { DAY, World } from './world.ts';
 
-const [OWN, OTHER] = ['52:54:00:00:00:01', '52:54:00:00:00:02'];
+const OWN = '52:54:00:00:00:01';
+const OTHER = '52:54:00:00:00:02';
 
 function address(ip: string, more: Partial<ObservedAddress> = {}): ObservedAddress {
   return { kind: 'address', id: ip, ip, source: 'neighbor', network: 'vpc', ...more };

@@ -46,10 +46,14 @@ function randomSite(random: Random): { world: World; model: Model } {
   for (let number = random.below(3); number >= 0; number--) {
     const all = { family: any([4, 4, 6] as const), first: 0, size: 128 };
     const where = { account: any(['aws:1', 'aws:2']), region: 'north' };
-    const [vpc, isDefault, mapped] = [`vpc-${number}`, oneIn(6), oneIn(3) ? any(VRFS) : undefined];
+    const vpc = `vpc-${number}`;
+    const isDefault = oneIn(6);
+    const mapped = oneIn(3) ? any(VRFS) : undefined;
     const vrf = mapped ?? 'default';
     const observe = (kind: 'network' | 'container', id: string, span: Span): Observation => {
-      const [isStale, name, env] = [oneIn(8), any(['a', 'a', 'b']) + id, any(['x', 'x', 'y'])];
+      const isStale = oneIn(8);
+      const name = any(['a', 'a', 'b']) + id;
+      const env = any(['x', 'x', 'y']);
       const facts = { id, name, tags: { env }, cidrs: [cidrText(span)] };
       const reserved = span.first + 2;
       const observation = world.see(
@@ -86,7 +90,9 @@ function randomSite(random: Random): { world: World; model: Model } {
       if (oneIn(4)) continue;
       observe('network', `${vpc}-${first}`, spanIn({ ...outer, first, size: 16 }, any([8, 16])));
       for (let count = random.below(4); count > 0; count--) {
-        const [at, mac, isStale] = [first + any([2, 3, 3, 4, 11]), any(MACS), oneIn(5)];
+        const at = first + any([2, 3, 3, 4, 11]);
+        const mac = any(MACS);
+        const isStale = oneIn(5);
         const facts = { id: `${vpc}-${first}-${count}`, ip: ipText(all.family, at), network: vpc, ...(mac && { mac }) };
         const staleSince = isStale ? any([3 * DAY, 29 * DAY]) : undefined;
         world.see(

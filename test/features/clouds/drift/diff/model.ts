@@ -82,7 +82,8 @@ export function expectedDrift({ blocks, prefixes, addresses, isListed }: Model):
   for (const one of live) {
     const vrf = vrfOf(one.vpc);
     const add = (kind: string) => lines.push(`${kind} ${vrf} ${cidrText(one)}`);
-    const [linked, exact] = [blockOf(one), exactFor(one)];
+    const linked = blockOf(one);
+    const exact = exactFor(one);
     if (contested.includes(one)) add('overlap');
     if (linked) {
       if (!isSame(linked, one)) add('cidr_mismatch');

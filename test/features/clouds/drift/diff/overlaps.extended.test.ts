@@ -5,7 +5,8 @@ import { findOverlaps } from '../../../../../src/features/clouds/drift/diff/over
 import { HOME, World } from './world.ts';
 
 it('overlap detection takes linear time, even if thousands of discovered subnets in one VPC have the same CIDR', () => {
-  const [world, count] = [new World(), 2000];
+  const world = new World();
+  const count = 2000;
   let reads = 0;
   const domainOf = (id: string, cidrs: readonly string[]) =>
     ({

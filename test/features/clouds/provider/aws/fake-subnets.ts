@@ -44,7 +44,8 @@ export class FakeSubnets {
       }
       case 'ec2:CreateTags':
       case 'ec2:DeleteTags': {
-        const [subnet, tags] = [find(input['ResourceId.1']), tagsIn(call, 'Tag')];
+        const subnet = find(input['ResourceId.1']);
+        const tags = tagsIn(call, 'Tag');
         const kept = (subnet.Tags ?? []).filter(({ Key }) => !tags.some((tag) => tag.Key === Key));
         if (call.action === 'ec2:CreateTags') subnet.Tags = [...kept, ...tags];
         else subnet.Tags = tags.length === 0 ? [] : kept;

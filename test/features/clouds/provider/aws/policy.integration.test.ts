@@ -25,7 +25,8 @@ describe('policies for AWS', () => {
     await readSite(provider);
     await provider.waitForChanges?.(never());
 
-    const [read, hub] = [actionsOf('aws-read-policy.json'), actionsOf('aws-hub-policy.json')];
+    const read = actionsOf('aws-read-policy.json');
+    const hub = actionsOf('aws-hub-policy.json');
     // https://docs.aws.amazon.com/service-authorization/latest/reference/
     const needed = calls
       .map(({ action }) => action.replace('sqs:DeleteMessageBatch', 'sqs:DeleteMessage'))

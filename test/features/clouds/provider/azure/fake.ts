@@ -60,7 +60,9 @@ export class FakeAzure {
   async open() {
     const folder = mkdtempSync(join(tmpdir(), 'ippool-azure-'));
     const files = makeCertificates(folder);
-    const [ca, cert, key] = [readFileSync(files.ca, 'utf8'), readFileSync(files.cert), readFileSync(files.key)];
+    const ca = readFileSync(files.ca, 'utf8');
+    const cert = readFileSync(files.cert);
+    const key = readFileSync(files.key);
     rmSync(folder, { recursive: true });
     const server = await serve(
       (request, body) => {

@@ -19,7 +19,8 @@ const json = (status: number, body: object): Reply => ({
 
 /** A provider whose library finds the metadata service and Entra ID only on loopback, whatever identity it looks for. */
 async function open(t: TestContext, identity: string, metadata: Parameters<typeof serve>[0], variables = {}) {
-  const [site, service] = [await openSite(), await serve(metadata)];
+  const site = await openSite();
+  const service = await serve(metadata);
   const environment = {
     ...without(/^(AZURE_|IDENTITY_|IMDS_|MSI_|(https?|all|no)_proxy$)/i),
     AZURE_POD_IDENTITY_AUTHORITY_HOST: service.url,

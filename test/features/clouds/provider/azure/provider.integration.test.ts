@@ -14,16 +14,28 @@ const SITE: Located[] = [
     resources: [
       ...['10.1.1.4', 'fd00:0:0:1::4'].map((ip) => ({
         ...({ kind: 'address', id: `shop-(eu)/web-nic/${ip}`, name: 'web-nic', ip, source: 'interface' } as const),
-        ...{ network, subnet: `${network}/web`, mac: '00:0d:3a:1b:c7:21', vm: 'shop-(eu)/web-1' },
+        network,
+        subnet: `${network}/web`,
+        mac: '00:0d:3a:1b:c7:21',
+        vm: 'shop-(eu)/web-1',
       })),
       { kind: 'network', id: network, name: 'Main', tags: { team: 'web' }, cidrs: ['10.0.0.0/15', 'fd00::/48'] },
       { kind: 'network', id: 'shop-(eu)/spare', name: 'spare', cidrs: ['10.9.0.0/16'] },
       {
-        ...{ kind: 'subnet', id: `${network}/sql`, name: 'sql', network, cidrs: ['10.1.2.0/29'], gateway: '10.1.2.1' },
+        kind: 'subnet',
+        id: `${network}/sql`,
+        name: 'sql',
+        network,
+        cidrs: ['10.1.2.0/29'],
+        gateway: '10.1.2.1',
         reserved: ['10.1.2.0', '10.1.2.1', '10.1.2.2', '10.1.2.3', '10.1.2.7'],
       },
       {
-        ...{ kind: 'subnet', id: `${network}/web`, name: 'Web', network, cidrs: ['10.1.1.0/24', 'fd00:0:0:1::/64'] },
+        kind: 'subnet',
+        id: `${network}/web`,
+        name: 'Web',
+        network,
+        cidrs: ['10.1.1.0/24', 'fd00:0:0:1::/64'],
         gateway: '10.1.1.1',
         reserved: ['10.1.1.0', '10.1.1.1', '10.1.1.2', '10.1.1.255', '10.1.1.3'].concat(
           ['', '1', '2', '3'].map((last) => `fd00:0:0:1::${last}`),
@@ -67,7 +79,8 @@ describe('listings of Azure', () => {
   });
 
   it('Azure discovery does not follow a next-page URL that points to another server, even when it resumes a listing', async (t) => {
-    const [{ provider, fake }, other] = [await providerOfFake(t), await providerOfFake(t)];
+    const { provider, fake } = await providerOfFake(t);
+    const other = await providerOfFake(t);
     fake.origin = other.fake.origin;
     const refusal = { failure: 'denied', message: /points outside/ };
     await assert.rejects(pagesOf(provider, 'network', EUROPE), refusal);

@@ -70,7 +70,8 @@ describe('the writer of Azure', () => {
   });
 
   it('when creating an Azure subnet, ippool does not poll an operation URL that points to another server', async (t) => {
-    const [{ writer, fake, creation }, other] = [await open(t), await open(t)];
+    const { writer, fake, creation } = await open(t);
+    const other = await open(t);
     fake.origin = other.fake.origin;
     await assert.rejects(carryOut(writer, creation), { failure: 'transient', message: /points outside/ });
   });

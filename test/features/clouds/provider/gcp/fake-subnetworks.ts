@@ -38,7 +38,8 @@ export class FakeSubnetworks {
 
   /** Undefined for any other method than those that a writer uses. */
   respond({ service, method }: Route, path: string, query: URLSearchParams, body: string): Reply | undefined {
-    const [region, name] = [path.split('/', 3).join('/'), path.split('/')[4]];
+    const region = path.split('/', 3).join('/');
+    const name = path.split('/')[4];
     const missing = error(404, 'notFound', `The resource 'projects/${path}' was not found`);
     if (service === 'RegionOperations') {
       const operation = this.#operations(region).find((each) => each.name === name);

@@ -29,8 +29,13 @@ export interface Route {
 
 /** The JSON of scalars: https://protobuf.dev/programming-guides/json/ */
 const SCALARS: Readonly<Record<string, string>> = {
-  ...{ string: 'string', bytes: 'string', int64: 'string', uint64: 'string' },
-  ...{ int32: 'number', uint32: 'number', bool: 'boolean' },
+  string: 'string',
+  bytes: 'string',
+  int64: 'string',
+  uint64: 'string',
+  int32: 'number',
+  uint32: 'number',
+  bool: 'boolean',
 };
 
 /** The routes and the messages of one API, as Google publishes them in its client. */

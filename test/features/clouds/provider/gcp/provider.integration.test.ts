@@ -81,8 +81,10 @@ describe('resources of Google Cloud', () => {
     );
   });
 
-  const [HOST, region] = [{ ...SHOP, account: 'gcp:host-net' }, 'host-net/regions/europe-west1'];
-  const [network, subnetwork] = [`${LINK}host-net/global/networks/main`, `${LINK}${region}/subnetworks/web`];
+  const HOST = { ...SHOP, account: 'gcp:host-net' };
+  const region = 'host-net/regions/europe-west1';
+  const network = `${LINK}host-net/global/networks/main`;
+  const subnetwork = `${LINK}${region}/subnetworks/web`;
 
   it('Google Cloud discovery lists a reserved IP range as individual addresses if it lies in a subnetwork, and as a subnet if not', async (t) => {
     const { provider, fake } = await providerOfFake(t);

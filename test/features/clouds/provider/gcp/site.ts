@@ -66,7 +66,11 @@ export function seededFake(): FakeGoogle {
       metadata: { items: [{ key: 'startup-script', value: 'login hunter2' }] },
       networkInterfaces: [
         {
-          ...{ name: 'nic0', network, subnetwork, networkIP: '10.0.1.10', ipv6Address: 'fd20:1:2:0:0:1:0:0' },
+          name: 'nic0',
+          network,
+          subnetwork,
+          networkIP: '10.0.1.10',
+          ipv6Address: 'fd20:1:2:0:0:1:0:0',
           aliasIpRanges: [{ ipCidrRange: '10.0.1.11/32' }, { ipCidrRange: '10.4.0.0/24', subnetworkRangeName: 'pods' }],
         },
       ],

@@ -33,7 +33,8 @@ async function open(t: TestContext, settings = {}) {
 describe('operations of Google Cloud', () => {
   it('if polling the creation of a Google Cloud subnet fails, a retry with the same idempotency token resumes the same operation', async (t) => {
     const { inspect, fake, creation } = await open(t);
-    const [{ next }, token] = [await inspect(creation), randomUUID()];
+    const { next } = await inspect(creation);
+    const token = randomUUID();
     fake.subnetworks.isHeld = true;
     fake.intercept = ({ path }) => (path.endsWith('/wait') ? 'denied' : undefined);
     await assert.rejects(next!.send(token, never()), { failure: 'transient', requestId: 'operation-1' });
@@ -50,7 +51,8 @@ describe('operations of Google Cloud', () => {
     const { inspect, create, fake, creation } = await open(t);
     await create();
     const action = { ...creation, name: 'inner', cidr: '10.0.1.0/25', mark: randomUUID() };
-    const [{ next }, token] = [await inspect(action), randomUUID()];
+    const { next } = await inspect(action);
+    const token = randomUUID();
     fake.intercept = () => 'cut';
     await assert.rejects(next!.send(token, never()), { failure: 'transient' });
     fake.intercept = () => undefined;

@@ -10,7 +10,10 @@ import { never, pagesOf, readSite, resourcesOf } from '../reading.ts';
 import { domainXml, Libvirtd, networkXml, uuidOf } from './libvirtd.ts';
 
 const AT = { account: 'onprem:test', region: '' };
-const [LAB, OLD, WEB, DB] = [uuidOf(1), uuidOf(2), uuidOf(11), uuidOf(12)];
+const LAB = uuidOf(1);
+const OLD = uuidOf(2);
+const WEB = uuidOf(11);
+const DB = uuidOf(12);
 const MAC = { web: '52:54:00:00:00:0a', db: '52:54:00:00:00:0b', stranger: '52:54:00:00:00:0c' };
 const IN_LAB = { kind: 'address', network: LAB, subnet: `${LAB}/ipv4-1` } as const;
 

@@ -12,8 +12,11 @@ const PROJECTS = Array.from({ length: 1200 }, (_, nth) => ({ id: `p${nth}`, name
 async function projectsOf(t: TestContext, role: string): Promise<string[]> {
   const named = { id: 'p0', name: role };
   const token = {
-    ...{ issued_at: '2026-01-01T00:00:00Z', expires_at: '2026-01-01T01:00:00Z' },
-    ...{ user: named, project: named, roles: [named] },
+    issued_at: '2026-01-01T00:00:00Z',
+    expires_at: '2026-01-01T01:00:00Z',
+    user: named,
+    project: named,
+    roles: [named],
     catalog: [{ type: 'network', endpoints: [{ interface: 'public', region_id: 'One', url: 'unused' }] }],
   };
   const bodyOf = ({ pathname, searchParams: query }: URL) => {

@@ -51,13 +51,11 @@ export async function seed(site: OpenStack): Promise<Seeded> {
 
   const mac = 'fa:16:3e:00:00:0a';
   const port = await create('shop', 'port', {
-    ...{
-      name: 'web',
-      network_id: shared.network,
-      mac_address: mac.toUpperCase(),
-      device_owner: 'compute:nova',
-      device_id: VM,
-    },
+    name: 'web',
+    network_id: shared.network,
+    mac_address: mac.toUpperCase(),
+    device_owner: 'compute:nova',
+    device_id: VM,
     fixed_ips: [{ ip_address: '10.0.0.5' }, { ip_address: 'FD00:0:0:1:0::5' }],
   });
   const ofVm = { kind: 'address', name: 'web', source: 'interface', mac, vm: VM, network_account } as const;

@@ -6,7 +6,10 @@ import { pagesOf } from '../../../../../src/features/clouds/provider/steps.ts';
 import { collect } from '../reading.ts';
 
 const port = (last: number, project_id: string, more = {}) => ({
-  ...{ id: `port-${last}`, project_id, network_id: 'shared', ...more },
+  id: `port-${last}`,
+  project_id,
+  network_id: 'shared',
+  ...more,
   fixed_ips: [{ subnet_id: 'subnet', ip_address: `10.0.0.${last}` }],
 });
 const floating = (last: number, project_id: string) => ({

@@ -33,9 +33,14 @@ export const CALLS = {
     parameters: exactly({ type: Type.Optional(Type.Enum(['vm', 'storage', 'node', 'sdn'])) }),
     returns: Type.Array(
       exactly({
-        ...{ id: Type.String(), type: Type.Enum(['node', 'storage', 'pool', 'qemu', 'lxc', 'openvz', 'sdn']) },
-        ...{ status: Text, node: Text, name: Text, tags: Text },
-        ...{ vmid: Type.Optional(Type.Integer({ minimum: 100 })), template: Type.Optional(Type.Enum([0, 1])) },
+        id: Type.String(),
+        type: Type.Enum(['node', 'storage', 'pool', 'qemu', 'lxc', 'openvz', 'sdn']),
+        status: Text,
+        node: Text,
+        name: Text,
+        tags: Text,
+        vmid: Type.Optional(Type.Integer({ minimum: 100 })),
+        template: Type.Optional(Type.Enum([0, 1])),
       }),
     ),
   },
@@ -58,15 +63,17 @@ export const CALLS = {
     // The viewer lists no members. These are the ones that pve-network returns.
     returns: Type.Array(
       exactly({
-        ...{
-          type: Type.Literal('subnet'),
-          subnet: Type.String(),
-          id: Type.String(),
-          vnet: Type.String(),
-          zone: Type.String(),
-        },
-        ...{ cidr: Type.String(), network: Type.String(), mask: Type.String(), gateway: Text },
-        ...{ state: State, pending: Type.Optional(exactly({ gateway: Text })) },
+        type: Type.Literal('subnet'),
+        subnet: Type.String(),
+        id: Type.String(),
+        vnet: Type.String(),
+        zone: Type.String(),
+        cidr: Type.String(),
+        network: Type.String(),
+        mask: Type.String(),
+        gateway: Text,
+        state: State,
+        pending: Type.Optional(exactly({ gateway: Text })),
       }),
     ),
   },
@@ -86,8 +93,14 @@ export const CALLS = {
     // The viewer lists no members. These are the ones that pve-network returns.
     returns: Type.Array(
       exactly({
-        ...{ zone: Id, vnet: Id, subnet: Type.String(), ip: Type.String(), mac: Text, hostname: Text },
-        ...{ vmid: Type.Optional(Type.Integer()), gateway: Type.Optional(Type.Literal(1)) },
+        zone: Id,
+        vnet: Id,
+        subnet: Type.String(),
+        ip: Type.String(),
+        mac: Text,
+        hostname: Text,
+        vmid: Type.Optional(Type.Integer()),
+        gateway: Type.Optional(Type.Literal(1)),
       }),
     ),
   },

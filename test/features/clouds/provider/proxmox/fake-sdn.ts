@@ -108,7 +108,8 @@ export class FakeSdn {
   #subnets(id: string, query: Query): object[] {
     const { zone, subnets } = this.#vnet(id);
     return subnets.flatMap(({ cidr, gateway, pending }) => {
-      const [[network, mask], subnet] = [cidr.split('/'), idOf(zone, cidr)];
+      const [network, mask] = cidr.split('/');
+      const subnet = idOf(zone, cidr);
       return view(
         { type: 'subnet', subnet, id: subnet, vnet: id, zone, cidr, network, mask },
         { gateway },

@@ -40,9 +40,14 @@ async function seeded(): Promise<FakeProxmox> {
   fake.vnets.set('lab', { zone: 'z1', alias: 'The lab', subnets }).set('empty', { zone: 'z1', subnets: [] });
   fake.vnets.set('draft', { zone: 'z1', subnets: [{ cidr: '10.2.0.0/24' }], pending: 'new' });
   const web = {
-    ...{ name: 'web', tags: 'shop;prod', cores: 2, ipconfig5: 'ip=10.5.0.5/24' },
-    ...{ net0: 'virtio=BC:24:11:00:00:01,bridge=lab,firewall=1', ipconfig0: 'gw=10.1.0.1,ip=10.1.0.5/24,ip6=auto' },
-    ...{ net10: 'e1000,macaddr=BC:24:11:00:00:02,bridge=vmbr0', ipconfig10: 'ip=dhcp,ip6=FD00::0A/64' },
+    name: 'web',
+    tags: 'shop;prod',
+    cores: 2,
+    ipconfig5: 'ip=10.5.0.5/24',
+    net0: 'virtio=BC:24:11:00:00:01,bridge=lab,firewall=1',
+    ipconfig0: 'gw=10.1.0.1,ip=10.1.0.5/24,ip6=auto',
+    net10: 'e1000,macaddr=BC:24:11:00:00:02,bridge=vmbr0',
+    ipconfig10: 'ip=dhcp,ip6=FD00::0A/64',
   };
   const box = {
     hostname: 'box',

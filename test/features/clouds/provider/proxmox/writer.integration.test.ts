@@ -46,8 +46,12 @@ describe('the writer of Proxmox VE, against a fake', () => {
     await complete(deletion);
     const path = `/cluster/sdn/vnets/${vnet}`;
     assert.deepEqual(fake.changes, [
-      ...['POST /cluster/sdn/vnets', `POST ${path}/subnets`, 'PUT /cluster/sdn'],
-      ...[`DELETE ${path}/subnets/z1-10.8.1.0-24`, `DELETE ${path}`, 'PUT /cluster/sdn'],
+      'POST /cluster/sdn/vnets',
+      `POST ${path}/subnets`,
+      'PUT /cluster/sdn',
+      `DELETE ${path}/subnets/z1-10.8.1.0-24`,
+      `DELETE ${path}`,
+      'PUT /cluster/sdn',
     ]);
     assert.equal(fake.vnets.size, 0);
   });

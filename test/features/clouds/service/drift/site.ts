@@ -13,7 +13,8 @@ import type { AppOptions } from '../../../../support/app.ts';
 import { startSite } from '../../../../support/site.ts';
 
 export const NORTH = { provider: 'aws', account: 'aws:1', region: 'north' };
-export const [MAC, OTHER_MAC] = ['52:54:00:00:00:01', '52:54:00:00:00:02'];
+export const MAC = '52:54:00:00:00:01';
+export const OTHER_MAC = '52:54:00:00:00:02';
 
 export function vpc(cidr: string, more: Partial<ObservedNetwork> = {}): ObservedNetwork {
   return { kind: 'network', id: 'vpc', cidrs: [cidr], ...more };

@@ -8,7 +8,8 @@ import { address, keyOf, NORTH, startDriftSite, subnet } from './site.ts';
 it('a caller that is limited to some networks sees only the drift between those networks and their cloud subnets', async () => {
   let limit: Partial<Scope> = {};
   const site = await startDriftSite({ identify: () => ({ actor: 'anna', requestId: 'r', ...limit }) });
-  const [own, foreign] = [subnet('own', '10.0.1.0/24'), subnet('foreign', '10.0.2.0/24')];
+  const own = subnet('own', '10.0.1.0/24');
+  const foreign = subnet('foreign', '10.0.2.0/24');
   await site.see([own, foreign]);
   await site.apply('import');
   await site.see([{ ...own, cidrs: ['10.0.0.0/23'] }, { ...foreign, name: 'secret' }, subnet('new', '10.0.3.0/24')]);

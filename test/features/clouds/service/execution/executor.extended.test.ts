@@ -18,7 +18,8 @@ describe('the executor', () => {
 
   it('a slow cloud provider does not delay approved changes at other providers', async () => {
     const { fake, creation, propose, executor, life, status } = await startLab();
-    const [slow, ended] = [gate(), gate()];
+    const slow = gate();
+    const ended = gate();
     fake.control.faults.fate = ({ cidr }) => (cidr === '10.0.1.0/24' ? slow.pass() : undefined);
     life.at = (point) => point === 'after proposal_ended' && void ended.pass();
     const ids = [await propose(creation(1)), await propose(creation(2, { provider: 'other' }))];

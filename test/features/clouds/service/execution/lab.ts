@@ -23,7 +23,13 @@ export async function startLab() {
   const creation = (n = 1, more: Partial<CreateSubnet> = {}): CreateSubnet => ({ ...creationIn(site, n), ...more });
   const execute = async (action: ProviderAction) => (await node.finish(await node.propose(action))) ?? assert.fail();
   return {
-    ...{ ...node, world, site, fake, start, creation, execute },
+    ...node,
+    world,
+    site,
+    fake,
+    start,
+    creation,
+    execute,
     /** Creates a subnet, and resolves with what every action on it has. */
     created: async (n = 1, more: Partial<CreateSubnet> = {}) => {
       const action = creation(n, more);
@@ -47,7 +53,8 @@ export async function startLab() {
 
 /** Something that waits until it is opened. */
 export function gate() {
-  let [arrive, open] = [() => {}, () => {}];
+  let arrive = () => {};
+  let open = () => {};
   const reached = new Promise<void>((resolve) => (arrive = resolve));
   const opened = new Promise<undefined>((resolve) => (open = () => resolve(undefined)));
   return { reached, open, pass: () => (arrive(), opened) };

@@ -88,7 +88,13 @@ export async function startNode(world: World, connect: (name: string) => Provide
   const type = { name: 'test', settings: { url: 'of its API' }, create };
   const calls: string[] = [];
   const cases = useCases({
-    ...{ pool, ...states, reducers, store, feed: feedOf(store), position: () => '', random: world.random },
+    pool,
+    ...states,
+    reducers,
+    store,
+    feed: feedOf(store),
+    position: () => '',
+    random: world.random,
     clock: new Clock(
       () => world.now + life.aheadMs,
       () => world.now,
@@ -122,7 +128,15 @@ export async function startNode(world: World, connect: (name: string) => Provide
     }
   };
   return {
-    ...{ ...cases, ...states, reducers, life, calls, warnings, get, work, workFor },
+    ...cases,
+    ...states,
+    reducers,
+    life,
+    calls,
+    warnings,
+    get,
+    work,
+    workFor,
     catchUp: () => store.barrier(),
     /** Resolves with its id. */
     propose: async (action: ProviderAction) =>

@@ -6,7 +6,8 @@ import { LAB } from '../../provider/fake/writable.ts';
 import { SCOPE } from '../../../../support/service.ts';
 import { startLab } from './lab.ts';
 
-const [CIDR, RANGE] = ['10.0.1.0/24', '10.0.2.0/24'];
+const CIDR = '10.0.1.0/24';
+const RANGE = '10.0.2.0/24';
 const PLAIN: ObservedSubnet = { kind: 'subnet', id: 's', network: 'vpc', cidrs: [CIDR, RANGE] };
 const OURS = { ...PLAIN, tags: { [MARK_TAG]: 'ours' } };
 const THEIRS = { ...PLAIN, tags: { [MARK_TAG]: 'theirs' } };

@@ -28,7 +28,10 @@ async function start(...policies: readonly object[]) {
   for (const [at, policy] of policies.entries())
     assert.ok((await site.post('/policies', { name: `p${at}`, approvals: 'one', ...policy })).ok);
   return {
-    ...{ ...site, caller, lab, fill },
+    ...site,
+    caller,
+    lab,
+    fill,
     approve: (id: string, person = 'idp bob') => site.reviews.approve({ ...SCOPE, person }, id),
     show: async (id: string) => (await site.get<Proposal>(`/proposals/${id}`)).body,
     count: () => site.pool.find(lab.id)?.count,

@@ -62,7 +62,8 @@ describe('the approval of a proposal', () => {
 
   it("a user who created or rotated a token is refused as an approver of that token's proposals", async () => {
     const { admin: ada, token, propose, approve, person } = await startReviewSite();
-    const [bea, carl] = [await person('bea', 'admin'), await person('carl', 'admin')];
+    const bea = await person('bea', 'admin');
+    const carl = await person('carl', 'admin');
     const statuses = (id: string) =>
       Promise.all([ada, bea, carl].map(async (caller) => (await approve(caller, id)).status));
 

@@ -32,7 +32,8 @@ describe('proposing', () => {
     const { operator, send, ok, setPolicy } = await startReviewSite();
     await setPolicy({ name: 'old', provider: 'lab', may_delete: ['s1'] });
     const post = (tags: object) => send<Proposed>(operator, 'post /proposals', { ...tagging, tags, dry_run: false });
-    const [first, again] = [await post({ team: 'web', env: 'lab' }), await post({ env: 'lab', team: 'web' })];
+    const first = await post({ team: 'web', env: 'lab' });
+    const again = await post({ env: 'lab', team: 'web' });
     assert.deepEqual([first.status, again.status, again.body.proposal.id], [201, 200, first.body.proposal.id]);
     assertError(await post({ team: 'db' }), 409, 'proposal_conflict');
     assertError(await send(operator, 'post /proposals', deletion), 409, 'proposal_conflict');
@@ -190,8 +191,14 @@ describe('a proposal', () => {
     assert.deepEqual(
       events.map(({ type, resource }) => `${type} ${resource.replace(id, 'it')}`),
       [
-        ...['proposal_made it', 'policy_set soon', 'proposals_tightened ', 'proposal_commented it'],
-        ...['proposal_approved it', 'call_begun it', 'call_ended it', 'proposal_ended it'],
+        'proposal_made it',
+        'policy_set soon',
+        'proposals_tightened ',
+        'proposal_commented it',
+        'proposal_approved it',
+        'call_begun it',
+        'call_ended it',
+        'proposal_ended it',
       ],
     );
     const { description, sent } = await show(id);

@@ -67,7 +67,8 @@ describe('the roles, over the operations of proposals and policies', () => {
 
   it("the server refuses to let a tenant's user approve or reject a proposal, even with the approver role", async () => {
     const { reviews, propose } = await startReviewSite();
-    const [id, scope] = [await propose(), { ...SCOPE, role: 'approver', person: 'bea', tenant: 'acme' } as const];
+    const id = await propose();
+    const scope = { ...SCOPE, role: 'approver', person: 'bea', tenant: 'acme' } as const;
     await assert.rejects(reviews.approve(scope, id), { code: 'forbidden' });
     await assert.rejects(reviews.reject(scope, id), { code: 'forbidden' });
   });

@@ -37,7 +37,9 @@ export async function startReviewSite(options: AppOptions = {}) {
     settings: { url: 'of its API' },
     create: (_, context) => fakeProvider(fake, { ...context, now: () => NOW }),
   };
-  const [key, tokens, now] = [randomBytes(32), new TokenTable(), () => NOW];
+  const key = randomBytes(32);
+  const tokens = new TokenTable();
+  const now = () => NOW;
   const verify = async (jwt: string, audience: string) => (await jwtVerify(jwt, key, { audience })).payload;
   const names = { role: 'roles', roles: undefined };
   const authenticator = new Authenticator({ verify }, AUDIENCES, names, now, tokens.signOuts);
@@ -72,12 +74,20 @@ export async function startReviewSite(options: AppOptions = {}) {
     assert.ok(response.ok, `${request[1]}: ${response.text}`);
     return response.body;
   };
-  const [admin, operator] = [await person('ada', 'admin'), await person('otto', 'operator')];
+  const admin = await person('ada', 'admin');
+  const operator = await person('otto', 'operator');
   await ok(admin, 'post /providers', { name: 'lab', type: 'fake', interval_seconds: 0 });
   await site.providers.sync(SCOPE, 'lab');
   await site.syncs.idle();
   return {
-    ...{ ...site, fake, person, session, send, ok, admin, operator },
+    ...site,
+    fake,
+    person,
+    session,
+    send,
+    ok,
+    admin,
+    operator,
     /** Creates a token, or with `call` rotates one. */
     token: async (caller: Caller, body: object, call = 'post /tokens') =>
       bearer((await ok<NewToken>(caller, call, body)).secret),

@@ -211,7 +211,8 @@ describe('a realized network', () => {
   });
 
   it('a network stays attached to its cloud subnet when its container is deleted or a network with the same CIDR is imported', async () => {
-    const [lab, other] = [await start(), await startLab()];
+    const lab = await start();
+    const other = await startLab();
     await other.add(CIDR, { name: 'other' });
     await lab.ok(lab.post('/import', await other.ok(other.get<object>('/export'))));
     assert.equal((await lab.remove('/networks/10.0.0.0%2F16')).status, 204);

@@ -83,7 +83,8 @@ for (let run = 0; run < RUNS; run++) {
     const done: string[] = [];
     try {
       for (let step = 0; step < STEPS; step++) {
-        const [[verb, operation], name] = [random.pick(Object.entries(OPERATIONS)), nameOf(random)];
+        const [verb, operation] = random.pick(Object.entries(OPERATIONS));
+        const name = nameOf(random);
         const { status } = ((await operation(lab, name, random)) ?? {}) as { status?: number };
         done.push(`${verb} ${name} ${status ?? ''}`);
         assert.notEqual(status, 500);

@@ -79,7 +79,13 @@ export async function startLab({ writer, before, ...options }: LabOptions = {}) 
   const drifts = () => ok(site.get<Drift[]>('/drift'));
   const lab = {
     ...site,
-    ...{ fake, store, time, ok, sync, execute, drifts },
+    fake,
+    store,
+    time,
+    ok,
+    sync,
+    execute,
+    drifts,
     show: (network: string) => ok(site.get<Network>(`/networks/${network}`)),
     update: (network: string, body: object) => ok(site.patch<Network>(`/networks/${network}`, body)),
     decommission: (network: string) => ok(site.post<Network>(`/networks/${network}/decommission`, { dry_run: false })),

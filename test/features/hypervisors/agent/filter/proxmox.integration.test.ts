@@ -34,10 +34,8 @@ it(
     const root = new Root(t);
     const hooks = new ProxmoxHookCalls(agent, root.files);
     const reconciler = new ProxmoxReconciler(agent, hooks, root.files);
-    const [vm, container] = [
-      ['tap100i0', macOf(1)],
-      ['veth101i1', macOf(2)],
-    ] as const;
+    const vm = ['tap100i0', macOf(1)] as const;
+    const container = ['veth101i1', macOf(2)] as const;
 
     root.define(100, VM);
     const cluster = await hooks.guests.read();

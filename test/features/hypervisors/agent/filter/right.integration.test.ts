@@ -124,7 +124,8 @@ describe('the port filter and a guest that is right', { skip: missingLab(), conc
   it('the port filter passes the virtual MAC with which a floating address was allocated', async (t) => {
     const lab = await startLab(t);
     const { host, wire, admin } = lab;
-    const [ip, mac] = ['10.9.0.5', '00:00:5e:00:01:07'];
+    const ip = '10.9.0.5';
+    const mac = '00:00:5e:00:01:07';
     await admin.allocations.create({ network: 'lan', vm_id: uuidOf(1), nic: 'vip', ip, mac, floating: true });
     await eventuallyInLab(() => assert.ok(host.hv.lines('dhcp').join().includes(mac)));
     await untilListed(lab, '10.9.0.0-10.9.0.4');

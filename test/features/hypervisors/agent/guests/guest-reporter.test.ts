@@ -9,7 +9,8 @@ function startReporter(t: TestContext, count: number) {
   t.mock.timers.enable({ apis: ['setTimeout', 'Date'] });
   const entryOf = (n: number) => ({ vrf: 'default', ip: `10.9.${n >> 8}.${n & 255}`, mac: '52:54:00:00:00:01' });
   const all = Array.from({ length: count }, (_, n) => ({ id: `vm${n}`, state: 'stopped', dhcp: [entryOf(n)] }));
-  const [reports, service] = [[], { isDown: false, isHung: false, isOld: false, calls: 0 }];
+  const reports = [];
+  const service = { isDown: false, isHung: false, isOld: false, calls: 0 };
   const records = { all, changes: 0 };
   const expiries = [];
   const segment = { binding: {}, faults: [], includes: () => false, expiries: () => expiries };

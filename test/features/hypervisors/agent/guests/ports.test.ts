@@ -61,7 +61,8 @@ describe('the port of a running guest', () => {
   });
 
   it("a Proxmox guest's port is found by its VMID, even behind a firewall bridge", () => {
-    const [tap, definition] = [{ name: 'tap100i0', bridge: 'fwbr100i0' }, { vmid: '100' }];
+    const tap = { name: 'tap100i0', bridge: 'fwbr100i0' };
+    const definition = { vmid: '100' };
     assert.equal(faultOf([tap, { name: 'fwpr100p0' }, { name: 'tap100i1', ...LOOSE }], definition), '');
     assert.match(faultOf([tap, { name: 'fwpr100p0', ...LOOSE }], definition), /fwpr100p0 is on no bridge/);
   });

@@ -11,7 +11,13 @@ const API = 'http://127.0.0.1:8080/api/v1';
 const DNSMASQ = 'dnsmasq --conf-file=/var/lib/hv1/ippool.conf --interface=br0 --bind-dynamic --log-facility=/run/log';
 const PRINTER = '02:00:00:00:00:0a';
 // VM number N is called webN, and has the addresses 10.88.0.N and fd88::N.
-const [HEALTHY, SILENT, DECLINING, STATIC, REINSTALLED, ORPHAN, OTHER] = [11, 12, 13, 14, 15, 16, 17];
+const HEALTHY = 11;
+const SILENT = 12;
+const DECLINING = 13;
+const STATIC = 14;
+const REINSTALLED = 15;
+const ORPHAN = 16;
+const OTHER = 17;
 const macOf = (n: number) => `52:54:00:00:00:${n}`;
 const idOf = (n: number) => `00000000-0000-4000-8000-0000000000${n}`;
 
@@ -207,7 +213,11 @@ describe('ippool why, with agents', { skip: missingHost() }, () => {
 });
 
 describe('status --check, with guests that do not answer', { skip: missingHost() }, () => {
-  const [BROKEN, PAUSED, REBOOTING, FIREWALLED, EMPTY] = [31, 32, 33, 34, 35];
+  const BROKEN = 31;
+  const PAUSED = 32;
+  const REBOOTING = 33;
+  const FIREWALLED = 34;
+  const EMPTY = 35;
   const GUESTS = [BROKEN, PAUSED, REBOOTING, FIREWALLED, EMPTY];
   const check = () => host.machine.run('ippool status --check');
   const vanish = (n: number) => host.run(`ip -n g${n} address flush dev eth0; ip neighbor flush to 10.88.0.${n}`);

@@ -87,7 +87,8 @@ describe('hook.conf', { skip: missingTools({ curl: 'curl' }) }, () => {
   const plain = "IPPOOL_HOOK_SOCKET=./none.sock\nIPPOOL_HOOK_BRIDGES='br0\nbr1'\n\tIPPOOL_HOOK_WAIT=0";
 
   it('the hook scripts read an ASCII hook.conf even if curl is the only program in PATH', async () => {
-    const [settings, path] = [Buffer.from(plain), pathWith(['curl'])];
+    const settings = Buffer.from(plain);
+    const path = pathWith(['curl']);
     assert.deepEqual(await prepare(settings, 'br1', path), notRunning('./none.sock'));
     assert.deepEqual(
       await run('proxmox/hookscript.sh', ['100', 'show'], settings, '', path),

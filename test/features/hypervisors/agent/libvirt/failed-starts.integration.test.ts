@@ -26,7 +26,8 @@ async function startAfterPowerCut(t: TestContext): Promise<LibvirtHost> {
   const host = await start(t);
   await host.stopAgent();
   host.stopLibvirtd();
-  [host.bootId, host.domain(1).state] = ['second', 'unknown'];
+  host.bootId = 'second';
+  host.domain(1).state = 'unknown';
   return host.startAgent('unreachable');
 }
 

@@ -22,7 +22,8 @@ const LATER_MS = 3_600_000;
 async function start(t: TestContext) {
   const site = await startLan(t);
   const hostOf = async (name: string) => new LibvirtHost(t, name, site.url, await site.tokenOf(name)).startAgent();
-  const [hv1, hv2] = [await hostOf('hv1'), await hostOf('hv2')];
+  const hv1 = await hostOf('hv1');
+  const hv2 = await hostOf('hv2');
   assert.equal(await hv1.start(1), IP);
   await hv1.destroy(1);
   await hv1.reconciled();

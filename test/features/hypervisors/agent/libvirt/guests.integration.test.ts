@@ -17,7 +17,8 @@ async function start(t: TestContext, xml = xmlOf(1)) {
   const site = await startLan(t);
   const { admin } = site;
   const hostOf = async (name: string) => new LibvirtHost(t, name, site.url, await site.tokenOf(name)).startAgent();
-  const [hv1, hv2] = [await hostOf('hv1'), await hostOf('hv2')];
+  const hv1 = await hostOf('hv1');
+  const hv2 = await hostOf('hv2');
   assert.equal(await hv1.start(1, xml), IP);
   await hv1.reconciled();
   /** Waits until the service knows what keeps each hold of hv1. */

@@ -12,7 +12,8 @@ async function start(t: TestContext, vm_id: string | undefined) {
   const site = await startLan(t);
   await site.admin.import({ allocations: [{ vm_id, hostname: 'www', ip: IP, mac: macOf(1) }] });
   const hostOf = async (name: string) => new LibvirtHost(t, name, site.url, await site.tokenOf(name)).startAgent();
-  const [hv1, hv2] = [await hostOf('hv1'), await hostOf('hv2')];
+  const hv1 = await hostOf('hv1');
+  const hv2 = await hostOf('hv2');
   assert.equal(await hv1.start(1), IP);
   return { ...site, hv1, hv2 };
 }

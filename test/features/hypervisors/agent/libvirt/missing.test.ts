@@ -9,7 +9,9 @@ describe('a missing domain', () => {
   it('the agent releases a VM that has been missing from libvirt for ten minutes, unless it has saved state or most VMs are missing', (t) => {
     t.mock.timers.enable({ apis: ['setTimeout'] });
     const missing = new MissingDomains('boot');
-    const [plain, saved, flaky] = [vmOf('plain'), vmOf('saved', { kind: 'file' }), vmOf('flaky')];
+    const plain = vmOf('plain');
+    const saved = vmOf('saved', { kind: 'file' });
+    const flaky = vmOf('flaky');
     missing.judge([plain, saved, flaky], 6);
     t.mock.timers.tick(599_000);
     assert.deepEqual(missing.judge([plain, saved], 6).due, []);

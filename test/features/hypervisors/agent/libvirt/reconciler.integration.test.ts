@@ -63,7 +63,9 @@ describe('reconciling with libvirt', () => {
   before(async () => {
     await once(server.on('request', (await createTestApp()).handler).listen(0, '127.0.0.1'), 'listening');
     const settings = withDefaults({
-      ...{ server: `http://127.0.0.1:${server.address().port}`, host: 'hv1', state_dir: join(folder, 'state') },
+      server: `http://127.0.0.1:${server.address().port}`,
+      host: 'hv1',
+      state_dir: join(folder, 'state'),
       bindings: [{ libvirt_network: 'lan', networks: ['default'], dnsmasq: join(folder, 'dnsmasq') }],
     });
     client = clientOf(settings);

@@ -65,7 +65,8 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
     socket = join(folder, "it's.sock");
     state = join(folder, "the agent's state");
     mkdirSync(state);
-    [received, server] = [[], undefined];
+    received = [];
+    server = undefined;
     const bindings = [{ libvirt_network: 'lan' }, { libvirt_network: "a&b's $(touch x) *" }, { bridge: 'br0' }];
     writeFileSync(
       join(folder, 'hook.conf'),

@@ -19,7 +19,8 @@ export class Site {
   readonly hv2: Hypervisor;
 
   private constructor(hv1: Hypervisor, hv2: Hypervisor) {
-    [this.hv1, this.hv2] = [hv1, hv2];
+    this.hv1 = hv1;
+    this.hv2 = hv2;
   }
 
   static async make(): Promise<Site> {

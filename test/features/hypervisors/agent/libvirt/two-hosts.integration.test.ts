@@ -11,7 +11,8 @@ describe('a VM that was started by force while it runs on another host', () => {
     it(`ippool why reports that a force-started VM runs on two hosts, until one copy stops (the original host is ${isDeclaredDead ? 'declared dead' : 'alive'})`, async (t) => {
       const { url, admin, tokenOf } = await startLan(t);
       const hostOf = async (name: string) => new LibvirtHost(t, name, url, await tokenOf(name)).startAgent();
-      const [hv1, hv2] = [await hostOf('hv1'), await hostOf('hv2')];
+      const hv1 = await hostOf('hv1');
+      const hv2 = await hostOf('hv2');
       await hv2.start(1);
       await hv2.startAgent('unreachable');
       await hv1.hook('force', uuidOf(1));
@@ -33,7 +34,8 @@ describe('a host that returns without a transient domain that now runs on anothe
   it('running ippool forget on a recovered host does not release the address of a transient VM that now runs on another host', async (t) => {
     const { url, admin, tokenOf } = await startLan(t);
     const hostOf = async (name: string) => new LibvirtHost(t, name, url, await tokenOf(name)).startAgent();
-    const [hv1, hv2] = [await hostOf('hv1'), await hostOf('hv2')];
+    const hv1 = await hostOf('hv1');
+    const hv2 = await hostOf('hv2');
     hv1.transient.add(1);
     const ip = await hv1.start(1);
     await hv1.reconciled();

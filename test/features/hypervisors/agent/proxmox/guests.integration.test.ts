@@ -452,7 +452,8 @@ describe('a guest without the hookscript', () => {
 });
 
 describe('a change of ipconfig0 while the VM runs', () => {
-  const [OLD, NEW] = ['ipconfig0: ip=10.9.0.2/29\n', 'ipconfig0: ip=10.9.0.3/29\n'];
+  const OLD = 'ipconfig0: ip=10.9.0.2/29\n';
+  const NEW = 'ipconfig0: ip=10.9.0.3/29\n';
   const DHCP = 'ipconfig0: ip=dhcp\n';
   /** Proxmox keeps the former options in this section until the next start. */
   const changed = (options: string, former: string) => `${options}\n[special:cloudinit]\n${former}`;

@@ -24,7 +24,8 @@ class Node {
   hooks!: ProxmoxHookCalls;
 
   constructor(host: Hypervisor, root: Root) {
-    [this.host, this.root] = [host, root];
+    this.host = host;
+    this.root = root;
   }
 
   /** Restarts the agent with or without the service. */

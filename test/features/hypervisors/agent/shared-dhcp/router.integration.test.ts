@@ -10,10 +10,14 @@ import { macOf, uuidOf } from '../libvirt/xml.ts';
 import { Site } from './site.ts';
 
 const ROUTER = ['router', '74:83:c2:00:00:01'] as const;
-const [OFFER, ACK, NAK, SERVER_ID] = ['350102', '350105', '350106', '36040a010001'];
+const OFFER = '350102';
+const ACK = '350105';
+const NAK = '350106';
+const SERVER_ID = '36040a010001';
 const PXE = 'send vendor-class-identifier "PXEClient"; option arch code 93 = unsigned integer 16; send arch 0;';
 /** The guests that the router knew before ippool. The first is adopted with its address; the second gets a new one. */
-const [ADOPTED, SKIPPED] = [7, 8];
+const ADOPTED = 7;
+const SKIPPED = 8;
 
 describe('an agent beside the DHCP server of a router', { skip: missingHypervisor() || missingHost() }, () => {
   let site: Site;
@@ -48,12 +52,20 @@ describe('an agent beside the DHCP server of a router', { skip: missingHyperviso
   it("the agent drops the router's DHCP replies that would give a guest an address, but passes VLAN-tagged replies and replies to other devices", async () => {
     const reply = (offered: string, options: string, more = {}) => dhcpReply(macOf(1), offered, options, more);
     const dropped = [
-      ...[offerTo(1), inVlan(0, offerTo(1)), reply('10.1.0.90', ACK), reply('10.1.0.100', ACK)],
-      ...[reply('0.0.0.0', NAK + SERVER_ID), reply('0.0.0.0', SERVER_ID + NAK)],
+      offerTo(1),
+      inVlan(0, offerTo(1)),
+      reply('10.1.0.90', ACK),
+      reply('10.1.0.100', ACK),
+      reply('0.0.0.0', NAK + SERVER_ID),
+      reply('0.0.0.0', SERVER_ID + NAK),
     ];
     const passed = [
-      ...[offerTo(99), inVlan(30, offerTo(1)), reply('0.0.0.0', OFFER), reply('0.0.0.0', SERVER_ID + OFFER)],
-      ...[reply('10.1.0.100', ACK, { port: 4011 }), reply('10.1.0.90', OFFER, { fragmentOffset: 185 })],
+      offerTo(99),
+      inVlan(30, offerTo(1)),
+      reply('0.0.0.0', OFFER),
+      reply('0.0.0.0', SERVER_ID + OFFER),
+      reply('10.1.0.100', ACK, { port: 4011 }),
+      reply('10.1.0.90', OFFER, { fragmentOffset: 185 }),
     ];
     assert.equal(await site.send(ROUTER, 'vm1', ...dropped, ...passed), '000000111111');
   });

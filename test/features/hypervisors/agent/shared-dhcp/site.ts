@@ -40,7 +40,8 @@ export class Site {
   readonly lan: Lan;
 
   private constructor(host: Hypervisor, lan: Lan) {
-    [this.host, this.lan] = [host, lan];
+    this.host = host;
+    this.lan = lan;
   }
 
   /** @param leases what the router has leased before, by MAC */

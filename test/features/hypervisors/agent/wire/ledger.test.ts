@@ -55,7 +55,8 @@ describe('the ledger of an observer', () => {
   });
 
   it('the agent remembers only the last 1,024 devices that have disappeared from the network', () => {
-    const [ledger, survey] = [new Ledger(), { evidence: [], guests: [] }];
+    const ledger = new Ledger();
+    const survey = { evidence: [], guests: [] };
     const gone = Array.from({ length: 1030 }, (_, at) => ({ ...PRINTER, ip: `fd00::1:${at}` }));
     ledger.reported({ seen: [], gone, guests: [] }, [], 0);
     ledger.news(survey, 300_000);

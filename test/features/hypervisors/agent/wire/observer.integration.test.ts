@@ -8,7 +8,9 @@ import { missingMachine, quoted } from '../../../../support/programs/machine.ts'
 import { AS_AGENT, Lan } from './lan.ts';
 
 const GET = 'curl -sf http://127.0.0.1:8080';
-const [PRINTER, CAMERA, GUEST] = ['02:00:00:00:00:0a', '02:00:00:00:00:0b', '52:54:00:00:00:01'];
+const PRINTER = '02:00:00:00:00:0a';
+const CAMERA = '02:00:00:00:00:0b';
+const GUEST = '52:54:00:00:00:01';
 /** Opens tap0 as QEMU does (TUNSETIFF), and keeps sending a frame from the guest's MAC. */
 const TAP = `open T, '+<', '/dev/net/tun' or die; ioctl T, 0x400454ca, $_ = pack 'Z16 s x22', 'tap0', 0x1002 or die;
   while (1) { syswrite T, pack 'H* x46', 'ffffffffffff${GUEST.replaceAll(':', '')}88b5'; sleep 1 }`;

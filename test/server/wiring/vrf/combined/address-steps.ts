@@ -77,7 +77,8 @@ const allocateAny: Step = async (sequence) => {
 const allocateNamed: Step = async (sequence) => {
   const { dice, model } = sequence;
   const network = dice.pick(model.networks);
-  const [vm_id, n] = [dice.pick(VMS), network.first + dice.below(8)];
+  const vm_id = dice.pick(VMS);
+  const n = network.first + dice.below(8);
   const existing = model.holdingOf(network, ownerOf({ vm_id }));
   const expected = existing ? existing.first === n : model.available(network, ownerOf({ vm_id })).includes(n);
   const done = await allocate(sequence, { network: network.id, vm_id, ip: model.space.ip(n) }, expected);
@@ -101,8 +102,10 @@ const fill: Step = async (sequence) => {
 
 const select: Step = async (sequence) => {
   const { dice, model, app } = sequence;
-  const [vrf, vm_id] = [dice.pick(VRFS), dice.pick([...VMS, WIDE])];
-  const [owner, count] = [ownerOf({ vm_id }), vm_id === WIDE ? 2 : undefined];
+  const vrf = dice.pick(VRFS);
+  const vm_id = dice.pick([...VMS, WIDE]);
+  const owner = ownerOf({ vm_id });
+  const count = vm_id === WIDE ? 2 : undefined;
   const networks = model.networks.filter((each) => each.vrf === vrf && each.site === 'east');
   const existing = networks.flatMap((network) => model.holdingOf(network, owner) ?? []);
   const all = networks.map((network) => choicesOf(sequence, network, owner, undefined, count ?? 1));
@@ -142,7 +145,8 @@ const float: Step = async (sequence) => {
     mac: VRRP_MAC,
   };
   const owner = ownerOf(body);
-  const [existing, holder] = [model.holdingOf(network, owner), model.holdings.find((each) => meet(each, place))];
+  const existing = model.holdingOf(network, owner);
+  const holder = model.holdings.find((each) => meet(each, place));
   const isReserved = model.reservations.some(
     (each) => meet(each, place) && each.owner?.startsWith(`${body.vm_id}/`) === false,
   );

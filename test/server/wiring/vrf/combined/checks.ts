@@ -11,7 +11,8 @@ import type { Subscriber } from './subscriber.ts';
 
 /** Compares lists in any order. Joined text is much faster to compare than arrays. */
 function same(found: readonly string[], expected: readonly string[], what: string): void {
-  const [a, b] = [found.toSorted().join('\n'), expected.toSorted().join('\n')];
+  const a = found.toSorted().join('\n');
+  const b = expected.toSorted().join('\n');
   if (a !== b) assert.fail(`${what}:\n${a}\nexpected:\n${b}`);
 }
 
@@ -119,7 +120,8 @@ function questionOf({ dice }: Sequence, { tenures, space }: CombinedModel) {
   const { vrf, first, size, owner } = dice.pick(tenures);
   const [vmId = ''] = owner.split('/');
   if (dice.chance(0.3)) return { filter: { vmId }, isWanted: (each: ModelTenure) => each.owner.startsWith(`${vmId}/`) };
-  const [n, at] = [first + size - 1, dice.maybe(() => dice.pick(tenures).from)];
+  const n = first + size - 1;
+  const at = dice.maybe(() => dice.pick(tenures).from);
   const isWanted = (each: ModelTenure) =>
     each.vrf === vrf && has(each, n) && (at === undefined || (each.from <= at && at < each.until));
   return { filter: { ip: space.ip(n), vrf, at: at && { first: at, last: at } }, isWanted };

@@ -41,7 +41,8 @@ function poolsIn({ dice, model }: Sequence, { first, size }: Block) {
 
 const add: Step = async (sequence) => {
   const { dice, model, app } = sequence;
-  const [block, vrf] = [dice.pick(BLOCKS), dice.pick(VRFS)];
+  const block = dice.pick(BLOCKS);
+  const vrf = dice.pick(VRFS);
   const hosts = model.space.hosts(block);
   const host = () => model.space.ip(hosts.first + dice.below(hosts.size));
   const rarely = <T>(make: () => T) => (dice.chance(0.2) ? make() : undefined);

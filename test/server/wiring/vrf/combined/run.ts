@@ -15,29 +15,25 @@ const STEPS = { ...NETWORK_STEPS, ...ADDRESS_STEPS };
 type StepName = keyof typeof STEPS;
 
 const WEIGHTS: Readonly<Record<StepName, number>> = {
-  ...{
-    add: 3,
-    setPools: 1,
-    split: 2,
-    merge: 2,
-    resize: 2,
-    move: 2,
-    remove: 2,
-    restore: 3,
-    exportNetwork: 2,
-    importNetwork: 3,
-  },
-  ...{
-    allocateAny: 4,
-    allocateNamed: 2,
-    fill: 1,
-    select: 2,
-    float: 2,
-    release: 3,
-    rename: 1,
-    reserve: 2,
-    unreserve: 1,
-  },
+  add: 3,
+  setPools: 1,
+  split: 2,
+  merge: 2,
+  resize: 2,
+  move: 2,
+  remove: 2,
+  restore: 3,
+  exportNetwork: 2,
+  importNetwork: 3,
+  allocateAny: 4,
+  allocateNamed: 2,
+  fill: 1,
+  select: 2,
+  float: 2,
+  release: 3,
+  rename: 1,
+  reserve: 2,
+  unreserve: 1,
 };
 const WEIGHTED = (Object.keys(STEPS) as StepName[]).flatMap((name) => Array<StepName>(WEIGHTS[name]).fill(name));
 const WITHOUT_NETWORKS: readonly StepName[] = ['add', 'restore', 'importNetwork'];
