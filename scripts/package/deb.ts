@@ -23,8 +23,9 @@ export function buildDeb(tree: string, runtime: Runtime, compression: 'xz' | 'no
   const files = filesBelow(tree);
   write(join(tree, 'DEBIAN/control'), control(version, runtime, files));
   write(join(tree, 'DEBIAN/md5sums'), files.map((path) => `${md5(path)}  ${relative(tree, path)}\n`).join(''));
-  for (const name of ['preinst', 'postinst', 'prerm', 'postrm'])
+  for (const name of ['preinst', 'postinst', 'prerm', 'postrm']) {
     cpSync(join(DEBIAN, `${name}.sh`), join(tree, 'DEBIAN', name));
+  }
   resetModes(tree);
 
   const path = join(tree, '..', `ippool_${version}_${runtime.architecture}.deb`);

@@ -58,8 +58,9 @@ export function inspectRuntime(program: string, license: string | undefined): Ru
   }
   const names = libraries.map((library) => basename(library));
   const foreign = names.filter((name) => packageOf(name) === undefined);
-  if (foreign.length > 0)
+  if (foreign.length > 0) {
     throw new Error(`${program} is not self-contained: it needs ${foreign.join(', ')}. ${REMEDY}`);
+  }
   const architecture = ARCHITECTURES[arch];
   if (architecture === undefined) {
     throw new Error(`${program} is built for ${arch}. Build on one of: ${Object.keys(ARCHITECTURES).join(', ')}.`);

@@ -30,8 +30,9 @@ function checkedTarget(page: string, href: string): string {
   // The home page is published outside its own folder, so its links begin at the root.
   const target = path ? join(path.startsWith('/') ? '.' : dirname(page), path) : page;
   if (!existsSync(join(ROOT, target))) throw new Error(`${page} links to ${href}, which does not exist`);
-  if (fragment && !anchorsIn(textOf(target)).includes(fragment))
+  if (fragment && !anchorsIn(textOf(target)).includes(fragment)) {
     throw new Error(`${page} links to ${href}, but ${target} has no such heading`);
+  }
   return target;
 }
 

@@ -75,17 +75,20 @@ function toBody(error: unknown, format: ErrorFormat): Record<string, unknown> & 
     const { message, code, status, details, requestId } = error;
     return { error: message, code, status, details, request_id: requestId };
   }
-  if (error instanceof Unreachable)
+  if (error instanceof Unreachable) {
     return { error: lineOf(error, format), code: 'unreachable', details: { server: error.server } };
+  }
   if (error instanceof PoolError) return { error: error.message, code: error.code, details: error.details };
   return { error: error instanceof Error ? error.message : String(error), code: 'internal', details: {} };
 }
 
 function lineOf(error: unknown, { command, remedy = 'check that the service is running' }: ErrorFormat): string {
-  if (error instanceof ApiError)
+  if (error instanceof ApiError) {
     return `${oneLine(command ? messageOf(error, command) : error.message)} (${error.code})`;
-  if (error instanceof Unreachable)
+  }
+  if (error instanceof Unreachable) {
     return oneLine(error.cause instanceof TlsError ? error.message : `${error.message}: ${remedy}`);
+  }
   if (error instanceof PoolError) return oneLine(error.message);
   return error instanceof Error ? (error.stack ?? error.message) : String(error); // any other error is a bug, so print its stack
 }

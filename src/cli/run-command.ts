@@ -58,14 +58,16 @@ export async function runCommand(
     }
     const code = await command.run(context);
     // Skip the warning if a command that takes only IDs has failed, because its error already names the VM with that host name.
-    if (connection && (code === 0 || !command.takesOnlyVmIds))
+    if (connection && (code === 0 || !command.takesOnlyVmIds)) {
       await warnOfNamesakes(command, context, connection.client);
+    }
     return code;
   } catch (error) {
     if (connection && (error instanceof TypeError || error instanceof RangeError)) {
       const { isOtherProgram } = await import('./connect/identify.ts');
-      if (await isOtherProgram(connection.client))
+      if (await isOtherProgram(connection.client)) {
         throw new Unreachable(connection.client.server, 'another web server answers there');
+      }
     }
     const lost = lostQuorumIn(error);
     if (lost && connection && error instanceof ApiError) {

@@ -110,8 +110,9 @@ export class AllocationsClient {
    * @throws Unreachable also if the response is interrupted; the list is then incomplete
    */
   async *stream(filter: AllocationFilter = {}): AsyncGenerator<NetworkAllocation, void> {
-    for await (const entries of this.#transport.lines('GET /api/v1/allocations', { query: queryOf(filter) }))
+    for await (const entries of this.#transport.lines('GET /api/v1/allocations', { query: queryOf(filter) })) {
       yield* entries;
+    }
   }
 
   get(id: string): Promise<NetworkAllocation> {

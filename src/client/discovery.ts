@@ -33,8 +33,9 @@ export class DiscoveryClient {
 
   /** Yields all matching resources as they arrive. */
   async *list(filter: ResourceFilter = {}): AsyncGenerator<DiscoveredResource, void> {
-    for await (const some of this.#transport.lines('GET /api/v1/discovery/resources', { query: { ...filter } }))
+    for await (const some of this.#transport.lines('GET /api/v1/discovery/resources', { query: { ...filter } })) {
       yield* some;
+    }
   }
 
   /** @param query.cursor the `next` value of the previous page */

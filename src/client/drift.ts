@@ -33,8 +33,9 @@ export class DriftClient {
 
   /** Lists drift, most severe first. @param status the default is `open` */
   async *list(filter: DriftFilter = {}, status?: 'open' | 'ignored' | 'all'): AsyncGenerator<Drift, void> {
-    for await (const drifts of this.#transport.lines('GET /api/v1/drift', { query: { ...filter, status } }))
+    for await (const drifts of this.#transport.lines('GET /api/v1/drift', { query: { ...filter, status } })) {
       yield* drifts;
+    }
   }
 
   /** @param query.cursor the `next` value of the previous page */

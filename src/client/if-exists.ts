@@ -18,8 +18,9 @@ export async function ignoringNotFound<T>(release: Promise<T>): Promise<T | unde
   try {
     return await release;
   } catch (error) {
-    if (error instanceof ApiError && error.code === 'allocation_not_found' && error.details.remaining === undefined)
+    if (error instanceof ApiError && error.code === 'allocation_not_found' && error.details.remaining === undefined) {
       return undefined;
+    }
     throw error;
   }
 }

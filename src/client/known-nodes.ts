@@ -66,7 +66,8 @@ export function withKnownNames(lost: LostQuorum, known: readonly KnownNode[], se
     url === server || (isLoopbackUrl(url) && isLoopbackUrl(server) && new URL(url).port === new URL(server).port);
   const node = known.find(({ name, urls }) => name !== undefined && urls.some(isAnswering))?.name;
   const missing = known.flatMap(({ name }) => (name === undefined || name === node ? [] : name));
-  if (lost.node !== undefined || node === undefined || lost.reached > 1 || missing.length !== lost.total - 1)
+  if (lost.node !== undefined || node === undefined || lost.reached > 1 || missing.length !== lost.total - 1) {
     return lost;
+  }
   return { ...lost, node, missing: missing.sort() };
 }

@@ -32,7 +32,9 @@ export function nodeFetch(socketPath?: string, tls: ClientTls = {}): Fetch {
         if (statusCode >= FIRST_REDIRECT && statusCode < FIRST_ERROR && headers.location !== undefined) {
           response.resume();
           reject(new Error(`the server redirects to ${new URL(headers.location, target).origin}; use that address`));
-        } else resolve(toResponse({ statusCode, statusMessage, headers }, response));
+        } else {
+          resolve(toResponse({ statusCode, statusMessage, headers }, response));
+        }
       });
       call.end(body);
     }).catch((error: unknown) => {

@@ -17,8 +17,9 @@ export class ProposalsClient {
 
   /** Lists proposals, newest first. */
   async *list(filter: ProposalFilter = {}): AsyncGenerator<Proposal, void> {
-    for await (const proposals of this.#transport.lines('GET /api/v1/proposals', { query: { ...filter } }))
+    for await (const proposals of this.#transport.lines('GET /api/v1/proposals', { query: { ...filter } })) {
       yield* proposals;
+    }
   }
 
   /** @param query.cursor the `next` value of the previous page */

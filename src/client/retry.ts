@@ -27,8 +27,9 @@ const PROXY_STATUSES: ReadonlySet<number> = new Set([502, 503, 504]);
  * @throws RangeError
  */
 export function retrierFor(ms: number): Retrier {
-  if (!Number.isInteger(ms) || ms < 0 || ms > MAX_RETRY_MS)
+  if (!Number.isInteger(ms) || ms < 0 || ms > MAX_RETRY_MS) {
     throw new RangeError(`retryFor is ${ms}: use a whole number of milliseconds from 0 to ${MAX_RETRY_MS}`);
+  }
   if (ms === 0) return (call) => call();
   return async (call, signal) => {
     const deadline = new AbortController();

@@ -64,8 +64,9 @@ function messageOf(
       return [`the certificate of ${hostname}${authority} ${problem}`, `${renew}check the clocks of both machines`];
     }
     case 'untrusted': {
-      if (files.ca !== undefined && !String(tls.ca).includes('CERTIFICATE-----'))
+      if (files.ca !== undefined && !String(tls.ca).includes('CERTIFICATE-----')) {
         return [`${files.ca} contains no certificate in PEM format`, trustRemedy];
+      }
       const authority = files.ca === undefined ? 'any known CA' : `the CA in ${files.ca}`;
       const [reason = ''] = error.message.split(';'); // Node appends advice about its own flags
       return [`the certificate of ${hostname} cannot be verified with ${authority} (${reason})`, trustRemedy];
@@ -78,8 +79,9 @@ function messageOf(
         : [`${hostname} refuses the client certificate in ${files.cert}`, 'use a valid one from a CA that it trusts'];
     case 'client_files': {
       const { cert = 'the client certificate', key = 'the key' } = files;
-      if (String(error.code).endsWith('_MISMATCH'))
+      if (String(error.code).endsWith('_MISMATCH')) {
         return [`${key} does not match ${cert}`, 'use the key of that certificate'];
+      }
       return String(error.code).includes('_PEM_')
         ? [`${cert} must contain a certificate in PEM format`]
         : [`${key} must contain a key in PEM format, without a passphrase`];

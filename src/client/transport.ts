@@ -218,8 +218,9 @@ export class Transport {
       const response = await this.#send(route, call, mediaType, abort.signal);
       if (!response.ok) throw apiErrorOf(response, await response.text());
       const type = response.headers.get('content-type') ?? '';
-      if (!type.startsWith(mediaType))
+      if (!type.startsWith(mediaType)) {
         throw new Error(`the server responded with ${type}; it is too old, or behind a proxy that uses HTTP/1.0`);
+      }
       const decoder = new TextDecoder();
       for await (const bytes of (response.body ?? []) as AsyncIterable<Uint8Array>) {
         clearTimeout(timeout); // the caller may take any time between two pieces

@@ -76,8 +76,9 @@ export class VmsClient {
 
   /** Lists VMs in the order of their first matching address, unless the filter has `sort`. */
   async *list(filter: VmFilter = {}): AsyncGenerator<ListedVm, void> {
-    for await (const page of this.#transport.pages('GET /api/v1/vms', { query: { ...filter, limit: PAGE } }))
+    for await (const page of this.#transport.pages('GET /api/v1/vms', { query: { ...filter, limit: PAGE } })) {
       yield* page;
+    }
   }
 
   /** One page of the list. @param where.cursor the `next` of the page before */
@@ -112,8 +113,9 @@ export class VmsClient {
       params: { vm_id: vmId },
       query: { format, ...options },
       mediaType: 'text/plain',
-    }))
+    })) {
       text += piece;
+    }
     return text;
   }
 

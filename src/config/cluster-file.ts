@@ -153,8 +153,9 @@ export function checkClusterFile(
   }
   const join = flag('join');
   const listed = members[String(node_id)];
-  if (!isAlone && listed === undefined && !join)
+  if (!isAlone && listed === undefined && !join) {
     throw refuse('initial_members', `does not include this node, ${node_id}`);
+  }
   if (listed !== undefined && listed !== raft_addr) {
     throw refuse(
       'initial_members',

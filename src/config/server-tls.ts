@@ -33,11 +33,12 @@ export function certificateFiles(values: SettingValues): CertificateFiles | unde
   const key = values.get(SETTINGS.key);
   const clientCa = values.get(SETTINGS.ca);
   if (values.get('tls-auto')) {
-    if ((cert ?? key) !== undefined)
+    if ((cert ?? key) !== undefined) {
       throw refused(
         'tls-auto',
         'cannot be combined with --tls-cert and --tls-key: omit it to use your own certificate',
       );
+    }
     if (socket !== undefined) throw refused('tls-auto', ON_SOCKET);
     return { cert, key, clientCa };
   }

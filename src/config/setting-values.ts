@@ -142,8 +142,9 @@ function settingText({ value, kind }: Pick<Found, 'value' | 'kind'>): string | u
 const PASSWORD = /(:\/\/[^:/@]*:)[^@]*(?=@)/;
 
 function usage({ value, source, kind }: Found, rule: string): PoolError {
-  if (Array.isArray(value) && kind !== 'list')
+  if (Array.isArray(value) && kind !== 'list') {
     return new PoolError('usage', `${source} is set more than once`, { field: source });
+  }
   if (value === '') return new PoolError('usage', `${source} needs a value: it ${rule}`, { field: source });
   const shown = JSON.stringify(value).replaceAll(new RegExp(PASSWORD, 'g'), '$1…');
   return new PoolError('usage', `${source} ${shown} ${rule}`, { field: source });

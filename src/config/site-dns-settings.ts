@@ -20,8 +20,9 @@ export function siteDnsSettings(values: SettingValues): SiteDnsSettings | undefi
   const zones = values.get('dns-zones');
   const owner = values.get('dns-owner');
   const vrf = values.get('dns-vrf');
-  if (server && keyFile !== undefined && zones && owner !== undefined)
+  if (server && keyFile !== undefined && zones && owner !== undefined) {
     return { ...server, keyFile, zones, owner, vrf: vrf ?? defaultOf('dns-vrf') };
+  }
   if ((server ?? keyFile ?? zones ?? owner ?? vrf) === undefined) return undefined;
   const missing = [
     ...(server ? [] : ['--dns-server HOST']),

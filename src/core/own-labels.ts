@@ -104,8 +104,9 @@ function longText(name: string): Codec<string> {
     owns: (label) => firstPartOf(label) === name,
     read: (labels) => {
       let value = labels[name];
-      for (let part = 2; value !== undefined && labels[`${name}.${part}`] !== undefined; part++)
+      for (let part = 2; value !== undefined && labels[`${name}.${part}`] !== undefined; part++) {
         value += labels[`${name}.${part}`] ?? '';
+      }
       return value;
     },
     write: (value) => partsOf(value).map((part, at) => [at === 0 ? name : `${name}.${at + 1}`, part]),

@@ -53,10 +53,12 @@ async function readContent(found: FileContent, options: ReadOptions): Promise<Ex
     const { format, text } = content;
     if (choices.sheets.length > 0) throw choiceError('sheet', `needs a workbook, which ${file} is not`);
     if (!/\S/.test(text)) throw fileError(file, 'is empty');
-    if (format.endsWith('-leases') || (format === 'dhcpd' && /^(?:lease|ia-\w\w) .*\{/m.test(text)))
+    if (format.endsWith('-leases') || (format === 'dhcpd' && /^(?:lease|ia-\w\w) .*\{/m.test(text))) {
       throw fileError(file, 'is a lease file: report it with ippool observe');
-    if (format !== 'table' && choices.vrfs.size > 0)
+    }
+    if (format !== 'table' && choices.vrfs.size > 0) {
       throw choiceError('rename-vrf', `needs a table, which ${file} is not`);
+    }
     // Detect files that only resemble the format: BIND's syntax looks like dhcpd's, and a TOML list of tables begins like JSON.
     const isLookalike = format === 'dhcpd' ? !/\b(?:host|subnet6?)\s/i.test(text) : /^\s*\[\[\w/.test(text);
     const problem = isLookalike ? textProblemOf(text) : undefined;
@@ -80,8 +82,9 @@ async function readContent(found: FileContent, options: ReadOptions): Promise<Ex
   options.onTables?.(tables);
   const chosen = chosenSheets(tables, choices.sheets);
   const skipped = tables.filter((table) => !chosen.includes(table)).map(({ sheet }) => sheet);
-  if (choices.sheets.length === 0 && skipped.length > 0)
+  if (choices.sheets.length === 0 && skipped.length > 0) {
     warn(`${file} is an export of RVTools, so only its VMs are imported. Skipped the sheets ${skipped.join(', ')}`);
+  }
   return rowsOfTables(joinRvTools(chosen), options, count);
 }
 
@@ -101,8 +104,9 @@ function overridden(content: FileContent, { file, choices }: ReadOptions): FileC
   const hasHeader = headingsIn(first) > 0;
   // A table with a header such as `#,IP,Name` can be mistaken for another format, in which that line would be a comment.
   if (hasHeader && /^#[^ #]/.test(first)) return { format: 'table', text };
-  if (format === 'hostsfile' && lines.some((line) => /^(?:#|\/\/)/.test(line) && headingsIn(line) > 0))
+  if (format === 'hostsfile' && lines.some((line) => /^(?:#|\/\/)/.test(line) && headingsIn(line) > 0)) {
     return { format: 'table', text };
+  }
   // A table's title can look like an Ansible host, and a label like a host variable.
   if (format === 'ansible' && lines.some((line) => headingsIn(line) > 1)) return { format: 'table', text };
   const isBroken = format === 'table' && /\.json$/i.test(file) && !hasHeader;

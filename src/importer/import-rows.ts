@@ -52,8 +52,9 @@ export async function checkRows(rows: FileRows, options: RowImportOptions): Prom
     else totals.refused.push(row);
   }
   const batches = batchesOf(rows, file);
-  if (batches.length > 1)
+  if (batches.length > 1) {
     warn(`${file} takes ${batches.length} requests. If the import is interrupted, run it again to continue`);
+  }
   const progress = await options.progress(countOf(batches), 'checking');
   try {
     const rivals = batches.length > 1 ? batchesOfGroups(rows, rivalsOf(rows.allocations, batches)) : [];

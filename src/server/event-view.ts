@@ -171,8 +171,9 @@ function viewBefore({ before = {}, meta = {} }: IpUpdated): object {
   const old: Record<string, unknown> = {};
   for (const name of ALLOCATION) {
     const value = (before as Readonly<Record<string, unknown>>)[name];
-    if (value !== undefined)
+    if (value !== undefined) {
       old[name] = typeof value === 'number' && TIMES.has(name) ? new Date(value).toISOString() : value;
+    }
   }
   if (before.meta === undefined) return old;
   for (const name of Object.keys({ ...before.meta, ...meta }) as (keyof typeof meta)[]) {
@@ -200,9 +201,11 @@ export class EventViews {
     for (const name of PUBLISHED[event.type as EventType]) {
       const value = facts[name];
       if (value === undefined) continue;
-      if (TIMES.has(name) && typeof value === 'number') data[name] = new Date(value).toISOString();
-      else
+      if (TIMES.has(name) && typeof value === 'number') {
+        data[name] = new Date(value).toISOString();
+      } else {
         data[name] = event.type === 'tenant_set' && Array.isArray(value) ? (value as Since[]).map(([id]) => id) : value;
+      }
     }
     if (WITH_STATUS.has(event.type)) data.status = networkStatusOf(event as Parameters<typeof networkStatusOf>[0]);
     if (isReshape(event)) data.parts = event.parts.map(viewPart);

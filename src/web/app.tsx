@@ -23,13 +23,14 @@ import { type ConsoleStore, StoreContext } from './store.ts';
 /** The root component. Once the session has loaded, it shows the sign-in page or the page that the URL selects. */
 export function App({ store }: { readonly store: ConsoleStore }) {
   const { error, session, live } = store;
-  if (error !== undefined)
+  if (error !== undefined) {
     return (
       <main class="login">
         <h1>ippool</h1>
         <ErrorMessage error={error} />
       </main>
     );
+  }
   if (!session) return null;
   if (!live) return <LoginPage session={session} onDone={store.identify} />;
   return (

@@ -21,8 +21,9 @@ export function OtherPage(props: PageProps) {
   if (page === 'networks') return <NetworksPage {...props} />;
   if (page === 'vms') return id === undefined ? <VmsPage {...props} /> : <VmPage {...props} id={id} />;
   if (page === 'hypervisors') return <HypervisorsPage {...props} />;
-  if (page === 'allocations')
+  if (page === 'allocations') {
     return id === undefined ? <AllocationsPage {...props} /> : <AllocationPage {...props} id={id} />;
+  }
   if (page === 'plans') return <PlansPage {...props} />;
   if (page === 'discovery') return <DiscoveryPage {...props} />;
   if (page === 'drift') return <DriftPage {...props} />;

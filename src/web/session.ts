@@ -36,8 +36,9 @@ export function isSameSession(a: ConsoleSession, b: ConsoleSession): boolean {
 
 /** Whether an event of this type may change what a session says about the features that the site uses. */
 export function mayChangeFlags(session: ConsoleSession, type: string): boolean {
-  if (/^(?:(?:network|container)_(?:added|updated)|networks_reshaped|account_set)$/.test(type))
+  if (/^(?:(?:network|container)_(?:added|updated)|networks_reshaped|account_set)$/.test(type)) {
     return !siteUses(session, 'account') || !siteUses(session, 'vrf');
+  }
   return (session.has_clouds ? /^provider_(?:set|removed)$/ : /^(?:provider_|proposal_(?:made|ended))/).test(type);
 }
 

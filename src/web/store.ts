@@ -132,9 +132,11 @@ export class ConsoleStore {
       if (isStale) this.identify();
     }
     for (const [load, concerns] of this.#loads) {
-      if (!activity) load.run();
-      else if (activity.has_more) load.changed(activity.count);
-      else {
+      if (!activity) {
+        load.run();
+      } else if (activity.has_more) {
+        load.changed(activity.count);
+      } else {
         const changes = activity.changes.filter((change) => concerns(change, activity));
         const count = changes.reduce((sum, change) => sum + change.count, 0);
         if (count > 0) load.changed(count);

@@ -33,8 +33,9 @@ async function start(store = new MemoryStore(), identify = anybody) {
 async function startFailing(error: Error) {
   const store = new MemoryStore();
   const app = await start(store);
-  for (const [name, status, where, body] of VM_CALLS_BEFORE_FULL)
+  for (const [name, status, where, body] of VM_CALLS_BEFORE_FULL) {
     await ask(app.api, name, where).send(body).expect(status);
+  }
   store.commit = () => Promise.reject(error);
   return app;
 }

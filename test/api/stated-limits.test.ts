@@ -17,8 +17,9 @@ function* unstated(schema: Schema, path: string, outer = ''): Generator<string> 
   const { type, description = '', maxItems, maxProperties, properties = {}, items, anyOf = [] } = schema;
   const limit = maxItems ?? maxProperties;
   const text = `${outer} ${description}`;
-  if (limit === undefined ? type === 'array' : limit > 1 && !text.replaceAll(',', '').includes(String(limit)))
+  if (limit === undefined ? type === 'array' : limit > 1 && !text.replaceAll(',', '').includes(String(limit))) {
     yield path;
+  }
   for (const [name, inner] of Object.entries(properties)) yield* unstated(inner, `${path}.${name}`);
   for (const inner of items ? [items, ...anyOf] : anyOf) yield* unstated(inner, path, text);
 }

@@ -23,11 +23,12 @@ describe('the loss of a node', () => {
     uuud: 'would stop the service (hv4 is down, and 3 of the 4 nodes are needed)',
     uuuud: 'would be survived (4 of 5 nodes work, and 3 are needed)',
     duuud: 'would stop the service (hv1, hv5 are down, and 3 of the 5 nodes are needed)',
-  }))
+  })) {
     it(`the cluster status says that the loss of a node ${text}`, () => {
       const survival = survivalOf(clusterOf(states));
       assert.deepEqual([describeSurvival(survival), survival.isPair === true], [text, states === 'uu']);
     });
+  }
 
   it('the cluster status does not claim to survive a node failure if the remaining nodes could not reach each other to form a quorum', () => {
     const withCut = (states: string) => {

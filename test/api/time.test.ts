@@ -19,8 +19,9 @@ describe('parseTime', () => {
     ['2028-02-29', Date.UTC(2028, 1, 29)],
     ['9999-12-31T23:59:59.999Z', 253_402_300_799_999],
   ];
-  for (const [text, at] of times)
+  for (const [text, at] of times) {
     it(`the timestamp ${text} is parsed to the correct instant`, () => assert.equal(parseTime(text), at));
+  }
 
   const problems: readonly (readonly [text: string, message: RegExp])[] = [
     ['2026-02-30', /2026-02-30 does not exist/],
@@ -75,8 +76,9 @@ describe('parseRelativeTime', () => {
 
   it('the parser of relative times such as "12h" refuses a missing unit, an unknown unit, and a time that is out of range', () => {
     const problemOf = (text: string) => JSON.stringify(parseRelativeTime(text, NOON, 'past'));
-    for (const text of ['12', '2026', '1M', '1y', '1.5h', 'h', '+1d ago', ''])
+    for (const text of ['12', '2026', '1M', '1y', '1.5h', 'h', '+1d ago', '']) {
       assert.match(problemOf(text), /such as 12h/);
+    }
     for (const text of ['9999999999w', '+9999999999w']) assert.match(problemOf(text), /1970 to 9999/);
     assert.match(problemOf('2026-02-30'), /does not exist/);
   });

@@ -10,8 +10,9 @@ describe('a lost quorum', () => {
       [2, 5, ['c', 'd', 'e'], /Start c, d, or e, or repair .* if all of them are off/],
       [1, 4, ['b', 'c', 'd'], /Start 2 of b, c, and d, or repair/],
       [1, 5, undefined, /Start 2 more nodes, or repair .* if the missing nodes are off/],
-    ] as const)
+    ] as const) {
       assert.match(describeLostQuorum({ reached, total, missing }), expected);
+    }
   });
 
   it('the error for a lost quorum names the unreachable nodes only if the client can tell for certain which ones they are', () => {

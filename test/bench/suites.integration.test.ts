@@ -362,8 +362,9 @@ describe('bench', { concurrency: 2 }, () => {
     const rows = rowsOf(stdout, 'Connecting 4 agents');
     assert.equal(rows.length, 16);
     for (const [name, cell] of rows) assert.match(cell, /^\d/, name);
-    for (const heading of ["A start's longest wait", "The service's CPU"])
+    for (const heading of ["A start's longest wait", "The service's CPU"]) {
       assertTable(stdout, { heading, rows: ['10 hosts, ms', '11 hosts, ms', '11 hosts ÷ 10'], columns: 2 });
+    }
   });
 
   it('the benchmark measures the overhead of the anti-spoofing packet filter on VM ports', async () => {

@@ -238,8 +238,9 @@ describe('an address with a prefix length', () => {
       'vm set alder -n default --ip',
       'vm set birch --replace --ip',
       'address',
-    ])
+    ]) {
       assert.match((await attempt(`${line} 10.0.1.50/24`)).stderr, expected, line);
+    }
     assert.match((await allocate({ vm_id: 'alder', ip: '10.0.1.50/24' })).warning, expected);
   });
 });

@@ -39,8 +39,9 @@ describe('an error of the service advises commands and flags:', () => {
       'network add 10.1.32.0/20 --container',
       'network add 10.2.0.0/24 --vrf red',
       'network add 10.2.0.0/24 --vrf blue',
-    ])
+    ]) {
       await output(...line.split(' '));
+    }
     const { code, stderr } = await run('observe', '--name', 'dhcp', 'empty');
     assert.deepEqual([code, stderr], [0, 'Warning: empty has no leases or static hosts\n']);
   });
@@ -65,9 +66,10 @@ describe('an error of the service advises commands and flags:', () => {
     ['provider sync dhcp', /ippool observe --name dhcp/],
     ['cluster status', /not part of a cluster/],
   ];
-  for (const [line, advice] of lines)
+  for (const [line, advice] of lines) {
     it(`the error message of "ippool ${line}" suggests CLI commands or flags rather than API routes or fields`, () =>
       assertAdvice(line, advice));
+  }
 
   it("if the server URL has a wrong path, the CLI's error advises checking --server", () =>
     assertAdvice(`list --server ${server.url}/elsewhere`, /URL in --server/));

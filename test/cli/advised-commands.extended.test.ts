@@ -53,8 +53,14 @@ const NOT_ADVICE = /^(?:client\/attention|web\/)/;
 
 /** Returns the line that a call of `command` or `commandLine` builds, without the arguments that it spreads. */
 function builtLineOf({ expression, arguments: [name, ...args] }: ts.CallExpression): string[] {
-  if (!ts.isIdentifier(expression) || !/^command(?:Line)?$/.test(expression.text) || !name || !ts.isStringLiteral(name))
+  if (
+    !ts.isIdentifier(expression) ||
+    !/^command(?:Line)?$/.test(expression.text) ||
+    !name ||
+    !ts.isStringLiteral(name)
+  ) {
     return [];
+  }
   const words = args.flatMap((each) => (ts.isSpreadElement(each) ? [] : ts.isStringLiteral(each) ? each.text : VALUE));
   return [['ippool', name.text, ...words].join(' ')];
 }
@@ -70,19 +76,21 @@ function destructiveIn(text: string): string[] {
 
 function stringsIn(file: string): string[] {
   const source = readFileSync(new URL(file, SOURCE), 'utf8');
-  if (file.startsWith(CONFIG))
+  if (file.startsWith(CONFIG)) {
     return (
       source
         .replaceAll(/^\s*#.*/gm, '')
         .replaceAll(/\$\w+|\$\{\w+\}|\{\{.*?\}\}/g, VALUE)
         .match(/ippool [a-z].*/g) ?? []
     );
+  }
   if (!/ippool [a-z]|--[a-z]|command(?:Line)?\(/.test(source)) return [];
   const texts: string[] = [];
   const visit = (node: ts.Node): void => {
     if (ts.isStringLiteralLike(node) || ts.isJsxText(node)) texts.push(node.text);
-    if (ts.isTemplateExpression(node))
+    if (ts.isTemplateExpression(node)) {
       texts.push([node.head.text, ...node.templateSpans.map(({ literal }) => literal.text)].join(VALUE));
+    }
     if (ts.isCallExpression(node)) texts.push(...builtLineOf(node));
     ts.forEachChild(node, visit);
   };
@@ -154,8 +162,9 @@ describe('the advice in messages', () => {
       'ippool mend',
       'ippool list --vm',
       'ippool why --json',
-    ])
+    ]) {
       assert.deepEqual(invalidLinesIn(`It failed: run ${line}, or wait`), [line]);
+    }
     assert.deepEqual(
       destructiveIn('Run ippool vm rm a && ippool why a, or ippool vm move a --dry-run; see ippool release'),
       ['vm delete'],

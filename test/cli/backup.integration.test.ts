@@ -160,8 +160,9 @@ describe('a folder of backups', () => {
 
   it('backup rotation deletes the oldest backups, but keeps unrelated files and the backup just written, even if the clock was set back', async () => {
     const folder = mkdtempSync(join(dir, 'series-'));
-    for (const name of [...[1, 2, 3, 4, 5].map(nameAt), 'ippool.backup.gz', 'notes'])
+    for (const name of [...[1, 2, 3, 4, 5].map(nameAt), 'ippool.backup.gz', 'notes']) {
       writeFileSync(join(folder, name), '');
+    }
     // The clock was set back: the new one has the oldest name.
     assert.equal(await prune(folder, join(folder, nameAt(1)), 3, Date.now()), 2);
     assert.deepEqual(readdirSync(folder), [nameAt(1), nameAt(4), nameAt(5), 'ippool.backup.gz', 'notes']);

@@ -209,8 +209,9 @@ describe('ippool reconcile', () => {
 
   it('after ippool reconcile finds that a VM is missing from its host, the commands "show", "status", and "why" report the missing VM', async () => {
     await output('network', 'add', '10.59.0.0/24', '--name', 'marked');
-    for (const [vm, host] of Object.entries({ fir: 'h5', oak: 'h5', elm: 'h6' }))
+    for (const [vm, host] of Object.entries({ fir: 'h5', oak: 'h5', elm: 'h6' })) {
       await output('allocate', '-n', 'marked', '--vm', vm, '--host', host);
+    }
     writeFileSync(join(dir, 'FILE'), 'oak\n');
     const run = (line: string) => ippool([...line.split(' '), '--server', server.url], { cwd: dir });
     const follow = async (text: string, pattern: RegExp) =>

@@ -61,8 +61,9 @@ describe('an address conflict', () => {
     const until = new Date(app.clock.now + DAY_MS / 2).toISOString();
     await admin.drift.ignore(id, { reason: 'a test of failover', until });
     assert.deepEqual(await states(), ['accepted', 'accepted', 0, 1]);
-    for (const line of ['show 10.9.0.2', 'status', 'why vm1'])
+    for (const line of ['show 10.9.0.2', 'status', 'why vm1']) {
       assert.match((await run(line)).stdout, /accepted/i, line);
+    }
     assert.equal(await check(), 0);
     app.pass(DAY_MS / 2);
     await Promise.all([hv1.report(), hv2.report()]);

@@ -16,15 +16,17 @@ describe('the address of a device', () => {
   });
 
   it('allocate --ip uses the only network that contains the address', async () => {
-    for (const flags of ['10.1.0.10', '10.1.0.11 --vm app', '10.1.0.11 --vm app', '10.1.0.90 --set-aside'])
+    for (const flags of ['10.1.0.10', '10.1.0.11 --vm app', '10.1.0.11 --vm app', '10.1.0.90 --set-aside']) {
       assert.equal((await json(`allocate --ip ${flags}`)).network, '10.1.0.0/24');
+    }
     assert.match((await run('allocate --ip 10.1.0.10')).stderr, /address_taken/);
   });
 
   it('allocate --ip neither chooses between VRFs nor overrules --network', async () => {
     await json('network add 10.3.0.0/24 --vrf red');
-    for (const flags of ['10.2.0.5', '10.3.0.5', '10.1.0.12 -n default', '10.9.0.1'])
+    for (const flags of ['10.2.0.5', '10.3.0.5', '10.1.0.12 -n default', '10.9.0.1']) {
       assert.equal((await run(`allocate --ip ${flags}`)).code, 2, flags);
+    }
     assert.equal((await json('allocate --ip 10.2.0.5 --vrf red')).vrf, 'red');
     assert.match((await run('allocate --ip 10.9.0.1 --vrf red')).stderr, /No network contains 10\.9\.0\.1/);
   });
@@ -59,8 +61,9 @@ describe('the address of a device', () => {
       '--ip 10.1.0.400': /invalid_address/,
       '--ip 10.1.0.32 -d Door': /cannot be combined/,
       '--set-aside -d Door': /needs --ip/,
-    }))
+    })) {
       assert.match((await run(`allocation edit camera ${flags}`)).stderr, message);
+    }
     assert.deepEqual(await json('show camera'), camera);
   });
 });

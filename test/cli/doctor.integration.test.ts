@@ -63,8 +63,9 @@ describe('ippool doctor', () => {
     assert.deepEqual(alone.open, []);
     assert.deepEqual(filesIn(db), before);
     const abouts = new Set(alone.findings.map(({ about }) => about));
-    for (const about of ['Node.js', 'Kernel', 'Clock', 'Data folder', 'Free space', 'Sync time', 'Data', 'Tokens'])
+    for (const about of ['Node.js', 'Kernel', 'Clock', 'Data folder', 'Free space', 'Sync time', 'Data', 'Tokens']) {
       assert.ok(abouts.has(about), about);
+    }
 
     const fresh = join(dir, 'fresh');
     const server = await startServer({ args: ['--data', fresh] });

@@ -39,8 +39,9 @@ describe('ippool fenced-group', () => {
       ['ha --hosts hv1,hv2 --vms shpo', /no VM has the ID "shpo"/],
       ['ha --hosts hv1,hv2', /--vms is missing/],
       ['h:a --hosts hv1,hv2 --vms shop', /1 to 64/],
-    ] as const)
+    ] as const) {
       assert.match((await run(`set ${words}`)).stderr, message);
+    }
     assert.deepEqual(await admin.fencedGroups.list(), []);
   });
 
@@ -54,7 +55,8 @@ describe('ippool fenced-group', () => {
       () => groups.remove('ha'),
       () => groups.get('ha'),
       () => groups.list(),
-    ])
+    ]) {
       await assert.rejects(call, { code: 'forbidden' });
+    }
   });
 });

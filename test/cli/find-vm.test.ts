@@ -84,7 +84,7 @@ describe('a host name in place of the ID of a VM', () => {
     assert.equal((await run('allocate', '--vm', 'own', '--hostname', 'own')).stderr, '');
   });
 
-  for (const count of [1, 20])
+  for (const count of [1, 20]) {
     it(`allocate --from warns if a vm_id is another VM's host name, in a file with ${count} rows`, async () => {
       await output('network', 'add', `10.60.${count}.0/24`, '--name', `rows${count}`, '--gateway', 'first');
       const rows = ['vm_id', 'shop', ...Array.from({ length: count - 1 }, (_, n) => `row${n}`)];
@@ -94,6 +94,7 @@ describe('a host name in place of the ID of a VM', () => {
         /^Warning: shop .* host name of VM id-7\. .*\n$/,
       );
     });
+  }
 
   it('if several VMs have the given host name, vm show and list print the IDs of those VMs', async () => {
     await declare('id-3', 'twin');

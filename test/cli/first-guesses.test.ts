@@ -45,8 +45,9 @@ describe('a first guess', () => {
 
   describe('with a name', () => {
     it('ippool show finds a VM by its host name, alias, or ID, and a device by its host name', async () => {
-      for (const name of ['web1', 'www', uuid(1)])
+      for (const name of ['web1', 'www', uuid(1)]) {
         assert.equal(await output(`show ${name}`), await output(`vm show ${uuid(1)}`));
+      }
       assert.equal(await output('show web1 -n lan'), await output('show 10.1.0.11'));
       assert.equal(await output('show printer'), await output('show 10.1.0.9'));
     });
@@ -185,8 +186,9 @@ describe('a first guess', () => {
       for (const edit of ['allocation edit tagged', 'network update labeled']) {
         assert.deepEqual(await labelsOf(`${edit} --label a=1 --label b=2,a=3`), { team: 'web', a: '3', b: '2' });
         assert.deepEqual(await labelsOf(`${edit} --labels team=db,a=1`), { team: 'db', a: '1' });
-        for (const flags of ['--label a', '--label a=1 --labels b=2'])
+        for (const flags of ['--label a', '--label a=1 --labels b=2']) {
           assert.equal((await run(`${edit} ${flags}`)).code, 2);
+        }
       }
     });
 
@@ -246,8 +248,9 @@ describe('a first guess', () => {
       const listed = async (flags: string) =>
         (await json<NetworkAllocation[]>(`list ${flags}`)).map(({ vm_id }) => vm_id);
       assert.deepEqual(await listed('--labels rack=1'), ['both', 'one']);
-      for (const flags of ['--labels rack=1,row', '--label rack --labels row=2'])
+      for (const flags of ['--labels rack=1,row', '--label rack --labels row=2']) {
         assert.deepEqual(await listed(flags), ['both']);
+      }
     });
   });
 
@@ -329,11 +332,12 @@ describe('a first guess', () => {
       'pool add vip 10.1.0.240-10.1.0.249 -n lan': 'pool add vip --range 10.1.0.240-10.1.0.249 --network=lan',
       'allocate app10 --pool vip': 'allocate app10 --pool=vip --network=lan',
     };
-    for (const [guess, line] of Object.entries(lines))
+    for (const [guess, line] of Object.entries(lines)) {
       it(`the incorrect command "ippool ${guess}" fails and suggests a command that works`, async () => {
         assert.equal(await lineFor(guess), line);
         await output(line);
       });
+    }
 
     it('a pool command offers the line for a network first, and an empty list of pools names that line on stderr only', async () => {
       assert.equal(await lineFor('pool show'), 'network list, or: ippool pool list');
@@ -396,16 +400,18 @@ describe('a first guess', () => {
     });
 
     it('a guess gets no line if the service knows a name as another kind of thing than the line needs', async () => {
-      for (const guess of ['move web1 lan', 'vm move web1 lan', 'move printer 10.1.0.77', 'add dns web1'])
+      for (const guess of ['move web1 lan', 'vm move web1 lan', 'move printer 10.1.0.77', 'add dns web1']) {
         assert.doesNotMatch((await run(guess)).stderr, /mean: ippool/, guess);
+      }
     });
 
     it('a guess that deletes a pool is not told to delete the network of the same name', async () => {
       await output('network add 10.16.0.0/24 --name twin --gateway first');
       await output('pool add twin --range 10.16.0.10-10.16.0.19 -n twin');
       await output('pool add twin --range 10.1.0.230-10.1.0.239 -n lan');
-      for (const guess of ['pool rm twin --yes', 'delete pool twin'])
+      for (const guess of ['pool rm twin --yes', 'delete pool twin']) {
         assert.equal(await lineFor(guess), 'pool delete twin');
+      }
       assert.equal(
         await lineFor('pool delete twin'),
         'pool delete twin --network lan, or: ippool pool delete twin --network twin',
@@ -414,8 +420,9 @@ describe('a first guess', () => {
 
     it('a guess that does not say whether it records a VM or a device is told how to record a device', async () => {
       assert.match((await run('add printer2 10.1.0.78')).stderr, /For a device, put --hostname before its name\. Did/);
-      for (const guess of ['add vm app11 10.1.0.78', 'add device printer2 10.1.0.78', 'add 10.1.0.78'])
+      for (const guess of ['add vm app11 10.1.0.78', 'add device printer2 10.1.0.78', 'add 10.1.0.78']) {
         assert.doesNotMatch((await run(guess)).stderr, /For a device/, guess);
+      }
     });
 
     it('"export to FILE" suggests writing that file', async () => {
@@ -461,18 +468,20 @@ describe('a first guess', () => {
   });
 
   describe('in a network without a gateway', () => {
-    for (const [at, line] of ['allocate vmN', 'vm set vmN', 'allocate --from vms.csv'].entries())
+    for (const [at, line] of ['allocate vmN', 'vm set vmN', 'allocate --from vms.csv'].entries()) {
       it(`in a network without a gateway, "ippool ${line}" allocates the first address, and warns that a router may need it`, async () => {
         writeFileSync(join(dir, 'vms.csv'), `vm_id\nvm${at}\n`);
         await output(`network add 10.2${at}.0.0/24 --name bare${at}`);
         const allocate = `${line.replace('N', String(at))} -n bare${at}`;
         const { code, stderr } = await run(allocate);
         assert.deepEqual([code, await addressesOf(`vm${at}`)], [0, [`10.2${at}.0.1`]]);
-        for (const advised of /: ippool (.*) && ippool (.*)\n/.exec(stderr)?.slice(1) ?? assert.fail(stderr))
+        for (const advised of /: ippool (.*) && ippool (.*)\n/.exec(stderr)?.slice(1) ?? assert.fail(stderr)) {
           await output(advised);
+        }
         assert.equal((await run(allocate)).stderr, '');
         assert.deepEqual(await addressesOf(`vm${at}`), [`10.2${at}.0.2`]);
       });
+    }
 
     it("allocate does not warn about a missing gateway when the user explicitly requests a network's first address, or gets the second address", async () => {
       await output('network add 10.30.0.0/24 --name routed');
@@ -504,8 +513,9 @@ describe('an ID that two tenants use', () => {
       'allocate -n acme --vm shared --hostname theirs',
       'allocate -n lan --vm common --hostname mine',
       'allocate -n acme --vm common',
-    ])
+    ]) {
       await site.output(...wordsOf(line));
+    }
     for (const role of ['admin', 'operator'] as const) {
       const line = `token create ${role} --role ${role} --json${tokens.admin && ` --token ${tokens.admin}`}`;
       tokens[role] = (JSON.parse((await site.run(...wordsOf(line))).stdout) as { secret: string }).secret;
@@ -514,7 +524,7 @@ describe('an ID that two tenants use', () => {
 
   for (const role of ['admin', 'operator'] as const) {
     it(`if two tenants use the same VM ID, an ${role} cannot change one tenant's VM through the host name of the other tenant's VM`, async () => {
-      for (const name of ['ours', 'mine'])
+      for (const name of ['ours', 'mine']) {
         for (const line of [
           `release ${name} -n acme`,
           `release --vm ${name} -n acme`,
@@ -526,6 +536,7 @@ describe('an ID that two tenants use', () => {
           assert.notEqual(code, 0, line);
           assert.doesNotMatch(stderr, /run:|use that ID/, line);
         }
+      }
     });
 
     it(`if two tenants use the same VM ID, "release HOSTNAME" advises an ${role} to release only the address with that host name`, async () => {

@@ -273,7 +273,8 @@ describe('ippool list --free', () => {
     await lease(['10.1.0.7']);
     assert.equal((await run('list vms --free')).stderr, '');
     await must('network update vms --status reserved');
-    for (const format of ['table', 'name', 'json'])
+    for (const format of ['table', 'name', 'json']) {
       assert.match((await run(`list vms --free -o ${format}`)).stderr, /The network is not active/);
+    }
   });
 });

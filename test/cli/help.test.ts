@@ -61,8 +61,9 @@ describe('the table of commands', () => {
       const names = flagsOf(command).map(({ name }) => name);
       const grouped = groupedFlags(command).flatMap(({ flags }) => flags.map(({ name }) => name));
       assert.deepEqual(grouped.sort(), names.sort(), command.words);
-      for (const name of Object.values(command.flagGroups ?? {}).flat())
+      for (const name of Object.values(command.flagGroups ?? {}).flat()) {
         assert.ok(names.includes(name), `${command.words} has no flag --${name}`);
+      }
     }
   });
 
@@ -226,8 +227,9 @@ describe('the help of every command', () => {
   });
 
   it('every command accepts --help --all, but refuses another unknown flag after --help', async () => {
-    for (const command of VISIBLE)
+    for (const command of VISIBLE) {
       assert.equal(await output(...command.words.split(' '), '--help', '--all'), await helpOf(command, '--all'));
+    }
     for (const line of ['allocate --help --every', 'version --all']) {
       const { code, stderr } = await ippool(line.split(' '));
       assert.deepEqual([code, /Unknown flag/.test(stderr)], [2, true], line);

@@ -22,8 +22,9 @@ describe('the list of commands', () => {
     for (const file of readdirSync(FOLDER, { recursive: true, encoding: 'utf8' })) {
       if (!file.endsWith('.ts')) continue;
       const exported = Object.values(await import(new URL(file, FOLDER).href)).flat() as { words?: string }[];
-      for (const { words } of exported.filter((each) => 'words' in each && 'run' in each))
+      for (const { words } of exported.filter((each) => 'words' in each && 'run' in each)) {
         assert.ok(commandNamed(words ?? '', COMMANDS), `Add "${words}" of ${file} to src/cli/load-commands.ts`);
+      }
     }
   });
 });

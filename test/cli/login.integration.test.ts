@@ -104,8 +104,9 @@ describe('ippool login', () => {
       [[open.url, '--cacert', ca], token, 2, 'begins with https://'],
       [[`${open.url}/api/v1`], token, 2, 'does not answer as ippool'],
     ] as const;
-    for (const [args, stdin, code, text] of failures)
+    for (const [args, stdin, code, text] of failures) {
       assertEnds(await runCli(['login', ...args], { env, stdin }), code, text);
+    }
     assert.deepEqual(readLogin(env), former);
   });
 
@@ -212,8 +213,9 @@ describe('a TLS error', () => {
       [wrongKey, others.key, `${wrongKey} must contain a certificate`],
       [others.cert, ca, `${ca} must contain a key`],
     ] as const;
-    for (const [cert, key, text] of pairs)
+    for (const [cert, key, text] of pairs) {
       assertEnds(await list(service.url, '--cacert', ca, '--cert', cert, '--key', key), 3, text);
+    }
   });
 
   it('a TLS error names the host whose certificate has the wrong name or has expired', async (t) => {

@@ -22,17 +22,19 @@ describe('the target of a user who is logged in', () => {
     [{}, { IPPOOL_PORT: '9000' }, 'http://127.0.0.1:9000', undefined],
     [{}, { IPPOOL_SOCKET: '/run/a.sock' }, 'unix:/run/a.sock', undefined],
   ] as const;
-  for (const [flags, env, server, token] of cases)
+  for (const [flags, env, server, token] of cases) {
     it(`with a saved login and the options ${JSON.stringify({ ...flags, ...env })}, the CLI connects to ${server}`, () => {
       const target = targetOf(flags, { HOME, ...env });
       assert.deepEqual([target.server, target.token], [server, token]);
     });
+  }
 
-  for (const server of ['http://hv1.test/ippool', 'https://hv1.test:8443/ippool', 'https://hv1.test', `${SAVED}2`])
+  for (const server of ['http://hv1.test/ippool', 'https://hv1.test:8443/ippool', 'https://hv1.test', `${SAVED}2`]) {
     it(`the CLI does not use the saved login's token and CA for the different server URL ${server}`, () => {
       const { token, login } = targetOf({ server }, { HOME });
       assert.deepEqual([token, login], [undefined, undefined]);
     });
+  }
 });
 
 describe('the file of a login', () => {

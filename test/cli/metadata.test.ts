@@ -36,11 +36,12 @@ describe('the flags for guests', () => {
 
 describe('the flags that take pairs', () => {
   it('the error for a wrong --labels or --routes gives an example that the flag accepts', () => {
-    for (const flag of ['labels', 'routes'])
+    for (const flag of ['labels', 'routes']) {
       assert.throws(
         () => metadataIn(new Input({ [flag]: 'wrong' }, [])),
         ({ message }) => flag in metadataIn(new Input({ [flag]: /such as (\S+)/.exec(message)[1] }, [])),
       );
+    }
   });
 });
 
@@ -50,7 +51,8 @@ describe('--fixed-macs', () => {
   });
 
   it("a network's --fixed-macs flag refuses a list of IP=MAC pairs that repeats an address or omits a MAC", () => {
-    for (const text of [`10.1.0.5=${A},10.1.0.5=${B}`, '10.1.0.5'])
+    for (const text of [`10.1.0.5=${A},10.1.0.5=${B}`, '10.1.0.5']) {
       assert.throws(() => parse(text), { code: 'usage', message: /--fixed-macs must be a list of IP=MAC/ });
+    }
   });
 });

@@ -26,12 +26,14 @@ describe('the names of networks', () => {
   for (const [expected, lines] of [
     [/office +20 +10\.1\.0\.0\/24/, ['network list', 'tree', 'stats', 'report', 'list --free', 'search office']],
     [/office \(VLAN 20\) 10\.1\.0\.0\/24/, ['list -o wide', 'reservations', 'pools', 'show 10.1.0.2']],
-  ] as const)
-    for (const line of lines)
+  ] as const) {
+    for (const line of lines) {
       it(`${line} shows the name and the VLAN beside the CIDR, but only on a terminal`, async () => {
         assert.match((await run(line, 80)).text, expected);
         assert.doesNotMatch((await run(line)).text, /VLAN/);
       });
+    }
+  }
 
   it("-o wide shows the user's labels, but only on a terminal", async () => {
     assert.match((await run('list -o wide', 80)).text, / env=prod$/m);
@@ -75,8 +77,9 @@ describe('the names of networks', () => {
     const networks = [{ id: 'net-1', name: 'lab', cidr: '10.3.0.0/24', vrf: 'default' }];
     const names = new NetworkNamer(networks);
     assert.equal(names.inMessage('net-1: use --network=net-1.'), 'lab: use --network=lab.');
-    for (const text of ['resize:net-1', 'subnet-1', 'net-1-2', 'net-1.test', '/net-1', 'net-1 is named lab.'])
+    for (const text of ['resize:net-1', 'subnet-1', 'net-1-2', 'net-1.test', '/net-1', 'net-1 is named lab.']) {
       assert.equal(names.inMessage(text), text);
+    }
     assert.equal(new NetworkNamer(networks, ['net-1']).inMessage('No VM net-1'), 'No VM net-1');
   });
 });

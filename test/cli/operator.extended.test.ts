@@ -69,8 +69,9 @@ describe('ippool release', () => {
   it('release --ignore-not-found succeeds for an unallocated address, but fails if the service is down or the URL is wrong', async () => {
     assert.equal(await output('rm', '10.60.0.201', '--ignore-not-found'), '');
     assert.equal(await output('release', '--vm', 'nobody', '--ignore-not-found'), '');
-    for (const noun of ['network', 'account', 'host', 'fenced-group'])
+    for (const noun of ['network', 'account', 'host', 'fenced-group']) {
       assert.equal(await output(noun, 'delete', 'nothing', '--ignore-not-found'), '');
+    }
     assert.equal(await output('reservation', 'rm', '10.60.0.201', '--ignore-not-found'), '');
     assert.equal(await output('reservation', 'rm', '10.60.0.201', '-n', 'nothing', '--ignore-not-found'), '');
     assert.equal(await output('release', '--vm', 'vm-1', '-n', 'nothing', '--ignore-not-found'), '');

@@ -12,8 +12,9 @@ describe('how full a network is', () => {
     await client.allocations.create({ network: 'almost', vm_id: 'most', count: 65_533 });
     const output = async (command: string, options = {}) =>
       (await ippool([command, '--server', service.url], options)).stdout;
-    for (const command of ['stats', 'report', 'status'])
+    for (const command of ['stats', 'report', 'status']) {
       assert.match(await output(command, { columns: 200 }), />99\.9/, command);
+    }
     assert.match(await output('stats'), / 100\.0% /);
   });
 });

@@ -180,8 +180,9 @@ const PROBLEMS: Record<string, Problem> = {
   },
   duplicate_mac: {
     cause: async ({ admin }) => {
-      for (const vm_id of ['original', 'clone'])
+      for (const vm_id of ['original', 'clone']) {
         await admin.allocations.create({ network: 'plain', vm_id, mac: macOf(8) });
+      }
     },
     vm: 'original',
   },
@@ -304,11 +305,12 @@ describe('the problems of ippool status', () => {
         isNote ? [0, 0] : [1, 1],
         checked.stdout + checked.stderr,
       );
-      if (!isNote)
+      if (!isNote) {
         assert.match(
           (await run('doctor --memory', 200)).stdout,
           /Site +the service lists 1 problem\n +→ ippool status/,
         );
+      }
       if (vm !== undefined) assert.equal((await run(`why ${vm}`)).code, 1);
 
       const [, advised = ''] = /→ ippool (.*)/.exec((await run('status', 200)).stdout) ?? [];
@@ -335,8 +337,9 @@ describe('the problems of ippool status', () => {
   it("ippool status warns if a VM's host has no agent and looks like another name for a known host, such as hv1.example.com for hv1", async (t) => {
     const { run, admin } = await start(t);
     await admin.allocations.create({ network: 'lan', vm_id: 'stray', host: 'hv1.example.com' });
-    for (const line of ['status --check', 'check --severity info'])
+    for (const line of ['status --check', 'check --severity info']) {
       assert.match((await run(line)).stdout, /hv1\.example\.com/);
+    }
   });
 
   it("if a script calls an agent's host by another name, status, check, and why advise IPPOOL_HOST instead of moving its VMs", async (t) => {
@@ -355,7 +358,7 @@ describe('the problems of ippool status', () => {
     }
   });
 
-  for (const keep_dhcp of [true, false])
+  for (const keep_dhcp of [true, false]) {
     it(`${keep_dhcp ? 'with' : 'without'} --keep-dhcp, the advised command records the static address that a guest has set outside the range`, async (t) => {
       const site = await start(t);
       await PROBLEMS.wrong_address.cause(site);
@@ -366,6 +369,7 @@ describe('the problems of ippool status', () => {
       assert.equal(code, 0, stderr);
       assert.deepEqual(await site.problems(), []);
     });
+  }
 
   it('a shared name raises no alarm once each VM has it as an alias, until a third VM takes it', async (t) => {
     const site = await start(t);
@@ -430,12 +434,13 @@ describe('the problems of ippool status', () => {
       for (const vm_id of ['a', 'b']) await admin.allocations.create({ network: 'plain', vm_id, hostname: 'web' });
     },
   };
-  for (const [what, cause] of Object.entries(HARMLESS))
+  for (const [what, cause] of Object.entries(HARMLESS)) {
     it(`status --check is silent about ${what}`, async (t) => {
       const site = await start(t);
       await cause(site);
       assert.deepEqual(await site.run('status --check'), { code: 0, stdout: '', stderr: '' });
     });
+  }
 
   it("a limited token gets the problems of its own VMs, including those of their hosts, and a host's token those of its host", async (t) => {
     const site = await start(t);
@@ -509,11 +514,13 @@ describe('the problems of ippool status', () => {
     ] as const) {
       await run(`tenant set ${name} --vrf ${name}`);
       const { id } = await admin.networks.add({ cidr: '10.7.0.0/24', vrf: name });
-      for (const [at, mac] of macs.entries())
+      for (const [at, mac] of macs.entries()) {
         await admin.allocations.create({ network: id, vm_id: `web${at}`, mac: macOf(mac) });
+      }
       const { secret } = await admin.tokens.create({ name, role: 'viewer', tenant: name });
-      for (const line of ['status --check', 'why web0', 'check'])
+      for (const line of ['status --check', 'why web0', 'check']) {
         codes.push((await run(`${line} --token ${secret}`)).code);
+      }
     }
     assert.deepEqual(codes, [1, 1, 1, 0, 0, 0]);
   });

@@ -53,9 +53,10 @@ describe('exit code 2 means a wrong command line:', () => {
     ['export --format xml', /--format/],
     ['server -a nowhere', /--address/],
   ];
-  for (const [line, names] of lines)
+  for (const [line, names] of lines) {
     it(`the invalid command line "${line}" exits with 2`, async () =>
       assert.match(await refused(line.split(' '), 2), names));
+  }
 
   it('the CLI exits with 2 if the name in --actor has characters that are invalid in an HTTP header', async () => {
     assert.match(await refused(['list', '--actor', 'Zoë'], 2), /--actor/);

@@ -96,8 +96,9 @@ describe('why', () => {
       return printed;
     };
 
-    for (const text of ['vm1', uuidOf(1).toUpperCase(), '10.9.0.2', macOf(1)])
+    for (const text of ['vm1', uuidOf(1).toUpperCase(), '10.9.0.2', macOf(1)]) {
       assert.match(await why(text), /^VM vm1 [^]*Running[^]*10\.9\.0\.2[^]*Works without the service/, text);
+    }
     assert.match(await why('vm2'), /None on this host[^]*Needs the service[^]*Refused +Cannot reach/);
     assert.equal(await why('vm3'), '');
   });

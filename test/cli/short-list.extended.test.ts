@@ -35,13 +35,15 @@ describe('list and vm list in a terminal', () => {
     const { table, allocate } = await setUp(t);
     await allocate({ vm_id: UUID, hostname: 'web1', host: 'hv1', mac: 'auto', description: 'The shop' });
     await allocate({ vm_id: 'vm-2' });
-    for (const command of COMMANDS)
-      for (const columns of [80, 200])
+    for (const command of COMMANDS) {
+      for (const columns of [80, 200]) {
         assert.deepEqual(await table(command, columns), [
           ['Name', 'Address', 'Host', 'State', 'Age'],
           ['web1', '10.50.0.2', 'hv1', 'allocated', 'AGE'],
           ['vm-2', '10.50.0.3', 'allocated', 'AGE'],
         ]);
+      }
+    }
   });
 
   it('in a terminal, list and vm list show more columns with -o wide, and always show the sort column', async (t) => {
@@ -93,8 +95,9 @@ describe('list and vm list in a terminal', () => {
     const { client, table, allocate } = await setUp(t);
     await allocate({ vm_id: 'gone' });
     await client.reconcile({ live: [], dry_run: true, force: true });
-    for (const command of ['list --missing', ...COMMANDS])
+    for (const command of ['list --missing', ...COMMANDS]) {
       assert.deepEqual((await table(command))[1], ['gone', '10.50.0.2', 'missing', 'AGE']);
+    }
   });
 
   it('"ippool list" and "vm list" show a long IPv6 address in full, even in a narrow terminal or after 1,000 rows of short addresses', async (t) => {
@@ -116,8 +119,9 @@ describe('list and vm list in a terminal', () => {
     const { id: network } = await client.networks.add({ cidr: '10.50.0.0/24', vrf: 'lab' });
     await allocate({ vm_id: 'a', ip: '10.50.0.7' });
     await allocate({ vm_id: 'b', ip: '10.50.0.7', network });
-    for (const command of COMMANDS)
+    for (const command of COMMANDS) {
       assert.deepEqual((await table(command))[2], ['b', '10.50.0.7', 'lab', 'allocated', 'AGE']);
+    }
     await client.vms.delete('a');
     assert.deepEqual((await table('list --status released'))[1], ['a', '10.50.0.7', 'released', 'AGE']);
     const nics = [{ name: 'eth0', networks: ['six'] }];
@@ -134,8 +138,9 @@ describe('list and vm list in a terminal', () => {
       `IP         ${'ID'.padEnd(id.length)}  VM  Hostname  Network       VRF  Status     MAC  Allocated          Expires  Tags  Description\n` +
         `10.50.0.2  ${id}  b   mail      10.50.0.0/20  -    allocated  -    ${allocated_at.slice(0, 16)}Z  -        -     -\n`,
     );
-    for (const command of ['vm list', 'vm list -o wide'])
+    for (const command of ['vm list', 'vm list -o wide']) {
       assert.equal(await output(command), 'VM  Hostname  Host  Addresses\nb   mail      hv1   10.50.0.2\n');
+    }
     assert.deepEqual(JSON.parse(await output('vm list --json')), [JSON.parse(await output('vm show b --json'))]);
     await allocate({ vm_id: 'c' });
     assert.equal(await output('vm list --sort name -o name'), 'c\nb\n');

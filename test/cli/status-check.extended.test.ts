@@ -92,8 +92,9 @@ describe('ippool status --check', () => {
       IPPOOL_SERVER: url,
       IPPOOL_TOKEN: (await admin.tokens.create({ name: 'own', role: 'admin' })).secret,
     };
-    for (const line of ['pool add vip -n lan --range 10.9.0.6', 'allocate -n lan --pool vip'])
+    for (const line of ['pool add vip -n lan --range 10.9.0.6', 'allocate -n lan --pool vip']) {
       assert.equal((await ippool(line.split(' '), { env })).code, 0, line);
+    }
     assert.match((await check('--ignore networks_nearly_full')).stdout, /^warning pools_full/);
     assert.deepEqual(await check('--ignore networks_full,networks_nearly_full'), { code: 0, stdout: '', stderr: '' });
   });

@@ -68,7 +68,7 @@ describe('ippool at a terminal', { skip: missingTools({ script: 'bsdutils' }) },
       await piped('tenant set acme --network acme');
     });
 
-    for (const [at, command] of ['vm delete', 'release', 'release --vm'].entries())
+    for (const [at, command] of ['vm delete', 'release', 'release --vm'].entries()) {
       it(`given a VM's host name in a terminal, "ippool ${command}" shows the VM's addresses and asks for confirmation before releasing them`, async () => {
         const first = `10.73.0.1${at}`;
         const second = `10.73.0.2${at}`;
@@ -82,6 +82,7 @@ describe('ippool at a terminal', { skip: missingTools({ script: 'bsdutils' }) },
         assert.doesNotMatch(text, /Warning/);
         assert.equal(await piped(`list --vm id-${at} -o name`), '');
       });
+    }
 
     it('given a name in a terminal, "ippool vm set --replace" asks before it releases the address of an omitted NIC', async () => {
       await piped(
@@ -101,16 +102,18 @@ describe('ippool at a terminal', { skip: missingTools({ script: 'bsdutils' }) },
     });
 
     it('"vm delete" and "release" ask for no confirmation if given a VM ID, a host name that two VMs share, or --ignore-not-found', async () => {
-      for (const [id, name] of Object.entries({ a: 'mail', b: 'twin', c: 'twin', d: 'old', old: 'other' }))
+      for (const [id, name] of Object.entries({ a: 'mail', b: 'twin', c: 'twin', d: 'old', old: 'other' })) {
         await piped(`vm set ${id} -n acme --hostname ${name}`);
+      }
       const exits = {
         'vm delete old': 0,
         'vm delete old ': 1,
         'release twin': 1,
         'vm delete mail --ignore-not-found': 0,
       };
-      for (const [line, exit] of Object.entries(exits))
+      for (const [line, exit] of Object.entries(exits)) {
         assert.match(await typed(line, 'y'), new RegExp(`^(?!.*y/N).*exit ${exit}`, 's'), line);
+      }
       assert.equal(await piped('vm list -n acme -o name'), 'a\nb\nc\nd\n');
     });
   });
@@ -165,8 +168,9 @@ describe('ippool at a terminal', { skip: missingTools({ script: 'bsdutils' }) },
     const vm = '7d3f9b1e-8f5c-4a58-9b6e-0d1c2b3a4f51';
     const line = `stty cols 80 && ${ippool} allocate --vm ${vm} && ${ippool} release --vm ${vm} && ${ippool} history`;
     const env = { NO_COLOR: '1', IPPOOL_SERVER: server.url };
-    for (const named of [`--vm ${vm}`, '10.70.0.2'])
+    for (const named of [`--vm ${vm}`, '10.70.0.2']) {
       assert.match(await terminal(`${line} ${named}`, env), / From +Until/);
+    }
   });
 
   it('help wraps between words in a terminal', async () => {

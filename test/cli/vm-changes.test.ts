@@ -38,8 +38,9 @@ describe('ippool vm set --replace', () => {
 
   it('"vm set --replace", which changes a VM\'s address, refuses an unknown VM and an incomplete set of flags', async () => {
     await output('vm set vm-2 -n default --hostname blog');
-    for (const nics of ['', ' -n default'])
+    for (const nics of ['', ' -n default']) {
       assert.match(await refusal(`vm set blgo --ip 10.50.0.60 --replace${nics}`), /blgo not found/);
+    }
     assert.match(await refusal('vm set vm-2 --ip 10.50.0.60 --replace --host hv1'), /--host needs the NICs/);
     assert.match(await refusal('vm set vm-2 --ip 10.50.0.60'), /--replace/);
     assert.match(await refusal('vm set vm-2 --replace'), /the new address/);

@@ -75,7 +75,8 @@ describe('IPPOOL_URL, which only the hook scripts read', () => {
     );
 
     assert.equal((await ippool(['list', '--json', '--server', url], { env })).stderr, '');
-    for (const more of [{ IPPOOL_SERVER: url }, { IPPOOL_URL: `${url}/` }])
+    for (const more of [{ IPPOOL_SERVER: url }, { IPPOOL_URL: `${url}/` }]) {
       assert.equal((await ippool(['list', '--json'], { env: { ...env, ...more } })).stderr, '');
+    }
   });
 });

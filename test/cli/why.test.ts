@@ -104,8 +104,9 @@ describe('the names of a VM', () => {
     const { admin, hv1, piped, follow } = await start(t);
     await hv1.declare(1, { hostname: 'web2', nics: [nicOf(1), nicOf(2)] });
     const before = await admin.vms.get('vm1');
-    for (const line of ['vm set web2 -n lan --hostname shop2', 'vm move web2 --to hv9 --force', 'vm delete web2'])
+    for (const line of ['vm set web2 -n lan --hostname shop2', 'vm move web2 --to hv9 --force', 'vm delete web2']) {
       await follow(/^Warning: web2 was taken.*/m.exec((await piped(...line.split(' '))).stderr)?.[0] ?? line);
+    }
     assert.equal((await piped('vm', 'set', 'web2', '--aliases', 'www')).code, 1);
     assert.deepEqual(await admin.vms.get('vm1'), before);
     const { stdout, stderr } = await piped('why', 'web2');
@@ -192,8 +193,9 @@ describe('the words for people', () => {
     assert.match(await run('why', 'vm1'), /ippool's part is in order\..*\n.* run ippool why vm1 as root on hv1/);
     assert.match((await piped('why', 'vm1')).stderr, /^ippool's part is in order\. .* as root on hv1/);
     assert.match((await piped('why', 'vm1')).stdout, /\nNo broken link found\. Unknown: Last seen\.\n$/);
-    for (const [name, cidr] of Object.entries({ a: 'fd00::/64', b: '10.10.0.0/24' }))
+    for (const [name, cidr] of Object.entries({ a: 'fd00::/64', b: '10.10.0.0/24' })) {
       await admin.networks.add({ name, cidr, unique_mac: true });
+    }
     await hv1.report({ bindings: [{ networks: ['a', 'b', 'lan'] }] });
     for (const command of ['status', 'stats']) {
       assert.doesNotMatch(await run(command), /e\+19/);

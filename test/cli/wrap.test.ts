@@ -49,7 +49,8 @@ describe('wrapAdvice', () => {
       ],
       ['First of all, see ippool vm list. Then wait', ['First of all, see', 'ippool vm list. Then', 'wait']],
       ['Check first that ippool serves its network', ['Check first that ippool', 'serves its network']],
-    ] as const)
+    ] as const) {
       assert.deepEqual(wrapAdvice(text, 0, 24).split('\n'), lines);
+    }
   });
 });

@@ -26,11 +26,12 @@ function clusterOf(states: { a: State; b: State }) {
 }
 
 describe('a command with several nodes', () => {
-  for (const a of ['not ready', 'down', 'silent'] as const)
+  for (const a of ['not ready', 'down', 'silent'] as const) {
     it(`a CLI command sends its change to a ready cluster node, and nothing to a node that is ${a}`, async () => {
       const { sent, send } = clusterOf({ a, b: 'ready' });
       assert.deepEqual([await send('POST'), sent], [200, ['POST b']]);
     });
+  }
 
   for (const failure of ['not ready', 'down'] as const) {
     it(`a CLI command retries a read on a second cluster node if the first node is ${failure}`, async () => {

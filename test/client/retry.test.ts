@@ -105,8 +105,9 @@ describe("the client's option retryFor", () => {
   });
 
   it('the client refuses a retryFor that is not a number of milliseconds', () => {
-    for (const retryFor of [-1, 0.5, Infinity, NaN, '30s'])
+    for (const retryFor of [-1, 0.5, Infinity, NaN, '30s']) {
       assert.throws(() => new Client({ server: 'http://ippool.test', retryFor }), /retryFor is .*milliseconds/);
+    }
   });
 });
 

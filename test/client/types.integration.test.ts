@@ -75,9 +75,10 @@ describe('the compiler', () => {
   it('a release has a result unless its options have ifExists, also if their type is any', () =>
     assert.deepEqual(errorsIn('caller.ts'), []));
 
-  for (const [mistake, file] of MISTAKES)
+  for (const [mistake, file] of MISTAKES) {
     it(`the TypeScript compiler rejects API client code that contains ${mistake}`, () =>
       assert.notDeepEqual(errorsIn(file), []));
+  }
 
   it('the TypeScript error for a misspelled route in the API client names that route', () =>
     assert.match(errorsIn('accounts.ts').join('\n'), /acounts/));

@@ -18,9 +18,10 @@ describe('a released format', () => {
     'formats that are unchanged': {},
     'a new field in a new format version': { ...withRow(3, 4), ...withField('next') },
     'a new field in a file whose version is raised': withFile(3, 'server', 'token'),
-  }))
+  })) {
     it(`the compatibility check of stored formats allows ${what}`, () =>
       assert.deepEqual(formatBreaks(RELEASED, { ...RELEASED, ...change }), []));
+  }
 
   for (const [what, change] of Object.entries({
     'adding a field to a released format': withField('second'),
@@ -34,7 +35,8 @@ describe('a released format', () => {
     'adding a field to a file without raising its version': withFile(2, 'server', 'token'),
     'removing a field from a file without raising its version': withFile(2),
     'lowering the version of a file': withFile(1, 'server'),
-  }))
+  })) {
     it(`the compatibility check of stored formats forbids ${what}`, () =>
       assert.equal(formatBreaks(RELEASED, { ...RELEASED, ...change }).length, 1));
+  }
 });

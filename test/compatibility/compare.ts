@@ -14,7 +14,9 @@ export function missingFrom(recorded: unknown, current: unknown, path: readonly 
     if (recorded.every((column, index) => column === current[index])) return [];
   } else if (isMapping(recorded) && isMapping(current)) {
     return Object.entries(recorded).flatMap(([key, value]) => missingFrom(value, current[key], [...path, key]));
-  } else if (recorded === current) return [];
+  } else if (recorded === current) {
+    return [];
+  }
   return [`${at} changed from ${JSON.stringify(recorded)} to ${JSON.stringify(current)}`];
 }
 

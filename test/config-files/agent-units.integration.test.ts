@@ -16,8 +16,9 @@ function words(unit: string, key: string): string[] {
 describe('the units of a hypervisor', { skip: missingTools({ 'systemd-analyze': 'systemd' }) }, () => {
   it('the systemd units are ready before VMs start, in the order service, agent, dnsmasq', () => {
     for (const unit of ['ippool', 'ippool-agent', 'ippool-dnsmasq@']) {
-      for (const daemon of ['libvirtd.service', 'virtqemud.service', 'pve-guests.service', 'pve-ha-lrm.service'])
+      for (const daemon of ['libvirtd.service', 'virtqemud.service', 'pve-guests.service', 'pve-ha-lrm.service']) {
         assert.ok(words(unit, 'Before').includes(daemon), unit);
+      }
       assert.match(words(unit, 'Type').join(), /^(?:notify|forking)$/);
       assert.deepEqual(words(unit, 'WantedBy'), ['multi-user.target']);
     }
@@ -26,8 +27,9 @@ describe('the units of a hypervisor', { skip: missingTools({ 'systemd-analyze': 
   });
 
   it('the systemd units of the agent and dnsmasq have no hard dependencies, so they keep running if another unit fails', () => {
-    for (const unit of ['ippool-agent', 'ippool-dnsmasq@'])
+    for (const unit of ['ippool-agent', 'ippool-dnsmasq@']) {
       for (const key of ['Requires', 'Requisite', 'BindsTo', 'PartOf']) assert.deepEqual(words(unit, key), []);
+    }
   });
 
   it("only the agent's systemd unit may signal dnsmasq, so that the service's unit needs no privileges", () => {

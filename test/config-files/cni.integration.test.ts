@@ -74,8 +74,9 @@ describe('config/cni/ippool', { skip: missingTools(TOOLS) }, () => {
       cniVersion: '0.4.0',
       supportedVersions: ['0.3.0', '0.3.1', '0.4.0', '1.0.0', '1.1.0'],
     });
-    for (const cniVersion of call('VERSION', '').supportedVersions)
+    for (const cniVersion of call('VERSION', '').supportedVersions) {
       assert.equal(call('ADD', { ...configWith(), cniVersion }).cniVersion, cniVersion);
+    }
     assert.equal(call('CHECK') ?? call('STATUS'), undefined);
     const valid = Array.from({ length: 1000 }, (_, n) => ({
       containerID: String(n).padStart(64, '0'),
@@ -185,8 +186,9 @@ describe('config/cni/ippool', { skip: missingTools(TOOLS) }, () => {
     const token_file = join(folder, 'viewer');
     writeFileSync(token_file, `${(await client.tokens.create({ name: 'noc', role: 'viewer' })).secret}\n`);
     assert.equal(call('STATUS', configWith({ token_file })), undefined);
-    for (const command of ['ADD', 'DEL', 'GC'])
+    for (const command of ['ADD', 'DEL', 'GC']) {
       assert.equal(call(command, configWith({ token_file })).details, 'forbidden');
+    }
   });
 
   const skip =

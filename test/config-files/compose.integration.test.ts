@@ -60,9 +60,11 @@ describe('the Compose files', { skip: missingTools({ 'docker-compose': 'docker-c
   });
 
   it('compose.cluster.yaml stops the nodes before etcd, so that they deregister and free their names', () => {
-    for (const name of NODES)
-      for (const member of ['etcd-1', 'etcd-2', 'etcd-3'])
+    for (const name of NODES) {
+      for (const member of ['etcd-1', 'etcd-2', 'etcd-3']) {
         assert.ok(read['compose.cluster.yaml'][name].depends_on?.[member], `${name} needs ${member}`);
+      }
+    }
   });
 
   it('compose.postgres.yaml requires passwords', () =>

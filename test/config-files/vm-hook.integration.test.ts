@@ -205,11 +205,13 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
   it("vm-hook.sh records each VM's hypervisor, so that reclaiming one hypervisor's leaked addresses does not affect VMs on other hypervisors", async (t) => {
     const own = await startServer({ args: ['--memory'] });
     t.after(() => own.kill('SIGKILL'));
-    for (const [vm, IPPOOL_HOST] of Object.entries({ kept: 'h1', gone: 'h1', other: 'h2' }))
+    for (const [vm, IPPOOL_HOST] of Object.entries({ kept: 'h1', gone: 'h1', other: 'h2' })) {
       await runHook({ folder, url: own.url, env: { IPPOOL_HOST } }, ['start', vm]);
+    }
     const client = new Client({ server: own.url });
-    for (let run = 0; run < 2; run++)
+    for (let run = 0; run < 2; run++) {
       await client.reconcile({ host: 'h1', live: ['kept'], grace_seconds: 0, dry_run: false });
+    }
     const left = [];
     for await (const { vm_id } of client.allocations.list()) left.push(vm_id);
     assert.deepEqual(left, ['kept', 'other']);
@@ -250,8 +252,9 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
   });
 
   it("vm-hook.sh refuses to start a VM and prints the server's error if the network has no free address", async () => {
-    for (const id of ['a', 'b', 'c', 'd', 'e'])
+    for (const id of ['a', 'b', 'c', 'd', 'e']) {
       assert.equal((await call('POST', 'allocate', { vm_id: id })).status, 201);
+    }
     const { code, stdout, stderr } = await hook('start', 'f');
     const { error } = (await (await call('POST', 'allocate', { vm_id: 'f' })).json()) as { error: string };
     assert.deepEqual([code, stdout], [1, '']);

@@ -171,7 +171,7 @@ describe('config/vm-run.sh', { skip }, () => {
   for (const [starter, reaper] of [
     ['vm-run-0.4.0.sh', 'vm-run.sh'],
     ['vm-run.sh', 'vm-run-0.4.0.sh'],
-  ])
+  ]) {
     it(`${reaper} does not start a VM that ${starter} is already running, and frees the VM's resources a minute after the VM exits`, async () => {
       host.install('vm-run-0.4.0.sh', quoted(join(cached('release-b32a0571'), 'config/vm-run.sh')));
       // Nothing opens the tap, so only the lock protects the VM, and afterward only the line in the lock's file.
@@ -181,6 +181,7 @@ describe('config/vm-run.sh', { skip }, () => {
       await aMinuteLater(`${reaper} reap`);
       await assertNothingLeft();
     });
+  }
 
   it("vm-run.sh deletes a tap device that the VM's command never opened: at once if the command failed, and otherwise after a minute", async () => {
     await run('vm-run.sh run a -- true');
@@ -369,8 +370,9 @@ describe('config/vm-run.sh', { skip }, () => {
 
   it('vm-run.sh distinguishes a command whose path contains "=" from a VAR=value assignment before the command', async () => {
     await run(`mkdir v=1; printf '#!/bin/sh\\necho "vmm $*" >&2; exit 3\\n' > v=1/vmm; chmod +x v=1/vmm`);
-    for (const path of ['./v=1/vmm', 'v=1/vmm', '"$PWD/v=1/vmm"'])
+    for (const path of ['./v=1/vmm', 'v=1/vmm', '"$PWD/v=1/vmm"']) {
       await assertRefused(`vm-run.sh run a -- ${path} echo X`, 3, /^vmm echo X\n$/);
+    }
     await assertRefused('vm-run.sh run a -- ./v=2/vmm echo X', 127, /v=2\/vmm/);
     await assertRefused("vm-run.sh run a -- CODE=4 sh -c 'exit $CODE'", 4, /^$/);
   });

@@ -72,8 +72,9 @@ describe('an address', () => {
   it('parseHostPort reads a cluster address as host:port or [IPv6]:port, and rejects other forms', () => {
     assert.deepEqual(parseHostPort('node-1.example.com:5001'), { host: 'node-1.example.com', port: 5001 });
     assert.deepEqual(parseHostPort('[fd00::1]:5001'), { host: 'fd00::1', port: 5001 });
-    for (const text of ['a', 'a:', ':1', 'fd00::1:5001', 'a b:1', 'a:99999'])
+    for (const text of ['a', 'a:', ':1', 'fd00::1:5001', 'a b:1', 'a:99999']) {
       assert.equal(parseHostPort(text), undefined);
+    }
   });
 });
 

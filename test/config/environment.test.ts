@@ -26,8 +26,9 @@ describe('the environment of the service', () => {
       ['info,debugger=warn', false],
       ['', false],
     ];
-    for (const [RUST_LOG, debug] of table)
+    for (const [RUST_LOG, debug] of table) {
       assert.equal(read({ RUST_LOG }).logLevel, debug ? 'trace' : 'info', RUST_LOG);
+    }
     assert.equal(read({ RUST_LOG: 'debug', IPPOOL_DEBUG: 'false' }).logLevel, 'info');
   });
 
@@ -39,8 +40,9 @@ describe('the environment of the service', () => {
     const env = Object.fromEntries(documented.map((name) => [name, '1']));
     const sentences = withoutEffect(env, SERVE_SETTINGS);
     assert.equal(sentences.length, documented.length);
-    for (const [at, name] of documented.entries())
+    for (const [at, name] of documented.entries()) {
       assert.match(sentences[at] ?? '', new RegExp(`^${name} has no effect: .`));
+    }
   });
 });
 

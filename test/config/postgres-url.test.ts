@@ -14,8 +14,9 @@ describe('--postgres', () => {
       'postgresql://app@[fd00::1]:5432,[::1]/app',
       'postgresql:///app?host=/run/postgresql',
       'postgresql://app@%2Frun%2Fpostgresql/app',
-    ])
+    ]) {
       assert.equal(urlOf(url), url);
+    }
   });
 
   it('--postgres refuses an invalid URL without showing its password', () => {
@@ -26,8 +27,9 @@ describe('--postgres', () => {
       'postgresql://db:65536',
       'postgresql://db:x',
       'postgresql://a@b@c',
-    ])
+    ]) {
       assert.equal(refusal({ postgres }).details.field, '--postgres', postgres);
+    }
     const { message } = refusal({ postgres: 'postgresql://app:secret@db:99999/app' });
     assert.match(message, /app:…@db/);
     assert.doesNotMatch(message, /secret/);
@@ -40,8 +42,9 @@ describe('--postgres', () => {
     const given = new URL(urlOf('postgresql://db', { PGSSLMODE: 'verify-ca', PGSSLROOTCERT: ca })!).searchParams;
     assert.equal(given.get('sslrootcert'), ca);
     assert.equal(urlOf('postgresql://db?sslmode=disable', { PGSSLMODE: 'require' }), 'postgresql://db?sslmode=disable');
-    for (const query of ['sslmode=prefer', 'sslmode=verify-ca', 'sslrootcert=/none.pem'])
+    for (const query of ['sslmode=prefer', 'sslmode=verify-ca', 'sslrootcert=/none.pem']) {
       assert.equal(refusal({ postgres: `postgresql://db?${query}` }).details.field, 'postgres', query);
+    }
   });
 });
 
@@ -72,8 +75,9 @@ describe('the place of the data', () => {
     assert.equal(loadConfig(schema, undefined, env).postgres, URL);
     assert.equal(loadConfig(schema, undefined, env).postgresFrom, 'DATABASE_URL');
     assert.equal(loadConfig({}, undefined, env).postgres, undefined, 'it may belong to another program');
-    for (const place of [{ memory: true }, { data: 'x' }, { etcd: 'http://127.0.0.1:1' }])
+    for (const place of [{ memory: true }, { data: 'x' }, { etcd: 'http://127.0.0.1:1' }]) {
       assert.equal(loadConfig({ ...schema, ...place }, undefined, env).postgres, undefined, Object.keys(place)[0]);
+    }
     const other = { ...schema, postgres: 'postgresql://other' };
     assert.equal(loadConfig(other, undefined, env).postgres, other.postgres);
     assert.equal(loadConfig(schema, undefined, { DATABASE_URL: 'mysql://db/app' }).postgres, undefined);

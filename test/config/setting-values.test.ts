@@ -358,8 +358,9 @@ const ROWS: readonly Row[] = [
 describe('setting sources', () => {
   it("every setting's default is a value that its parser accepts", () => {
     for (const { name, kind, parser, fallback, fallbackInCluster } of SERVE_SETTINGS) {
-      for (const text of [fallback, fallbackInCluster].filter((each) => each !== undefined))
+      for (const text of [fallback, fallbackInCluster].filter((each) => each !== undefined)) {
         assert.ok(kind === 'switch' ? text === 'on' : parser.parse(text) !== undefined, `--${name} ${text}`);
+      }
     }
   });
 

@@ -15,7 +15,8 @@ describe('ownerIn', () => {
     ],
     ['diversion by libc6 from: /lib64/ld-linux-x86-64.so.2\n', undefined],
   ];
-  for (const [found, owner] of rows)
+  for (const [found, owner] of rows) {
     it(`the image build parses a ${found.length}-character output of dpkg --search, and returns ${owner} as the package that owns the file`, () =>
       assert.equal(ownerIn(found), owner));
+  }
 });

@@ -66,8 +66,9 @@ function makeProject(t: TestContext, files: Record<string, string> = {}) {
   const folder = evidenceFolder('ippool-orchestrator-');
   t.after(() => discard(folder));
   cpSync(join(ROOT, 'examples/typescript'), folder, { recursive: true });
-  for (const [name, content] of Object.entries({ 'package.json': '{"type":"module"}', ...files }))
+  for (const [name, content] of Object.entries({ 'package.json': '{"type":"module"}', ...files })) {
     writeFileSync(join(folder, name), content);
+  }
   for (const name of ['node_modules', 'vms']) mkdirSync(join(folder, name));
   return folder;
 }
@@ -94,8 +95,9 @@ describe(PAGE, () => {
     const installed = join(folder, 'node_modules/ippool');
     await node([tsc, '-p', 'tsconfig.build.json', '--outDir', join(installed, 'dist')], { cwd: ROOT });
     cpSync(join(ROOT, 'package.json'), join(installed, 'package.json'));
-    for (const name of ['typebox', '@types'])
+    for (const name of ['typebox', '@types']) {
       symlinkSync(join(ROOT, 'node_modules', name), join(folder, 'node_modules', name));
+    }
     writeFileSync(join(folder, 'library.ts'), "export { open } from 'ippool';");
     const flags = '--noEmit --strict --module nodenext --allowImportingTsExtensions --types node'.split(' ');
     await node([join(ROOT, 'node_modules/typescript-7/bin/tsc'), ...flags, 'main.ts', 'library.ts'], { cwd: folder });

@@ -86,13 +86,15 @@ const GO: Readonly<Record<string, Check>> = {
     assert.match(refused.text, /10\.1\.0\.0\/16/);
   },
   'A network larger than /8': async (site) => {
-    for (const cidr of ['10.0.0.0/7', '2000::/7', '0.0.0.0/8', '127.0.0.0/24', '::1/128', '::ffff:0:0/96'])
+    for (const cidr of ['10.0.0.0/7', '2000::/7', '0.0.0.0/8', '127.0.0.0/24', '::1/128', '::ffff:0:0/96']) {
       assert.equal((await site.post('/networks', { cidr })).status, 400);
+    }
     await site.add('127.0.0.0/24', { special: true });
   },
   'An unknown filter': async (site) => {
-    for (const query of ['netwrok_id=a', 'tenant_id=a'])
+    for (const query of ['netwrok_id=a', 'tenant_id=a']) {
       assert.equal((await site.get(`/allocations?${query}`)).status, 400);
+    }
     await site.api.get('/api/v1/allocations?color=red').expect(200).expect('Warning', /color/);
     assert.equal((await site.post('/allocations', { network_id: 'default', hostnmae: 'a' })).status, 400);
   },
@@ -164,8 +166,9 @@ const METAL: Readonly<Record<string, Check>> = {
     assert.notEqual(ip.replace(/::.*/, ''), prefix.ip.replace(/::.*/, ''));
   },
   'A /32 and a /128': async (site) => {
-    for (const cidr of ['10.1.0.1/32', 'fd00::1/128'])
+    for (const cidr of ['10.1.0.1/32', 'fd00::1/128']) {
       assert.equal(`${(await site.give({ network: (await site.add(cidr)).id })).ip}/${cidr.split('/')[1]}`, cidr);
+    }
   },
   'A container can be deleted': async (site) => {
     await site.add('10.1.0.0/16', { kind: 'container', name: 'vpc' });

@@ -73,12 +73,14 @@ async function fill(client: Client, cidr: string): Promise<Record<string, string
   });
   await client.allocations.create({ network: 'default', vm_id: 'elsewhere' });
   const addresses: Record<string, string> = {};
-  for (const vm_id of Object.keys(HOSTS))
+  for (const vm_id of Object.keys(HOSTS)) {
     addresses[vm_id] = (await client.allocations.create({ network, vm_id, hostname: TEMPLATE, labels: LABELS })).ip;
+  }
   await client.allocations.create({ network, vm_id: 'vm-1', nic: 'eth1' });
   // The recipes rely on this rule: a key with two underscores would have a meaning for both programs.
-  for (const key of ['__address__', '__ansible_vault', '{{x}}'])
+  for (const key of ['__address__', '__ansible_vault', '{{x}}']) {
     await assert.rejects(client.allocations.create({ network, vm_id: 'x', labels: { [key]: 'x' } }), /labels/);
+  }
   return addresses;
 }
 
@@ -118,8 +120,9 @@ describe('the export guide', { skip: missingAutomation() || missingPrometheus() 
       await client.allocations.create({ network, vm_id: UUID, nic: 'eth0#1', ip: '10.7.0.20' });
       await client.allocations.create({ network: 'default', vm_id: 'vm-1', hostname: 'db-1.example.test' });
       await client.allocations.create({ network, vm_id: 'vm-1', ip: '10.7.0.30' });
-      for (const [at, hostname] of ['vm-1', 'localhost', 'all', 'ungrouped', '_meta'].entries())
+      for (const [at, hostname] of ['vm-1', 'localhost', 'all', 'ungrouped', '_meta'].entries()) {
         await client.allocations.create({ network, vm_id: `impostor${at}`, hostname });
+      }
       await follow(/vms\.json|inventory\.json/);
       const task = `--connection local --module-name debug --args 'msg="{{ inventory_hostname }} {{ ansible_host }}"'`;
       const reached = (pattern: string) => {

@@ -154,10 +154,11 @@ async function make(t: TestContext) {
   const inClone = async (text: string) => {
     const enter = guides.find('cd go-ipam');
     // In place of `git clone`: a folder of its own for ./ipam and its data.
-    if (!isBuilt)
+    if (!isBuilt) {
       await run(
         `mkdir go-ipam && ln -s ${ROOT}* go-ipam && rm -f go-ipam/ipam && ${enter} && ${guides.find('make build')}`,
       );
+    }
     isBuilt = true;
     return `sh -c ${quoted(`${enter} && ${guides.find(text)}`)}`;
   };

@@ -42,8 +42,9 @@ describe(PAGE, { skip }, () => {
       ip address add 198.51.100.1/24 dev wan
       nsenter --net=/run/netns/outside sh -c 'ip link set eth0 up; ip address add 198.51.100.2/24 dev eth0'`);
     const ping = (from: string, to: string) => `echo 'ping -c 1 -W 2 ${to}' | busybox nc ${from} 23`;
-    for (const vm of ['10.200.0.2', '10.200.0.6'])
+    for (const vm of ['10.200.0.2', '10.200.0.6']) {
       await host.machine.until(`${ping(vm, '198.51.100.2')} | grep '1 packets received'`);
+    }
     assert.match(await host.run(ping('10.200.0.2', '10.200.0.6')), /0 packets received/);
 
     // Two ports of the bridge reach each other.

@@ -51,8 +51,9 @@ describe(PAGE, { skip: missingHypervisor() }, () => {
 
     // The doctor also judges the clock and the speed of the disk, which the checklist does not control.
     const report = await host.run(`${doctor} --json || [ $? = 1 ]`);
-    for (const subject of ['Service', 'Tokens', 'Backups'])
+    for (const subject of ['Service', 'Tokens', 'Backups']) {
       assert.equal(JSON.parse(report).findings.find(({ about }) => about === subject)?.level, 'ok', report);
+    }
 
     await host.run('cp /etc/ippool/server-ca.pem ca.pem');
     assert.equal(await statusOn(host), '401');

@@ -138,8 +138,9 @@ function contradicts(before: Expected, { status, body }: Answer, verb: Operation
   if (status >= 500) return undefined;
   const ip = String(body.ip);
   const reported = `${verb} was answered ${status} ${ip}`;
-  if (before.kind === 'held' && (status !== 200 || ip !== before.ip))
+  if (before.kind === 'held' && (status !== 200 || ip !== before.ip)) {
     return `${reported}, but it had ${String(before.ip)}`;
+  }
   if (before.kind === 'free' && status !== (verb === 'allocate' ? 201 : 404)) return `${reported}, but it had nothing`;
   if (before.kind === 'maybe' && status === 200 && before.ip !== undefined && ip !== before.ip) {
     return `${reported}, but it had ${before.ip} or nothing`;

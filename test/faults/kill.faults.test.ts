@@ -48,8 +48,9 @@ describe('a server that is killed with SIGKILL under load', () => {
         const caller = new Caller(server.url);
         await judge(history, caller, `round ${round}`);
         if (round === 0) {
-          for (let i = 0; i < RESIDENTS; i++)
+          for (let i = 0; i < RESIDENTS; i++) {
             await history.note(`resident-${i}`, 'allocate', () => caller.allocate(`resident-${i}`));
+          }
         }
         const load = new Load(server.url, history, random, { clients: CLIENTS, vmsEach: VMS_EACH });
         // Every other kill hits a compaction; the others are at random times.

@@ -83,8 +83,9 @@ export class Recording {
     const wrong = this.history.judge(found);
     for (const [vm] of found) {
       // A response that needs no write: it relies on what the previous server may have left unsynced.
-      if (this.history.expected(vm).kind === 'maybe')
+      if (this.history.expected(vm).kind === 'maybe') {
         await this.history.note(vm, 'allocate', () => caller.allocate(vm));
+      }
     }
     caller.close();
     this.landmarks.add(statSync(this.#log).size);

@@ -22,8 +22,9 @@ describe('ippool setup libvirt --adopt', { skip }, () => {
           <host mac="${mac(2)}" ip="192.168.122.20"/><host mac="${mac(9)}" ip="192.168.122.100"/></dhcp></ip></network>`,
     );
     await host.run('virsh net-define default.xml; virsh net-start default; virsh net-autostart default');
-    for (const [index, name] of ['running', 'stopped', 'fresh'].entries())
+    for (const [index, name] of ['running', 'stopped', 'fresh'].entries()) {
       await host.define({ name, nics: nicXml('network', 'default', mac(index + 1)) });
+    }
     // The guest has a lease, but uses another address.
     leased = await host.lease('virbr0', mac(1));
     await host.run(`ip neighbor flush dev virbr0; ip neighbor add ${SEEN} lladdr ${mac(1)} dev virbr0`);
@@ -74,8 +75,9 @@ describe('ippool setup libvirt --adopt', { skip }, () => {
     });
     assert.deepEqual(await host.resolve('192.168.122.1', 'running'), [SEEN]);
     const reservations = JSON.parse(await host.run('ippool reservation list --network default --json'));
-    for (const ip of ['192.168.122.100', leased])
+    for (const ip of ['192.168.122.100', leased]) {
       assert.equal(reservations.find(({ range }) => range === ip)?.kind, 'preexisting');
+    }
     assert.match(await host.run('ippool setup libvirt --adopt default'), /^Nothing to do\./);
     assert.deepEqual(await brokenLinks(host), []);
   });

@@ -149,8 +149,9 @@ describe('a domain that is gone', { skip: missingHypervisor() }, () => {
       'start --paused vm8',
       'managedsave vm8',
       'start --paused vm8',
-    ])
+    ]) {
       await hv1.run(`/usr/bin/virsh ${command}`);
+    }
     await addressesOf(7);
     await hv1.run('rm /usr/sbin/virsh');
     await site.released(7);

@@ -30,9 +30,10 @@ export function describeMixes(release: Earlier): void {
     describe('after hv2 has gone back', () => {
       before(() => switchTo(site.hv2, { agent: release, hook: release }));
 
-      if (sized(false, true))
+      if (sized(false, true)) {
         it("a VM keeps its address through live migrations between two hosts when the service and one host's agent run an older version", () =>
           assertLifeCycle(site, 2));
+      }
 
       it('a VM keeps its address through live migrations when the service and one of two agents have been upgraded, but the hook scripts have not', async () => {
         await site.stopService();

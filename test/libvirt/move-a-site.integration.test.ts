@@ -79,8 +79,9 @@ describe('a site that moves to ippool', { skip: missingHypervisor() }, () => {
   async function assertKept(): Promise<void> {
     for (const [index, [name, ip]] of Object.entries({ web1: WEB, db1: DB, build1: BUILD }).entries()) {
       assert.deepEqual(await site.addressesOf(index + 1), [ip]);
-      for (const server of [HV1, HV2])
+      for (const server of [HV1, HV2]) {
         await hv1.machine.until(`nslookup -type=A ${name}.vm.example.com ${server} | grep -w ${ip}`);
+      }
     }
     for (const ip of [WEB, DB]) await hv1.ping(ip);
   }

@@ -25,8 +25,9 @@ describe('an address that libvirt has pinned', { skip: missingHypervisor() }, ()
     await serve();
     await host.run(`ippool setup libvirt --cidr ${ip(0)}/29 --domain vm.test`);
     bridge = /Bridge: +(\S+)/.exec(await host.run('virsh net-info ippool'))![1]!;
-    for (const number of [1, 2, 3, 4])
+    for (const number of [1, 2, 3, 4]) {
       await host.define({ name: `vm${number}`, nics: nicXml('network', 'ippool', mac(number)) });
+    }
   });
   after(() => host.stop());
 
@@ -38,8 +39,9 @@ describe('an address that libvirt has pinned', { skip: missingHypervisor() }, ()
 
   it('a static DHCP entry in libvirt does not change the DHCP options that the guest with that address gets', async () => {
     await host.run(`ippool network update ${ip(0)}/29 --dns-servers 192.0.2.53`);
-    for (const number of [1, 2])
+    for (const number of [1, 2]) {
       await eventually(async () => assert.equal(await host.lease(bridge, mac(number), 20, '$dns'), '192.0.2.53'));
+    }
   });
 
   it('the allocate API skips an address as soon as virsh has added a static DHCP entry for it', async () => {

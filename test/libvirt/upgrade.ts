@@ -31,10 +31,11 @@ export function folderOf(release: Release): string {
 export async function switchTo(host: Hypervisor, { agent, hook }: { agent: Release; hook: Release }): Promise<void> {
   await host.install();
   await host.run(`ippool setup libvirt --filter ${agent === '0.1.0' || agent === '0.2.0' ? 'off' : 'report'}`);
-  if (agent === '0.1.0')
+  if (agent === '0.1.0') {
     await host.run(
       `jq 'del(.bindings[].observe)' /etc/ippool/agent.json > edited.json; cat edited.json > /etc/ippool/agent.json`,
     );
+  }
   if (agent !== 'new') {
     await host.install(folderOf(agent));
     await host.run('systemctl restart ippool-agent');

@@ -185,14 +185,16 @@ describe('the log', () => {
       [`/api/v1/ip/${secret}`, authorization],
       [`/${jwt}/${secret}`, { Authorization: `Bearer ${jwt}`, Cookie: `__Host-ippool=${jwt}` }],
       ['/api/v1/networks', { ...authorization, 'X-Request-Id': secret }],
-    ] as const)
+    ] as const) {
       await fetch(server.url + path, { headers });
+    }
     await post('/api/v1/ip/allocate', { vm_id: secret, hostname: `http://anna:pass-word-1@host/` }, authorization);
     await server.stop();
     const log = server.stdout();
     assert.ok(log.includes('[redacted]') && log.includes('"request"'), log);
     assert.match(log, /hooks\.example\.com%3A8443\[redacted\]\/failed/);
-    for (const hidden of [secret, jwt, 'pass-word-1', webhookSecret, 'path-of-a-hook'])
+    for (const hidden of [secret, jwt, 'pass-word-1', webhookSecret, 'path-of-a-hook']) {
       assert.ok(!log.includes(hidden), hidden);
+    }
   });
 });

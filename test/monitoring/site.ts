@@ -51,8 +51,9 @@ export async function startMonitored(): Promise<Monitored> {
 
 async function send({ url }: Server): Promise<void> {
   const headers = { 'Content-Type': 'application/json' };
-  for (const vm_id of ['a', 'b', 'a'])
+  for (const vm_id of ['a', 'b', 'a']) {
     await fetch(`${url}/api/v1/ip/allocate`, { method: 'POST', headers, body: JSON.stringify({ vm_id }) });
+  }
   await fetch(`${url}/api/v1/ip/release/b`, { method: 'DELETE' });
   await fetch(`${url}/api/v1/ip/none`);
   await fetch(`${url}/api/v1/networks`);

@@ -139,8 +139,9 @@ describe('the files of a release, built with Node 24 under umask 077', { skip },
   });
 
   it('release packages contain the hypervisor scripts, ready to run', () => {
-    for (const name of ['config/vm-hook.sh', 'config/vm-run.sh', 'examples/shell/start-vm.sh'])
+    for (const name of ['config/vm-hook.sh', 'config/vm-run.sh', 'examples/shell/start-vm.sh']) {
       assert.ok(statSync(join(prefix, 'lib/ippool', name)).mode & 0o100, name);
+    }
   });
 
   it('release packages contain the manual pages that messages and alerts refer to', () => {

@@ -48,8 +48,9 @@ describe('a Proxmox cluster that serves all guests', { skip: missingHypervisor()
   };
   const assertLeases = async (node: Hypervisor) => {
     assert.equal(await reconciled(node), null);
-    for (const [index, { vmid }] of GUESTS.entries())
+    for (const [index, { vmid }] of GUESTS.entries()) {
       assert.equal(await node.lease('vmbr0', macOf(vmid)), original[index][1]);
+    }
   };
   const vmsBecome = (count: number) => pve1.machine.until(`${API}/vms | jq -e 'length == ${count}'`);
 
@@ -81,8 +82,9 @@ describe('a Proxmox cluster that serves all guests', { skip: missingHypervisor()
     await pve1.run(`${each((guest) => create(guest))}; ${all('start')}`);
     original = await settledOn('pve1');
     await assertLeases(pve1);
-    for (const [index, { vmid }] of GUESTS.entries())
+    for (const [index, { vmid }] of GUESTS.entries()) {
       assert.deepEqual(await pve1.resolve('10.1.0.11', `g${vmid}.vm.test`), [original[index][1]]);
+    }
   });
 
   it('a Proxmox clone gets an address of its own, which is released when the clone becomes a template', async () => {

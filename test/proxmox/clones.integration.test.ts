@@ -73,8 +73,9 @@ describe('clones on a Proxmox node', { skip: missingHypervisor() }, () => {
   }
 
   async function remove(vms: readonly Declared[]): Promise<void> {
-    for (const { vmid, name } of vms)
+    for (const { vmid, name } of vms) {
       await node.run(`qm stop ${vmid}; qm destroy ${vmid}; curl -fsS -X DELETE ${API}/vms/${name}`);
+    }
     await node.machine.until(`curl -fsS ${API}/allocations | grep -Fx '[]'`);
   }
 
@@ -111,8 +112,9 @@ describe('clones on a Proxmox node', { skip: missingHypervisor() }, () => {
 
   it('a terminal shows the VMID, and a command that needs the ID prints a line that works', async (t) => {
     t.after(() => node.run('qm destroy 800').then(() => remove([])));
-    for (const command of ['list', 'vm list'])
+    for (const command of ['list', 'vm list']) {
       assert.match(await inTerminal(`ippool ${command}`), /Name +VMID +Address[^]*vm800 +800 +10\.1\.0\./);
+    }
     assert.match(await inTerminal('ippool vm show 800'), /VMID:? +800/);
     assert.doesNotMatch(await node.run('ippool list; ippool vm list; ippool vm show 800'), /VMID/);
     for (const flags of ['--ip 10.1.0.190 --replace', '--aliases shop']) {
@@ -185,10 +187,12 @@ describe('clones on a Proxmox node', { skip: missingHypervisor() }, () => {
     await node.run(`qm start ${taken.vmid}; qm clone ${HOOKED} 802 --name ${taken.name}; qm start 802; qm stop 802`);
     const former = await owners();
     await node.run(`qm set 802 ${ipconfig(taken)}`);
-    for (const vmid of [addressed.vmid, elsewhere.vmid, 802])
+    for (const vmid of [addressed.vmid, elsewhere.vmid, 802]) {
       await assertFails(node, `qm start ${vmid}`, /ipconfig0 sets 10\.1\.0\.\d+, which it cannot have/);
+    }
     assert.deepEqual(await owners(), former);
-    for (const { name } of [named, addressed, elsewhere])
+    for (const { name } of [named, addressed, elsewhere]) {
       assert.equal((await get(`vms/${name}`)).linked_uuid, undefined);
+    }
   });
 });

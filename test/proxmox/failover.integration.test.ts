@@ -39,8 +39,9 @@ describe('failover in a Proxmox cluster', { skip: missingHypervisor() || missing
     pve2 = await makeNode('pve2', pve1);
     await Hypervisor.connect([pve1, pve2], ['10.1.0.11/24', '10.1.0.12/24'], 'vmbr0');
     await serve(earlier());
-    for (const node of [pve1, pve2])
+    for (const node of [pve1, pve2]) {
       await node.run(`${IPPOOL} setup proxmox --bridge vmbr0 --range ${IP}-10.1.0.109 --gateway 10.1.0.1`);
+    }
     await pve1.run(`${IPPOOL} backup before.gz`);
   });
   after(() => Promise.all([pve1.stop(), pve2.stop()]));

@@ -72,8 +72,9 @@ describe('three hypervisors as a cluster', { skip: missingRealHost() }, () => {
       for (const name of command.startsWith('#') ? [] : names) {
         const output = await hosts[name].run(STAND_INS[command] ?? command.replace('SECRET', secret));
         if (command.startsWith('ippool cluster invite')) secret = /--join (\S+)/.exec(output)![1]!;
-        for (const line of expected)
+        for (const line of expected) {
           assert.ok(output.replaceAll(/ +/g, ' ').includes(line.replace('SECRET', secret)), `${command}\n${output}`);
+        }
       }
     }
   }
@@ -132,7 +133,7 @@ describe('three hypervisors as a cluster', { skip: missingRealHost() }, () => {
     assert.equal(await complaints(hv2), '');
   });
 
-  for (const name of ['hv1', 'hv2', 'hv3'])
+  for (const name of ['hv1', 'hv2', 'hv3']) {
     it(`new VMs start at the first attempt while cluster node ${name} is powered off, and the node rejoins when it boots`, async () => {
       const others = [hv1, hv2, hv3].filter((host) => host.name !== name);
       await lan.cutPower(hosts[name]);
@@ -141,6 +142,7 @@ describe('three hypervisors as a cluster', { skip: missingRealHost() }, () => {
       await lan.powerOn(hosts[name]);
       await isComplete(others[0]);
     });
+  }
 
   it('disaster recovery on one cluster node is refused while the other nodes still run the service', async () => {
     await hv1.run('systemctl start ippool-backup; systemctl stop ippool');
@@ -171,8 +173,9 @@ describe('three hypervisors as a cluster', { skip: missingRealHost() }, () => {
       'ippool why db1',
       'ippool cluster status',
       'virsh start --paused vm99',
-    ])
+    ]) {
       assert.match((await failure(hv1, command)).replaceAll(/\s+/g, ' '), ALONE, command);
+    }
     await hv1.run('virsh undefine vm99');
   });
 
@@ -246,8 +249,9 @@ describe('three hypervisors as a cluster', { skip: missingRealHost() }, () => {
     await hv2.run(`virsh destroy vm${number}; virsh autostart --disable vm${number}`);
 
     await lan.powerOn(hv1);
-    for (const host of [hv1, hv2])
+    for (const host of [hv1, hv2]) {
       await host.until('curl -sf --cacert /etc/ippool/server-ca.pem https://localhost:8080/readyz');
+    }
     await startNewVm(hv2);
   });
 

@@ -37,8 +37,9 @@ describe('a node of a cluster, set up by ippool setup server', { skip }, () => {
     hv1 = await RealHost.make(shared, 'hv1');
     hv2 = await RealHost.make(shared, 'hv2');
     hv1.connect(hv2);
-    for (const [index, host] of [hv1, hv2].entries())
+    for (const [index, host] of [hv1, hv2].entries()) {
       await host.run(`${network(index + 1)}; dpkg --no-triggers --install /srv/ippool.deb`);
+    }
     await hv1.run(`ippool setup libvirt --bridge br0 --range 10.1.0.100-10.1.0.199 --gateway 10.1.0.1 --no-sweep; ippool setup server
       ${ALLOCATE} gone; ippool release 10.1.0.100`);
     await define(hv1, 1, 'bridge', 'br0');
@@ -58,8 +59,9 @@ describe('a node of a cluster, set up by ippool setup server', { skip }, () => {
       ['--cluster --peer-address 10.1.0.11:2380', /Port 2380, which etcd needs, belongs to etcd/],
       ['--peer-address 10.1.0.11', /only for a node/],
       ['--cluster --undo', /cannot be combined/],
-    ] as const)
+    ] as const) {
       assert.match(flat(await failure(hv1, `ippool setup server ${flags}`)), message);
+    }
     const plan = flat(await hv1.run('ippool setup server --cluster --dry-run'));
     assert.match(plan, /as the node hv1.*port 7380.*10\.1\.0\.11:7380.*30 days.*disable --now etcd/);
     assert.equal(await hv1.run(FILES), files);

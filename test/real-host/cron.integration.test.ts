@@ -112,7 +112,7 @@ describe('two hosts with the cron line', { skip: missingRealHost() }, () => {
     ['systemctl disable --now ippool-backup.timer', 'ippool-backup.timer is disabled'],
     ['systemctl mask --now ippool-agent', 'ippool-agent.service is masked'],
     ['ip address flush dev ippool0', 'ippool0 of the libvirt network ippool has lost its address'],
-  ])
+  ]) {
     it(`the check says that ${cause}, and its command ends the alarm`, async () => {
       await hv1.run(fault);
       const report = await alarm(hv1, cause);
@@ -120,6 +120,7 @@ describe('two hosts with the cron line', { skip: missingRealHost() }, () => {
       await hv1.run(command);
       await hv1.until('ippool status --check');
     });
+  }
 
   it('show, vm show, and vm list work on the joined host, and say what they leave out', async () => {
     for (const words of ['show vm1', 'show 10.1.0.101', 'vm show vm1', 'vm list']) {
@@ -127,8 +128,9 @@ describe('two hosts with the cron line', { skip: missingRealHost() }, () => {
       assert.deepEqual([code, stdout.includes('10.1.0.101'), stdout.includes('printer')], [0, true, false], stderr);
       assert.match(stderr, /only the VMs of hv2; for all, run ippool login https:/);
     }
-    for (const words of ['export', 'backup copy.gz'])
+    for (const words of ['export', 'backup copy.gz']) {
       assert.match(await failure(hv2, `ippool ${words}`), /ippool login/);
+    }
   });
 
   it('doctor does not take a name that the router knows by itself as proof that it forwards the others', async () => {

@@ -33,8 +33,9 @@ describe('the hypervisor that survives the host of the service', { skip: missing
     await hv2.run('echo 10.1.0.11 hv1 >> /etc/hosts');
     await hv1.run('mkdir /etc/systemd/system/lan.service.d');
     await hv1.write('/etc/systemd/system/lan.service.d/cable.conf', WAIT_FOR_CABLE);
-    for (const host of [hv1, hv2])
+    for (const host of [hv1, hv2]) {
       await host.run('dpkg --no-triggers --install /srv/ippool.deb; cp /srv/etcd/usr/bin/etcd /usr/bin');
+    }
     await hv1.run('ippool setup libvirt --bridge br0 --range 10.1.0.100-10.1.0.199; ippool setup server');
     const [join] = /--join \S+/.exec(await hv1.run('ippool host add hv2 --network 10.1.0.0/24'))!;
     await hv2.run(`ippool setup libvirt --bridge br0 ${join}`);
@@ -65,8 +66,9 @@ describe('the hypervisor that survives the host of the service', { skip: missing
 
   it("after the server's host fails, one command restores the server on another host, where the failed host's VM starts with its address", async () => {
     const output = await hv2.run(scriptBelow('1. Restore the copies'));
-    for (const heading of ['2. Reconnect the other hosts', '3. Declare the failed host dead'])
+    for (const heading of ['2. Reconnect the other hosts', '3. Declare the failed host dead']) {
       assert.ok(output.includes(`  ${scriptBelow(heading)}\n`), output);
+    }
     assert.equal(JSON.parse(await hv2.run('ippool host show hv2 --json')).restored_at, null);
     // Without --force, the test would have to wait until hv1 counts as offline.
     await hv2.run(scriptBelow('libvirt by hand').replace('declare-dead hv1', '$& --force'));

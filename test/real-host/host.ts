@@ -144,8 +144,9 @@ export class RealHost {
 
   async stop(): Promise<void> {
     const pid = this.#init();
-    if (pid === undefined) this.#nspawn.kill();
-    else {
+    if (pid === undefined) {
+      this.#nspawn.kill();
+    } else {
       this.#keepFiles(pid);
       process.kill(Number(pid), 'SIGKILL');
     }

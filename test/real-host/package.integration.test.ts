@@ -87,8 +87,9 @@ describe('the package on a fresh Debian 13', { skip }, () => {
       for round in {1..20}; do ping -c 1 -W 60 10.21.0.2; sleep 0.5; done; wait`);
     assert.equal(pings.match(/ 0% packet loss/g)?.length, 20);
     const finding = 'VM clone on hv1 used 10.21.0.2, which belongs to VM web1 on hv1. The port filter blocked it';
-    for (const command of ['why clone', 'why web1', 'status'])
+    for (const command of ['why clone', 'why web1', 'status']) {
       await host.until(`ippool ${command} | grep -F '${finding}'`);
+    }
     assert.match(await complaints(host), /^Port filter: dual: VM clone used 10\.21\.0\.2/m);
     await host.run('virsh destroy web1');
   });
@@ -157,8 +158,9 @@ describe('the package on a fresh Debian 13', { skip }, () => {
   it('with the Debian package installed, iptables fills in the UDP checksums of DHCP replies on both NAT and LAN bridges', async () => {
     await lease(host, 1, 'virbr0');
     const rules = await host.run('iptables-legacy --table mangle --list POSTROUTING --verbose --numeric');
-    for (const bridge of ['ippool0', 'virbr0', 'br0'])
+    for (const bridge of ['ippool0', 'virbr0', 'br0']) {
       assert.match(rules, new RegExp(`^ *[1-9].* CHECKSUM .* ${bridge} `, 'm'));
+    }
   });
 
   it('the Debian package can be removed only after "setup libvirt --undo", and purging it leaves ippool\'s data in place', async () => {
@@ -210,8 +212,9 @@ describe('the package over an npm installation of release 568267cc', { skip }, (
   it('upgrading an npm installation to the Debian package restarts the server and the agent, but not dnsmasq or libvirt', async () => {
     const daemons = await host.run(DAEMONS);
     assert.match(await host.run('dpkg --configure ippool'), /npm uninstall/);
-    for (const unit of ['ippool', 'ippool-agent'])
+    for (const unit of ['ippool', 'ippool-agent']) {
       assert.equal(await host.run(`readlink /proc/$(systemctl show -P MainPID ${unit})/exe`), '/usr/lib/ippool/node\n');
+    }
     assert.equal(await host.run(DAEMONS), daemons);
     assert.equal(await lease(host, 1, 'ippool0'), '10.20.0.2');
   });

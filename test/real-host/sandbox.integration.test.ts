@@ -23,8 +23,9 @@ describe("the agent's sandbox under real systemd", { skip: missingRealHost() }, 
   ]) {
     it(`the sandboxed agent can write to /etc/pve if it starts ${order} pve-cluster, and after that restarts`, async (t) => {
       t.after(() => host.run('systemctl stop ippool-agent; umount /etc/pve'));
-      for (const step of [boot, `umount /etc/pve; ${MOUNT}`, `umount --lazy /etc/pve; ${MOUNT}`])
+      for (const step of [boot, `umount /etc/pve; ${MOUNT}`, `umount --lazy /etc/pve; ${MOUNT}`]) {
         assert.equal(await host.run(`${step}; ${IN_SANDBOX} touch /etc/pve/nodes/file; ls /etc/pve/nodes`), 'file\n');
+      }
       assert.match((await host.attempt(`${IN_SANDBOX} touch /etc/file`)).stderr, /Read-only/);
     });
   }

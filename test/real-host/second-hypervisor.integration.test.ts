@@ -106,8 +106,9 @@ describe('two hypervisors with the package', { skip: missingRealHost() }, () => 
     assert.match(await hv2.run(onLaptop('busybox ping -c 1 -W 60 web1')), /bytes from 10\.1\.0\.120/);
     // hv2 has inherited the setting. Without it, its dnsmasq would ask the router, which would ask back.
     await hv2.run(`echo nameserver ${lan.routerIp} > /etc/resolv.conf`);
-    for (const server of ['10.1.0.11', '10.1.0.12'])
+    for (const server of ['10.1.0.11', '10.1.0.12']) {
       assert.match(await lan.run('laptop', `dig @${server} typo.vm.example.com`), /NXDOMAIN/);
+    }
     assert.match(await nameFindings(hv2), /^ok: br0: this host resolves \w+\.vm\.example\.com to .* search domains$/);
     assert.match(await nameFindings(hv1), /^unknown: br0: .* server=\/vm\.example\.com\/10\.1\.0\.11,/);
     assert.match(
@@ -171,8 +172,9 @@ describe('two hypervisors with the package', { skip: missingRealHost() }, () => 
     await hv1.run('systemctl stop ippool; dpkg --no-triggers --remove ippool');
     assert.equal(await unitsInUse(hv1), '');
     await hv1.run(INSTALL);
-    for (const unit of ['ippool', 'ippool-backup.timer'])
+    for (const unit of ['ippool', 'ippool-backup.timer']) {
       await hv1.run(`systemctl is-enabled ${unit}; systemctl is-active ${unit}`);
+    }
   });
 
   it('a hypervisor that used TLS can be set up again after the Debian package is purged and reinstalled', async () => {

@@ -139,8 +139,9 @@ describe('setup and doctor under real systemd', { skip: missingRealHost() }, () 
     const profile = await host.run(
       `umount /sys/kernel; ${SETUP}; apparmor_parser --preprocess /etc/apparmor.d/usr.sbin.dnsmasq`,
     );
-    for (const rule of ['/var/lib/ippool-dnsmasq/** r,', '/var/lib/ippool-dnsmasq/*/{pid,leases} rw,', '/opt/own r,'])
+    for (const rule of ['/var/lib/ippool-dnsmasq/** r,', '/var/lib/ippool-dnsmasq/*/{pid,leases} rw,', '/opt/own r,']) {
       assert.ok(profile.includes(rule), rule);
+    }
   });
 
   it('with SELinux enforcing, "ippool setup" warns about the required policy changes, and runs restorecon on its libvirt hooks', async () => {

@@ -33,8 +33,9 @@ describe('a failed test', { skip: missingMachine() }, () => {
         it('passes too', async (t) => { await host(t, 'later'); });`,
     });
     const { stdout } = await fixture.run(FAULTS);
-    for (const name of ['hv1', 'hv2'])
+    for (const name of ['hv1', 'hv2']) {
       assert.match(stdout, new RegExp(`/unit\\.log <==\\n +${name} 81\\n[^=]* ${name} 100\\n`));
+    }
     assert.doesNotMatch(stdout, /earlier|later/);
     assert.match(stdout, /are in .*\/results\/failures\/.*a\.faults\.test\.ts\/attempt-1\.$/m);
     assert.deepEqual(saved(fixture, /state\/file$/), ['hv1\n', 'hv2\n']);

@@ -11,12 +11,14 @@ describe('a failure that concerns an address', () => {
     'a command has timed out': [new Error('ping -c 1 10.1.0.2'), false],
     'it was canceled': ['Promise resolution is still pending', false],
   } as const;
-  for (const [name, [error, expected]] of Object.entries(failures))
+  for (const [name, [error, expected]] of Object.entries(failures)) {
     it(`the test runner does ${expected ? '' : 'not '}suspect a duplicate or lost IP address if a test fails because ${name}`, () =>
       assert.equal(concernsAddress('a guest > boots', error), expected));
+  }
 
   it("the test runner suspects a duplicate or lost IP address if a failed test's title mentions an address, lease, or refusal", () => {
-    for (const title of ['keeps its address', 'renews the lease', 'refuses a clone', 'starts no second guest'])
+    for (const title of ['keeps its address', 'renews the lease', 'refuses a clone', 'starts no second guest']) {
       assert.ok(concernsAddress(title, new Error('timed out')), title);
+    }
   });
 });

@@ -42,13 +42,15 @@ export async function launchOf(batch: Batch, folder: string, shared: string): Pr
   };
   const { file } = batch[0]!;
   const compiled = (name: string) => join(folder, 'bundle', `${name}.mjs`);
-  if (!needsOnlyNode(file) && HAS_SYNC_HOOKS && process.features.typescript)
+  if (!needsOnlyNode(file) && HAS_SYNC_HOOKS && process.features.typescript) {
     return command(['--import', NATIVE], REPORTER, BATCH, { batch }, { NODE_COMPILE_CACHE: join(shared, 'compiled') });
-  if (!needsOnlyNode(file) && (await compiles(resolve(file), join(folder, 'bundle'))))
+  }
+  if (!needsOnlyNode(file) && (await compiles(resolve(file), join(folder, 'bundle')))) {
     return command(['--enable-source-maps'], compiled('reporter'), compiled('batch'), {
       batch,
       bundled: compiled('file'),
     });
+  }
   return command([...SHARED_PROCESS_FLAGS, '--import', 'tsx'], REPORTER, BATCH, { batch });
 }
 

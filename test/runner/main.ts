@@ -97,8 +97,9 @@ function conclude(attempts: readonly Attempt[]): number {
   print(formatRetries(attempts));
 
   const failures = attempts.flatMap((attempt) => failuresOf(attempt).map((text) => `${attempt.task.file}: ${text}`));
-  if (process.env.GITHUB_REF_TYPE === 'tag')
+  if (process.env.GITHUB_REF_TYPE === 'tag') {
     failures.push(...left.map((file) => `${file}: not reached, but a release must run every file`));
+  }
   process.stderr.write(formatList(`Tests failed. Set IPPOOL_SEED=${SEED} to repeat this run.`, failures));
   const isEmpty =
     tasks.length === chosen.length &&

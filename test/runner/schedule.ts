@@ -56,8 +56,11 @@ export async function schedule(batches: readonly Batch[], capacity: Capacity, wo
       });
       running.set(next, ended);
       isIdle = false;
-    } else if (running.size === 0) return;
-    else isIdle = await Promise.race([...running.values(), ...(next === undefined ? [] : [capacity.staysIdle()])]);
+    } else if (running.size === 0) {
+      return;
+    } else {
+      isIdle = await Promise.race([...running.values(), ...(next === undefined ? [] : [capacity.staysIdle()])]);
+    }
   }
 }
 

@@ -156,7 +156,8 @@ describe('the programs that scripts/test-setup.sh chooses', () => {
     }
   });
 
-  for (const [path, program] of Object.values(COMPUTED))
+  for (const [path, program] of Object.values(COMPUTED)) {
     it(`test-setup.sh detects that the test ${path} needs the program ${program}`, () =>
       assert.ok(programsFor(path).includes(program)));
+  }
 });

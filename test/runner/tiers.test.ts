@@ -11,10 +11,12 @@ describe('the tiers', () => {
   it('the test runner selects default, integration, or fault tests by file suffix, and always runs an explicitly named file', (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'ippool-tiers-'));
     t.after(() => rmSync(folder, { recursive: true }));
-    for (const name of ['a.test.ts', 'b.integration.test.ts', 'c.faults.test.ts', 'helper.ts'])
+    for (const name of ['a.test.ts', 'b.integration.test.ts', 'c.faults.test.ts', 'helper.ts']) {
       writeFileSync(join(folder, name), '');
-    for (const name of ['sized.test.ts', 'sized.integration.test.ts'])
+    }
+    for (const name of ['sized.test.ts', 'sized.integration.test.ts']) {
       writeFileSync(join(folder, name), "import { sized } from '../support/size.ts';\n");
+    }
     const names = (tier: Tier, size: Size = 'quick', path = folder) =>
       filesOf(tier, size, [path]).map((file) => basename(file));
     assert.deepEqual(names('default'), ['a.test.ts', 'sized.test.ts']);
@@ -60,9 +62,10 @@ describe('the kind of a test', () => {
     'test/faults/cluster/etcd-flaws.faults.test.ts': 'cluster',
     'test/faults/kill.faults.test.ts': undefined,
   };
-  for (const [file, kind] of Object.entries(kinds))
+  for (const [file, kind] of Object.entries(kinds)) {
     it(`to limit concurrent VM and cluster tests, the test runner classifies ${file} as ${kind ?? 'none'}`, () =>
       assert.equal(kindOf(file), kind));
+  }
 
   it("the test runner's list of helper modules that start VMs or clusters names only files that exist", () => {
     assert.deepEqual(

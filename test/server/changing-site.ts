@@ -74,8 +74,9 @@ export class ChangingSite {
       release: () => this.#release(network, first, first + BigInt(size - 1)),
       edit: () => {
         const found = network.within({ first, last: assignable.space.last });
-        if (found)
+        if (found) {
           this.#pool.apply({ type: 'ip_updated', ...placeOf(network, found), ...contents, vm_id: found.vm_id });
+        }
       },
       domain: () => this.#update(network, cidr, place % 2 === 0 ? 'Example.org' : undefined),
       grow: () => this.#grow(network),
@@ -97,8 +98,9 @@ export class ChangingSite {
         this.#release(network, assignable.space.first, assignable.space.last);
         this.#pool.apply({ type: 'network_removed', network: network.id, cidr: network.cidrText, ...ORIGIN });
         const again = this.#add(network.id, network.cidrText, { ...network.vrfField });
-        for (const { offset, vm_id, attributes } of some)
+        for (const { offset, vm_id, attributes } of some) {
           this.#allocate(again, offset + network.origin - again.origin, 1, { vm_id, ...attributes });
+        }
       },
     };
     if (cidr.prefixLength < BITS[cidr.family] - 3 || (kind !== 'shrink' && kind !== 'split')) actions[kind]();
@@ -119,8 +121,9 @@ export class ChangingSite {
   }
 
   #release(network: Network, first: bigint, last: bigint): void {
-    for (let old = network.within({ first, last }); old; old = network.within({ first, last }))
+    for (let old = network.within({ first, last }); old; old = network.within({ first, last })) {
       this.#pool.apply({ type: 'ip_released', ...placeOf(network, old), vm_id: old.vm_id });
+    }
   }
 
   #update({ id }: Network, cidr: Cidr, domain: string | undefined): void {

@@ -33,8 +33,9 @@ describe("sudo in a user's clone", { skip }, () => {
   });
 
   it("the build replaces dist/ although it cannot delete another user's compile cache", () => {
-    for (const name of ['src', 'scripts', 'config', 'package.json', 'package-lock.json', 'tsconfig.json'])
+    for (const name of ['src', 'scripts', 'config', 'package.json', 'package-lock.json', 'tsconfig.json']) {
       cpSync(join(SOURCE, name), join(folder, name), { recursive: true });
+    }
     symlinkSync(join(SOURCE, 'node_modules'), join(folder, 'node_modules'));
     mkdirSync(join(folder, 'dist/.cache/v24'), { recursive: true });
     chownSync(join(folder, 'dist/.cache'), OTHER_USER, OTHER_USER);

@@ -54,8 +54,9 @@ function removeAbandoned(parent: string): void {
 /** A group that still has a process stays, until a later call finds it abandoned. */
 function removeTree(path: string): void {
   try {
-    for (const entry of readdirSync(path, { withFileTypes: true }))
+    for (const entry of readdirSync(path, { withFileTypes: true })) {
       if (entry.isDirectory()) removeTree(join(path, entry.name));
+    }
     rmdirSync(path);
   } catch (error) {
     if (!['EBUSY', 'ENOENT'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error;

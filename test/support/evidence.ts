@@ -92,8 +92,9 @@ export function keepEvidenceOf(test: TestContext): void {
 
 /** Deletes the discarded folders that were made after this time. */
 export function dropEvidenceSince(time: number): void {
-  for (const { folder, link, created, isDiscarded } of LINKS === undefined ? [] : evidenceIn(LINKS))
+  for (const { folder, link, created, isDiscarded } of LINKS === undefined ? [] : evidenceIn(LINKS)) {
     if (isDiscarded && created >= time) for (const path of [folder, link]) remove(path);
+  }
 }
 
 /** The oldest first. */

@@ -162,8 +162,9 @@ export async function hiddenState({ networks, listing, history }: UseCases): Pro
   }
   for await (const slice of listing.list(SETUP, {})) {
     for (const { network, allocation } of slice) {
-      if (!VISIBLE.has(network.id))
+      if (!VISIBLE.has(network.id)) {
         state.push([network.id, allocation.offset, allocation.vm_id, allocation.attributes]);
+      }
     }
   }
   for await (const { event } of history.audit(SETUP, {})) {

@@ -48,8 +48,9 @@ describe("the list of a network's addresses", () => {
   it("the console's address list sorts by the displayed name, whether that is a host name, a VM ID, or a description", async () => {
     const { client, open } = await consoleSite();
     const { id: network } = await client.networks.add({ cidr: '10.180.78.0/28', strategy: 'lowest' });
-    for (const owner of [{ vm_id: 'a', hostname: 'd' }, { description: 'c' }, { vm_id: 'b' }, { hostname: 'a' }])
+    for (const owner of [{ vm_id: 'a', hostname: 'd' }, { description: 'c' }, { vm_id: 'b' }, { hostname: 'a' }]) {
       await client.allocations.create({ network, ...owner });
+    }
     const { rows, press, addresses } = networkPage((await open(`#/networks/${network}?state=allocated`)).page);
     await press('Name');
     await rows.first().getByText('10.180.78.4', { exact: true }).waitFor();

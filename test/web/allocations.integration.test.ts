@@ -51,8 +51,9 @@ describe('the allocations in the console', () => {
     await form.submit('Allocate');
     for (const hash of ['#/allocations?within=10.74.0.0%2F24', `#/networks/${network}`]) {
       await visit(hash);
-      for (const text of ['printer', 'Second floor'])
+      for (const text of ['printer', 'Second floor']) {
         await row('10.74.0.50').getByText(text, { exact: true }).first().waitFor();
+      }
       await row('10.74.0.60').getByText('Door camera').waitFor();
       assert.doesNotMatch(await page.locator('main').innerText(), /No VM/);
     }

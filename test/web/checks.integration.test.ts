@@ -10,8 +10,9 @@ describe('the checks in Reports', () => {
     const { page, problems } = await open('#/health?text=10.72.0.2');
     const { heading, shows, countImages, row, checkAgain } = checksPage(page);
     await shows('Nothing matches these filters');
-    for (const vm_id of ['twin-1', 'twin-2'])
+    for (const vm_id of ['twin-1', 'twin-2']) {
       await client.allocations.create({ network, vm_id, hostname: `twin${MARKUP}` });
+    }
     await checkAgain();
     const finding = row(MARKUP);
     await finding.waitFor();

@@ -22,8 +22,9 @@ describe('what the console shows first', () => {
       [network, 6],
       ['brim-nearly', 13],
       ['brim-roomy', 2],
-    ] as const)
+    ] as const) {
       await client.allocations.create({ network: name, vm_id: 'filler', count });
+    }
     t.after(() => client.vms.delete('filler')); // other tests count the full networks of this site
     const { page, problems } = await open('#/networks?text=brim');
     const { row, visit, heading } = tablePage(page);

@@ -68,10 +68,12 @@ describe('the filters of networks', () => {
     await admin.networks.add({ cidr: '10.2.0.0/24', name: 'lab' });
     await admin.tokens.setTenant({ name: 'acme', vrfs: ['blue'] });
     await admin.tokens.setTenant({ name: 'school', networks: ['lab'] });
-    for (const tenant of ['acme', 'school'])
+    for (const tenant of ['acme', 'school']) {
       await admin.tokens.create({ name: `of-${tenant}`, role: 'viewer', tenant });
-    for (const name of ['shop', 'lab'])
+    }
+    for (const name of ['shop', 'lab']) {
       await admin.tokens.create({ name: `in-${name}`, role: 'viewer', networks: [name] });
+    }
     const { page } = await openPage((await sampleSite()).browser, server.url);
     await loginPage(page).signIn(secret);
     const { visit, rows, row, shows } = accessPage(page);

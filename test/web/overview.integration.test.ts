@@ -74,8 +74,9 @@ describe('the overview', () => {
       [served, 'HV1'],
       [served, 'hooked'],
       ['default', 'hook'],
-    ] as const)
+    ] as const) {
       await client.allocations.create({ network, vm_id: `on-${host}`, host });
+    }
     await client.vms.set('waiting', { host: 'other', nics: [{ name: 'eth0', networks: [served], mac: 'auto' }] });
     const calls = callsOf(page);
     const { problem, visit } = overviewPage(page);
@@ -128,8 +129,9 @@ describe('the overview', () => {
       ['later', 900_000],
       ['stays', null],
       ['gone', null],
-    ] as const)
+    ] as const) {
       await client.allocations.create({ network, vm_id, ttl });
+    }
     await client.reconcile({ network, live: ['soon', 'later', 'stays'], force: true });
     for (const [links, vm] of [
       [['More in Reports', 'Expire today'], 'soon'],

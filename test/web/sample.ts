@@ -136,8 +136,9 @@ export async function addToday(client: Client): Promise<void> {
   });
   await client.jobs.run('utilization_report', { dry_run: false });
   await client.networks.reserve('customers', { range: '10.20.11.0/26', reason: 'VPN gateways' });
-  for await (const { id } of client.allocations.list({ network: 'customers', cidr: '10.20.8.32/29' }))
+  for await (const { id } of client.allocations.list({ network: 'customers', cidr: '10.20.8.32/29' })) {
     await client.allocations.release(id);
+  }
   for (const vm_id of ['preview-17', 'preview-18']) {
     await client.allocations.create({ network: 'staging-web', vm_id, hostname: 'preview.example.net', ttl: 6 * 3600 });
   }

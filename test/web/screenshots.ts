@@ -47,8 +47,9 @@ async function takeForManual(): Promise<void> {
   const [demo, empty] = await Promise.all([startDemo(), startServer({ args: ['--memory'] })]);
   try {
     await take('welcome', empty.url, ['.first-address']);
-    for (const [name, [hash, ...selectors]] of Object.entries(IN_MANUAL))
+    for (const [name, [hash, ...selectors]] of Object.entries(IN_MANUAL)) {
       await take(name, `${demo.url}/${hash}`, selectors);
+    }
   } finally {
     await Promise.all([demo.stop(), empty.stop()]);
   }
@@ -59,8 +60,9 @@ async function takeForReview(): Promise<void> {
   const { server, client } = await startSample(Date.now());
   const empty = await startServer({ args: ['--memory'] });
   try {
-    for (const [name, [hash, ...selectors]] of Object.entries(await tourOf(client)))
+    for (const [name, [hash, ...selectors]] of Object.entries(await tourOf(client))) {
       await take(name, `${server.url}/${hash}`, selectors);
+    }
     await take('welcome', empty.url, ['.first-address']);
     await new Client({ server: empty.url }).networks.remove('default');
     await take('empty', empty.url, ['.first-steps']);

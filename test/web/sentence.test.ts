@@ -22,8 +22,9 @@ describe("the console's sentence for a change", () => {
       [{ before: {} }, ''],
       [{ description: 'x'.repeat(61), before: { description: 'x'.repeat(62) } }, ': description changed'],
       [{ host: 'hv2' }, ''],
-    ] as const)
+    ] as const) {
       assert.equal(sentence('ip_updated', details), `Updated 10.0.0.2${expected}`);
+    }
     assert.equal(
       sentence('network_updated', { name: 'lan', gateway: null, meta: { mtu: 9000 }, changed: ['gateway', 'mtu'] }),
       'Updated network 10.0.0.2: gateway removed; MTU set to 9000',

@@ -29,8 +29,9 @@ describe('every page of the console', () => {
       // Some pages poll. The overview's fourth call lists the hypervisors, whose problems are not in the summary.
       // A VM's fifth loads its labels. The names of networks are looked up once for each of at most two responses.
       const lookUps = new Set(calls.filter((call) => call.startsWith('/networks?ids='))).size;
-      if (lookUps > 2 || new Set(calls).size - lookUps > ({ vm: 5, overview: 4 }[name] ?? 3))
+      if (lookUps > 2 || new Set(calls).size - lookUps > ({ vm: 5, overview: 4 }[name] ?? 3)) {
         tooMany.push(`${name}: ${calls.join(' ')}`);
+      }
       await page.setViewportSize({ width: 360, height: 740 });
       if ((await page.evaluate<number>('document.documentElement.scrollWidth')) > 360) tooWide.push(name);
     }

@@ -20,7 +20,8 @@ describe('the state of a VM in the list', () => {
       [{ host: 'typo' }, 'Unknown hypervisor'],
       [{ host: 'hook-only', nics: [{ ...nic, addresses: [{ network_id: 'unserved' }] }] }, 'Seen'],
       [{ nics: [{ ...nic, mac: null }] }, 'No MAC'],
-    ] as const)
+    ] as const) {
       assert.equal(vmStateOf({ ...vm, ...change } as ListedVm, hosts as Host[])[0], expected);
+    }
   });
 });

@@ -284,8 +284,9 @@ describe('one dialog of the console', () => {
 
   it("the console refuses to move a VM that may still run on another host, even if the user has confirmed the destination host's name", async () => {
     const { client, open, network, nics } = await siteWith(11);
-    for (const host of ['hv-source', 'hv-sink'])
+    for (const host of ['hv-source', 'hv-sink']) {
       await client.hosts.report(host, { bindings: [{ networks: [network] }] });
+    }
     for (const id of ['resting', 'moving']) await client.vms.set(id, { host: 'hv-source', nics });
     await client.vms.set('moving', { host: 'hv-sink', migrating: true, nics });
     await client.hosts.declareDead('hv-source', { force: true });

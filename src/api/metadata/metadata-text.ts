@@ -28,11 +28,12 @@ export function parseLabelChanges(text: string): Record<string, string | null> |
 export function formatMetadata(kind: MetadataField['kind'], value: unknown, between = ','): string {
   if (value === undefined || value === null) return '';
   if (kind === 'labels' || kind === 'macs') return pairsOf(Object.entries(value as Record<string, string>), between);
-  if (kind === 'routes')
+  if (kind === 'routes') {
     return pairsOf(
       (value as { to: string; via: string }[]).map(({ to, via }) => [to, via] as const),
       between,
     );
+  }
   return typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean'
     ? String(value)
     : (value as string[]).join(between);

@@ -47,7 +47,8 @@ function serverText(field: string, text: string): string {
 
 function routeOf({ to, via }: Route): Route {
   const cidr = cidrField('routes', to);
-  if (addressField('routes', via).family === cidr.family)
+  if (addressField('routes', via).family === cidr.family) {
     return { to: formatCidr(cidr), via: addressText('routes', via) };
+  }
   throw invalid('routes', `${via} is not in the same address family as ${to}`);
 }

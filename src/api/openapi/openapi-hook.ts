@@ -76,8 +76,9 @@ function asOlderUnion(members: readonly Json[]): Json {
   const others = members.filter(({ type }) => type !== 'null');
   const [first] = others;
   const nullable = others.length < members.length && { nullable: true };
-  if (others.every((each) => each.enum !== undefined && each.type === first?.type))
+  if (others.every((each) => each.enum !== undefined && each.type === first?.type)) {
     return { ...first, enum: others.flatMap((each) => each.enum), ...nullable };
+  }
   return { ...(others.length === 1 ? first : { anyOf: others }), ...nullable };
 }
 

@@ -100,7 +100,7 @@ function describe(
   }: Operation,
 ): object {
   const responses: Record<string, object> = {};
-  for (const [status, schema] of Object.entries(successes))
+  for (const [status, schema] of Object.entries(successes)) {
     responses[status] = response(Number(status), schema, {
       contentType,
       texts,
@@ -108,6 +108,7 @@ function describe(
       isStream,
       headers: hasETag ? ETAG : {},
     });
+  }
   // Only the probes and the OpenAPI documents declare no errors, and they need no token.
   const refusals = errors.length > 0 ? [401, 403] : [];
   for (const status of [...refusals, ...errors, 405, 500]) responses[status] = response(status, ErrorBody);

@@ -104,8 +104,9 @@ export class SchemaNames {
 
   /** @param more further schemas, by name */
   constructor(more: Json = {}) {
-    for (const [name, value] of [...MODULES, more].flatMap((module) => Object.entries(module)))
+    for (const [name, value] of [...MODULES, more].flatMap((module) => Object.entries(module))) {
       if (describesObjects(value)) this.#names.set(JSON.stringify(value), name === 'ErrorBody' ? 'Error' : name);
+    }
   }
 
   /** The schemas that have been referred to, sorted by name. */

@@ -228,8 +228,9 @@ export function parameterRule(
   const isLenient = isFrozen && lines === undefined && method !== 'delete';
   const purpose = method === 'get' ? 'list' : 'change';
   return (name, values, text) => {
-    if (members?.has(name) && isEstablished(name) && !toleratesMisplaced(operation, name))
+    if (members?.has(name) && isEstablished(name) && !toleratesMisplaced(operation, name)) {
       throw misplacedError(name, `write ${name} in the body, not in the URL`);
+    }
     refuseDryRun(name, text, operation);
     refuseMisnamed(id, { name, value: text });
     const isIgnorable = isHarmless(name, text, purpose) && !(method === 'delete' && isDeletionGuard(name));
@@ -253,8 +254,9 @@ export function strayMemberRule(
   return (object) => {
     const names = Object.keys(object);
     for (const name of names) {
-      if (known.includes(name) && !toleratesMisplaced(operation, name))
+      if (known.includes(name) && !toleratesMisplaced(operation, name)) {
         throw misplacedError(name, `write ${name} in the URL, not in the body`);
+      }
       refuseDryRun(name, Reflect.get(object, name), { parameters });
     }
     return names.map((path) => ({ path }));
@@ -322,8 +324,9 @@ function* findUnestablished(value: unknown, members: Members, path: string, foun
   const object = value as Record<string, unknown>;
   for (const name in object) {
     const member = members.byName.get(name);
-    if (member?.inner)
+    if (member?.inner) {
       yield* findUnestablished(object[name], member.inner, path === '' ? name : `${path}.${name}`, found);
+    }
     if (!member || member.problemOf) {
       found.push({
         name,
@@ -349,8 +352,9 @@ function membersOf(schema: TSchema | Described, isEstablished: (name: string) =>
   const { properties, items, anyOf = [], additionalProperties } = schema as Described;
   if (additionalProperties === true) return undefined;
   if (items) return membersOf(items, isEstablished);
-  if (!properties)
+  if (!properties) {
     return anyOf.map((option) => membersOf(option, isEstablished)).find((members) => members !== undefined);
+  }
   return membersFrom(
     Object.entries(properties).map(([name, inner]) => [
       name,

@@ -43,8 +43,9 @@ export function parseTime(text: string): number | TimeProblem {
   if (Number(minutes) > 59 || Number(seconds) > 59) return { message: 'minutes and seconds must be from 00 to 59' };
   if (offset === undefined) return { message: 'the offset is missing; add Z for UTC, or an offset such as +01:00' };
   const shift = minutesOf(offset);
-  if (shift === undefined)
+  if (shift === undefined) {
     return { message: `${offset} is not a valid offset; use Z for UTC, or an offset such as +01:00` };
+  }
   const local = (Number(hours) * 60 + Number(minutes)) * MINUTE_MS + Number(seconds) * 1000;
   const at = midnight + local + Number(fraction.padEnd(3, '0').slice(0, 3)) - shift * MINUTE_MS;
   return at < YEAR_10000 ? at : { message: 'it is after the year 9999' };
@@ -66,8 +67,9 @@ export function parseRelativeTime(text: string, now: number, direction: 'past' |
   const duration = signed ?? ago;
   if (duration === undefined) return { message: `it must be a duration such as 12h or 7d, ${TIME_RULE}` };
   let ms = 0;
-  for (const [, count, unit] of duration.matchAll(/(\d+)(\D)/g))
+  for (const [, count, unit] of duration.matchAll(/(\d+)(\D)/g)) {
     ms += Number(count) * UNIT_MS[unit as keyof typeof UNIT_MS];
+  }
   const at = sign === '+' || (sign === '' && direction === 'future') ? now + ms : now - ms;
   return at >= 0 && at < YEAR_10000 ? at : { message: 'it must lead to a year from 1970 to 9999' };
 }

@@ -28,8 +28,8 @@ export function describeSettings({ networks }: Host): string {
 /** Finds the settings in which hosts of the same network differ. Dead hosts, and agents that do not report a setting, are skipped. */
 export function hostDifferencesOf(hosts: readonly Host[]): HostDifference[] {
   const all = new Map<string, HostDifference & { readonly hosts: Record<string, string[]> }>();
-  for (const { name, networks } of hosts.filter(({ status }) => status !== 'dead'))
-    for (const { id, cidr, vrf, settings } of networks)
+  for (const { name, networks } of hosts.filter(({ status }) => status !== 'dead')) {
+    for (const { id, cidr, vrf, settings } of networks) {
       for (const setting of SETTINGS) {
         const value = settings?.[setting];
         if (value === undefined) continue;
@@ -38,6 +38,8 @@ export function hostDifferencesOf(hosts: readonly Host[]): HostDifference[] {
         (found.hosts[flagOf(setting, value)] ??= []).push(name);
         all.set(key, found);
       }
+    }
+  }
   return [...all.values()].filter((each) => Object.keys(each.hosts).length > 1);
 }
 

@@ -30,13 +30,15 @@ function withOwnMembers({ members }: ClusterStatus): Survival {
   const isolated = voters.find(
     ({ cannot_reach = [] }) => voters.length - new Set([...down, ...cannot_reach]).size <= needed,
   );
-  if (working > needed && isolated)
+  if (working > needed && isolated) {
     return {
       survives: false,
       text: `${isolated.node_id} cannot reach ${isolated.cannot_reach?.join(', ') ?? ''}; repair the network`,
     };
-  if (working > needed)
+  }
+  if (working > needed) {
     return { survives: true, text: `${working} of ${voters.length} nodes work, and ${needed} are needed` };
+  }
   if (voters.length > 2) {
     const text = `${down.join(', ')} ${inflect(down.length, 'is', 'are')} down, and ${needed} of the ${voters.length} nodes are needed`;
     return { survives: false, text };

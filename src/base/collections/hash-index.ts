@@ -153,8 +153,9 @@ class Shard {
   }
 
   forEach(visit: (hash: number, number: number) => void): void {
-    for (let slot = 0; slot < this.#slots; slot++)
+    for (let slot = 0; slot < this.#slots; slot++) {
       if (this.#hashAt(slot) !== 0) visit(this.#hashAt(slot), this.numberAt(slot));
+    }
   }
 
   /** @returns how many other entries have the hash */

@@ -31,9 +31,11 @@ export class OverlappingSpans<S extends Span> {
   /** The spans that share an offset with the given one, in no particular order. */
   overlapping({ first, last }: Span): S[] {
     const found: S[] = [];
-    for (const layer of this.#layers)
-      for (let span = layer.next(first); span && span.first <= last; span = layer.next(span.last + 1n))
+    for (const layer of this.#layers) {
+      for (let span = layer.next(first); span && span.first <= last; span = layer.next(span.last + 1n)) {
         found.push(span);
+      }
+    }
     return found;
   }
 }

@@ -48,7 +48,9 @@ export class RepeatedHashes {
       const { keys, lists: known } = previous.repeated;
       const searched = fresh.length > 0 ? lists : [...added, ...[...known].filter((list) => all.has(list))];
       repeated = yield* countSuspects([...keys, ...fresh], searched);
-    } else repeated = yield* countSuspects(yield* findSeen(lists), lists);
+    } else {
+      repeated = yield* countSuspects(yield* findSeen(lists), lists);
+    }
     this.#previous = repeated.keys.size <= MAX_REPEATED ? { all, repeated } : undefined;
     return repeated;
   }
@@ -122,7 +124,9 @@ function* countSuspects(suspects: readonly number[], lists: readonly HashList[])
     if (first) {
       repeated.keys.add(key);
       repeated.lists.add(first).add(list);
-    } else firstLists.set(key, list);
+    } else {
+      firstLists.set(key, list);
+    }
   };
   const countIn = (list: HashList) => {
     for (let at = indexIn(filter, list, 0); at >= 0; at = indexIn(filter, list, at + 2)) count(keyAt(list, at), list);

@@ -166,9 +166,11 @@ export class SortedIntervals<V> implements Intervals<V> {
     let middle = high; // start at the end, where ascending values belong
     while (low < high) {
       const start = this.#starts[middle] ?? 0;
-      if (start < rounded || (start === rounded && this.#offset(this.#chunks[middle]?.[0], offset + 1n) <= offset))
+      if (start < rounded || (start === rounded && this.#offset(this.#chunks[middle]?.[0], offset + 1n) <= offset)) {
         low = middle;
-      else high = middle - 1;
+      } else {
+        high = middle - 1;
+      }
       middle = (low + high + 1) >>> 1;
     }
     return low;

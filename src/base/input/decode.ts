@@ -38,8 +38,9 @@ export function decode(bytes: Uint8Array, file: string): Decoded {
 /** Decodes a file, and warns if its encoding is a guess. @throws PoolError `import_refused` */
 export function decodeFile(bytes: Uint8Array, file: string, warn: Warn | undefined): string {
   const { text, encoding } = decode(bytes, file);
-  if (encoding === 'windows-1252')
+  if (encoding === 'windows-1252') {
     warn?.(`${file} is not UTF-8, and was read as Windows-1252. If it has another encoding, save it as UTF-8`);
+  }
   return text;
 }
 

@@ -25,29 +25,37 @@ export function syntaxErrorOf(text: string): string {
     const [token, scalar] = match;
     const closer = closers.at(-1);
     const isEmpty = previous === '{' || previous === '[';
-    if (state === 'name' && scalar?.startsWith('"')) state = 'colon';
-    else if (state === 'colon' && token === ':') state = 'value';
-    else if (state === 'value' && scalar !== undefined) state = closer ?? 'end';
-    else if (state === 'value' && (token === '{' || token === '[')) {
+    if (state === 'name' && scalar?.startsWith('"')) {
+      state = 'colon';
+    } else if (state === 'colon' && token === ':') {
+      state = 'value';
+    } else if (state === 'value' && scalar !== undefined) {
+      state = closer ?? 'end';
+    } else if (state === 'value' && (token === '{' || token === '[')) {
       closers.push(token === '{' ? '}' : ']');
       state = token === '{' ? 'name' : 'value';
-    } else if (state === closer && token === ',') state = closer === '}' ? 'name' : 'value';
-    else if (token === closer && (state === closer || isEmpty)) {
+    } else if (state === closer && token === ',') {
+      state = closer === '}' ? 'name' : 'value';
+    } else if (token === closer && (state === closer || isEmpty)) {
       closers.pop();
       state = closers.at(-1) ?? 'end';
-    } else return `${problemOf(token, previous, state)} (${positionOf(text, match.index)})`;
+    } else {
+      return `${problemOf(token, previous, state)} (${positionOf(text, match.index)})`;
+    }
     previous = token;
   }
   return previous === '' ? 'it is empty' : `it ends too early, before ${EXPECTED[state]}`;
 }
 
 function problemOf(token: string, previous: string, state: State): string {
-  if (token === '"')
+  if (token === '"') {
     return 'a text lacks its closing quote, or has a tab or a backslash that must be written as \\t or \\\\';
+  }
   if (token === '/' || token === '#') return 'JSON has no comments, so remove this one';
   if (previous === ',' && (token === '}' || token === ']')) return `remove the comma before ${token}`;
-  if (state === 'end' && token === '{')
+  if (state === 'end' && token === '{') {
     return 'it has several values, as in JSON Lines, which must be joined into one list';
+  }
   return `expected ${EXPECTED[state]}, but found ${token.startsWith('"') ? 'a text' : quotedExcerpt(token)}`;
 }
 

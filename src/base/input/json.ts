@@ -4,8 +4,9 @@ import { DEPTH_LIMIT } from './limits.ts';
 
 /** Parses JSON. @throws PoolError `usage` */
 export function readJson(text: string, file: string): unknown {
-  if (isTooDeep(text))
+  if (isTooDeep(text)) {
     throw new PoolError('usage', `${file} is nested deeper than the limit of ${DEPTH_LIMIT} levels`, { field: 'FILE' });
+  }
   try {
     return JSON.parse(text);
   } catch (cause) {
@@ -67,8 +68,11 @@ export function linesOfItems(text: string): ReadonlyMap<string, readonly number[
     } else if (word === ']' || word === '}') {
       open.pop();
       item = false;
-    } else if (word === ',') item = open.at(-1) === '[';
-    else if (word.startsWith('"') && open.length === 1) key = JSON.parse(word) as string;
+    } else if (word === ',') {
+      item = open.at(-1) === '[';
+    } else if (word.startsWith('"') && open.length === 1) {
+      key = JSON.parse(word) as string;
+    }
   }
   return lines;
 }

@@ -41,11 +41,15 @@ export function runProgram({
   const options = { env: { PATH, HOME, SSH_AUTH_SOCK, LC_ALL: 'C' }, cwd: folder, signal, maxBuffer: MAX_BYTES };
   return new Promise((resolve, reject) => {
     const child = execFile(program, args, options, (error, stdout, stderr) => {
-      if (signal.aborted) reject(signal.reason as Error);
-      else if (error === null || typeof error.code === 'number') resolve({ isSuccess: error === null, stdout, stderr });
-      else if (error.code === 'ENOENT') {
+      if (signal.aborted) {
+        reject(signal.reason as Error);
+      } else if (error === null || typeof error.code === 'number') {
+        resolve({ isSuccess: error === null, stdout, stderr });
+      } else if (error.code === 'ENOENT') {
         reject(new ProviderError('denied', `${program} is not installed: apt-get install ${debian}`));
-      } else reject(new ProviderError('transient', `${program} did not finish (${error.code ?? error.signal})`));
+      } else {
+        reject(new ProviderError('transient', `${program} did not finish (${error.code ?? error.signal})`));
+      }
     });
     // Close stdin, so that a program that prompts for a password does not wait for one.
     child.stdin?.end();

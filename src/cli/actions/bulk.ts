@@ -34,8 +34,9 @@ export async function allocateRows(context: Context, file: string): Promise<numb
   const place = { network: input.text('network') ?? input.text('cidr') ?? 'default', vrf: input.text('vrf') };
   const source = await readRequests(context, file);
   const allocations = source.allocations.indexes();
-  if (allocations.length + source.invalid.length === 0)
+  if (allocations.length + source.invalid.length === 0) {
     throw new PoolError('usage', `${file} has no rows`, { field: '--from' });
+  }
   if (atomic && allocations.length > BULK_LIMIT) {
     throw new PoolError('usage', `${file} has more than ${BULK_LIMIT} rows, the limit for --atomic: split the file`, {
       field: '--from',
@@ -52,12 +53,14 @@ export async function allocateRows(context: Context, file: string): Promise<numb
     if (isObject(row) && typeof row.vm_id === 'string') vms.set(line, row.vm_id);
     // The service refuses a whole list if one of its requests breaks the schema.
     const checked = checkRow(row);
-    if ('problem' in checked) invalid.push({ line, refusal: `${checked.problem.message} (invalid_request)` });
-    else
+    if ('problem' in checked) {
+      invalid.push({ line, refusal: `${checked.problem.message} (invalid_request)` });
+    } else {
       good.push({
         line,
         item: withPlace(withTtl(checked.value, now, `${file}: ${describePlace(source.placeOf(line))}`), place),
       });
+    }
   }
   const sent = atomic && invalid.length > 0 ? [] : await send(context, good, atomic);
   const outcomes = [...sent, ...invalid].sort((a, b) => a.line - b.line);

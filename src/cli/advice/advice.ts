@@ -15,8 +15,9 @@ type Writer = (details: Details, command: string, hasFlag: (name: string) => boo
 const WRITERS: Readonly<Partial<Record<ErrorCode, Writer>>> = {
   unauthorized: ({ reason }) => {
     if (reason === 'missing') return 'The service requires a token: set IPPOOL_TOKEN, or save one with ippool login';
-    if (reason === 'invalid')
+    if (reason === 'invalid') {
       return 'The token is unknown, expired, or revoked: check IPPOOL_TOKEN or --token, or save a new one with ippool login';
+    }
     return undefined;
   },
   forbidden: ({ role }, command) =>
@@ -28,17 +29,20 @@ const WRITERS: Readonly<Partial<Record<ErrorCode, Writer>>> = {
       ? 'The service is not part of a cluster: use ippool status, or point --server at a cluster node'
       : `The server does not support ippool ${command}: check the URL in --server or IPPOOL_SERVER, or upgrade the server`,
   invalid_request: ({ special_use, outside_gateway, reason }, command, hasFlag) => {
-    if (reason === 'tls_required' && command !== 'login')
+    if (reason === 'tls_required' && command !== 'login') {
       return 'This port uses TLS: write https:// in --server or IPPOOL_SERVER, or save the address with ippool login';
-    if (typeof outside_gateway === 'string' && hasFlag('gateway-on-link'))
+    }
+    if (typeof outside_gateway === 'string' && hasFlag('gateway-on-link')) {
       return `The gateway ${outside_gateway} is outside the network: choose one inside, or add --gateway-on-link if guests reach it directly`;
+    }
     if (typeof special_use !== 'string') return undefined;
     return `The CIDR overlaps a special-use range (${special_use}) that no VM can use: choose another${hasFlag('special') ? ', or add --special' : ''}`;
   },
   network_not_found: ({ network, vrf, kind, field }, _, hasFlag) => {
     if (typeof network !== 'string' || field !== undefined) return undefined;
-    if (kind === 'container')
+    if (kind === 'container') {
       return `${network} is a container: choose one of its networks from ippool network tree ${network}`;
+    }
     const where = typeof vrf === 'string' ? ` in VRF ${vrf}` : '';
     const remedy =
       network === 'default' && hasFlag('network')

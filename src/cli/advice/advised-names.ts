@@ -24,8 +24,9 @@ export class AdvisedNames {
       const name = this.#names.get(id);
       if (name === undefined) continue;
       if (words === 'vm set' && !(await isOwnName(this.#client, id, name).catch(() => false))) continue;
-      if (words === 'why' || (await this.#seesAllVms()))
+      if (words === 'why' || (await this.#seesAllVms())) {
         result = result.replace(advice, () => `ippool ${words} ${shellWord(name)}`);
+      }
     }
     if (!hasNetworkId(result)) return result;
     this.#networks ??= await NetworkNamer.load(this.#client);

@@ -74,8 +74,9 @@ export function readWords(typed: readonly string[], names: readonly string[]): R
       return isLate ? undefined : { ...phrase, noun, isPlural: singular !== word };
     }
     if (verb === '') return undefined;
-    if (phrase.verb === '' || READING.includes(phrase.verb) || VERB_PAIRS.includes(`${phrase.verb} ${verb}`))
+    if (phrase.verb === '' || READING.includes(phrase.verb) || VERB_PAIRS.includes(`${phrase.verb} ${verb}`)) {
       return { ...phrase, verb };
+    }
     return ['allocate', 'next'].includes(phrase.verb) && ['next', 'free'].includes(verb) ? phrase : undefined;
   };
   const words: string[] = [];

@@ -137,8 +137,9 @@ function readingsOf(argv: readonly string[], commands: readonly Command[]) {
     ]);
     const isAsNamed = words.length === name.length;
     // The command that the user has named comes first, unless a row is about that very command.
-    if (command && isAsNamed)
+    if (command && isAsNamed) {
       templates.splice(name.length > 1 ? rowsFor(meanings[0]).length : 0, 0, [templateOf(command)]);
+    }
     const args = argv.filter((_, at) => !words.some((word) => argv.indexOf(word) === at));
     return { words, meanings, isAsNamed, templates, args };
   });
@@ -160,12 +161,14 @@ function rowsFor(meaning = ''): string[][] {
 function cautionFor({ command, words, flags, dropped }: FilledLine, [meaning = '']: readonly string[] = []): string[] {
   if (dropped.length > 0) return [`ippool ${command.words} has no flag ${dropped.join(', ')}`];
   const has = (flag: string) => words.includes(`--${flag}`) || flag in flags;
-  if (command.words === 'vm set' && has('hostname'))
+  if (command.words === 'vm set' && has('hostname')) {
     return ["Only a VM's host name can change: its ID stays, so hooks and scripts must keep using that ID"];
+  }
   if (command.words === 'allocation edit' && has('tags')) return ['The new tags replace the old ones'];
   const namesVm = command.words === 'allocate' && words[1]?.startsWith('--') === false;
-  if (namesVm && has('ip') && /^(?:ip )?add$/.test(meaning))
+  if (namesVm && has('ip') && /^(?:ip )?add$/.test(meaning)) {
     return ['A name alone means a VM. For a device, put --hostname before its name'];
+  }
   return nounOf(meaning) === 'pool' && nounOf(command.words) === 'network' ? [WHAT_A_POOL_IS] : [];
 }
 
@@ -180,8 +183,9 @@ async function checkedLines(linesFor: (kinds: Arguments['kinds']) => FilledLine[
     const connection = await connect(flags, io, { missingFolder: undefined, fatal: ignore, onWarning: ignore });
     try {
       const kinds = new Map<string, OperandKind | undefined>();
-      for (const text of names.slice(0, MAX_LOOKUPS))
+      for (const text of names.slice(0, MAX_LOOKUPS)) {
         kinds.set(text, await kindOf(connection.client, text, flags.vrf?.toString()));
+      }
       return await withNetwork(connection.client, linesFor(kinds));
     } finally {
       await connection.close();

@@ -116,10 +116,11 @@ export async function refuseMistakenVm({ input, client }: Context, text: string)
     const count = range.last > range.first && { count: String(range.last - range.first + 1n) };
     throw refusal('an address, not a VM', { ip, ...count });
   }
-  if (/^\d+(?:\.\d+){2,}$/.test(text))
+  if (/^\d+(?:\.\d+){2,}$/.test(text)) {
     throw new PoolError('usage', `${text} is not a valid address. If it is the ID of a VM, use --vm`, {
       field: '[vm]',
     });
+  }
   if (await exists(service, text)) return;
   if (await isNetwork(service, text, vrf)) throw refusal('a network, not a VM', { network: text });
   const named = await idsNamed(service, text, vrf);
@@ -161,8 +162,9 @@ export async function networkInsteadOfDefault({ input, out, client }: Context, e
   // A mistyped address must not end up in another VRF.
   if (only?.vrf === (input.text('vrf') ?? DEFAULT_VRF) && !second) return only.id;
   if (out.isJson) throw error;
-  if (ip !== undefined && !only && !misplaced)
+  if (ip !== undefined && !only && !misplaced) {
     throw rewordedError(error, lengthAdvice(ip) ?? `No network contains ${ip}: see ippool network list`);
+  }
   const choices = await networkChoicesFor(service, flags);
   if (choices.length === 0) throw error;
   const lines = choices.map((choice) => commandLine('allocate', { operands, flags: { ...flags, ...choice } }));
@@ -177,8 +179,9 @@ export async function networkChoicesFor(client: Client, flags: Input['flags']): 
   if (namesNetwork({ flags })) return [];
   const [ip, pool, vrf] = [flags.ip, flags.pool, flags.vrf].map((value) => value?.toString());
   const networks = await networksFor(client, ip, vrf, pool);
-  if (networks.length === 0 && pool !== undefined && (await isNetwork(client, pool, vrf)))
+  if (networks.length === 0 && pool !== undefined && (await isNetwork(client, pool, vrf))) {
     return [{ network: pool, pool: undefined }];
+  }
   return networks.length > MAX_OFFERED || networks.includes('default') ? [] : networks.map((network) => ({ network }));
 }
 

@@ -19,8 +19,9 @@ import { isFolder, seriesIn } from './series.ts';
 export async function withFile<T>(named: string, work: (name: string, path: string) => Promise<T>): Promise<T> {
   if (await isFolder(named)) {
     const newest = (await seriesIn(named)).at(-1)?.path;
-    if (newest === undefined)
+    if (newest === undefined) {
       throw new PoolError('usage', `${named} contains no backups: specify a backup file`, { field: 'FILE' });
+    }
     return work(newest, newest);
   }
   const isPipe = await stat(named).then(

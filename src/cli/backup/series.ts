@@ -64,8 +64,9 @@ export async function prune(folder: string, newest: string, keep: number, now: n
   for (const name of await readdir(folder)) {
     // Delete temporary files that a killed process has left. A file less than a day old may still be in use.
     const path = join(folder, name);
-    if (NAME.test(name.replace(/\.tmp$/, '')) && name.endsWith('.tmp') && now - (await stat(path)).mtimeMs > DAY_MS)
+    if (NAME.test(name.replace(/\.tmp$/, '')) && name.endsWith('.tmp') && now - (await stat(path)).mtimeMs > DAY_MS) {
       await rm(path);
+    }
   }
   return old.length;
 }

@@ -15,8 +15,9 @@ export async function readBackupLines(context: Context, receive: Receive): Promi
   const folder = db === undefined ? [] : [{ kind: 'folder', value: db } as const];
   const [place, other] = [...folder, ...locationsOf(input, DATABASES)];
   const node = input.text('node-data');
-  if (other || (place && node !== undefined))
+  if (other || (place && node !== undefined)) {
     throw new PoolError('usage', 'Specify only one of --db, --etcd, --postgres, and --node-data', { field: '--db' });
+  }
   if (!place && node === undefined) return receive((await client()).backup({ history }));
   const [{ emptyReducers, withClusterSource, withLoneMember }, { backupCluster, backupFolder }, { packageVersion }] =
     await Promise.all([

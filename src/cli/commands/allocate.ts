@@ -115,9 +115,11 @@ export const allocate: Command = {
       if (file === undefined && ABOUT_FILE.includes(name)) throw flagError(name, 'needs --from');
     }
     const { operand: vm } = input;
-    if (vm !== undefined)
-      for (const name of ['vm', 'from'])
+    if (vm !== undefined) {
+      for (const name of ['vm', 'from']) {
         if (input.flags[name] !== undefined) throw flagError(name, `cannot be combined with the argument ${vm}`);
+      }
+    }
     if (file !== undefined) {
       const { allocateRows } = await import('../actions/bulk.ts');
       return allocateRows(context, file);
@@ -137,10 +139,13 @@ export const allocate: Command = {
       const network = await (await advice()).networkInsteadOfDefault(context, error);
       return sendSetAside(input, (terms) => create({ ...terms, network }));
     });
-    if (isQuiet && !out.isJson)
+    if (isQuiet && !out.isJson) {
       for (const address of [response].flat().flatMap(expandAddresses)) await out.line(address);
-    else if (Array.isArray(response)) await out.list(response, ALLOCATIONS);
-    else await printAllocation(context, response, titleOf(response));
+    } else if (Array.isArray(response)) {
+      await out.list(response, ALLOCATIONS);
+    } else {
+      await printAllocation(context, response, titleOf(response));
+    }
     if (request.ip === undefined) await warnOfRouterAddresses(context, [response].flat());
     return 0;
   },

@@ -77,8 +77,9 @@ export const allocationEdit: Command = {
     const ip = input.text('ip');
     if (ip !== undefined) {
       // They would take two requests, of which only one might succeed.
-      if (Object.keys(change).length > 0)
+      if (Object.keys(change).length > 0) {
         throw flagError('ip', 'cannot be combined with other changes: make them with a second command');
+      }
       return moveDevice(context, ip);
     }
     if (input.on('set-aside')) throw flagError('set-aside', 'needs --ip');
@@ -169,8 +170,9 @@ export const allocationClaim: Command = {
   run: async (context) => {
     const { input, client } = context;
     const vm_id = input.text('vm');
-    if (vm_id === undefined)
+    if (vm_id === undefined) {
       throw missingInputError('the VM', `allocation claim ${shellWord(input.operand ?? '')} --vm vm-4711`);
+    }
     const change = { vm_id, ...defined({ nic: input.text('nic') }), ...(input.on('force') ? { force: true } : {}) };
     // A claim can take the address from its owner, so a name is not enough.
     const { id } = await findAllocation(await client(), input.operand ?? '', searchAreaOf(input));

@@ -88,10 +88,11 @@ export const audit: Command = {
     };
     if (input.on('follow') && filter.until !== undefined) throw flagError('until', 'cannot be combined with --follow');
     const actor = input.text('actor');
-    if (actor !== undefined && filter.user === undefined)
+    if (actor !== undefined && filter.user === undefined) {
       out.warn(
         `--actor names the caller and filters nothing: for the changes of that user, add --user ${shellWord(actor)}`,
       );
+    }
     const service = await client();
     if (!input.on('follow')) {
       await out.list(service.audit({ ...filter, limit: limit ?? DEFAULT_ENTRIES }), ENTRIES);

@@ -76,8 +76,9 @@ export const networkCarve: Command = {
       hosts: input.whole('hosts', 1, 2 ** 32),
       cidr: input.text('cidr'),
     });
-    if (Object.keys(size).length === 0)
+    if (Object.keys(size).length === 0) {
       throw missingInputError('a size', `network carve ${shellWord(operand)} --length 24 --gateway first`);
+    }
     const request = defined({
       ...size,
       count: input.whole('count', 1, CARVE_LIMIT),
@@ -99,12 +100,13 @@ export const networkCarve: Command = {
     const isQuiet = input.on('quiet') && !out.isJson && !isDryRun;
     if (isQuiet) for (const { cidr } of carved) await out.line(cidr);
     else await out.list(carved, TREE_TABLE);
-    if (!isQuiet && out.isTable)
+    if (!isQuiet && out.isTable) {
       await confirmProposals(
         out,
         carved.map(({ realization }) => realization),
         isDryRun,
       );
+    }
     return 0;
   },
 };

@@ -35,8 +35,9 @@ export const exporting: Command = {
       throw flagError('out', `names a file, such as ./${file}, and not the format. ${didYouMeanLines([line])}`);
     }
     const format = input.oneOf('format', FORMATS) ?? (isOfNetworks || file?.endsWith('.csv') ? 'csv' : 'json');
-    if (isOfNetworks && format === 'json')
+    if (isOfNetworks && format === 'json') {
       throw flagError('networks', 'needs --format csv; a JSON export always includes the networks');
+    }
     if (isOfNetworks && network !== undefined) throw flagError('networks', 'cannot be combined with --network');
     const { CSV_LEAVES_OUT, exportCsv, exportNetworks, writeExportFile } = await import('../exchange/export.ts');
     const service = await client();
@@ -44,9 +45,12 @@ export const exporting: Command = {
     const text = format === 'csv' ? rows() : service.export({ network });
     if (file === undefined) {
       for await (const part of text) await (format === 'csv' ? out.data(part) : out.write(part));
-    } else await writeExportFile(file, text);
-    if (format === 'csv' && !isOfNetworks)
+    } else {
+      await writeExportFile(file, text);
+    }
+    if (format === 'csv' && !isOfNetworks) {
       out.note(`CSV leaves out ${CSV_LEAVES_OUT}: use --format json to keep them, or ippool backup for everything`);
+    }
     return 0;
   },
 };

@@ -35,14 +35,17 @@ export const hostAdd: Command = {
   run: async (context) => {
     const { input, out, client } = context;
     const hypervisor = input.text('hypervisor') ?? 'libvirt';
-    if (hypervisor !== 'libvirt' && hypervisor !== 'proxmox')
+    if (hypervisor !== 'libvirt' && hypervisor !== 'proxmox') {
       throw flagError('hypervisor', 'must be libvirt or proxmox');
+    }
     const request = defined({ networks: input.list('network'), urls: input.list('url'), ca: trustedCa(context) });
     const added = await (await client()).hosts.add(input.operand ?? '', request);
     const command = joinCommand(request, added, hypervisor, input.text('bridge'));
-    if (input.on('quiet')) await out.line(added.secret);
-    else if (out.isJson) await out.json({ ...added, command });
-    else {
+    if (input.on('quiet')) {
+      await out.line(added.secret);
+    } else if (out.isJson) {
+      await out.json({ ...added, command });
+    } else {
       out.note(`Run this as root on ${added.host} within an hour:\n`);
       await out.line(command);
       out.note(`\nService:  ${added.urls.join(', ')}`);

@@ -91,12 +91,13 @@ const get: Command = {
     if (!context.out.isTable) return 0;
     const { name, status, last_seen, restored_at, networks } = host;
     const settings = networks.map((network) => network.settings);
-    if (restored_at !== null && (status === 'offline' || last_seen <= restored_at))
+    if (restored_at !== null && (status === 'offline' || last_seen <= restored_at)) {
       context.out.note(printable(awaitedRemedy(name, settings)));
-    else if (status === 'offline')
+    } else if (status === 'offline') {
       context.out.note(
         `Start the agent on that host. If the host and its guests are off for good, run: ippool host declare-dead ${shellWord(name)}`,
       );
+    }
     return 0;
   },
 };

@@ -88,8 +88,9 @@ async function importFile(context: Context, choices: ReadChoices, warned: readon
   const service = input.on('set-aside') ? run.withReservationsOpen(plain) : plain;
   const options = { client: service, file, isStrict: input.on('strict'), warn, progress };
   const checked = await checkRows(source, options);
-  if (!isDry && !choices.networks && (await acceptsNetworks(out, file, source)))
+  if (!isDry && !choices.networks && (await acceptsNetworks(out, file, source))) {
     return importFile(context, { ...choices, networks: source.suggestedNetworks }, warnings);
+  }
   const totals = isDry || checked.refused.length > 0 ? checked : await importRows(source, options);
   if (!isDry && totals.refused.length === 0) await adviseOnRouters(source, options.client, warn);
   return reportImport(out, { file, totals, rows: source, isDry });

@@ -51,8 +51,9 @@ export const list: Command = {
   missingFolder: 'empty',
   run: async (context) => {
     const { input, out, client } = context;
-    if (input.operand !== undefined && input.flags.network !== undefined)
+    if (input.operand !== undefined && input.flags.network !== undefined) {
       throw flagError('network', `cannot be combined with the argument ${input.operand}`);
+    }
     if (input.on('free')) return listFree(context);
     const labels = input.list('labels') ?? [];
     const filter = {
@@ -103,8 +104,9 @@ async function listFree(context: Context): Promise<number> {
   const found: FreeFindings = { ranges: 0, withheld: new Set() };
   await out.list(freeRangesIn(service, networks, found), FREE_RANGES);
   const causes = Array.from(found.withheld, (cause) => WITHHELD_TITLES[cause]).join('; ');
-  if (causes !== '' && (found.ranges === 0 || out.isForPeople))
+  if (causes !== '' && (found.ranges === 0 || out.isForPeople)) {
     out.note(`Left out, because no new VM gets them: ${causes}.`);
+  }
   return 0;
 }
 

@@ -108,8 +108,9 @@ export const networkAdd: Command = {
   missingFolder: 'create',
   run: async ({ input, out, client }) => {
     const cidr = input.operand ?? input.text('cidr');
-    if (cidr === undefined)
+    if (cidr === undefined) {
       throw missingInputError('the network', 'network add 10.1.0.0/16 --name lan --gateway first');
+    }
     const other = input.text('cidr');
     if (other !== undefined && /^[a-z][\w-]*$/i.test(cidr) && other !== cidr) {
       const line = commandLine('network add', {
@@ -133,8 +134,9 @@ export const networkAdd: Command = {
     if (!kind && !network.realization && !out.isJson && input.text('gateway') === undefined) {
       const router = unprotectedRouter(network);
       const command = `ippool network update ${network.id} --gateway first`;
-      if (router !== undefined)
+      if (router !== undefined) {
         await out.line(`Hint: a VM can get ${router}, usually a router's address: ${await out.named(command)}`);
+      }
     }
     return 0;
   },
@@ -213,8 +215,9 @@ export const networkUpdate: Command = {
   run: async ({ input, out, client }: Context) => {
     const { operand: name = '' } = input;
     const change: NetworkChange = { ...defined({ cidr: input.text('cidr') }), ...settingsOf(input) };
-    if (Object.keys(change).length === 0)
+    if (Object.keys(change).length === 0) {
       throw missingInputError('what to change', `network update ${shellWord(name)} --description TEXT`);
+    }
     const where = { vrf: input.text('vrf'), ifMatch: ifMatchHeader(input) };
     const request = { ...change, ...defined({ keep_allocations: input.switch('keep-allocations') }) };
     const service = await client();

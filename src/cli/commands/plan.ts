@@ -64,20 +64,22 @@ export const plan: Command = {
     const { plans } = await client();
     const found = await plans.preview(request);
     const isWanted = input.on('apply') && found.complete;
-    if (isWanted && found.blocks.every(({ existing }) => existing))
+    if (isWanted && found.blocks.every(({ existing }) => existing)) {
       return print(context, found, `${UNCHANGED}, because everything in the plan exists.`);
+    }
     if (!isWanted && !input.on('save')) {
       if (input.on('apply')) return print(context, found, `${UNCHANGED}, because not every requirement fits.`);
       const wouldPropose = found.complete && found.blocks.some(({ realization }) => realization);
       return print(context, found, undefined, wouldPropose);
     }
     const kept = await plans.create(request);
-    if (!isWanted || !kept.complete)
+    if (!isWanted || !kept.complete) {
       return print(
         context,
         kept,
         `Saved as ${kept.id}. No network is added until you run ippool plan apply ${kept.id}.`,
       );
+    }
     const applied = await plans.apply(kept.id, { dry_run: false });
     return print(context, applied, outcomeOfApplying(applied));
   },

@@ -43,8 +43,9 @@ export const recommendationPlan: Command = {
     const { operand: id = '' } = input;
     const { recommendations } = await client();
     const found = (await recommendations.list()).find((each) => each.id === id);
-    if (!found)
+    if (!found) {
       throw new PoolError('recommendation_not_found', `Recommendation ${id} not found: see ippool recommendation list`);
+    }
     if (found.plan.length === 0) {
       await out.value(found, `${id} has no plan. Start with: ${found.command}`);
       return EXIT_REFUSED;
@@ -70,8 +71,9 @@ export const recommendationDismiss: Command = {
   run: async ({ input, out, client }) => {
     const { operand: id = '' } = input;
     const reason = input.text('reason');
-    if (reason === undefined)
+    if (reason === undefined) {
       throw missingInputError('a reason', `recommendation dismiss ${shellWord(id)} --reason TEXT`);
+    }
     await (await client()).recommendations.dismiss(id, reason);
     await out.value({ id, reason }, `Recommendation ${id} dismissed successfully`);
     return 0;

@@ -79,8 +79,9 @@ export const reconcile: Command = {
     const { input, out, client } = context;
     const file = input.text('live');
     if (file === undefined) throw new PoolError('usage', NO_LIST);
-    for (const flag of ['complete', 'empty'])
+    for (const flag of ['complete', 'empty']) {
       if (input.on(flag) && input.text('host') === undefined) throw flagError(flag, 'needs --host');
+    }
     const isComplete = input.on('complete');
     // An earlier service would ignore the field, and release the addresses that a complete list skips.
     if (isComplete) await requireRelease(context, '--complete', 6);
@@ -104,8 +105,9 @@ export const reconcile: Command = {
     };
     const response = await (await client()).reconcile(request).catch((error: unknown) => {
       // The entries of a refused list have still had their effect.
-      if (error instanceof ApiError && error.code === 'unsafe_reconcile')
+      if (error instanceof ApiError && error.code === 'unsafe_reconcile') {
         note({ ...error.details, without_address: [] });
+      }
       throw error;
     });
     if (out.isJson) await out.json(response);

@@ -110,8 +110,9 @@ export const RENUMBER_COMMANDS: readonly Command[] = [
     },
     (api, network, vrf, input) => {
       const to = input.text('to');
-      if (to === undefined)
+      if (to === undefined) {
         throw missingInputError('the new network', `renumber start ${shellWord(network)} --to NETWORK`);
+      }
       return api.start(network, { to, ...dateOf(input) }, vrf);
     },
   ),

@@ -126,10 +126,12 @@ function withName(name: string, known: readonly Row[]): Row {
   const written = parseRange(name);
   const same = written && formatRange(written);
   const [found, second] = known.filter(({ id, range }) => id === name || range === same);
-  if (!found)
+  if (!found) {
     throw new PoolError('reservation_not_found', `Reservation ${name} not found: see ippool reservation list`);
-  if (second)
+  }
+  if (second) {
     throw flagError('network', `is required, because several networks have the reservation ${name}; or use its ID`);
+  }
   return found;
 }
 
@@ -160,7 +162,8 @@ async function networkWith(client: Client, text: string, vrf: string | undefined
   });
   const [first, second] = found;
   if (!first) throw new PoolError('network_not_found', `No network contains ${text}: see ippool network list`);
-  if (second)
+  if (second) {
     throw flagError('network', `is required, because ${found.map(({ id }) => id).join(' and ')} contain ${text}`);
+  }
   return first.id;
 }

@@ -63,8 +63,9 @@ async function show({ out }: Context, reshaped: Reshaped): Promise<number> {
   else await out.line(`Nothing to change: ${after.map(({ cidr }) => cidr).join(', ')} is there already.`);
   if (growth) showGrowth(out, growth, dry_run && before.length > 0 ? 'After the resize:' : 'Still to do:');
   // Suggest the ID, because the operand may have been the old CIDR, which no longer names the network.
-  for (const { id, cidr } of growth && !dry_run ? after : [])
+  for (const { id, cidr } of growth && !dry_run ? after : []) {
     out.note(`To see what is left at any time, run: ippool network resize ${shellWord(id)} --cidr ${cidr}`);
+  }
   if (dry_run && before.length > 0 && out.isTable) await out.line('Nothing was changed: this was a dry run.');
   return 0;
 }
@@ -102,8 +103,9 @@ export const networkSplit: Command = {
     const { input, client } = context;
     const { operand = '' } = input;
     const prefix_length = input.whole('length', 0, 128);
-    if (prefix_length === undefined)
+    if (prefix_length === undefined) {
       throw missingInputError('a size', `network split ${shellWord(operand)} --length 25`);
+    }
     const request = {
       prefix_length,
       ...defined({
@@ -131,8 +133,9 @@ export const networkMerge: Command = {
     const { input, client } = context;
     const { operand = '' } = input;
     const prefix_length = input.whole('length', 0, 128);
-    if (prefix_length === undefined)
+    if (prefix_length === undefined) {
       throw missingInputError('a size', `network merge ${shellWord(operand)} --length 24`);
+    }
     return show(
       context,
       await (await client()).networks.merge(operand, { prefix_length, ...commonOf(input) }, whereOf(input)),
@@ -152,8 +155,9 @@ export const networkResize: Command = {
     const { input, client } = context;
     const { operand = '' } = input;
     const size = input.text('cidr');
-    if (size === undefined)
+    if (size === undefined) {
       throw missingInputError('a size', `network resize ${shellWord(operand)} --cidr 10.0.0.0/23`);
+    }
     const { networks } = await client();
     const cidr = size.startsWith('/')
       ? withLength((await networks.get(operand, { vrf: input.text('vrf') })).cidr, size)

@@ -36,8 +36,9 @@ export const search: Command = {
     if (networks.length > 0) await out.list(networks, TREE_TABLE);
     if (networks.length > 0 && allocations.length > 0) await out.line('');
     if (allocations.length > 0) await out.list(allocations, withShortTable(ALLOCATIONS));
-    for (const { ip, name, mac } of devices)
+    for (const { ip, name, mac } of devices) {
       await out.line(oneLine(['Unrecorded device:', ip, name, mac].filter(Boolean).join(' ')));
+    }
     if (networks.length + allocations.length + devices.length === 0) await out.line(`Nothing found for ${text}.`);
     if (has_more) await out.line('There is more: use --limit, or a longer text.');
     return 0;

@@ -78,8 +78,9 @@ export const tokenCreate: Command = {
   missingFolder: 'create',
   run: async ({ input, out, env, client }) => {
     const role = input.text('role');
-    if (role === undefined)
+    if (role === undefined) {
       throw flagError('role', 'is missing: viewer, auditor, allocator, operator, admin, or backup');
+    }
     const request = defined({
       name: input.operand ?? '',
       role,
@@ -146,8 +147,9 @@ async function show(
   input: Input,
   out: Context['out'],
 ): Promise<number> {
-  if (input.on('quiet')) await out.line(token.secret);
-  else {
+  if (input.on('quiet')) {
+    await out.line(token.secret);
+  } else {
     await out.value(token, `Token ${token.name} ${done} successfully`, [
       ['Secret', token.secret],
       ['Role', token.role],

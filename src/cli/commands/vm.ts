@@ -101,8 +101,9 @@ async function declare(context: Context): Promise<DeclaredVm> {
   const id = request.replace ? await ownVmIdOf(service, operand, options.vrf) : operand;
   // Check that the VM exists. Otherwise, a misspelled name would create a second VM.
   if (request.replace) await service.vms.get(id, { vrf: options.vrf });
-  if (id !== operand && !options.dry_run)
+  if (id !== operand && !options.dry_run) {
     await confirmOmittedNics(context, await service.vms.set(id, { ...request, nics }, { ...options, dry_run: true }));
+  }
   const vm = await service.vms.set(id, { ...request, nics }, options);
   const requested = nics.flatMap(({ ips }) => ips ?? []);
   const chosen = vm.nics.flatMap(({ addresses }) => addresses).filter(({ ip }) => !requested.includes(ip));
@@ -119,8 +120,9 @@ function refuseWithoutNics({ operands, flags }: Input): void {
     ...(!('dry-run' in flags) && { mac: commandLine('allocation edit', { operands, flags }) }),
   };
   const line = only && !second ? lines[only.name] : undefined;
-  if (only && line !== undefined)
+  if (only && line !== undefined) {
     throw flagError(only.name, `needs --network to declare a VM. ${didYouMeanLines([line])}`);
+  }
 }
 
 async function replaceAddresses({ input, client }: Context): Promise<DeclaredVm> {
@@ -151,8 +153,9 @@ async function updateNames({ input, client }: Context): Promise<DeclaredVm> {
       error,
     );
   });
-  if (hostname !== undefined && (vm.hostname ?? '').toLowerCase() !== hostname.toLowerCase())
+  if (hostname !== undefined && (vm.hostname ?? '').toLowerCase() !== hostname.toLowerCase()) {
     throw flagError('hostname', 'was ignored, because the service is too old to rename a VM: upgrade the service');
+  }
   return vm;
 }
 
@@ -160,11 +163,12 @@ async function updateNames({ input, client }: Context): Promise<DeclaredVm> {
 function allowWithoutNics(input: Input, flags: readonly string[]): void {
   const allowed = [...flags, 'vrf', 'dry-run'];
   const other = vmSet.flags.find(({ name }) => !allowed.includes(name) && input.flags[name] !== undefined);
-  if (other)
+  if (other) {
     throw flagError(
       other.name,
       'needs the NICs of the VM: omit it, or list all of them with --network or --nic. A NIC that is not listed loses its addresses',
     );
+  }
 }
 
 const vmMove: Command = {
@@ -333,8 +337,9 @@ const vmConfig: Command = {
   examples: ['vm config web1 --seed ./seed', 'vm config web1 --format kernel-ip --family 4'],
   run: async ({ input, out, client }) => {
     const [format = 'cloud-init', folder] = [input.oneOf('format', CONFIG_FORMATS), input.text('seed')];
-    if (folder !== undefined && format !== 'cloud-init')
+    if (folder !== undefined && format !== 'cloud-init') {
       throw flagError('seed', `cannot be combined with --format ${format}`);
+    }
     const family = input.oneOf('family', ['4', '6']);
     const options = { nic: input.text('nic'), family: family && FAMILIES[family], vrf: input.text('vrf') };
     const id = await shownVmIdOf(await client(), input.operand ?? '', options.vrf);

@@ -44,11 +44,13 @@ export async function agentTarget(agent: AgentSettings, given: Raw, env: NodeJS.
     (nodes.length > 1 ? await bestNode(nodes, nodeFetch(undefined, clientTls(flags, env))) : undefined) ?? first;
   const source = `${server} from the agent's settings in ${DEFAULT_SETTINGS_FILE}.`;
   const sentences = [isUnset('token') ? `Not logged in: using ${source}` : `Using ${source}`];
-  if (token !== undefined)
+  if (token !== undefined) {
     sentences.push(
       `This host's token shows only the VMs of ${agent.host}; for all, run ippool login ${shellWord(server)}`,
     );
-  else if (tokenFile !== undefined) sentences.push(`Cannot read ${tokenFile}: run this command as root, or log in.`);
+  } else if (tokenFile !== undefined) {
+    sentences.push(`Cannot read ${tokenFile}: run this command as root, or log in.`);
+  }
   return { flags: { ...flags, server }, notice: sentences.join(' ') };
 }
 

@@ -55,8 +55,9 @@ export async function connect(
     const fetch = server.startsWith('unix:') ? undefined : nodeFetch(undefined, clientTls(flags, env, login));
     const options = { server, token, actor, traceparent, strict: true, onWarning };
     // Fail over to the login's other nodes only if the user has named no server, because a user who names a server wants exactly that node.
-    if (login && fetch && canLearnFrom(server) && chosenBy(flags, env) === undefined)
+    if (login && fetch && canLearnFrom(server) && chosenBy(flags, env) === undefined) {
       return (await import('./login-nodes.ts')).connectToLogin(login, { ...options, fetch });
+    }
     return { client: new Client({ ...options, fetch }), close: () => Promise.resolve() };
   }
   const isMissing = !existsSync(db) || isEmptyFolder(db);
@@ -97,8 +98,9 @@ export async function withAgentSettings(
   const agent = localAgent();
   // No notice is needed if the agent uses the default address without a token, as it does after a first setup.
   if (!agent || (agent.server === server && agent.token_file === undefined)) return { flags };
-  if (usesAgentSettings === 'unless-local' && (await (await import('./identify.ts')).mayBeService(server)))
+  if (usesAgentSettings === 'unless-local' && (await (await import('./identify.ts')).mayBeService(server))) {
     return { flags };
+  }
   return agentTarget(agent, flags, env);
 }
 

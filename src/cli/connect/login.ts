@@ -56,8 +56,9 @@ export function usableLogin(env: NodeJS.ProcessEnv): SavedLogin | undefined {
 /** Replaces the login, in a file that only this user can read. @returns its path @throws PoolError `usage` */
 export function saveLogin({ server, token, ca, cert_file, key_file }: LoginDetails, env: NodeJS.ProcessEnv): string {
   const path = loginPath(env);
-  if (path === undefined)
+  if (path === undefined) {
     throw new PoolError('usage', 'There is no folder for the login: set HOME or XDG_CONFIG_HOME to an absolute path');
+  }
   change(path, () => {
     mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
     rmSync(nodesPathOf(path), { force: true });

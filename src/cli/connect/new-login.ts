@@ -32,8 +32,9 @@ export async function logIn(context: Context): Promise<number> {
   if (canLearnFrom(server)) await learnNodes({ server, path }, { server, token, fetch: nodeFetch(undefined, tls) });
 
   const others = ['IPPOOL_TOKEN', 'IPPOOL_CACERT'].filter((name) => setIn(env, name) !== undefined);
-  for (const variable of [chosenBy({}, env) ?? [], others].flat())
+  for (const variable of [chosenBy({}, env) ?? [], others].flat()) {
     out.warn(`${variable} is set, and takes precedence over the login. Run: unset ${variable}`);
+  }
   const how = token === undefined ? ' without a token' : '';
   await out.value(
     { server, has_token: token !== undefined, file: path },
@@ -53,12 +54,14 @@ async function tlsFor(server: string, { input, env }: Context): Promise<ClientTl
   const fingerprint = input.text('fingerprint');
   if (fingerprint !== undefined) {
     if (input.text('cacert') !== undefined) throw flagError('fingerprint', 'cannot be combined with --cacert');
-    if (!/^(?:[\da-f]{2}:?){32}$/i.test(fingerprint))
+    if (!/^(?:[\da-f]{2}:?){32}$/i.test(fingerprint)) {
       throw flagError('fingerprint', 'must be 64 hexadecimal digits, with or without colons');
+    }
     return { ...given, ca: await caWithFingerprint(server, fingerprint, given) };
   }
-  for (const ca of given.ca === undefined ? knownAuthorities(server, env) : [])
+  for (const ca of given.ca === undefined ? knownAuthorities(server, env) : []) {
     if (await isTrusted(server, { ...given, ca })) return { ...given, ca };
+  }
   return given;
 }
 
@@ -79,8 +82,9 @@ async function isTrusted(server: string, tls: ClientTls): Promise<boolean> {
     await clientOf(server, tls).health();
     return true;
   } catch (error) {
-    if (error instanceof Unreachable && error.cause instanceof TlsError && error.cause.fault === 'untrusted')
+    if (error instanceof Unreachable && error.cause instanceof TlsError && error.cause.fault === 'untrusted') {
       return false;
+    }
     throw error;
   }
 }
@@ -89,22 +93,26 @@ async function isTrusted(server: string, tls: ClientTls): Promise<boolean> {
 async function tokenFor(server: string, tls: ClientTls, { out }: Context): Promise<string | undefined> {
   // If listing the tokens succeeds without a token, the service has no tokens and needs none.
   if (!(await refusalOf(clientOf(server, tls).tokens.list()))) return undefined;
-  if (server.startsWith('http:') && !isLocalServer(server))
+  if (server.startsWith('http:') && !isLocalServer(server)) {
     out.warn(`${server} has no TLS, so the token is sent unencrypted`);
+  }
   const token = (await readSecret(out, `Token for ${server}: `)) || undefined;
-  if (token !== undefined && !TOKEN.test(token))
+  if (token !== undefined && !TOKEN.test(token)) {
     throw new PoolError('usage', 'Enter only the secret of a token, as ippool token create --quiet prints it');
+  }
 
   const refusal = await refusalOf(clientOf(server, tls, token).networks.list());
   // If the refusal names the caller's role, the token is valid and merely lacks the permission.
   if (!refusal || refusal.details.role !== undefined) return token;
-  if (refusal.details.reason === 'missing')
+  if (refusal.details.reason === 'missing') {
     throw new PoolError('usage', `${server} requires a token: enter it at the prompt, or pass it on standard input`);
-  if (refusal.details.reason === 'invalid')
+  }
+  if (refusal.details.reason === 'invalid') {
     throw new PoolError(
       'unauthorized',
       `The token is unknown to ${server}, expired, or revoked: get another with ippool token create`,
     );
+  }
   throw refusal;
 }
 
@@ -125,8 +133,9 @@ async function requireIppool(server: string, tls: ClientTls): Promise<void> {
     if (isOurHealth(await clientOf(server, tls).health())) return;
   } catch (error) {
     // ippool answers the health check without a token, so "unauthorized" also means that another program has answered.
-    if (!(error instanceof ApiError) || !['unknown', 'route_not_found', 'unauthorized'].includes(error.code))
+    if (!(error instanceof ApiError) || !['unknown', 'route_not_found', 'unauthorized'].includes(error.code)) {
       throw error;
+    }
     ({ status } = error);
   }
   throw new PoolError('usage', `${server} does not answer as ippool (status ${status}): check the port and the path`);

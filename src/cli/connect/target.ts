@@ -47,8 +47,9 @@ export function targetOf(flags: Raw, env: NodeJS.ProcessEnv): ConnectionTarget {
   if (flags.server !== undefined && flags.db !== undefined) {
     throw new PoolError('usage', '--server cannot be combined with --db', { field: '--db' });
   }
-  if (Array.isArray(flags.db))
+  if (Array.isArray(flags.db)) {
     throw new PoolError('usage', '--db was given more than once; --data means the same', { field: '--db' });
+  }
   const [server, source] =
     flags.server === undefined ? [setIn(env, 'IPPOOL_SERVER'), 'IPPOOL_SERVER'] : [flags.server, '--server'];
   const db = flags.db ?? (server === undefined ? setIn(env, 'IPAM_DB_PATH') : undefined);
@@ -125,8 +126,9 @@ export function normalizeServerUrl(text: string, source: string, scheme: 'http' 
   if (/^unix:\/./.test(text)) return text;
   const written = /^(?:unix:|\w+:\/\/)/.test(text) ? text : `${scheme}://${text}`;
   const url = URL.canParse(written) ? new URL(written) : undefined;
-  if (url && /^https?:$/.test(url.protocol) && url.username === '' && url.password === '')
+  if (url && /^https?:$/.test(url.protocol) && url.username === '' && url.password === '') {
     return written.replace(/[?#].*/s, '');
+  }
   const rule = `must be an http or https URL without a password, such as ${DEFAULT_SERVER}, or a socket such as unix:/run/ippool.sock`;
   throw new PoolError('usage', `${source} ${rule}`, { field: source });
 }

@@ -36,8 +36,9 @@ export async function unreachableRemedy(
     ? 'check that the service is running'
     : 'check that the service is running, and that no firewall blocks its port';
   const withRecovery = async (advice: string, urls = [server]) => {
-    if (deadHost !== undefined && (await areOn(deadHost, urls)))
+    if (deadHost !== undefined && (await areOn(deadHost, urls))) {
       return `the service at ${urls.join(' and ')} ran on ${deadHost}. Recover it first, with ippool setup server --restore FOLDER, and then repeat this command. See docs/guides/host-failure.md`;
+    }
     return urls.every(isLocalServer) ? advice : `${advice}. ${RECOVERY_ADVICE}`;
   };
   if (nodes.some((node) => isSameServer(node, server))) return withRecovery(`${check}; ippool doctor shows more`);

@@ -51,13 +51,16 @@ export class DemoAgent {
     await this.register(holds.slice(0, 100).map(({ id }) => id));
     const seen: Seen[] = [];
     for await (const { nics } of this.#client.vms.list({ host: this.#host })) {
-      for (const { mac, addresses } of nics)
-        if (mac !== null)
+      for (const { mac, addresses } of nics) {
+        if (mac !== null) {
           seen.push(...addresses.map(({ vrf, ip }): Seen => ({ vrf, ip, mac, source: 'lease', age: 5 })));
+        }
+      }
     }
     const leased = seen.map(({ vrf, ip, mac }): GuestAddress => ({ vrf, ip, mac, guest: 'running', lease: 'current' }));
-    while (leased.length > 0)
+    while (leased.length > 0) {
       await this.#hosts.reportGuests(this.#host, { addresses: leased.splice(0, GUEST_LIMITS.addresses) });
+    }
     for (const [ip, mac] of this.strangers) seen.push({ vrf: 'default', ip, mac, source: 'neighbor', age: 0 });
     await this.#hosts.reportSightings(this.#host, { seen });
   }

@@ -68,8 +68,9 @@ export async function withBridgePort<T>(
       pid,
     );
     await outside('link', 'set', port, 'master', bridge, 'up');
-    if (tag !== undefined)
+    if (tag !== undefined) {
       await programs.run('bridge', 'vlan', 'add', 'dev', port, 'vid', String(tag), 'pvid', 'untagged');
+    }
     // An MTU below 1280 turns off IPv6, so that the namespace sends no IPv6 packets.
     await guest.configure(
       `link set guest mtu 1279 broadcast ${attribute(link, 'address')}`,

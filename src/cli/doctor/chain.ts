@@ -37,8 +37,9 @@ export function checkBridge(
   const link = links.find(({ name }) => name === bridge);
   if (!link) {
     const successor = isSetUp ? successorOf(binding, links) : undefined;
-    if (successor === undefined)
+    if (successor === undefined) {
       return problem(about, `${label} does not exist`, "create it in this host's network configuration");
+    }
     const remedy = `if it was renamed, see docs/guides/changed-addresses.md, and ${repairOf(settings)} --bridge ${shellWord(successor)}`;
     return problem(about, `${label} does not exist, and ${successor} has its subnet`, remedy);
   }

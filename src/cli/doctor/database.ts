@@ -21,11 +21,13 @@ export async function checkDatabase(config: Config, now: () => number): Promise<
         if (!state) return problem(about, `${address} does not respond`, 'start it, or repair the network to it');
         const { leader, alarms, bytes, quota, version } = state;
         const size = sizeText(bytes);
-        if (leader === undefined)
+        if (leader === undefined) {
           return problem(about, `${address} has no leader`, 'start more members: a majority must be running');
+        }
         if (alarms.length > 0) return problem(about, `${address} has the alarm ${alarms.join(', ')}`, SPACE_ADVICE);
-        if (quota !== undefined && bytes > NEARLY_FULL * quota)
+        if (quota !== undefined && bytes > NEARLY_FULL * quota) {
           return warning(about, `${address} has ${size} of ${sizeText(quota)}`, `defragment it; ${SPACE_ADVICE}`);
+        }
         return ok(about, `${address}, version ${version}, ${size}${isLearner ? ', catching up' : ''}`);
       });
       // A member that is cut off still lists the nodes and their clocks as they were at that time.

@@ -14,8 +14,9 @@ export function checkFilter(binding: Binding, status: AgentSocketStatus | undefi
   const filter = status.agent.bindings.find(({ dnsmasq }) => dnsmasq === binding.dnsmasq)?.filter;
   if (!filter) return [warning(ABOUT, `${name}: the agent runs without it, so all traffic passes`, repair)];
   const { problem, ports, findings, unfiltered, unguarded } = filter;
-  if (problem !== null)
+  if (problem !== null) {
     return [warning(ABOUT, `${name}: ${problem}`, `check that nftables is installed, and ${repair}`)];
+  }
 
   const doubts = Array.from(new Set(unfiltered.map(({ reason }) => reason)), (reason) => {
     const vms = unfiltered.filter((each) => each.reason === reason).map(({ vm }) => vm);

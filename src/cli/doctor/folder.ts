@@ -29,8 +29,9 @@ export async function checkFolder(dir: string): Promise<Diagnosis[]> {
     own = await stat(path, { bigint: true });
   } catch (error) {
     const { code = '' } = error as NodeJS.ErrnoException;
-    if (code === 'ENOENT')
+    if (code === 'ENOENT') {
       return [unknown(ABOUT, `${dir} does not exist`, 'pass the folder that the service uses with --data')];
+    }
     return [unknown(ABOUT, `${dir} cannot be read (${code})`, 'run ippool doctor as its owner, or as root')];
   }
   if (!own.isDirectory()) return [problem(ABOUT, `${dir} is not a folder`, 'pass a folder with --data')];
@@ -45,9 +46,11 @@ export async function checkFolder(dir: string): Promise<Diagnosis[]> {
 /** Checks the permissions of the folder and of its parent, because a user who can write to a folder can replace everything in it. */
 async function checkPlace(path: string, { mode }: BigIntStats): Promise<Diagnosis[]> {
   const findings: Diagnosis[] = [];
-  if ((mode & OTHERS_WRITE) > 0n) findings.push(problem(ABOUT, `other users can change ${path}`, `chmod 700 ${path}`));
-  else if ((mode & OTHERS_READ) > 0n)
+  if ((mode & OTHERS_WRITE) > 0n) {
+    findings.push(problem(ABOUT, `other users can change ${path}`, `chmod 700 ${path}`));
+  } else if ((mode & OTHERS_READ) > 0n) {
     findings.push(warning(ABOUT, `other users can read ${path}`, `chmod 700 ${path}`));
+  }
   const parent = dirname(path);
   const above = await stat(parent, { bigint: true }).catch(() => undefined);
   if (above && (above.mode & OTHERS_WRITE) > 0n && (above.mode & STICKY) === 0n) {
@@ -60,8 +63,9 @@ async function checkPlace(path: string, { mode }: BigIntStats): Promise<Diagnosi
 async function checkFiles(path: string, own: BigIntStats): Promise<Diagnosis[]> {
   const findings: Diagnosis[] = [];
   const names = await readdir(path).catch(() => undefined);
-  if (!names)
+  if (!names) {
     return [unknown(ABOUT, `the files in ${path} cannot be listed`, 'run ippool doctor as its owner, or as root')];
+  }
   for (const name of names) {
     const file = join(path, name);
     const found = await lstat(file, { bigint: true }).catch(() => undefined); // a compaction may have deleted it

@@ -82,8 +82,9 @@ export async function checkChecksums(segment: SetupSegment, programs: Programs, 
 }
 
 export async function checkConfinement(programs: Programs, repair: string): Promise<Diagnosis[]> {
-  if (appArmorMode() === 'enforce' && appArmorSteps(programs).length > 0)
+  if (appArmorMode() === 'enforce' && appArmorSteps(programs).length > 0) {
     return [problem('AppArmor', `its profile keeps dnsmasq from reading ${DNSMASQ_FOLDER}`, repair)];
+  }
   const changes = await seLinuxChanges(programs);
   return changes.map(({ reason, commands }) => warning('SELinux', reason, `try this untested line: ${commands}`));
 }

@@ -45,8 +45,9 @@ type ServedBinding = AgentSocketStatus['agent']['bindings'][number];
 /** Lists a check for each part that a VM's start depends on: the hypervisor, its hooks, the agent, the service, dnsmasq, and the LAN. */
 export function hypervisorChecks(env: NodeJS.ProcessEnv): CheckList {
   const only = (finding: Diagnosis): CheckList => ({ agent: { code: 'agent', run: () => [finding] } });
-  if (process.getuid?.() !== 0)
+  if (process.getuid?.() !== 0) {
     return only(unknown('Agent', 'checking the hypervisor requires root', 'run ippool doctor as root'));
+  }
   try {
     return checksFor(readSettings(), readRecord().segments, new Programs(env));
   } catch (error) {
@@ -197,8 +198,9 @@ function checkAgent(settings: AgentSettings, status: AgentSocketStatus, isServic
   const log = agentLogAdvice();
   const { agent, [hypervisorOf(settings)]: watch } = status;
   if (!watch) return problem(about, 'it runs with older settings', repairOf(settings));
-  if (isOtherRelease(status))
+  if (isOtherRelease(status)) {
     return warning(about, 'it still runs another release than the installed one', repairOf(settings));
+  }
   if (isServiceFine && agent.problems.length > 0) return problem(about, agent.problems.join('; '), log);
   if (isServiceFine && !agent.is_connected) return problem(about, `it is not connected to ${agent.server}`, log);
   const unwatched = checkWatch(settings, status);
@@ -272,11 +274,12 @@ async function checkAccess(settings: AgentSettings, server: string): Promise<Dia
     const client = clientOfNode(settings, server);
     const all = await client.networks.list();
     const findings = [ok(about, `${server} accepts it, ${token_file ? `with ${token_file}` : 'without a token'}`)];
-    for (const { networks = [], vrf = 'default' } of bindings)
+    for (const { networks = [], vrf = 'default' } of bindings) {
       for (const cidr of networks.map((network) => currentCidrOf(all, network, vrf))) {
         findings.push(await checkNetwork(client, cidr, vrf, repairOf(settings)));
         findings.push(...offerSticky(findNetwork(all, cidr, vrf)));
       }
+    }
     return findings;
   } catch (error) {
     if (error instanceof ApiError && error.status === 401) return [refusedTokenProblem(settings, server)];
@@ -290,24 +293,28 @@ async function checkNetwork(client: Client, name: string, vrf: string, repair: s
   try {
     const { id, unique_mac, subnet_length, status } = await client.networks.get(name, { vrf });
     const update = `ippool network update ${id}`;
-    if (subnet_length !== undefined)
+    if (subnet_length !== undefined) {
       return problem(
         about,
         `${name} is not served, because each of its VMs gets its own subnet`,
         `${update} --subnet-length none`,
       );
-    if (!unique_mac)
+    }
+    if (!unique_mac) {
       return problem(about, `${name} is not served, because it allows duplicate MACs`, `${update} --unique-mac`);
-    if (status !== 'active')
+    }
+    if (status !== 'active') {
       return warning(about, `${name} is ${status}: new VMs cannot start`, `${update} --status active`);
+    }
     const free = (await ifPermitted(client.networks.stats(id)))?.available_ips;
     if (free === undefined) return ok(about, `${name} is active; ippool stats shows how full it is`);
-    if (free === 0)
+    if (free === 0) {
       return problem(
         about,
         `${name} is full: new VMs cannot start`,
         `delete VMs, or allow more addresses: ${update} --range`,
       );
+    }
     // Pools, pins, or a cool-down can keep the free addresses from new VMs.
     const full = (await ifPermitted(client.summary({ vrf })))?.shortages?.full_networks.first;
     const shortage = full?.find(({ network_id }) => network_id === id);

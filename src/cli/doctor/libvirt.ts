@@ -80,15 +80,19 @@ function checkLibvirtNetwork(
     [network.stored, 'after its next start, '],
   ] as const) {
     const { options, ranges } = networkFactsOf(xml);
-    if (!options.includes(includeOption(folder)))
+    if (!options.includes(includeOption(folder))) {
       return problem(about, `${when}the dnsmasq of ${label} does not read ${folder}`, REPAIR);
-    if (ranges.length > 0)
+    }
+    if (ranges.length > 0) {
       return problem(about, `${when}${label} hands out ${ranges.join(', ')} without asking ippool`, REPAIR);
-    if (networks.some((cidr) => cidr.includes(':')) && !options.includes(ANNOUNCE_DHCPV6))
+    }
+    if (networks.some((cidr) => cidr.includes(':')) && !options.includes(ANNOUNCE_DHCPV6)) {
       return problem(about, `${when}${label} does not tell guests to ask DHCP for their IPv6 addresses`, REPAIR);
+    }
   }
-  if (!network.isAutostarted)
+  if (!network.isAutostarted) {
     return warning(about, `${label} does not start at boot`, `virsh net-autostart ${shellWord(name)}`);
+  }
   return ok(about, `${label} is active and bound to ippool`);
 }
 

@@ -22,8 +22,9 @@ export function proxmoxChecks(settings: AgentSettings, programs: Programs): [pla
 
 function checkQuorum(proxmox: Proxmox | Error): Diagnosis {
   const about = 'Proxmox';
-  if (proxmox instanceof Error)
+  if (proxmox instanceof Error) {
     return problem(about, proxmox.message, 'until then, VMs with the hookscript cannot start');
+  }
   const { node, isQuorate } = proxmox.cluster;
   return isQuorate
     ? ok(about, `the node ${node} has quorum`)

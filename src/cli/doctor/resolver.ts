@@ -53,8 +53,9 @@ export async function checkResolver(
   if (byName.includes(ip)) {
     const what = `${subject} resolves ${name} to ${ip}`;
     const [other] = byShort;
-    if (other !== undefined)
+    if (other !== undefined) {
       return [offer(ABOUT, `${what}, but ${short} to ${other}`, 'use the full name, or rename the VM')];
+    }
     return [offer(ABOUT, what, `to use ${short} alone, add ${name.slice(short.length + 1)} to its search domains`)];
   }
   const what = `${subject} does not resolve ${name} to ${ip}`;

@@ -45,13 +45,15 @@ export async function checkService({ client, dir, hasHandshake, now, withNames }
     return [service, ...checkReplaced(health), ...(await checkTokens(client, now))];
   } catch (error) {
     if (error instanceof ApiError && error.code === 'unknown') return [otherServerProblem(client, error.status)];
-    if (error instanceof ApiError && error.code === 'service_replaced')
+    if (error instanceof ApiError && error.code === 'service_replaced') {
       return [steppedDownProblem(client.server, String(error.details.successor))];
+    }
     if (error instanceof ApiError) return [problem(about, `${client.server}: ${error.message}`, 'see its log')];
-    if (hasHandshake)
+    if (hasHandshake) {
       return [
         connectionProblem(about, error as Error, 'pass its CA certificate with --cacert, or renew its certificate'),
       ];
+    }
     const text = `nothing responds at ${client.server}${used}`;
     if (holder !== undefined) return [warning(about, text, 'pass its address with --server, or see its log')];
     return [unknown(about, text), ...(dir === undefined ? [] : await checkData(dir, now))];

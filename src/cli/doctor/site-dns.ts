@@ -12,10 +12,11 @@ const SLOW_SECONDS = 30;
 export async function checkSiteDns(client: Client, isConfigured: boolean): Promise<Diagnosis[]> {
   try {
     const { server, active, zones } = await client.dns();
-    if (server === null)
+    if (server === null) {
       return isConfigured
         ? [warning(ABOUT, 'the service runs without --dns-server', 'restart it: systemctl restart ippool')]
         : [];
+    }
     if (active) return zones.flatMap(diagnose);
     const remedy = 'in a cluster, ask the node that has run longest with --server URL';
     return [unknown(ABOUT, `this node does not update ${server}: it is not the leader, or cannot write`, remedy)];

@@ -83,15 +83,17 @@ async function checkUnit(unit: SystemdUnit, findFault?: FindFault): Promise<Diag
   const isEnabled = await unit.isEnabled();
   if (state === '' || (!isEnabled && state !== 'active' && state !== 'activating')) return undefined;
   const fault = await findFault?.(unit);
-  if (fault)
+  if (fault) {
     return problem(ABOUT, `${name} cannot start${state === 'active' ? ' again' : ''}: ${fault.what}`, fault.remedy);
+  }
   if (state === 'inactive') return problem(ABOUT, `${name} is stopped`, `systemctl start ${name}`);
   if (state !== 'active') {
     const what = `${name} ${state === 'failed' ? 'has failed' : 'is not ready'}. It has logged: ${await unit.lastMessage()}`;
     return problem(ABOUT, what, `fix that, and run: systemctl restart ${name}`);
   }
   if (!isEnabled) return warning(ABOUT, `${name} does not start at boot`, `systemctl enable ${name}`);
-  if (unit.updateSteps().length > 0)
+  if (unit.updateSteps().length > 0) {
     return doctorOnly('advice', warning(ABOUT, `${unit.path} is outdated`, 'ippool setup upgrade'));
+  }
   return ok(ABOUT, `${name} runs, and starts at boot`);
 }

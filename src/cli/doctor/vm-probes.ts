@@ -84,8 +84,9 @@ async function probeNetwork(vm: Vm, { cidr: network, vrf, bridge }: ServedNetwor
 
 function describe(vm: Vm, asked: Target, mac: string | null | undefined, device: string): VmProbe {
   const { target, ip, hasMac } = asked;
-  if (mac === undefined)
+  if (mac === undefined) {
     return skipped(asked, `Cannot ask for ${ip}: its entry in the neighbor table is static, or the table is full`);
+  }
   if (mac === null) {
     const remedy =
       target === 'guest'

@@ -37,8 +37,9 @@ async function accountsIn(file: string, choices: readonly ColumnChoice[], warn: 
   const count = headingCounter(FIELDS, ['key'], choices);
   const tables = await tablesOf(readContent(file, warn), file, count);
   checkChoices(choices, tables, Object.keys(FIELDS));
-  if (tables.every(({ header }) => count(header.cells) === 0))
+  if (tables.every(({ header }) => count(header.cells) === 0)) {
     throw fileError(file, `has no "key" column (${headingsOf(tables[0])}): name it with --map 'HEADING=key'`);
+  }
   const accounts = new Map<string, AccountRequest>();
   for (const table of tables) {
     const name = tableNameOf(table, file);
@@ -50,8 +51,9 @@ async function accountsIn(file: string, choices: readonly ColumnChoice[], warn: 
     for (const row of table.rows) {
       const { regions, labels: labelText, ...texts } = reader.read(row);
       const labels = labelText === undefined ? undefined : labelsOf(labelText);
-      if (labelText !== undefined && !labels)
+      if (labelText !== undefined && !labels) {
         warn(`Ignored the labels in line ${row.line} of ${name}: write them as team=web,cost=7`);
+      }
       const checked = checkAccount({
         ...Object.fromEntries(Object.entries(texts).map(([field, cell = '']) => [field, unescapeFormula(cell)])),
         // CloudPAM separates regions with `|`.
@@ -63,8 +65,9 @@ async function accountsIn(file: string, choices: readonly ColumnChoice[], warn: 
         throw new PoolError('invalid_request', text, { field: 'FILE', line: row.line });
       }
       const { key } = checked.value;
-      if (accounts.has(key) && !isDeepStrictEqual(accounts.get(key), checked.value))
+      if (accounts.has(key) && !isDeepStrictEqual(accounts.get(key), checked.value)) {
         throw lineError(name, row.line, `repeats the key ${key} with other values: remove one of the rows`);
+      }
       accounts.set(key, checked.value);
     }
     warnOfUnused(table, reader.ignored, warn);

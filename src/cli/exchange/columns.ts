@@ -53,7 +53,8 @@ export function cellsOf(allocation: NetworkAllocation): string[] {
 export function withTtl({ expires_at, ...item }: BulkItem, now: number, where: string): BulkItem {
   if (!expires_at) return item;
   const at = parseTime(expires_at);
-  if (typeof at !== 'number')
+  if (typeof at !== 'number') {
     throw new PoolError('usage', `${where}: expires_at ${expires_at} is invalid: ${at.message}`);
+  }
   return { ...item, ttl: Math.max(Math.ceil((at - now) / 1000), 1) };
 }

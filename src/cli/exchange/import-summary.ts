@@ -65,7 +65,9 @@ export async function reportImport(out: Output, summary: PrintedImport): Promise
       unchanged,
       ...notes,
     });
-  } else if (isDry) await out.list(lists, ROWS);
+  } else if (isDry) {
+    await out.list(lists, ROWS);
+  }
   for (const note of withoutRepeats(refused, source)) out.note(`${file}: ${describe(note)} (${note.code})`);
   if (!out.isJson) {
     for (const note of changed) await out.line(`Changed ${describe(note)}`);

@@ -18,7 +18,8 @@ import { isStreamable, recordsOf } from './export-file.ts';
  */
 export async function openImportFile(options: ReadOptions): Promise<ExportFile | FileRows> {
   const { file, choices, warn } = options;
-  if (choices.format !== 'csv' && !isMapped(choices) && !choices.networks && (await isStreamable(file)))
+  if (choices.format !== 'csv' && !isMapped(choices) && !choices.networks && (await isStreamable(file))) {
     return { records: () => recordsOf(file) };
+  }
   return readImportFile(readContent(file, warn), options);
 }

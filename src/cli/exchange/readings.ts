@@ -29,6 +29,7 @@ export function commandWith(input: Input, choices: readonly ColumnChoice[]): str
  */
 export function printAmbiguity(out: Output, error: unknown): void {
   if (out.isJson || !(error instanceof PoolError) || error.details.readings === undefined) throw error;
-  for (const line of `ippool: ${error.message}`.split('\n'))
+  for (const line of `ippool: ${error.message}`.split('\n')) {
     out.note(line.startsWith(' ') ? `  ${oneLine(line.trim())}` : oneLine(line));
+  }
 }

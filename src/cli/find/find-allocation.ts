@@ -44,8 +44,9 @@ export async function findAllocation(client: Client, text: string, place: Search
 export async function findWhole(client: Client, text: string, place: SearchArea): Promise<NetworkAllocation> {
   const allocation = await findAllocation(client, text, place);
   const address = parseAddress(text);
-  if (allocation.end_ip === undefined || !address || parseAddress(allocation.ip)?.value === address.value)
+  if (allocation.end_ip === undefined || !address || parseAddress(allocation.ip)?.value === address.value) {
     return allocation;
+  }
   throw new PoolError(
     'address_mismatch',
     `${text} is part of ${formatSpan(allocation)}: use its first address, ${allocation.ip}`,

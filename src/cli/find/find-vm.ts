@@ -81,8 +81,9 @@ export async function shownVmIdOf(client: Client, text: string, vrf?: string): P
 export async function formerVmIdOf(client: Client, text: string, vrf?: string): Promise<string> {
   if (await wasId(client, text)) return text;
   const found = new Set<string>();
-  for await (const { vm_id, floating } of client.allocations.list({ hostname: text, vrf, all: true }))
+  for await (const { vm_id, floating } of client.allocations.list({ hostname: text, vrf, all: true })) {
     if (vm_id && !floating && found.add(vm_id).size > MAX_NAMED) break;
+  }
   const ids = [...found];
   if (ids.length > 1) throw ambiguousError(text, ids);
   return ids[0] ?? text;
@@ -178,8 +179,9 @@ export async function withIdHint({ input, client }: Context, error: unknown, wor
 
 function vmidRemedy({ operands, flags }: Input, vmid: string, guest: Vm, words: string | undefined): string {
   // Only a linked VM has a host name of its own.
-  if (words === 'vm set' && flags.hostname !== undefined && guest.linked_uuid === undefined)
+  if (words === 'vm set' && flags.hostname !== undefined && guest.linked_uuid === undefined) {
     return 'To rename it, change its name in Proxmox';
+  }
   const line =
     words !== undefined && operands.includes(vmid)
       ? commandLine(words, { operands: operands.map((each) => (each === vmid ? guest.vm_id : each)), flags })

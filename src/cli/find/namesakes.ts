@@ -49,11 +49,12 @@ export async function warnOfNamesakes(command: Command, { input, out }: Context,
   const [only = '', second] = typed;
   if (!areIds || second !== undefined || !/^\d+$/.test(only)) return;
   const guest = await client.vms.getByVmid(only, { vrf }).catch(() => undefined);
-  if (guest && guest.vm_id !== only)
+  if (guest && guest.vm_id !== only) {
     out.warn(
       `${only} was taken as the ID of a separate VM, but it is the VMID of ${guest.hostname ?? guest.vm_id}. ` +
         adviceFor(guest.vm_id, command, input),
     );
+  }
 }
 
 function hasVmOperand({ operand = '' }: Command, { operands }: Input): boolean {
@@ -63,13 +64,15 @@ function hasVmOperand({ operand = '' }: Command, { operands }: Input): boolean {
 /** Suggests a command for the VM that the user may have meant. That VM is only a guess, so the command never releases or moves it. */
 function adviceFor(id: string, command: Command, input: Input): string {
   const { words, flags } = command;
-  if (RELEASING.includes(words))
+  if (RELEASING.includes(words)) {
     return `That VM keeps its addresses. To see them, run: ${lineInVrf(input, 'vm show', id)}`;
+  }
   const again = hasVmOperand(command, input)
     ? { operands: [id], flags: input.flags }
     : { operands: input.operands, flags: { ...input.flags, vm: id } };
-  if (!hasVmOperand(command, input) || !flags.some(({ name }) => name === 'dry-run'))
+  if (!hasVmOperand(command, input) || !flags.some(({ name }) => name === 'dry-run')) {
     return `For that VM, the command is: ${commandLine(words, again)}`;
+  }
   const preview = commandLine(words, { ...again, flags: { ...again.flags, 'dry-run': true } });
   return `To see what the command would do to that VM, run: ${preview}`;
 }
@@ -103,8 +106,9 @@ export async function warnOfNamesakesIn(
   file: string,
   typed: readonly string[],
 ): Promise<void> {
-  for (const [text, ids] of await findNamesakes(await client(), typed, input.text('vrf'), true))
+  for (const [text, ids] of await findNamesakes(await client(), typed, input.text('vrf'), true)) {
     out.warn(`${describeNamesakes(text, ids)}. If you meant that VM, use its ID in ${file}`);
+  }
 }
 
 function describeNamesakes(text: string, ids: readonly string[]): string {

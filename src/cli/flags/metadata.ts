@@ -76,12 +76,14 @@ export function metadataIn(input: Input): MetadataValues {
 /** Reads `--label`. Returns nothing without that flag. @throws PoolError `usage` */
 function labelChangesIn(input: Input): MetadataValues {
   if (input.flags.label === undefined) return {};
-  if (input.flags.labels !== undefined)
+  if (input.flags.labels !== undefined) {
     throw flagError('label', 'cannot be combined with --labels, which replaces all labels');
+  }
   const text = [input.flags.label].flat().join(',');
   const label_changes = parseLabelChanges(text);
-  if (!label_changes)
+  if (!label_changes) {
     throw flagError('label', `must be a key and a value such as team=web, or team- to remove it, not ${text}`);
+  }
   return { label_changes };
 }
 

@@ -24,18 +24,27 @@ function parseNics(parts: readonly string[]): NicRequest[] {
   for (const part of parts) {
     const [, key, value = ''] = /^([^=]*)=(.*)$/.exec(part) ?? [];
     const nic = nics.at(-1);
-    if (key === undefined) nics.push({ name: part, networks: [] });
-    else if (!nic) throw flagError('nic', 'must begin with the name of the NIC, such as eth0,network=lan');
-    else if (value === '') throw flagError('nic', `has no value for ${key}`);
-    else if (key === 'network') nic.networks.push(value);
-    else if (key === 'ip') nic.ips = [...(nic.ips ?? []), value];
-    else if (key === 'primary' && /^(?:yes|no|true|false)$/.test(value))
+    if (key === undefined) {
+      nics.push({ name: part, networks: [] });
+    } else if (!nic) {
+      throw flagError('nic', 'must begin with the name of the NIC, such as eth0,network=lan');
+    } else if (value === '') {
+      throw flagError('nic', `has no value for ${key}`);
+    } else if (key === 'network') {
+      nic.networks.push(value);
+    } else if (key === 'ip') {
+      nic.ips = [...(nic.ips ?? []), value];
+    } else if (key === 'primary' && /^(?:yes|no|true|false)$/.test(value)) {
       nic.primary = value === 'yes' || value === 'true';
-    else if (key === 'primary') nic.primary_networks = [...(nic.primary_networks ?? []), value];
-    else if (key !== 'mac' && key !== 'pool' && key !== 'vrf')
+    } else if (key === 'primary') {
+      nic.primary_networks = [...(nic.primary_networks ?? []), value];
+    } else if (key !== 'mac' && key !== 'pool' && key !== 'vrf') {
       throw flagError('nic', `has the unknown key ${key}: use ${NIC_KEYS.join(', ')}`);
-    else if (key in nic) throw flagError('nic', `has ${key} twice for ${nic.name}`);
-    else nic[key] = value;
+    } else if (key in nic) {
+      throw flagError('nic', `has ${key} twice for ${nic.name}`);
+    } else {
+      nic[key] = value;
+    }
   }
   const bare = nics.find(({ networks }) => networks.length === 0);
   if (bare) throw flagError('nic', `needs a network for ${bare.name}, such as ${bare.name},network=lan`);

@@ -24,8 +24,9 @@ export function complete(line: readonly string[], commands: readonly Command[]):
   const flags = flagsOf(command);
   const [name, value] = /^(--[^=]+)=(.*)$/.exec(current)?.slice(1) ?? [before.at(-1), current];
   const flag = flags.find((one) => `--${one.name}` === name || `-${one.short ?? '-'}` === name);
-  if (flag && flag.kind !== 'switch')
+  if (flag && flag.kind !== 'switch') {
     return valuesOf(flag, value ?? '', current.startsWith('--') ? `${name ?? ''}=` : '');
+  }
   if (current.startsWith('-')) {
     return startingWith(current, [
       ...flags.map((one) => ({ text: `--${one.name}`, help: one.help })),
@@ -43,11 +44,12 @@ export function complete(line: readonly string[], commands: readonly Command[]):
 
 /** Completes the value of a flag. For `--flag=value`, each candidate includes `prefix`, because the shell replaces the whole word. */
 function valuesOf({ choices, completes }: Flag, value: string, prefix: string): Completion {
-  if (choices)
+  if (choices) {
     return startingWith(
       value,
       choices.map((text) => ({ text })),
     ).map(({ text }) => ({ text: `${prefix}${text}` }));
+  }
   return prefix === '' && completes !== undefined ? completes : [];
 }
 

@@ -51,8 +51,9 @@ export function wrapCommand(command: string, indent: number, columns: number): s
   const lines: string[] = [];
   let line = ' '.repeat(indent) + first;
   for (const part of parts) {
-    if (fits(`${line} ${part}`)) line += ` ${part}`;
-    else {
+    if (fits(`${line} ${part}`)) {
+      line += ` ${part}`;
+    } else {
       lines.push(line);
       line = margin + part;
     }

@@ -48,8 +48,9 @@ function yamlOf(text: string, file: string): unknown {
   const errorAt = (offset: number, problem: string) =>
     planError(`${file}: line ${lineCounter.linePos(offset).line} ${problem}`);
   const [error] = document.errors;
-  if (error?.code === 'RESOURCE_EXHAUSTION')
+  if (error?.code === 'RESOURCE_EXHAUSTION') {
     throw errorAt(error.pos[0], `is nested deeper than the limit of ${DEPTH_LIMIT} levels`);
+  }
   if (error) throw errorAt(error.pos[0], `is not valid YAML: ${error.message}`);
   prepare(document.contents, (node, problem) => errorAt(node.range?.[0] ?? 0, problem));
   try {
@@ -64,15 +65,18 @@ function checkSize(text: string, file: string): void {
   let items = 0;
   let depth = 0;
   for (const [mark] of text.matchAll(/[\n,[\]{}]|(?:[-?] +){256}/g)) {
-    if (mark === ']' || mark === '}') depth = Math.max(depth - 1, 0);
-    else if (mark === '[' || mark === '{') depth++;
-    else if (++items > maxItems) {
+    if (mark === ']' || mark === '}') {
+      depth = Math.max(depth - 1, 0);
+    } else if (mark === '[' || mark === '{') {
+      depth++;
+    } else if (++items > maxItems) {
       const remedy = 'use count for similar networks, split the plan, or raise --max-old-space-size in NODE_OPTIONS';
       throw planError(`${file} has more than the limit of ${maxItems} lines and inline items: ${remedy}`);
     }
     // Brackets inside strings are counted too, so this check allows a wide margin.
-    if (mark.length > 1 || depth > 16 * DEPTH_LIMIT)
+    if (mark.length > 1 || depth > 16 * DEPTH_LIMIT) {
       throw planError(`${file} is nested deeper than the limit of ${DEPTH_LIMIT} levels`);
+    }
   }
 }
 
@@ -86,17 +90,20 @@ function prepare(root: unknown, refuse: (node: Node, problem: string) => PoolErr
     if (depth > DEPTH_LIMIT) throw refuse(node, `is nested deeper than the limit of ${DEPTH_LIMIT} levels`);
     if (isAlias(node)) {
       const size = anchors.get(node.source);
-      if (size === undefined)
+      if (size === undefined) {
         throw refuse(node, `has the alias *${node.source}, but no anchor before it has that name`);
+      }
       if (size === Infinity) throw refuse(node, `has the alias *${node.source} inside of its own anchor: remove it`);
       if (++aliases > MAX_ALIASES) throw refuse(node, `exceeds the limit of ${MAX_ALIASES} aliases`);
       return size;
     }
     if (node.anchor !== undefined) anchors.set(node.anchor, Infinity);
     let size = 1;
-    if (isScalar(node)) size += normalize(node, isText);
-    else if (isSeq(node)) for (const item of node.items) size += sizeOf(item, depth + 1, isText);
-    else if (isMap(node)) {
+    if (isScalar(node)) {
+      size += normalize(node, isText);
+    } else if (isSeq(node)) {
+      for (const item of node.items) size += sizeOf(item, depth + 1, isText);
+    } else if (isMap(node)) {
       const keys = new Set<string>();
       for (const { key, value } of node.items) {
         if (!isScalar(key)) throw refuse(node, 'has a key that is not a name');
@@ -106,11 +113,12 @@ function prepare(root: unknown, refuse: (node: Node, problem: string) => PoolErr
         size += sizeOf(key, depth + 1, false) + sizeOf(value, depth + 1, isText || TEXT_FIELD.test(name));
       }
     }
-    if (size > BULK_BODY_LIMIT)
+    if (size > BULK_BODY_LIMIT) {
       throw refuse(
         node,
         `starts a value that is larger than the limit of ${BULK_BODY_LIMIT} characters, with its aliases`,
       );
+    }
     if (node.anchor !== undefined) anchors.set(node.anchor, size);
     return size;
   };

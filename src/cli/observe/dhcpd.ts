@@ -27,7 +27,8 @@ export function leasesOfDhcpd(statements: readonly DhcpdStatement[], file: strin
 function parseEnd({ line, words: [, first, second = '', time] }: DhcpdStatement, file: string): number {
   if (first === 'never') return Infinity;
   const seconds = first === 'epoch' ? Number(second) : Date.parse(`${second.replaceAll('/', '-')}T${time}Z`) / 1000;
-  if (Number.isNaN(seconds))
+  if (Number.isNaN(seconds)) {
     throw lineError(file, line, 'has an invalid time: expected a line such as "ends 4 2026/12/31 23:59:59;"');
+  }
   return seconds;
 }

@@ -25,7 +25,8 @@ export function parseDnsmasq(text: string, file: string, warn: Warn): LeaseFileE
     const isNamed = hostname !== '*' && hostname !== leaseLabelOf(ip);
     return { ip, expiry, mac: ip.includes(':') ? undefined : mac, hostname: isNamed ? hostname : undefined };
   });
-  if (leases.some(({ expiry }) => expiry < FIRST_TIME))
+  if (leases.some(({ expiry }) => expiry < FIRST_TIME)) {
     warn(`${file} has the lengths of leases instead of their ends, so these leases are reported as active`);
+  }
   return leases.map((lease) => (lease.expiry < FIRST_TIME ? { ...lease, expiry: Infinity } : lease));
 }

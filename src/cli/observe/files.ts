@@ -63,14 +63,16 @@ export async function readFiles(
       content.format === 'workbook'
         ? undefined
         : reading(file, () => servedBy(content.format, content.text, file, warn));
-    if (!served) sheets.push(await reading(file, () => readPhpIpam(content, file, columns, warn)));
-    else {
+    if (!served) {
+      sheets.push(await reading(file, () => readPhpIpam(content, file, columns, warn)));
+    } else {
       const leased = leasedAddressesOf(served.leases, now);
       if (leased.length === 0 && served.leases.length > 0) warn(`All leases in ${file} have expired or were released`);
       for (const lease of served.leases) if (lease.expiry * 1000 <= now) onExpired?.(lease);
       const found = [...leased, ...(served.fixed ? staticAddresses(served.fixed, file, warn) : [])];
-      if (found.length + served.leases.length === 0 && content.format !== 'workbook')
+      if (found.length + served.leases.length === 0 && content.format !== 'workbook') {
         warn(`${file} ${whyEmpty(content.text)}`);
+      }
       servers.push(found);
     }
     isPartial ||= served?.fixed?.skipped.some(({ hidesHosts }) => hidesHosts) ?? false;

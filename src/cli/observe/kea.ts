@@ -36,8 +36,9 @@ export function parseKea(text: string, file: string): LeaseFileEntry[] {
     const { line } = row;
     const { address, hwaddr, hostname, expire = '', valid_lifetime, state = '0', lease_type } = reader.read(row);
     const ip = addressAt(file, line, address);
-    if (!/^\d+$/.test(expire))
+    if (!/^\d+$/.test(expire)) {
       throw lineError(file, line, `has "${expire}" in the column expire: expected seconds since 1970`);
+    }
     // A lifetime of 0 deletes the lease.
     const expiry = valid_lifetime === '0' || FREE.has(state) ? 0 : Number(expire);
     return lease_type === PREFIX ? [] : { ip, expiry, mac: hwaddr, hostname: hostname?.replaceAll('&#x2c', ',') };

@@ -34,7 +34,8 @@ export function leasedAddressesOf(leases: readonly LeaseFileEntry[], now: number
 /** The canonical text of an address in a file. @throws PoolError `import_refused` */
 export function addressAt(file: string, line: number, text = ''): string {
   const ip = addressIn(text.trim());
-  if (ip === undefined)
+  if (ip === undefined) {
     throw lineError(file, line, `has ${quotedExcerpt(text)} instead of an IP address: correct or remove the line`);
+  }
   return ip;
 }

@@ -84,8 +84,9 @@ export async function readPhpIpam(
 function rowOf(fields: Fields, ip: string | undefined, file: string, line: number): PhpIpamRow {
   const { section = 'phpipam', vrf = 'default', subnet, netmask = '', description, mac = '', hostname } = fields;
   const cidr = networkIn(subnet ?? '') ?? networkIn(`${subnet ?? ip ?? ''}/${netmask}`);
-  if (!cidr && (subnet !== undefined || ip === undefined))
+  if (!cidr && (subnet !== undefined || ip === undefined)) {
     throw lineError(file, line, `has ${quotedExcerpt(subnet ?? '')} instead of a subnet such as 10.0.0.0/24`);
+  }
   const network = {
     id: onOneLine(`${section}/${vrf}`).normalize('NFC'),
     name: onOneLine(vrf === 'default' ? section : vrf),

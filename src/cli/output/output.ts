@@ -75,9 +75,11 @@ export class Output {
   /** Prints a line on stderr, where it does not mix with the result. */
   note(text: string): void {
     const print = (line: string) => this.stderr.write(`${line}\n`);
-    if (this.#notes || (this.loadNames && hasNetworkId(text)))
+    if (this.#notes || (this.loadNames && hasNetworkId(text))) {
       this.#notes = this.flush().then(async () => print(await this.named(text)));
-    else print(text);
+    } else {
+      print(text);
+    }
   }
 
   /** Waits until all notes are printed. */

@@ -17,8 +17,9 @@ export function summaryFactsOf(summary: StateSummary, { stdout }: Output): (read
   ];
   const allocated = ['Allocations', String(allocations)] as const;
   // Scripts rely on the words and the order of these lines.
-  if (stdout.isTTY !== true)
+  if (stdout.isTTY !== true) {
     return [...countsOf('cooling'), ['Checksum', othersSum], allocated, ['Checksum', allocationsSum]];
+  }
   const sums = `${allocationsSum.slice(0, DIGITS)} (allocations), ${othersSum.slice(0, DIGITS)} (everything else)`;
   return [...countsOf('cooling or sticky'), allocated, ['Checksums', sums]];
 }

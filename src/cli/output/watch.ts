@@ -30,7 +30,9 @@ export async function watch(
       if (stdout.isTTY === true) {
         // The last line stays free for the cursor.
         stdout.write(`${REDRAW}${lines.slice(0, Math.max(1, (stdout.rows ?? Infinity) - 1)).join('\n')}\n`);
-      } else for (const line of lines) if (!before.has(withoutWidths(line))) stdout.write(`${line}\n`);
+      } else {
+        for (const line of lines) if (!before.has(withoutWidths(line))) stdout.write(`${line}\n`);
+      }
       before = new Set(lines.map(withoutWidths));
     } catch (error) {
       if (isFirst || !(error instanceof Unreachable)) throw error;

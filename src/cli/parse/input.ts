@@ -79,8 +79,9 @@ export class Input {
   oneOf<T extends string>(name: string, choices: readonly T[]): T | undefined {
     const text = this.text(name);
     const found = choices.find((choice) => choice === text);
-    if (text !== undefined && found === undefined)
+    if (text !== undefined && found === undefined) {
       throw flagError(name, `must be one of ${choices.join(', ')}, not ${text}`);
+    }
     return found;
   }
 

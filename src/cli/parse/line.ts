@@ -107,16 +107,21 @@ export function tokenize(argv: readonly string[], flags: readonly Flag[], comman
     const { name, value, rest } = splitFlag(word, flags);
     const flag = flags.find((each) => spellingsOf(each).includes(name));
     const negated = flags.find((each) => spellingsOf(each).includes(name.replace(/^--no-/, '--')));
-    if (word === '--')
+    if (word === '--') {
       tokens.push(...words.splice(0).map((text) => ({ kind: 'operand', text, after: 'dashes' }) as const));
-    else if (word === '-' || !word.startsWith('-')) tokens.push({ kind: 'operand', text: word, after });
-    else if (word === '-h' || word === '--help') tokens.push({ kind: 'help' });
-    else if (flag) tokens.push({ kind: 'flag', flag, value: value ?? (flag.kind === 'switch' ? 'true' : takeValue()) });
-    else if (negated)
+    } else if (word === '-' || !word.startsWith('-')) {
+      tokens.push({ kind: 'operand', text: word, after });
+    } else if (word === '-h' || word === '--help') {
+      tokens.push({ kind: 'help' });
+    } else if (flag) {
+      tokens.push({ kind: 'flag', flag, value: value ?? (flag.kind === 'switch' ? 'true' : takeValue()) });
+    } else if (negated) {
       tokens.push({ kind: 'flag', flag: negated, value: negated.kind === 'switch' ? 'false' : undefined });
+    }
     // Take the value of an unknown flag too. In `--sever URL list`, this finds the command, so the error can suggest one of its flags.
-    else
+    else {
       tokens.push({ kind: 'unknown', name, value: value ?? (mayTakeValue(name, commands) ? takeValue() : undefined) });
+    }
     if (rest !== undefined) words.unshift(rest);
     after = flag?.kind === 'switch' && !name.startsWith('--') ? 'switch' : undefined;
   }
@@ -183,8 +188,9 @@ function checkOperands(operands: readonly string[], command: Command): void {
     });
   }
   const extra = operand.endsWith('...') ? undefined : operands[declared.length];
-  if (extra !== undefined)
+  if (extra !== undefined) {
     throw new PoolError('usage', surplusOperandError ?? `Unexpected argument ${extra}: ${helpFor(command)}`);
+  }
 }
 
 function helpFor({ words, examples: [example] = [] }: Command): string {

@@ -25,8 +25,9 @@ export function resolveOwnImports(folder: string): void {
   if (Number.parseInt(process.versions.node, 10) < 24) return;
   const hooks = (module as unknown as Hooks).registerHooks({
     resolve(specifier, { parentURL = '' }, next) {
-      if (SIBLING.test(specifier) && parentURL.slice(0, parentURL.lastIndexOf('/') + 1) === folder)
+      if (SIBLING.test(specifier) && parentURL.slice(0, parentURL.lastIndexOf('/') + 1) === folder) {
         return { url: folder + specifier.slice(2), format: 'module', shortCircuit: true };
+      }
       // A hook changes how Node.js loads CommonJS, so remove it before a package such as a cloud's SDK is loaded.
       if (!specifier.startsWith('node:')) hooks.deregister();
       return next(specifier);

@@ -37,8 +37,9 @@ export async function runServer(
 ): Promise<number> {
   const config = { ...loadConfig(flags, configFile, context.env), initialNetwork };
   // These are the settings of a systemd unit that `ippool setup server` has opened to other hosts.
-  if (config.notifySocket !== undefined && config.requireToken && !config.isLocal)
+  if (config.notifySocket !== undefined && config.requireToken && !config.isLocal) {
     (await import('../setup/server/lost-data.ts')).requireServerData(config);
+  }
   setFlagsFromString(`--heap-growing-percent=${GARBAGE_PERCENT}`);
   // The young generation is small: waking several threads for it costs more than they save.
   setFlagsFromString('--no-parallel-scavenge');

@@ -56,11 +56,12 @@ export async function adoptionSteps(
     const unused = allocations.filter(({ ip, vm_id, mac }) => {
       return addresses.some((each) => 'vm' in each && each.vm.id === vm_id && each.vm.mac === mac && each.ip !== ip);
     });
-    for (const { id, ip, hostname } of unused)
+    for (const { id, ip, hostname } of unused) {
       releases.push({
         text: `Release ${ip}, which ${hostname} does not use`,
         run: () => client.allocations.release(id),
       });
+    }
     const kept = allocations.filter((allocation) => !unused.includes(allocation));
 
     for (const address of addresses) {
@@ -81,10 +82,11 @@ export async function adoptionSteps(
         if (advice === undefined) continue;
         throw setupRefusal(advice);
       }
-      if (holder)
+      if (holder) {
         throw setupRefusal(
           `${name} uses ${ip} and the MAC ${mac}, but ippool has allocated ${holder.ip} with the MAC ${holder.mac ?? 'none'} to ${holder.vm_id ?? 'no VM'}. If that allocation is out of date, release it with: ippool release ${holder.ip} --vrf ${vrf}`,
         );
+      }
       const request = { network, vrf, ip, vm_id: id, mac, hostname: name, host };
       const reservation = reservedBySetup(ip);
       const run = async () => {

@@ -34,10 +34,11 @@ export function bridgeSegment(bridge: string, input: Input, { links, routes, net
     throw flagError('bridge', `${bridge} is not a bridge of this host, which has ${others.join(', ') || 'none'}`);
   }
   if (!NAME.test(bridge)) throw flagError('bridge', 'must have a name of letters, digits, and _ . -');
-  if (link.addresses.length === 0)
+  if (link.addresses.length === 0) {
     throw setupRefusal(
       `${bridge} has no address. Give it one in the subnet of the VMs, because dnsmasq answers from there`,
     );
+  }
 
   const vrf = input.text('vrf') ?? DEFAULT_VRF;
   const cidrs = [...link.addresses.map(({ cidr }) => cidr), ...routedThrough(link, networks, vrf)];
@@ -63,13 +64,16 @@ export function bridgeSegment(bridge: string, input: Input, { links, routes, net
         : `change the pools around ${limit.join()}; see ippool pool list --network ${text}`;
       throw flagError('range', `differs from the network ${text} in ippool. Omit it, or first ${change}`);
     }
-    if (cidr.family === 6 && cidr.prefixLength < 64)
+    if (cidr.family === 6 && cidr.prefixLength < 64) {
       throw setupRefusal(`dnsmasq cannot serve ${text}: it needs a /64 or a longer prefix`);
-    if (cidr.prefixLength === 0)
+    }
+    if (cidr.prefixLength === 0) {
       throw setupRefusal(`dnsmasq cannot serve ${text}: use smaller networks, or a static configuration`);
+    }
     const gateway = existing?.gateway ?? [...gateways, ...routers].find((ip) => isInRanges([text], ip));
-    if (!existing && gateway === undefined && cidr.family === 4)
+    if (!existing && gateway === undefined && cidr.family === 4) {
       throw flagError('gateway', `is missing, and ${bridge} has no default route: pass the router of ${text}`);
+    }
     const served = limit.length > 0 ? limit : inside;
     const own = link.addresses.map(({ ip }) => ip).filter((ip) => ip !== gateway && isInRanges([text], ip));
     return [
@@ -85,11 +89,12 @@ export function bridgeSegment(bridge: string, input: Input, { links, routes, net
       },
     ];
   });
-  if (requests.length === 0)
+  if (requests.length === 0) {
     throw flagError(
       'range',
       `is missing: pass the addresses of ${[...subnets.keys()].join(' or ')} that ippool may allocate, as FIRST-LAST. No other DHCP server or host may use them`,
     );
+  }
   return { bridge, is_local: false, networks: requests };
 }
 
@@ -119,8 +124,9 @@ export function guestSettings(input: Input): Pick<NetworkRequest, 'domain' | 'dn
   const invalid = servers?.find((text) => !parseAddress(text));
   if (invalid !== undefined) throw flagError('dns-servers', `must be addresses, not ${invalid}`);
   const domain = input.text('domain');
-  if (domain !== undefined && !isHostName(domain))
+  if (domain !== undefined && !isHostName(domain)) {
     throw flagError('domain', `must be a DNS name such as vm.example.com, not ${domain}`);
+  }
   return defined({ domain, dns_servers: servers });
 }
 

@@ -23,8 +23,9 @@ export function appArmorMode(): string | undefined {
 export function appArmorSteps(programs: Programs): SetupStep[] {
   const text = readTextIfExists(LOCAL_RULES) ?? '';
   const lines = text.split('\n').map((line) => line.trim());
-  if (!existsSync(PROFILE) || !programs.find('apparmor_parser') || RULES.every((rule) => lines.includes(rule)))
+  if (!existsSync(PROFILE) || !programs.find('apparmor_parser') || RULES.every((rule) => lines.includes(rule))) {
     return [];
+  }
   const run = () => replaceRules(text, BLOCK + text, programs);
   return [{ text: `Let AppArmor give dnsmasq access to ${DNSMASQ_FOLDER}, in ${LOCAL_RULES}`, run }];
 }
@@ -66,16 +67,18 @@ export async function seLinuxChanges(programs: Programs): Promise<PolicyChange[]
   if (!kernelText(SELINUX_MODE).startsWith('1')) return [];
   const changes: PolicyChange[] = [];
   const { stdout: context } = await programs.attempt('stat', '--format=%C', DNSMASQ_FOLDER);
-  if (!context.includes(':dnsmasq_'))
+  if (!context.includes(':dnsmasq_')) {
     changes.push({
       reason: `dnsmasq needs a label on ${DNSMASQ_FOLDER}, or guests get no address`,
       commands: `semanage fcontext --add --type dnsmasq_etc_t '${DNSMASQ_FOLDER}(/.*)?'; mkdir -p ${DNSMASQ_FOLDER}; restorecon -R ${DNSMASQ_FOLDER}`,
     });
-  if (kernelText('/sys/fs/selinux/booleans/virt_hooks_unconfined').startsWith('0'))
+  }
+  if (kernelText('/sys/fs/selinux/booleans/virt_hooks_unconfined').startsWith('0')) {
     changes.push({
       reason: 'libvirt may not run hooks, which can keep all its networks from starting',
       commands: 'setsebool -P virt_hooks_unconfined on',
     });
+  }
   return changes;
 }
 

@@ -53,8 +53,9 @@ async function holderOf({ protocol, address, number }: Port, bridge: string, pro
   const flags = ['--listening', `--${protocol}`, '--numeric', '--processes'];
   const { stdout } = await programs.attempt('ss', ...flags, `sport = :${number}`);
   const sockets = stdout.matchAll(/ \[?([\da-f.:*]+)\]?(?:%(\S+))?:\d+ .*?\(\("(.*?)",pid=(\d+)/g);
-  for (const [, ip = '', device = bridge, name = '', pid = ''] of sockets)
+  for (const [, ip = '', device = bridge, name = '', pid = ''] of sockets) {
     if (device === bridge && (ip === address || WILDCARDS.includes(ip))) return { name, pid };
+  }
   return undefined;
 }
 

@@ -48,11 +48,12 @@ export function planDomain(segment: SetupSegment, setup: DomainSetup): DomainPla
   // Without a selection, --domain may repeat the domain of the first segment.
   const reference = selected ? segment : (recorded[0] ?? segment);
   const isRenamed = given !== undefined && dnsName(given) !== recordedDomainOf(reference);
-  if (!selected && recorded.length > 1 && (isRenamed || isWanted))
+  if (!selected && recorded.length > 1 && (isRenamed || isWanted)) {
     throw flagError(
       isRenamed ? 'domain' : FLAG,
       `needs ${recorded.map(selectorOf).join(' or ')}, because this host has several networks`,
     );
+  }
   const existing = networksOf(segment, setup.networks);
   if (isNew && isWanted === undefined && segment.libvirt_network === undefined) return inheritDomain(segment, existing);
 
@@ -80,8 +81,9 @@ export function planDomain(segment: SetupSegment, setup: DomainSetup): DomainPla
 function inheritDomain(segment: SetupSegment, existing: readonly Network[]): DomainPlan {
   const marked = existing.find((network) => markOf(network, 'dedicatedDomain') === dnsName(network.domain ?? ''));
   const domain = dnsName(marked?.domain ?? '');
-  if (domain === undefined || (recordedDomainOf(segment) ?? domain) !== domain)
+  if (domain === undefined || (recordedDomainOf(segment) ?? domain) !== domain) {
     return { segment, steps: [], notes: [] };
+  }
   return {
     segment: { ...withDomain(segment, domain), dedicated_domain: domain },
     steps: [],
@@ -92,8 +94,9 @@ function inheritDomain(segment: SetupSegment, existing: readonly Network[]): Dom
 /** Makes the user name the domain, unless the record has it. Anyone who can edit a network could otherwise redirect the host's queries. */
 function requireDomain(domain: string | undefined, existing: readonly Network[]): void {
   const other = existing.find((network) => network.domain && dnsName(network.domain) !== domain);
-  if (other)
+  if (other) {
     throw flagError(FLAG, `needs --domain. If it contains only VMs, pass that of ${other.cidr}: ${other.domain ?? ''}`);
+  }
   if (domain === undefined) throw flagError(FLAG, 'needs --domain, such as --domain vm.example.com');
 }
 

@@ -51,12 +51,14 @@ export async function filterOf(
   const obstacle = await obstacleOn(segment, programs);
   const filter = setup.defaultFilters?.get(label) ?? 'report';
   if (!wanted) return obstacle === undefined && filter !== 'off' ? { filter } : {};
-  if (obstacle !== undefined)
+  if (obstacle !== undefined) {
     throw setupRefusal(
       `The port filter cannot work on ${label}: ${obstacle.cause}. ${obstacle.remedy}, or omit --filter`,
     );
-  if (wanted === 'enforce' && known?.filter !== 'enforce' && !input.on('force'))
+  }
+  if (wanted === 'enforce' && known?.filter !== 'enforce' && !input.on('force')) {
     await refuseAffected(segment, former, setup);
+  }
   return { filter: wanted };
 }
 
@@ -82,8 +84,9 @@ export function filterRemovalSteps({ state_dir }: AgentSettings, programs: Progr
   const marker = join(state_dir, STATE_FILES.filter);
   const removeTables = async () => {
     const { stdout = '' } = programs.find('nft') ? await programs.attempt('nft', 'list', 'tables') : {};
-    for (const { name } of NFTABLES_TABLES)
+    for (const { name } of NFTABLES_TABLES) {
       if (stdout.includes(`table ${name}\n`)) await programs.run('nft', `delete table ${name}`);
+    }
     rmSync(marker);
   };
   const removeDropIn = () => {
@@ -102,10 +105,12 @@ export async function obstacleOn(
   { bridge }: Pick<SetupSegment, 'bridge'>,
   programs: Programs,
 ): Promise<{ readonly cause: string; readonly remedy: string } | undefined> {
-  if (programs.find('nft') === undefined)
+  if (programs.find('nft') === undefined) {
     return { cause: 'nft is not installed', remedy: 'Install the package nftables' };
-  if ((await readHostInterfaces(programs)).some(({ name, isOpenVswitch }) => name === bridge && isOpenVswitch))
+  }
+  if ((await readHostInterfaces(programs)).some(({ name, isOpenVswitch }) => name === bridge && isOpenVswitch)) {
     return { cause: 'Open vSwitch bypasses nftables', remedy: 'Use a Linux bridge' };
+  }
   return new Nftables(programs.environment.PATH).check().then(
     () => undefined,
     (error: unknown) => ({
@@ -127,16 +132,18 @@ async function refuseAffected(
   const label = bindingLabelOf(segment);
   const bindings = (await readAgentStatus(socket))?.agent.bindings ?? [];
   const filter = bindings.find(({ dnsmasq }) => dnsmasq === bindingOf(segment).dnsmasq)?.filter;
-  if (filter?.findings.length)
+  if (filter?.findings.length) {
     throw setupRefusal(
       `Enforcing the port filter on ${label} would block this traffic of the last 10 minutes: ${filter.findings.join('; ')}. Correct these guests, exempt them with ippool exemption add VM, or add --force`,
     );
+  }
   const unwatched =
     filter?.problem === null
       ? filter.unfiltered.map(({ vm }) => vm)
       : (await hypervisor.existingVms(segment)).flatMap(({ name, isRunning }) => (isRunning ? name : []));
-  if (unwatched.length > 0)
+  if (unwatched.length > 0) {
     throw setupRefusal(
       `The port filter has not watched these running VMs on ${label}, so enforcing it could cut them off: ${unwatched.join(', ')}. Use --filter report first and check ippool doctor, or add --force`,
     );
+  }
 }

@@ -18,13 +18,14 @@ export async function requireUnusedName({ client, settings: { host } }: Service)
 
 /** Removes this host from the service, which would otherwise hold the host's released addresses until its agent returns. */
 export async function planHostRemoval({ client, settings: { host } }: Service): Promise<StepPlan> {
-  if (!(await ifPermitted(client.tokens.list())))
+  if (!(await ifPermitted(client.tokens.list()))) {
     return {
       steps: [],
       notes: [
         `Once the service lists this host as offline, retire it as an admin: ippool host declare-dead ${shellWord(host)}`,
       ],
     };
+  }
   const run = async () => {
     await client.hosts.declareDead(host, { force: true });
     await client.hosts.remove(host);
@@ -35,11 +36,12 @@ export async function planHostRemoval({ client, settings: { host } }: Service): 
 
 export async function planRevocation(hasToken: boolean, { client, settings: { host } }: Service): Promise<StepPlan> {
   const tokens = hasToken ? await ifPermitted(client.tokens.list()) : [];
-  if (!tokens)
+  if (!tokens) {
     return {
       steps: [],
       notes: [`After the undo, revoke this host's token as an admin: ippool token revoke ${shellWord(host)}`],
     };
+  }
   const step = { text: `Revoke the token ${host}`, run: () => client.tokens.revoke(host) };
   return planOf(tokens.some(({ name }) => name === host) ? [step] : []);
 }

@@ -61,11 +61,12 @@ export async function planServiceStart(
     if (chosenPort === undefined || chosenPort === configured) throw error;
     throw flagError('port', `differs from the port ${configured} of the running ${unit.name}. Stop that first`);
   }
-  if (port !== (chosenPort ?? configured))
+  if (port !== (chosenPort ?? configured)) {
     throw new Unreachable(
       server,
       `ippool does not answer there, and setup starts a service on that port only with --port ${port}`,
     );
+  }
   const notes =
     port === DEFAULT_PORT ? [] : [`Other ippool commands find the service after: export IPPOOL_PORT=${port}`];
   return joinPlans(await planServiceLaunch(port, programs, environmentOf(unit)), { steps: [], notes });
@@ -91,10 +92,11 @@ export function tlsConfigOf(unit: SystemdUnit): Config | undefined {
 export async function planServiceLaunch(port: number, programs: Programs, env: NodeJS.ProcessEnv): Promise<StepPlan> {
   const unit = serviceUnit(programs);
   const listener = await listenerOn(port, programs);
-  if (listener)
+  if (listener) {
     throw setupRefusal(
       `Port ${port} belongs to ${listener.name} (process ${listener.pid}), which does not answer as ippool. Stop it, or choose another port with --port`,
     );
+  }
   await requireRunnable(unit, programs);
 
   // If the user has enabled the service, setup does not record it as its own, so an undo will not stop it.
@@ -161,8 +163,9 @@ export async function trialServerAt(server: string, programs: Programs): Promise
 export async function planServiceRemoval(programs: Programs): Promise<StepPlan> {
   const unit = serviceUnit(programs);
   if (!hasSystemd() || !isOurService(programs)) return planOf([]);
-  if (usersSettings() !== '' || unit.isUsers || existsSync(`${unit.path}.d`))
+  if (usersSettings() !== '' || unit.isUsers || existsSync(`${unit.path}.d`)) {
     return { steps: [], notes: [`${unit.name} keeps running, because you have configured it.`] };
+  }
   const steps = [...(await unit.stopSteps()), ...unit.uninstallSteps(), ...removeSteps(SERVICE_ENV_FILE)];
   return { steps, notes: ["The service's data remains in /var/lib/ippool."] };
 }

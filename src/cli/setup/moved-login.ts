@@ -16,8 +16,9 @@ export function movedLoginSteps({ settings, ca, join }: Service, env: NodeJS.Pro
   const login = rootLogin(env);
   const urls = serversOf(settings);
   const [url] = urls;
-  if (join || !former || login?.ca === undefined || login.cert_file !== undefined || !url?.startsWith('https:'))
+  if (join || !former || login?.ca === undefined || login.cert_file !== undefined || !url?.startsWith('https:')) {
     return [];
+  }
   const isLogin = (each: string) => isSameServer(each, login.server);
   const isNewUrl = !serversOf(former).includes(url);
   const isLeft = [...serversOf(former), ...knownServers(former)].some(isLogin) && !urls.some(isLogin);

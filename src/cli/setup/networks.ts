@@ -86,11 +86,12 @@ export function networkSetupSteps(segment: SetupSegment, existing: readonly Netw
     const network = findNetwork(existing, request.cidr, vrf);
     const sticky_seconds = STICKY_DAYS * DAY_SECONDS;
     if (!network) return [{ text: `Create ${title}`, run: () => client.networks.add({ ...request, sticky_seconds }) }];
-    if (network.subnet_length !== undefined)
+    if (network.subnet_length !== undefined) {
       throw new PoolError(
         'usage',
         `${network.cidr} cannot be served by DHCP, because each of its VMs gets its own subnet: use another network or VRF`,
       );
+    }
 
     const update = (text: string, change: Parameters<Client['networks']['update']>[1]) => {
       return { text, run: () => client.networks.update(network.id, change) };

@@ -19,10 +19,11 @@ const REMEDY = 'Undo the setup on those hosts first. To remove the package anywa
  * @throws PoolError
  */
 export async function checkRemoval({ env, out }: Context): Promise<number> {
-  if (isNode())
+  if (isNode()) {
     throw setupRefusal(
       'This machine is a node of a cluster. First run: ippool setup server --undo. If the cluster has no quorum, add --force',
     );
+  }
   let admin: Admin;
   try {
     admin = await Admin.connect(new ServiceSettings(new Programs(env)), env);

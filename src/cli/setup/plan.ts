@@ -76,8 +76,9 @@ export async function planSetup(setup: Setup): Promise<SetupPlan> {
     ? record.segments.find((each) => bindingLabelOf(each) === bindingLabelOf(selected))
     : record.segments[0];
   const segments = [...record.segments];
-  if (known) requireSame(known, input);
-  else {
+  if (known) {
+    requireSame(known, input);
+  } else {
     const { host } = service.settings;
     const site = { host, isRemote: service.isRemote, networks: networks ?? [], vrf: input.text('vrf') };
     segments.push(placeSegment(await newSegment(setup, site.networks), site));
@@ -187,8 +188,9 @@ export async function planSegments(
     notes.push(...plan.notes, ...adopted.notes, ...(await keepDhcpNotes(segment, programs)));
   }
 
-  if (service.join?.isFinished)
+  if (service.join?.isFinished) {
     notes.push('This host has already joined with this secret. To adopt more VMs, use a new one.');
+  }
   const token = networks && (await planToken(service, record));
   const secrets = [...(token?.steps ?? []), ...(ca === undefined ? [] : writeSteps(CA_PATH, ca))];
   const labels = record.segments.map(bindingLabelOf);

@@ -62,14 +62,16 @@ export interface SetupRecord {
 export function readRecord(path = RECORD_PATH): SetupRecord {
   if (!existsSync(path)) return { segments: [], has_token: false, has_service: false };
   const { version = VERSION, segments, has_token, has_service, server } = fieldsOf(path);
-  if (typeof version === 'number' && version > VERSION)
+  if (typeof version === 'number' && version > VERSION) {
     throw new PoolError(
       'data_mismatch',
       `${path} has version ${version}, which is from a newer ippool. Install that one`,
     );
+  }
   const isKnown = [1, 2, 3, VERSION].includes(version as number) && (server === undefined || isServer(server));
-  if (!isKnown || !Array.isArray(segments) || !segments.every(isSegment))
+  if (!isKnown || !Array.isArray(segments) || !segments.every(isSegment)) {
     throw setupRefusal(`${path} is damaged. Restore it from a backup of /etc`);
+  }
   return { segments, has_token: has_token === true, has_service: has_service === true, ...(server && { server }) };
 }
 
@@ -134,7 +136,7 @@ export function bindingOf(segment: SetupSegment): Binding {
   const { libvirt_network: name, bridge, networks, vrf, keep_dhcp, vlan, dedicated_domain } = segment;
   const served = { networks: networks.map(({ cidr }) => cidr), vrf, ...(dedicated_domain && { dedicated_domain }) };
   // config/ippool-dnsmasq@.service expects this folder.
-  if (name === undefined)
+  if (name === undefined) {
     return {
       bridge,
       ...served,
@@ -142,6 +144,7 @@ export function bindingOf(segment: SetupSegment): Binding {
       ...(keep_dhcp && { keep_dhcp }),
       ...(vlan && { vlan }),
     };
+  }
   return {
     libvirt_network: name,
     bridge,

@@ -33,10 +33,11 @@ export async function withRouterSettings(
       .filter((domain) => domain !== dnsName(request.domain ?? undefined))
       .slice(0, MAX_DOMAINS)
       .filter((_, index, all) => all.slice(0, index + 1).join(' ').length <= MAX_LIST_LENGTH);
-    if (search_domains.length > 0)
+    if (search_domains.length > 0) {
       notes.push(
         `Like the clients of the DHCP server ${offer.server}, VMs search ${search_domains.join(', ')} for short names.`,
       );
+    }
     notes.push(...dnsServerNotes(request, offer));
     return search_domains.length > 0 ? { ...request, search_domains } : request;
   });

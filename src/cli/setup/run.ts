@@ -52,19 +52,22 @@ export async function runSetup(
   const hypervisor = await open(programs, allGuests);
   const adoption = Adoption.onThisHost(context, hypervisor, programs);
   const setup = { input, selected, programs, service, hypervisor, adoption, allGuests, findOffers: offerFinder() };
-  for (const node of await setup.service.chooseNode())
+  for (const node of await setup.service.chooseNode()) {
     out.warn(`The node ${node} is unreachable or not ready: start it, or correct --server or --cacert`);
+  }
   const former = hypervisorOf(setup.service.settings);
-  if (former !== setup.hypervisor.name && readRecord().segments.length > 0)
+  if (former !== setup.hypervisor.name && readRecord().segments.length > 0) {
     throw setupRefusal(`This host has been set up for ${former}. Undo that first, with: ippool setup ${former} --undo`);
+  }
   try {
     return await carryOut(setup, context);
   } catch (error) {
     if (error instanceof ProviderError) throw setupRefusal(`${error.message}. Check that the hypervisor is running`);
-    if (error instanceof ApiError && error.status === 401)
+    if (error instanceof ApiError && error.status === 401) {
       throw setupRefusal(
         `${error.message}. Set IPPOOL_TOKEN to an admin token, or pass this host's token with --token-file, or a new secret from ippool host add with --join`,
       );
+    }
     throw error;
   }
 }
@@ -90,13 +93,15 @@ async function carryOut(setup: Setup, context: Context): Promise<number> {
     return progress.finish(plan.steps.length > 0 ? ['The setup has been undone.'] : []);
   }
 
-  for (const { reason, commands } of await seLinuxChanges(setup.programs))
+  for (const { reason, commands } of await seLinuxChanges(setup.programs)) {
     out.warn(`SELinux is enforcing: ${reason}. This should help, but is untested: ${commands}`);
+  }
   let plan = await planSetup(setup);
-  if (setup.service.isLoginRefused)
+  if (setup.service.isLoginRefused) {
     out.warn(
       `The service does not accept root's login, so setup uses the agent's token. To log in again, run: ippool login ${setup.service.client.server}`,
     );
+  }
   // If nothing needs to change, skip even the notes of `plan.first`: scripts recognize that case by the first line of the output.
   if (plan.first.steps.length + plan.steps.length > 0) await progress.run(plan.first);
   if (plan.first.steps.length > 0 && !input.on('dry-run')) plan = await planSetup(setup);
@@ -110,9 +115,11 @@ async function carryOut(setup: Setup, context: Context): Promise<number> {
     progress.note(notes);
     for (const text of warnings) out.warn(text);
   }
-  if (plan.steps.length > 0 && !input.on('dry-run'))
-    for (const segment of plan.segments)
+  if (plan.steps.length > 0 && !input.on('dry-run')) {
+    for (const segment of plan.segments) {
       progress.note(await resolvedNotes(segment, setup.programs, plan.named.includes(segment)));
+    }
+  }
   const lines = (await Promise.all(plan.named.map((segment) => routerLinesOf(segment, setup.programs)))).flat();
   const summary = [...plan.segments.map(summaryOf), ...(lines.length > 0 ? [ROUTER_ADVICE, ...lines] : [])];
   return progress.finish(summary, { vms: setup.adoption.rows, ...(lines.length > 0 && { router_lines: lines }) });

@@ -49,10 +49,11 @@ export async function planDataCopy(
   const { offline } = await import('../../server/wiring/offline.ts');
   const { version, newest } = await offline.format(folder);
   if (version === newest) return { steps: [], notes: [] };
-  if (version > newest)
+  if (version > newest) {
     throw setupRefusal(
       `A newer ippool has written ${folder}. Install that version, or see "Go back" in docs/operate/upgrade.md`,
     );
+  }
 
   requireRoomFor(folder);
   const copy = join(BACKUPS, `before-${packageVersion()}-${new Date().toISOString().replaceAll(/[-:]|\.\d+/g, '')}`);
@@ -120,8 +121,9 @@ function requireRoomFor(folder: string): void {
     0,
   );
   const { bavail, bsize } = statfsSync([BACKUPS, '/var/backups'].find((path) => existsSync(path)) ?? '/var');
-  if (bavail * bsize < needed)
+  if (bavail * bsize < needed) {
     throw setupRefusal(
       `${BACKUPS} has no room for a copy of ${folder}. Free ${Math.ceil(needed / 1e6)} MB there, and try again`,
     );
+  }
 }

@@ -50,8 +50,9 @@ export class Service {
     this.join = joining;
     const former = existsSync(DEFAULT_SETTINGS_FILE) ? readSettings() : undefined;
     this.port = input.whole('port', 1024, 65_535);
-    if (this.port !== undefined && input.flags.server !== undefined)
+    if (this.port !== undefined && input.flags.server !== undefined) {
       throw flagError('port', 'cannot be combined with --server');
+    }
     const named =
       (this.port && `127.0.0.1:${this.port}`) ?? input.flags.server ?? setIn(env, 'IPPOOL_SERVER') ?? former?.server;
     const texts = joining?.location.servers ?? [named ?? []].flat().map(String).flatMap(splitServers);
@@ -65,10 +66,12 @@ export class Service {
       return path && resolve(path);
     });
     const host = joining?.host ?? input.text('host');
-    if (host !== undefined && !/^[!-~]{1,255}$/.test(host))
+    if (host !== undefined && !/^[!-~]{1,255}$/.test(host)) {
       throw flagError('host', 'must be 1 to 255 printable ASCII characters without spaces');
-    if (former && host !== undefined && host !== former.host)
+    }
+    if (former && host !== undefined && host !== former.host) {
       throw flagError('host', `cannot change from ${former.host}, which holds the VMs: undo the setup first`);
+    }
 
     // If the agent already has a CA for this service, keep it, because the CA in the login may be older.
     const hasCa = former?.ca_file !== undefined && serversOf(former).includes(server);
@@ -156,8 +159,9 @@ export class Service {
         this.#token = this.storedSecret;
         return this.networks();
       }
-      if (error instanceof ApiError && error.code === 'unknown')
+      if (error instanceof ApiError && error.code === 'unknown') {
         return new Unreachable(this.client.server, `another web server answers there, with the status ${error.status}`);
+      }
       throw error;
     }
   }

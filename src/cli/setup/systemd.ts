@@ -105,8 +105,9 @@ export class SystemdUnit {
   #fileSteps(): SetupStep[] {
     const wanted = this.#wantedFile();
     if (readTextIfExists(this.path) === wanted) return [];
-    if (wanted === undefined)
+    if (wanted === undefined) {
       return [{ text: `Replace ${this.path} with the unit of the package`, run: () => this.#yieldToPackage() }];
+    }
     const run = async () => {
       rewriteFile(this.path, wanted);
       await this.#systemctl('daemon-reload');

@@ -32,8 +32,9 @@ export async function joinSteps({ join, settings: { token_file } }: Service, pro
 export async function planToken(service: Service, { segments, has_token }: SetupRecord): Promise<TokenPlan> {
   const { settings, client, hostSecret, storedSecret, join } = service;
   const { host, token_file: file = TOKEN_PATH } = settings;
-  if (await ifPermitted(service.clientWith(undefined).networks.list()))
+  if (await ifPermitted(service.clientWith(undefined).networks.list())) {
     return { steps: [], file: undefined, isOurs: false };
+  }
 
   const needed = segments.flatMap(({ networks, vrf }) => networks.map(({ cidr }) => ({ cidr, vrf })));
   const missingFor = async (secret: string) => {
@@ -61,15 +62,17 @@ export async function planToken(service: Service, { segments, has_token }: Setup
   if (storedSecret !== undefined && !(await missingFor(storedSecret))) return { steps: [], file, isOurs: has_token };
 
   const tokens = await ifPermitted(client.tokens.list());
-  if (!tokens)
+  if (!tokens) {
     throw setupRefusal(
       `The agent needs a token. Pass --join with the secret from ippool host add, set IPPOOL_TOKEN to an admin token so that setup can create one, or pass --token-file with the secret from: ippool token create ${shellWord(host)} --role allocator --own`,
     );
+  }
   const exists = tokens.some(({ name }) => name === host);
-  if (exists && !has_token)
+  if (exists && !has_token) {
     throw setupRefusal(
       `A token named ${host} exists. Pass its secret with --token-file, revoke it, or name this host differently with --host`,
     );
+  }
   const run = async () => {
     const networks = [];
     for (const { cidr, vrf } of needed) networks.push((await client.networks.get(cidr, { vrf })).id);

@@ -31,16 +31,18 @@ export async function planUndo(setup: Setup): Promise<StepPlan> {
   const { selected, hypervisor, service, programs } = setup;
   const record = readRecord();
   const removed = record.segments.filter((each) => !selected || bindingLabelOf(each) === bindingLabelOf(selected));
-  if (selected && removed.length === 0)
+  if (selected && removed.length === 0) {
     throw setupRefusal(`Cannot undo ${bindingLabelOf(selected)}: setup has not bound it`);
+  }
   // If there is an agent but no record, the user has set up that agent by hand, and it may need the service.
   if (removed.length === 0 && existsSync(DEFAULT_SETTINGS_FILE)) return planOf([]);
-  if (removed.length === 0)
+  if (removed.length === 0) {
     return joinPlans(
       await planServiceRemoval(programs),
       planOf(removeSteps(JOIN_KEY_PATH)),
       planOf(recordRemovalSteps(record)),
     );
+  }
   const segments = record.segments.filter((each) => !removed.includes(each));
   const bindings = service.settings.bindings.filter(
     (each) => !removed.map(bindingLabelOf).includes(bindingLabelOf(each)),
@@ -52,8 +54,9 @@ export async function planUndo(setup: Setup): Promise<StepPlan> {
     const isForced = segment.libvirt_network === undefined && setup.input.on('force');
     disconnections.push(planOf(resolvedRemovalSteps(segment)));
     if (!isForced) disconnections.push(await hypervisor.planRemoval(segment));
-    if (segment.libvirt_network === undefined)
+    if (segment.libvirt_network === undefined) {
       disconnections.push(planOf(await dnsmasqRemovalSteps(segment, programs)));
+    }
     disconnections.push(planOf(await checksumRemovalSteps(segment, programs)));
   }
   const folders = planOf(removeSteps(...removed.map((segment) => bindingOf(segment).dnsmasq)));
@@ -139,18 +142,22 @@ async function planNetworkRemoval(
       const network = findNetwork(existing, cidr, vrf);
       if (!network) continue;
       let isOurs = isAdmin && is_local && created.includes(cidr);
-      if (isOurs)
-        for await (const { host } of client.allocations.list({ network: network.id }))
+      if (isOurs) {
+        for await (const { host } of client.allocations.list({ network: network.id })) {
           isOurs &&= host === settings.host;
+        }
+      }
       const run = async () => {
         await client.networks.update(network.id, { status: 'deprecated' });
         await client.networks.remove(network.id, { force: true });
       };
-      if (isOurs) steps.push({ text: `Delete the ippool network ${cidr}; ippool network restore brings it back`, run });
-      else
+      if (isOurs) {
+        steps.push({ text: `Delete the ippool network ${cidr}; ippool network restore brings it back`, run });
+      } else {
         notes.push(
           `The ippool network ${cidr} remains, with its allocations. See: ippool list --network ${network.id}`,
         );
+      }
     }
   }
   return { steps, notes };

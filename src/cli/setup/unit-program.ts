@@ -39,13 +39,15 @@ export async function programFault(unitText: string, programs: Programs): Promis
   // systemd-run itself has failed, for example without D-Bus. That says nothing about the program.
   if (stderr.startsWith('Failed to ')) return undefined;
   const node = `install Node.js ${oldestNode()} or later in /usr/local/bin, or ippool's package, which has its own`;
-  if (/\bnode\W+ (?:No such file|Permission denied)/.test(stderr))
+  if (/\bnode\W+ (?:No such file|Permission denied)/.test(stderr)) {
     return { what: 'systemd finds no Node.js, because it does not use one in a home folder', remedy: node };
-  if (/Permission denied|EACCES/.test(stderr))
+  }
+  if (/Permission denied|EACCES/.test(stderr)) {
     return {
       what: `only root can read ${program}, probably because of the umask at its installation`,
       remedy: `chmod -R go+rX ${LOCAL.folder}, and chmod go+rx the folders above it`,
     };
+  }
   // scripts/check-node.cjs prints this.
   const [tooOld] = /ippool needs Node\.js [^:]*/.exec(stderr) ?? [];
   if (tooOld !== undefined) return { what: tooOld, remedy: node };

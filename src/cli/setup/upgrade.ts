@@ -21,8 +21,9 @@ import { requireRunnable } from './unit-program.ts';
  * has stopped, and leaves dnsmasq and the hypervisor running, so the package can run it unattended.
  */
 export async function planUpgrade(programs: Programs): Promise<StepPlan> {
-  if (!hasSystemd())
+  if (!hasSystemd()) {
     throw setupRefusal('This host does not run systemd. Upgrade it by hand, as docs/operate/upgrade.md says');
+  }
   const record = { ...readRecord(), has_service: isOurService(programs) };
   const isBound = record.segments.length > 0;
   const others = [...Object.values(backupUnits(programs)), dnsmasqUnit('', programs)];

@@ -29,8 +29,9 @@ export async function readHostAlarms(service: Client, name: string): Promise<Ala
 export function hostsWordsOf({ name, problems, guest_problems = [] }: Host): Alarm[] {
   const alarm = { kind: 'hosts_not_in_step', severity: 'error' };
   const own = problems.filter((text) => !guest_problems.includes(text));
-  if (own.length === 0)
+  if (own.length === 0) {
     return [{ ...alarm, problem: `${name} is not in step`, command: `ippool host show ${shellWord(name)}` }];
+  }
   return own.slice(0, MAX_PROBLEMS).map((text) => {
     const { cause, remedy } = reportedProblem(text);
     const advice = remedy === undefined ? `On ${name}, run` : `${remedy}. If that does not help, run this on ${name}`;
@@ -56,8 +57,9 @@ function agentAlarmsOf(host: Host): Alarm[] {
     problem,
     ...(remedy === undefined ? { command: 'ippool doctor' } : { remedy }),
   });
-  if (status !== 'online')
+  if (status !== 'online') {
     return [error('hosts_offline', `The service has not heard from the agent of ${name} since ${last_seen}`)];
+  }
   // Since 0.6.0, the service rates what an agent says about a single VM.
   const unrated = problems.filter((text) => !vm_problems || vmNamedIn(text) === undefined);
   return [

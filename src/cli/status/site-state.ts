@@ -54,8 +54,9 @@ async function healthOf(client: Client): Promise<ServiceHealth> {
     return await client.health();
   } catch (error) {
     if (!(error instanceof ApiError) || error.status !== 503) throw error;
-    if (error.code === 'service_replaced')
+    if (error.code === 'service_replaced') {
       return { status: 'unavailable', reason: `replaced by ${String(error.details.successor)}` };
+    }
     return { status: 'unavailable', reason: 'shutting down, or unavailable behind a proxy' };
   }
 }
@@ -74,8 +75,9 @@ async function hostsOf(client: Client): Promise<Host[] | undefined> {
 async function deadHostsWithVms({ vms }: Client, hosts: readonly Host[]): Promise<StrandedHost[]> {
   const found: StrandedHost[] = [];
   for (const { name, status } of hosts) {
-    if (status === 'dead' && (await vms.page({ host: name }, { limit: 1 })).rows.length > 0)
+    if (status === 'dead' && (await vms.page({ host: name }, { limit: 1 })).rows.length > 0) {
       found.push({ name, isDead: true });
+    }
   }
   return found;
 }

@@ -136,8 +136,9 @@ function hostsFirst(alarms: readonly Alarm[]): Alarm[] {
 
 async function print({ out }: Context, alarms: readonly Alarm[]): Promise<void> {
   if (out.isJson && alarms.length > 0) await out.json(alarms);
-  for (const { kind, severity, problem, ...advice } of out.isJson ? [] : alarms)
+  for (const { kind, severity, problem, ...advice } of out.isJson ? [] : alarms) {
     await out.line(
       `${wrap(printable(`${severity} ${kind}: ${problem}`), 2, out.columns)}\n  → ${printable(remedyText(advice) ?? 'ippool doctor')}`,
     );
+  }
 }

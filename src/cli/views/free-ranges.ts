@@ -71,8 +71,9 @@ export async function* freeRangesIn(
       const { rows, next } = await client.networks.addresses(id, { state: 'free', cursor, limit: PAGE });
       for (const { ip, end_ip = ip, count, pool, withheld: cause } of rows) {
         const range = end_ip === ip ? ip : `${ip}-${end_ip}`;
-        if (cause) found.withheld.add(cause);
-        else {
+        if (cause) {
+          found.withheld.add(cause);
+        } else {
           found.ranges++;
           yield {
             range,

@@ -66,8 +66,9 @@ export async function printChain(out: Output, client: Client, { chain, vm, probe
   // In a pipe, the results of the probes go to standard error, because scripts may search standard output for a status.
   const printAnswer = isForPeople ? printLine : (text: string) => out.note(text);
   if (shown.length > 0) await printAnswer('\nAsked from this host:');
-  for (const each of shown)
+  for (const each of shown) {
     await printRow(TARGET_TITLES[each.target], { ...each, status: PROBE_STATUSES[each.result] }, printAnswer);
+  }
   if (refused && !links.some(({ remedy }) => remedy === refused.text)) {
     const where = refused.host === null ? '' : ` on ${refused.host}`;
     await out.line(`\n${fit(`${refusalTitleOf(refused)}, at ${refused.at}${where}: ${refused.text}`)}`);

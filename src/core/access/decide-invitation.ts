@@ -31,8 +31,9 @@ export function decideInvite(
   spec: { readonly digest: string; readonly people: Token['people'] },
   origin: AccessOrigin,
 ): TokenEvent[] {
-  if (tokens.isEmpty)
+  if (tokens.isEmpty) {
     throw new PoolError('last_admin', 'The cluster has no tokens yet: run ippool setup server --cluster first');
+  }
   const name = invitationName(node);
   const revoked = staleJoinTokens(tokens, name, origin);
   const limits = { name, role: 'viewer', expires_at: origin.at + JOIN_LIFETIME_MS };
@@ -58,8 +59,9 @@ export function decideAcceptInvitation(
   if (!token?.join) throw joinSecretError('used', 'node');
   const name = nodeTokenName(token.join.host);
   const joined_with = tokens.digestOf(invitation) ?? '';
-  if (digest === joined_with)
+  if (digest === joined_with) {
     throw new PoolError('token_exists', 'secret is already in use: choose a new secret', { field: 'secret' });
+  }
   const revoked = [...tokens]
     .filter((each) => each === token || each.name === name)
     .map((each) => revocationOf(each, origin));

@@ -85,10 +85,11 @@ export function decideClaim(
     join: { host, claimed: true },
     ...origin,
   };
-  if (tokens.violation(claimed) !== undefined)
+  if (tokens.violation(claimed) !== undefined) {
     throw new PoolError('token_exists', 'setup_secret is already in use: choose a new secret', {
       field: 'setup_secret',
     });
+  }
   const former = hostTokenOf(tokens, host);
   const events = former ? [claimed, revocationOf(former, origin)] : [claimed];
   const limits = {

@@ -179,11 +179,12 @@ function isSame(known: Token, role: Role, spec: TokenSpec): boolean {
 function roleOf(text: string): Role {
   const role = text === 'backup' ? text : parseRole(text);
   if (role === undefined) throw refused('role', `it must be one of ${TOKEN_ROLES.join(', ')}`);
-  if (role === 'approver')
+  if (role === 'approver') {
     throw refused(
       'role',
       'approver is only for signed-in users, not for tokens; assign it to a group with --oidc-roles',
     );
+  }
   return role;
 }
 

@@ -82,8 +82,9 @@ export class TenantTable {
     const before = this.#byName.get(event.name);
     for (const [vrf] of before?.vrfs ?? []) this.#ownerOf.delete(vrf);
     for (const [id] of before?.networks ?? []) this.#delegatedTo.delete(id);
-    if (event.type === 'tenant_removed') this.#byName.delete(event.name);
-    else {
+    if (event.type === 'tenant_removed') {
+      this.#byName.delete(event.name);
+    } else {
       this.#byName.set(event.name, event);
       for (const [vrf] of event.vrfs) this.#ownerOf.set(vrf, event.name);
       for (const [id] of event.networks) this.#delegatedTo.set(id, event.name);

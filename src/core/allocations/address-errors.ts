@@ -21,8 +21,9 @@ export function notReleasableError(ip: string, network: Network | undefined): Po
 
 function whyInvalid(ip: string, network: Network | undefined): string {
   const shown = ip.slice(0, 64);
-  if (!parseAddress(ip))
+  if (!parseAddress(ip)) {
     return lengthAdvice(ip) ?? `${JSON.stringify(shown)} is not an IP address: write it as 10.0.0.1 or fd00::1`;
+  }
   return network
     ? `${shown} is not in network ${network.id} (${network.cidrText}): specify the network that contains it`
     : `${shown} is in no network: correct it, or add its network`;

@@ -102,8 +102,9 @@ export function decidePart(
 ): Decision<AllocationResult> {
   refuseOtherHost(part);
   if (part.request.takesOver === false) refuseTakeOver(part);
-  if (part.request.createsOnly && part.network.byOwner(part.request.owner))
+  if (part.request.createsOnly && part.network.byOwner(part.request.owner)) {
     throw new PoolError('address_mismatch', 'The NIC already has an address in this network');
+  }
   const decision = part.request.wishes
     ? decideWishes(core, part, origin.at, (each) => decideRequest(core, each, mac, origin))
     : decideRequest(core, part, mac, origin);

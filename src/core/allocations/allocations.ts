@@ -95,8 +95,9 @@ export class Allocations {
       );
       // A caller with a join secret must not learn the address of another host's VM. This is checked here, because the policies do not run
       // for a request that changes nothing.
-      if (!result.created && this.#visibility.hidesOwner(scope, result.allocation))
+      if (!result.created && this.#visibility.hidesOwner(scope, result.allocation)) {
         throw new PoolError('forbidden', 'A join secret cannot ask for the address of a VM of another host');
+      }
       if (result.created) this.counters.created++;
       else this.counters.existing++;
       return result;
@@ -134,10 +135,11 @@ export class Allocations {
       return { networks: [...new Set(parts.map(({ network }) => network))], owners: lockKeysOf(parts), parts, all };
     };
     const transactions = this.#transactions;
-    if (!transactions.isLarge(requests.length))
+    if (!transactions.isLarge(requests.length)) {
       return transactions.commit(scope, affected, (origin, earmark, list) =>
         finish(this.#decideAll(list, origin, earmark)),
       );
+    }
     return transactions.commitExclusive(
       scope,
       () => ALL,
@@ -194,8 +196,9 @@ export class Allocations {
       const { network } = this.#forwarding.resolve(scope, request);
       const allocation = this.#visibility.ofOwner(scope, network, owner);
       if (!allocation) throw notFoundError({ network: network.id, vm_id: owner.vm_id });
-      if (ip !== undefined && network.offsetOf(ip) !== allocation.offset)
+      if (ip !== undefined && network.offsetOf(ip) !== allocation.offset) {
         throw otherAddressError(owner.vm_id, network.ipAt(allocation.offset), ip);
+      }
       requireLifetime(allocation, lifetime);
       return { network, allocation };
     };

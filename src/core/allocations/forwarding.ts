@@ -48,8 +48,9 @@ export class Forwarding {
    */
   #follow(scope: Scope, named: Network, owner: Owner): Network {
     const chain = [named];
-    for (let next = this.#targetOf(scope, named); next && !chain.includes(next); next = this.#targetOf(scope, next))
+    for (let next = this.#targetOf(scope, named); next && !chain.includes(next); next = this.#targetOf(scope, next)) {
       chain.push(next);
+    }
     return this.findCurrent(chain, owner) ?? chain.find(({ settings }) => !settings.drain) ?? named;
   }
 

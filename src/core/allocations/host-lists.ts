@@ -89,8 +89,9 @@ export class HostLists {
       const { problem, remedy, ...facts } = conflict;
       this.#log?.warn({ ...facts, host }, `Address conflict: ${problem}. ${remedy}`);
     }
-    for (const { reason, ...facts } of await added(refused, previous?.refused, ({ vm_id, ip }) => `${vm_id} ${ip}`))
+    for (const { reason, ...facts } of await added(refused, previous?.refused, ({ vm_id, ip }) => `${vm_id} ${ip}`)) {
       this.#log?.warn({ ...facts, host }, `Cannot bring back ${facts.ip} for ${facts.vm_id}: ${reason}`);
+    }
   }
 
   /** Returns the lists that have not come from one of these hosts, each with a test of whether it speaks for the VMs of a network. */

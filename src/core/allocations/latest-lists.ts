@@ -55,8 +55,9 @@ export class LatestLists {
     const origin = originOf(received);
     // A timer's whole list also outdates what somebody has tried by hand.
     const isWhole = received.selection === '' && !received.isDryRun;
-    for (const [other, each] of this.#all)
+    for (const [other, each] of this.#all) {
       if (isWhole ? each.origin === origin : other === key) this.#all.delete(other);
+    }
     if (isWhole) this.#endRefusedClaims(received);
     this.#all.set(key, { ...received, origin, at: this.#now(), size: sizeOf(received) });
     let excess = [...this.#all.values()].reduce((sum, { size }) => sum + size, -MAX_SIZE);
@@ -68,9 +69,11 @@ export class LatestLists {
 
   /** The corrected list of a refused timer has another origin, and so does not replace the refused one. It is newer for the VMs it names. */
   #endRefusedClaims({ list, scope }: ReceivedList): void {
-    for (const { isForeign, scope: other, repairs } of this.#all.values())
-      if (isForeign && limitsOf(other) === limitsOf(scope))
+    for (const { isForeign, scope: other, repairs } of this.#all.values()) {
+      if (isForeign && limitsOf(other) === limitsOf(scope)) {
         repairs.claimed = repairs.claimed.filter(({ address }) => !list.ids.has(foldVm(address.owner.vm_id)));
+      }
+    }
   }
 }
 

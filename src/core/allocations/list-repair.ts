@@ -100,12 +100,14 @@ export class ListRepair {
       if (isRecorded(network, address)) return true;
       const isTaken = ownerAt(network, address) !== undefined;
       const other = this.#core.visibility.visible(scope, network.byOwner(ownerForHook(network, address.owner)));
-      if (isTaken) repairs.claimed.push({ address: withoutEntry(address), network: network.id });
-      else if (other)
+      if (isTaken) {
+        repairs.claimed.push({ address: withoutEntry(address), network: network.id });
+      } else if (other) {
         refuse(address, {
           code: 'address_mismatch',
           message: mismatchOf(address, { network, allocation: other }, request.host, listed),
         });
+      }
       return isTaken || other !== undefined;
     };
     const free: [LiveEntry, Network, RequestedAllocation][] = [];
@@ -118,8 +120,9 @@ export class ListRepair {
         if (!network) throw noNetworkError(address);
         if (isSettled(network, address)) continue;
         // In a real run, the first entry gets the address, and the second has a conflict.
-        if (request.dryRun && planned.size === planned.add(`${network.id} ${address.ip}`).size)
+        if (request.dryRun && planned.size === planned.add(`${network.id} ${address.ip}`).size) {
           throw new PoolError('address_taken', `${address.ip} is listed for another VM too`);
+        }
         free.push([address, network, requestFor(network, address, request.host, this.#core.now())]);
       } catch (error) {
         if (!(error instanceof PoolError)) throw error;
@@ -169,10 +172,12 @@ function mismatchOf(
 ): string {
   const recorded = network.ipAt(offset);
   const problem = `${owner.vm_id} is listed with ${ip}, but has ${recorded} in ippool`;
-  if (listed.has(recorded))
+  if (listed.has(recorded)) {
     return `${problem}, which is listed too. Give each entry its nic, or remove the outdated one`;
-  if (attributes.host !== undefined && !isOnHost(attributes, host))
+  }
+  if (attributes.host !== undefined && !isOnHost(attributes, host)) {
     return `${problem}, on the host ${attributes.host}. If those are two VMs, give this one another ID`;
+  }
   return `${problem}. If the guest uses ${ip}, run ${command('release', recorded, ...vrfFlagOf(network.vrf))}, and send the list again`;
 }
 

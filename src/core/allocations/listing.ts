@@ -215,8 +215,9 @@ export class AllocationListing {
 function indexed(network: Network, span: Span, filter: ListFilter, now: number): Iterable<Allocation> | undefined {
   const { mac, vmId = '', expiresWithin } = filter;
   if (mac !== undefined) return sorted(network.byMac(mac));
-  if (vmId !== '' && !network.hasOddSpelling)
+  if (vmId !== '' && !network.hasOddSpelling) {
     return sorted([...spellingsOf(vmId).flatMap((each) => network.ofVm(each)), ...network.linkedTo(vmId)]);
+  }
   if (expiresWithin === undefined) return undefined;
   const offsets = network.leases.offsetsUntil(now + expiresWithin * 1000, MAX_LEASES);
   return offsets && beginningAt(network, offsets, span);

@@ -59,8 +59,9 @@ export class NetworkPicker {
         const decide = (part: RequestPart) => {
           const decision = decidePart(this.#core, part, undefined, origin);
           // The policies check the quotas again later, but by then it is too late to choose another network.
-          for (const event of decision.events)
+          for (const event of decision.events) {
             if (event.type === 'ip_allocated') refuseFull(scope, part.network, event);
+          }
           return { ...decision, events: decision.events.map(asSelected) };
         };
         return own ? decide(own) : decideFirst(parts, decide);

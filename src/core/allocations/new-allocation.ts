@@ -40,8 +40,9 @@ function whyPassedOver(network: Network, offset: bigint, allocation: Allocation,
   const span = { first: offset, last: offset };
   const state = addressStateAt(network, offset, need);
   if (state.kind === 'pending') return undefined;
-  if (state.kind === 'allocated')
+  if (state.kind === 'allocated') {
     return isSameVm(state.allocation.vm_id, allocation.vm_id) ? undefined : 'another VM has it';
+  }
   if (state.kind === 'cooling') return `it is cooling until ${new Date(state.released.cooling_until).toISOString()}`;
   if (state.kind === 'closed') return whyUnavailable(network, offset, state);
   if (!isInRegion(need.pool, span)) return 'it is not in the requested pool';

@@ -165,9 +165,11 @@ export class Reclaim {
     const [host] = hosts?.size === 1 ? hosts : [];
     const completeFor = isComplete ? host : undefined;
     // An expired lease must be in the history, and must not count as the owner of its address.
-    if (isComplete)
-      for (const each of this.#visibility.expiring(scope, this.#transactions.now(), vrf))
+    if (isComplete) {
+      for (const each of this.#visibility.expiring(scope, this.#transactions.now(), vrf)) {
         await this.#transactions.settle(each);
+      }
+    }
     const survey = await surveyList(this.#vms, scope, { completeFor, live, addresses });
     const { list } = survey;
     const repairs = host === undefined ? undefined : await this.#receive(scope, request, host, network, survey);
@@ -291,8 +293,9 @@ export class Reclaim {
         if (isLive && host !== undefined) hostsOfLive.add(host);
         if (!matchesFilters(allocation, request) || !this.#mayChange(scope, allocation)) continue;
         if (isLive && missing_since !== undefined) back.push({ network, allocation });
-        if (host === undefined) withoutHost++;
-        else if (isLive && hosts?.has(host) === false && migrating_to === undefined) {
+        if (host === undefined) {
+          withoutHost++;
+        } else if (isLive && hosts?.has(host) === false && migrating_to === undefined) {
           elsewhere.vms.add(vm_id);
           elsewhere.hosts.add(host);
         }
@@ -445,8 +448,9 @@ function whyUnsafe({ hosts, allowsEmpty }: ReclaimRequest, live: number, compare
   const { unlistedHosts } = compared.doubts;
   if (live > 0 ? missing.length * 2 <= checked : hosts && allowsEmpty) return undefined;
   const why = live === 0 ? 'live is empty' : `${missing.length} of ${checked} allocations are missing from live`;
-  if (live === 0 && hosts)
+  if (live === 0 && hosts) {
     return `${why}: if the host has no VMs, repeat with allow_empty (--empty, or "allow_empty":true)`;
+  }
   if (unlistedHosts.length > 0) return `${why}. ${unlistedHostsWarning(unlistedHosts)}`;
   return `${why}: check that the list of VMs is complete, then repeat with host and "complete":true, or once with force (--force, or "force":true)`;
 }

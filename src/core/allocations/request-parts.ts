@@ -69,8 +69,9 @@ export function lockKeysOf(parts: readonly RequestPart[]): LockKey[] {
   for (const { subject, index, network, request } of parts) {
     const offset = request.ip === undefined ? undefined : network.offsetOf(request.ip);
     const address = offset === undefined ? undefined : `${network.id} ${offset}`;
-    if (subject !== undefined && subjects.has(subject))
+    if (subject !== undefined && subjects.has(subject)) {
       throw duplicateError('vm_id', 'for the same owner and network', index);
+    }
     if (address !== undefined && named.has(address)) throw duplicateError('ip', 'for the same address', index);
     if (subject !== undefined) subjects.add(subject);
     const { owner, attributes } = request;

@@ -23,8 +23,9 @@ export function reservationWarningOf(
   if (isForNobody(reservation)) return surroundedVmWarningOf(network, reservation);
   if (!owner || network.within(reservation)) return undefined;
   const linked = ofVm.find((each) => each.network.vrf === network.vrf && !isSameVm(each.allocation.vm_id, owner.vm_id));
-  if (linked)
+  if (linked) {
     return `The guest ${owner.vm_id} has the VM ID ${linked.allocation.vm_id}: delete this reservation, and make it for that ID`;
+  }
   const open = network.requestable.including([{ first, last, reservation }]).nextAssignable(first);
   const isOpen = open !== undefined && open <= last;
   const offset = isOpen ? open : (network.subnets?.vmAt(first) ?? first);

@@ -58,8 +58,9 @@ export class Health {
   /** Whether the service can allocate now, and if not, why. */
   get summary(): { readonly status: HealthStatus; readonly reason?: string; readonly lost_quorum?: LostQuorum } {
     const { checks, phase, lostQuorum } = this;
-    if (lostQuorum && phase !== 'draining')
+    if (lostQuorum && phase !== 'draining') {
       return { status: 'unavailable', reason: checks.store, lost_quorum: withoutNodeNames(lostQuorum) };
+    }
     if (this.#startupStep !== undefined) return { status: 'loading', reason: checks.loaded };
     if (phase === 'draining') return { status: 'draining', reason: checks.accepting };
     return this.ready ? { status: 'healthy' } : { status: 'unavailable', reason: checks.store };
@@ -77,8 +78,9 @@ export class Health {
 
   /** The unfinished step of the start, if there is one. A node that cannot write reports that instead of its missing registration. */
   get #startupStep(): string | undefined {
-    if (this.phase === 'loading')
+    if (this.phase === 'loading') {
       return `${this.isCluster ? 'reading the state of the cluster' : 'reading the data folder'}${this.#percent}`;
+    }
     return this.#canWrite && !this.ready ? 'registering with the cluster' : undefined;
   }
 

@@ -27,8 +27,9 @@ export function refuseGrowth(events: readonly { readonly type: string }[], heapS
  * @throws PoolError `storage_full`
  */
 export function refuseFirstUse(pool: AddressSpace, events: readonly PoolEvent[], heapShare: () => number): void {
-  if (events.some((event) => event.type === 'ip_allocated' && pool.find(event.network)?.hasBeenUsed === false))
+  if (events.some((event) => event.type === 'ip_allocated' && pool.find(event.network)?.hasBeenUsed === false)) {
     refuseAbove(MAX_SHARE_IN_USE, heapShare(), 'An unused network cannot get its first allocation');
+  }
 }
 
 function refuseAbove(maximum: number, share: number, refusal: string): void {

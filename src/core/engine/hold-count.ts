@@ -23,8 +23,9 @@ export function hasMoreHolds(
   const isAllocated = new Map<string, boolean>();
   for (const event of events) {
     if (!('network' in event) || event.network !== network.id) continue;
-    if (event.type === 'ip_allocated' || event.type === 'ip_released')
+    if (event.type === 'ip_allocated' || event.type === 'ip_released') {
       isAllocated.set(event.ip, event.type === 'ip_allocated');
+    }
     if (event.type !== 'reservation_added' || !event.held_for) continue;
     const offset = network.offsetOf(event.range);
     if (offset !== undefined && counts(offset, event.charged_to)) held.add(offset);

@@ -17,8 +17,11 @@ export function blockTest(text: string): (block: Block) => boolean {
   const ranges = readPartOfAddress(text);
   return (block) => {
     const { family, base } = block.cidr;
-    if (ranges.some((range) => range.family === family && range.last >= base && range.first <= lastAddress(block.cidr)))
+    if (
+      ranges.some((range) => range.family === family && range.last >= base && range.first <= lastAddress(block.cidr))
+    ) {
       return true;
+    }
     const { meta } = block.settings;
     if (block.id.toLowerCase().includes(folded) || isDescribedBy(block, folded)) return true;
     return meta !== undefined && hasText(textsOfMetadata(meta), folded);

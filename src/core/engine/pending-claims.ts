@@ -63,8 +63,9 @@ export class PendingClaims {
     }
     for (const aspect of commit.changes) this.#aspects.delete(aspect);
     for (const claim of commit.claims) {
-      if (isRange(claim)) this.#ranges.delete(claim);
-      else if (hasKey(claim)) {
+      if (isRange(claim)) {
+        this.#ranges.delete(claim);
+      } else if (hasKey(claim)) {
         const keys = this.#keys.get(claim[1]);
         if (keys?.delete(claim[2]) && keys.size === 0) this.#keys.delete(claim[1]);
       }
@@ -77,8 +78,9 @@ export class PendingClaims {
     this.#unindexed = undefined;
     for (const aspect of commit.changes) this.#aspects.set(aspect, commit);
     for (const claim of commit.claims) {
-      if (isRange(claim)) this.#ranges.set(claim, commit);
-      else if (hasKey(claim)) {
+      if (isRange(claim)) {
+        this.#ranges.set(claim, commit);
+      } else if (hasKey(claim)) {
         const keys = this.#keys.get(claim[1]);
         if (keys) keys.set(claim[2], commit);
         else this.#keys.set(claim[1], new Map<EncodedAddress, PendingCommit>().set(claim[2], commit));

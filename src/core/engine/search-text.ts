@@ -63,7 +63,8 @@ export function readPartOfAddress(text: string): Range[] {
   if (parts.at(-1) === '') return [rangeOf(0n, most)];
   if (typed === 0n) return [rangeOf(0n, 0n)];
   const ranges: Range[] = [];
-  for (let scale = 1n; typed * scale <= most; scale *= BigInt(radix))
+  for (let scale = 1n; typed * scale <= most; scale *= BigInt(radix)) {
     ranges.push(rangeOf(typed * scale, (typed + 1n) * scale - 1n));
+  }
   return ranges;
 }

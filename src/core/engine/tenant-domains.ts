@@ -14,11 +14,14 @@ import type { CoreState } from './state.ts';
 export function refuseForeignDomains(options: CoreState, scope: Scope, events: readonly PoolEvent[]): void {
   if (!isLimited(scope)) return;
   for (const event of events) {
-    if (event.type === 'network_added' || event.type === 'network_updated')
+    if (event.type === 'network_added' || event.type === 'network_updated') {
       refuseOverlap(options, event.network, event.vrf, event.meta?.domain);
-    if (event.type === 'networks_reshaped')
-      for (const { meta } of event.parts)
+    }
+    if (event.type === 'networks_reshaped') {
+      for (const { meta } of event.parts) {
         refuseOverlap(options, event.network, event.to_vrf ?? event.vrf, meta?.domain);
+      }
+    }
   }
 }
 

@@ -343,8 +343,9 @@ export class Transactions {
 
   /** Yields the networks with expired leases. @param id the ID of the only network to consider, or {@link ALL} */
   *#expiredIn(id: string): Generator<Network, void, void> {
-    for (const each of id === ALL ? this.#expiry.dueNetworks() : [this.#state.pool.find(id)])
+    for (const each of id === ALL ? this.#expiry.dueNetworks() : [this.#state.pool.find(id)]) {
       if (each && this.#expiry.hasExpired(each)) yield each;
+    }
   }
 
   /** Commits an exclusive decision, and returns the IDs of the networks that it has changed. */

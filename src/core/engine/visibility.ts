@@ -325,10 +325,11 @@ export class Visibility {
   findAllocation(scope: Scope, id: string): LocatedAllocation | undefined {
     const found = findById(this.#pool, id);
     if (!found || !this.canSee(scope, found.network)) return undefined;
-    if (this.hidesOwner(scope, found.allocation))
+    if (this.hidesOwner(scope, found.allocation)) {
       throw new PoolError('forbidden', "A join secret cannot change the address of another host's VM", {
         host: scope.join?.host,
       });
+    }
     return this.canSeeAllocation(scope, found.allocation.attributes) ? found : undefined;
   }
 

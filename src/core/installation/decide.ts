@@ -28,12 +28,13 @@ export function decideAddWebhook(
   const known = [...webhooks.values()].find(({ added }) => added.url === url)?.added;
   if (known && known.secret === secret && String(known.types) === String(types)) return [];
   const field = { field: 'url' };
-  if (known)
+  if (known) {
     throw new PoolError(
       'webhook_exists',
       `A webhook for ${url} already exists (${known.webhook}): remove it first`,
       field,
     );
+  }
   if (webhooks.size >= MAX_WEBHOOKS) {
     throw new PoolError('quota_exceeded', `The limit of ${MAX_WEBHOOKS} webhooks is reached: remove one first`);
   }

@@ -153,9 +153,11 @@ export class SystemState {
   ): void {
     const webhook = this.#webhooks.get(event.webhook);
     if (!webhook) return; // it was removed at the same time
-    if (event.type === 'webhook_advanced') webhook.after = event.after;
-    else if (event.type === 'webhook_resent') webhook.failed.delete(event.event);
-    else if (event.type === 'webhook_failed') {
+    if (event.type === 'webhook_advanced') {
+      webhook.after = event.after;
+    } else if (event.type === 'webhook_resent') {
+      webhook.failed.delete(event.event);
+    } else if (event.type === 'webhook_failed') {
       keepNewest(webhook.failed, event.event, event, MAX_FAILED);
     }
   }

@@ -107,7 +107,9 @@ export class Observed implements ObservedState {
       this.#version++;
       if (source) source.spec = event;
       else this.#sources.set(event.provider, { spec: event, listings: new Map(), progress: new Map(), syncs: [] });
-    } else if (source) this.#applyTo(source, event);
+    } else if (source) {
+      this.#applyTo(source, event);
+    }
   }
 
   #applyTo(source: ProviderSource, event: Exclude<ProviderEvent, { type: 'provider_set' }>): void {
@@ -163,9 +165,13 @@ export class Observed implements ObservedState {
       if (event.type === 'resources_forgotten') {
         listing.sightings.delete(id);
         this.#drop(known);
-      } else if (known.stale_since !== undefined) continue;
-      else if (event.type === 'resources_seen') this.#put(listing, { ...known, seen_at: event.at });
-      else this.#put(listing, { ...known, seen_at: lastSeenIn(listing, known), stale_since: event.at });
+      } else if (known.stale_since !== undefined) {
+        continue;
+      } else if (event.type === 'resources_seen') {
+        this.#put(listing, { ...known, seen_at: event.at });
+      } else {
+        this.#put(listing, { ...known, seen_at: lastSeenIn(listing, known), stale_since: event.at });
+      }
     }
     // Drop an empty listing. If its account and region still exist, the same sync records the listing as completed, which adds it again.
     if (listing.sightings.size === 0) source.listings.delete(listingKey(event));

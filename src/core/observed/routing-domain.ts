@@ -72,10 +72,11 @@ export function isObservedIn(
   const linked = (records.links.get(block.id) ?? []).flatMap(
     (link) => (link.provider === provider && observed.find(link.observation)) || [],
   );
-  if (id !== '' && linked.length > 0)
+  if (id !== '' && linked.length > 0) {
     return linked.some(
       (each) => each.account === account && each.resource.kind === 'subnet' && each.resource.network === id,
     );
+  }
   const find = (kind: 'network' | 'subnet', name = '') =>
     name === ''
       ? undefined

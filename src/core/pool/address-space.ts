@@ -381,8 +381,9 @@ export class AddressSpace {
     // which has the time of the commit.
     for (const [index, stated] of event.parts.entries()) {
       const part = parts[index];
-      if (part && (stated.retired ?? part.settings.retired))
+      if (part && (stated.retired ?? part.settings.retired)) {
         part.reshape({ cidr: part.cidr, gateway: part.gateway, settings: networkSettingsOf(stated) }, event.at);
+      }
     }
     for (const each of before) {
       copyCursors(each, parts);
@@ -433,7 +434,9 @@ export class AddressSpace {
     network.enter();
     this.#networks.add(network);
     this.tree.added(network);
-    if (this.#records.vms) network.indexIn(this.#records.vms);
+    if (this.#records.vms) {
+      network.indexIn(this.#records.vms);
+    }
     // Build the index here instead of at the first lookup, so that it is built during startup and no hook has to wait for it.
     else if (this.#networks.size > FEW_NETWORKS) {
       const vms = (this.#records.vms = new VmIndex(this.#seed));

@@ -17,8 +17,9 @@ export class RenumberingTable {
 
   apply(event: RenumberingEvent): void {
     const before = this.#bySource.get(event.source);
-    if (before && isRenumberingUnderWay(before))
+    if (before && isRenumberingUnderWay(before)) {
       for (const id of [before.source, before.target]) this.#partners.delete(id);
+    }
     if (event.type === 'renumbering_removed') {
       this.#bySource.delete(event.source);
       return;

@@ -146,8 +146,9 @@ export function matches(query: HistorySearch, event: DomainEvent): boolean {
   if (query.since !== undefined && !(at >= query.since)) return false;
   if (query.until !== undefined && !(at <= query.until)) return false;
   if (query.actor !== undefined && query.actor !== (event.actor ?? '')) return false;
-  if (query.request_id !== undefined && query.request_id !== (event as { request_id?: string }).request_id)
+  if (query.request_id !== undefined && query.request_id !== (event as { request_id?: string }).request_id) {
     return false;
+  }
   if (query.linked_uuid !== undefined && query.linked_uuid !== event.linked_uuid) return false;
   if (query.hostname !== undefined && !isSameHost(event.hostname ?? undefined, query.hostname)) return false;
   if (query.mac !== undefined && query.mac !== event.mac) return false;

@@ -38,11 +38,14 @@ export class Replay implements EventSink {
   /** Applies an event, or returns the rule that it breaks. */
   admit(event: DomainEvent, seq?: number): string | undefined {
     const violation = this.reducers.violation(event);
-    if (violation === undefined) this.force(event, seq);
-    else if (this.#tolerances.some((tolerance) => tolerance.accept(event))) {
+    if (violation === undefined) {
+      this.force(event, seq);
+    } else if (this.#tolerances.some((tolerance) => tolerance.accept(event))) {
       this.tolerated.push({ seq, violation });
       this.#apply(event, seq);
-    } else return violation;
+    } else {
+      return violation;
+    }
     return undefined;
   }
 

@@ -75,8 +75,9 @@ export class AllocationCheck {
     const subjects: FindingSubject[] = [];
     for (const part of parts) {
       if (part[lack] === 0) continue;
-      for (const step of network.scan(({ facts, hasVm }) => LACKS[lack](facts, hasVm), ownSpanOf(network, part)))
+      for (const step of network.scan(({ facts, hasVm }) => LACKS[lack](facts, hasVm), ownSpanOf(network, part))) {
         if (typeof step !== 'number' && subjects.push(this.subjectOf(step)) === MAX_SUBJECTS) return subjects;
+      }
     }
     return subjects;
   }

@@ -41,8 +41,9 @@ export function* checkContainers(blocks: Iterable<Block>): Generator<CheckFindin
       addGap(parent, block.cidr.base);
       parent.next = lastAddress(block.cidr) + 1n;
     }
-    if (block.kind === 'container')
+    if (block.kind === 'container') {
       open.push({ container: block, children: 0, free: 0n, largest: 0n, next: block.cidr.base });
+    }
     yield undefined;
   }
   for (const each of open.reverse()) yield judge(each);

@@ -99,8 +99,9 @@ export class NameHashes {
       const { network } = span;
       const hasName = this.#hasher(network);
       const isRepeated = (cursor: RecordCursor) => hasName(cursor) && keys.has(keyAt(this.#hash, 0));
-      for (const step of network.scan(isRepeated, ownSpanOf(network, span)))
+      for (const step of network.scan(isRepeated, ownSpanOf(network, span))) {
         yield typeof step === 'number' ? step : [network, step];
+      }
     }
   }
 

@@ -26,8 +26,9 @@ const ASSIGNED = parseCidr('2000::/3');
  */
 export function checkBlock(block: Block, names: RegExp | undefined, now: number): CheckFinding[] {
   const found = [checkName(block, names), checkSpace(block)];
-  if (block.kind === 'network')
+  if (block.kind === 'network') {
     found.push(checkDrain(block, now), checkReservations(block, now), ...checkDisputes(block));
+  }
   return found.flatMap((finding) => finding ?? []);
 }
 

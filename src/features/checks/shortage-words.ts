@@ -112,8 +112,9 @@ function causeOf(
       ];
     case 'taken':
       // A few reservations are usual. They are the cause only if they take more addresses than the VMs do.
-      if (!pool && network.reservations.size > 0 && sizeWithoutReservations(network) - capacity > allocated)
+      if (!pool && network.reservations.size > 0 && sizeWithoutReservations(network) - capacity > allocated) {
         return ['the rest are reserved or held', ['Delete unused reservations', `ippool reservation list -n ${id}`]];
+      }
       return !pool && capacity === 0n ? ['all are excluded', ['Exclude fewer', `${update} --exclude RANGES`]] : [];
   }
 }
@@ -129,12 +130,15 @@ function poolRemedy({ id }: Network, pool: string): CheckRemedy {
 function growthRemedy(network: Network, larger: string | undefined, { around, rooms }: RemedyContext): CheckRemedy {
   const { id, vrf, cidr, assignable } = network;
   if (!around) return ['Release unused addresses, or ask for a larger network', `ippool list -n ${id}`];
-  if (isScattered(cidr, network.settings))
+  if (isScattered(cidr, network.settings)) {
     return ['Order more addresses, and add them to its ranges', `ippool network update ${id} --range RANGES`];
-  if (subtractSpans(assignable.hostSpans, assignable.rangeSpans).length > 0)
+  }
+  if (subtractSpans(assignable.hostSpans, assignable.rangeSpans).length > 0) {
     return ['Release unused addresses, or widen its range', `ippool network update ${id} --range RANGES`];
-  if (larger !== undefined)
+  }
+  if (larger !== undefined) {
     return ['Let it grow, or add another network', `ippool network resize ${id} --cidr ${larger} --dry-run`];
+  }
   const remedy = 'It cannot grow: add another network';
   const container = around.pool.tree.parent(network);
   const isOpen = container !== undefined && networkStatusOf(container.settings) === 'active';

@@ -99,8 +99,9 @@ export async function adviseOnRouters({ routers }: FileRows, client: ImportClien
     const { cidr, vrf } = router;
     try {
       const { id } = await client.networks.get(cidr, { vrf });
-      if (await allocationOfRouter(client, id, router))
+      if (await allocationOfRouter(client, id, router)) {
         warn(routerAdviceOf(router, cidr, vrf === DEFAULT_VRF ? undefined : vrf));
+      }
     } catch (error) {
       // The file is imported, and the earlier warning has already said how to set the gateway.
       if (!(error instanceof ApiError || error instanceof Unreachable)) throw error;

@@ -21,8 +21,9 @@ export async function matchHosts(rows: FileRows, client: ImportClient, warn: War
     if (!meanings.has(row.host)) meanings.set(row.host, hostMeantBy(row.host, known));
     const host = meanings.get(row.host);
     if (host === row.host) continue;
-    if (host === undefined || rows.isExport) unknown.add(row.host);
-    else {
+    if (host === undefined || rows.isExport) {
+      unknown.add(row.host);
+    } else {
       allocations.replace(index, { ...row, host });
       const reason = `the hypervisor ${row.host} is ${host} in ippool`;
       if (!rows.seconds.has(index)) rows.changed.push({ list: 'allocations', line: allocations.lineOf(index), reason });

@@ -72,9 +72,11 @@ export class KnownNetworks {
           (each.vrf === (vrf ?? DEFAULT_VRF) || (vrf === undefined && hasAddressIn(each, cidr))),
       );
       const text = formatCidr(cidr);
-      if (other && other.cidr.prefixLength !== cidr.prefixLength && !network.isTentative)
+      if (other && other.cidr.prefixLength !== cidr.prefixLength && !network.isTentative) {
         warn(`The file's network ${text} is not added, because it overlaps ${formatCidr(other.cidr)}`);
-      else if (other && gateway !== undefined && other.gateway !== gateway) this.#addGap(other, gateway);
+      } else if (other && gateway !== undefined && other.gateway !== gateway) {
+        this.#addGap(other, gateway);
+      }
       if (other) continue;
       gateway ??= this.#gatewayOf(cidr, line);
       // A gateway cannot be allocated, so the user has to choose between the gateway and the row of a router that is a VM.
@@ -166,9 +168,9 @@ export class KnownNetworks {
       if (!known.has(network) || size < 8n || 2n * others >= size) continue;
       // The three addresses outside the range may be the network address, the broadcast address, and the gateway.
       const share = `${others <= 3n ? 'the whole' : 'most of the'} network ${network}`;
-      if (others > 3n || bare.isInUse)
+      if (others > 3n || bare.isInUse) {
         warn(`The range in ${describePlace(rows.placeOf(line))} counts as in use, and takes ${share}`);
-      else {
+      } else {
         const remedy = 'if all of its addresses are in use, give the row the status "reserved"';
         rows.leftOut.push({ list: 'allocations', line, reason: `the range would take ${share}: ${remedy}` });
         rows.allocations.remove(index);

@@ -52,8 +52,9 @@ export function implyChosen(rows: FileRows, networks: readonly string[]): void {
     }
   }
   const [typo] = unused;
-  if (typo)
+  if (typo) {
     throw choiceError('add-network', `must contain an address of the file, which ${formatCidr(typo.cidr)} does not`);
+  }
 }
 
 /** Says how many addresses lack a network, or returns undefined if no network is missing. */

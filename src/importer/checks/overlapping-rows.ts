@@ -51,9 +51,11 @@ function merge(ranges: readonly Range[]): Span[] {
   const spans: Span[] = [];
   for (const range of ranges.toSorted(compareStarts)) {
     const span = spans.at(-1);
-    if (span?.family !== range.family || span.last < range.first)
+    if (span?.family !== range.family || span.last < range.first) {
       spans.push({ ...range, rows: [], batches: new Set() });
-    else if (span.last < range.last) span.last = range.last;
+    } else if (span.last < range.last) {
+      span.last = range.last;
+    }
   }
   return spans;
 }

@@ -115,7 +115,9 @@ async function repair(
     if (fields) {
       rows.changed.push({ ...note, reason });
       rows[list].replace(index, { ...row, ...fields });
-    } else leaveOut(reason);
+    } else {
+      leaveOut(reason);
+    }
     return true;
   }
   const isRetried = isLenient && typeof row.vrf === 'string';
@@ -126,20 +128,27 @@ async function repair(
   }
   const role =
     list === 'allocations' && /^(?:invalid_address|address_reserved)$/.test(code) && (await roleOf(row, networks));
-  if (role) leaveOut(`${String(row.ip)} is the ${role}, which ippool never allocates`);
-  else if (OPTIONAL.has(field) && row[field] !== undefined && (isLenient || isExpendable))
+  if (role) {
+    leaveOut(`${String(row.ip)} is the ${role}, which ippool never allocates`);
+  } else if (OPTIONAL.has(field) && row[field] !== undefined && (isLenient || isExpendable)) {
     change(`without ${field}`, { [field]: undefined, ...(field === 'vm_id' && { nic: undefined }) });
+  }
   // The VM already has another address in this network. Import this address without its owner, because it is still in use.
-  else if (code === 'address_mismatch' && row.vm_id !== undefined && (isLenient || merged.includes('vm_id')))
+  else if (code === 'address_mismatch' && row.vm_id !== undefined && (isLenient || merged.includes('vm_id'))) {
     change('without vm_id', { vm_id: undefined, nic: undefined });
-  else if (!isLenient) return false;
-  else if (list === 'allocations' && code === 'network_not_found' && typeof row.vrf === 'string') {
+  } else if (!isLenient) {
+    return false;
+  } else if (list === 'allocations' && code === 'network_not_found' && typeof row.vrf === 'string') {
     // Retry without the VRF, because a site may have imported the addresses of all VRFs into the one network that contains them.
     const tag = `vrf:${row.vrf}`;
-    if (row.vrf === DEFAULT_VRF) rows[list].replace(index, { ...row, vrf: undefined });
-    else
+    if (row.vrf === DEFAULT_VRF) {
+      rows[list].replace(index, { ...row, vrf: undefined });
+    } else {
       change(`without its VRF, which becomes the tag ${tag}`, { vrf: undefined, tags: [row.tags ?? [], tag].flat() });
-  } else leaveOut(error);
+    }
+  } else {
+    leaveOut(error);
+  }
   return true;
 }
 
@@ -158,8 +167,9 @@ function remedyOf(
     if (ip !== undefined) return { reason: `${unknown}, so the address decides`, fields: { network: undefined } };
     return { reason: `${typeof vm_id === 'string' ? vm_id : 'it'} has no address, and ${unknown}` };
   }
-  if (code === 'network_not_found' && field === 'ip' && typeof ip === 'string' && isLinkLocal(ip))
+  if (code === 'network_not_found' && field === 'ip' && typeof ip === 'string' && isLinkLocal(ip)) {
     return { reason: `${ip} is a link-local address` };
+  }
   const isNicTaken = code === 'address_mismatch' || (code === 'invalid_request' && field === 'vm_id');
   const name = isNicTaken && nic === undefined && mac !== undefined ? nicOf(vm_id, mac) : undefined;
   if (name === undefined) return undefined;

@@ -64,8 +64,9 @@ export async function compareWithStored(rows: FileRows, client: ImportClient, ne
   const adding = new Set<number>();
   for (const { index, row, identity, own } of matches()) {
     rows.existing.add(allocations.lineOf(index));
-    if (!own) adding.add(allocations.lineOf(index));
-    else {
+    if (!own) {
+      adding.add(allocations.lineOf(index));
+    } else {
       known.add(own);
       for (const reason of replacementsOf({ ...row, mac: identity.mac }, own)) note(index, reason);
     }
@@ -107,11 +108,13 @@ function* replacementsOf(row: Row, stored: NetworkAllocation): Generator<string>
   const isRenamed = lost.some(({ field }) => field === 'hostname');
   const name = vm_id ?? (isRenamed ? '' : hostname);
   const device = name === '' ? ip : `${ip} (${name})`;
-  if (lost.length > 0)
+  if (lost.length > 0) {
     yield `it replaces ${new Intl.ListFormat('en').format(lost.map(({ text }) => text))} of ${device}`;
+  }
   const claimant = vm_id === null && name !== '' && !row.hostname ? row.vm_id : undefined;
-  if (typeof claimant === 'string' && !isSameHostOrShortName(claimant, name))
+  if (typeof claimant === 'string' && !isSameHostOrShortName(claimant, name)) {
     yield `it gives ${device} to the VM ${claimant}`;
+  }
 }
 
 function textsOf(value: unknown): string[] {
@@ -127,8 +130,9 @@ function* formerOf(row: Row, identity: Identity, own: NetworkAllocation | undefi
   const { ip, mac, hostname } = identity;
   for (const former of stored.with('mac', identity)) yield { subject: `its MAC ${mac}`, former };
   if (ip === undefined) return;
-  for (const former of own?.vm_id ? [] : stored.with('vm_id', identity))
+  for (const former of own?.vm_id ? [] : stored.with('vm_id', identity)) {
     if (isOfSameNic(row, former) && (!mac || !former.mac)) yield { subject: `the VM ${String(row.vm_id)}`, former };
+  }
   const namesakes = stored.with('hostname', identity);
   if (namesakes.length > MAX_NAMESAKES || (own && identityOfRow(own).hostname === hostname)) return;
   for (const former of namesakes) {

@@ -26,16 +26,18 @@ export function listUnusedAddresses(
   const remedyOf = (mention: Mention, text: string): string | undefined => {
     const { family, first, last } = mention.range;
     const network = known.find(({ cidr }) => cidr.family === family && cidr.base <= last && first <= lastAddress(cidr));
-    if (!network)
+    if (!network) {
       return rows.titledNetworks.has(text) ? `if you need this network, run ippool network add ${text}` : undefined;
+    }
     const [taken] = clipSpans(imported[family], first, last);
     if (describesNetwork(mention, network) || (taken?.first === first && taken.last === last)) return undefined;
     const where = networkWordsOf(
       formatCidr(network.cidr),
       network.vrf === DEFAULT_VRF ? undefined : String(network.vrf),
     );
-    if (mention.gateway && !network.gateway)
+    if (mention.gateway && !network.gateway) {
       return `if it is the gateway, set it with ippool network update ${where} --gateway ${text}`;
+    }
     const condition = taken ? 'if VMs must not get its other addresses' : 'if it is in use and not yet recorded';
     return `${condition}, run ippool reservation add ${text} --network ${where}`;
   };

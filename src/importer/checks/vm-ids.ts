@@ -54,8 +54,9 @@ export function nicNamer(rows: FileRows): (vm: unknown, mac: unknown) => string 
       positions = new Map();
       for (const { name, row } of vmRowsOf(rows)) {
         const macs = positions.get(name) ?? new Map<string, number>();
-        if (typeof row.mac === 'string' && !macs.has(keyOf(row.mac)))
+        if (typeof row.mac === 'string' && !macs.has(keyOf(row.mac))) {
           positions.set(name, macs.set(keyOf(row.mac), macs.size));
+        }
       }
     }
     const position = positions.get(vm)?.get(keyOf(mac)) ?? 0;

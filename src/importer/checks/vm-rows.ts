@@ -26,15 +26,17 @@ export async function completeVms(rows: FileRows, client: ImportClient): Promise
     const name = typeof row.vm_id === 'string' ? row.vm_id : '';
     const known = stored.ofRow(row);
     const change: Record<string, unknown> = {};
-    if (withoutHostname.has(line) && !known?.hostname && !NOT_A_NAME.test(name))
+    if (withoutHostname.has(line) && !known?.hostname && !NOT_A_NAME.test(name)) {
       change.hostname = nearestHostName(name);
+    }
     if (withHypervisor.has(line)) {
       const note = (reason: string) => rows.changed.push({ list: 'allocations', line, reason });
       change.host = hypervisorOf(row, name, known, note);
     }
     if (known && row.ip !== undefined) {
-      if (hasLabelColumns && isObject(row.labels))
+      if (hasLabelColumns && isObject(row.labels)) {
         change.labels = { ...(resendsMarks ? known.labels : userLabelsOf(known)), ...row.labels };
+      }
       // Keep the stored NIC name if the row has none, because the NIC gets a name when the VM first starts.
       if (row.nic === undefined && known.vm_id === name && known.nic !== '') change.nic = known.nic;
     }

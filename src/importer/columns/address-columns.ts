@@ -125,8 +125,9 @@ function fitOf(column: ColumnEvidence, question: AddressQuestion): number | unde
   const { words, field, values } = column;
   const isKnown = field === 'ip';
   const isPlain = PLAIN_ADDRESS.test(words);
-  if (isKnown ? !isEmptyColumn(column) && !values.some(hasAddress) : !hasAddresses(column))
+  if (isKnown ? !isEmptyColumn(column) && !values.some(hasAddress) : !hasAddresses(column)) {
     return isKnown || (isPlain && isEmptyColumn(column)) ? FIT.vacant : undefined;
+  }
   if (isPlain) return FIT.plain;
   if (isKnown) {
     if (isOfHypervisor(column, question)) return FIT.doubtful;

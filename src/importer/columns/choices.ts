@@ -27,13 +27,15 @@ export interface ReadChoices {
 /** @returns the same choices. @throws PoolError `usage` */
 export function validated(choices: ReadChoices): ReadChoices {
   const { offset } = choices.dates;
-  if (offset !== undefined && !/^(?:Z|[+-](?:[01]\d|2[0-3]):[0-5]\d)$/i.test(offset))
+  if (offset !== undefined && !/^(?:Z|[+-](?:[01]\d|2[0-3]):[0-5]\d)$/i.test(offset)) {
     throw choiceError('utc-offset', `must be Z or an offset such as +01:00, not ${offset}`);
+  }
   const invalid = [...choices.vrfs.values()].find((name) => !isVrfName(name));
   if (invalid !== undefined) throw choiceError('rename-vrf', `needs a new name of ${VRF_RULE}, not ${invalid}`);
   const malformed = choices.networks?.find((text) => !parseCidr(text));
-  if (malformed !== undefined)
+  if (malformed !== undefined) {
     throw choiceError('add-network', `must be a network such as 10.0.1.0/24, not ${malformed}`);
+  }
   return choices;
 }
 

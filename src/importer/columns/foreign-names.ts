@@ -32,15 +32,18 @@ export class VrfNames {
     const name = isVrfName(text) ? text : asName(text);
     const remedy = `add --rename-vrf '${text.slice(0, 100)}=NAME'`;
     const other = this.#originals.get(name);
-    if (name === '' || (name === DEFAULT_VRF && text !== name))
+    if (name === '' || (name === DEFAULT_VRF && text !== name)) {
       throw fileError(this.#file, `has the VRF ${quotedExcerpt(text)}, whose name is not valid in ippool: ${remedy}`);
-    if (other !== undefined)
+    }
+    if (other !== undefined) {
       throw fileError(
         this.#file,
         `has the VRFs ${quotedExcerpt(other)} and ${quotedExcerpt(text)}, which would both be named ${name}: ${remedy}`,
       );
-    if (name !== text)
+    }
+    if (name !== text) {
       this.#warn(`The VRF ${quotedExcerpt(text)} is named ${name} in ippool. To choose its name, ${remedy}`);
+    }
     this.#names.set(text, name);
     this.#originals.set(name, text);
     return name;
@@ -51,8 +54,9 @@ export class VrfNames {
 export function asTags(texts: readonly string[], changes: string[]): string[] | undefined {
   const tags = texts.map((text) => {
     const tag = asTag(text);
-    if (tag !== text.replaceAll(/\s+/g, '-'))
+    if (tag !== text.replaceAll(/\s+/g, '-')) {
       changes.push(tag === '' ? `without the tag ${text}` : `${text} becomes the tag ${tag}`);
+    }
     return tag;
   });
   const valid = new Set(tags.filter((tag) => tag !== ''));

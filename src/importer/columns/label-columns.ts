@@ -26,10 +26,12 @@ export function labelFieldFor(heading: string, index: number): string {
 /** @throws PoolError `usage` */
 export function checkLabelField(field: string): void {
   const key = labelKeyOf(field) ?? '';
-  if (!KEY.test(key))
+  if (!KEY.test(key)) {
     throw choiceError('map', `needs a label of 1 to 63 letters, digits, and . _ / -, not ${quotedExcerpt(key)}`);
-  if (key.startsWith('ippool/'))
+  }
+  if (key.startsWith('ippool/')) {
     throw choiceError('map', `cannot set ${key}: choose a label without the prefix ippool/`);
+  }
 }
 
 export function labelFieldsOf(choices: readonly ColumnChoice[]): Vocabulary {

@@ -131,8 +131,9 @@ function namesOfVms(columns: readonly ColumnEvidence[], vm: ColumnEvidence): Nam
   // In the output of Hyper-V's commands, ComputerName is the hypervisor.
   const isHyperV =
     known.heading === 'ComputerName' && columns.some((it) => it.heading === 'VMName' && !agree(known, it));
-  if (name && !known.isChosen && (isHyperV || isOverruled(known, signs)))
+  if (name && !known.isChosen && (isHyperV || isOverruled(known, signs))) {
     return { machine: vm, hypervisor: hypervisor ?? known, verdicts: [takenForHypervisor(known, named), ofHosts] };
+  }
   const doubt = signs.length > 0 ? mayBeHypervisor(known, mapFlag(known, IGNORE)) : AS_HEADINGS_SAY;
   return { ...names, verdicts: [doubt, ofHosts] };
 }
@@ -166,11 +167,12 @@ function judgeHypervisor(
   const readings: TableReading[] = [
     [[best, 'host'], ...own.map((it) => [it, name || hasAddresses(it) ? IGNORE : 'hostname'] as const)],
   ];
-  if (namesProducts(best))
+  if (namesProducts(best)) {
     return {
       readings,
       warning: `${heading} is read as the names of hypervisors. If it has their kinds, add ${mapFlag(best, IGNORE)}`,
     };
+  }
   const count = new Set(best.values.filter((value) => value !== '')).size;
   const isOnePerVm = best.words === 'host' && !agree(best, vm) && signsOfHypervisors(best, vm).length === 0;
   if (!isOnePerVm || (name && (name !== vm || count < 2))) return { readings };
@@ -213,8 +215,9 @@ function namesOfMachines(columns: readonly ColumnEvidence[], kind: TableKind): N
   const listsGuests = signs.includes('shared')
     ? signs.length > 1 || isName || (isFirst && !repeats(name, known))
     : isName && (isFirst || name.words === 'name');
-  if ((kind === 'vms' && isHost && !other) || ((kind === 'vms' || listsGuests) && isOverruled(known, signs)))
+  if ((kind === 'vms' && isHost && !other) || ((kind === 'vms' || listsGuests) && isOverruled(known, signs))) {
     return decided(takenForHypervisor(known, named), name, known);
+  }
   const isOpen = isHost && isName && name.words === 'name' && !other;
   if (isOpen && isFirst) return decided({ readings: [[...named, [known, IGNORE]], [[known, 'hostname']]] });
   return decided(isOpen || signs.length > 0 ? mayBeHypervisor(known, mapFlag(name, 'hostname')) : AS_HEADINGS_SAY);

@@ -151,10 +151,11 @@ export class Safeguards {
       host !== undefined && host.length > (first.host?.length ?? 0) && isSameHostOrShortName(host, first.host ?? host);
     rows.identities.set(key, { ...first, ...(isFuller && { line, host }), uuid: first.uuid ?? uuid });
     const place = () => describePlace(rows.placeOf(first.line));
-    if (host !== undefined && first.host !== undefined && !isSameHostOrShortName(host, first.host))
+    if (host !== undefined && first.host !== undefined && !isSameHostOrShortName(host, first.host)) {
       refuseNamesake(rows, line, `${quotedExcerpt(vm_id)} is on ${host} here, but on ${first.host} in ${place()}`);
-    else if (uuid !== undefined && uuid !== (first.uuid ?? uuid))
+    } else if (uuid !== undefined && uuid !== (first.uuid ?? uuid)) {
       refuseNamesake(rows, line, `${quotedExcerpt(vm_id)} has another UUID in ${place()}`);
+    }
   }
 }
 

@@ -18,8 +18,9 @@ const POWER_STATE = /^(?:running|halted|paused|saved|shut ?off|powered ?on)$/i;
 
 export function tableKindOf(columns: readonly ColumnEvidence[]): TableKind {
   if (listsNetworks(columns)) return 'networks';
-  if (withField(columns, 'vm_id') ?? columns.some(({ words }) => /^(?:vm|guest)(?:$| vm| ip| addr)/.test(words)))
+  if (withField(columns, 'vm_id') ?? columns.some(({ words }) => /^(?:vm|guest)(?:$| vm| ip| addr)/.test(words))) {
     return 'vms';
+  }
   const hasPowerStates = columns.some(
     (column) => /stat|power/.test(column.words) && mostly(column, (value) => POWER_STATE.test(value)),
   );

@@ -38,8 +38,11 @@ export function* partsOf(table: InputTable, count: HeadingCounter): Generator<Ta
     if (isHeader) {
       header = part.header;
       buffer = [];
-    } else if (buffer) buffer.push(plain);
-    else yield plain;
+    } else if (buffer) {
+      buffer.push(plain);
+    } else {
+      yield plain;
+    }
   }
   if (buffer) yield* begin(buffer);
 }
@@ -54,8 +57,9 @@ function* withTitles(table: InputTable, count: HeadingCounter): Generator<{ head
       if (titles.length > 0) yield* withHostsApart(titles.splice(0), header);
       header = row;
       yield { header };
-    } else if (titles.length > 0 && titles.length < HEADER_WITHIN && continuesTitles(row)) titles.push(row);
-    else {
+    } else if (titles.length > 0 && titles.length < HEADER_WITHIN && continuesTitles(row)) {
+      titles.push(row);
+    } else {
       yield* titles;
       titles = previous !== header && beginsTitles(row, previous) ? [row] : [];
       if (titles.length === 0) yield row;

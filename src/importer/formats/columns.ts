@@ -135,8 +135,9 @@ export class ColumnReader {
     cells.forEach((cell, index) => {
       if (cell === '') return;
       const field = this.#columns[index]?.field;
-      if (field !== undefined) fields[field] = cell;
-      else {
+      if (field !== undefined) {
+        fields[field] = cell;
+      } else {
         this.#filled.add(index);
         if (!this.#withAddresses.has(index) && hasAddress(cell)) this.#withAddresses.add(index);
       }

@@ -128,8 +128,9 @@ function parseChunk(text: string, from: number, delimiter: string): Chunk {
       return { records, end };
     } catch (error) {
       const { code, message } = error as CsvError;
-      if (code !== 'CSV_QUOTE_NOT_CLOSED')
+      if (code !== 'CSV_QUOTE_NOT_CLOSED') {
         return { records, end, problem: `is not valid CSV: ${message.split(':')[0]}` };
+      }
       if (end === text.length || size >= ROW_LENGTH) return { records, end, problem: OPEN_QUOTE };
     }
   }

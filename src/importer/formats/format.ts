@@ -57,8 +57,9 @@ export function textFormatOf(text: string): TextFormat {
   if (first.startsWith('{')) return /"Dhcp[46]"\s*[:/#]/.test(text) ? 'kea' : 'json';
   // Kea's control agent responds to config-get with a list.
   if (/^\[\s*\{\s*"(?:arguments|result)"/.test(start) && /"Dhcp[46]"\s*:/.test(text)) return 'kea';
-  if (/^\[\s*(?:[[{\]]|$)/.test(start))
+  if (/^\[\s*(?:[[{\]]|$)/.test(start)) {
     return text.includes('"ip-address"') && text.includes('"expiry-time"') ? 'libvirt-leases' : 'json';
+  }
   if (/^<(?:[?!]|[\w:-]+[\s>])/.test(start) && /<\/|\/>/.test(text)) return 'libvirt';
   if (NETSH_LINE.test(first)) return 'table'; // it resembles a hosts file, but is refused later with a specific message
   if (DNSMASQ_LEASE.test(first)) return 'dnsmasq-leases';

@@ -85,11 +85,13 @@ function extentsOf(lines: readonly string[]): Extent[] {
     const last = extents.at(-1);
     if (!last) {
       if (BORDERED_ROW.test(line) || isAboveRule(lines, at)) extents.push({ start: at, end: at + 1 });
-    } else if (last.end < at && isAboveRule(lines, at) && !hasHostAddress(line))
+    } else if (last.end < at && isAboveRule(lines, at) && !hasHostAddress(line)) {
       extents.push({ start: at, end: at + 1 });
+    }
     // After a gap, a line continues the table only if it looks like a row, unlike a command with a pipe.
-    else if (last.end === at || BORDERED_ROW.test(line) || line.split('|').some((cell) => addressIn(cell.trim())))
+    else if (last.end === at || BORDERED_ROW.test(line) || line.split('|').some((cell) => addressIn(cell.trim()))) {
       last.end = at + 1;
+    }
   }
   return extents;
 }

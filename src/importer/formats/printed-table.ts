@@ -28,9 +28,11 @@ function joinLines(lines: Iterable<InputRow>): InputRow[] {
   let previous = 0;
   for (const { line, cells } of lines) {
     const row = rows.at(-1);
-    if (row && line === previous + 1 && cells[1] === '')
+    if (row && line === previous + 1 && cells[1] === '') {
       row.cells = row.cells.map((cell, index) => (cells[index] ? `${cell}${cell && '\n'}${cells[index]}` : cell));
-    else rows.push({ line, cells });
+    } else {
+      rows.push({ line, cells });
+    }
     previous = line;
   }
   return rows;

@@ -77,8 +77,9 @@ export function prefixLengthIn(text: string): number | undefined {
  */
 export function parseLooseMac(text: string): string | undefined {
   const groups = text.split(/[\s:.-]/, 7);
-  if (groups.length === 6 && groups.every((group) => group.length === 1 || group.length === 2))
+  if (groups.length === 6 && groups.every((group) => group.length === 1 || group.length === 2)) {
     return parseMac(groups.map((group) => group.padStart(2, '0')).join(''));
+  }
   return groups.every((group) => group.length * groups.length === 12) ? parseMac(groups.join('')) : undefined;
 }
 

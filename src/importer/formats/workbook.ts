@@ -87,8 +87,9 @@ function withMerges(body: readonly InputRow[], merges: readonly Merge[], lines: 
     for (let line = top + 2; line <= Math.min(bottom + 1, lines); line++) {
       if (++steps > CELL_LIMIT) throw fileError(file, 'has merged cells that overlap: save it again, or as CSV');
       const row = byLine.get(line);
-      if (row?.cells[left] === '')
+      if (row?.cells[left] === '') {
         byLine.set(line, { line, cells: row.cells.with(left, value), merged: [...(row.merged ?? []), left] });
+      }
     }
   }
   const names = across.slice(0, 10).join(', ') + (across.length > 10 ? ', and others' : '');
@@ -125,8 +126,9 @@ function unpack(bytes: Uint8Array, file: string): Parts {
     },
   });
   if (!paths.includes(WORKBOOK)) throw fileError(file, zipProblemOf(bytes, paths));
-  if (size > UNPACKED_BYTES)
+  if (size > UNPACKED_BYTES) {
     throw fileError(file, `is larger than the limit of ${UNPACKED_BYTES / MIB} MiB when unpacked: save it as CSV`);
+  }
   const parts: Parts = new Map();
   let area = 0;
   for (const [name, content] of Object.entries(unzipSync(bytes, { filter: (entry) => isXml(entry.name) }))) {

@@ -31,8 +31,9 @@ export function batchesOf(rows: FileRows, file: string): ImportBatch[] {
     const runs = fill(singly(networks), MAX_NETWORKS, MAX_BYTES, (index) => rows.networks.sizeOf(index));
     return runs.map((some) => ({ networks: some, allocations: [], isRepeating: false }));
   }
-  if (networks.length > MAX_NETWORKS)
+  if (networks.length > MAX_NETWORKS) {
     throw fileError(file, `has allocations and more than ${MAX_NETWORKS} new networks: import the networks first`);
+  }
   const whole = batchesOfGroups(rows, singly(allocations.slice(0, MAX_ALLOCATIONS)), MAX_ALLOCATIONS);
   const fits = whole.length === 1 && allocations.length <= MAX_ALLOCATIONS;
   if (fits) return whole;

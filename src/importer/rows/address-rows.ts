@@ -91,13 +91,16 @@ export class AddressRows {
     const isGlobal = layout.isNetBox && this.#fields.has('vrf') && values.vrf === undefined;
     const common = commonOf(isGlobal ? { ...values, vrf: 'Global' } : values, layout, vrfs, changes);
     const place = this.#placeOf(values, block.ip, common.vrf, line, changes);
-    if (block.ip !== undefined && vlan !== undefined)
+    if (block.ip !== undefined && vlan !== undefined) {
       this.#options.onVlan(line, { ip: block.ip, vrf: common.vrf, text: vlan });
+    }
     if (FREE.test(status)) return { skipped: `it is ${status.toLowerCase()}` };
-    if (status !== '' && !IN_USE.test(status) && !OF_MACHINE.test(status) && this.#notes.size < 20)
+    if (status !== '' && !IN_USE.test(status) && !OF_MACHINE.test(status) && this.#notes.size < 20) {
       this.#note(line, `the status ${quotedExcerpt(status)} is unknown, and counts as in use`);
-    if (block.ip === undefined && vm_id === undefined && (place.network ?? place.cidr) !== undefined)
+    }
+    if (block.ip === undefined && vm_id === undefined && (place.network ?? place.cidr) !== undefined) {
       this.#note(line, 'a row without an address or a VM gets a new address at each run');
+    }
     if (block.ip !== undefined && this.#hasNames && NAMING.every((field) => FREE.test(values[field] ?? 'free'))) {
       if (choices.skipsUnnamed && flagOf(values.gateway) !== true) return { skipped: 'it has only an address' };
       this.#note(
@@ -106,8 +109,9 @@ export class AddressRows {
       );
     }
     if (block.end_ip !== undefined) this.#noteRange(values, row);
-    if (nic !== undefined && vm_id === undefined)
+    if (nic !== undefined && vm_id === undefined) {
       changes.push(`without the NIC ${quotedExcerpt(nic)}: the row names no VM`);
+    }
     const [firstMac = mac, secondMac] = mac === undefined ? [] : macsIn(mac);
     if (secondMac !== undefined) changes.push('without a MAC, because it has several: give each NIC its own row');
     const primary = flagOf(values.primary);
@@ -145,14 +149,16 @@ export class AddressRows {
 
   /** Reports the warnings that have been collected for the rows so far. */
   warnOfRows(warn: Warn): void {
-    for (const [text, { line, count }] of this.#notes)
+    for (const [text, { line, count }] of this.#notes) {
       warn(`${this.#options.file}: line ${line}${count === 1 ? '' : ` and ${count - 1} more`}: ${text}`);
+    }
   }
 
   #note(line: number, text: string): void {
     const note = this.#notes.get(text);
-    if (!note) this.#notes.set(text, { line, last: line, count: 1 });
-    else if (note.last !== line) {
+    if (!note) {
+      this.#notes.set(text, { line, last: line, count: 1 });
+    } else if (note.last !== line) {
       note.last = line;
       note.count = note.count + 1;
     }
@@ -189,17 +195,19 @@ export class AddressRows {
     if (prefix !== undefined && !isLength(prefix)) return { ip: cell ?? prefix.split('/')[0], prefix };
     const prefix_length = parseWholeNumber(values.prefix_length);
     if (cell === undefined) return { ip: undefined, end_ip, prefix_length };
-    if (Object.keys(values).length === 1 && !/\d[.:,]|:[\d:a-f]/i.test(cell))
+    if (Object.keys(values).length === 1 && !/\d[.:,]|:[\d:a-f]/i.test(cell)) {
       return { skipped: `${quotedExcerpt(cell)} is a heading or a remark, not an address` };
+    }
     const [first = '', last = end_ip, more] = endsIn(cell);
     const [text = ''] = first.split(/[ /]/, 1);
     const ip = withoutPadding(text);
     const around = text === first ? undefined : networkIn(first);
-    if (!parseAddress(ip) || more !== undefined || (text !== first && !around))
+    if (!parseAddress(ip) || more !== undefined || (text !== first && !around)) {
       return {
         invalid: `${quotedExcerpt(cell)} is not an IP address, or a range such as 10.0.1.10-10.0.1.20`,
         field: 'ip',
       };
+    }
     if (ip !== text) this.#note(line, `leading zeros in an address are read as decimal`);
     const subnet = text === first || this.#options.layout.isNetBox ? undefined : parseCidr(withoutPadding(first));
     if (subnet && subnet.prefixLength < BITS[subnet.family] - 1 && last === undefined) {
@@ -219,11 +227,13 @@ export class AddressRows {
     if (ip === undefined) return { network, cidr };
     const mask = netmask ?? [subnet, values.cidr, prefix].find(isLength);
     const titled = this.#options.titled().find((each) => isAround(each.cidr, ip));
-    if (titled?.gateway === ip && values.vm_id !== undefined && !this.#options.layout.isForeign)
+    if (titled?.gateway === ip && values.vm_id !== undefined && !this.#options.layout.isForeign) {
       this.#options.onVmGateway(ip);
+    }
     const masked = mask === undefined ? undefined : networkIn(isLength(mask) ? `${ip}/${mask}` : mask);
-    if (mask !== undefined && !masked)
+    if (mask !== undefined && !masked) {
       changes.push(`without the netmask ${quotedExcerpt(mask)}: expected one such as 255.255.255.0 or /24`);
+    }
     const mentioned = networkIn(subnet ?? '') ?? masked;
     const around = [mentioned, titled?.cidr].find((each) => each && isAround(each, ip));
     // phpIPAM marks the row of the gateway with Yes.
@@ -236,7 +246,9 @@ export class AddressRows {
         vrf,
         gateway: router !== undefined && isAround(around, router) ? router : undefined,
       });
-    } else if (router !== undefined) this.#options.onGateway(router);
+    } else if (router !== undefined) {
+      this.#options.onGateway(router);
+    }
     // A network address without a prefix length, as under the headings "Network, Netmask, IP", does not identify a network.
     return { network: around && addressIn(network ?? '') !== undefined ? undefined : network, cidr };
   }

@@ -24,12 +24,13 @@ export function* recordsOfDocument(
   text: string,
   file: string,
 ): Generator<ExportRecord> {
-  if (version !== 1)
+  if (version !== 1) {
     throw new PoolError(
       'usage',
       `${file} is not an export of version 1: import it with the version of ippool that wrote it`,
       { field: 'FILE' },
     );
+  }
   const lines = linesOfItems(text);
   for (const [name, items] of Object.entries(lists)) {
     const list = listNamed(name, file);

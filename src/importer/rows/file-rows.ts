@@ -129,10 +129,11 @@ export class FileRows {
   }
 
   add(list: RowListName, line: number, row: Converted): void {
-    if ('skipped' in row) this.leftOut.push({ list, line, reason: row.skipped });
-    else if ('invalid' in row)
+    if ('skipped' in row) {
+      this.leftOut.push({ list, line, reason: row.skipped });
+    } else if ('invalid' in row) {
       this.invalid.push({ list, line, reason: row.invalid, field: row.field, code: 'invalid_request' });
-    else {
+    } else {
       this[list].add(line, row.item);
       for (const reason of row.changes) this.changed.push({ list, line, reason });
     }
@@ -144,9 +145,11 @@ export class FileRows {
 
   /** Keeps the second address of a row for {@link appendSeconds}. The row's other notes were already recorded with its first address. */
   addSecond(line: number, row: Converted): void {
-    if ('item' in row) this.#waitingSeconds.add(line, row.item);
-    else if ('invalid' in row)
+    if ('item' in row) {
+      this.#waitingSeconds.add(line, row.item);
+    } else if ('invalid' in row) {
       this.changed.push({ list: 'allocations', line, reason: `without its second address: ${row.invalid}` });
+    }
   }
 
   /** Adds the second addresses after all first addresses, so that an address that is also another row's first address goes to that row. */

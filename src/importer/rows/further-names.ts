@@ -8,10 +8,11 @@ import { dnsName, MAX_ALIASES } from '../../base/net/host-name.ts';
 export function aliasesAmong(words: readonly string[], changes: string[]): string[] | undefined {
   const aliases = words.filter((word) => dnsName(word) !== undefined).slice(0, MAX_ALIASES);
   const others = words.filter((word) => !aliases.includes(word));
-  if (others.length > 0)
+  if (others.length > 0) {
     changes.push(
       `without aliases ${quotedExcerpt(others.join(' '))}: expected at most ${MAX_ALIASES} names of letters, digits, hyphens, and dots`,
     );
+  }
   return aliases.length === 0 ? undefined : aliases;
 }
 

@@ -21,8 +21,9 @@ export function rowsOfHosts(
   options: ReadOptions,
 ): FileRows {
   const { file, choices, warn } = options;
-  if (choices.columns.some(({ column, field }) => column !== 'name' || (field !== 'vm_id' && field !== IGNORE)))
+  if (choices.columns.some(({ column, field }) => column !== 'name' || (field !== 'vm_id' && field !== IGNORE))) {
     throw choiceError('map', `can only be name=vm_id or name=${IGNORE} here: ${file} is not a table`);
+  }
   if (hosts.length + networks.length + skipped.length === 0) throw fileError(file, 'has no static hosts or subnets');
   const isOwner = choices.columns.some(({ field }) => field === 'vm_id');
   const rows = new FileRows();
@@ -30,8 +31,9 @@ export function rowsOfHosts(
   for (const network of networks) rows.imply({ ...network, gateway: addressIn(network.gateway ?? '') });
   for (const { line, reason } of skipped) rows.add('allocations', line, { skipped: reason });
   for (const host of hosts) rows.add('allocations', host.line, requestOf(host, isOwner ? host.name : undefined));
-  if (choices.columns.length === 0 && hosts.some(({ name }) => name !== undefined))
+  if (choices.columns.length === 0 && hosts.some(({ name }) => name !== undefined)) {
     warn('These addresses belong to no VM. If the names of the hosts are the IDs of your VMs, add --map name=vm_id');
+  }
   return rows;
 }
 
@@ -41,8 +43,9 @@ function requestOf(
 ): Converted {
   const ip = addressIn(text.split('/')[0] ?? '');
   const prefix = text.includes('/') ? text : undefined;
-  if (ip === undefined || (prefix !== undefined && !parseCidr(prefix)))
+  if (ip === undefined || (prefix !== undefined && !parseCidr(prefix))) {
     return { invalid: `${quotedExcerpt(text)} is not an IP address`, field: 'ip' };
+  }
   const changes = [
     ...(withoutPadding(text) === text ? [] : [`${text} is read as decimal`]),
     ...(unread.length === 0

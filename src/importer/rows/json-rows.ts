@@ -19,8 +19,9 @@ export function rowsOfJson(value: unknown, text: string, file: string, warn: (te
   // The API of Proxmox VE wraps its lists in `data`.
   const bare = isObject(value) && Object.keys(value).length === 1 && Array.isArray(value.data) ? value.data : value;
   const lists = Array.isArray(bare) ? { allocations: bare } : bare;
-  if (!isObject(lists) || !MEMBERS.some((name) => Array.isArray(lists[name])))
+  if (!isObject(lists) || !MEMBERS.some((name) => Array.isArray(lists[name]))) {
     throw fileError(file, 'has neither a list "networks" nor a list "allocations"');
+  }
   const unknown = Object.keys(lists).find((name) => !MEMBERS.some((known) => known === name));
   if (unknown !== undefined) throw fileError(file, `has the unknown field ${JSON.stringify(unknown)}`);
   const [networks = [], allocations = []] = MEMBERS.map((name): readonly unknown[] => {
@@ -35,10 +36,11 @@ export function rowsOfJson(value: unknown, text: string, file: string, warn: (te
         'If you allocated ranges, export the data folder again with ippool export --db DIR, and import that file',
     );
   }
-  for (const name of unreadAddressesOf(allocations))
+  for (const name of unreadAddressesOf(allocations)) {
     warn(
       `${file}: the field ${quotedExcerpt(name)} contains addresses, which are not imported. If they are in use, give each its own row`,
     );
+  }
   const lines = linesOfItems(text);
   const rows = new FileRows();
   rows.hasOwnFormat = true;

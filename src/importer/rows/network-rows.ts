@@ -65,8 +65,9 @@ function listedRow(values: Fields, layout: TableLayout, vrfs: VrfNames): Convert
   const isContainer = status === 'container' || values.type?.toLowerCase() === 'container';
   if (!STATUS.test(status) && !isContainer) changes.push(`the status ${quotedExcerpt(status)} becomes active`);
   const name = values.name && asName(values.name);
-  if (name !== values.name)
+  if (name !== values.name) {
     changes.push(`the name ${quotedExcerpt(values.name ?? '')} becomes ${quotedExcerpt(name ?? '')}`);
+  }
   const known = {
     kind: isContainer ? 'container' : undefined,
     status: STATUS.test(status) ? status : undefined,
@@ -86,8 +87,9 @@ function rangesOf(field: 'ranges' | 'excluded', values: Fields, layout: TableLay
   const isOwn = layout.columns.some((column) => column.field === field && headingKeyOf(column.heading) === field);
   return text.split(/[,;\n]/).flatMap((part) => {
     const range = cidr && rangeIn(part, cidr);
-    if (cidr && range?.family === cidr.family && cidr.base <= range.first && range.last <= lastAddress(cidr))
+    if (cidr && range?.family === cidr.family && cidr.base <= range.first && range.last <= lastAddress(cidr)) {
       return formatRange(range);
+    }
     if (isOwn) return part.trim();
     changes.push(`without ${quotedExcerpt(part.trim())}, which is not a range in the network`);
     return [];

@@ -116,8 +116,11 @@ async function readTable(reading: Reading, options: ReadOptions, count: HeadingC
         reading.text.retitle(part.titles);
         const skipped = whyTitle(reading.text.titled()[0]);
         for (const { line } of part.titles) reading.rows.add('allocations', reading.offset + line, { skipped });
-      } else if (sections.length === 0) reading.text.mention([part]);
-      else sections.at(-1)?.add(part);
+      } else if (sections.length === 0) {
+        reading.text.mention([part]);
+      } else {
+        sections.at(-1)?.add(part);
+      }
       progress?.advance(1);
     }
   } finally {
@@ -261,8 +264,9 @@ function startSection(
       network !== undefined &&
       !networkIn(network) &&
       (!isOurNetwork || BRIDGE_OR_PORT_GROUP.test(network))
-    )
+    ) {
       rows.possibleBridges.add(network);
+    }
     const [first = values, ...others] = isImport ? splitByAddress(values) : [];
     if (others.length > 0 && first.ip !== values.ip) rows.withAddressList.add(line);
     // If a cell lists several addresses, it is unknown which of them is in the VLAN.
@@ -282,19 +286,23 @@ function startSection(
     const cells = layout.list === 'networks' ? all : ofAddress;
     const values = safeguards?.withoutPlaceholders(hasOwnIds ? cells : withWholeVmId(cells), line) ?? cells;
     const skipped = whyNoData(row, header, values);
-    if (row.merged)
+    if (row.merged) {
       rows.merged.set(
         line,
         row.merged.flatMap((index) => layout.columns[index]?.field ?? []),
       );
+    }
     if (skipped !== undefined) {
       rows.add(layout.list, line, { skipped });
       if (isTitleRow(row)) text.mention([row]);
     } else if (isPlan && values.ranges !== undefined && isInUse(row)) {
       warn(`${file}: line ${row.line} says that its range is in use, so that range is excluded from the new network`);
       networks.push({ line, values: withRangeExcluded(values) });
-    } else if (layout.list === 'networks') networks.push({ line, values });
-    else addAllocations(values, row, vlan);
+    } else if (layout.list === 'networks') {
+      networks.push({ line, values });
+    } else {
+      addAllocations(values, row, vlan);
+    }
   };
   const finish = () => {
     for (const { line, row } of convertNetworks(networks, layout, vrfs)) rows.add('networks', line, row);
@@ -329,8 +337,9 @@ function withoutAddress(values: Fields, hasIps: boolean): Converted | undefined 
 function unreadAddresses(column: InputColumn, { list, columns }: TableLayout): string {
   const { heading, index, isJudged } = column;
   const name = heading || `#${index + 1}`;
-  if (isJudged)
+  if (isJudged) {
     return `the column ${quotedExcerpt(name)} is not imported, because its addresses are not those of the listed machines`;
+  }
   const mapTo = (field: string) => `add ${mapFlag(column, field)}`;
   const hasFirst = columns.some(({ field }) => field === 'ip');
   const remedy =

@@ -77,14 +77,17 @@ export function checkChoices(
   fields: readonly string[],
 ) {
   for (const choice of choices) {
-    if (fields.includes(ANY_LABEL) && labelKeyOf(choice.field) !== undefined) checkLabelField(choice.field);
-    else if (choice.field !== IGNORE && !fields.includes(choice.field))
+    if (fields.includes(ANY_LABEL) && labelKeyOf(choice.field) !== undefined) {
+      checkLabelField(choice.field);
+    } else if (choice.field !== IGNORE && !fields.includes(choice.field)) {
       throw choiceError('map', `names the unknown field ${choice.field}: use ${fields.join(', ')}, or ${IGNORE}`);
-    if (!tables.some(({ header }) => header.cells.some((heading, index) => isChoiceOf(choice, heading, index))))
+    }
+    if (!tables.some(({ header }) => header.cells.some((heading, index) => isChoiceOf(choice, heading, index)))) {
       throw choiceError(
         'map',
         `names the column ${quotedExcerpt(choice.column)}, which is missing (${headingsOf(tables[0])})`,
       );
+    }
   }
 }
 
@@ -103,8 +106,9 @@ export function warnOfUnused(
   const where = sheet === undefined ? '' : ` in sheet ${quotedExcerpt(sheet)}`;
   const lines = titles.map(({ line }) => line).join(', ');
   if (titles.length > 0) warn(`Took ${inflect(titles.length, 'line')} ${lines}${where} for a title above the header`);
-  for (const { line, cells } of prose ? [...prose.above, ...prose.below] : [])
+  for (const { line, cells } of prose ? [...prose.above, ...prose.below] : []) {
     if (cells.some(hasAddress)) warn(`Ignored line ${line}: it has an address, but is not in a table`);
+  }
   for (const remark of remarks) warn(sheet === undefined ? remark : `Sheet ${quotedExcerpt(sheet)}: ${remark}`);
   if (ignored.length > 0) warn(`Ignored unknown columns${where}: ${ignored.join(', ').slice(0, 1000)}`);
 }

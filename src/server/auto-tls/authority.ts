@@ -22,13 +22,15 @@ export async function openAuthority(dir: string): Promise<Authority & { readonly
   const isNew = !hasCertificate && !existsSync(keyPath);
   if (isNew) await create(keyPath, keyText(newKey()), 0o600);
   const key = await read(keyPath, (pem) => createPrivateKey(pem));
-  if (key.asymmetricKeyDetails?.namedCurve !== CURVE)
+  if (key.asymmetricKeyDetails?.namedCurve !== CURVE) {
     throw unusable(`${keyPath} is not a P-256 key. To use certificates from another CA, set --tls-cert and --tls-key`);
+  }
 
   if (!hasCertificate) await create(certificatePath, await authorityCertificate(key), 0o644);
   const certificate = await read(certificatePath, (pem) => new X509Certificate(pem));
-  if (!certificate.ca || !certificate.checkPrivateKey(key))
+  if (!certificate.ca || !certificate.checkPrivateKey(key)) {
     throw unusable(`${certificatePath} is not the CA certificate for ${keyPath}. ${REMEDY}`);
+  }
   return { key, certificate: certificate.toString(), isNew };
 }
 
@@ -59,8 +61,9 @@ async function create(path: string, text: string, mode: number): Promise<void> {
       await rm(temporary, { force: true });
     }
     // Sync the parent folder of the file and of each newly created folder, which may include the data folder itself.
-    for (let entry = path; entry.length >= (firstCreated ?? path).length; entry = dirname(entry))
+    for (let entry = path; entry.length >= (firstCreated ?? path).length; entry = dirname(entry)) {
       await syncFolder(dirname(entry));
+    }
   } catch (cause) {
     throw unusable(`${unwritableText('the CA', dir, cause)}, or choose another folder with --tls-dir`, cause);
   }

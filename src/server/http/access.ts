@@ -83,8 +83,9 @@ export function byToken({ tokens, now, authenticator, store }: TokenOptions): Id
     const sent = bearerOf(request);
     const permitted = (caller: Omit<Scope, 'requestId'> & { readonly role: Role }): Scope => {
       const { actor, person, behind, role, isApprover, networks, tenant, host } = caller;
-      if (isPermitted(caller, OPERATIONS_BY_ID[operation]))
+      if (isPermitted(caller, OPERATIONS_BY_ID[operation])) {
         return { actor, requestId, person, behind, role, isApprover, networks, tenant, host };
+      }
       throw new PoolError('forbidden', `The role ${role} of ${actor} does not permit ${operation}`, { role });
     };
     const secret = sent ?? sessionOf(request);
@@ -98,8 +99,9 @@ export function byToken({ tokens, now, authenticator, store }: TokenOptions): Id
     const digest = secretDigestOf(secret);
     const ofToken = (token: Token | undefined) => {
       if (!token && operation === 'POST /api/v1/hosts/{host}/join') throw joinSecretError(tokens.fateOf(digest));
-      if (!token && operation === 'POST /api/v1/cluster/invitations/{name}/claim')
+      if (!token && operation === 'POST /api/v1/cluster/invitations/{name}/claim') {
         throw joinSecretError(tokens.fateOf(digest), 'node');
+      }
       if (!token) throw unauthorized('invalid', 'The token is unknown, expired, or revoked');
       const { name: actor, role, networks, tenant, own, people: behind, join } = token;
       if (join) {

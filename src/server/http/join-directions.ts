@@ -36,8 +36,9 @@ export function joinFacts({ tls }: Pick<Directions, 'tls'>, url: string): Pick<L
 export async function nodesFor(ctx: Context, directions: Directions, urls?: readonly string[]): Promise<string[][]> {
   if (urls) {
     const wrong = urls.find((url) => !isJoinUrl(url));
-    if (wrong !== undefined)
+    if (wrong !== undefined) {
       throw invalid('urls', `${JSON.stringify(wrong)} must be an https URL such as https://ippool.example.com:8080`);
+    }
     return distinct(urls).map((url) => [url]);
   }
   const members = (await directions.cluster?.registered()) ?? [];

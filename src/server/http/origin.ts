@@ -46,10 +46,12 @@ export function foreignRefusal(
 
 function refuseForeignPage({ host = '', origin, 'sec-fetch-site': site }: IncomingHttpHeaders): void {
   const remedy = 'cross-origin requests are not allowed; see --allow-origin';
-  if (typeof site === 'string' && site !== 'same-origin' && site !== 'none')
+  if (typeof site === 'string' && site !== 'same-origin' && site !== 'none') {
     throw foreignOriginError('Sec-Fetch-Site', site, remedy);
-  if (origin !== undefined && hostOfOrigin(origin) !== host.toLowerCase())
+  }
+  if (origin !== undefined && hostOfOrigin(origin) !== host.toLowerCase()) {
     throw foreignOriginError('Origin', origin, remedy);
+  }
 }
 
 function refuseTwoHosts(rawHeaders: readonly string[]): void {

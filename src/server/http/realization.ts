@@ -31,10 +31,12 @@ export function takeRealizing<Body extends RealizationRequest>(body: Body) {
   const needless = { ...(!realize && placement), ...(realize === undefined && { dry_run: dry_run || undefined }) };
   const [stray] = Object.entries(needless).find(([, value]) => value !== undefined) ?? [];
   if (stray !== undefined) throw invalid(stray, ONLY_WITH);
-  if (range_of !== undefined && (provider_network ?? zone) !== undefined)
+  if (range_of !== undefined && (provider_network ?? zone) !== undefined) {
     throw invalid('range_of', 'an additional range has the location of its subnet, so omit provider_network and zone');
-  if (realize && 'expires_at' in rest && rest.expires_at)
+  }
+  if (realize && 'expires_at' in rest && rest.expires_at) {
     throw invalid('expires_at', 'a network becomes active once its subnet exists, so it cannot expire');
+  }
   const request = { provider, parent: provider_network, zone, rangeOf: range_of };
   const realizing: Realizing = { realize, request, terms: { isDryRun: dry_run, ...(reason && { reason }) } };
   return { realizing, rest };
@@ -43,8 +45,9 @@ export function takeRealizing<Body extends RealizationRequest>(body: Body) {
 /** Refuses `realize` and `dry_run` in a request that creates no subnet, such as one for a container. @throws PoolError `invalid_request` */
 export function refuseRealizing({ realize, terms }: Realizing): void {
   if (!realize && terms.isDryRun) throw invalid('dry_run', ONLY_WITH);
-  if (realize)
+  if (realize) {
     throw invalid('realize', 'only a network can be realized, not a container, because ippool does not create VPCs');
+  }
 }
 
 /** Returns the `realization` field of a network's response, or undefined if there is none that the scope may see. */

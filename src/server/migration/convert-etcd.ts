@@ -55,9 +55,11 @@ export class EtcdConversion {
   /** Resolves when the prefix has no legacy data left to convert. @throws PoolError `data_locked`, `data_corrupt`; EngineError */
   async run(): Promise<void> {
     for (let silentMs = SILENT_MS; await this.#legacy.isPresent(); silentMs *= 2) {
-      if ((await this.#isPublished()) || (await this.#writeLog()))
+      if ((await this.#isPublished()) || (await this.#writeLog())) {
         await this.#engine.change({ when: [[LAYOUT.key, LAYOUT.converting]], put: [[LAYOUT.key, LAYOUT.log]] });
-      else await this.#waitForOther(silentMs);
+      } else {
+        await this.#waitForOther(silentMs);
+      }
     }
   }
 
@@ -102,8 +104,9 @@ export class EtcdConversion {
     const nodes = await this.#legacy.nodes();
     if (nodes.length === 0) return;
     log('warn', { nodes }, 'waiting for the nodes of the older ippool to stop');
-    for (const end = clock() + REGISTERED_MS; clock() < end && (await this.#legacy.nodes()).length > 0;)
+    for (const end = clock() + REGISTERED_MS; clock() < end && (await this.#legacy.nodes()).length > 0;) {
       await sleep(POLL_MS);
+    }
     await this.#legacy.refuseLive();
   }
 

@@ -163,8 +163,9 @@ export class OidcProvider {
     try {
       this.#found = await this.#discover();
       const { issuer } = this.#client;
-      if (this.#hasFailed)
+      if (this.#hasFailed) {
         this.#options.log.info({ issuer }, `the OpenID Connect provider ${issuer} is available again`);
+      }
       this.#hasFailed = false;
     } catch (error) {
       if (!this.#hasFailed) this.unavailable(error);
@@ -190,8 +191,9 @@ export class OidcProvider {
     const identity = clientSecret === undefined ? None() : ClientSecretBasic(clientSecret);
     const configuration = await discovery(issuer, clientId, clientSecret, identity, options);
     const place = new URL(configuration.serverMetadata().jwks_uri ?? '');
-    if (place.protocol !== issuer.protocol)
+    if (place.protocol !== issuer.protocol) {
       throw new Error(`its signing keys are at ${place.href}, which does not use the issuer's protocol`);
+    }
     const response = await boundedFetch(place.href, {
       redirect: 'error',
       signal: AbortSignal.timeout(TIMEOUT_S * 1000),

@@ -57,8 +57,9 @@ export function readSuccession(dir: string): SuccessionFile {
     );
   }
   const { version, own, successor, ca, candidates } = (parsed ?? {}) as Record<string, unknown>;
-  if (typeof version === 'number' && version > VERSION)
+  if (typeof version === 'number' && version > VERSION) {
     throw new PoolError('data_mismatch', `A newer ippool has written ${path}. Install that version`);
+  }
   const isValid =
     (own === undefined || isRecovery(own)) &&
     (successor === undefined || isSuccessor(successor)) &&

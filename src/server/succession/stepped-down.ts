@@ -21,8 +21,9 @@ export async function followSuccessor(dir: string, signal?: AbortSignal): Promis
   const successor =
     successorsIn(answers).find((other) => isReplacedBy(own, other) && other.rank > known.rank) ??
     servicesIn(answers).find(({ rank }) => rank === known.rank);
-  if (successor && (successor.url !== known.url || successor.rank !== known.rank))
+  if (successor && (successor.url !== known.url || successor.rank !== known.rank)) {
     await writeSuccession(dir, { ...file, successor });
+  }
 }
 
 /**

@@ -59,8 +59,9 @@ export class SuccessorWatch {
   get statement(): SuccessionStatement {
     const { own } = this.#file;
     const stored = this.#site?.recovery();
-    if (stored && stored.rank > (own?.rank ?? 0))
+    if (stored && stored.rank > (own?.rank ?? 0)) {
       return { recovered_at: stored.recovered_at, rank: stored.rank, is_copy: stored.is_copy };
+    }
     return own ? { recovered_at: own.recovered_at, rank: own.rank } : ORIGINAL;
   }
 

@@ -98,8 +98,9 @@ export class Deliveries {
   /** Returns why a webhook is paused, or why its last message failed. Only the node that delivers the messages knows the latter. */
   problemOf(webhook: Webhook): string | undefined {
     const { webhook: id } = webhook.added;
-    if (goneOf(webhook))
+    if (goneOf(webhook)) {
       return `paused because it responded with 410: continue with ippool webhook resend ${id}, or remove it`;
+    }
     return this.#running.get(id)?.delivery.problem;
   }
 

@@ -79,8 +79,9 @@ export class WebhookDelivery {
       this.#waiting.push(waiting);
       const network = event.event.network ?? '';
       const lane = this.#lanes.get(network);
-      if (lane) lane.push(waiting);
-      else {
+      if (lane) {
+        lane.push(waiting);
+      } else {
         this.#lanes.set(network, [waiting]);
         void this.#run(network);
       }

@@ -23,10 +23,11 @@ export async function withCertificates(
     { ca, fingerprint },
     `${authority.isNew ? 'created' : 'using'} the CA ${ca} with the fingerprint ${fingerprint}`,
   );
-  if (authority.isNew && clusterBackend(config))
+  if (authority.isNew && clusterBackend(config)) {
     log.warn(
       `all nodes need the same CA: copy ${resolve(settings.dir)} to the other nodes, or replace it with their copy and restart`,
     );
+  }
 
   const addresses = addressReader(log);
   const names = () => [...settings.names, ...settings.machineNames, ...addresses(), 'localhost', '127.0.0.1', '::1'];

@@ -235,8 +235,9 @@ export class EtcdNode {
   async #releaseBoot(member: MemberSettings): Promise<void> {
     const { clock } = this.#options;
     const lateAt = clock() + ELECTION_MS;
-    while (this.#isStarting && !(await waitsForOthers(member, !this.#hasLeader && clock() > lateAt)))
+    while (this.#isStarting && !(await waitsForOthers(member, !this.#hasLeader && clock() > lateAt))) {
       await sleep(QUORUM_CHECK_MS);
+    }
     if (this.#isStarting) this.#reportStarted('Waiting for a majority of the nodes');
   }
 
@@ -251,8 +252,9 @@ export class EtcdNode {
     this.#isStarting = false;
     let turn = 0;
     const tend = async () => {
-      if (this.#endpoint !== undefined && turn % STATE_TURNS === 0)
+      if (this.#endpoint !== undefined && turn % STATE_TURNS === 0) {
         this.#own = await this.#membership.state(this.#endpoint);
+      }
       if (turn % STATE_TURNS === 1) void this.#findUnreached().catch(() => undefined);
       if (turn++ % SPACE_TURNS === 0) await this.#space.poll();
       await this.cluster.tend();

@@ -51,8 +51,9 @@ export async function start(
 ): Promise<Running> {
   const log = await createLog(settings.logLevel, settings.logFormat, settings.journalStream);
   // This comes before the certificates, so that a node that has lost its data creates no CA.
-  if (settings.member)
+  if (settings.member) {
     (await import('../../features/cluster/etcd-member/lost-data.ts')).requireMemberData(settings.member);
+  }
   const config = settings.autoTls
     ? await (await import('./auto-tls.ts')).withCertificates(settings, settings.autoTls, log, now)
     : settings;

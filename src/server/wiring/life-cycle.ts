@@ -38,14 +38,16 @@ export function lifeCycleOf(parts: ServiceParts) {
     clock.restart(pool.time);
     if (cluster) clock.follow(); // a cluster corrects no leases, so a record from 1970 must not hold its clock back
     logClock(log, clock, pool.time, config);
-    if (origin)
+    if (origin) {
       await openToCallers(config, { log, tokens: states.tokens, useCase: cases.tokens, isNew: applier.isEmpty });
-    if (origin && !config.readsOnly)
+    }
+    if (origin && !config.readsOnly) {
       await defaultNetwork.bringUp(
         cases.gate,
         () => ({ ...origin, at: clock.now() }),
         () => applier.isEmpty,
       );
+    }
     if (!origin) return;
     await dnsmasq?.start(config.readsOnly ? undefined : cases.hosts);
     levels = new FillLevels(pool, log);

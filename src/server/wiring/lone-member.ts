@@ -33,8 +33,9 @@ const START_MINUTES = 5;
 export async function runLoneMember<T>(dir: string, binary: string, work: (url: string) => Promise<T>): Promise<T> {
   const lock = await open(requireDatabase(dir));
   try {
-    if (!(await flock(lock.fd, 0)))
+    if (!(await flock(lock.fd, 0))) {
       throw new PoolError('data_locked', `The etcd member in ${dir} is running; stop its node first`);
+    }
     return await runMemberPreview(dir, binary, work);
   } finally {
     await lock.close();

@@ -16,8 +16,9 @@ export { moveAside } from '../../core/store/journal/create.ts';
 
 /** Runs `work` on the whole state in the configured shared database, while no node is running. */
 export async function withClusterState<T>(config: Config, work: (cluster: ClusterState) => Promise<T>): Promise<T> {
-  if (config.postgres !== undefined)
+  if (config.postgres !== undefined) {
     return (await import('./postgres-node.ts')).withPostgresState(config, word(), work);
+  }
   const { withEtcdState } = await import('./cluster-node.ts');
   return withEtcdState(config, () => Date.now(), word(), work);
 }

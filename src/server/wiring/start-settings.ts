@@ -72,8 +72,9 @@ export class StartSettings {
       const current = this.#current[name];
       const stored = this.#stored[name];
       if (stored === undefined || current === stored) return [];
-      if (name === 'network')
+      if (name === 'network') {
         return `--network ${current} has no effect: ippool allocates from the stored network ${stored}. Update the flag, or omit it`;
+      }
       return this.isUnchanged(name)
         ? `--${name} ${current} has no effect: it was changed to ${stored} through the API`
         : `--${name} ${current} replaces ${stored}`;

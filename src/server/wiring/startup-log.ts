@@ -78,10 +78,11 @@ export function logReady(
 ): void {
   const { network, differences } = own;
   for (const sentence of [...config.withoutEffect, ...differences, ...ownAddressWarnings(pool)]) log.warn(sentence);
-  if (network?.subnets && config.dnsmasq?.vrf === network.vrf)
+  if (network?.subnets && config.dnsmasq?.vrf === network.vrf) {
     log.warn(
       `--dnsmasq does not serve ${network.cidrText}, because each of its VMs gets its own subnet: configure these guests with ippool vm config`,
     );
+  }
   if (config.memory) log.warn('--memory: nothing is stored, all allocations are lost when this process ends');
   const facts = network && {
     network: network.cidrText,

@@ -309,7 +309,8 @@ function formatOf(value: unknown, entry: AnyEntry | undefined): number {
   if (value === undefined || entry === undefined) return FORMATS.addresses.log;
   if (typeof entry === 'string') return FORMATS[entry].log;
   let newest: number = FORMATS.addresses.log;
-  for (const [name, inner] of Object.entries(value ?? {}))
+  for (const [name, inner] of Object.entries(value ?? {})) {
     newest = Math.max(newest, formatOf(inner, Array.isArray(value) ? entry : (entry['*'] ?? entry[name])));
+  }
   return newest;
 }

@@ -78,8 +78,9 @@ export async function startReplaceable(
     const ended = new AbortController();
     const signal = AbortSignal.any([ended.signal, stopped.signal]);
     everyTick(signal, fatal, async (tick) => {
-      if (isRound(tick))
+      if (isRound(tick)) {
         await followSuccessor(dir, signal).catch((error: unknown) => log.warn((error as Error).message));
+      }
     });
     everyTick(signal, fatal, async () => {
       if (successorOf()) return;

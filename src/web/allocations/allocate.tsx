@@ -77,8 +77,9 @@ export function Allocate({ client, network, range: selected = '', onClose }: All
     if (!only) return client.allocations.bulk({ requests, atomic: true });
     const { ip } = await client.allocations.create({ ...only, ...terms });
     // Filter the network's list by the new address if ippool has chosen it, perhaps far down the list, or if a search may hide it.
-    if (network && (range === '' || routeOf(location.hash).query.has('text')))
+    if (network && (range === '' || routeOf(location.hash).query.has('text'))) {
       location.hash = linkTo('networks', network.id, { text: ip });
+    }
     return undefined;
   };
   const refuse = (error: unknown) => {

@@ -45,11 +45,12 @@ async function narrow(client: Client, matches: readonly NetworkAllocation[], tex
   const { account, platform, tier, region, ...filters } = request.filters;
   let allocations = matches;
   const address = parseAddress(text);
-  if (address)
+  if (address) {
     allocations = allocations.filter((allocation) => {
       const range = parseRange(formatAllocation(allocation));
       return range !== undefined && range.first <= address.value && address.value <= range.last;
     });
+  }
   if ((account ?? platform ?? tier ?? region) !== undefined) {
     const ids = await idsMatching(client, { account, platform, tier, region });
     allocations = allocations.filter(({ network_id }) => ids.has(network_id));

@@ -18,8 +18,9 @@ const UPDATES: ReadonlySet<string> = new Set(['ip_updated', 'network_updated', '
 export function auditSentenceOf(entry: Pick<AuditEntry, 'action' | 'resource' | 'details'>): string {
   const { action, details } = entry;
   if (action === 'reservation_removed' && details.reason === 'removed') return auditText({ ...entry, details: {} });
-  if (action === 'ip_remembered' && details.cooling_until === undefined)
+  if (action === 'ip_remembered' && details.cooling_until === undefined) {
     return `Restored the sticky address ${entry.resource}${typeof details.vm_id === 'string' ? ` for ${details.vm_id}` : ''}`;
+  }
   const changes = UPDATES.has(action) ? changesText(details) : '';
   return changes === '' ? auditText(entry) : `${auditText(entry)}: ${changes}`;
 }

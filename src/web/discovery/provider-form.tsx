@@ -40,8 +40,9 @@ export function ProviderForm({ client, provider, taken = [], onClose }: FormProp
     ...(provider?.reclaim && { reclaim: provider.reclaim }),
   };
   const save = async () => {
-    if (taken.includes(body.name))
+    if (taken.includes(body.name)) {
       throw new Error(`There is a provider ${body.name} already: edit it, or choose another name`);
+    }
     await client.providers.set(body);
   };
   return (

@@ -43,12 +43,13 @@ function plannedSide({ desired, observed, subject }: Drift): Side {
       facts: { Addresses: ip, Name: hostname, VM: vm_id, MAC: mac, Account: account, Region: region },
     };
   }
-  if (observed?.kind === 'address' || !subject.includes('/'))
+  if (observed?.kind === 'address' || !subject.includes('/')) {
     return {
       title,
       href,
       facts: { Addresses: `not allocated in ${fullTitleOf({ cidr, name })}`, Account: account, Region: region },
     };
+  }
   return {
     title,
     href,

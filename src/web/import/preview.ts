@@ -101,8 +101,9 @@ async function check(client: ImportClient, file: File, preview: ImportPreview): 
 }
 
 async function bytesOf(file: File): Promise<Uint8Array> {
-  if (file.size > FILE_BYTES)
+  if (file.size > FILE_BYTES) {
     throw fileError(file.name, `is larger than the limit of ${FILE_BYTES / MIB} MiB: split it`);
+  }
   try {
     return new Uint8Array(await file.arrayBuffer());
   } catch (cause) {

@@ -177,8 +177,9 @@ function Understanding({ preview: { format, tables, understood }, choices, onCha
     );
   }
   if (format === 'json') return <p class="hint">It is JSON, whose fields need no interpretation.</p>;
-  if (format === undefined || format === 'table' || format === 'workbook' || format.endsWith('-leases'))
+  if (format === undefined || format === 'table' || format === 'workbook' || format.endsWith('-leases')) {
     return <p class="hint">No table was read.</p>;
+  }
   return (
     <>
       <p class="hint">It has static hosts in the format of {FORMAT_NAMES[format] ?? format}.</p>

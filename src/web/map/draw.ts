@@ -14,8 +14,9 @@ export function drawCells(canvas: HTMLCanvasElement, { grid, map: { marks } }: M
   context.fillRect(0, 0, canvas.width, canvas.height);
   grid.placeOf.forEach((place, index) => {
     const mark = marks.charAt(index);
-    if (mark !== ground)
+    if (mark !== ground) {
       context.drawImage(tiles(mark), (place % grid.columns) * size, Math.floor(place / grid.columns) * size);
+    }
   });
 }
 

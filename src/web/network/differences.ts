@@ -55,8 +55,9 @@ function flat({ meta, ...facts }: Facts): Facts {
 
 /** A setting as text; `none` if it is not set. */
 export function formatSetting(value: unknown): string {
-  if (value === undefined || value === null || value === '' || (Array.isArray(value) && value.length === 0))
+  if (value === undefined || value === null || value === '' || (Array.isArray(value) && value.length === 0)) {
     return 'none';
+  }
   if (Array.isArray(value) && value.every((each) => typeof each === 'string')) return value.join(', ');
   return typeof value === 'string' ? value : JSON.stringify(value);
 }

@@ -81,8 +81,9 @@ export function Reserve({
   const pick = (all: readonly Network[]) => (all.length === 1 ? all[0] : all.find(({ id }) => id === chosen));
   const current = pick(candidates);
   const reserve = async () => {
-    if (!parseRange(range))
+    if (!parseRange(range)) {
       throw new Error('Addresses is invalid: write a range such as 10.1.0.10-10.1.0.20, a CIDR, or one address');
+    }
     const found = await find(); // the list on the page may still reflect the previous keystroke
     if (found.length === 0) throw new Error(`No network contains all of ${range}: check the addresses`);
     const target = pick(found);

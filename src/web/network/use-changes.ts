@@ -33,8 +33,9 @@ export function useChanges({ client, live, route }: PageProps, resource: string 
     () =>
       live.listen((activity) => {
         const entries = activity && added(activity);
-        if (entries?.length)
+        if (entries?.length) {
           setMessages((before) => [{ entries, time: performance.now() }, ...before].slice(0, LISTED));
+        }
       }),
     [live, resource, limit],
   );

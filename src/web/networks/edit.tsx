@@ -40,8 +40,9 @@ export function EditNetwork({ client, network, onClose }: FormProps) {
     const current = await client.networks.get(network.id);
     const rivals = changesBetween(known.current, current, Object.keys(change));
     known.current = current;
-    if (rivals.length > 0)
+    if (rivals.length > 0) {
       throw new Error(`Somebody else has changed ${rivals.join(', and ')}. Save again to replace that with your entry`);
+    }
     if (offer?.isRouter && !('dry_run' in change && change.dry_run)) await reserveForRouter(client, offer.allocation);
     const update = (each: NetworkChange) => client.networks.update(network.id, each);
     return [await updateWithLabels(change, update, () => client.networks.get(network.id)).catch(explain)];

@@ -35,10 +35,12 @@ function serviceRowsOf({ status, reason, cluster, lost_quorum }: Summary): Probl
     return [{ problem, advice: `${advice}.` }];
   }
   const rows: ProblemRow[] = [];
-  if (status !== 'healthy')
+  if (status !== 'healthy') {
     rows.push({ problem: `The service is ${status}: ${reason ?? 'see its log'}`, command: 'ippool doctor' });
-  if (cluster?.has_leader === false)
+  }
+  if (cluster?.has_leader === false) {
     rows.push({ problem: 'The cluster has no leader', command: 'ippool cluster status' });
+  }
   return rows;
 }
 

@@ -90,12 +90,13 @@ export function PlanLayoutView({ plan, isApplied = false }: { readonly plan: Pla
 }
 
 function Outcome({ plan: { complete, blocks, unsatisfied, missing, container } }: { readonly plan: Plan }) {
-  if (complete)
+  if (complete) {
     return (
       <p class="outcome" role="status">
         Everything fits: {counted(blocks.filter(({ kind }) => kind === 'network').length, 'network')}.
       </p>
     );
+  }
   return (
     <div class="problem" role="status">
       <strong>{counted(unsatisfied.length, 'requirement')} cannot be met</strong>

@@ -87,10 +87,11 @@ export function SummaryTiles({ summary, selection, perMinute }: TilesProps) {
 }
 
 function Space({ family, networks, total, allocated, cooling, reserved, available }: Summary['addresses'][number]) {
-  if (isPlenty(available))
+  if (isPlenty(available)) {
     return (
       <Tile name={`IPv${family} addresses`} value={amount(allocated)} note={`in ${counted(networks, 'network')}`} />
     );
+  }
   const capacity = allocated + cooling + available;
   const parts = [
     ['used', allocated],

@@ -12,7 +12,7 @@ interface SettingProps {
 /** The field that suits the kind of a setting. */
 export function SettingField({ setting, text = '', onInput, isRequired = false }: SettingProps) {
   const { name, label, kind, choices, example, hint, isAlwaysSet } = setting;
-  if (kind === 'flag')
+  if (kind === 'flag') {
     return (
       <Check
         name={name}
@@ -22,13 +22,14 @@ export function SettingField({ setting, text = '', onInput, isRequired = false }
         onChange={(isOn) => onInput(String(isOn))}
       />
     );
+  }
   if (choices) {
     const unset = isAlwaysSet ? text === '' && { '': 'Default' } : { '': 'Not set' };
     return (
       <Dropdown<string> name={name} label={label} value={text} options={{ ...unset, ...choices }} onChange={onInput} />
     );
   }
-  if (kind !== 'labels' && kind !== 'routes')
+  if (kind !== 'labels' && kind !== 'routes') {
     return (
       <Field
         name={name}
@@ -40,6 +41,7 @@ export function SettingField({ setting, text = '', onInput, isRequired = false }
         placeholder={example}
       />
     );
+  }
   return (
     <label class="field">
       <span>{label}, one on each line</span>

@@ -9,8 +9,9 @@ export function dnsNamesOf({ hostname: ofVm, aliases: aliasesOfVm, nics }: Vm): 
   for (const { ip, end_ip, hostname = ofVm, aliases = aliasesOfVm, domain } of addresses) {
     if (end_ip !== undefined) continue;
     const served = domains.qualifyAll({ name: hostname ?? undefined, aliases }, { domain });
-    for (const name of [served.name, ...served.aliases])
+    for (const name of [served.name, ...served.aliases]) {
       if (name !== undefined) names.set(name, [...(names.get(name) ?? []), ip]);
+    }
   }
   return names;
 }

@@ -42,9 +42,10 @@ export async function refuseUnconfirmed(
   });
   for await (const vm of vms) {
     const rival = risksOf(hosts, vm, target).rivals.find((name) => !confirmed.rivals.includes(name));
-    if (rival !== undefined)
+    if (rival !== undefined) {
       throw new Error(
         `Nothing was changed: ${vm.vm_id} may be running on ${rival}. Cancel, and press Move on the page of that VM`,
       );
+    }
   }
 }

@@ -6,11 +6,12 @@ describe('bisect', () => {
   it('bisect finds the first entry that satisfies the predicate, or the end of the list', () => {
     for (let length = 0; length < 10; length++) {
       const list = Array.from({ length }, (_, index) => index);
-      for (let first = 0; first <= length; first++)
+      for (let first = 0; first <= length; first++) {
         assert.equal(
           bisect(list, (entry) => entry >= first),
           first,
         );
+      }
     }
   });
 });

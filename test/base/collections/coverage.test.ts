@@ -18,8 +18,9 @@ describe('collections.Coverage', () => {
         const spans: { offset: bigint; last: bigint }[] = [];
         for (const { span, undo, which } of all) {
           const [old] = undo && spans.length > 0 ? spans.splice(which % spans.length, 1) : [];
-          if (old) coverage.delete(old);
-          else {
+          if (old) {
+            coverage.delete(old);
+          } else {
             spans.push(span);
             coverage.add(span);
           }

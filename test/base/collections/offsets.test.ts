@@ -98,8 +98,9 @@ function compare(set: Offsets, low: bigint, model: readonly boolean[], at: numbe
   let gap = at;
   while (model[gap]) gap++;
   assert.equal(set.gap(offset), low + BigInt(gap));
-  for (const more of [1, 40])
+  for (const more of [1, 40]) {
     assert.equal(set.gap(offset, offset + BigInt(more)), low + BigInt(Math.min(gap, at + more)));
+  }
 }
 
 function compareShare(set: Offsets, low: bigint, model: readonly boolean[], { first, last }: Step): void {

@@ -13,9 +13,11 @@ const ownValues = (index: number) => Array.from({ length: 10 }, (_, n) => 1000 +
 /** The obvious way. */
 function countAll(lists: readonly HashList[]) {
   const holders = new Map<number, HashList[]>();
-  for (const list of lists)
-    for (let at = 0; at < list.length; at += 2)
+  for (const list of lists) {
+    for (let at = 0; at < list.length; at += 2) {
       holders.set(keyAt(list, at), [...(holders.get(keyAt(list, at)) ?? []), list]);
+    }
+  }
   const repeated = [...holders].filter(([, { length }]) => length > 1);
   return { keys: new Set(repeated.map(([key]) => key)), lists: new Set(repeated.flatMap(([, all]) => all)) };
 }
@@ -41,8 +43,9 @@ describe('RepeatedHashes', () => {
           const paused = hashes.find(before);
           let step: ReturnType<typeof paused.next> | undefined;
           for (let n = 0; n < steps && !step?.done; n++) step = paused.next();
-          for (const [index, kept, more] of replacements)
+          for (const [index, kept, more] of replacements) {
             lists[index] = listOf([...ownValues(index).slice(0, kept), ...more]);
+          }
           assert.deepEqual(finish(hashes.find([...lists])).result, countAll(lists));
           if (steps % 2 === 1) assert.deepEqual(step?.done ? step.value : finish(paused).result, countAll(before));
         }

@@ -12,8 +12,9 @@ it('random additions and deletions on a SetMap give the same results as plain Se
       for (const [method, key, value] of steps) {
         map[method](key, value);
         model[key][method](value);
-        for (const [each, set] of model.entries())
+        for (const [each, set] of model.entries()) {
           assert.deepEqual([map.get(each), map.has(each)], [[...set], set.size > 0]);
+        }
       }
     }),
   );

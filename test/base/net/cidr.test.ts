@@ -57,8 +57,9 @@ const refused = [
 ];
 
 describe('net.parseCidr', () => {
-  for (const text of refused)
+  for (const text of refused) {
     it(`parseCidr refuses ${JSON.stringify(text)}`, () => assert.equal(parseCidr(text), undefined));
+  }
 
   for (const text of [
     '10.0.0.1/8',

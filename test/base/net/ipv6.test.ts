@@ -176,8 +176,9 @@ describe('net.formatIPv6', () => {
     [0xc0000201n, '::c000:201', 'IPv4-compatible, deprecated: as any other'],
     [0x0064ff9b0000000000000000c0000221n, '64:ff9b::c000:221', 'a translated one: as any other'],
   ];
-  for (const [value, text, why] of table)
+  for (const [value, text, why] of table) {
     it(`formatIPv6 writes ${text} (${why})`, () => assert.equal(formatIPv6(value), text));
+  }
 
   it('formatIPv6 writes what parseIPv6 reads', () => {
     fc.assert(

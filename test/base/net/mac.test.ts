@@ -173,8 +173,9 @@ describe('net.macOf', () => {
 
   it('the first addresses of many IPv6 networks get different derived MACs', () => {
     const given = new Set<string>();
-    for (let network = 0n; network < 50_000n; network++)
+    for (let network = 0n; network < 50_000n; network++) {
       given.add(deriveMac(6, (0xfd00n << 112n) | (network << 64n) | 1n, 0));
+    }
     assert.equal(given.size, 50_000);
   });
 

@@ -48,8 +48,9 @@ describe('net.parseRange', () => {
     'fd00::20-fd00::9',
     'fd00::1/64',
   ];
-  for (const text of refused)
+  for (const text of refused) {
     it(`parseRange refuses ${JSON.stringify(text)}`, () => assert.equal(parseRange(text), undefined));
+  }
 
   it('parseRange reads what formatRange writes', () => {
     const any = fc.oneof(range(4, 0xffff_ffffn), range(6, 2n ** 128n - 1n));

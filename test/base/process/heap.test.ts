@@ -9,7 +9,8 @@ describe('the limit of the heap', () => {
   });
 
   it('the server uses the heap limit that V8 reports if --max-old-space-size is absent or 0', () => {
-    for (const flags of ['', '--max-old-space-size=0'])
+    for (const flags of ['', '--max-old-space-size=0']) {
       assert.equal(heapLimit(flags), getHeapStatistics().heap_size_limit);
+    }
   });
 });

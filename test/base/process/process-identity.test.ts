@@ -18,7 +18,18 @@ describe('whether a process has ended', () => {
 
   it('the check whether a process has exited answers no if the process is on another machine or its recorded ID is malformed', () => {
     const ended = spawnSync(process.execPath, ['--version']).pid;
-    for (const other of ['', `other/${ended}`, String(ended), of(''), of('x'), of(-1), of(0), of(1.5), `${of(ended)}/`])
+    for (const other of [
+      '',
+      `other/${ended}`,
+      String(ended),
+      of(''),
+      of('x'),
+      of(-1),
+      of(0),
+      of(1.5),
+      `${of(ended)}/`,
+    ]) {
       assert.equal(hasEnded(other), false, other);
+    }
   });
 });

@@ -17,7 +17,8 @@ describe("the store's time limits", () => {
   });
 
   it("the test setting that scales the store's timeouts keeps the defaults if the factor is below 1, too large, or not a number", () => {
-    for (const scale of [0, 0.5, -1, Number.NaN, 1e9])
+    for (const scale of [0, 0.5, -1, Number.NaN, 1e9]) {
       assert.deepEqual(loadConfig({}, undefined, timeScaleEnv(scale)).timeLimits, TIME_LIMITS);
+    }
   });
 });

@@ -63,7 +63,8 @@ export class DhcpClient {
 }
 
 function optionOf(message: Buffer, code: number): number[] {
-  for (let at = 240; at < message.length && message[at] !== END; at += 2 + message[at + 1]!)
+  for (let at = 240; at < message.length && message[at] !== END; at += 2 + message[at + 1]!) {
     if (message[at] === code) return [...message.subarray(at + 2, at + 2 + message[at + 1]!)];
+  }
   return [];
 }

@@ -159,9 +159,11 @@ async function setUp(host: Host, pool: number, progress: Progress): Promise<void
 /** One round, timed by the shell: spawning from Node would add the same large cost to both sides. @returns the medians, in ms */
 async function compare(host: Host, { hook, isKnown }: Case, first: number, pairs: number) {
   const last = first + 2 * pairs - 1;
-  for (let number = first; number <= last; number++)
-    for (const [kind, xml] of Object.entries(inputOf(number)))
+  for (let number = first; number <= last; number++) {
+    for (const [kind, xml] of Object.entries(inputOf(number))) {
       writeFileSync(join(host.machine.folder, `${number}.${kind}`), xml);
+    }
+  }
   const output = await host.run(`${EXPORT_SETTINGS}
     post() { curl --silent --fail --unix-socket ${SOCKET} --data-binary @$1.domain http://agent/libvirt/$2; }
     bare() { post $1 prepare; }

@@ -75,8 +75,9 @@ async function measureRound(
     );
     if (slice < warmUp) continue;
     for (const [index, build] of builds.entries()) {
-      for (const [request, cost] of Object.entries(costs[index] ?? {}))
+      for (const [request, cost] of Object.entries(costs[index] ?? {})) {
         means[build][request] = (means[build][request] ?? 0) + cost / measured;
+      }
     }
   }
   for (const server of Object.values(running)) await server.stop();

@@ -21,7 +21,7 @@ for (const [name, flags] of Object.entries(plan.flags)) {
   const few = await start(plan.few, flags);
   const many = await start(plan.many, flags);
   const crowded = await start(plan.crowded, flags);
-  for (let round = 0; round < plan.rounds; round++)
+  for (let round = 0; round < plan.rounds; round++) {
     for (const { site, costs } of round % 2 === 0 ? [few, many, crowded] : [many, few, crowded]) {
       // At a first start, the agent may learn the name before the MAC, which is the more expensive order.
       const named = await site.costOf(() => site.add());
@@ -29,6 +29,7 @@ for (const [name, flags] of Object.entries(plan.flags)) {
       costs.start.push(named + (await site.costOf(() => site.addMac())));
       costs.removal.push(await site.costOf(() => site.remove()));
     }
+  }
   const { site } = crowded;
   const storms = {
     consecutive: await storm(site, plan.stormVms, () => site.append()),

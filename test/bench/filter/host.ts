@@ -43,8 +43,9 @@ await run(`mount -t overlay none -o lowerdir=/usr:${quoted(cached('nftables'))}/
 const context = { after: () => undefined } as never;
 const { url, admin, tokenOf } = await startLan(context);
 const networks = { '10.8.0.0/16': '10.8.0.1', 'fd00:8::/64': 'fd00:8::1' };
-for (const [cidr, gateway] of Object.entries(networks))
+for (const [cidr, gateway] of Object.entries(networks)) {
   await admin.networks.add({ cidr, gateway, strategy: 'lowest', unique_mac: true });
+}
 const host = new LibvirtHost(context, 'hv1', url, await tokenOf('hv1'));
 const { settings } = host.hv;
 writeFileSync('/run/off.conf', hookSettings({ ...settings, socket: SOCKET }));
@@ -63,26 +64,28 @@ for (let number = ports + 1; number <= ports + rounds; number++) {
   await host.hook('prepare', guestXml(number));
   writeFileSync('/run/domain.xml', guestXml(number));
   note('bare curl, ms', await timeOf(`curl --silent --noproxy '*' --unix-socket ${SOCKET} http://agent/`));
-  for (const mode of ['off', 'enforce'])
+  for (const mode of ['off', 'enforce']) {
     note(
       `hook start with ${mode}, ms`,
       await timeOf(`IPPOOL_HOOK_SETTINGS=/run/${mode}.conf sh ${HOOK} vm start begin - < /run/domain.xml`),
     );
+  }
 }
 await host.stopAgent();
 assert.equal((await run('/usr/sbin/nft list map bridge ippool ports')).match(/goto/g)?.length, ports + rounds);
 
 await run(`for file in /proc/sys/net/bridge/bridge-nf-call-*; do [ ! -e $file ] || echo 0 > $file; done
   ip link add br0 up type bridge`);
-for (const number of [1, 2])
+for (const number of [1, 2]) {
   await run(`ip netns add vm${number}
     ip link add vnet${number} up master br0 type veth peer name eth0 address ${macOf(number)} netns vm${number}
     ip -n vm${number} link set eth0 up
     ip -n vm${number} address add 10.8.0.${number + 1}/16 dev eth0
     ip -n vm${number} address add fd00:8::${number + 1}/64 dev eth0 nodad`);
+}
 for (const [family, ip] of Object.entries({ IPv4: '10.8.0.3', IPv6: 'fd00:8::3' })) {
   await run(`ip netns exec vm1 busybox ping -c 3 ${ip}`);
-  for (let round = 0; round < rounds; round++)
+  for (let round = 0; round < rounds; round++) {
     for (const [mode, flags] of Object.entries({ off: '{ flags dormant; }', enforce: '' })) {
       await run(`/usr/sbin/nft 'add table bridge ippool ${flags}'`);
       note(
@@ -90,5 +93,6 @@ for (const [family, ip] of Object.entries({ IPv4: '10.8.0.3', IPv6: 'fd00:8::3' 
         Number(await run(`ip netns exec vm1 python3 -S -c ${quoted(SEND)} ${ip}`)),
       );
     }
+  }
 }
 process.stdout.write(JSON.stringify({ ports, samples }), () => process.exit());

@@ -88,8 +88,9 @@ export class StandIn {
 
   async #keepReporting(): Promise<void> {
     const { signal } = this.#stopped;
-    for (await sleep(this.#host.phase * REPORT_MS, signal); !signal.aborted; await sleep(REPORT_MS, signal))
+    for (await sleep(this.#host.phase * REPORT_MS, signal); !signal.aborted; await sleep(REPORT_MS, signal)) {
       if (this.#isConnected) await this.#report().catch(() => this.disconnect());
+    }
   }
 
   async #report(): Promise<void> {

@@ -27,8 +27,9 @@ export const fleet: Suite<readonly Part[]> = {
       connect: measureConnecting,
       rush: measureRushes,
       steady: measureSteady,
-    }))
+    })) {
       if (options.only?.test(name) ?? true) parts.push(await measure(options, progress));
+    }
     return parts;
   },
   tables: (parts) =>
@@ -55,8 +56,9 @@ function measureConnecting(options: Options, progress: Progress): Promise<Part> 
     const builds = sites.map((): Figures[] => []);
     for (let round = 1; round <= rounds; round++) {
       progress(`connecting, round ${round} of ${rounds}`);
-      for (const [index, [site]] of sites.entries())
+      for (const [index, [site]] of sites.entries()) {
         builds[index]!.push({ ...(await measureAgents(site!)), ...(await measureOldAgents(site!)) });
+      }
     }
     return { title: `Connecting ${formatNumber(hosts, 0)} agents, with ${formatNumber(vms, 0)} VMs`, builds };
   });

@@ -19,8 +19,9 @@ let steps = 0;
 function meter(): number {
   session.post('Profiler.takePreciseCoverage', (error, coverage) => {
     if (error) throw error;
-    for (const { functions } of coverage.result.filter(isCounted))
+    for (const { functions } of coverage.result.filter(isCounted)) {
       for (const { count } of functions.flatMap(({ ranges }) => ranges)) steps += count;
+    }
   });
   return steps;
 }
@@ -33,6 +34,7 @@ for (const each of [
   completeList,
   ...Object.values(FLEET_CASES),
   ...Object.values(IPAM_CASES),
-])
+]) {
   figures.push(...(await runCase(each, { divisor: 10, meter }, 1)).flat());
+}
 process.stdout.write(JSON.stringify(figures));

@@ -39,8 +39,9 @@ const reportAmongHosts = tenfold(2000, 'hosts', async (hosts, { meter }, startSi
   await client.networks.update('default', { ranges: ['10.2.0.0-10.2.255.255'] });
   for (let device = 0; device < DEVICES; device++) addVm(app, device);
   const disputed = [{ vm_id: 'other', vrf: 'default', ip: ipOf(0) }];
-  for (let host = 0; host < hosts; host++)
+  for (let host = 0; host < hosts; host++) {
     addHost(site, host, { filter: [], ...(host === 1 && { restored_at: 1, disputed }) });
+  }
   let reports = 0;
   const report = async () => {
     const state = { bindings: [{ networks: ['default'] }], problems: [`problem ${reports++}`], filter: [] };
@@ -88,8 +89,9 @@ const vmsBesideDisputes = tenfold(1000, 'disputes', async (disputes, { meter }, 
   addHost(site, 0);
   addHost(site, 1, { restored_at: 1, disputed });
   const read = async () => {
-    for (const { vm_id } of requests)
+    for (const { vm_id } of requests) {
       assert.equal((await site.app.hostVms.get(SCOPE, { host: nameOf(0) }, vm_id)).awaited, undefined);
+    }
   };
   return async () => ({ "reading a host's 100 VMs": await costOf(meter, read) });
 });

@@ -58,8 +58,9 @@ const listAmongNetworks = tenfold(10_000, 'networks', async (networks, { meter }
 const allocateAmongVrfs = tenfold(5000, 'VRFs', async (vrfs, { meter }, startSite) => {
   const site = await startSite(0);
   const cidr = '172.31.0.0/16';
-  for (const vrf of list(vrfs, (index) => `vrf-${index}`))
+  for (const vrf of list(vrfs, (index) => `vrf-${index}`)) {
     apply(site, { type: 'network_added', network: `net-${vrf}`, vrf, cidr, excluded: [], strategy: 'lowest' });
+  }
   let vms = 0;
   const allocate = () => site.client.allocations.create({ network: cidr, vrf: 'vrf-0', vm_id: `vm-${vms++}` });
   return async () => ({ 'an allocation by CIDR and VRF': await costOf(meter, allocate, REPEATS) });
@@ -67,8 +68,9 @@ const allocateAmongVrfs = tenfold(5000, 'VRFs', async (vrfs, { meter }, startSit
 
 const vmWithManyNics = tenfold(2000, 'NICs', async (nics, { meter }, startSite) => {
   const site = await startSite(0);
-  for (let nic = 0; nic < nics; nic++)
+  for (let nic = 0; nic < nics; nic++) {
     apply(site, { type: 'ip_allocated', network: 'default', ip: ipOf(nic), vm_id: 'router', nic: `eth${nic}` });
+  }
   const get = async () => assert.equal((await site.client.vms.get('router')).nics.length, nics);
   return async () => ({ 'reading a VM, for each NIC': (await costOf(meter, get)) / nics });
 });

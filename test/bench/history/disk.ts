@@ -52,8 +52,9 @@ export async function measureChanges(dir: string, count: number): Promise<Size[]
   const startAndStop = async ({ vm_id, hostname, mac }: Vm) => {
     await agent.declareVm(HOST, vm_id, { reason: 'start', hostname, nics: [{ mac, networks: ['default'] }] });
     const { ip } = (await client.allocations.page({ vm_id })).rows[0];
-    for (const state of [{ guest: 'booting' }, { guest: 'running', lease: 'current' }, { guest: 'stopped' }] as const)
+    for (const state of [{ guest: 'booting' }, { guest: 'running', lease: 'current' }, { guest: 'stopped' }] as const) {
       await agent.reportGuests(HOST, { addresses: [{ vrf: 'default', ip, mac, ...state }] });
+    }
   };
 
   try {

@@ -69,8 +69,9 @@ async function measure(servers: Servers, count: number): Promise<Row> {
 
   const ids = (await client.hosts.get(HOST)).holds?.map(({ id }) => id) ?? [];
   assert.equal(ids.length, count);
-  while (ids.length > 0)
+  while (ids.length > 0) {
     await client.hosts.report(HOST, { ...REPORT, confirmed: ids.splice(0, BATCH) }, { listHolds: false });
+  }
   const remove = (await cpu()) - restart;
   assert.deepEqual(await client.networks.reservations('default'), []);
   await server.stop();

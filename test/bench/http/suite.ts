@@ -96,9 +96,11 @@ async function measure(options: Options, progress: Progress): Promise<Result> {
       }
       for (const { connections, reconnect, ...of } of samples) {
         // Accepting and closing connections is other code, which has to be compiled too.
-        if (reconnect)
-          for (const [, server] of running)
+        if (reconnect) {
+          for (const [, server] of running) {
             await measureLoad(load, server, { ...warmUp, requests: warmUp.requests / 4, reconnect });
+          }
+        }
         for (let slice = 0; slice < slices; slice++) {
           for (const [kind, server] of slice % 2 === 0 ? running : [...running].reverse()) {
             progress(`round ${round} of ${rounds}: ${kind}, ${connections} connections`);

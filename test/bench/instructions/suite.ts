@@ -24,8 +24,9 @@ interface Result {
 export const instructions: Suite<Result> = {
   async measure(options, progress) {
     const rounds: Round[] = [];
-    for (let round = 1; round <= options.rounds; round++)
+    for (let round = 1; round <= options.rounds; round++) {
       rounds.push(await countRound(options, (text) => progress(`round ${round} of ${options.rounds}: ${text}`)));
+    }
     return { against: referenceOf(options), rounds };
   },
   tables: ({ against, rounds }) => [

@@ -91,8 +91,9 @@ export async function send(
   };
   const response = await fetch(`${url}${path}?${sample.query ?? ''}`, { method, headers, body, signal });
   const { status } = response;
-  if (status >= (sample.isRefused ? 500 : 400))
+  if (status >= (sample.isRefused ? 500 : 400)) {
     throw new Error(`status ${status}: ${(await response.text()).slice(0, 200)}`);
+  }
   const isEventStream = response.headers.get('Content-Type')?.startsWith('text/event-stream');
   const until = sample.until ?? (isEventStream ? '\n' : undefined);
   let tail = '';

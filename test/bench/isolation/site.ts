@@ -139,7 +139,8 @@ function* eventsOf({ networks, each, large }: Site, began: number): Generator<Po
   for (let n = 0; n < large; n++) yield allocated('large', 0x0a40_0000, n);
   for (let round = 0; round < each; round++) {
     origin.at = began + Math.floor((AGE_MS * round) / each);
-    for (let n = 0; n < networks; n++)
+    for (let n = 0; n < networks; n++) {
       yield { ...allocated(`net-${n}`, baseOf(n), round), ...(round === 0 && named(n)) };
+    }
   }
 }

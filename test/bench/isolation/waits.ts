@@ -73,8 +73,9 @@ export class Meter {
   /** @param beforeSending called after the preparation */
   async request({ operation, sample }: NamedSample, beforeSending?: () => Promise<unknown>): Promise<Outcome> {
     // Data that cannot be removed is no reason to omit the next request.
-    if (sample.fixture !== this.#current?.fixture)
+    if (sample.fixture !== this.#current?.fixture) {
       await this.#attempt(() => this.#withDoor((door) => this.#tearDown(door)));
+    }
     return this.#attempt((signal) =>
       this.#withDoor(async (door) => {
         const { fixture } = sample;

@@ -57,8 +57,9 @@ describe('plot.draw', () => {
       const svg = draw(plot);
       assertWellFormed(svg);
       assert.doesNotMatch(svg, /NaN|Infinity|undefined|href|url\(/);
-      for (const label of [plot.x.label, plot.y.label, plot.note, 'Latency &lt;&amp;&quot;'])
+      for (const label of [plot.x.label, plot.y.label, plot.note, 'Latency &lt;&amp;&quot;']) {
         assert.ok(svg.includes(label));
+      }
     });
   }
 

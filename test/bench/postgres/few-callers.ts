@@ -30,8 +30,9 @@ export async function measureFewCallers(
   const servers: Server[] = [];
   try {
     const start = async (schema: string, count: number, build?: string) => {
-      for (let node = 0; node < count; node++)
+      for (let node = 0; node < count; node++) {
         servers.push(await startNodeOn(flags(schema), { node, cidr: CIDR, build }));
+      }
       return servers.slice(-count);
     };
     const single = await start('one_node', 1);

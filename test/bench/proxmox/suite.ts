@@ -81,11 +81,12 @@ async function startGuests(node: Hypervisor, existing: number, total: number): P
     }
   }
   await node.run(`mkdir -p /run/qemu-server ${cgroups.join(' ')}`);
-  if (pidFiles.length > 0)
+  if (pidFiles.length > 0) {
     await node.machine.start(
       `perl -e 'for (@ARGV) { open F, ">", $_; print F $$; close F } sleep' ${pidFiles.join(' ')}`,
       'qemu.log',
     );
+  }
   const ids = Object.fromEntries(all.map(({ vmid, type }) => [vmid, { node: 'pve1', type, version: 1 }]));
   node.write('cluster/.vmlist', JSON.stringify({ version: total, ids }));
   node.write('pve/.version', JSON.stringify({ starttime: 1, vmlist: total }));

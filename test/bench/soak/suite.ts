@@ -8,8 +8,9 @@ import { ageServer } from './server.ts';
 export const soak: Suite<readonly (Life & { readonly trends: readonly Trend[] })[]> = {
   async measure(options, progress) {
     const lives: Life[] = [];
-    for (const [name, age] of Object.entries({ server: ageServer, agent: ageAgent }))
+    for (const [name, age] of Object.entries({ server: ageServer, agent: ageAgent })) {
       if (options.only?.test(name) ?? true) lives.push(...(await age(options, progress)));
+    }
     const judged = lives.map((life) => ({ ...life, trends: trendsOf(life, options.quick ? 'quick' : 'full') }));
     if (judged.some(({ trends }) => trends.some(({ verdict }) => verdict === 'GROWS'))) process.exitCode = 1;
     return judged;

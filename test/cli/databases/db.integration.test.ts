@@ -93,15 +93,17 @@ describe('ippool db', { skip: missingPostgres() }, () => {
       'DELETE FROM ippool.document',
       'DROP TABLE ippool.network',
       'SET search_path = ippool; SELECT apply(NULL)',
-    ])
+    ]) {
       await assert.rejects(postgres.sql(text, url), { code: '42501' }, text);
+    }
     const queries = [...pageText('docs/operate/postgres.md').matchAll(/^```sql\n(.*?)^```/gms)].map(
       ([, text = '']) => text,
     );
     assert.ok(queries.length >= 5);
     for (const text of queries.filter((each) => each.startsWith('GRANT'))) await postgres.sql(text);
     const reader = postgres.url.replace('postgres@', 'reporting@');
-    for (const text of queries.filter((each) => !each.startsWith('GRANT')))
+    for (const text of queries.filter((each) => !each.startsWith('GRANT'))) {
       assert.ok((await postgres.sql(text, reader)).length > 0, text);
+    }
   });
 });

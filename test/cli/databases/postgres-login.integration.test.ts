@@ -32,8 +32,9 @@ describe('the connection to PostgreSQL', { skip: missingPostgres() }, () => {
     chmodSync(files.key, 0o600);
     const tls = ['ssl=on', `ssl_cert_file=${files.cert}`, `ssl_key_file=${files.key}`];
     postgres = await Postgres.start({ access: ACCESS, settings: [...tls, 'listen_addresses=127.0.0.1,::1'] });
-    for (const role of ['app', 'secure'])
+    for (const role of ['app', 'secure']) {
       await postgres.sql(`SET password_encryption = 'scram-sha-256'; CREATE ROLE ${role} LOGIN PASSWORD 'se:cret'`);
+    }
   });
   after(async () => {
     await postgres.stop();

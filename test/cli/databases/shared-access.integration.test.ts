@@ -41,9 +41,10 @@ for (const { name, skip, start } of [ETCD, POSTGRES]) {
       };
       await Promise.all([startNode('a'), startNode('b')]);
       secrets.set('person', await oidc.accessToken({ roles: 'admin' }));
-      for (const node of servers.keys())
+      for (const node of servers.keys()) {
         // each has to find the provider
         await until(async () => (await send(node, 'person', 'GET', 'networks')).status === 200);
+      }
       await create('a', 'root', 'admin', {}, 'person');
       for (const tenant of ['red', 'blue']) {
         await send('a', 'root', 'POST', 'tenants', { name: tenant, vrfs: [tenant] });

@@ -311,8 +311,9 @@ export function sharedNodes({ name, skip, start }: SharedDatabase): void {
       const [a, b] = servers;
       const changes = async (server: Server) => {
         const found: string[] = [];
-        for await (const { action, resource } of new Client({ server: server.url }).audit({ limit: 1000 }))
+        for await (const { action, resource } of new Client({ server: server.url }).audit({ limit: 1000 })) {
           if (/^(?:node|member|leader)_/.test(action)) found.unshift(`${action} ${resource}`);
+        }
         return found;
       };
       const seen = (server: Server, change: RegExp) =>
@@ -332,8 +333,9 @@ export function sharedNodes({ name, skip, start }: SharedDatabase): void {
       await until(() => new Set(received.map(({ id }) => id)).size === 40);
       const order = [...new Set(received.map(({ id }) => id))];
       const events: string[] = [];
-      for await (const { id, action } of new Client({ server: other.url }).audit({ limit: 1000 }))
+      for await (const { id, action } of new Client({ server: other.url }).audit({ limit: 1000 })) {
         if (action === 'ip_allocated') events.unshift(id);
+      }
       assert.deepEqual(order, events);
     });
 

@@ -39,8 +39,9 @@ async function startHost(t: TestContext) {
   };
   const install = (name: string, command: string) =>
     writeFileSync(join(machine.folder, 'bin', name), `#!/bin/sh\nexec ${command} "$@"\n`, { mode: 0o755 });
-  for (const name of ['ufw', 'firewalld', 'firewall-cmd', 'dbus-daemon'])
+  for (const name of ['ufw', 'firewalld', 'firewall-cmd', 'dbus-daemon']) {
     install(name, `env -u TMPDIR PATH=/usr/sbin:/usr/bin:/sbin:/bin chroot ${machine.folder}/layers/root ${name}`);
+  }
   await run(`mount -t sysfs none /sys; mount -t tmpfs none /run; ip link add br0 up type bridge
     ${bridgeNetfilter(0)}; echo 1 > /proc/sys/net/ipv4/ip_forward
     mkdir layers; mount -t tmpfs none layers; cd layers; mkdir upper work root
@@ -58,7 +59,7 @@ async function startHost(t: TestContext) {
 }
 
 describe("the check of a host's firewall", { skip }, () => {
-  for (const iptables of ['iptables-nft', 'iptables-legacy'])
+  for (const iptables of ['iptables-nft', 'iptables-legacy']) {
     it(`doctor names exactly the bridged traffic that Docker's rules drop, with ${iptables}`, async (t) => {
       const { run, finds } = await startHost(t);
       await run(dockerRules(iptables));
@@ -71,6 +72,7 @@ describe("the check of a host's firewall", { skip }, () => {
         'eth0',
       );
     });
+  }
 
   it('doctor reports a missing NAT rule after the firewall is flushed, and changes nothing on the host', async (t) => {
     const { run, finds } = await startHost(t);

@@ -14,8 +14,9 @@ describe("doctor's checks of a node", { skip: missingEtcd() }, () => {
     checkOwnMember({ binary: etcdBinary(), file: { raft_addr } as ClusterFile, tls: undefined }, process.env);
 
   it("ippool doctor does not warn if a cluster node is configured with a host name or with one of the machine's own IP addresses", async () => {
-    for (const host of [...machineAddresses(), '127.0.0.2', '0:0::1', 'node.test'])
+    for (const host of [...machineAddresses(), '127.0.0.2', '0:0::1', 'node.test']) {
       assert.deepEqual(await check(host.includes(':') ? `[${host}]:7380` : `${host}:7380`), [], host);
+    }
   });
 
   it('doctor warns if a cluster node is configured with an IP address that the machine no longer has', async () => {

@@ -16,6 +16,7 @@ it("doctor keeps reporting the agent's connection failures if a lost quorum does
   for (const findings of [
     [node, node],
     [quorum, spare, node],
-  ])
+  ]) {
     assert.deepEqual(withoutEffectsOfLostQuorum(findings), findings);
+  }
 });

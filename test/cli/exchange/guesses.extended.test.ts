@@ -192,8 +192,9 @@ describe('the hypervisors of a sheet', () => {
     const site = await startSite(t);
     await site.client.networks.add({ cidr: '10.0.1.0/24' });
     await site.client.networks.update('default', { unique_mac: true });
-    for (const name of ['kvm1', 'kvm2.one.test', 'kvm3.one.test', 'kvm3.two.test'])
+    for (const name of ['kvm1', 'kvm2.one.test', 'kvm3.one.test', 'kvm3.two.test']) {
       await site.client.hosts.report(name, { bindings: [{ networks: ['default'] }] });
+    }
     assert.match(await site.import(contentOf('03-hypervisor-spelling.csv')), /line 2: the hypervisor KVM1 is kvm1/);
     const rows = ['kvm1.one.test', 'KVM2', 'kvm2.two.test', 'kvm3'].map((host, at) => `vm${at},${host},10.6.0.1${at}`);
     const output = await site.import(['VM,Node,IP', ...rows].join('\n'));

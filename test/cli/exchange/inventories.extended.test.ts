@@ -228,8 +228,9 @@ describe('a lease file that yields nothing', () => {
       ['17-odhcpd.leases', /Warning: .*no leases that ippool can read.*odhcpd/],
       ['18-virsh-leases.txt', /virbr0\.status/],
       ['', /Warning: .*has no leases/],
-    ] as const)
+    ] as const) {
       assert.match((await site.run('observe', '--name', 'old', site.write(contentOf(input)))).stderr, reason);
+    }
   });
 
   it("ippool setup reports the address in a stopped VM's most recent DHCP lease, even if that lease has expired", async (t) => {

@@ -206,8 +206,9 @@ describe('a file that ippool does not read', () => {
       ['observe', '--name', 'lab'],
       ['account', 'import'],
       ['allocate', '--from'],
-    ])
+    ]) {
       assert.match((await site.run(...command, site.write(fixture('11-zone.txt')))).stderr, /DNS zone file/);
+    }
   });
 
   it('import reads a table of addresses even if some of its text looks like a DNS zone, an Ansible inventory, or YAML', async (t) => {

@@ -13,8 +13,9 @@ describe('ippool reconcile --live', () => {
     for (const vm_id of ['fir', 'oak', 'ash']) await site.client.allocations.create({ network: 'default', vm_id });
     const reconcile = (content: string | Buffer) =>
       site.run('reconcile', '--live', site.write(content), '--grace', '0', '--apply');
-    for (const save of Object.values(SAVED))
+    for (const save of Object.values(SAVED)) {
       assert.match((await reconcile(save('fir\t# für Tests\n# all\n oak\nash'))).stdout, /3 checked, 0 missing/);
+    }
     for (const line of ['fir running', '"fir"', 'fir,', 'fir;old', 'fir:']) {
       const { code, stderr } = await reconcile(`oak\n${line}\nash`);
       assert.equal(code, 1, line);
@@ -150,10 +151,11 @@ describe('the file of a plan', () => {
   it('a subnet plan file may use any text encoding, YAML block text, and numbers as names', async (t) => {
     const { write } = await startSite(t);
     const text = `${HEAD}  - name: 007\n    purpose: Küche\n    count: 2\n    description: |\n      a\n      b\n`;
-    for (const save of Object.values(SAVED))
+    for (const save of Object.values(SAVED)) {
       assert.deepEqual(readPlan(write(save(text))).requirements, [
         { name: '007', purpose: 'Küche', count: 2, description: 'a b' },
       ]);
+    }
   });
 
   it('a plan file may share a YAML anchor among many requirements', async (t) => {
@@ -181,8 +183,9 @@ describe('the file of a plan', () => {
       [Array.from({ length: 1500 }, (_, level) => `${' '.repeat(level)}a:`).join('\n'), /nested deeper/],
       [`a: [${'1,'.repeat(getHeapStatistics().heap_size_limit / 3000)}]`, /more than the limit of \d+ lines/],
       ['name: a\nname: b', /line 2 repeats the key name/],
-    ] as const)
+    ] as const) {
       assert.throws(() => readPlan(write(text)), { code: 'usage', message });
+    }
   });
 });
 

@@ -40,7 +40,8 @@ describe('ippool import of an export', () => {
 describe('ippool allocate --from -', () => {
   it('allocate --from - reads CSV or JSON from standard input', async () => {
     await output('network add 10.40.0.0/24 --name default --gateway last --db bulk');
-    for (const stdin of ['vm_id\nvm-g\n', ' [{"vm_id":"vm-g"}]'])
+    for (const stdin of ['vm_id\nvm-g\n', ' [{"vm_id":"vm-g"}]']) {
       assert.equal(await output('allocate --from - -q --db bulk', stdin), '10.40.0.1\n', stdin);
+    }
   });
 });

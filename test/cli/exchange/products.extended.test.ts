@@ -153,8 +153,9 @@ describe('ippool import of its own exports', () => {
     assert.equal(output, 'Imported 0 networks and 2 allocations\n');
     const fields = ['vm_id', 'nic', 'floating', 'host', 'description'];
     assert.deepEqual(await site.held(...fields), ['10.7.0.1 oak kvm7 -', '10.7.0.9 fir vip true']);
-    for await (const { labels } of site.client.allocations.list({ vm_id: 'oak' }))
+    for await (const { labels } of site.client.allocations.list({ vm_id: 'oak' })) {
       assert.deepEqual(labels, { a: 'b ' });
+    }
     assert.deepEqual(await site.added('status'), ['10.7.0.0/24 deprecated']);
   });
 });

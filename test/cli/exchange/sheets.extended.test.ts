@@ -111,8 +111,9 @@ describe('ippool import of a sheet of addresses', () => {
 
   it('import refuses a --map that is malformed, or names an unknown column or field', async (t) => {
     const site = await startSite(t);
-    for (const choice of ['rack=hostname', 'ip=colour', 'ip'])
+    for (const choice of ['rack=hostname', 'ip=colour', 'ip']) {
       assert.equal((await site.tryImport('ip\n10.6.0.9', '--map', choice)).code, 2, choice);
+    }
   });
 
   it('import --skip-unnamed leaves an address free if its row has no name', async (t) => {

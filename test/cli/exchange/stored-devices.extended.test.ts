@@ -91,8 +91,9 @@ describe('ippool import into a site with devices', () => {
       );
       const output = await site.import(JSON.stringify([row]));
       const { stdout: stored } = await site.run('list', '--json');
-      for (const value of ['old1', 'old2', 'old3', 'old4', 'old5'])
+      for (const value of ['old1', 'old2', 'old3', 'old4', 'old5']) {
         assert.notEqual(output.includes(value), stored.includes(value), `${value} after ${JSON.stringify(row)}`);
+      }
       await site.clear();
     }
   });
@@ -122,8 +123,9 @@ describe('ippool import into a site with devices', () => {
     const seen = { added: 0, updated: 0, lost: 0, leftBehind: 0 };
     for (let round = 0; round < sized(60, 1000); round++) {
       for (const { id } of (await stored()).values()) await site.client.allocations.release(id);
-      for (const { vm_id, ...others } of someIps().map(device))
+      for (const { vm_id, ...others } of someIps().map(device)) {
         await site.client.import({ allocations: [{ ...others, vm_id: vm_id && `${vm_id}-${others.ip.at(-1)}` }] });
+      }
       const before = await stored();
       const columns = Object.entries({
         Hostname: (row) => row.hostname,

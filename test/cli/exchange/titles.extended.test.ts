@@ -152,8 +152,9 @@ describe('ippool import of the networks above tables', () => {
 
   it('import leaves the choice to the user if the networks of a text overlap, or are very large', async (t) => {
     const site = await startSite(t);
-    for (const text of ['It was 10.7.0.0/24, and is 10.7.0.0/25', 'We use 10.7.0.0/16 and 192.168.0.0/16'])
+    for (const text of ['It was 10.7.0.0/24, and is 10.7.0.0/25', 'We use 10.7.0.0/16 and 192.168.0.0/16']) {
       assert.match((await site.tryImport(text + FIR)).stderr, /--add-network 10.7.0.0\/24/);
+    }
   });
 
   it('--add-network takes precedence over one of several networks in a text', async (t) => {

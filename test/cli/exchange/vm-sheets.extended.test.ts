@@ -38,8 +38,9 @@ describe('a sheet of VMs', () => {
   it('import can turn any column into a label', async (t) => {
     const site = await startSite(t);
     const sheet = 'IP,Owner,Cost center,Labels\n10.6.0.10,"web, a=b\\",7,tier=1\n10.6.0.11,,,';
-    for (const field of ['label:', 'label:a b', 'label:ippool/nic'])
+    for (const field of ['label:', 'label:a b', 'label:ippool/nic']) {
       assert.match((await site.tryImport(sheet, '--map', `Owner=${field}`)).stderr, /^ippool: --map .* label/);
+    }
     await site.import(sheet, '--map', 'Owner=label:owner', '--map', 'Cost center=Label:CC');
     const [first, second] = JSON.parse((await site.run('list', '--json')).stdout);
     assert.deepEqual([first.labels, second.labels], [{ tier: '1', owner: 'web, a=b\\', CC: '7' }, undefined]);
@@ -59,8 +60,9 @@ describe('a sheet of VMs', () => {
       assert.match(stderr, new RegExp(`no network for 5 addresses .* --add-network ${missing}\n`));
     }
     assert.equal(JSON.parse((await site.tryImport(`IP,${rows}`, '--json')).stdout).refused.length, 5);
-    for (const wrong of ['10.7.0.1', '10.70.0.0/24'])
+    for (const wrong of ['10.7.0.1', '10.70.0.0/24']) {
       assert.match((await site.tryImport(`IP,${rows}`, '--add-network', wrong)).stderr, /--add-network must/);
+    }
     assert.deepEqual(await site.added(), ['10.9.0.0/25']);
 
     assert.match(await site.import(`IP,${rows}`, '--add-network', missing), /Imported 4 networks and 5 allocations/);

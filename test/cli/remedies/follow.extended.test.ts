@@ -28,11 +28,12 @@ for (const [vrf, otherVrf] of [
           lines = advice.map((each) => adviceIn(text, each.split(': ')[1]!));
         });
         const before = await site.state();
-        for (const line of lines)
+        for (const line of lines) {
           await follow(
             site,
             line.replaceAll(/\b[A-Z]+\b/g, (word) => values[word] ?? word),
           );
+        }
         if (confirmation) {
           assert.deepEqual(await site.state(), before);
           assert.ok((await readMessage()).includes(`add ${confirmation}`));

@@ -92,8 +92,9 @@ export async function startBusySite(t: TestContext, vrf: string, otherVrf: strin
     },
     /** Gives `twin` the same VM IDs and addresses as `office`, on another host. */
     mirror: async () => {
-      for await (const { vm_id, ip, nic } of admin.allocations.list({ network: office }))
+      for await (const { vm_id, ip, nic } of admin.allocations.list({ network: office })) {
         await admin.allocations.create({ network: twin.id, ip, ...(vm_id && { vm_id, nic, host: 'far' }) });
+      }
     },
     /** Describes each network, reservation, allocation, host, token, and node. The keys of the other VRF begin with "twin". */
     state: async () => {
@@ -102,8 +103,11 @@ export async function startBusySite(t: TestContext, vrf: string, otherVrf: strin
       for (const id of [...networks, twin.id]) {
         const prefix = id === twin.id ? 'twin ' : '';
         for (const { range, reason } of await admin.networks.reservations(id)) state.set(prefix + range, reason);
-        for await (const { ip, vm_id, nic, mac, host, hostname, expires_at } of admin.allocations.list({ network: id }))
+        for await (const { ip, vm_id, nic, mac, host, hostname, expires_at } of admin.allocations.list({
+          network: id,
+        })) {
           state.set(prefix + ip, [state.get(prefix + ip), vm_id, nic, mac, host, hostname, expires_at].join());
+        }
       }
       for (const { name, status } of await admin.hosts.list()) state.set(name, String(status === 'dead'));
       for (const { name } of await admin.tokens.list()) state.set(`token ${name}`, '');

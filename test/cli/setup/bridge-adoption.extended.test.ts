@@ -166,8 +166,9 @@ describe('adoption on a bridge', () => {
       [/vm4 has the same MAC/, [vm(2), vm(4, { macs: [mac(2)] })], []],
       [/two VMs, a and b/, [vm(2, { macs: [mac(2), mac(3)] })], []],
     ];
-    for (const [message, vms, neighbors] of cases)
+    for (const [message, vms, neighbors] of cases) {
       await assert.rejects(site.adopt(vms, neighbors), { code: 'precondition_failed', message });
+    }
     await assert.rejects(site.adopt([vm(3)], [], { skip: 'vm4' }), { code: 'usage' });
     await site.adopt([vm(3)], [], { skip: 'vm3' });
     assert.match((await site.adopt([vm(3)], [], {}, { bindings: [SEGMENT] })).notes, /not adopted: vm3/);

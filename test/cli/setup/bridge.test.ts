@@ -24,13 +24,15 @@ describe('bridgeSegment with a routed network', () => {
     assert.deepEqual(servedBy(PUBLIC), [PUBLIC.cidr]);
     assert.deepEqual(servedBy({ ...PUBLIC, vrf: 'provider' }, { vrf: 'provider' }), [PUBLIC.cidr]);
     const inside = { ...PUBLIC, gateway: '203.0.113.1', gateway_on_link: undefined, point_to_point: true };
-    for (const subnet of ['203.0.113.1/32', PUBLIC.cidr])
+    for (const subnet of ['203.0.113.1/32', PUBLIC.cidr]) {
       assert.deepEqual(servedBy(inside, {}, inside.gateway, subnet), [PUBLIC.cidr]);
+    }
   });
 
   it("setup on a bridge does not select a routed network whose gateway is not the bridge's IP, or whose VRF was not requested", () => {
-    for (const other of [{ gateway: '10.255.0.2' }, { vrf: 'provider' }])
+    for (const other of [{ gateway: '10.255.0.2' }, { vrf: 'provider' }]) {
       assert.throws(() => servedBy({ ...PUBLIC, ...other }), /--range is missing/);
+    }
   });
 
   it("setup on a bridge refuses an existing routed network if --range differs from the network's ranges, or if its CIDR is 0.0.0.0/0", () => {

@@ -95,12 +95,13 @@ describe('the DNS domain of a setup', () => {
   it('"ippool setup --dedicated-domain" gives an existing network the requested DNS domain, but refuses to overwrite a different domain', () => {
     const first = (flags: object, existing: object) => plan(bridge('a.test'), flags, existing, { recorded: [] });
     const flags = { domain: 'a.test', ...FLAG };
-    for (const given of [flags, FLAG])
+    for (const given of [flags, FLAG]) {
       assert.deepEqual(first(given, network()), [
         'a.test',
         'a.test',
         'Give the ippool network 10.1.0.0/24 the DNS domain a.test',
       ]);
+    }
     assert.deepEqual(first(flags, network('A.test')), ['a.test', 'a.test', '']);
     assert.throws(
       () => first(flags, network('b.test')),
@@ -112,9 +113,11 @@ describe('the DNS domain of a setup', () => {
     const nat = { ...DEDICATED, libvirt_network: 'ippool' };
     const first = (segment: object, existing: object) =>
       plan(segment, { domain: 'a.test' }, existing, { recorded: [] });
-    for (const existing of [network(), network('b.test')])
-      for (const segment of [bridge('a.test'), nat])
+    for (const existing of [network(), network('b.test')]) {
+      for (const segment of [bridge('a.test'), nat]) {
         assert.deepEqual(first(segment, existing), ['a.test', undefined, '']);
+      }
+    }
     assert.deepEqual(first(nat, network('a.test')), ['a.test', 'a.test', '']);
   });
 
@@ -140,8 +143,9 @@ describe('the DNS domain of a setup', () => {
     const recorded = [bridge('vm.internal', { libvirt_network: 'ippool' }), DEDICATED];
     const change = (flags: object, selected?: object) =>
       plan(DEDICATED, flags, network('a.test'), { recorded, selected });
-    for (const flags of [{ domain: 'b.test' }, FLAG])
+    for (const flags of [{ domain: 'b.test' }, FLAG]) {
       assert.throws(() => change(flags), /needs --name ippool or --bridge br0,/);
+    }
     assert.deepEqual(change({ domain: 'vm.internal' }), ['a.test', 'a.test', '']);
     assert.deepEqual(change({ domain: 'b.test' }, { libvirt_network: 'ippool' }), ['a.test', 'a.test', '']);
     assert.equal(change({ domain: 'b.test' }, { bridge: 'br0' })[0], 'b.test');
@@ -158,8 +162,9 @@ describe('the DNS domain of a setup', () => {
       plan(bridge(), { 'dedicated-domain': false }, marked, isNew),
       plan(bridge('b.test'), { domain: 'b.test' }, marked, isNew),
       plan(bridge(undefined, { libvirt_network: 'nat' }), {}, marked, isNew),
-    ])
+    ]) {
       assert.equal(dedicated, undefined);
+    }
   });
 });
 
@@ -202,12 +207,13 @@ describe('the repair of a DNS domain', () => {
     ['does not ask', 'without a VM-only DNS domain', bridge(), ''],
     ['asks', 'with a VM-only DNS domain', DEDICATED, 'local=/a.test/\n'],
     ['asks', 'whose DNS domain is no longer only for VMs', bridge('a.test'), 'local=/a.test/\n'],
-  ] as const)
+  ] as const) {
     it(`without systemd, setup ${outcome} the user to restart a dnsmasq with outdated settings on a bridge ${situation}`, async (t) => {
       useHostFiles(t, { ...DNSMASQ_PROCESS, [`${FOLDER}/pid`]: '42', [`${FOLDER}/ippool.conf`]: config });
       const steps = await dnsmasqSteps(segment, {});
       assert.deepEqual(steps, outcome === 'asks' ? [{ text: 'Restart the dnsmasq on br0' }] : []);
     });
+  }
 
   for (const [situation, cidr, domain, hosts, flags] of [
     ["with the network's own DNS domain", '10.1.0.0/24', 'a.test', '10.1.0.2 db.prod.a.test', ' --domain a.test'],
@@ -219,7 +225,7 @@ describe('the repair of a DNS domain', () => {
       ' --domain vm.example.com',
     ],
     ['without --domain for an IPv6 network', 'fd00::/64', 'a.test', 'fd00::2 db.prod.a.test', ''],
-  ] as const)
+  ] as const) {
     it(`if a VM name that contains a dot does not resolve, ippool doctor suggests a setup command ${situation}`, async (t) => {
       const options = optionLines({ cidr: parseCidr(cidr), domain });
       useHostFiles(t, { [`${FOLDER}/hosts/vm`]: hosts, [`${FOLDER}/options/subnet`]: options });
@@ -228,6 +234,7 @@ describe('the repair of a DNS domain', () => {
       const [{ remedy }] = await checkResolver(bridge(undefined, { networks: [{ cidr }] }), programs, 'run: setup');
       assert.equal(remedy.split('run: ')[1], `setup --bridge br0${flags} --dedicated-domain`);
     });
+  }
 
   it('ippool doctor does not blame resolv.conf for a name that does not resolve because no VM runs', async (t) => {
     const networks = [{ cidr: '10.1.0.0/24', gateway: 'first' }];

@@ -14,14 +14,16 @@ describe('the port filter that setup chooses where none can work', () => {
   for (const [nft, cause] of [
     [undefined, /package nftables/],
     ['nft', /Open vSwitch/],
-  ] as const)
+  ] as const) {
     it(`if the host cannot filter VM traffic, setup leaves filtering off by default, and refuses --filter with the cause: ${cause.source}`, async () => {
       for (const flag of [undefined, 'off']) assert.deepEqual(await choose(nft, flag), {});
       for (const flag of ['report', 'enforce']) await assert.rejects(choose(nft, flag), cause);
     });
+  }
 
   it("repeating setup keeps a bridge's traffic filter setting (--filter), even if the host cannot filter traffic", async () => {
-    for (const setting of [{}, { filter: 'enforce' }])
+    for (const setting of [{}, { filter: 'enforce' }]) {
       assert.deepEqual(await choose(undefined, undefined, [{ bridge: 'br0', ...setting }]), setting);
+    }
   });
 });

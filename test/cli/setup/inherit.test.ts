@@ -83,13 +83,14 @@ describe('a host that joins', () => {
       [undefined, undefined],
       /^$/,
     ],
-  ] as const)
+  ] as const) {
     it(`a hypervisor that joins existing hosts ${title}`, async (t) => {
       t.mock.method(Nftables.prototype, 'check', async () => undefined);
       const { segment, filter, notes } = await inherit(SEGMENT, NETWORKS, joining(others, options));
       assert.deepEqual([segment.keep_dhcp, filter], expected);
       assert.match(notes.join('\n'), note);
     });
+  }
 
   it('the first setup of a Proxmox node inherits the flag --all-guests from the other nodes, unless --no-all-guests is given', () => {
     const others = [other('report', { all_guests: false }), other('report', { all_guests: true })];

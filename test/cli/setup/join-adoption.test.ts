@@ -68,8 +68,9 @@ describe('adoption on a host that joins', () => {
 
   it('when a hypervisor joins the service, setup allocates nothing for stopped local copies of VMs that belong to another host', async (t) => {
     const { admin, adopt } = await start(t);
-    for (const [number, vm_id] of ['uuid-2', 'vm3', 'other'].map((id, index) => [index + 2, id]))
+    for (const [number, vm_id] of ['uuid-2', 'vm3', 'other'].map((id, index) => [index + 2, id])) {
       await admin.allocations.create({ network: 'lan', ...seen(number, number), vm_id, host: 'hv1' });
+    }
     const leftovers = [vm(2, { isRunning: false, name: 'Windows 11' }), vm(3, { isRunning: false })];
     const { steps, notes } = await adopt([vm(1), ...leftovers], [seen(1, 5), seen(2, 2), seen(4, 4)]);
     assert.deepEqual(steps, ['Allocate 10.9.0.5 to vm1, which has it']);

@@ -239,8 +239,9 @@ describe('joining', () => {
     const read = (flags: object) => readJoinSecret(new Input(flags, []));
     writeFileSync(file, `\uFEFF${text}\r\n`, 'utf16le');
     assert.deepEqual(read({ 'join-file': file }), secret);
-    for (const wrong of ['', text.slice(0, -4), secret.token, `${text} ${text}`])
+    for (const wrong of ['', text.slice(0, -4), secret.token, `${text} ${text}`]) {
       assert.throws(() => read({ join: wrong }), /one complete join secret/);
+    }
     assert.throws(() => read({ join: text, host: 'hv3' }), /is for hv2/);
     assert.throws(() => read({ join: text, server: 'http://ippool.test' }), /https URL/);
   });

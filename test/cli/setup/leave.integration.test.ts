@@ -15,7 +15,7 @@ describe('a node without a quorum', { skip }, () => {
   for (const order of [
     ['libvirt', 'server'],
     ['server', 'libvirt'],
-  ])
+  ]) {
     it(`a cluster node that has lost quorum can be uninstalled by passing --undo --force to setup ${order.join(' and then setup ')}`, async (t) => {
       const host = await Hypervisor.make('hv1', ['journalctl']);
       t.after(() => host.stop());
@@ -37,4 +37,5 @@ describe('a node without a quorum', { skip }, () => {
       assert.doesNotMatch(await host.run('ls /etc/ippool'), /\.json/);
       assert.equal(await host.run('ss -Hltn sport = :8080 or sport = :7380'), '');
     });
+  }
 });

@@ -137,8 +137,9 @@ describe('a recovery on a node', { skip: missingEtcd() }, () => {
       [{ asOf: Date.now() }, 2],
       [{ memberIds: [], head, asOf: backup.asOf - 1 }, 2],
       [{ memberIds: [], asOf: Date.now() }, 1],
-    ] as const)
+    ] as const) {
       assert.equal((await choose(changes)).chosen.summary.allocations, allocations, JSON.stringify(changes));
+    }
   });
 
   it("a second recovery prefers the node's data to a backup from before the first recovery", async () => {

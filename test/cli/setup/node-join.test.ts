@@ -21,8 +21,9 @@ describe("a new node's secret on the command line", () => {
 
   it('"setup server --join" refuses a secret that is truncated or contains no valid node name', () => {
     const wrong = [{ ...OF_NODE, host: '../x' }, OF_HOST].map(formatNodeSecret);
-    for (const text of ['', formatNodeSecret(OF_NODE).slice(0, -9), ...wrong])
+    for (const text of ['', formatNodeSecret(OF_NODE).slice(0, -9), ...wrong]) {
       assert.throws(() => nodeSecretIn(given(text)), { code: 'usage', message: /--join needs one complete secret/ });
+    }
   });
 
   it('setup rejects a secret from "host add" where one from "cluster invite" is needed, and vice versa, and names the right command', () => {
@@ -97,11 +98,13 @@ describe('the steps of a join', () => {
   });
 
   it('if a signal interrupts setup while it adds a node to a cluster, setup rolls back its changes, even if the current step hangs', async () => {
-    for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'])
-      for (const rest of [() => undefined, fail('Killed'), () => new Promise(() => undefined)])
+    for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) {
+      for (const rest of [() => undefined, fail('Killed'), () => new Promise(() => undefined)]) {
         assert.deepEqual(await outcomeOf((signals) => signals.emit(signal) && rest()), [
           'undone',
           `The setup was interrupted. ${UNDONE}`,
         ]);
+      }
+    }
   });
 });

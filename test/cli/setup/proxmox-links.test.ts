@@ -19,8 +19,9 @@ describe('the VLAN that setup proxmox is asked for', () => {
   ];
 
   it("setup proxmox finds a VLAN interface's bridge and tag, whatever the interface is named", () => {
-    for (const [name, tag] of Object.entries({ 'vmbr0.20': 20, vlan21: 21, office: 22 }))
+    for (const [name, tag] of Object.entries({ 'vmbr0.20': 20, vlan21: 21, office: 22 })) {
       assert.deepEqual(vlanOf(links, name), { bridge: 'vmbr0', tag });
+    }
     assert.deepEqual(vlanOf(links, 'vmbr1v30'), { bridge: 'vmbr1', tag: 30 });
     for (const name of ['vmbr0', 'eth0', 'typo']) assert.equal(vlanOf(links, name), undefined);
   });

@@ -53,8 +53,9 @@ describe('setup.json', () => {
       '{"segments":[null]}',
       '{"version":2,"segments":[],"server":{}}',
       '{"version":"1","segments":[]}',
-    ])
+    ]) {
       assert.throws(read(text), { code: 'precondition_failed' });
+    }
     assert.throws(read('{"version":5}'), { code: 'data_mismatch' });
   });
 });

@@ -56,8 +56,9 @@ describe('ippool setup server --restore', { skip: missingHypervisor() }, () => {
       ['rm -r bad/{tls,admin.token}', /lacks the CA.*lacks the admin token.*--force/],
       ['echo > bad/tls/ca.key', /ca\.key is damaged/],
       [`echo ${'x'.repeat(40)} > bad/admin.token`, /is not an admin token of ippool-/],
-    ] as const)
+    ] as const) {
       await assertFails(server, `rm -rf bad; cp -r copies bad; ${damage}; ${RESTORE} bad`, error);
+    }
     await assertFails(server, `${RESTORE} copies --undo`, /cannot be combined/);
     assert.match(await server.run(`${RESTORE} copies --dry-run`), /Restore ippool-.*with 1 allocation [^]*Dry run/);
     assert.equal(await server.run(STATE), '');

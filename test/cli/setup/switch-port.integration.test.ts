@@ -30,8 +30,9 @@ describe('setup with an interface of Open vSwitch', () => {
   const onProxmox = (name: string) => switchVlanOf(programs, links, name);
   before(async () => {
     const additions = Object.entries(ports).map(([name, tag]) => `add-port vmbr0 ${name} ${tag}`);
-    for (const command of ['add-br vmbr0', 'add-br fake50 vmbr0 50', ...additions])
+    for (const command of ['add-br vmbr0', 'add-br fake50 vmbr0 50', ...additions]) {
       await programs.run('ovs-vsctl', '--retry', '--no-wait', ...command.split(' '));
+    }
   });
   after(async () => {
     server.kill();
@@ -41,8 +42,9 @@ describe('setup with an interface of Open vSwitch', () => {
 
   it('"ippool setup" on Proxmox accepts an Open vSwitch bridge or VLAN port, and reads the VLAN from the port\'s tag, not from its name', async () => {
     for (const name of ['vmbr0', 'fake50']) assert.equal(await onProxmox(name), undefined);
-    for (const [name, tag] of Object.entries({ vlan20: 20, vmbr0v30: 30, vmbr0v40: 41 }))
+    for (const [name, tag] of Object.entries({ vlan20: 20, vmbr0v30: 30, vmbr0v40: 41 })) {
       assert.deepEqual(await onProxmox(name), { bridge: 'vmbr0', tag });
+    }
   });
 
   it('"ippool setup" refuses an unsupported Open vSwitch port, such as an untagged one on Proxmox, and says what to configure instead', async () => {

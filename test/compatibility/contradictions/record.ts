@@ -77,8 +77,9 @@ for (const sequence of Object.keys(SEQUENCES)) {
   for (const name of WITH_SNAPSHOT.includes(sequence) ? [sequence, `${sequence}-then-snapshot`] : [sequence]) {
     let isRecorded = existsSync(join(target, name));
     try {
-      for (let attempt = 0; attempt < ATTEMPTS && !isRecorded; attempt++)
+      for (let attempt = 0; attempt < ATTEMPTS && !isRecorded; attempt++) {
         isRecorded = await record(name, sequence, attempt);
+      }
       console.error(`${name}: ${isRecorded ? 'recorded' : 'the release is not prone to it'}`);
     } catch (error) {
       console.error(`${name}: the release cannot run it: ${String(error)}`);

@@ -39,8 +39,9 @@ async function assertContinues(url: string, answers: Answers): Promise<void> {
 async function assertPinned(url: string): Promise<void> {
   // After a restore, the network waits for its host. A report without pins keeps the stored ones.
   const { restored_at } = (await call(url, 'GET', '/hosts/hv5')).body;
-  if (restored_at)
+  if (restored_at) {
     await call(url, 'PUT', '/hosts/hv5', { bindings: [{ networks: ['pinned'] }], recovered_from: restored_at });
+  }
   const { body } = await call(url, 'POST', '/allocations', { network: 'pinned', vm_id: 'new', mac: PIN.mac });
   assert.equal(body.ip, PIN.ip, JSON.stringify(body));
 }
@@ -62,8 +63,9 @@ function withoutClusterEvents(answer: unknown): unknown {
 
 /** `current` without the fields that `recorded` lacks, because an answer may gain fields. */
 export function asRecorded(current: unknown, recorded: unknown): unknown {
-  if (Array.isArray(current) && Array.isArray(recorded))
+  if (Array.isArray(current) && Array.isArray(recorded)) {
     return current.map((item, index) => asRecorded(item, recorded[index]));
+  }
   if (!isObject(current) || !isObject(recorded)) return current;
   return Object.fromEntries(Object.entries(recorded).map(([key, value]) => [key, asRecorded(current[key], value)]));
 }

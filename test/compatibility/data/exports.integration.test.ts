@@ -66,8 +66,9 @@ describe('a CSV export of an earlier release imports whole', { skip: missingEtcd
         const service = await startService({ etcd: etcd.endpoints.join(), 'etcd-prefix': `/${release}/` });
         const { url } = service;
         try {
-          for (const { cidr, vrf, kind } of answers['/networks'] as Record<string, string | undefined>[])
+          for (const { cidr, vrf, kind } of answers['/networks'] as Record<string, string | undefined>[]) {
             await call(url, 'POST', '/networks', { cidr, vrf, kind, gateway: null, special: true });
+          }
           await succeeds('import', join(FOLDER, release, 'export.csv'), '--server', url);
           assert.deepEqual(linesOf((await call(url, 'GET', '/allocations')).body), linesOf(answers['/allocations']));
         } finally {

@@ -122,7 +122,7 @@ export async function fill(url: string): Promise<void> {
   // Releases before 0.4.0 refuse this filter.
   if ((await call(url, 'GET', '/allocations?lifetime=run')).status !== 200) return;
   await must('POST', '/networks', { name: 'micro', cidr: '10.12.0.0/24', subnet_length: 30 });
-  for (const lifetime of ['run', 'kept'])
+  for (const lifetime of ['run', 'kept']) {
     await must('POST', '/ip/allocate', {
       network: 'micro',
       vm_id: `micro-${lifetime}`,
@@ -130,6 +130,7 @@ export async function fill(url: string): Promise<void> {
       host: 'hv3',
       lifetime,
     });
+  }
   await must('POST', '/networks', {
     name: 'shared',
     cidr: '10.13.0.0/24',

@@ -131,8 +131,9 @@ function fieldsOf(file: string, name: string): string[] {
 function literalFieldsOf(file: string): string[] {
   const fields: string[] = [];
   const collect = (node: TypeScript.Node): void => {
-    if (ts.isPropertyAssignment(node) || ts.isShorthandPropertyAssignment(node))
+    if (ts.isPropertyAssignment(node) || ts.isShorthandPropertyAssignment(node)) {
       fields.push((node.name as TypeScript.Identifier).text);
+    }
     node.forEachChild(collect);
   };
   const search = (node: TypeScript.Node): void => {

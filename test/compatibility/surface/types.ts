@@ -10,9 +10,11 @@ export function typesOf(value: unknown): Types {
   const visit = (part: unknown, path: string): void => {
     if (part === null) return;
     (fields[Array.isArray(part) ? 'array' : typeof part] ??= new Set()).add(path || '.');
-    if (Array.isArray(part)) for (const item of part) visit(item, `${path}[]`);
-    else if (typeof part === 'object')
+    if (Array.isArray(part)) {
+      for (const item of part) visit(item, `${path}[]`);
+    } else if (typeof part === 'object') {
       for (const [name, child] of Object.entries(part)) visit(child, `${path}.${name}`);
+    }
   };
   visit(value, '');
   return Object.fromEntries(Object.entries(fields).map(([type, paths]) => [type, [...paths]]));

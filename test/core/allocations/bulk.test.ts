@@ -46,8 +46,9 @@ describe('bulk.allocate', () => {
       for await (const outcomes of bulk.allocate(
         SCOPE,
         ['a', 'b', 'new'].map((vm) => requestOf(vm)),
-      ))
+      )) {
         return outcomes.length;
+      }
       return 0;
     })();
     const isAllocated = () =>

@@ -82,7 +82,7 @@ describe('a complete list of VMs', () => {
     assert.deepEqual([await owners(), without_address], [['a', UUID], ['nobody']]);
   });
 
-  for (const host of ['hv1', 'hv2'])
+  for (const host of ['hv1', 'hv2']) {
     it(`a host name in the list of ${host} also protects the VM's addresses that have no name, and clears their marks`, async (t) => {
       const { admin, allocate, cleanUp, cleanUpTwice, owners } = await start(t);
       await allocate('two-nics', { hostname: 'web1' });
@@ -92,6 +92,7 @@ describe('a complete list of VMs', () => {
       await cleanUpTwice(host === 'hv1' ? ['a', 'web1'] : ['a']);
       assert.deepEqual([await owners(), await owners({ missing: true })], [['a', 'two-nics', 'two-nics'], []]);
     });
+  }
 
   it("a complete list whose known VMs are all another host's is refused if it would mark something", async (t) => {
     const { allocate, cleanUp, cleanUpTwice, owners } = await start(t);
@@ -103,7 +104,7 @@ describe('a complete list of VMs', () => {
     assert.equal((await cleanUpTwice(['other'], { force: true })).released, 3);
   });
 
-  for (const hasTokens of [false, true])
+  for (const hasTokens of [false, true]) {
     it(`a complete list spares a VM that another host has listed in the last hour, ${hasTokens ? 'with' : 'without'} hosts' tokens`, async (t) => {
       const { app, admin, allocate, cleanUp, cleanUpTwice, clientWith, tokenOf, owners } = await start(t);
       const [hv1, hv2] = hasTokens
@@ -117,6 +118,7 @@ describe('a complete list of VMs', () => {
       app.pass(3_000_000);
       assert.equal((await cleanUpTwice(['a', 'b'], {}, hv1)).released, 1);
     });
+  }
 
   it("the list of a token that may not see a VM's network does not protect that VM", async (t) => {
     const { admin, cleanUp, cleanUpTwice, clientWith } = await start(t);

@@ -148,8 +148,9 @@ describe('a filtered list of allocations', () => {
 
   it('a scan of a sparsely used /8 counts empty address ranges as work when it decides whether to pause for other requests', async () => {
     const { pool } = await createTestApp({ cidr: '10.0.0.0/8' });
-    for (let n = 0; n < 100; n++)
+    for (let n = 0; n < 100; n++) {
       pool.apply({ type: 'ip_allocated', ...ELSEWHERE, ip: `10.${n}.0.5`, vm_id: `vm-${n}` });
+    }
     const work = workOf(pool.network('default'), { tag: 'gold' });
     assert.ok(work >= 100 * 32, `${work} glances`);
   });

@@ -121,8 +121,9 @@ describe('a complete list with addresses', () => {
       [[good, { ...good, allocated_at: 'yesterday' }], {}, 'live[1].allocated_at'],
       [[good, { vm_id: 'b' }], {}, 'live[1]'],
       [[good, { error: 'No available IPs in pool', code: 'pool_exhausted' }], {}, 'live[1]'],
-    ])
+    ]) {
       await assert.rejects(send(live, more), { status: 400, details: { field } });
+    }
     assert.deepEqual(await owners(), []);
   });
 
@@ -275,7 +276,7 @@ describe('a complete list with addresses', () => {
     assert.deepEqual(await alarms(), []);
   });
 
-  for (const host of ['hv1', 'hv2'])
+  for (const host of ['hv1', 'hv2']) {
     it(`a clean-up on ${host} gives the address of a VM that only the backup has to the VM that hv1 lists with it`, async (t) => {
       const { app, allocate, send, owners } = await start(t);
       await allocate('deleted', { host });
@@ -286,6 +287,7 @@ describe('a complete list with addresses', () => {
       assert.deepEqual((await send(host === 'hv1' ? live : [], { host })).conflicts, []);
       assert.deepEqual(await owners(), ['running 10.9.0.2']);
     });
+  }
 
   it("a host's token repairs for its own host, and does not learn whose address its VM has", async (t) => {
     const { allocate, send, rows, clientWith, tokenOf } = await start(t);
@@ -311,7 +313,7 @@ describe('a complete list with addresses', () => {
     assert.deepEqual([(await alarms()).length, await alarms(limited)], [1, []]);
   });
 
-  for (const hasToken of [false, true])
+  for (const hasToken of [false, true]) {
     it(`the entries of a timer that was copied ${hasToken ? 'with' : 'without'} its token are refused, but repair and protect`, async (t) => {
       const { admin, allocate, send, cleanUp, owners, clientWith, tokenOf } = await start(t);
       const live = [await allocate('a'), await allocate('b', { host: 'hv2' }), { vm_id: 'c', ip: '10.9.0.6' }];
@@ -322,4 +324,5 @@ describe('a complete list with addresses', () => {
       await cleanUp(live.slice(0, 1));
       assert.deepEqual(await owners(), ['a 10.9.0.2', 'b 10.9.0.3', 'c 10.9.0.6']);
     });
+  }
 });

@@ -27,14 +27,16 @@ describe('a list of allocations among enough networks for the index of VMs', () 
       app.pool.apply({ ...added, network, vrf: allocation.vrf, cidr });
       app.pool.apply({ type: 'ip_allocated', network, nic: '', mac: MAC, ...allocation, ...ORIGIN });
     }
-    for (let index = 0; index < 10; index++)
+    for (let index = 0; index < 10; index++) {
       app.pool.apply({ ...added, network: `empty-${index}`, cidr: `10.1.${index + 1}.0/24` });
+    }
   });
 
   async function listed(filter: ListFilter, scope: Scope = SCOPE): Promise<string[]> {
     const ips: string[] = [];
-    for await (const slice of app.listing.list(scope, filter))
+    for await (const slice of app.listing.list(scope, filter)) {
       ips.push(...slice.map(({ network, allocation }) => network.ipAt(allocation.offset)));
+    }
     return ips;
   }
 
@@ -45,8 +47,9 @@ describe('a list of allocations among enough networks for the index of VMs', () 
   })) {
     it(`listing the allocations of many networks ${name} returns them in address order, from any page cursor`, async () => {
       assert.deepEqual(await listed(filter), IN_ORDER);
-      for (const [index, after] of ['10.1.0.1', '10.1.0.2', '10.2.0.255', 'fd00::2', 'blue/10.0.0.2'].entries())
+      for (const [index, after] of ['10.1.0.1', '10.1.0.2', '10.2.0.255', 'fd00::2', 'blue/10.0.0.2'].entries()) {
         assert.deepEqual(await listed({ ...filter, after }), IN_ORDER.slice(index), after);
+      }
       assert.deepEqual(await listed({ ...filter, vrf: 'blue' }), ['10.0.0.2']);
       assert.deepEqual(await listed(filter, { ...SCOPE, networks: new Set(['net-2']) }), ['10.2.0.2']);
     });

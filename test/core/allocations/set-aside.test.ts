@@ -66,8 +66,9 @@ describe('an address that is set aside', () => {
     const kinds = (await admin.networks.reservations('office')).map(({ kind }) => kind);
     assert.deepEqual(kinds.sort(), ['former_address', 'host', 'preexisting', 'user', 'user']);
     app.pass(3_600_000);
-    for (const request of [1, 4, 5, 21, 30, 31].map((number) => ({ ip: ip(number) })))
+    for (const request of [1, 4, 5, 21, 30, 31].map((number) => ({ ip: ip(number) }))) {
       assert.equal(await refusal({ ...request, ...OPEN, outside_ranges: true }), undefined, request.ip);
+    }
     assert.equal(await refusal({ ip: ip(19), count: 3 }), undefined);
     assert.equal((await allocate({ ip: ip(5), hostname: 'hv1', ...OPEN })).ip, ip(5));
   });
@@ -77,8 +78,9 @@ describe('an address that is set aside', () => {
     const as = async (role: string, more = {}) =>
       clientWith((await admin.tokens.create({ name: `${role}${Object.keys(more)}`, role, ...more })).secret);
     const allocator = await as('allocator');
-    for (const client of [allocator, await as('allocator', { own: true })])
+    for (const client of [allocator, await as('allocator', { own: true })]) {
       await assert.rejects(allocate({ ip: ip(3), vm_id: 'sw', ...OPEN }, client), { code: 'forbidden' });
+    }
     await allocate({ ip: ip(200), outside_ranges: true }, allocator);
     await allocate({ ip: ip(4), ...OPEN }, await as('operator'));
     assert.deepEqual(await listed(), [ip(4), ip(200)]);

@@ -163,7 +163,7 @@ describe('clock.restart', () => {
   for (const [what, early] of [
     ['unset', 1000],
     ['a day ahead', today + 86_400_000],
-  ] as const)
+  ] as const) {
     it(`the clock forgets that the wall clock was ${what} while the store was loading`, () => {
       const { clock, time } = start(early);
       clock.now();
@@ -171,4 +171,5 @@ describe('clock.restart', () => {
       clock.restart(today - 60_000);
       assert.deepEqual([clock.now(), clock.jump], [today, undefined]);
     });
+  }
 });

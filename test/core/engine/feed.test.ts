@@ -186,8 +186,9 @@ describe('service.feed', () => {
           listeners.push({ seen, from, gates });
         } else if (what === 1) {
           for (const { gates } of listeners) gates.shift()?.();
-        } else if (what === 2) await settled();
-        else {
+        } else if (what === 2) {
+          await settled();
+        } else {
           const count = pick(8);
           committed += count;
           await commit(count);

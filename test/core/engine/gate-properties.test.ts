@@ -39,8 +39,9 @@ function forEachState(
         throw error;
       }
     };
-    for (const history: PoolEvent[] = []; step < 400; history.push(...decide(replayed(history))))
+    for (const history: PoolEvent[] = []; step < 400; history.push(...decide(replayed(history)))) {
       visit(history, decide, random);
+    }
   }
 }
 
@@ -75,8 +76,9 @@ describe(`the checks of the gate, seed ${SEED}`, () => {
         const events = decide(stored);
         const requirements = requirementsOf(stored, events);
         if (events.length === 0) continue;
-        if (pending.conflictWith(requirements)) counts.conflicts++;
-        else {
+        if (pending.conflictWith(requirements)) {
+          counts.conflicts++;
+        } else {
           pending.add({ ...requirements, ended: Promise.resolve() });
           commits.push(events);
         }

@@ -35,8 +35,9 @@ async function start(random: Random) {
   const stored: unknown[] = [];
   const turn = async (mayFail = false) => {
     for (const commit of store.commits.slice(0, mayFail ? random.below(6) : Infinity)) {
-      if (mayFail && random.below(15) === 0) commit.fail();
-      else {
+      if (mayFail && random.below(15) === 0) {
+        commit.fail();
+      } else {
         stored.push(commit.events);
         commit.succeed();
       }
@@ -184,7 +185,8 @@ async function run(random: Random): Promise<void> {
 }
 
 describe('large commits, interleaved at random with small requests and failed writes', () => {
-  for (let seed = SEED; seed < SEED + RUNS; seed++)
+  for (let seed = SEED; seed < SEED + RUNS; seed++) {
     it(`randomly interleaved commits keep to the quota, and give the same state as replaying them (seed ${seed})`, () =>
       run(new Random(seed)));
+  }
 });

@@ -33,8 +33,9 @@ async function start(t: TestContext, options: Partial<JournalOptions> = {}) {
   const tokens = new TokenTable();
   const first = await place.open();
   const origin = { at: 1, actor: 'test', request_id: 'start' };
-  for (const [network, cidr] of Object.entries({ default: '10.0.0.0/24', large: '10.1.0.0/20' }))
+  for (const [network, cidr] of Object.entries({ default: '10.0.0.0/24', large: '10.1.0.0/20' })) {
     await first.commit({ type: 'network_added', network, cidr, excluded: [], strategy: 'round-robin', ...origin });
+  }
   await first.close();
   const logs: string[] = [];
   const log = (_level: string, _facts: object, message: string) => void logs.push(message);

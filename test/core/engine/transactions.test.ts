@@ -57,8 +57,9 @@ describe('a change of a network that is addressed by name', () => {
     await ended;
     assert.deepEqual(contradictions(history), []);
     const allocated = await requested;
-    if (allocated)
+    if (allocated) {
       assert.ok(pool.find(allocated.network.id)?.byOwner({ vm_id: 'a', nic: '' }), 'what was given is there');
+    }
   });
 
   const BASE = { strategy: 'lowest', at: NOW, actor: 'anna', request_id: 'r' } as const;

@@ -34,10 +34,12 @@ function start() {
 describe('Visibility', () => {
   it('looking up a network finds it by its ID, its name, or its CIDR in any spelling', () => {
     const { find } = start();
-    for (const text of ['n-3', 'six', 'fd00::/64', 'FD00:0:0:0::/64', 'fd00:0000::0/64'])
+    for (const text of ['n-3', 'six', 'fd00::/64', 'FD00:0:0:0::/64', 'fd00:0000::0/64']) {
       assert.equal(find(ALL, text), 'n-3');
-    for (const text of ['n-4', 'seven', 'fd00::/65', 'fd00::1/64', 'fd00::', '10.1.0.0', ''])
+    }
+    for (const text of ['n-4', 'seven', 'fd00::/65', 'fd00::1/64', 'fd00::', '10.1.0.0', '']) {
       assert.equal(find(ALL, text), undefined);
+    }
   });
 
   it('looking up a network by a name or CIDR that exists in two VRFs fails, unless a VRF is given or the caller sees only one', () => {
@@ -136,8 +138,9 @@ function startTenant() {
   const { pool, origin } = setting;
   const shared = setting.add('shared', '10.1.0.0/24', { meta: { account: 'theirs' } });
   const own = setting.add('own', '10.2.0.0/24', { vrf: 'blue', meta: { account: 'ours' } });
-  for (const [id, vrf] of Object.entries({ 'c-shared': 'default', 'c-own': 'blue' }))
+  for (const [id, vrf] of Object.entries({ 'c-shared': 'default', 'c-own': 'blue' })) {
     setting.apply(decideAddContainer(pool, id, { cidr: parseCidr('10.0.0.0/8')!, vrf }, origin));
+  }
   const tenants = new TenantTable();
   tenants.apply({ type: 'tenant_set', name: 'acme', vrfs: [['blue', 0]], networks: [], ...origin });
   return { setting, pool, origin, shared, own, tenants, visibility: new Visibility(pool, tenants) };

@@ -30,8 +30,9 @@ function start() {
     const reading = new ListingComparison(source, VMS);
     const types = [...apply(reading.add(resources, at)), ...apply(finish(reading[end](at)))];
     const block = { accounts: [VMS.account], regions: [''], kinds: [VMS.kind] };
-    if (end === 'complete')
+    if (end === 'complete') {
       observed.apply({ type: 'listings_completed', ...ORIGIN, sync: at, listed_at: at, ...block });
+    }
     return types;
   };
   const times = () =>

@@ -109,8 +109,9 @@ describe('the marks of an allocation', () => {
   it("ippool's internal labels and a user's labels have separate limits on their number", async () => {
     const site = await start();
     const marks = Object.fromEntries(Object.keys(FULL).map((key) => [`ippool/cni.${key}`, 'x']));
-    for (const labels of [{ ...FULL, ...TEAM }, marks])
+    for (const labels of [{ ...FULL, ...TEAM }, marks]) {
       assertError(await site.edit({ labels }), 400, 'invalid_request', 'labels');
+    }
     assertError(await site.edit({ tags: { ...FULL, ...TEAM } }), 400, 'invalid_request', 'tags');
     assert.deepEqual((await site.all())[0].labels, { ...MARKS, ...FULL });
   });

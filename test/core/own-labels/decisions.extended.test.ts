@@ -119,8 +119,9 @@ it('random edits to labels, tags, descriptions, and reasons do not change the ou
         );
         if (edit[at]) await editAll(edited, edit[at]);
       }
-      for (const path of ['/allocations', '/networks'])
+      for (const path of ['/allocations', '/networks']) {
         assert.deepEqual(decisionOf(await edited.get(path)), decisionOf(await plain.get(path)));
+      }
     },
   );
   await fc.assert(property, { numRuns: 8, endOnFailure: true });

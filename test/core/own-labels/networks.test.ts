@@ -98,8 +98,9 @@ describe('a pool that an operator has named netbox-vms', () => {
     const site = await startMarkSite();
     await site.patch('/networks/lan', { pools: [{ name: 'netbox-vms', range: '10.1.0.10-10.1.0.19' }] });
     await site.netbox('post', 'ip-ranges/', { start_address: '10.1.0.20/24', end_address: '10.1.0.29/24' }).expect(201);
-    for (const { id } of (await site.netbox('get', 'ip-ranges/')).body.results)
+    for (const { id } of (await site.netbox('get', 'ip-ranges/')).body.results) {
       await site.netbox('delete', `ip-ranges/${id}/`);
+    }
     assert.deepEqual(
       (await site.all('/networks/lan')).pools.map(({ name }) => name),
       ['netbox-vms'],

@@ -64,8 +64,9 @@ export function decideAny(pool: AddressSpace, random: Random, origin: Origin): P
 function changeContainer(pool: AddressSpace, random: Random, origin: Origin): PoolEvent[] {
   const containers = [...pool.tree.containers];
   const choice = random.below(3);
-  if (containers.length === 0 || choice === 0)
+  if (containers.length === 0 || choice === 0) {
     return decideAddContainer(pool, `n${random.below(6)}`, { cidr: parseCidr(random.pick(CONTAINERS))! }, origin);
+  }
   const container = random.pick(containers);
   if (choice === 1) return decideRemoveContainer(container, origin);
   return decideUpdateContainer(pool, container, { name: random.pick(['x', 'y', null]) }, origin);

@@ -44,8 +44,9 @@ export function choose(model: ModelNetwork, asked: Asked, now: number): Outcome 
   const own = model.reserved.filter((one) => isFor(one, owner)).sort((a, b) => (a.first < b.first ? -1 : 1));
   const previous = [formerOf(model, owner, size, now)?.first].find((at) => at !== undefined && fitsOwner(at));
   for (const group of [own.filter((one) => one.owner === owner), own.filter((one) => one.owner !== owner)]) {
-    if (previous !== undefined && group.some((one) => includes(one, previous)))
+    if (previous !== undefined && group.some((one) => includes(one, previous))) {
       return { firsts: [previous], byStrategy: false };
+    }
     for (const one of group) {
       const first = model.addresses.find((at) => span(at).every((each) => includes(one, each)) && fitsOwner(at));
       if (first !== undefined) return { firsts: [first], byStrategy: false };
@@ -53,8 +54,9 @@ export function choose(model: ModelNetwork, asked: Asked, now: number): Outcome 
   }
   if (previous !== undefined) return { firsts: [previous], byStrategy: false };
   const former = size === 1n && !isPrefix ? formerOf(model, owner, size, now) : undefined;
-  if (former && wasRecorded(model, former, now) && isUnclaimed(former.first))
+  if (former && wasRecorded(model, former, now) && isUnclaimed(former.first)) {
     return { firsts: [former.first], byStrategy: false };
+  }
 
   const isFree = (at: bigint) => model.isFree(at) || (isPrefix && size > 1n && at === cidr.base && isSpare(model));
   const fits = (first: bigint) => isAligned(first) && span(first).every(isFree);

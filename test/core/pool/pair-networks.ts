@@ -153,17 +153,20 @@ function refusals(pair: Pair, model: ModelNetwork | undefined, after: Settings):
   const before = model?.settings;
   const isMisfit = (range: Range) => !isInside(cidr, range);
   if (before && before.cidr.family !== cidr.family) return ['invalid_request'];
-  if (ranges.some(isMisfit) || (excluded !== before?.excluded && excluded.some(isMisfit)))
+  if (ranges.some(isMisfit) || (excluded !== before?.excluded && excluded.some(isMisfit))) {
     refused.push('invalid_request');
-  if (gateway !== undefined && !ModelNetwork.isHost({ cidr, gateway: undefined }, gateway))
+  }
+  if (gateway !== undefined && !ModelNetwork.isHost({ cidr, gateway: undefined }, gateway)) {
     refused.push('invalid_request');
+  }
   for (const [id, other] of pair.models) {
     if (other === model) continue;
     const isInVrf = other.settings.vrf === vrf;
     if (isInVrf && overlaps(other.settings.cidr, cidr)) refused.push('network_overlap');
     // An id is unique everywhere.
-    if (name !== undefined && ((isInVrf && other.settings.name === name) || id === name))
+    if (name !== undefined && ((isInVrf && other.settings.name === name) || id === name)) {
       refused.push('network_exists');
+    }
   }
   if (!model) return refused;
   if (model.reserved.some((one) => !isInside(cidr, { family: cidr.family, ...one }))) refused.push('network_in_use');

@@ -146,8 +146,9 @@ export class Pair {
       const expected = [...this.models].filter(([, { settings }]) => contains(settings.cidr, address));
       const found = (vrf?: string) => this.pool.networksAt(ip, vrf).map(({ id }) => id);
       assert.deepEqual(found().sort(), expected.map(([id]) => id).sort(), ip);
-      for (const [id, { settings }] of expected)
+      for (const [id, { settings }] of expected) {
         assert.deepEqual(found(settings.vrf), [id], `${ip} in ${settings.vrf}`);
+      }
     }
   }
 
@@ -186,8 +187,9 @@ export class Pair {
     );
     for (const allocation of listed) {
       const { mac } = allocation.attributes;
-      if (ownerKey(allocation) !== undefined)
+      if (ownerKey(allocation) !== undefined) {
         assert.deepEqual(network.byOwner(allocation), allocation, 'one per owner');
+      }
       if (mac !== undefined) assert.ok(network.byMac(mac).some(({ offset }) => offset === allocation.offset));
       assert.ok(network.assignable.isForHosts({ first: allocation.offset, last: allocation.last }, true));
     }

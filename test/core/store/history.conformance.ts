@@ -134,8 +134,9 @@ export function conformance({ name, place }: Subject): void {
       const uuid = '550e8400-e29b-41d4-a716-446655440000';
       const store = await place(t);
       await store.open(() => undefined);
-      for (const vm_id of [uuid, uuid.toUpperCase(), 'vm-1', 'VM-1'])
+      for (const vm_id of [uuid, uuid.toUpperCase(), 'vm-1', 'VM-1']) {
         await store.commit([event({ at: 1, vm_id, ip: '10.0.0.9' })]);
+      }
       assert.deepEqual(await found(store.history, { vm_id: uuid }), [2, 1]);
       assert.deepEqual(await found(store.history, { vm_id: uuid.toUpperCase() }), [2, 1]);
       assert.deepEqual(await found(store.history, { vm_id: 'vm-1' }), [3]);
@@ -163,8 +164,9 @@ export function conformance({ name, place }: Subject): void {
         const ids = same.map((name) => 3 + all.indexOf(name)).reverse();
         for (const hostname of same) assert.deepEqual(await found(store.history, { hostname }), ids, hostname);
       }
-      for (const hostname of ['web', '.*', 'null', '', 'k'.repeat(10_000)])
+      for (const hostname of ['web', '.*', 'null', '', 'k'.repeat(10_000)]) {
         assert.deepEqual(await found(store.history, { hostname }), [], hostname);
+      }
       assert.deepEqual(await found(store.history, { mac }), [2]);
       assert.deepEqual(await found(store.history, { mac, hostname: 'web-1' }), []);
     });
@@ -182,8 +184,9 @@ export function conformance({ name, place }: Subject): void {
         [allocated(5)],
         [often, seldom, often],
         [released(5, 9)],
-      ])
+      ]) {
         await store.commit(events);
+      }
       const except = (exceptTypes: string[], more = {}) => found(store.history, { exceptTypes, ...more });
       assert.deepEqual(await except([often.type]), [9, 7, 5, 2]);
       assert.deepEqual(await except([often.type], { after: '7' }), [5, 2]);
@@ -194,8 +197,9 @@ export function conformance({ name, place }: Subject): void {
 
     it("a store's history rejects malformed text as an event ID", async (t) => {
       const { history } = await written(t);
-      for (const text of ['', 'x', '#', '0', '-1', '1e3', ' 1', '1.2.3', '10.0.0.1', '%00', '9'.repeat(600)])
+      for (const text of ['', 'x', '#', '0', '-1', '1e3', ' 1', '1.2.3', '10.0.0.1', '%00', '9'.repeat(600)]) {
         assert.equal(history.isId(text), false, text);
+      }
     });
 
     it('the history returns events exactly as committed, with any text in them', async (t) => {
@@ -320,21 +324,23 @@ export function conformance({ name, place }: Subject): void {
         each.events.flatMap(({ network }, index) => (network === 'net-b' ? [history.idOf(each, index)] : []));
       for (const [index, { position }] of delivered.entries()) {
         const read: string[] = [];
-        for await (const each of history.after(position, { within: within({ 'net-b': 0 }, {}) }))
+        for await (const each of history.after(position, { within: within({ 'net-b': 0 }, {}) })) {
           read.push(...idsIn(each));
+        }
         assert.deepEqual(read, delivered.slice(index + 1).flatMap(idsIn), `after ${position}`);
       }
     });
 
     it('a store refuses to read its history from an unknown log position, with the error position_gone', async (t) => {
       const { history } = await written(t);
-      for (const position of ['', 'x', '1'])
+      for (const position of ['', 'x', '1']) {
         await assert.rejects(
           async () => {
             for await (const each of history.after(position)) assert.fail(each.position);
           },
           { code: 'position_gone' },
         );
+      }
     });
 
     it('a history search does not return the events of commits that are still in progress', async (t) => {

@@ -11,7 +11,8 @@ describe('store.position', () => {
   });
 
   it('the parser for event log positions refuses malformed text', () => {
-    for (const text of ['', '1', '-000000000000001', '00000000000000001', '000000000000000x', '9'.repeat(16)])
+    for (const text of ['', '1', '-000000000000001', '00000000000000001', '000000000000000x', '9'.repeat(16)]) {
       assert.equal(parsePosition(text), undefined, text);
+    }
   });
 });

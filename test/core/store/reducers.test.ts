@@ -23,8 +23,9 @@ describe('Families', () => {
     const pool = new PoolReducer();
     const notes = new NoteReducer();
     const reducers = new Reducers([pool, notes]);
-    for (const event of [added, noted('a', 'first'), allocated(2), allocated(3), noted('b', 'second')])
+    for (const event of [added, noted('a', 'first'), allocated(2), allocated(3), noted('b', 'second')]) {
       reducers.apply(event);
+    }
     assert.equal(pool.pool.network('default').count, 2);
     assert.deepEqual([...notes.notes.keys()], ['a', 'b']);
     assert.match(reducers.violation(noted('a', 'again')) ?? '', /note a exists/);

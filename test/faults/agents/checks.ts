@@ -72,8 +72,9 @@ export class Checks {
     const isOwn = (id: string | undefined) => id === uuid || id === enteredIdOf(spot.domain.vm);
     for (const ip of spot.guest.addresses) {
       if (isOwn(service.ledger.grants.get(ip)?.vmId) || exceptions.mayShare(ip)) continue;
-      if ([...service.ledger.holds, ...service.ledger.disputes].some((hold) => hold.ip === ip && isOwn(hold.vmId)))
+      if ([...service.ledger.holds, ...service.ledger.disputes].some((hold) => hold.ip === ip && isOwn(hold.vmId))) {
         continue;
+      }
       stage.fail(
         'unprotected address',
         `${describe(spot)} has ${ip}, which is neither its own nor held for it`,
@@ -92,8 +93,9 @@ export class Checks {
       const moved = service.ledger
         .grantsOf(vm.uuid)
         .find(({ host }) => host !== undefined && host !== spot.machine.host && host !== startedLastOn);
-      if (moved && !exceptions.mayShare(moved.ip) && !exceptions.isUntraced(spot.guest))
+      if (moved && !exceptions.mayShare(moved.ip) && !exceptions.isUntraced(spot.guest)) {
         stage.fail('moved by a restore', `${describe(spot)} now belongs to ${moved.host}`, moved.ip, vm.name);
+      }
     }
     homes.clear();
   }
@@ -108,17 +110,20 @@ export class Checks {
       if (!lease || states.get(nic) === 'taken') continue;
       const { ip } = lease;
       const { vmId, mac, host, migratingTo } = service.ledger.grants.get(ip) ?? {};
-      if (vmId !== domain.vm.uuid || mac !== nic.mac || (host !== machine.host && migratingTo !== machine.host))
+      if (vmId !== domain.vm.uuid || mac !== nic.mac || (host !== machine.host && migratingTo !== machine.host)) {
         states.set(nic, 'taken');
-      else if (exceptions.mayLackDhcp({ machine, domain })) states.delete(nic);
-      else if (entryAt(machine, nic)?.ip === ip) states.set(nic, ip);
-      else if (states.get(nic) === ip && !exceptions.mayShare(ip))
+      } else if (exceptions.mayLackDhcp({ machine, domain })) {
+        states.delete(nic);
+      } else if (entryAt(machine, nic)?.ip === ip) {
+        states.set(nic, ip);
+      } else if (states.get(nic) === ip && !exceptions.mayShare(ip)) {
         stage.fail(
           'cannot renew',
           `${describe({ machine, domain })} has ${ip}, which is no longer served`,
           ip,
           domain.vm.name,
         );
+      }
     }
   }
 

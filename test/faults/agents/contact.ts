@@ -74,9 +74,9 @@ export class Contact {
       else if (!this.#isAwaited(machine)) this.#accepted.delete(machine);
       if (!link.isWorking) this.#cutOffAt.set(machine, now);
       else if (!link.isBusy || now > (this.#cutOffAt.get(machine) ?? 0) + LOST_MS) this.#cutOffAt.delete(machine);
-      if (!run?.routes || !libvirt.daemon || this.isCutOff(machine) || this.isStranger(machine) || this.isServiceSlow)
+      if (!run?.routes || !libvirt.daemon || this.isCutOff(machine) || this.isStranger(machine) || this.isServiceSlow) {
         this.#silentAt.set(machine, now);
-      else if (now >= (this.#silentAt.get(machine) ?? 0) + CATCH_UP_MS) {
+      } else if (now >= (this.#silentAt.get(machine) ?? 0) + CATCH_UP_MS) {
         this.#caughtUpAt.set(machine, now);
         if (!this.hadFullDisk(machine)) this.#accepted.set(machine, machine.marks);
       }

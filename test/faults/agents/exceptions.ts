@@ -117,8 +117,9 @@ export class Exceptions {
     const { service, machines, spots } = this.#site;
     this.#mayHaveLostHolds = true;
     this.#awaitedAt = this.#site.stage.time.now;
-    for (const { machine, domain } of spots)
+    for (const { machine, domain } of spots) {
       if (this.#hasMissed(machine, this.#forced.get(domain.vm))) this.#unaware.add(domain);
+    }
     for (const { ip, vmId, hosts } of service.ledger.holds) {
       const knows = ({ cache }: Machine) => JSON.stringify(cache.recordOf(vmId) ?? {}).includes(`"${ip}"`);
       const holders = machines.filter(({ name }) => hosts.includes(name));
@@ -128,9 +129,11 @@ export class Exceptions {
         domain.vm.uuid === vmId && mayHaveIt(domain) && !hosts.includes(machine.name);
       if (spots.some(isAway)) this.#excuse([ip], 'restore before a hold has followed its guest');
     }
-    for (const { guest, domain } of this.#site.guests)
-      if (service.ledger.grantsOf(domain.vm.uuid).some(({ migratingTo }) => migratingTo !== undefined))
+    for (const { guest, domain } of this.#site.guests) {
+      if (service.ledger.grantsOf(domain.vm.uuid).some(({ migratingTo }) => migratingTo !== undefined)) {
         this.#excuse(guest.addresses, 'restore before a hold has followed its guest');
+      }
+    }
   }
 
   /**
@@ -159,8 +162,9 @@ export class Exceptions {
   starts({ machine, domain }: Spot): void {
     const { awaited } = this.#site.service.ledger;
     const isOnItsOwn = this.#site.contact.isOnItsOwn(machine);
-    if (this.#hasMissed(machine, this.#departed.get(domain)))
+    if (this.#hasMissed(machine, this.#departed.get(domain))) {
       this.#excuseTwins(domain.vm, 'power loss after a switchover');
+    }
     const isUnaware = this.#unaware.has(domain) || this.#hasMissed(machine, this.#forced.get(domain.vm));
     if (isUnaware && (isOnItsOwn || awaited.length > 0)) this.#excuseTwins(domain.vm, 'force');
     if (isOnItsOwn && awaited.includes(machine.host)) this.#excuseTwins(domain.vm, 'restore and unreachable service');
@@ -170,8 +174,9 @@ export class Exceptions {
     for (const domain of libvirt.domains.values()) {
       const { vm, qemu } = domain;
       const record = cache.recordOf(vm.uuid);
-      if (qemu?.hasMigrated && record?.state === 'running' && record.view.vm.migrating_to === null)
+      if (qemu?.hasMigrated && record?.state === 'running' && record.view.vm.migrating_to === null) {
         this.#departed.set(domain, this.#site.stage.time.now);
+      }
     }
   }
 
@@ -180,11 +185,12 @@ export class Exceptions {
       const { hidden, images, vm } = domain;
       if (!hidden || images.length === 0 || machine.cache.recordOf(vm.uuid)?.images.length) continue;
       this.#site.stage.time.after(undefined, GRACE_MS, () => {
-        if (domain.hidden)
+        if (domain.hidden) {
           this.#excuse(
             images.flatMap(({ guest }) => guest.addresses),
             'unknown image',
           );
+        }
       });
     }
   }
@@ -202,8 +208,9 @@ export class Exceptions {
     this.#noteSilentMachines();
     this.#excuseUnknownLeases();
     this.#excuseForcedLeases();
-    for (const { guest } of this.#site.guests)
+    for (const { guest } of this.#site.guests) {
       if (this.#untraced.has(guest)) this.#excuse(guest.addresses, 'restore and lost cache');
+    }
     for (const machine of this.#forgetful) {
       if (this.#site.service.ledger.awaited.includes(machine.host)) this.#excuseAllOf(machine);
       else if (machine.run?.agent?.status().is_connected && this.#isCaughtUp(machine)) this.#forgetful.delete(machine);
@@ -218,12 +225,14 @@ export class Exceptions {
     const site = this.#site;
     // Until all hosts have reported, nobody knows what a restore has lost.
     if (site.service.ledger.awaited.length > 0) return;
-    for (const spot of this.#untraced.size > 0 ? site.guests : [])
+    for (const spot of this.#untraced.size > 0 ? site.guests : []) {
       if (isTraced(site, spot)) this.#untraced.delete(spot.guest);
+    }
     const untraced = site.guests.flatMap(({ guest }) => (this.#untraced.has(guest) ? guest.addresses : []));
     for (const vm of this.#twins) if (!isAstray(site, vm)) this.#end(this.#twins, vm, vm.name);
-    for (const ip of this.#addresses)
+    for (const ip of this.#addresses) {
       if (!isExposed(site, ip) && !untraced.includes(ip)) this.#end(this.#addresses, ip, ip);
+    }
     this.#mayHaveLostHolds &&= hasExposedImage(site);
   }
 
@@ -237,12 +246,15 @@ export class Exceptions {
     for (const spot of this.#site.guests.filter(({ guest }) => this.#forcedGuests.has(guest))) {
       // Without the service, the move happens only when the guest claims its VM.
       const { vm } = spot.domain;
-      if (this.#site.service.ledger.grantsOf(vm.uuid).some(({ host }) => host !== spot.machine.host))
+      if (this.#site.service.ledger.grantsOf(vm.uuid).some(({ host }) => host !== spot.machine.host)) {
         this.#forced.set(vm, this.#site.stage.time.now);
+      }
       if (isTraced(this.#site, spot)) this.#forcedGuests.delete(spot.guest);
-      for (const lease of spot.guest.leases.values())
-        if (lease && lease.server !== spot.machine && !isKeptFor(this.#site, spot, lease.ip))
+      for (const lease of spot.guest.leases.values()) {
+        if (lease && lease.server !== spot.machine && !isKeptFor(this.#site, spot, lease.ip)) {
           this.#excuse([lease.ip], 'force');
+        }
+      }
     }
   }
 
@@ -304,11 +316,12 @@ export class Exceptions {
   }
 
   #excuseEntriesOf({ dnsmasqs }: Machine, why: string): void {
-    for (const { entries = [] } of dnsmasqs.values())
+    for (const { entries = [] } of dnsmasqs.values()) {
       this.#excuse(
         entries.map(({ ip }) => ip),
         why,
       );
+    }
   }
 
   #excuseTwins(vm: Vm, why: string): void {

@@ -63,13 +63,15 @@ export class Guest {
         const lastsMs = entry.isTemporary ? Math.min(TEMPORARY_MS, leaseMs) : leaseMs;
         server.dnsmasqs.get(nic.network)!.lease(entry.ip, nic.mac, server.now() + lastsMs);
         this.leases.set(nic, { ip: entry.ip, server, from: this.#clock, lastsMs });
-        if (lease) home.stage.count('guest: lease renewed');
-        else
+        if (lease) {
+          home.stage.count('guest: lease renewed');
+        } else {
           this.#note(
             home,
             server === home ? 'lease' : 'lease from another host',
             `gets ${entry.ip} from ${server.name}`,
           );
+        }
       }
     }
   }

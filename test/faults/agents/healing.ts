@@ -78,8 +78,9 @@ async function endAlarms(site: Site): Promise<void> {
   for (const end = stage.time.now + LIMIT_MS; !stage.failure; await stage.wait(2000)) {
     const alarms = await alarmsIn(site);
     if (alarms.length === 0) return;
-    if (stage.time.now > end)
+    if (stage.time.now > end) {
       stage.fail('endless alarm', alarms[0].problem, ...(alarms[0].subjects ?? []).map((id) => site.nameOf(id)));
+    }
     await attendToAlarms(site, alarms);
   }
 }
@@ -87,8 +88,9 @@ async function endAlarms(site: Site): Promise<void> {
 async function changeHarmlessly(site: Site): Promise<void> {
   const { stage } = site;
   // A host that is gone, but was not missed so far, would raise an alarm in the meantime.
-  if (site.machines.some(({ isGone, isClone, host }) => isGone && !isClone && !site.service.ledger.isDead(host)))
+  if (site.machines.some(({ isGone, isClone, host }) => isGone && !isClone && !site.service.ledger.isDead(host))) {
     return;
+  }
   for (let round = 0; round < 3 && !stage.failure; round++) {
     const { name, draw } = stage.random.pick(HARMLESS);
     const action = draw(site);
@@ -97,12 +99,13 @@ async function changeHarmlessly(site: Site): Promise<void> {
     await stage.wait(2000);
     // A migration gives a VM its name back, which a namesake may have taken meanwhile.
     const [alarm] = sharedNamesIn(site).length > 0 ? [] : await alarmsIn(site);
-    if (alarm)
+    if (alarm) {
       stage.fail(
         'false alarm',
         `After "${name} ${action.text}": ${alarm.problem}`,
         ...(alarm.subjects ?? []).map((id) => site.nameOf(id)),
       );
+    }
   }
 }
 
@@ -134,8 +137,9 @@ function flawOf(site: Site): Flaw | undefined {
   for (const { name, run, libvirt, link } of living(site)) {
     const { is_connected, problems } = run?.agent?.status() ?? { is_connected: false, problems: [] };
     const about = problems.join(' ').match(/10\.0\.\d+\.\d+|\b[\da-f-]{36}\b/g) ?? [];
-    if (!is_connected || problems.length > 0)
+    if (!is_connected || problems.length > 0) {
       return ['not in step', `${name}: ${problems.join('. ')}`, ...about.map((each) => site.nameOf(each))];
+    }
     if (!libvirt.daemon?.isWatchedBy(run!.process)) return ['not in step', `${name} is not connected to libvirt`];
     if (link.isBusy) return ['not in step', `${name} is waiting for the service`];
   }
@@ -150,21 +154,24 @@ function flawOf(site: Site): Flaw | undefined {
       domain.vm.uuid === vmId &&
       (domain.qemu ?? (domain.images.length > 0 || mayHaveFile({ machine, domain })));
     const name = site.nameOf(vmId);
-    if (!spots.some(isNeeded))
+    if (!spots.some(isNeeded)) {
       return ['needless hold', `${ip} is held for ${name} on ${hosts.join(' and ')}`, ip, name];
+    }
   }
   for (const { ip, vmId, migratingTo } of grants.values()) {
     const name = site.nameOf(vmId);
     if (migratingTo !== undefined) return ['endless migration', `${name} is migrating to ${migratingTo}`, ip, name];
     const home = living(site).find(({ host }) => host === grants.get(ip)!.host);
-    if (home && !hasLearned(site, home, vmId, ip))
+    if (home && !hasLearned(site, home, vmId, ip)) {
       return ['not in step', `${home.name} has not learned that ${name} has ${ip}`, ip, name];
+    }
     const spot = guests.find(({ domain, machine }) => domain.vm.uuid === vmId && machine.host === grants.get(ip)!.host);
     const nic = spot?.guest.nics.find(({ mac, network }) => mac === grants.get(ip)!.mac && network !== UNBOUND);
     // An import can give a NIC a second address, and DHCP serves only one.
     const served = spot && nic && grants.get(entryAt(spot.machine, nic)?.ip ?? '');
-    if (spot && nic && (served?.vmId !== vmId || served.mac !== nic.mac))
+    if (spot && nic && (served?.vmId !== vmId || served.mac !== nic.mac)) {
       return ['cannot renew', `${describe(spot)} is not served its address ${ip}`, ip, name];
+    }
   }
   const leak = findLeak(site);
   if (leak) {
@@ -184,12 +191,13 @@ function wrongNameOf(site: Site): Flaw | undefined {
     const ip = [...names.keys(), ...grants.keys()].find(
       (each) => names.get(each) !== grants.get(each)?.name && !isTaken(each),
     );
-    if (ip !== undefined)
+    if (ip !== undefined) {
       return [
         'wrong name',
         `${machine.name} has the name ${names.get(ip)} for ${ip} instead of ${grants.get(ip)?.name}`,
         ip,
       ];
+    }
   }
   return undefined;
 }
@@ -208,8 +216,9 @@ async function reconnect(site: Site): Promise<void> {
   await stage.wait(500);
   await settle(site);
   const machine = machines.find(({ link }) => link.sentNames > 0);
-  if (machine && service.ledger.log.length === length)
+  if (machine && service.ledger.log.length === length) {
     stage.fail('needless names', `${machine.name} got names that it had`);
+  }
 }
 
 function hasLearned({ guests }: Site, { host, run }: Machine, vmId: string, ip: string): boolean {
@@ -275,8 +284,9 @@ async function start(site: Site, vm: Vm): Promise<void> {
     if (outcome !== 'done') await follow(site, machine, outcome);
     return domain.qemu?.guest !== undefined;
   };
-  if (!(await site.stage.until(attempt, 30_000, 5000)))
+  if (!(await site.stage.until(attempt, 30_000, 5000))) {
     site.stage.fail('cannot start', `${vm.name}: ${outcome}`, vm.name);
+  }
 }
 
 /** A host that has the VM's definition, or else any; preferably the one that the pool names. */

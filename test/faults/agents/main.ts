@@ -18,8 +18,9 @@ const began = process.cpuUsage();
 const { failures, counts } = await runRange({ first, last, play, trace, print: console.log });
 const { user, system } = process.cpuUsage(began);
 const seeds = last - first + 1;
-if (seeds > 1)
+if (seeds > 1) {
   for (const what of [...counts.keys()].sort()) console.log(`${String(counts.get(what)).padStart(9)} ${what}`);
+}
 if (play !== playProxmox) for (const line of summaryOf(counts)) console.log(line);
 for (const [kind, failed] of failures) console.log(`${failed.length} failed with "${kind}": ${failed.join(' ')}`);
 const passed = seeds - [...failures.values()].flat().length;

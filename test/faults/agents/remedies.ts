@@ -81,8 +81,9 @@ export async function attendToHosts(site: Site): Promise<void> {
   for (const machine of site.machines.filter(({ isClone }) => !isClone)) {
     const { text } = await ippool(site, `host show ${machine.host}`);
     // The problems of a host that is gone are those of its last report.
-    for (const message of machine.isGone ? [text.trim().split('\n').at(-1)!] : text.split('\n'))
+    for (const message of machine.isGone ? [text.trim().split('\n').at(-1)!] : text.split('\n')) {
       await follow(site, machine, message);
+    }
   }
 }
 

@@ -114,8 +114,9 @@ function takeStep(site: Site, mix: readonly Step[]): void {
     let left = stage.random.next() * total;
     const { name, draw } = mix.find(({ weight }) => (left -= weight) < 0) ?? START;
     const action = draw(site);
-    if (action)
+    if (action) {
       return stage.spawn(perform(site, FAULTS.some((each) => each.name === name) ? 'fault' : 'step', name, action));
+    }
   }
 }
 

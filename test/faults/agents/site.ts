@@ -55,8 +55,9 @@ export class Site {
   /** The running and paused guests. */
   get guests(): (Spot & { readonly guest: Guest })[] {
     const guests = [];
-    for (const { machine, domain } of this.spots)
+    for (const { machine, domain } of this.spots) {
       if (domain.qemu?.guest) guests.push({ machine, domain, guest: domain.qemu.guest });
+    }
     return guests;
   }
 
@@ -88,8 +89,9 @@ export class Site {
     const { stage, service, profile } = this;
     const { hosts, networks, vms, ttl, hasTokens } = profile;
     await service.start();
-    if (hasTokens)
+    if (hasTokens) {
       this.admin = this.#clientOf((await this.admin.tokens.create({ name: 'root', role: 'admin' })).secret);
+    }
     for (const { name, prefix } of networks) {
       const pools = ttl === undefined ? null : [{ name: 'leased', range: `${prefix}2-${prefix}14`, ttl }];
       const settings = { strategy: 'lowest', sticky_seconds: 0, cooldown_seconds: 0, unique_mac: true } as const;
@@ -101,8 +103,9 @@ export class Site {
         : undefined;
       this.add(host, host, token?.secret).boot();
     }
-    for (const vm of vms)
+    for (const vm of vms) {
       if (!vm.isTransient) stage.random.pick(this.machines).libvirt.domainOf(vm).persistent = vm.nics;
+    }
     await stage.until(() => this.machines.every(({ run }) => run?.routes), 10_000, 200);
     for (const vm of stage.chance(0.4) ? vms : []) {
       const home = this.spots.find(({ domain }) => domain.vm === vm && domain.persistent)?.machine.host;

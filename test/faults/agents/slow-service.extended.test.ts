@@ -50,8 +50,9 @@ describe('a start that waits for the service', () => {
       let isOver = false;
       stage.spawn(started.then(() => (isOver = true)));
       const { uuid } = site.profile.vms[1]!;
-      for (let write = 0; !isOver; write++)
+      for (let write = 0; !isOver; write++) {
         await admin.fencedGroups.set(`other-${write}`, { hosts: ['hv1', 'hv2'], vms: [uuid] });
+      }
       const { outcome, ms } = await started;
       assert.equal(outcome, 'done');
       assert.ok(ms > 15_000, `${ms} ms would be within the usual timeout`);

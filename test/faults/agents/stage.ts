@@ -64,8 +64,9 @@ export class Stage {
 
   /** @returns whether it became true in time */
   async until(isTrue: () => boolean | Promise<boolean>, limitMs: number, everyMs = 500): Promise<boolean> {
-    for (const end = this.time.now + limitMs; !(await isTrue()); await this.wait(everyMs))
+    for (const end = this.time.now + limitMs; !(await isTrue()); await this.wait(everyMs)) {
       if (this.time.now >= end) return false;
+    }
     return true;
   }
 

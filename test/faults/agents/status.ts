@@ -65,8 +65,9 @@ async function missedGuest(site: Site, rows: readonly Attention[]): Promise<Flaw
       filter_findings.some(({ vm_id, past }) => vm_id === vm.uuid && !past);
     if (ip === undefined || !isReported) continue;
     stage.count('status: a wrong address');
-    if (!rows.some((row) => row.severity === 'error' && isAbout(row, vm)))
+    if (!rows.some((row) => row.severity === 'error' && isAbout(row, vm))) {
       return ['status is silent', `${describe(spot)} has ${ip}, which is not its own alone`, vm.name, ip];
+    }
   }
   return undefined;
 }
@@ -91,8 +92,9 @@ async function missedName(site: Site, rows: readonly Attention[]): Promise<Flaw 
     const holders = [...site.service.ledger.grants.values()].filter((grant) => grant.name === name);
     if ((await Promise.all(holders.map(({ vmId }) => hasExpired(site, vmId)))).includes(true)) continue;
     site.stage.count('status: a shared name');
-    if (!rows.some((row) => isAlarm(row) && row.problem.includes(name)))
+    if (!rows.some((row) => isAlarm(row) && row.problem.includes(name))) {
       return ['status is silent', `Several VMs have the name ${name}`, name];
+    }
   }
   return undefined;
 }

@@ -44,13 +44,15 @@ export function certainties(owner: string, operations: readonly Operation[]): Ce
   for (const operation of operations) {
     if (operation.outcome !== 'done') continue;
     const { verb, ip } = operation;
-    if (verb === 'release' || ip === undefined) note(undefined, operation, allocations);
-    else
+    if (verb === 'release' || ip === undefined) {
+      note(undefined, operation, allocations);
+    } else {
       note(
         ip,
         operation,
         releases.filter(({ only }) => only === undefined || only === ip),
       );
+    }
   }
   return certain;
 }

@@ -128,8 +128,9 @@ function overlaps(certain: readonly Certainty[]): Violation[] {
     if (ip === undefined) continue;
     let last: Certainty | undefined;
     for (const hold of holds.toSorted((a, b) => a.from - b.from)) {
-      if (last && last.owner !== hold.owner && last.to > hold.from)
+      if (last && last.owner !== hold.owner && last.to > hold.from) {
         found.push(wrong('duplicate', `${said(last)}; ${said(hold)}`, hold.from));
+      }
       if (!last || last.to < hold.to) last = hold;
     }
   }

@@ -257,8 +257,9 @@ describe('time-checker.checkTimes', () => {
     assert.deepEqual(verdict(repeated, ['x 4@12 10-12 expired', 'x 5 20-'], checkTimes), []));
 
   it("the fault tests' time checker reports an allocation that is dated before any request, or after it was seen", () => {
-    for (const history of ['x 4 5-17', 'x 4 19-20', 'x 5 110-'])
+    for (const history of ['x 4 5-17', 'x 4 19-20', 'x 5 110-']) {
       assert.deepEqual(verdict(retried, [history], checkTimes), ['wrong time'], history);
+    }
   });
 
   it("the fault tests' time checker reports a release that is dated after its response", () =>

@@ -206,8 +206,9 @@ function lostIn({ where, ended, tenures }: Story, acts: readonly Act[]): Violati
 function endedEarly({ where, ended, tenures }: Story, acts: readonly Act[]): Violation[] {
   const expired = new Map(tenures.filter(({ hasExpired }) => hasExpired).map((tenure) => [tenure.grant.id, tenure]));
   const latest = new Map<string, Grant>();
-  for (const { verb, grant } of acts)
+  for (const { verb, grant } of acts) {
     if (grant && (verb === 'allocate' || verb === 'renew')) latest.set(grant.id, grant);
+  }
   return [...latest.values()].flatMap((grant) => {
     const tenure = expired.get(grant.id);
     if (!tenure || tenure.until >= grant.expires) return [];

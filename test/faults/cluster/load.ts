@@ -51,8 +51,9 @@ export class Load {
   /** The number of attempts by their outcome. */
   get tally(): Tally {
     const all: Tally = new Map();
-    for (const [code, count] of this.#callers.flatMap(({ tally }) => [...tally]))
+    for (const [code, count] of this.#callers.flatMap(({ tally }) => [...tally])) {
       all.set(code, (all.get(code) ?? 0) + count);
+    }
     return all;
   }
 

@@ -92,8 +92,9 @@ export async function run({ start, faults, flaw, calm, seed, print }: RunOptions
       });
     }
     await load.stop();
-    if (failures.length === 0)
+    if (failures.length === 0) {
       await pass({ name: 'lists in the end', isQuiet: true, strike: () => listed(cluster, caller, grants) });
+    }
   } finally {
     for (const { name, output } of failures.length > 0 ? cluster.nodes : []) print(`${name}:\n${lastOf(output)}\n`);
     caller.close();

@@ -61,7 +61,8 @@ function buildService(flaw?: Flaw): string {
       left.delete(edit);
     }
   }
-  if (left.size > 0)
+  if (left.size > 0) {
     throw new Error(`The compiled service does not contain ${[...left].map(([place]) => place).join(', ')}`);
+  }
   return main;
 }

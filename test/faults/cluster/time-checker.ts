@@ -15,12 +15,15 @@ export function checkTimes(acts: readonly Act[], stories: readonly Story[]): Vio
   const compare = (holder: string, what: string, time: number, known: number) => {
     const asked = byHolder.get(holder)?.[0]?.began ?? -Infinity;
     const error = Math.round(time - Math.min(Math.max(time, asked), known));
-    if (Math.abs(error) > TOLERANCE_MS)
+    if (Math.abs(error) > TOLERANCE_MS) {
       found.push(wrong('wrong time', `${what} of ${holder} is off by ${error} ms`, Math.max(asked, 0)));
+    }
   };
-  for (const { holder, verb, ttl, grant, ended, where } of acts)
-    if (grant && ttl !== undefined)
+  for (const { holder, verb, ttl, grant, ended, where } of acts) {
+    if (grant && ttl !== undefined) {
       compare(holder, `${verb} at ${where}: the expiry`, grant.expires - ttl * 1000, ended);
+    }
+  }
   for (const { where, tenures, ended } of stories) {
     for (const { holder, grant, from, until } of tenures) {
       // An owner may have several allocations in turn: a request that timed out can take effect after its retry has been released.

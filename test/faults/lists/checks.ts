@@ -33,8 +33,9 @@ export class Checks {
     const response = await send();
     const events = service.events.slice(from);
     const { restored, conflicts, not_restored, isRefused } = response;
-    for (const { type, vm_id, ip, missing_since } of events)
+    for (const { type, vm_id, ip, missing_since } of events) {
       steps.push(`  ${type} ${vm_id} ${ip} ${missing_since ? 'marked' : ''}`);
+    }
     if (isRefused || conflicts.length + not_restored.length > 0) steps.push(`  ${JSON.stringify(response)}`);
     for (const [name, { length }] of Object.entries({ restored, conflicts, not_restored })) this.#count(name, length);
     this.#count('refused', Number(isRefused));
@@ -42,8 +43,9 @@ export class Checks {
     for (const event of events) this.#checkChange(list, event, before, isRefused);
     for (const entry of list.live.filter(({ ip }) => ip)) await this.#checkEntry(list, entry, response, from);
     const known = new Set(service.allocations.map(idOf));
-    for (const id of list.live.map(idOf).filter((word) => word.startsWith('id-')))
+    for (const id of list.live.map(idOf).filter((word) => word.startsWith('id-'))) {
       if (!known.has(id)) assert.ok(response.without_address.includes(id), `${id} is not said to have no address`);
+    }
     if (faults.size === 0) {
       assert.deepEqual([restored, conflicts, not_restored], [[], [], []], 'a healthy site needed a repair');
       assert.deepEqual(await service.cases.hostLists.conflicts(OPERATOR), [], 'a healthy site raised an alarm');
@@ -60,16 +62,19 @@ export class Checks {
 
   #checkChange(list: SentList, event, before, isRefused: boolean): void {
     const { vms, faults, now } = this.#site;
-    if (event.type === 'ip_updated')
+    if (event.type === 'ip_updated') {
       return assert.deepEqual(Object.keys(event.before), ['missing_since'], 'a list has changed an allocation');
+    }
     if (event.type === 'ip_allocated') return this.#checkRepair(list, event, isRefused);
     if (event.reason === 'expired') return;
     this.#count('released', 1);
     const names = ({ live }: SentList) => live.some((entry) => [event.vm_id, event.hostname].includes(idOf(entry)));
     assert.ok(!names(list), `${event.vm_id} was released by a list that names it`);
-    for (const other of this.#latest.values())
-      if (other.host !== list.host && now - other.at < HOUR && other === this.#newestOf(other.host))
+    for (const other of this.#latest.values()) {
+      if (other.host !== list.host && now - other.at < HOUR && other === this.#newestOf(other.host)) {
         assert.ok(!names(other), `${event.vm_id} was released, although the latest list of ${other.host} names it`);
+      }
+    }
     const listed = before.filter(({ vm_id }) => list.live.some((entry) => idOf(entry) === vm_id));
     const isForeign = listed.length > 0 && listed.every(({ host }) => host !== list.host);
     assert.ok(!isForeign, `${event.vm_id} was released by the list of another host's VMs`);

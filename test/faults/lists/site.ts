@@ -238,9 +238,11 @@ export class Site {
       vm.isRunning = false;
       await this.#start(host, vm);
     }
-    for (const { vm_id, code } of not_restored)
-      if (code === 'address_mismatch' || code === 'host_mismatch')
+    for (const { vm_id, code } of not_restored) {
+      if (code === 'address_mismatch' || code === 'host_mismatch') {
         await usual(allocations.release(OPERATOR, { network: NETWORK, owner: { vm_id, nic: '' } }));
+      }
+    }
     const elsewhere = this.service.allocations.filter((each) => vmOf(each.vm_id) && each.host !== host.name);
     if (isRefused) assert.ok(elsewhere.length > 0, 'the true list of a host was refused, although no VM has moved');
     if (isRefused) for (const { vm_id } of elsewhere) await this.service.allocate(OPERATOR, { vm_id, host: host.name });

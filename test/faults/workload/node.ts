@@ -75,8 +75,9 @@ async function send(handle: DispatchFunc, { method, url, headers, body }: Call):
     validate: false,
   }).catch((error: Error) => error);
   // An error in the middle of a streamed body closes the connection.
-  if (response instanceof Error)
+  if (response instanceof Error) {
     return { status: 500, body: `The response broke off: ${response.message}`, brokeOff: true };
+  }
   response.raw.res.destroy();
   const isJson = /[/+]json/.test(String(response.headers['content-type'])) && response.payload !== '';
   return { status: response.statusCode, body: isJson ? response.json() : response.payload };

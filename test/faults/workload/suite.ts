@@ -22,11 +22,13 @@ export async function runRange(store: StoreName, { first, last, trace }: Range):
     for (let seed = first; seed <= last; seed++) {
       const outcome = await runSeed(site, seed, { logLevel: 'error' });
       summary.add(outcome);
-      if (trace)
+      if (trace) {
         console.log([...outcome.exchanges.map(describeExchange), ...outcome.log.map(describeEvent)].join('\n'));
+      }
       if (outcome.failures.length > 0) console.log(describeFailures(store, outcome));
-      if ((seed - first + 1) % PROGRESS === 0)
+      if ((seed - first + 1) % PROGRESS === 0) {
         console.log(`${store}, seeds ${first}-${seed}: ${summary.describeTotals()}`);
+      }
     }
   } finally {
     await site.close();

@@ -18,8 +18,9 @@ it("the JSON file reader explains a syntax error in plain words, without quoting
       '["C:\\data"]',
       'a text lacks its closing quote, or has a tab or a backslash that must be written as \\t or \\\\ (column 2)',
     ],
-  ] as const)
+  ] as const) {
     assert.throws(() => readJson(text, 'f'), { code: 'usage', message: `f is not valid JSON: ${problem}` });
+  }
 });
 
 it('an unexpected exception while reading an import file is reported as "the file is damaged", without internal details', async () => {

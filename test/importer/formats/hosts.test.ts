@@ -47,9 +47,10 @@ describe("Kea's configuration", () => {
     ['reads a gateway written as colon-separated bytes', option({ 'csv-format': false, data: 'a:7:0:1' }), '10.7.0.1'],
     ['does not mistake a vendor option for the gateway', option({ space: 'vendor-4491', data: '10.7.0.1' }), undefined],
     ['ignores a gateway outside the subnet', { ...routers('10.8.0.1'), ...subnet() }, undefined],
-  ] as const)
+  ] as const) {
     it(`importing a Kea configuration ${what}`, () =>
       assert.deepEqual(gatewaysOf(JSON.stringify({ Dhcp4 })), [gateway]));
+  }
 
   it("importing a Kea configuration accepts comments, extra commas, nonstandard numbers, and the output of Kea's control agent", () => {
     const body = '"reservations": [{ "ip-address": "10.7.0.10", "hostname": "007" }]';
@@ -58,8 +59,9 @@ describe("Kea's configuration", () => {
       `# a\n/* b */ /* c\n d */ // e\n/* f */{"Dhcp4" /* g */ : { ${body} }}`,
       `${'// a long comment\n'.repeat(20_000)}{"Dhcp4": { ${body} }}`,
       `[ { "arguments": { "Dhcp4": { ${body} } }, "result": 0 } ]`,
-    ])
+    ]) {
       assert.deepEqual(hostsOf(text), ['10.7.0.10 007']);
+    }
   });
 });
 
@@ -69,8 +71,9 @@ it('importing a dhcpd.conf finds a subnet\'s gateway whether "option routers" is
     `option routers 10.7.0.1;\ngroup { option routers 10.8.0.1; ${subnet()} }`,
     subnet('pool { option routers 10.7.0.1; }'),
     `option routers 10.7.0.9;\n${subnet('option routers 10.7.0.1;')}`,
-  ])
+  ]) {
     assert.deepEqual(gatewaysOf(text), ['10.7.0.1'], text);
+  }
 });
 
 it("an import of static hosts reports IP addresses that appear elsewhere in the file, such as an NTP server's, but ignores comments", () => {
@@ -80,12 +83,13 @@ it("an import of static hosts reports IP addresses that appear elsewhere in the 
     '{"Dhcp4": { /* 10.7.0.9\n*/ "boot-file-name": "http://10.7.0.2:80/a" }} // 10.7.0.8',
     '<network><!-- 10.7.0.9\n--><dns><host ip="10.7.0.2"/></dns><ip address="10.7.0.1" prefix="24"/></network>',
     '[all:vars]\nntp=10.7.0.2\n; 10.7.0.9',
-  ])
+  ]) {
     assert.deepEqual(
       otherAddressesIn(textFormatOf(text), text, read(text)!).map(({ line, range }) => [line, formatRange(range)]),
       [[2, '10.7.0.2']],
       text,
     );
+  }
 });
 
 describe('a list of hosts', () => {
@@ -99,9 +103,10 @@ describe('a list of hosts', () => {
       '; Lab\nfir ansible_port=22 ansible_host="10.7.0.10"\n[web]\nfir\nfd00::b x=1\n[web:vars]\nntp=10.7.0.1\n[db]\nfd00::b',
       ['10.7.0.10 fir', 'fd00::b'],
     ],
-  ] as const)
+  ] as const) {
     it(`the import reader finds the expected hosts in a file that begins with ${JSON.stringify(text.slice(0, 30))}`, () =>
       assert.deepEqual(hostsOf(text), hosts));
+  }
 
   it("import's format detection classifies a CSV table as a table even if it resembles a hosts file or an inventory", () => {
     for (const text of [
@@ -109,7 +114,8 @@ describe('a list of hosts', () => {
       '10.7.0.10,free',
       'lab,10.7.0.0,255.255.255.0',
       '[Lab]\nIPv4\n10.7.0.10',
-    ])
+    ]) {
       assert.equal(textFormatOf(text), 'table', text);
+    }
   });
 });

@@ -151,8 +151,9 @@ describe('a damaged file gives a result or a coded error', () => {
             return Buffer.concat([bytes.subarray(0, at), inserted, bytes.subarray(at + removed)]);
           }, Buffer.from(sample));
           writeFileSync(file, damaged);
-          for (const read of name === 'plan' ? readers : readers.slice(0, 2))
+          for (const read of name === 'plan' ? readers : readers.slice(0, 2)) {
             await read().catch((error: unknown) => assert.ok(error instanceof PoolError, error as Error));
+          }
         }),
         { numRuns: Number(process.env.IPPOOL_ROUNDS ?? 100) },
       );

@@ -11,9 +11,10 @@ import { parseLooseMac, prefixLengthIn } from '../../../src/importer/formats/spe
 import { CONFIGURATIONS, SAVED } from './samples.ts';
 
 describe('decode', () => {
-  for (const [how, save] of Object.entries(SAVED))
+  for (const [how, save] of Object.entries(SAVED)) {
     it(`the decoder of input files returns the original text of a file that was saved this way: ${how}`, () =>
       assert.equal(decode(save('a\nGröße\n'), 'f').text, 'a\nGröße\n'));
+  }
 
   it('the text decoder reads the characters in which Windows-1252 differs from Latin-1', () => {
     assert.deepEqual(decode(Uint8Array.of(0x35, 0x80, 0x20, 0x96), 'f'), { text: '5€ –', encoding: 'windows-1252' });
@@ -25,9 +26,10 @@ describe('decode', () => {
     [Buffer.from('ab\0c'), /binary data/],
     [Uint8Array.of(0xd0, 0xcf, 0x11, 0xe0), /\.xls workbook/],
     [Uint8Array.of(0x1f, 0x8b), /gzip/],
-  ] as const)
+  ] as const) {
     it(`the decoder of input files refuses a file that is not valid text, with an error that matches ${message.source}`, () =>
       assert.throws(() => decode(bytes, 'f'), { code: 'import_refused', message }));
+  }
 });
 
 describe('readCsv', () => {
@@ -53,8 +55,9 @@ describe('readCsv', () => {
     ['empty cells between tabs', 'ip\tx\tnote\n10.0.0.1\t\t a', [2, '10.0.0.1', '', 'a']],
     ['quotes inside of a cell', 'ip,note\n10.0.0.1,3.5" and 2.5" disks', [2, '10.0.0.1', '3.5" and 2.5" disks']],
     ['a blank before a quote', 'ip, note\n10.0.0.1, "a, b"', [2, '10.0.0.1', 'a, b']],
-  ] as const)
+  ] as const) {
     it(`readCsv returns the expected cells for a file with ${what}`, () => assert.deepEqual(read(text), [row]));
+  }
 
   it('readCsv reads a quoted cell that spans 20,000 lines, and reports the correct line number for the next row', () => {
     const note = 'a\n'.repeat(20_000).trim();
@@ -71,9 +74,10 @@ describe('readCsv', () => {
     ['ip,note\n10.0.0.1,a,b\n', /line 2 has more cells than the header/],
     [`ip\n${'x'.repeat(2 ** 21)}`, /line 2 is longer than the limit/],
     [`ip${'\n'.repeat(ROW_LIMIT + 1)}`, /more than the limit of 2000000 lines/],
-  ] as const)
+  ] as const) {
     it(`readCsv refuses the malformed CSV that begins with ${JSON.stringify(text.slice(0, 40))}`, () =>
       assert.throws(() => read(text), { code: 'import_refused', message }));
+  }
 });
 
 describe('formatOf', () => {
@@ -86,9 +90,10 @@ describe('formatOf', () => {
     ['table', '10.7.0.0 in the lab\nip\n10.7.0.10\n'],
     ['table', 'host name;ip\nfir;10.7.0.10\n'],
     ['table', '2031 addresses\nip\n10.7.0.10\n'],
-  ] as const)
+  ] as const) {
     it(`an import file that begins with ${JSON.stringify(text.slice(0, 20))} is detected as the ${format} format`, () =>
       assert.equal(textFormatOf(text), format));
+  }
 });
 
 describe('dateIn', () => {
@@ -112,10 +117,12 @@ describe('dateIn', () => {
 });
 
 it('parseLooseMac accepts a MAC written with dashes, dots, spaces, or no leading zeros, and rejects a malformed MAC', () => {
-  for (const text of ['52-54-00-AB-0D-01', '5254.00ab.0d01', '525400-ab0d01', '52 54 00 ab 0d 01', '52:54:0:ab:d:1'])
+  for (const text of ['52-54-00-AB-0D-01', '5254.00ab.0d01', '525400-ab0d01', '52 54 00 ab 0d 01', '52:54:0:ab:d:1']) {
     assert.equal(parseLooseMac(text), '52:54:00:ab:0d:01', text);
-  for (const text of ['52:54:00:ab:0d', '5254:0:ab0d01', '5.25E+11', ''])
+  }
+  for (const text of ['52:54:00:ab:0d', '5254:0:ab0d01', '5.25E+11', '']) {
     assert.equal(parseLooseMac(text), undefined, text);
+  }
 });
 
 it('a prefix length in an import file may be written as 24, /24, or a netmask, and invalid values are rejected', () => {

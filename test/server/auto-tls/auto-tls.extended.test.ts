@@ -49,8 +49,9 @@ describe('serve --tls-auto', () => {
       'advertise-url': 'https://c.example',
     };
     const url = await serve(t, dir, flags);
-    for (const name of ['127.0.0.1', 'localhost', 'a.example', 'b.example', 'c.example', ...machineNames()])
+    for (const name of ['127.0.0.1', 'localhost', 'a.example', 'b.example', 'c.example', ...machineNames()]) {
       assert.equal(await statusOf(url, dir, name), 200, name);
+    }
     assert.ok((await servedCertificate(url, LIMIT_MS))!.checkIP('2001:db8::5'));
     await assert.rejects(statusOf(url, dir, 'other.example'), /certificate.*a\.example/);
   });
@@ -101,8 +102,9 @@ describe('serve --tls-auto', () => {
 
   it('serve --tls-auto refuses conflicting settings and invalid names', () => {
     const names = ['https://a', 'a:8080', '10.0.0.256', 'a b', '*.example', '0.0.0.0', 'a,,b'];
-    for (const flags of [{ 'tls-cert': 'a' }, { socket: '/tmp/a' }, ...names.map((name) => ({ 'tls-name': name }))])
+    for (const flags of [{ 'tls-cert': 'a' }, { socket: '/tmp/a' }, ...names.map((name) => ({ 'tls-name': name }))]) {
       assert.throws(() => loadConfig({ 'tls-auto': true, ...flags }, undefined, {}), { code: 'usage' });
+    }
   });
 
   it("serve --tls-auto finds the machine's fully qualified domain name in /etc/hosts", () => {

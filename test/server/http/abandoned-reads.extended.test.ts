@@ -13,8 +13,9 @@ const SCOPE = { actor: 'test', requestId: 'test' };
 async function start() {
   const app = await createTestApp({ hasNetbox: true });
   await app.networks.add(SCOPE, { cidr: parseCidr('10.1.0.0/24') }, 'lan');
-  for (const vm_id of ['a', 'b', 'c'])
+  for (const vm_id of ['a', 'b', 'c']) {
     await app.allocations.allocate(SCOPE, { network: 'lan', owner: { vm_id, nic: '' }, attributes: {} });
+  }
   return app;
 }
 

@@ -65,18 +65,20 @@ describe('a node', () => {
     assert.equal(await barriersOf(api.get(OVN_STATUS_PATH).expect(200)), 0);
   });
 
-  for (const path of ['/api/v1/events', '/api/v1/activity'])
+  for (const path of ['/api/v1/events', '/api/v1/activity']) {
     it(`a node opens the stream ${path} without first fetching the latest changes from the store`, async (t) => {
       const { api, feed, barriersOf } = await start(t);
       const endOnceOpen = ({ req }) => req.once('response', () => feed.close());
       const stream = api.get(path).accept('text/event-stream').buffer().on('request', endOnceOpen);
       assert.equal(await barriersOf(stream.expect(200)), 0);
     });
+  }
 
   it('a node fetches the latest changes from the store before it tests a webhook or resends its events', async (t) => {
     const { api, barriersOf } = await start(t);
-    for (const verb of ['test', 'resend'])
+    for (const verb of ['test', 'resend']) {
       assert.equal(await barriersOf(api.post(`/api/v1/webhooks/new/${verb}`).expect(404)), 1);
+    }
   });
 
   it('a node allocates without first fetching the latest changes from the store', async (t) => {

@@ -167,10 +167,12 @@ describe('with a /32 of IPv6, delegated prefixes, and large ranges and reservati
           await call(204, 'DELETE', `/ip-addresses/${made.id}/`);
         }
       }
-      for (const filter of ['', 'parent=fd00::/33', 'q=fd00:0:1', 'address=fd00:0:1::5', 'ordering=-address'])
+      for (const filter of ['', 'parent=fd00::/33', 'q=fd00:0:1', 'address=fd00:0:1::5', 'ordering=-address']) {
         await call(200, 'GET', `/ip-addresses/?${filter}`);
-      for (const { id } of (await call(200, 'GET', '/ip-addresses/')).results)
+      }
+      for (const { id } of (await call(200, 'GET', '/ip-addresses/')).results) {
         await call(200, 'GET', `/ip-addresses/${id}/`);
+      }
       const [{ id }] = (await call(200, 'GET', '/prefixes/?prefix=fd00::/16')).results;
       await call(200, 'GET', `/prefixes/${id}/available-prefixes/`);
       await call(201, 'POST', `/prefixes/${id}/available-prefixes/`, { prefix_length: 64 });

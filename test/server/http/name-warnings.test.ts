@@ -20,10 +20,12 @@ async function start() {
 describe('warnings about names', () => {
   it("allocating an address warns if the host name is invalid in DNS, or looks fully qualified but will get the network's domain appended", async () => {
     const { warningFor, patch } = await start();
-    for (const hostname of ['web', 'Web.VM.test.', 'a.b.vm.test', 'vm.test'])
+    for (const hostname of ['web', 'Web.VM.test.', 'a.b.vm.test', 'vm.test']) {
       assert.equal(await warningFor({ hostname }), '');
-    for (const hostname of ['shop,www', 'my_vm', 'a'.repeat(64), 'é"\\', 'a b.vm.test'])
+    }
+    for (const hostname of ['shop,www', 'my_vm', 'a'.repeat(64), 'é"\\', 'a b.vm.test']) {
       assert.match(await warningFor({ hostname }), /^299 - "[^"]*no DNS record: use only[^"]*"$/);
+    }
     assert.match(await warningFor({ hostname: 'mx.example.org.' }), /resolves as mx\.example\.org\.vm\.test/);
     assert.match(await warningFor({ hostname: 'db.lab' }), /another network/);
     assert.equal(await warningFor({ network: 'wan', hostname: 'My VM' }), '');
@@ -114,8 +116,9 @@ describe('warnings about names', () => {
     const { put, declare, warningFor } = await start();
     assert.match(await warningFor({ aliases: ['api.n4'] }), /resolves as .* their network"$/);
     const nics = [nic('san', { networks: ['wan'] }), nic('eth0')];
-    for (const path of ['a?dry_run=true', 'a'])
+    for (const path of ['a?dry_run=true', 'a']) {
       assert.equal(warningIn(await put(path, { aliases: ['www'], nics })), '');
+    }
     await declare('b', [nic('eth0')], { aliases: ['www'] });
     assert.equal(warningIn(await put('b', { nics })), '');
   });

@@ -49,8 +49,9 @@ describe('libvirt, CNI, Terraform, and the NetBox API', { skip }, () => {
     // Exactly as many addresses as the clients need, and all of them want the lowest.
     await host.run('ippool network update lab --range 10.30.0.2-10.30.0.17 --strategy lowest');
 
-    for (const number of NUMBERS)
+    for (const number of NUMBERS) {
       await host.define({ name: `vm${number}`, nics: nicXml('network', 'lab', mac(number)) });
+    }
     const ipam = { type: 'ippool', server: SERVER, network: 'lab' };
     host.write('cni.json', JSON.stringify({ cniVersion: '1.0.0', name: 'lab', type: 'ptp', ipam }));
     host.write('main.tf', TERRAFORM);

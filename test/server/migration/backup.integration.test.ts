@@ -49,8 +49,9 @@ const OF_THE_CLUSTER = ['node_joined', 'member_added', 'leader_changed'];
 /** The audit log, oldest first, without the changes of the cluster itself. */
 async function audited(client: Client): Promise<string[]> {
   const all: string[] = [];
-  for await (const { timestamp, action, resource, user } of client.streamAudit())
+  for await (const { timestamp, action, resource, user } of client.streamAudit()) {
     if (!OF_THE_CLUSTER.includes(action)) all.unshift([timestamp, action, resource, user].join(' '));
+  }
   return all;
 }
 

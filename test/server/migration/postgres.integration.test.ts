@@ -124,8 +124,9 @@ describe('ippool migrate with PostgreSQL', { skip: missingPostgres() || missingE
       ['--from', source, '--from-postgres', url, '--to-etcd', 'http://127.0.0.1:1'],
       ['--from-postgres', url, '--to-postgres', url],
       ['--from', source, '--to-postgres', 'mysql://nowhere'],
-    ])
+    ]) {
       assert.equal((await migrate('three', ...words)).code, 2, words.join(' '));
+    }
   });
 });
 

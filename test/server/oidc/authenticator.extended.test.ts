@@ -137,8 +137,9 @@ describe('people who sign in with OpenID Connect', () => {
     const seconds = Math.floor(now / 1000);
     const use = async (times: object) =>
       authenticator.byAccessToken(await site.sign({ aud: site.audience, roles: 'viewer', ...times }));
-    for (const times of [{ exp: undefined }, { nbf: seconds + 60 }, { exp: seconds - 60 }])
+    for (const times of [{ exp: undefined }, { nbf: seconds + 60 }, { exp: seconds - 60 }]) {
       await assert.rejects(use(times), refused, JSON.stringify(times));
+    }
     await use({ nbf: seconds + 10 });
     await use({ exp: seconds - 10 });
   });

@@ -33,8 +33,9 @@ describe('the claims of a person', () => {
     const okta = { ...names, identity: ['uid', 'sub'] };
     const common = { iss: 'https://login.test', roles: 'approver' };
     const access = { ...common, sub: 'alice@example.com', uid: '00u1', cid: 'cli' };
-    for (const claims of [access, { ...common, sub: '00u1' }])
+    for (const claims of [access, { ...common, sub: '00u1' }]) {
       assert.equal(principalOf(claims, okta).person, 'https://login.test#00u1');
+    }
     assert.equal(principalOf({ ...common, sub: 'cli', cid: 'cli' }, okta).person, undefined);
     assert.throws(() => principalOf(access, { ...names, identity: ['oid'] }), { code: 'forbidden' });
   });

@@ -172,8 +172,9 @@ class World implements RandomState {
   }
 
   link(vmId: string, linked_uuid: string): void {
-    for (const { network, allocation } of this.pool.ofVm(vmId))
+    for (const { network, allocation } of this.pool.ofVm(vmId)) {
       this.#do(() => decideUpdate(network, allocation, { linked_uuid }, this.#origin()));
+    }
   }
 
   #add(): void {

@@ -32,8 +32,9 @@ describe('an agent after a recovery', () => {
     await site.stop(2);
     await site.start(1);
     assert.equal(await site.stateOf(1), 'healthy');
-    for (const client of [agent, startAgent()])
+    for (const client of [agent, startAgent()]) {
       await assert.rejects(client.networks.list(), /a recovered service has replaced this one/);
+    }
 
     forgetNodes(settings);
     await startAgent().networks.list();

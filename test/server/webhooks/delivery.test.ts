@@ -47,8 +47,9 @@ describe('a webhook that is down', () => {
     const warn = t.mock.method(process, 'emitWarning', () => undefined);
     const send = t.mock.fn(() => Promise.reject(new Error('refused')));
     const delivery = new WebhookDelivery({ send, giveUp: () => Promise.resolve(), now: () => 0, random: () => 0.5 });
-    for (let n = 0; n < 20; n++)
+    for (let n = 0; n < 20; n++) {
       void delivery.add([{ id: String(n), event: { type: 'ip_allocated', network: `net-${n}`, at: 0 } }]);
+    }
     for (let step = 0; step < 500; step++) await Promise.resolve();
     warn.mock.restore();
     delivery.close();

@@ -25,8 +25,9 @@ describe('a webhook', () => {
     const { port, received } = await startReceiver(t);
     const send = senderTo('other.test');
     const hosts = ['127.0.0.1', '127.1', '2130706433', '0x7f000001', '0177.0.0.1', 'localhost', 'LOCALHOST'];
-    for (const host of [...hosts, '[::ffff:127.0.0.1]', '[::ffff:7f00:1]'])
+    for (const host of [...hosts, '[::ffff:127.0.0.1]', '[::ffff:7f00:1]']) {
       await assert.rejects(send(`http://${host}:${port}/`), /--webhook-allow/, host);
+    }
     assert.deepEqual(received, []);
   });
 

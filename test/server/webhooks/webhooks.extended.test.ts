@@ -259,8 +259,9 @@ describe('webhooks', { concurrency: true }, () => {
     await hook(url);
     await hook(url);
     assertError(await post('/webhooks', { url }), 409, 'webhook_exists', 'url');
-    for (const wrong of ['ftp://example.com/', 'https://', 'https://a:b@example.com/'])
+    for (const wrong of ['ftp://example.com/', 'https://', 'https://a:b@example.com/']) {
       assertError(await post('/webhooks', { url: wrong }), 400, 'invalid_request', 'url');
+    }
     assertError(await post('/webhooks', { url, secret: 'short' }), 400, 'invalid_request', 'secret');
   });
 });

@@ -196,7 +196,8 @@ describe('--subnet-length', () => {
     for (const [flags, message] of [
       [{ gateway: address('172.16.0.1') }, /^--gateway: /],
       [{ network: cidr('fd00::/64') }, /^--subnet-length: /],
-    ] as const)
+    ] as const) {
       assert.throws(() => restarts().start({ subnetLength: 30, ...flags }), { code: 'usage', message });
+    }
   });
 });

@@ -193,8 +193,9 @@ describe('serve --dnsmasq', () => {
     const { allocate, dhcp, dir, restart, tickUntil } = await serve(t);
     await allocate({ vm_id: 'a', mac: A }).expect(201);
     const damage = () => {
-      for (const name of ['ippool-10.0.0.2', 'ippool-10.0.0.9', 'ippool-notes', 'printer'])
+      for (const name of ['ippool-10.0.0.2', 'ippool-10.0.0.9', 'ippool-notes', 'printer']) {
         writeFileSync(join(dir, 'dhcp', name), 'text');
+      }
     };
     await restart(damage);
     assert.deepEqual(dhcp(), [`${A} 10.0.0.2`, 'text', 'text']);

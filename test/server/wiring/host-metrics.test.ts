@@ -9,8 +9,9 @@ const REPORT = { bindings: [{}], problems: [], confirmed: [], kept: [], missing:
 
 async function samplesOf(hosts: Hosts): Promise<string[]> {
   const lines: string[] = [];
-  for (const { name, read } of hostMetrics(hosts))
+  for (const { name, read } of hostMetrics(hosts)) {
     for (const { labels, value } of await read()) lines.push(`${name} ${String(labels?.host)} ${value}`);
+  }
   return lines;
 }
 

@@ -25,7 +25,8 @@ describe('formatOfEvent', () => {
     [9, { type: 'plan_set', blocks: [{ added: ROUTED }] }],
     [9, { type: 'network_removed', kept: { events: [ROUTED] } }],
     [10, { type: 'reservation_added', kind: 'user' }],
-  ] as const)
+  ] as const) {
     it(`the oldest storage format that can hold the event ${JSON.stringify(event)} is format ${format}`, () =>
       assert.equal(formatOfEvent(event), format));
+  }
 });

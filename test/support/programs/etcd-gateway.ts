@@ -128,8 +128,9 @@ export class EtcdGateway {
   async #ask(path: string, body: object, timeout = this.#timeout): Promise<GatewayResponse> {
     const signal = AbortSignal.timeout(timeout);
     const response = await fetch(`${this.#url}/v3/${path}`, { method: 'POST', body: JSON.stringify(body), signal });
-    if (response.status !== 200)
+    if (response.status !== 200) {
       throw new Error(`etcd answered ${response.status} to ${path}: ${await response.text()}`);
+    }
     return (await response.json()) as GatewayResponse;
   }
 }

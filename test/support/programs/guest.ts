@@ -55,8 +55,9 @@ export function guestScript(folder: string): string {
     .map((name) => `-name ${name}.ko`)
     .join(' -o ');
   for (const name of ['bin', 'dev', 'proc']) mkdirSync(join(folder, 'initrd', name), { recursive: true });
-  for (const [name, text] of Object.entries({ init: INIT, configure: CONFIGURE, command: COMMAND }))
+  for (const [name, text] of Object.entries({ init: INIT, configure: CONFIGURE, command: COMMAND })) {
     writeFileSync(join(folder, 'initrd', name), text, { mode: 0o755 });
+  }
   return `cd ${quoted(folder)}; cp ${kernel}/boot/vmlinuz-* vmlinuz; cd initrd; cp "$(command -v busybox)" bin
     find ${kernel}/lib/modules '(' ${names} ')' -exec cp -t . {} +
     find . | busybox cpio -o -H newc > ../initrd.cpio`;

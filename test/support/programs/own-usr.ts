@@ -28,8 +28,9 @@ export function otherPrograms(layers: readonly string[], programs: readonly stri
   const withLinks = [...present.map(({ layer, folder }) => join(layer, folder)), '/etc/alternatives'];
   const visible = new Set(programs);
   for (const name of visible) {
-    for (const path of withLinks.map((folder) => join(folder, name)))
+    for (const path of withLinks.map((folder) => join(folder, name))) {
       if (lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink()) visible.add(basename(readlinkSync(path)));
+    }
   }
   const others = present.flatMap(({ layer, folder }) =>
     readdirSync(join(layer, folder)).flatMap((name) => (visible.has(name) ? [] : `${folder}/${name}`)),

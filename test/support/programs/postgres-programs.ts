@@ -14,8 +14,9 @@ export const POSTGRES_VERSIONS: readonly string[] = ['13', '14', '16', '17', '18
 function requestedPostgres(): string | undefined {
   const major = process.env.POSTGRES_VERSION;
   if (major === undefined) return undefined;
-  if (!POSTGRES_VERSIONS.includes(major))
+  if (!POSTGRES_VERSIONS.includes(major)) {
     throw new Error(`POSTGRES_VERSION=${major} is not one of ${POSTGRES_VERSIONS.join(', ')}`);
+  }
   return cached(`postgresql-${major}`);
 }
 

@@ -175,8 +175,9 @@ export class Postgres {
     const { pid } = this;
     if (pid !== 0 && ALL.has(signal)) {
       process.kill(pid, 'SIGSTOP'); // it starts no others meanwhile
-      for (const child of readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ').filter(Boolean))
+      for (const child of readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ').filter(Boolean)) {
         signalTo(Number(child), signal);
+      }
     }
     this.#child?.kill(signal);
     if (signal !== 'SIGSTOP' && signal !== 'SIGCONT') await this.#exited;

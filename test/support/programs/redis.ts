@@ -31,8 +31,9 @@ export class RedisServer {
     const child = spawn(redisBinary(), words, { stdio: ['ignore', 'pipe', 'inherit'] });
     child.on('exit', (_code, signal) => reportIfCrashed('Redis', signal));
     keepOutput(child, 'redis', folder);
-    for await (const [text] of on(child.stdout, 'data', { close: ['end'] }))
+    for await (const [text] of on(child.stdout, 'data', { close: ['end'] })) {
       if (/Ready to accept/.test(String(text))) break;
+    }
     return new RedisServer(child, folder, port);
   }
 

@@ -47,12 +47,15 @@ export class JournalReport {
   }
 
   #receive(line: string): void {
-    if (line.startsWith('{"opened":')) this.#open((JSON.parse(line) as { opened: Opened }).opened);
-    else if (line.startsWith('{"ended":')) {
+    if (line.startsWith('{"opened":')) {
+      this.#open((JSON.parse(line) as { opened: Opened }).opened);
+    } else if (line.startsWith('{"ended":')) {
       const { position } = (JSON.parse(line) as { ended: { position: string } }).ended;
       this.#live = { position, lines: this.#lines };
       this.#lines = [];
-    } else this.#lines.push(line);
+    } else {
+      this.#lines.push(line);
+    }
   }
 
   #open({ dir, position, pid }: Opened): void {

@@ -188,11 +188,12 @@ const driftIgnore: Command = {
     const { operand: id = '' } = input;
     const reason = input.text('reason');
     const until = input.time('until', 'future');
-    if (reason === undefined || until === undefined)
+    if (reason === undefined || until === undefined) {
       throw missingInputError(
         'a reason and an end date',
         `drift ignore ${shellWord(id)} --reason TEXT --until 2030-01-31`,
       );
+    }
     await out.value(await (await client()).drift.ignore(id, { reason, until }), `${id} is ignored until ${until}`);
     return 0;
   },

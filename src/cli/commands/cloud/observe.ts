@@ -34,8 +34,9 @@ export const observe: Command = {
   examples: ['observe --name dhcp1 /var/lib/misc/dnsmasq.leases', 'observe --name kvm7 --type libvirt'],
   run: async ({ input, out, env, client }) => {
     const provider = input.text('name');
-    if (provider === undefined)
+    if (provider === undefined) {
       throw missingInputError('the provider with --name', 'observe --name kvm7 --type libvirt');
+    }
     const type = input.text('type');
     const { listings, problems } = await (type === undefined
       ? fromFiles(input, (text) => out.warn(text))
@@ -48,8 +49,9 @@ export const observe: Command = {
       })),
     };
     for (const problem of problems) out.warn(problem);
-    if (input.on('dry-run')) await out.json(request);
-    else {
+    if (input.on('dry-run')) {
+      await out.json(request);
+    } else {
       const sync = await (await client()).discovery.push(request);
       await out.value(sync, `Sync ${sync.sync} of ${provider} (${sync.status})`, [
         ['Resources', String(listings.reduce((sum, { resources }) => sum + resources.length, 0))],
@@ -76,8 +78,9 @@ async function fromFiles(input: Input, warn: Warn): Promise<Reading> {
 }
 
 async function fromProvider(name: string, type: string, input: Input, env: NodeJS.ProcessEnv): Promise<Reading> {
-  if (input.operands.length > 0)
+  if (input.operands.length > 0) {
     throw flagError('type', 'cannot be combined with files: report them separately, with another --name');
+  }
   if (input.flags.map !== undefined) throw flagError('map', 'has no effect with --type');
   const { readProvider } = await import('../../../server/wiring/local-provider.ts');
   return readProvider(name, type, readSetFlags(input), { secrets: input.text('secrets'), environment: env });

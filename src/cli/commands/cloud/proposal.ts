@@ -121,8 +121,9 @@ const proposalAdd: Command = {
   run: async ({ input, out, client }) => {
     const { operand: observation = '' } = input;
     const kind = input.oneOf('kind', CHANGES);
-    if (kind === undefined)
+    if (kind === undefined) {
       throw missingInputError('a kind', `proposal add ${shellWord(observation)} --kind delete_subnet`);
+    }
     const more = defined({ tags: tagsOf(input), untags: input.list('untag'), reason: input.text('reason') });
     const request = { kind, observation, ...more, dry_run: !input.on('apply') };
     await printProposed(out, await (await client()).proposals.propose(request));
@@ -173,8 +174,9 @@ const proposalApprove: Command = {
     const { proposals } = await client();
     const proposal = await (isDryRun ? proposals.get(id) : proposals.approve(id));
     await print(out, proposal);
-    if (isDryRun && !out.isJson)
+    if (isDryRun && !out.isJson) {
       await out.line(printable(`Nothing was approved. ${proposal.cannot_approve ?? 'To approve it, add --apply'}.`));
+    }
     return 0;
   },
 };

@@ -99,7 +99,8 @@ function quietHoursOf(input: Input): LimitsRequest['quiet_hours'] | null {
     return text === undefined ? undefined : null;
   }
   const [, from, to] = /^(\d\d:\d\d)-(\d\d:\d\d)$/.exec(text) ?? [];
-  if (from === undefined || to === undefined)
+  if (from === undefined || to === undefined) {
     throw flagError('quiet-hours', 'must be a range such as 22:00-06:00, or none');
+  }
   return { from, to, time_zone: zone ?? 'UTC' };
 }

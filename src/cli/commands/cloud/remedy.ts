@@ -62,8 +62,9 @@ export const REMEDY_COMMANDS: readonly Command[] = REMEDIES.map((remedy) => ({
     const request = { remedy, dry_run: !input.on('apply'), ...(operands.length > 0 && { ids: [...operands] }) };
     const filter = driftFilterOf(input);
     const report = await (await client()).drift.remedy(request, filter);
-    if (out.isJson) await out.json(report);
-    else {
+    if (out.isJson) {
+      await out.json(report);
+    } else {
       await out.stream(report.results, resultsOf(report.dry_run));
       if (report.results.length > 0) await out.line(totalOf(report));
     }

@@ -76,8 +76,9 @@ async function endOf(providers: Client['providers'], begun: Sync, out: Output): 
       await sleep(ms);
       const syncs = await providers.syncs(begun.provider);
       const found = syncs.find((each) => each.sync === begun.sync);
-      if (!found)
+      if (!found) {
         throw new PoolError('provider_conflict', `Sync ${begun.sync} no longer exists: see ippool provider syncs`);
+      }
       sync = found;
     }
     return sync;

@@ -110,10 +110,11 @@ export const sweep: Command = {
     ]);
     const client = clientOf(settings, settings.token_file === undefined ? setIn(env, 'IPPOOL_TOKEN') : undefined);
     await out.list(await sweepServed(client, settings, input.operands), DEVICES);
-    if (!settings.bindings.some(({ observe }) => observe))
+    if (!settings.bindings.some(({ observe }) => observe)) {
       out.warn(
         'These sightings lapse in 24 hours. To keep them current, set "observe": true on a binding of the agent',
       );
+    }
     return 0;
   },
 };

@@ -58,10 +58,11 @@ export const backup: Command = {
     const isSeries = (every ?? keep) !== undefined || (await isFolder(path));
     if (path === '-') {
       if (isSeries) throw new PoolError('usage', '--every and --keep need a folder instead of -', { field: '--every' });
-      if (out.stdout.isTTY === true)
+      if (out.stdout.isTTY === true) {
         throw new PoolError('usage', 'Cannot write a backup to a terminal: specify a file, or redirect the output', {
           field: 'FILE',
         });
+      }
       await readBackupLines(context, (lines) => printBackup(out.stdout, lines));
     } else if (isSeries) {
       await writeSeries(context, path, every, keep);

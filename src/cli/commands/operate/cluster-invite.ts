@@ -16,14 +16,17 @@ export const clusterInvite: Command = {
   isLocal: true,
   run: async ({ input, out, env }) => {
     const { operand: name = '' } = input;
-    if (!NODE_NAME.test(name))
+    if (!NODE_NAME.test(name)) {
       throw new PoolError('usage', `The name ${JSON.stringify(name)} is invalid: it must be ${NODE_NAME_RULE}`);
+    }
     const { inviteFromThisNode } = await import('../../setup/server/join/invite.ts');
     const invitation = await inviteFromThisNode(name, env);
     const command = `ippool setup server --join ${invitation.secret}`;
-    if (input.on('quiet')) await out.line(invitation.secret);
-    else if (out.isJson) await out.json({ ...invitation, command });
-    else {
+    if (input.on('quiet')) {
+      await out.line(invitation.secret);
+    } else if (out.isJson) {
+      await out.json({ ...invitation, command });
+    } else {
       out.note(`Run this as root on ${name} within an hour:\n`);
       await out.line(command);
       out.note('\nKeep it secret: the first machine that uses it gets full control of the service.');

@@ -59,10 +59,11 @@ export const clusterRemoveNode: Command = {
     const { out } = context;
     const connected = await connect(context);
     const { status } = connected;
-    if (status.role !== 'client' && !status.has_leader)
+    if (status.role !== 'client' && !status.has_leader) {
       out.warn(
         'The cluster has no quorum, so it cannot remove a node. Start the nodes that are down. If they are gone for good, see docs/guides/host-failure.md',
       );
+    }
     const member = status.members.find(({ member_id, raft_addr }) => [member_id, raft_addr].includes(node));
     const name = String(member?.node_id ?? node);
     const isOwn = status.has_leader && status.role !== 'client' && name === String(status.node_id);
@@ -70,11 +71,13 @@ export const clusterRemoveNode: Command = {
     const tokens = status.has_leader ? await client.tokens.list() : [];
     await client.cluster.remove(node);
     await out.value({ node_id: node }, `Node ${node} removed`);
-    for (const token of tokensOfNode(name, tokens))
+    for (const token of tokensOfNode(name, tokens)) {
       if (await revokeOrWarn(client, token, out)) out.note(`Revoked its token ${token}.`);
+    }
     // `node:` tokens exist only in a cluster whose nodes share the CA's key.
-    if (tokens.some((token) => token.name.startsWith('node:')))
+    if (tokens.some((token) => token.name.startsWith('node:'))) {
       out.warn("The machine still has the CA's key, which cannot be revoked. Erase its disk, or see SECURITY.md");
+    }
     return 0;
   },
 };
@@ -89,10 +92,11 @@ async function connect(context: Context): Promise<ConnectedNode> {
 async function clientForOwnRemoval(own: ConnectedNode, context: Context): Promise<ConnectedNode['client']> {
   const { connectOtherNode } = await import('../../connect/cluster-node.ts');
   const other = await connectOtherNode(own, context);
-  if (!other && own.status.members.length > 1)
+  if (!other && own.status.members.length > 1) {
     context.out.warn(
       'The node removes itself, and may exit before it answers. Check the result on another node with: ippool cluster status',
     );
+  }
   return other ?? own.client;
 }
 

@@ -20,10 +20,11 @@ export const force: Command = {
     const { operand: vm = '' } = input;
     const isNewHardware = input.on('new-hardware');
     if (vm === '' && !isNewHardware) throw missingInputError('the name or ID that the hypervisor shows', 'force web1');
-    if (vm !== '' && isNewHardware)
+    if (vm !== '' && isNewHardware) {
       throw new PoolError('usage', '--new-hardware applies to all VMs of this host: leave out the VM', {
         field: '--new-hardware',
       });
+    }
     if (process.getuid?.() !== 0) throw new PoolError('usage', 'Run ippool force as root, on the hypervisor of the VM');
     const { acceptNewHardware, forceStart } = await import('../../actions/force.ts');
     await out.write(await (isNewHardware ? acceptNewHardware() : forceStart(vm, env)));

@@ -75,10 +75,12 @@ export const journalSetTime: Command = {
     const { offline, FIRST_SET } = await import('../../../server/wiring/offline.ts');
     const now = Date.now();
     const time = Date.parse(input.time('to', 'past') ?? new Date(now).toISOString());
-    if (time < FIRST_SET)
+    if (time < FIRST_SET) {
       throw flagError('to', 'must give the correct time, because the clock of this machine is not set');
-    if (time > now && now >= FIRST_SET)
+    }
+    if (time > now && now >= FIRST_SET) {
       throw flagError('to', 'must not be in the future: set the clock of this machine');
+    }
     const text = new Date(time).toISOString();
     const isDry = input.on('dry-run');
     const { counts, isAny, backup } = isDry

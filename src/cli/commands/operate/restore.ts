@@ -108,14 +108,16 @@ export const restore: Command = {
         await out.line(
           `Hint: addresses allocated after ${created} are free again. First keep VMs from starting on each host without an agent, until its VMs have their addresses back. See "After a restore" in docs/operate/backup.md`,
         );
-        if (changes.has('host_reported'))
+        if (changes.has('host_reported')) {
           await out.line(
             'Hint: networks with agents allocate nothing until these have registered their VMs again. See: ippool host list',
           );
-        if (changes.has('freeze_set'))
+        }
+        if (changes.has('freeze_set')) {
           await out.line(
             'Hint: all providers are frozen. Sync them, look at the drift, then: ippool provider unfreeze',
           );
+        }
       }
       return 0;
     });
@@ -126,15 +128,21 @@ export const restore: Command = {
 async function refuseNodeFolder(folder: string, file: string): Promise<void> {
   const refusal = (text: string) => new PoolError('data_mismatch', `Nothing was restored: ${text}`, { field: '--db' });
   // The first test spares other machines the cost of loading setup.
-  if (existsSync('/etc/ippool/cluster.json') && (await import('../../setup/server/node/node.ts')).isNodeFolder(folder))
+  if (
+    existsSync('/etc/ippool/cluster.json') &&
+    (await import('../../setup/server/node/node.ts')).isNodeFolder(folder)
+  ) {
     throw refusal(
       `this machine is a cluster node, and keeps its data in etcd. To take the whole service back to this backup, stop ippool on every node, and run here: ippool setup server --restore ${shellWord(file)}`,
     );
+  }
   const problem = `${folder} is the folder of a cluster node, which keeps its data in etcd`;
-  if (existsSync(join(folder, 'etcd/member')))
+  if (existsSync(join(folder, 'etcd/member'))) {
     throw refusal(`${problem}. Choose another folder, or see "Backup and recovery" in docs/operate/etcd.md`);
-  if (existsSync(join(folder, 'cluster.json')))
+  }
+  if (existsSync(join(folder, 'cluster.json'))) {
     throw refusal(
       `${problem}. To start a new cluster from the backup, run: ippool restore ${shellWord(file)} --node-data ${shellWord(folder)}`,
     );
+  }
 }

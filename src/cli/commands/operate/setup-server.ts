@@ -48,8 +48,9 @@ export const setupServer: Command = {
     const other = ['undo', 'cluster', 'join', 'join-file', 'start-empty'].find(
       (name) => input.flags[name] !== undefined,
     );
-    if (other !== undefined && input.flags.restore !== undefined)
+    if (other !== undefined && input.flags.restore !== undefined) {
       throw flagError('restore', `cannot be combined with --${other}: it recovers a single server`);
+    }
     const flag = ['name', 'port', 'cacert', 'cluster', 'peer-address', 'start-empty'].find(
       (name) => input.flags[name] !== undefined,
     );
@@ -57,8 +58,9 @@ export const setupServer: Command = {
     const [join, another] = ['join', 'join-file'].filter((name) => input.flags[name] !== undefined);
     const rival = another ?? ['cluster', 'undo', 'cacert'].find((name) => input.flags[name] !== undefined);
     if (join !== undefined && rival !== undefined) throw flagError(join, `cannot be combined with --${rival}`);
-    if (input.text('peer-address') !== undefined && !input.on('cluster') && join === undefined)
+    if (input.text('peer-address') !== undefined && !input.on('cluster') && join === undefined) {
       throw flagError('peer-address', 'is only for a node of a cluster: add --cluster or --join');
+    }
     return (await import('../../setup/server/run.ts')).runServerSetup(context);
   },
 };

@@ -174,8 +174,9 @@ export const setupProxmox: Command = {
 function selectionOf(input: Input): { libvirt_network?: string; bridge?: string } | undefined {
   const isGiven = (flag: string) => input.flags[flag] !== undefined && input.flags[flag] !== false;
   const [first, second] = SELECTORS.filter(isGiven);
-  if (second !== undefined)
+  if (second !== undefined) {
     throw flagError(second, `cannot be combined with --${first ?? ''}: run setup once for each`);
+  }
   for (const [flag, others] of Object.entries(EXCLUDED)) {
     const other = isGiven(flag) ? others.find(isGiven) : undefined;
     if (other !== undefined) throw flagError(flag, `cannot be combined with --${other}`);
@@ -185,8 +186,9 @@ function selectionOf(input: Input): { libvirt_network?: string; bridge?: string 
     : ['range', 'gateway', ...ADOPTION_FLAGS.map(({ name }) => name)].find(isGiven);
   if (orphan !== undefined) throw flagError(orphan, 'needs --bridge');
   const isEnforcing = input.oneOf('filter', FILTER_MODES) === 'enforce';
-  if (isGiven('force') && !isGiven('undo') && !isEnforcing)
+  if (isGiven('force') && !isGiven('undo') && !isEnforcing) {
     throw flagError('force', 'needs --undo or --filter enforce');
+  }
   if (first === undefined) return isGiven('cidr') ? { libvirt_network: 'ippool' } : undefined;
   return defined({ libvirt_network: input.text('name') ?? input.text('adopt'), bridge: input.text('bridge') });
 }

@@ -21,8 +21,9 @@ export async function checkFirewallOf(
   const cidr = networks.flatMap((text) => parseCidr(text) ?? []).find(({ family }) => family === 4);
   const own = cidr && readOwnAddresses().find((address) => contains(cidr, address));
   const bridge = named ?? own?.devices[0];
-  if (!cidr || !own || bridge === undefined || cidr.prefixLength > 30)
+  if (!cidr || !own || bridge === undefined || cidr.prefixLength > 30) {
     return [unknown(FIREWALL, `${name}: testing the rules needs an IPv4 subnet that this host shares with its guests`)];
+  }
   const served = servedLines(dnsmasq, 'dhcp').map((line) => line.split(',')[2] ?? '');
   const spare = [lastHost(cidr), lastHost(cidr) - 1n, firstHost(cidr)].map((value) => formatAddress(4, value));
   const [guestIp = '', neighborIp] = new Set(

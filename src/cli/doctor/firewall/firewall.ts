@@ -44,8 +44,9 @@ export async function checkFirewall(path: GuestPath, programs: Programs): Promis
   }
   const text = rules.map((dump) => dump.text).join('\n');
   const faults = [...dnsFaultsOf(path, answers, text), ...forwardingFaultsOf(path, answers, text)];
-  if (faults.some(({ level }) => level !== 'unknown') && SPECIFIC_RULE.test(text))
+  if (faults.some(({ level }) => level !== 'unknown') && SPECIFIC_RULE.test(text)) {
     return faults.map(({ what }) => unknown(FIREWALL, `${what}, unless the rules for single guests let it pass`));
+  }
   if (faults.length > 0) return faults;
   const passed = [
     ...(usesHostDns ? ['DNS'] : []),
@@ -63,12 +64,14 @@ function dnsFaultsOf(
   rules: string,
 ): Diagnosis[] {
   if (!usesHostDns || host !== undefined) return [];
-  if (DNS_REDIRECTION.test(rules))
+  if (DNS_REDIRECTION.test(rules)) {
     return [unknown(FIREWALL, `${bridge}: cannot test DNS, because a rule redirects it`)];
+  }
   const what = `${bridge}: guests have no DNS, because port 53 of ${hostIp} is blocked`;
   const subnet = enclosingNetwork(`${hostIp}/${prefixLength}`);
-  if (subnet && isProxmoxFirewall(rules))
+  if (subnet && isProxmoxFirewall(rules)) {
     return [problem(FIREWALL, what, firewallAdvice([dnsRule(bridge, formatCidr(subnet))]))];
+  }
   return [problem(FIREWALL, what, remediesFor(shellWord(bridge), rules).dns)];
 }
 
@@ -80,8 +83,9 @@ function forwardingFaultsOf(path: GuestPath, { neighbor, outside }: TrialAnswers
     faults.push(problem(FIREWALL, what, remediesFor(shellWord(bridge), rules).bridged));
   }
   const reload = `to restore libvirt's rules, run: ${restartLibvirtCommand('virtnetworkd')}`;
-  if (outside === guestIp)
+  if (outside === guestIp) {
     faults.push(problem(FIREWALL, `${bridge}: there is no NAT rule, so guests get no answers from outside`, reload));
+  }
   if (uplink !== undefined && outside === undefined) {
     const remedy = `${reload}. If that does not help, let the firewall forward from ${bridge}, and the replies to it`;
     // A site may cut its guests off on purpose.
@@ -96,11 +100,12 @@ function forwardingFaultsOf(path: GuestPath, { neighbor, outside }: TrialAnswers
 
 /** Returns the remedies for blocked DNS and for blocked bridged traffic, for ufw, firewalld, or plain iptables. */
 function remediesFor(bridge: string, rules: string): Record<'dns' | 'bridged', string> {
-  if (rules.includes('ufw-user-input'))
+  if (rules.includes('ufw-user-input')) {
     return {
       dns: `ufw allow in on ${bridge} to any port 53`,
       bridged: `ufw route allow in on ${bridge} out on ${bridge}`,
     };
+  }
   const zone = `--zone="$(firewall-cmd --get-zone-of-interface=${bridge} || firewall-cmd --get-default-zone)"`;
   const inZone = (flags: string) => `firewall-cmd --permanent ${zone} ${flags} && firewall-cmd --reload`;
   const isFirewalld = rules.includes('table inet firewalld');

@@ -83,10 +83,12 @@ export async function tryRules(layout: TrialLayout, rules: readonly Dump[], prog
       await host.run(['tee', FORWARDING], '1');
       targets.push(['outside', OUTSIDE_IP]);
     }
-    if (Object.keys(await ask(guest, targets, 'before', FIRST_ATTEMPTS)).length < targets.length)
+    if (Object.keys(await ask(guest, targets, 'before', FIRST_ATTEMPTS)).length < targets.length) {
       throw new Error(NO_NETWORK);
-    if (readTextIfExists(BRIDGE_NETFILTER) !== undefined)
+    }
+    if (readTextIfExists(BRIDGE_NETFILTER) !== undefined) {
       await host.run(['tee', BRIDGE_NETFILTER], isFiltered(bridge) ? '1' : '0');
+    }
     for (const { command, text } of rules) await host.run(command, text);
     return await ask(guest, targets, 'after', ATTEMPTS);
   } finally {

@@ -97,8 +97,9 @@ export class Adoption {
     const { input, out } = this.#context;
     const { bridge, networks, vrf, libvirt_network } = segment;
     const isServed = bindings.some((each) => bindingLabelOf(each) === bindingLabelOf(segment));
-    if (libvirt_network !== undefined || input.on('undo') || (isServed && input.text('bridge') !== bridge))
+    if (libvirt_network !== undefined || input.on('undo') || (isServed && input.text('bridge') !== bridge)) {
       return { steps: [], notes: [] };
+    }
 
     const survey = this.#surveys.get(bridge) ?? (await this.#survey(segment));
     this.#surveys.set(bridge, survey);
@@ -118,17 +119,19 @@ export class Adoption {
     const obstacles = accepted.filter((each) => isObstacle(each, isServed));
     if (obstacles.length > 0) throw conflictError(obstacles);
     const unconfirmed = findings.filter((each) => each.isByName && !accepted.includes(each));
-    if (unconfirmed.length > 0 && !isServed && !input.on('dry-run'))
+    if (unconfirmed.length > 0 && !isServed && !input.on('dry-run')) {
       throw setupRefusal(
         `Only the name connects these VMs to their addresses: ${findingNamesOf(unconfirmed)}. Accept that with --match-names, or leave them out with --skip`,
       );
+    }
     const lost = findings.filter(
       ({ vm, ip, subnet }) => vm.isRunning && ip === undefined && !subnet.cidr.includes(':'),
     );
-    if (survey.obstacle !== undefined && lost.length > 0 && !isServed)
+    if (survey.obstacle !== undefined && lost.length > 0 && !isServed) {
       throw setupRefusal(
         `Setup has not found the addresses of these running VMs: ${findingNamesOf(lost)}. ${survey.obstacle}. You can also pass the DHCP server's files with --leases, or add --no-sweep to give these VMs new addresses`,
       );
+    }
 
     const kept = accepted.filter(({ conflict }) => conflict === undefined);
     const others = subnets.flatMap((subnet) => otherClients(subnet, clues, kept));
@@ -171,8 +174,9 @@ export class Adoption {
     vms.sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
     const { neighbors, ...sweep } = await this.#neighborsOf(segment, vms);
     const answers: Clue[][] = [neighborClues(neighbors)];
-    for (let start = 0; start < vms.length; start += PARALLEL_GUESTS)
+    for (let start = 0; start < vms.length; start += PARALLEL_GUESTS) {
       answers.push(...(await Promise.all(vms.slice(start, start + PARALLEL_GUESTS).map((vm) => vm.clues()))));
+    }
     const found = [clues, ...answers].flat();
     for (const note of lastLeaseNotes(vms, expired, found)) out.warn(note);
     return { vms, clues: found, ...sweep };

@@ -76,8 +76,9 @@ export function withTokenAdvice(step: SetupStep): SetupStep {
     } catch (cause) {
       if (!(cause instanceof ApiError) || ![403, 409].includes(cause.status)) throw cause;
       if (cause.code === 'forbidden' && cause.details.network !== undefined) throw cause;
-      if (cause.code === 'forbidden' && cause.details.host !== undefined)
+      if (cause.code === 'forbidden' && cause.details.host !== undefined) {
         throw new Error(`${cause.message}. If the VM belongs to another host, leave it out with --skip`, { cause });
+      }
       throw new Error(`${cause.message}. If setup has only this host's token, set IPPOOL_TOKEN to an admin token`, {
         cause,
       });

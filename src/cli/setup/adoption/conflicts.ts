@@ -74,8 +74,9 @@ function inAllocations({ vm, mac, ip, recorded, subnet }: Found, host: string): 
   if (holder.end_ip !== undefined) return `ippool has allocated the range ${holder.ip}-${holder.end_ip}`;
   const name = holder.vm_id ?? holder.hostname;
   if (holder.mac !== null && holder.mac !== mac) return `ippool has this address with the MAC ${holder.mac}`;
-  if (holder.mac === null && name !== '' && !isNamedAfter(vm, name, holder.hostname))
+  if (holder.mac === null && name !== '' && !isNamedAfter(vm, name, holder.hostname)) {
     return `ippool has this address for ${name}`;
+  }
   // An allocation on another host is a conflict only if the VM runs here. A stopped VM may be a definition left behind by a migration.
   const isElsewhere = holder.host !== undefined && holder.host !== host && holder.migrating_to !== host;
   return vm.isRunning && isElsewhere ? `ippool has it on the host ${holder.host}, not on ${host}` : undefined;
@@ -88,8 +89,9 @@ function inNetwork(found: Found, all: readonly Found[]): string | undefined {
   if (isInRanges(subnet.excluded, ip) || !isForHosts(subnet.cidr, ip)) return 'the network excludes this address';
   const reservation = subnet.reservationAt(ip);
   // A `preexisting` reservation is no conflict. `reservationKindOf` also handles an older service, which sends no kind.
-  if (!reservation || reservationKindOf({ ...reservation, reservation: reservation.id }) === 'preexisting')
+  if (!reservation || reservationKindOf({ ...reservation, reservation: reservation.id }) === 'preexisting') {
     return undefined;
+  }
   return reservation.vm_id === adoptedVmIdOf(found, all)
     ? undefined
     : `the reservation ${reservation.id} has this address`;

@@ -48,8 +48,9 @@ export async function fileClues(
   onExpired?: (lease: LeaseFileEntry) => void,
 ): Promise<Clue[]> {
   const { kinds, resources } = await readFiles(files, Date.now(), { warn, onExpired });
-  if (kinds.includes('subnet'))
+  if (kinds.includes('subnet')) {
     throw flagError('leases', 'needs the files of a DHCP server. For a table, use ippool import');
+  }
   return resources.flatMap((each): Clue[] => {
     if (each.kind !== 'address') return [];
     const source = each.source === 'static' ? 'static host' : 'lease';

@@ -77,10 +77,11 @@ export function notesOf(
     return `No address in ${subnet.cidr} was found for these VMs, so ippool gives them new ones: ${names}. To keep an address, import it with its MAC, pass the old DHCP server's files with --leases, or find running VMs with --sweep.`;
   });
   notes.push(...kept.flatMap((finding) => overruledNotes(finding.vm.name, finding)));
-  if (unconfirmed.length > 0)
+  if (unconfirmed.length > 0) {
     notes.push(
       `These VMs match an address by name alone, and keep it only with --match-names: ${findingNamesOf(unconfirmed)}.`,
     );
+  }
   if (disputed.length > 0) notes.push(`These VMs are not adopted: ${describeConflicts(disputed)}.`);
   if (hooks.size > 0) notes.push(`Once every node is set up, connect the adopted VMs: ${[...hooks].join('; ')}`);
   if (others.length > 0) {

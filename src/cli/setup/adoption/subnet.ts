@@ -61,12 +61,17 @@ export class AdoptionSubnet {
    */
   async #findHidden(client: Client, vms: readonly ExistingVm[]): Promise<void> {
     const { cidr: network, vrf } = this;
-    for (const { id, name, macs } of vms)
-      for (const mac of macs)
-        for (const vm_id of [name, id].filter((each) => VM_ID.test(each)))
-          for await (const allocation of client.allocations.list({ network, vrf, vm_id, mac }))
-            if (this.#allocations.get(allocation.ip)?.vm_id === HIDDEN_VM)
+    for (const { id, name, macs } of vms) {
+      for (const mac of macs) {
+        for (const vm_id of [name, id].filter((each) => VM_ID.test(each))) {
+          for await (const allocation of client.allocations.list({ network, vrf, vm_id, mac })) {
+            if (this.#allocations.get(allocation.ip)?.vm_id === HIDDEN_VM) {
               this.#allocations.set(allocation.ip, allocation);
+            }
+          }
+        }
+      }
+    }
   }
 
   /** The allocations that can be the address of a NIC: single addresses that do not float. */

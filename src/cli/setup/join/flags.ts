@@ -20,10 +20,11 @@ export async function joinOf(input: Input, env: NodeJS.ProcessEnv): Promise<Host
   const secret = readJoinSecret(input);
   if (!secret) return undefined;
   const former = existsSync(DEFAULT_SETTINGS_FILE) ? readSettings() : undefined;
-  if (former && former.host !== secret.host)
+  if (former && former.host !== secret.host) {
     throw setupRefusal(
       `This host has been set up as ${former.host}, but the join secret is for ${secret.host}. Get one from: ippool host add ${shellWord(former.host)}`,
     );
+  }
   const fileOf = (name: string) => input.text(name) ?? setIn(env, `IPPOOL_${name.toUpperCase()}`);
   // If the secret has a fingerprint, ignore IPPOOL_CACERT: it may still name an old CA that the service has lost.
   const cacert = secret.fingerprint === undefined ? fileOf('cacert') : input.text('cacert');
@@ -51,10 +52,12 @@ export function readJoinSecret(input: Input): JoinSecret | undefined {
       : 'needs one complete join secret: copy the word that begins with ippjoin_ from ippool host add';
     throw flagError(file === undefined ? 'join' : 'join-file', rule);
   }
-  if ((input.text('host') ?? secret.host) !== secret.host)
+  if ((input.text('host') ?? secret.host) !== secret.host) {
     throw flagError('host', `differs from the join secret, which is for ${secret.host}: omit it`);
+  }
   const urls = [input.flags.server ?? []].flat().map(String).flatMap(splitServers);
-  if (!urls.every(isJoinUrl))
+  if (!urls.every(isJoinUrl)) {
     throw flagError('server', 'must be an https URL, so that this host can check the service');
+  }
   return urls.length === 0 ? secret : { ...secret, nodes: urls.map((url) => [url]) };
 }

@@ -50,8 +50,9 @@ export async function inherit(
     ({ cidr }) => findNetwork(networks, cidr, segment.vrf)?.id,
   );
   const others = joining.others.filter(({ network_id }) => ids.includes(network_id));
-  if (others.length === 0 || former.bindings.some((each) => bindingLabelOf(each) === bindingLabelOf(segment)))
+  if (others.length === 0 || former.bindings.some((each) => bindingLabelOf(each) === bindingLabelOf(segment))) {
     return { segment, notes: [] };
+  }
 
   const keepsDhcp =
     segment.libvirt_network === undefined &&
@@ -88,13 +89,15 @@ async function possibleFilter(
   const words = ['ippool', 'setup', hypervisor.name, ...(former.bindings.length > 0 ? only : []), '--filter', wanted];
   const command = words.map(shellWord).join(' ');
   const obstacle = await obstacleOn(segment, programs);
-  if (obstacle !== undefined)
+  if (obstacle !== undefined) {
     return {
       filter: 'off',
       note: `The other hosts have a port filter, but here it is off: ${obstacle.cause}. ${obstacle.remedy}, and then run: ${command}`,
     };
-  if (wanted === 'report' || !(await hypervisor.existingVms(segment)).some(({ isRunning }) => isRunning))
+  }
+  if (wanted === 'report' || !(await hypervisor.existingVms(segment)).some(({ isRunning }) => isRunning)) {
     return { filter: wanted };
+  }
   const note = `The other hosts enforce the port filter. VMs are running here, so it only reports for now. If ippool doctor shows no findings after a few minutes, run: ${command}`;
   return { filter: 'report', note };
 }

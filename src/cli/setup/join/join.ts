@@ -137,7 +137,9 @@ export class HostJoin {
         // fails, unless `host replace` has just been run.
         await this.#claim({ dryRun: false });
         this.#key.save();
-      } else if (error.code !== 'unauthorized') throw error;
+      } else if (error.code !== 'unauthorized') {
+        throw error;
+      }
       if (await this.#isValid(this.#secrets.claimed)) this.#stage = 'claimed';
       else if (storedSecret === this.hostSecret && (await this.#isValid(storedSecret))) this.#stage = 'finished';
       else throw error;

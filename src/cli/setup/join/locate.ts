@@ -41,8 +41,9 @@ export async function locate(
   };
   const results = await Promise.all(secret.nodes.map(firstOf));
   const found = results.find(Boolean);
-  if (found)
+  if (found) {
     return { ...found, servers: secret.nodes.flatMap((urls, index) => results[index]?.server ?? urls.slice(0, 1)) };
+  }
   const reasons = problems.map(({ message }) => message).join('. ');
   const remedy = problems.some(({ cause }) => cause instanceof TlsError && cause.fault === 'untrusted')
     ? "If the service has a new CA, get a new secret. For a proxy or a private CA, pass that CA's certificate with --cacert"

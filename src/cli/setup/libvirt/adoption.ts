@@ -23,14 +23,16 @@ export function adoptedSegment(network: LibvirtNetwork, guests: object): NewSegm
   const { bridge, prefixes } = parseNetworkXml(stored);
   const { forward, domain, hasDns, hasNetworkBoot, dhcp, ranges } = networkFactsOf(stored);
   const refuse = (reason: string) => setupRefusal(`Cannot adopt the libvirt network ${name}: ${reason}`);
-  if (!MODES.includes(forward) || bridge === undefined || prefixes.length === 0)
+  if (!MODES.includes(forward) || bridge === undefined || prefixes.length === 0) {
     throw refuse('libvirt runs no dnsmasq for it. If its VMs are on a bridge, pass that with --bridge');
+  }
   if (!isPersistent) throw refuse('it is transient. Define it with virsh net-define');
   if (!hasDns) throw refuse(`its DNS is off. Remove <dns enable='no'/> with virsh net-edit`);
   if (hasNetworkBoot) throw refuse('it has <bootp> or <tftp>, which need its own DHCP. Turn them into dnsmasq options');
   const running = parseNetworkXml(live);
-  if (running.bridge !== bridge || JSON.stringify(running.prefixes) !== JSON.stringify(prefixes))
+  if (running.bridge !== bridge || JSON.stringify(running.prefixes) !== JSON.stringify(prefixes)) {
     throw refuse('its bridge or addresses have been edited since it started. Restart it first');
+  }
 
   const hosts = Object.keys(dhcp).map(canonicalAddress);
   const withDhcp = prefixes.filter(({ gateway }) => hosts.includes(gateway));
@@ -89,11 +91,13 @@ export function usedAddresses(
         const ranked = rankEvidence(domain, clues.filter(isOwn));
         const { ip } = ranked;
         notes.push(...overruledNotes(name, ranked));
-        if (ip !== undefined) used.set(ip, { ip, vm: { id, name, mac }, isSeen: ranked.sources.includes('neighbor') });
-        else if (isRunning)
+        if (ip !== undefined) {
+          used.set(ip, { ip, vm: { id, name, mac }, isSeen: ranked.sources.includes('neighbor') });
+        } else if (isRunning) {
           notes.push(
             `${name} has no known address in ${cidr}, and gets a new one by DHCP. If it has a static one, reserve that: ippool reservation add`,
           );
+        }
       }
     }
   }
@@ -102,8 +106,9 @@ export function usedAddresses(
     // A lease that never ends is reserved like a static host.
     const { reason } = setupRequestFor(ip, seconds === undefined ? 'static host' : source, mac);
     used.set(ip, { ip, reason, seconds });
-    if (source === 'static host')
+    if (source === 'static host') {
       notes.push(`DHCP no longer serves ${ip} to ${mac}, because no VM on this host uses that static host.`);
+    }
   }
   return { used: [...used.values()], notes };
 }

@@ -39,10 +39,11 @@ const WRAPPER_LINE = /^\s*(?:#.*|(?:export +)?IPPOOL_\w+.*|(?:exec +)?\S*vm-hook
 export function planHooks(settings: AgentSettings, programs: Programs): StepPlan {
   const replaced = oldHooks();
   const mixed = replaced.find((name) => !isOnlyOldHook(readTextIfExists(join(FOLDER, name)) ?? ''));
-  if (mixed !== undefined)
+  if (mixed !== undefined) {
     throw setupRefusal(
       `${join(FOLDER, mixed)} calls vm-hook.sh among other things. Remove that call, which setup replaces`,
     );
+  }
   const install = () => {
     for (const path of HOOK_PATHS) writeSetupFile(path, LIBVIRT_HOOK, 0o755);
     const written = [FOLDER, ...HOOK_PATHS.flatMap((path) => [dirname(path), path])];
@@ -66,8 +67,9 @@ export function hookRemovalSteps(): SetupStep[] {
   const taken = replaced
     .map((name) => join(FOLDER, name))
     .find((path) => !HOOK_PATHS.includes(path) && existsSync(path));
-  if (taken !== undefined)
+  if (taken !== undefined) {
     throw setupRefusal(`Cannot restore ${taken} from ${REPLACED}: it exists. Remove one of the two`);
+  }
   const finish = () => {
     rmSync(REPLACED, { recursive: true });
     reloadDaemons();

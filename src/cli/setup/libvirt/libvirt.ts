@@ -68,16 +68,18 @@ export class LibvirtSetup implements Hypervisor {
     const definitions = existing.map(({ stored }) => parseNetworkXml(stored));
     if (bridge !== undefined) {
       const owner = definitions.find((each) => each.bridge === bridge && each.prefixes.length > 0);
-      if (owner)
+      if (owner) {
         throw flagError('bridge', `${bridge} belongs to a libvirt network: use --adopt ${shellWord(owner.name)}`);
+      }
       await refuseSwitchPort(this.#programs, links, bridge);
       return bridgeSegment(bridge, input, { links, routes, networks });
     }
     const name = input.text('name') ?? DEFAULT_NAME;
-    if (existing.some((each) => each.name === name))
+    if (existing.some((each) => each.name === name)) {
       throw setupRefusal(
         `The libvirt network ${name} exists. Take it over with --adopt ${shellWord(name)}, or choose another --name`,
       );
+    }
     const { segments } = readRecord();
     return newNetworkSegment(input, {
       onHost: [
@@ -103,8 +105,9 @@ export class LibvirtSetup implements Hypervisor {
     const start = this.#startStep(name);
     const autostart = this.#autostartStep(name);
     if (!network) {
-      if (former_dhcp)
+      if (former_dhcp) {
         throw setupRefusal(`The libvirt network ${name} is gone. Forget it with --undo --adopt ${shellWord(name)}`);
+      }
       const run = () => this.#libvirtd.define(newXml(segment));
       const define = { text: `Define the libvirt network ${name}, with NAT on the bridge ${bridge}`, run };
       return { steps: [define, start, autostart], used: [], notes: [] };
@@ -123,8 +126,14 @@ export class LibvirtSetup implements Hypervisor {
       return { steps: [start, ...last], used: [], notes: isUsed ? [note] : [] };
     }
     const upgrades = configUpgradeSteps(bindingOf(segment), stored);
-    if (isCurrent && upgrades.length === 0 && isDnsmasqRunning(bindingOf(segment)) && !needsRestart(bindingOf(segment)))
+    if (
+      isCurrent &&
+      upgrades.length === 0 &&
+      isDnsmasqRunning(bindingOf(segment)) &&
+      !needsRestart(bindingOf(segment))
+    ) {
       return { steps: last, used: [], notes: [] };
+    }
 
     const text = `Let ippool serve DHCP in the libvirt network ${name}`;
     const xml = boundXml(isRenamed ? xmlWithDomain(stored, domain) : stored, segment);
@@ -146,8 +155,9 @@ export class LibvirtSetup implements Hypervisor {
     const { libvirt_network: name, bridge, former_dhcp } = segment;
     const network = name === undefined ? undefined : await this.#find(name);
     if (former_dhcp) {
-      if (!network || [network.stored, network.live ?? network.stored].every((xml) => isRestored(xml, segment)))
+      if (!network || [network.stored, network.live ?? network.stored].every((xml) => isRestored(xml, segment))) {
         return { steps: [], notes: [] };
+      }
       const text = `Give the libvirt network ${network.name} its own DHCP back`;
       return {
         steps: [await this.#redefineStep(text, network, unboundXml(network.stored, segment), bridge)],
@@ -158,10 +168,11 @@ export class LibvirtSetup implements Hypervisor {
     const names = (domains: typeof users) => domains.map((domain) => domain.name).join(', ');
     const running = users.filter((domain) => domain.isRunning);
     const force = name === undefined ? '. If another DHCP server serves them again, add --force' : '';
-    if (running.length > 0)
+    if (running.length > 0) {
       throw setupRefusal(
         `Running VMs would lose their addresses on ${bindingLabelOf(segment)}. Stop them first: ${names(running)}${force}`,
       );
+    }
     if (!network) return { steps: [], notes: [] };
     const run = async () => {
       if (network.live !== undefined) await this.#libvirtd.change('net-destroy', network.name);
@@ -222,8 +233,9 @@ export class LibvirtSetup implements Hypervisor {
       } finally {
         // A guest may have stopped meanwhile.
         const present = new Set((await readHostInterfaces(this.#programs)).map((link) => link.name));
-        for (const port of ports)
+        for (const port of ports) {
           if (present.has(port.name) && present.has(bridge)) await reattach(this.#programs, port, bridge);
+        }
       }
     };
     const { length } = await readPorts();

@@ -96,9 +96,11 @@ export function includesAgentFiles(xml: string, segment: SetupSegment): boolean 
  */
 export function boundXml(xml: string, segment: SetupSegment): string {
   const root = parse(unboundXml(xml, { ...segment, former_dhcp: {} }));
-  if (includesAgentFiles(xml, segment))
+  if (includesAgentFiles(xml, segment)) {
     for (const dhcp of below(root, 'ip', 'dhcp')) remove(dhcp, below(dhcp, 'range'));
-  else for (const ip of below(root, 'ip')) remove(ip, below(ip, 'dhcp'));
+  } else {
+    for (const ip of below(root, 'ip')) remove(ip, below(ip, 'dhcp'));
+  }
   root.attributes['xmlns:dnsmasq'] = NAMESPACE;
   const [existing] = below(root, 'dnsmasq:options');
   const options = existing ?? new XmlElement('dnsmasq:options');
@@ -117,8 +119,9 @@ export function unboundXml(xml: string, segment: SetupSegment): string {
       all.filter(({ attributes }) => optionsOf(segment).includes(attributes.value ?? '')),
     );
   }
-  for (const [address, dhcp] of Object.entries(segment.former_dhcp ?? {}))
+  for (const [address, dhcp] of Object.entries(segment.former_dhcp ?? {})) {
     restoreDhcp(below(root, 'ip'), address, parse(dhcp));
+  }
   return format(root);
 }
 

@@ -25,14 +25,16 @@ export function newNetworkSegment(input: Input, { onHost, inService, bridges }: 
   const cidrs = (input.list('cidr') ?? [freeSubnet([...onHost, ...inService])]).map((text) => {
     const cidr = parseCidr(text);
     if (!cidr) throw flagError('cidr', `must be a network such as 10.20.0.0/24, not ${text}`);
-    if (cidr.family === 4 ? cidr.prefixLength > 30 : cidr.prefixLength !== 64)
+    if (cidr.family === 4 ? cidr.prefixLength > 30 : cidr.prefixLength !== 64) {
       throw flagError('cidr', `must be a /30 or larger for IPv4, and a /64 for IPv6, not ${text}`);
+    }
     const other = onHost.find((each) => doCidrsOverlap(each, text));
     if (other !== undefined) throw flagError('cidr', `${text} overlaps ${other}, which this host uses: choose another`);
     return cidr;
   });
-  if (new Set(cidrs.map(({ family }) => family)).size < cidrs.length)
+  if (new Set(cidrs.map(({ family }) => family)).size < cidrs.length) {
     throw flagError('cidr', 'must have at most one IPv4 and one IPv6 network');
+  }
 
   let number = 0;
   while (bridges.includes(`ippool${number}`)) number++;

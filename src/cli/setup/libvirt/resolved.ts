@@ -51,10 +51,12 @@ export async function resolvedSteps(
 export async function resolvedNotes(segment: SetupSegment, programs: Programs, isAskedFor: boolean): Promise<string[]> {
   const { libvirt_network: name, dedicated_domain: domain } = segment;
   if (name === undefined || domain === undefined) return [];
-  if (!(await hasResolved(programs)))
+  if (!(await hasResolved(programs))) {
     return isAskedFor ? [`systemd-resolved is not running. To reach VMs by name from this host, ${NSS_ADVICE}.`] : [];
-  if (await hasSetting(segment, 'domain', domain, programs))
+  }
+  if (await hasSetting(segment, 'domain', domain, programs)) {
     return isAskedFor ? [`On this host, VMs resolve as NAME and as NAME.${domain}.`] : [];
+  }
   return [
     `systemd-resolved has not accepted ${domain}. To see why, run: ${NETWORK_HOOK_PATH} register ${shellWord(name)}`,
   ];

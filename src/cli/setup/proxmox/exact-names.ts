@@ -29,8 +29,9 @@ async function plan(): Promise<StepPlan> {
   const exact = settings.bindings.map((binding) => ({ ...binding, exact_name: true }));
   const newlyServed = (await files.cluster()).vms.flatMap((config) => {
     const { kind, options } = config;
-    if (isTemplate(config) || isIgnored(config) || (!settings.all_guests && options.hookscript === undefined))
+    if (isTemplate(config) || isIgnored(config) || (!settings.all_guests && options.hookscript === undefined)) {
       return [];
+    }
     const kept = boundNics(options, exact, files.vlans).map(({ device }) => device);
     return boundNics(options, settings.bindings, files.vlans)
       .filter(({ device, dhcpFamilies }) => !kept.includes(device) && (kind === 'VM' || dhcpFamilies.length > 0))

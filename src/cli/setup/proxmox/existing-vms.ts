@@ -40,8 +40,9 @@ export function existingProxmoxVms(
       isTemplate(config) ||
       isIgnored(config) ||
       (lacksHook && kind === 'container')
-    )
+    ) {
       return [];
+    }
     const macs = nics.map(({ mac }) => mac);
     const isRunning = processes.some((each) => each.vmid === vmid);
     const clues = async () => [

@@ -17,30 +17,34 @@ export function vlanOf(links: readonly HostInterface[], wanted: string): Vlan | 
     const { vlan } = links.find((port) => port.bridge === wanted && bridgeNamed(port.vlan?.parent)?.isVlanAware) ?? {};
     if (vlan) return { bridge: vlan.parent, tag: vlan.id };
   }
-  if (link?.vlan && link.bridge !== undefined)
+  if (link?.vlan && link.bridge !== undefined) {
     throw flagError(
       'bridge',
       `${wanted} is a port of ${link.bridge}. Give ${link.bridge} the address, and pass it instead`,
     );
+  }
 
   const vlan = link?.vlan ? { bridge: link.vlan.parent, tag: link.vlan.id } : vlanInName(wanted);
   const parent = bridgeNamed(vlan?.bridge);
-  if (link?.vlan && !parent)
+  if (link?.vlan && !parent) {
     throw flagError(
       'bridge',
       `${wanted} is a VLAN of ${link.vlan.parent}, so it reaches no guest. Use the VLAN of the guests' bridge, such as vmbr0.${link.vlan.id}`,
     );
+  }
   if (!vlan || !parent) return undefined;
   const usual = `${parent.name}${parent.isVlanAware ? '.' : 'v'}${vlan.tag}`;
-  if (wanted !== usual && !(link?.vlan && parent.isVlanAware))
+  if (wanted !== usual && !(link?.vlan && parent.isVlanAware)) {
     throw flagError(
       'bridge',
       `must be ${usual}, because ${parent.name} is ${parent.isVlanAware ? '' : 'not '}VLAN-aware`,
     );
-  if (!link)
+  }
+  if (!link) {
     throw flagError(
       'bridge',
       `${wanted} does not exist. Add it to /etc/network/interfaces, with an address in the VLAN`,
     );
+  }
   return vlan;
 }

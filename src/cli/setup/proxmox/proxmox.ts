@@ -126,11 +126,12 @@ export class Proxmox implements Hypervisor {
   planHooks(settings: AgentSettings): StepPlan {
     const { node } = this.cluster;
     // The agent recognizes the other nodes of its cluster by host names of the form NODE or NODE.DOMAIN.
-    if (!`${settings.host}.`.startsWith(`${node}.`))
+    if (!`${settings.host}.`.startsWith(`${node}.`)) {
       throw flagError(
         'host',
         `must be ${node}, the name of this node, or ${node}.DOMAIN with one domain for the cluster`,
       );
+    }
     const install = { text: `Install ${this.hook}`, run: () => writeSetupFile(this.hook, PROXMOX_HOOK, 0o755) };
     const steps = [
       ...writeSteps(HOOK_SETTINGS_PATH, hookSettings(settings, installedHookSettings())),

@@ -45,12 +45,13 @@ export class Admin {
     const saved = login && (await isThisService(login.server, port)) ? login.token : undefined;
     for (const secret of new Set([saved, savedSecretIn(ADMIN_TOKEN_PATH), setIn(env, 'IPPOOL_TOKEN'), adminToken])) {
       const tokens = SECRET.test(secret ?? '') && (await ifPermitted(connect(secret).tokens.list()));
-      if (tokens)
+      if (tokens) {
         return new Admin(
           connect,
           tokens.map(({ name }) => name),
           secret,
         );
+      }
     }
     throw setupRefusal(
       `The service requires a token, and neither IPPOOL_TOKEN nor ${ADMIN_TOKEN_PATH} has a valid admin token. Set IPPOOL_TOKEN to one`,
@@ -66,10 +67,11 @@ export class Admin {
   async requireNoOtherHosts(own: string | undefined, remedy: string): Promise<void> {
     const hosts = await (this.tokens.length > 0 ? this.client : this.#connect()).hosts.list();
     const names = hosts.filter(({ name, status }) => status === 'online' && name !== own).map(({ name }) => name);
-    if (names.length > 0)
+    if (names.length > 0) {
       throw setupRefusal(
         `These hosts would lose their connection, and could not start new VMs: ${names.join(', ')}. ${remedy}`,
       );
+    }
   }
 
   firstTokenSteps(): SetupStep[] {

@@ -39,8 +39,9 @@ export async function serviceEndpointOf(config: Config, givenCa?: string): Promi
   const chain = certificatesIn(tls?.current.cert?.toString());
   const [leaf] = chain;
   if (!leaf) return { url: serviceUrlOf(tls ? 'https' : 'http', host, port), ca: () => autoCaOf(config) };
-  if (Date.parse(leaf.validTo) < Date.now())
+  if (Date.parse(leaf.validTo) < Date.now()) {
     throw setupRefusal(`The certificate in IPPOOL_TLS_CERT expired on ${leaf.validTo}. Renew it first`);
+  }
   const ca = authorityOf(chain, givenCa);
   return { url: serviceUrlOf('https', await localNameOf(leaf, config), port), ca: () => ca };
 }
@@ -125,8 +126,10 @@ function authorityOf(chain: readonly X509Certificate[], givenCa: string | undefi
 /** Clients accept a certificate only if its issuers lead to a self-signed certificate that they trust. */
 function leadsToRoot(chain: readonly X509Certificate[], trusted: readonly X509Certificate[]): boolean {
   const reached = new Set(chain.slice(0, 1));
-  for (const each of reached)
-    for (const ca of [...chain, ...trusted])
+  for (const each of reached) {
+    for (const ca of [...chain, ...trusted]) {
       if (each.issuer === ca.subject && each.verify(ca.publicKey)) reached.add(ca);
+    }
+  }
   return trusted.some((ca) => reached.has(ca) && ca.issuer === ca.subject);
 }

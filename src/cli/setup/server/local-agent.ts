@@ -42,10 +42,11 @@ export async function agentTokenSteps(
   const { host, token_file = TOKEN_PATH } = agent;
   if (await admin.accepts(savedSecretIn(token_file))) return [];
   const exists = admin.tokens.includes(host);
-  if (exists && !record.has_token)
+  if (exists && !record.has_token) {
     throw setupRefusal(
       `The agent needs the secret of the existing token ${host}. Save it in ${token_file}, or revoke that token`,
     );
+  }
   const run = async () => {
     const networks = await networksOf(agent, record, admin);
     if (exists) await admin.client.tokens.revoke(host);

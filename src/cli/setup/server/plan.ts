@@ -51,17 +51,19 @@ export async function goalOf(input: Input, programs: Programs): Promise<Goal> {
   const pem = settings.users.tls?.current.cert;
   const own = pem && new X509Certificate(pem);
   const uncovered = own && names.find((name) => !covers(own, name));
-  if (uncovered !== undefined)
+  if (uncovered !== undefined) {
     throw flagError(
       'name',
       `${uncovered} is not in the certificate of IPPOOL_TLS_CERT: pass one of its names, or none`,
     );
+  }
   const cacert = input.text('cacert');
-  if (cacert !== undefined && !own)
+  if (cacert !== undefined && !own) {
     throw flagError(
       'cacert',
       `is only for your own certificate: first set IPPOOL_TLS_CERT and IPPOOL_TLS_KEY in ${SERVICE_ENV_FILE}`,
     );
+  }
 
   const variables = {
     ...settings.tlsVariables([...names, ...(own ? certificateNames(own) : [])]),
@@ -93,13 +95,15 @@ export async function planStart(
   if (!input.on('start-empty')) requireServerData(config);
   const { server } = readRecord();
   const agent = readAgent();
-  if (agent && !server && !(await agentOfLocalService(users.port)))
+  if (agent && !server && !(await agentOfLocalService(users.port))) {
     throw setupRefusal(
       `This host uses the service at ${serversOf(agent).join(' and ')}, and a second service would give out the same addresses. Run this command on that machine. If it has failed for good, recover the service with ippool setup server --restore FOLDER; see docs/guides/host-failure.md`,
     );
+  }
   const trial = await trialServerAt(serviceUrlOf('http', LOOPBACK, port), programs);
-  if (trial !== undefined)
+  if (trial !== undefined) {
     throw setupRefusal(`${trial}. Stop it first. Setup starts a permanent service with separate data`);
+  }
   const variables = { ...(server && settings.tlsVariables(names)), ...settings.loopbackVariables() };
   return joinPlans(
     planOf(settings.writeSteps(variables, `Listen only on ${LOOPBACK} until the tokens are checked`)),
@@ -120,11 +124,12 @@ export async function planServer(goal: Goal, { input, env }: Context, programs: 
   // their existing CA and tokens.
   const isReopening = isLoopback(settings.host) && endpoint.ca() !== undefined;
   const keepsHosts = (isServed || isReopening) && admin.tokens.length > 0;
-  if (isRunning && !keepsHosts && !input.on('force'))
+  if (isRunning && !keepsHosts && !input.on('force')) {
     await admin.requireNoOtherHosts(
       agent?.host,
       'Pass --force, and then let each one join again with: ippool host add NAME',
     );
+  }
 
   const former = readRecord();
   const agentToken = agent ? await agentTokenSteps(agent, admin, former, programs) : [];

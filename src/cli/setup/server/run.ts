@@ -27,10 +27,11 @@ import { planServerUndo } from './undo.ts';
 /** Opens this machine's service to other hosts, or undoes that, and prints each step. Returns the exit code. */
 export async function runServerSetup(context: Context): Promise<number> {
   requireRoot();
-  if (!hasSystemd())
+  if (!hasSystemd()) {
     throw setupRefusal(
       'This host does not run systemd. Have your service manager run: ippool serve --tls-auto --host 0.0.0.0 --admin-token-file FILE',
     );
+  }
   const programs = new Programs(context.env);
   const progress = new SetupProgress(context);
   const copies = context.input.text('restore');

@@ -29,21 +29,24 @@ export class ServiceSettings {
     const command = valuesIn(this.unit.text('planned'), 'ExecStart').join(' ');
     const [, flag] = /\s(--(?:host|port|address|socket|cluster|memory|tls-[\w-]+)|-[Hpa])\b/.exec(command) ?? [];
     const byHand = 'or set up the service by hand, as docs/operate/security.md describes';
-    if (flag !== undefined)
+    if (flag !== undefined) {
       throw setupRefusal(
         `${name} runs ippool with ${flag}, which overrides ${SERVICE_ENV_FILE}. Remove the flag, ${byHand}`,
       );
-    if (this.environmentWith({ IPPOOL_HOST: 'probe' }).IPPOOL_HOST !== 'probe')
+    }
+    if (this.environmentWith({ IPPOOL_HOST: 'probe' }).IPPOOL_HOST !== 'probe') {
       throw setupRefusal(
         `${name} ignores or overrides ${SERVICE_ENV_FILE}. Make that its last EnvironmentFile, ${byHand}`,
       );
+    }
     const { socket, memory, tls } = this.users;
     const unsupported = { IPPOOL_SOCKET: socket, IPPOOL_MEMORY: memory, IPPOOL_TLS_CLIENT_CA: tls?.current.ca };
     const [setting] = Object.entries(unsupported).find(([, value]) => Boolean(value)) ?? [];
-    if (setting !== undefined)
+    if (setting !== undefined) {
       throw setupRefusal(
         `Setup cannot manage a service with ${setting}. Remove it from ${SERVICE_ENV_FILE}, ${byHand}`,
       );
+    }
   }
 
   /** The address on which the service listens according to its current settings files, including setup's lines. */
@@ -54,11 +57,12 @@ export class ServiceSettings {
   /** The variables that turn on TLS for these names. */
   tlsVariables(names: readonly string[]): Variables {
     const { tls, allowedHosts } = this.users;
-    if (tls?.current.cert)
+    if (tls?.current.cert) {
       return this.#extended(
         'IPPOOL_ALLOW_HOST',
         names.filter((name) => !isIP(name) && !allowedHosts.includes(name)),
       );
+    }
     return { IPPOOL_TLS_AUTO: 'true', ...this.#extended('IPPOOL_TLS_NAME', names) };
   }
 

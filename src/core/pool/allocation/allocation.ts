@@ -72,8 +72,9 @@ export function attributesOf(source: Attributes): Attributes {
   const { hostname, mac, description, tags, expires_at, ttl, prefix_length, missing_since, host } = source;
   const rare = missing_since ?? host ?? source.epoch ?? source.allocated_by ?? source.floating ?? source.meta;
   const others = mac ?? description ?? tags ?? expires_at ?? ttl ?? prefix_length ?? rare ?? source.linked_uuid;
-  if ((others ?? source.lifetime ?? source.migrating_to) === undefined)
+  if ((others ?? source.lifetime ?? source.migrating_to) === undefined) {
     return hostname === undefined ? NONE : { hostname }; // the common case
+  }
   const picked: Record<string, unknown> = {};
   for (const name of ATTRIBUTE_NAMES) if (source[name] !== undefined) picked[name] = source[name];
   return picked;

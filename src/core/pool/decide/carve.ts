@@ -172,8 +172,9 @@ export function* decideCarve(
 }
 
 function refuseMisplaced(container: Container, { kind, cidr, prefixLength }: CarveSpec): void {
-  if (cidr && !contains(container.cidr, cidr))
+  if (cidr && !contains(container.cidr, cidr)) {
     throw invalid('cidr', `${formatCidr(cidr)} is not inside ${container.cidrText}`);
+  }
   refuseLength(container, prefixLength, kind, cidr ? 'cidr' : 'prefix_length');
 }
 

@@ -34,19 +34,22 @@ export function decideAddContainer(
   { cidr, vrf = DEFAULT_VRF, ...spec }: ContainerSpec & { readonly cidr: Cidr },
   origin: Origin,
 ): ContainerEvent[] {
-  if (pool.find(id) ?? pool.tree.find(id))
+  if (pool.find(id) ?? pool.tree.find(id)) {
     throw new PoolError('network_exists', `Network ${id} already exists`, { network: id });
-  if (!isVrfName(vrf))
+  }
+  if (!isVrfName(vrf)) {
     throw new PoolError('invalid_request', `vrf is invalid: it must be ${VRF_RULE}`, { field: 'vrf' });
+  }
   const text = formatCidr(cidr);
   const same = pool.tree.at(cidr, vrf);
   if (same) throw overlapError(`cidr ${text} is already used by container ${same.id}`, same);
   const network = pool.overlapping(cidr, vrf);
-  if (network && network.cidr.prefixLength < cidr.prefixLength && contains(network.cidr, cidr))
+  if (network && network.cidr.prefixLength < cidr.prefixLength && contains(network.cidr, cidr)) {
     throw overlapError(
       `cidr ${text} is inside network ${network.id} (${network.cidrText}), and a network cannot contain a container`,
       network,
     );
+  }
   const settings = settingsOf(spec, {});
   assertUniqueName(pool, undefined, vrf, settings.name);
   const vrfField = vrf === DEFAULT_VRF ? {} : { vrf };

@@ -110,11 +110,13 @@ export function refuseInvalidFixedMacs(cidr: Cidr, { fixed_macs = {} }: Metadata
   const ips = new Map<string, string>();
   for (const [ip, mac] of Object.entries(fixed_macs)) {
     const address = parseAddress(ip);
-    if (address?.family !== cidr.family || address.value < firstHost(cidr) || address.value > lastHost(cidr))
+    if (address?.family !== cidr.family || address.value < firstHost(cidr) || address.value > lastHost(cidr)) {
       throw invalid('fixed_macs', `${ip} is not a host address of ${formatCidr(cidr)}`);
+    }
     const other = ips.get(mac);
-    if (other !== undefined)
+    if (other !== undefined) {
       throw invalid('fixed_macs', `${other} and ${ip} both have ${mac}, so two VMs could get that MAC`);
+    }
     ips.set(mac, ip);
   }
   if (ips.size > MAX_FIXED) throw invalid('fixed_macs', `a network can have at most ${MAX_FIXED}`);

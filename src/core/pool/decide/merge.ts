@@ -61,8 +61,9 @@ export function decideMerge(pool: AddressSpace, network: Network, spec: MergeSpe
 export function draftMerge(pool: AddressSpace, network: Network, spec: MergeSpec, origin: Origin): NetworksReshaped[] {
   const { id, vrf, vrfField, cidr, cidrText, settings } = network;
   if (spec.prefixLength === cidr.prefixLength) return [];
-  if (spec.prefixLength > cidr.prefixLength)
+  if (spec.prefixLength > cidr.prefixLength) {
     throw invalid('prefix_length', `${cidrText} is larger than a /${spec.prefixLength}: split it instead`);
+  }
   const [largest] = PREFIX_LENGTHS[cidr.family];
   if (spec.prefixLength < largest) throw invalid('prefix_length', `A network cannot be larger than a /${largest}`);
   const block = blockAt(cidr, cidr.base, spec.prefixLength);
@@ -153,8 +154,9 @@ function mergedMetadata(network: Network, others: readonly Network[]): Metadata 
     const earlier = [...routes];
     for (const route of settings.meta?.routes ?? []) {
       const rivals = earlier.filter(({ to }) => to === route.to);
-      if (rivals.length === 0) routes.push(route);
-      else if (!rivals.some((each) => each.via === route.via || (isViaGateway(each) && isViaGateway(route)))) {
+      if (rivals.length === 0) {
+        routes.push(route);
+      } else if (!rivals.some((each) => each.via === route.via || (isViaGateway(each) && isViaGateway(route)))) {
         const text = `Network ${id} (${cidrText}) has a different route to ${route.to}: make the routes equal first`;
         throw new PoolError('network_in_use', text, { network: id, settings: ['routes'] });
       }
@@ -168,8 +170,9 @@ function mergedMetadata(network: Network, others: readonly Network[]): Metadata 
 function placesIn(block: Cidr, networks: readonly Network[], gateway: bigint | undefined): Partial<NetworkSettings> {
   const pools = networks.flatMap(({ settings }) => settings.pools ?? []);
   const conflict = findPoolConflict(pools);
-  if (conflict !== undefined)
+  if (conflict !== undefined) {
     throw new PoolError('network_in_use', `The networks cannot be merged, because ${conflict}: rename one first`, {});
+  }
   const joined = (texts: readonly string[]) =>
     normalizeRanges(texts.flatMap((text) => parseRange(text) ?? [])).map(formatRange);
   const gateways = networks

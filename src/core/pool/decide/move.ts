@@ -14,8 +14,9 @@ import { assertValidNetwork } from './network-validation.ts';
 export function decideMove(pool: AddressSpace, network: Network, vrf: string, origin: Origin): NetworksReshaped[] {
   const { id, vrfField, cidr, cidrText, gatewayText, settings } = network;
   if (vrf === network.vrf) return [];
-  if (!isVrfName(vrf))
+  if (!isVrfName(vrf)) {
     throw new PoolError('invalid_request', `vrf is invalid: it must be ${VRF_RULE}`, { field: 'vrf' });
+  }
   assertValidNetwork(pool, undefined, vrf, cidr, settings);
   const part = { network: id, cidr: cidrText, ...(gatewayText !== undefined && { gateway: gatewayText }), ...settings };
   return [

@@ -77,8 +77,9 @@ export function decideAddNetwork(
   spec: NetworkSpec & { readonly cidr: Cidr },
   origin: Origin,
 ): PoolEvent[] {
-  if (pool.find(id) ?? pool.tree.find(id))
+  if (pool.find(id) ?? pool.tree.find(id)) {
     throw new PoolError('network_exists', `Network ${id} already exists`, { network: id });
+  }
   const { vrf = DEFAULT_VRF } = spec;
   if (!isVrfName(vrf)) throw invalid('vrf', `vrf is invalid: it must be ${VRF_RULE}`);
   const excluded = [...(spec.excluded ?? []), ...endsOf(spec.cidr, spec)];
@@ -135,8 +136,9 @@ export function decideUpdateNetwork(
     after.cidr !== before.cidr || (isScattered(cidr, settings) && String(after.ranges) !== String(before.ranges));
   if (hasOtherSpace && !spec.special) refuseUnreachable(cidr, settings);
   assertValidNetwork(pool, network, network.vrf, cidr, settings);
-  if (spec.gateway === undefined && gateway !== undefined)
+  if (spec.gateway === undefined && gateway !== undefined) {
     gatewayIn(cidr, { family: cidr.family, value: gateway }, meta);
+  }
   refuseOrphans(network, cidr, gateway, settings, spec.keep_allocations);
   refuseOtherMacs(network, settings.meta);
   refuseUnusable(cidr, settings.meta, { cidr: network.cidr, meta: network.settings.meta });
@@ -206,11 +208,12 @@ function refuseInvalidEnd(
   current?: number,
 ): void {
   if (expires_at === undefined || expires_at === null || expires_at === current) return;
-  if (settings.status !== 'reserved')
+  if (settings.status !== 'reserved') {
     throw invalid(
       'expires_at',
       'expires_at is invalid: only a reserved network can expire, so set its status to reserved',
     );
+  }
   if (expires_at <= at) throw invalid('expires_at', 'expires_at is invalid: it must be in the future');
 }
 
@@ -242,8 +245,9 @@ function settingsOf(
   const meta = changeMetadata(before.meta, spec.meta);
   refuseInvalidFixedMacs(cidr, meta);
   // A CIDR wider than /8 may include loopback or multicast addresses, so check that the gateway is not such an address.
-  if (gateway !== undefined && meta?.point_to_point && cidr.prefixLength < 8)
+  if (gateway !== undefined && meta?.point_to_point && cidr.prefixLength < 8) {
     routerAt({ family: cidr.family, value: gateway });
+  }
   const excluded = spec.excluded ? rangeTexts(cidr, spec.excluded, 'excluded') : before.excluded;
   const assignable = () => new Assignable(cidr, gateway, { ranges, excluded, ...(meta && { meta }) }, [], 0n).spans;
   const pools = poolsFor(cidr, spec.pools, before.pools ?? [], assignable);

@@ -54,10 +54,11 @@ export function poolsFor(
   if (shares.length > 0) {
     const hosts = { first: firstHost(cidr), last: lastHost(cidr) };
     const { placed, unplaced } = placeShares(shares, { hosts, assignable: assignable(), fixed: [...taken] });
-    if (unplaced)
+    if (unplaced) {
       throw invalid(
         `${unplaced.name} needs ${unplaced.size} consecutive addresses that no other pool uses: choose a smaller share`,
       );
+    }
     for (const [name, { first, last }] of placed) take(name, { family: cidr.family, first, last });
   }
   return specs.map((spec) =>
@@ -77,8 +78,9 @@ function settingsOf({ name, range: _, share: __, ...spec }: PoolSpec, range: Ran
     throw invalid(`${name} has inconsistent lease limits: min_ttl <= ttl <= max_ttl is required`);
   }
   const set: Record<string, unknown> = {};
-  for (const key of SETTINGS)
+  for (const key of SETTINGS) {
     if (spec[key] !== undefined && spec[key] !== null && spec[key] !== '') set[key] = spec[key];
+  }
   return { name, range: range ? formatRange(range) : '', ...set };
 }
 

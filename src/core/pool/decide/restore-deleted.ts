@@ -13,8 +13,9 @@ import { assertValidNetwork, assertUniqueName } from './network-validation.ts';
 export function decideRestoreDeleted(pool: AddressSpace, { network: id, kept }: Deletion, origin: Origin): PoolEvent[] {
   const { networks, tree } = addressSpaceOf(kept.events);
   for (const { vrf, cidr, settings } of networks) assertValidNetwork(pool, undefined, vrf, cidr, settings);
-  for (const { vrf, cidr, settings } of tree.containers)
+  for (const { vrf, cidr, settings } of tree.containers) {
     decideAddContainer(pool, id, { vrf, cidr, name: settings.name }, origin);
+  }
   for (const { vrf } of [...networks, ...tree.containers]) assertUniqueName(pool, undefined, vrf, id);
   return kept.events.flatMap((event): PoolEvent[] => {
     const { at, created_at = at } = event;

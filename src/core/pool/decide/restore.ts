@@ -125,8 +125,9 @@ export function restoreReservation(
     ...origin,
   };
   const kind = stated ?? reservationKindOf(event);
-  if (kind !== reservationKindOf(event) && kind !== 'user')
+  if (kind !== reservationKindOf(event) && kind !== 'user') {
     throw invalid('kind', `only ippool makes reservations of the kind ${kind}. Leave the kind out, or use user`);
+  }
   const sameId = network.reservations.get(id);
   for (const other of sameId ? [sameId] : network.reservationIndex.overlapping({ first, last })) {
     if (other.id === id && other.first === first && other.last === last) return undefined;
@@ -233,8 +234,9 @@ export function restoreReleased(network: Network, spec: ReleasedToRestore, origi
   const { cooldown } = network;
   if (cooling_until !== undefined) {
     const [next] = cooldown.from(place.offset);
-    if (network.within({ first: place.offset, last: place.last }) || (next && next.offset <= place.last))
+    if (network.within({ first: place.offset, last: place.last }) || (next && next.offset <= place.last)) {
       return undefined;
+    }
   }
   if (!superseded && (network.byOwner(spec) ?? cooldown.of(spec))) return undefined;
   return {

@@ -18,21 +18,25 @@ export function findSubnetConflict({ cidr, gateway, settings }: NetworkShape): [
   if (length === undefined) return undefined;
   const { shortest, longest } = SUBNET_LENGTHS;
   const network = formatCidr(cidr);
-  if (!Number.isInteger(length) || length < shortest || length > longest)
+  if (!Number.isInteger(length) || length < shortest || length > longest) {
     return ['subnet_length', `subnet_length ${length} is invalid: it must be from ${shortest} to ${longest}`];
-  if (cidr.family === 6)
+  }
+  if (cidr.family === 6) {
     return [
       'subnet_length',
       `subnet_length is only for IPv4: omit it for ${network}, and request a prefix for each VM with prefix_length`,
     ];
-  if (cidr.prefixLength > length)
+  }
+  if (cidr.prefixLength > length) {
     return [
       'subnet_length',
       `${network} is too small for a /${length} subnet: use a larger network, or smaller subnets`,
     ];
+  }
   const reason = `because each VM in ${network} gets a /${length} subnet with its own gateway`;
-  if (gateway !== undefined)
+  if (gateway !== undefined) {
     return ['gateway', `The network cannot have a gateway, ${reason}: omit it, or set it to none`];
+  }
   const subnets = new Subnets(length, 0n);
   const stray = Object.keys(meta?.fixed_macs ?? {}).find((ip) => {
     const value = parseAddress(ip)?.value ?? 0n;
@@ -87,8 +91,10 @@ export function refuseOtherThanSubnet(
 export function refuseOtherSubnetLength(network: Network, length: number | undefined, now: number): void {
   if (length === network.settings.subnet_length) return;
   const rule = 'so its subnet_length cannot change';
-  if (network.count > 0)
+  if (network.count > 0) {
     throw inUseError(network, network.allocations(), `has allocations, ${rule}: release them, or add another network`);
-  if (network.released?.oldest(({ cooling_until }) => cooling_until > now))
+  }
+  if (network.released?.oldest(({ cooling_until }) => cooling_until > now)) {
     throw inUseError(network, [], `has addresses in cool-down, ${rule}: wait until it ends, or add another network`);
+  }
 }

@@ -111,8 +111,9 @@ export function changeMetadata(before: AnyMetadata | undefined, change?: Metadat
   const { labels, labelChanges, marks, ...others } = change ?? {};
   const after: Record<string, unknown> = { ...before };
   for (const [field, value] of Object.entries(others)) if (value !== undefined) after[field] = sorted(value);
-  if (labels !== undefined || labelChanges || marks)
+  if (labels !== undefined || labelChanges || marks) {
     after.labels = sorted(labelsAfter(before, { labels, labelChanges, marks }));
+  }
   const fields = Object.entries(after).filter(([, value]) => !isNothing(value));
   return fields.length === 0 ? undefined : Object.fromEntries(fields.sort(byName));
 }
@@ -161,8 +162,9 @@ export function hasMetadata(meta: Metadata | undefined, query: MetadataQuery): b
   for (const name of TEXTS) if (query[name] !== undefined && meta?.[name] !== query[name]) return false;
   if (label === undefined && !labels) return true;
   const own = Object.entries(meta?.labels ?? {});
-  for (const [name, text] of Object.entries(labels ?? {}))
+  for (const [name, text] of Object.entries(labels ?? {})) {
     if (!own.some(([key, value]) => key === name && value === text)) return false;
+  }
   return label === undefined || own.some(([key, value]) => label === key || label === `${key}=${value}`);
 }
 

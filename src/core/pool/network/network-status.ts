@@ -30,8 +30,9 @@ export function networkStatusOf({ drain, status }: Lifecycle): NetworkStatus {
 
 /** Returns the stored status after a request. @throws PoolError `invalid_request` if `status` and `drain` contradict each other */
 export function lifecycleOf({ status, drain }: LifecycleSpec, before: Lifecycle): Lifecycle {
-  if (status === undefined)
+  if (status === undefined) {
     return drain === undefined || drain === (before.drain ?? false) ? only(before) : drained(drain);
+  }
   if (drain !== undefined && drain !== (status !== 'active')) {
     const text = `drain ${drain} contradicts status ${status}: omit drain`;
     throw new PoolError('invalid_request', text, { field: 'drain' });

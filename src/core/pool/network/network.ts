@@ -416,8 +416,9 @@ export class Network {
     if (this.pools ?? shape.settings.pools) this.released?.sticky.reset();
     this.#allocations.pools = buildNetworkPools(this);
     // A user who narrows the ranges wants the removed addresses for something else, so they must not return to their previous owners.
-    if (assignable !== this.assignable)
+    if (assignable !== this.assignable) {
       this.released?.forgetWhere((span) => assignable.isInRanges(span) && !this.assignable.isInRanges(span));
+    }
   }
 
   #resize(cidrText: string): void {

@@ -47,8 +47,9 @@ export class PoolOverlay implements PoolView {
   }
 
   overlapping(cidr: Cidr, vrf: string, except?: NetworkView): NetworkView | undefined {
-    for (const stored of this.#base.allOverlapping(cidr, vrf))
+    for (const stored of this.#base.allOverlapping(cidr, vrf)) {
       if (stored !== except && !this.#networks.has(stored.id)) return stored;
+    }
     for (const touched of this.#rowOf({ cidr, vrf }).from(cidr.base)) {
       if (touched.cidr.base > lastAddress(cidr)) break;
       if (touched !== except) return touched;
@@ -76,8 +77,9 @@ export class PoolOverlay implements PoolView {
   violation(event: PoolEvent): string | undefined {
     if (this.#previous === undefined) return violation(this.#base, event);
     // Neither this overlay nor the claims can combine a split, merge, or move with other events, and no use case needs that.
-    if (event.type === 'networks_reshaped' || this.#previous === 'networks_reshaped')
+    if (event.type === 'networks_reshaped' || this.#previous === 'networks_reshaped') {
       return 'a split, merge, or move must be the only change of the pool in its commit';
+    }
     return violationIn(this, event);
   }
 
@@ -85,9 +87,11 @@ export class PoolOverlay implements PoolView {
   apply(event: PoolEvent): void {
     this.#previous = event.type;
     if (event.type === 'time_told') return;
-    if (event.type === 'network_added') this.#addNetwork(event);
-    else if (isContainerEvent(event)) this.tree.apply(event);
-    else {
+    if (event.type === 'network_added') {
+      this.#addNetwork(event);
+    } else if (isContainerEvent(event)) {
+      this.tree.apply(event);
+    } else {
       const network = this.#touch(event.network);
       if (network) this.#applyIn(network, event);
     }

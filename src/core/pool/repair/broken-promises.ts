@@ -65,8 +65,9 @@ export class BrokenPromises {
         this.#end(event.network, () => true);
         return;
       case 'networks_reshaped':
-        for (const promised of this.#in(event.network))
+        for (const promised of this.#in(event.network)) {
           this.#promises.set(promised, event.to_vrf ?? event.vrf ?? DEFAULT_VRF);
+        }
     }
   }
 

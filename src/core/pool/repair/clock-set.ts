@@ -40,11 +40,12 @@ export function* decideClockSet(network: Network, set: ClockSet, origin: Origin)
     const again = beginAgain(event, set, network.settings);
     const { reservation, range, vrf } = event;
     const removed = { network: network.id, ...(vrf && { vrf }), reservation, range, reason: 'removed' } as const;
-    if (again !== event)
+    if (again !== event) {
       yield [
         { type: 'reservation_removed', ...removed, ...origin },
         { ...again, ...origin },
       ];
+    }
   }
   for (const event of cooling) {
     const again = beginAgain(event, set, coolingAt(network, network.offsetOf(event.ip) ?? 0n));

@@ -47,8 +47,9 @@ export function overrule(pool: AddressSpace, event: PoolEvent): PoolEvent[] {
 export function ofBrokenCommit(pool: AddressSpace, events: readonly PoolEvent[]): (PoolEvent | undefined)[] {
   const removed = new Set(events.flatMap((event) => (event.type === 'network_removed' ? [event.network] : [])));
   return events.map((event) => {
-    if (event.type === 'ip_released' && event.reason === 'network_removed')
+    if (event.type === 'ip_released' && event.reason === 'network_removed') {
       return removed.has(event.network) ? event : undefined;
+    }
     if (event.type !== 'network_removed' || !event.kept || event.kept.allocations !== undefined) return event;
     const network = pool.find(event.network);
     return network ? { ...event, kept: { ...event.kept, allocations: network.count } } : event;

@@ -58,8 +58,9 @@ export function reservingHostOf({ kind, reason }: Reservation): string | undefin
  */
 export function reservedSpansOf(reservations: Iterable<Reservation>): ReservedSpan[] {
   const all = [...reservations].sort(byAddressAndAge);
-  if (all.every(({ first }, at) => first > (all[at - 1]?.last ?? first - 1n)))
+  if (all.every(({ first }, at) => first > (all[at - 1]?.last ?? first - 1n))) {
     return all.map((reservation) => ({ first: reservation.first, last: reservation.last, reservation }));
+  }
   // Several hosts may report the same address, so keep only one reservation for each address.
   const ofHosts = new Map(all.filter(({ kind }) => kind === 'host').map((each) => [each.first, each]));
   const holds = all.filter(({ kind, first }) => kind === 'hold' && !ofHosts.has(first));

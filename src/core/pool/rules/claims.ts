@@ -152,7 +152,9 @@ class Draft {
             encodeClaimAddress(cidr, cidr.base),
             encodeClaimAddress(cidr, lastAddress(cidr)),
           ]);
-        } else this.#own(NETWORKS_KEY, network); // an import records a network that was deleted elsewhere
+        } else {
+          this.#own(NETWORKS_KEY, network); // an import records a network that was deleted elsewhere
+        }
         return;
       }
       case 'network_updated':
@@ -255,8 +257,9 @@ class Draft {
     // Removing an exclusion affects the whole VRF, because the exclusion may protect another network's on-link gateway.
     const losesExclusion = settings.excluded.some((range) => !event.excluded.includes(range));
     if (isReshaped || losesExclusion || event.name !== settings.name) this.#change(networksAspectOf(vrf));
-    if (event.subnet_length !== settings.subnet_length)
+    if (event.subnet_length !== settings.subnet_length) {
       this.#freeze(id, { first: network.cidr.base, last: lastAddress(network.cidr) });
+    }
     if (isReshaped) {
       const value = gateway === undefined ? undefined : parseAddress(gateway)?.value;
       this.#freezeOutside(

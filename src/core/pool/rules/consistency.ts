@@ -48,10 +48,12 @@ function checkIndexes(network: Network, allocation: Allocation): Inconsistency |
   const { offset: first, last, attributes } = allocation;
   const isThis = (other: Allocation | undefined) => other?.offset === first;
   const place = (problem: string) => ({ kind: 'double', first, last, problem }) as const;
-  if (ownerKey(allocation) !== undefined && !isThis(network.byOwner(allocation)))
+  if (ownerKey(allocation) !== undefined && !isThis(network.byOwner(allocation))) {
     return place('is allocated, but its owner has another address or none');
-  if (attributes.mac !== undefined && !network.byMac(attributes.mac).some(isThis))
+  }
+  if (attributes.mac !== undefined && !network.byMac(attributes.mac).some(isThis)) {
     return place('is allocated with a MAC that does not lead to it');
+  }
   const free = network.free.next(first);
   if (free !== undefined && free <= last) return place('is allocated and free');
   // A heap cannot be searched cheaply, so a lease that is missing from it is detected only when it should be the next to expire.

@@ -59,8 +59,9 @@ export function violationIn(pool: PoolView, event: Exclude<PoolEvent, NetworksRe
   switch (event.type) {
     case 'network_updated': {
       const { cidr = network.cidrText, gateway = network.gatewayText } = event;
-      if (network.count > 0 && event.subnet_length !== network.assignable.subnets?.length)
+      if (network.count > 0 && event.subnet_length !== network.assignable.subnets?.length) {
         return `the subnet_length of network ${event.network} changes while it has allocations`;
+      }
       return badShape(pool, event.network, vrf, cidr, gateway, event) ?? orphan(network, cidr, gateway);
     }
     case 'network_removed':
@@ -100,8 +101,9 @@ function badPlace(
   const offset = network.offsetOf(ip);
   const last = end_ip === undefined ? offset : network.offsetOf(end_ip);
   if (offset === undefined) return `${ip} is not in network ${network.id}`;
-  if (last === undefined || last < offset)
+  if (last === undefined || last < offset) {
     return `${String(end_ip)} is not an address after ${ip} in network ${network.id}`;
+  }
   switch (event.type) {
     case 'ip_remembered': {
       const allocated = event.cooling_until === undefined ? undefined : network.within({ first: offset, last });

@@ -30,16 +30,18 @@ export function reshapeViolation(pool: AddressSpace, event: NetworksReshaped): s
     others.apply({ ...part, type: 'network_added', vrf: to_vrf, at: event.at, actor: '', request_id: '' });
     const cidr = parseCidr(part.cidr);
     if (!cidr) return `network ${part.network} has an invalid cidr ${part.cidr}`;
-    for (const other of pool.allOverlapping(cidr, to_vrf))
+    for (const other of pool.allOverlapping(cidr, to_vrf)) {
       if (!before.has(other.id)) return `network ${part.network} (${part.cidr}) overlaps network ${other.id}`;
+    }
     const inner = pool.tree.within(cidr, to_vrf);
     if (inner) return `network ${part.network} (${part.cidr}) includes container ${inner.id} (${inner.cidrText})`;
     parts.push({ cidr, gateway: storedGatewayOf(part.gateway) });
   }
   for (const network of before.values()) {
     const [misplaced] = misplacedIn(network, parts, 1);
-    if (misplaced)
+    if (misplaced) {
       return `${network.ipAt(misplaced.offset)} does not fit into any network that replaces ${network.cidrText}`;
+    }
   }
   const shared = pool.sharedOwnerOf(event);
   return shared && `${shared.allocation.vm_id} would have two addresses in network ${id}`;

@@ -280,8 +280,9 @@ export class Assignable {
   }
 
   #nextIn(spans: readonly Span[], from: bigint): bigint | undefined {
-    for (const { first } of clipSpans(spans, this.subnets?.nextVm(from) ?? from, this.space.last))
+    for (const { first } of clipSpans(spans, this.subnets?.nextVm(from) ?? from, this.space.last)) {
       return this.subnets?.nextVm(first) ?? first;
+    }
     return undefined;
   }
 

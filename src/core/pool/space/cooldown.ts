@@ -125,8 +125,9 @@ export class Cooldown {
 
   /** Stops the matching spans from returning to their previous owners. They continue to cool down. */
   forgetWhere(matches: (span: Span) => boolean): void {
-    for (const cooling of this.#returnable.values())
+    for (const cooling of this.#returnable.values()) {
       if (matches({ first: cooling.offset, last: cooling.last })) this.#forget(cooling);
+    }
   }
 
   /**

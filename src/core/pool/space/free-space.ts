@@ -126,9 +126,11 @@ export class FreeSpace {
   freeUnder({ spans, subnets }: Assignable, { first, last }: Span): Offsets {
     const free = makeAddressSet(subnets, { first, last });
     for (const open of clipSpans(spans, first, last)) free.add(open.first, open.last);
-    for (const claim of [...this.#claimsWithin(first, last), ...this.#earmarksFrom(first)])
-      for (const taken of clipSpans([{ first: claim.offset, last: claim.last }], first, last))
+    for (const claim of [...this.#claimsWithin(first, last), ...this.#earmarksFrom(first)]) {
+      for (const taken of clipSpans([{ first: claim.offset, last: claim.last }], first, last)) {
         free.delete(taken.first, taken.last);
+      }
+    }
     return free;
   }
 
@@ -166,8 +168,9 @@ export class FreeSpace {
         this.free.delete(inside.first, inside.last);
         this.#released()?.sticky.take({ offset: inside.first, last: inside.last });
       }
-      for (const open of clipSpans(assignable.spans, span.first, span.last))
+      for (const open of clipSpans(assignable.spans, span.first, span.last)) {
         this.release({ offset: open.first, last: open.last });
+      }
     }
   }
 

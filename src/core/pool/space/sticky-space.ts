@@ -111,13 +111,15 @@ export class StickySpace {
   }
 
   #dequeue(offsets: Interval): void {
-    for (const queue of this.#queues.values())
+    for (const queue of this.#queues.values()) {
       for (const part of this.#covered.within(offsets)) queue.delete(part, part.top.sticky_until);
+    }
   }
 
   #fill(queue: StickyQueue, free: Offsets, offsets: Interval): void {
-    for (const part of this.#covered.within(offsets))
+    for (const part of this.#covered.within(offsets)) {
       for (const run of runsIn(free, part)) queue.add(run, part.top.sticky_until);
+    }
   }
 }
 

@@ -130,7 +130,8 @@ const CHUNK = 2 ** 32;
 export function randomBelow(n: bigint, random: () => number): bigint {
   if (n <= BigInt(CHUNK)) return BigInt(Math.floor(random() * Number(n)));
   let value = 0n;
-  for (let span = 1n; span < n; span *= BigInt(CHUNK))
+  for (let span = 1n; span < n; span *= BigInt(CHUNK)) {
     value = value * BigInt(CHUNK) + BigInt(Math.floor(random() * CHUNK));
+  }
   return value % n;
 }

@@ -271,8 +271,9 @@ export class AllocationTable {
     this.#leases?.change(offset, before?.attributes.expires_at, attributes.expires_at);
     const key = ownerKey(allocation);
     if (key !== undefined) (this.#byOwner ??= this.#makeByOwner()).add(key, after);
-    if (attributes.mac !== undefined)
+    if (attributes.mac !== undefined) {
       (this.#macs ??= new MacIndex(this.#records, this.#seed)).add(attributes.mac, allocation.vm_id, after);
+    }
     if (allocation.nic !== '') (this.#byVm ??= this.#makeByVm()).add(allocation.vm_id, after);
     this.#vms?.add(allocation.vm_id, attributes.mac, this.#network);
     if (attributes.linked_uuid !== undefined) this.#indexLink(attributes.linked_uuid, after);

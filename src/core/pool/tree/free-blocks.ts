@@ -88,8 +88,9 @@ export class FreeBlocks {
 
   /** Yields the free blocks in address order, beginning with the block that contains or follows `address`. */
   *from(address: bigint): Generator<Cidr, void, void> {
-    for (let block = this.#at(address) ?? this.#next(address); block; block = this.#next(lastAddress(block) + 1n))
+    for (let block = this.#at(address) ?? this.#next(address); block; block = this.#next(lastAddress(block) + 1n)) {
       yield block;
+    }
   }
 
   /** Returns up to `limit` of the largest free blocks, the largest first. */
@@ -181,8 +182,9 @@ export class FreeBlocks {
     if (base < this.#unknown) this.#skip(block);
     const around = this.#at(base, prefixLength);
     if (!around) {
-      for (let length = prefixLength + 1; length < this.#starts.length; length++)
+      for (let length = prefixLength + 1; length < this.#starts.length; length++) {
         this.#starts[length]?.take(base, lastAddress(block));
+      }
       return;
     }
     this.#starts[around.prefixLength]?.delete(around.base);

@@ -194,9 +194,11 @@ export class Tree {
   removed(block: Place): void {
     const parent = this.parent(block);
     if (!parent) return;
-    if (block.kind === 'container')
+    if (block.kind === 'container') {
       parent.free = undefined; // recomputed later, because the parent inherits the children
-    else parent.free?.add(block.cidr);
+    } else {
+      parent.free?.add(block.cidr);
+    }
   }
 
   /** Returns the next blocks from a position on: either one container, or a batch of networks up to the next container. */

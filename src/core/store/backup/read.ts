@@ -107,8 +107,9 @@ class BackupReader {
     this.#line++;
     const sealed = this.#end ? undefined : unseal(bytes);
     if (!sealed && this.#line === 1) throw this.#foreign(bytes);
-    if (!sealed)
+    if (!sealed) {
       throw this.#damaged(this.#end ? 'there is data after the end of the backup' : 'the line cannot be read');
+    }
     if (!crcMatches(sealed, this.#crc)) throw this.#damaged('the line has a wrong checksum');
     this.#crc = sealed.crc;
     const { state, history, end, failed } = sealed.value as {
@@ -128,8 +129,9 @@ class BackupReader {
       for (const [, events] of history) this.#history += events.length;
       await this.#sink.history?.(history);
     } else if (end) {
-      if (end.state !== this.#state || end.history !== this.#history)
+      if (end.state !== this.#state || end.history !== this.#history) {
         throw this.#damaged('lines before it are missing');
+      }
       this.#end = end;
     } else if (failed !== undefined) {
       const text = `${this.#file} is incomplete, because the backup failed: ${failed}. Back up again, or use an earlier one`;

@@ -93,16 +93,18 @@ export class BlockIndex {
     const found = new Set<number>();
     if (only === undefined && !within) {
       if (!exceptTypes || !this.#types) return undefined;
-      for (const [type, blocks] of this.#types)
+      for (const [type, blocks] of this.#types) {
         if (!exceptTypes.includes(type)) for (const block of blocks) found.add(block);
+      }
     }
     const counts = (since?: number) => since !== undefined && since <= to;
     for (const [vrf, { networks, all }] of this.#vrfs) {
       const isWhole = !within || counts(within.vrfs.get(vrf));
       if (isWhole && only === undefined) for (const block of all) found.add(block);
       const ids = only !== undefined ? [only] : isWhole ? [] : within.networks.keys();
-      for (const id of ids)
+      for (const id of ids) {
         if (isWhole || counts(within.networks.get(id))) for (const block of networks.get(id) ?? []) found.add(block);
+      }
     }
     return [...found].sort((a, b) => a - b);
   }

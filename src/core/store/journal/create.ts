@@ -76,8 +76,9 @@ async function writePast(dir: string, { last, count, read }: Past, created: stri
   } finally {
     await log.close();
   }
-  if (log.seq !== last)
+  if (log.seq !== last) {
     throw new PoolError('internal', `The history has ${log.seq - base} records instead of ${count}`);
+  }
   await rename(log.path, join(dir, segmentName(base)));
   return log.crc;
 }

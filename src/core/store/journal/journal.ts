@@ -128,8 +128,9 @@ export class Journal implements Store {
   }
 
   commit(events: readonly DomainEvent[]): Promise<void> {
-    if (this.#state === 'closed' || this.#state === 'dead')
+    if (this.#state === 'closed' || this.#state === 'dead') {
       return Promise.reject(journalUnavailable(REASONS[this.#state]));
+    }
     const { reducers } = this.#options;
     for (const { type } of events) if (!reducers.hasType(type)) return Promise.reject(unregisteredError(type));
     return new Promise((resolve, reject) => {

@@ -198,8 +198,9 @@ export class JournalLog {
     let end = 0;
     for (const { events } of commits) {
       const from = end;
-      if (commits.length === 1) end = bytes.length;
-      else {
+      if (commits.length === 1) {
+        end = bytes.length;
+      } else {
         for (let left = events.length; left > 0; left--) {
           end = bytes.indexOf(NEWLINE, end) + 1;
           if (left % SLICE === 0) yield SLICE;

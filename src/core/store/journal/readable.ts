@@ -69,8 +69,9 @@ async function* partsOf(path: string, end: number): AsyncGenerator<{ offset: num
       // A single byte after the checksum field is a damaged newline, and is dropped.
       const texts =
         piece.length > length + 1 ? [piece.slice(0, length), piece.slice(length)] : [piece.slice(0, length)];
-      for (const [index, text] of texts.entries())
+      for (const [index, text] of texts.entries()) {
         yield { offset: offset + index * length, bytes: Buffer.from(text, 'latin1') };
+      }
       offset += piece.length;
     }
   }

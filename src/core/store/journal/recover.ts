@@ -85,8 +85,9 @@ export async function recover(
       { requireKnown: (names) => sink.requireKnown(names), admit: (event) => sink.admit(event, base) },
       read,
     );
-    if (head.seq !== base)
+    if (head.seq !== base) {
       throw corruptError(snapshot.name, 0, 'generation', `it holds the state after record ${head.seq}`);
+    }
     chain = head.chain;
     snapshotBytes = head.size;
   }
@@ -131,8 +132,9 @@ export async function recover(
 
 /** Checks the header of a journal against its name and its place in the chain. */
 export function checkHeader(name: string, header: JournalHeader, base: number, chain: number | undefined): void {
-  if (header.base !== base)
+  if (header.base !== base) {
     throw corruptError(name, 0, 'generation', `its header says that it begins after record ${header.base}`);
+  }
   if (chain !== undefined && header.prev !== hex32(chain)) {
     throw corruptError(
       name,

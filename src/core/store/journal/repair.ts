@@ -145,8 +145,9 @@ function refuseLoss(dir: string, { lost, replay }: Salvage, acceptLoss: boolean)
       { lost },
     );
   }
-  if (replay.reducers.isEmpty())
+  if (replay.reducers.isEmpty()) {
     throw new PoolError('data_corrupt', `${dir} has no readable network: restore it from a backup`, { dir });
+  }
 }
 
 /**

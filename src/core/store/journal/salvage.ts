@@ -154,10 +154,13 @@ export class Salvage {
     const events = replay.reducers.overrule(event);
     for (const each of events) replay.force(each);
     const implied = describeAll(events.slice(0, -1));
-    if (events.length === 0) this.lost.push(`record ${seq} is left out, because ${violation}: ${describeEvent(event)}`);
-    else if (this.#hasGap && implied)
+    if (events.length === 0) {
+      this.lost.push(`record ${seq} is left out, because ${violation}: ${describeEvent(event)}`);
+    } else if (this.#hasGap && implied) {
       this.notes.push(`record ${seq} shows what missing records did, which is restored: ${implied}`);
-    else this.lost.push(`record ${seq} overrules earlier records, because ${violation}${implied && `: ${implied}`}`);
+    } else {
+      this.lost.push(`record ${seq} overrules earlier records, because ${violation}${implied && `: ${implied}`}`);
+    }
     return events.length > 0;
   }
 }

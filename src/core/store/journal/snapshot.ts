@@ -162,15 +162,17 @@ export async function readSnapshot(
     }
     read?.(block.bytes.length);
   }
-  if (events !== count)
+  if (events !== count) {
     throw corruptError(file, end, 'count', `the snapshot should have ${count} events, it has ${events}`);
+  }
   return { seq: head.seq, chain: head.chain, size };
 }
 
 /** Whether a snapshot was written by a release that corrects the contradictions of earlier ones. Reads only its first line. */
 export async function isCorrected(path: string): Promise<boolean> {
-  for await (const { bytes } of readLineBlocks(path))
+  for await (const { bytes } of readLineBlocks(path)) {
     return parse(`${firstLine(bytes).toString('utf8')}]}`)?.corrected === true;
+  }
   return false;
 }
 

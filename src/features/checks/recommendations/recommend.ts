@@ -116,8 +116,9 @@ export function* consolidations(
 /** Whether two networks are the halves of a larger one. */
 function areHalves({ vrf, cidr }: Network, other: Network): boolean {
   const size = sizeOf(cidr);
-  if (vrf !== other.vrf || cidr.family !== other.cidr.family || cidr.prefixLength !== other.cidr.prefixLength)
+  if (vrf !== other.vrf || cidr.family !== other.cidr.family || cidr.prefixLength !== other.cidr.prefixLength) {
     return false;
+  }
   return other.cidr.base === cidr.base + size && cidr.base % (2n * size) === 0n;
 }
 

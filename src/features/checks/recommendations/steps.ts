@@ -75,8 +75,9 @@ function decideSteps(
       );
     }
     case 'reclaim': {
-      if (first.kind !== 'reservation')
+      if (first.kind !== 'reservation') {
         return pool.find(id)?.count ? [] : [remove(`the ${first.kind} ${at}`, pathOf(id))];
+      }
       return objects.map((each) =>
         remove(`the reservation ${each.at}`, `${pathOf(subject)}/reservations/${encodeURIComponent(each.id)}`),
       );

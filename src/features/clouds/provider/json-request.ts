@@ -62,8 +62,9 @@ export async function requestJson(url: string | URL, request: JsonRequest): Prom
     const { statusCode: status = 0, headers } = response;
     const body = parse(text);
     if (status >= 300) throw refusal(place, response, request.explain?.(status, body, response));
-    if (body === undefined && text !== '')
+    if (body === undefined && text !== '') {
       throw new ProviderError('transient', `The response from ${place} is not valid JSON`);
+    }
     return { headers, body };
   } catch (error) {
     request.signal.throwIfAborted();

@@ -25,8 +25,9 @@ export function proxyAgent(environment: ProviderContext['environment'], options:
   const text = environment.https_proxy || environment.HTTPS_PROXY;
   if (!text) return undefined;
   const url = text.includes('://') ? text : `http://${text}`;
-  if (!/^https?:/i.test(url) || !URL.canParse(url))
+  if (!/^https?:/i.test(url) || !URL.canParse(url)) {
     throw new ProviderError('denied', 'HTTPS_PROXY must be a URL such as http://proxy.example:3128');
+  }
   // oxlint-disable-next-line typescript/no-unsafe-class-instance-assignment -- it extends http.Agent, and makes TLS connections
   return new TunnelAgent(url, environment.no_proxy || environment.NO_PROXY || '', options);
 }

@@ -33,8 +33,9 @@ export class DestructionApprovals implements Approvals {
     let used: Proposal | undefined;
     const permit: Permit = (action, description) => {
       const open = isLimited(scope) ? undefined : findOpen(this.#table, action, transactions.now());
-      if (this.needsApproval(action) && !(open && isApprovalOf(open, action)))
+      if (this.needsApproval(action) && !(open && isApprovalOf(open, action))) {
         throw new Unapproved(action, description);
+      }
       used ??= open;
     };
     const result = await request(permit).catch(async (error: unknown) => {

@@ -140,8 +140,9 @@ export class Compactor {
     const needed = snapshots.at(-2)?.number ?? 0;
     // Loop over all numbers, because `snapshots` lists only the trusted ones. This also deletes the snapshots that were interrupted, or
     // written by a node with a wrong state.
-    for (let number = snapshots[0]?.number ?? 0; number < needed; number++)
+    for (let number = snapshots[0]?.number ?? 0; number < needed; number++) {
       await this.#change({ remove: [numbered(SNAPSHOT, number), `${numbered(STATE, number)}/`] });
+    }
     const archives = await view.list(INDEX);
     let left = archives.reduce((sum, document) => sum + archiveHeadOf(document).bytes, 0);
     for (const document of archives) {
@@ -190,8 +191,9 @@ export class Compactor {
     const { number, isStored, since, digest = '', bytes } = segment;
     let until = since;
     const units = function* (): Generator<ArchivedUnit> {
-      for (const record of segment.admitted())
+      for (const record of segment.admitted()) {
         for (const { position, events } of record) yield [(until = position), events];
+      }
     };
     const written = (chunk: readonly ArchivedUnit[], place: number) => indexer.add(chunk, place);
     const { chunks } = await this.#writeChunks(segment, `${numbered(ARCHIVE, number)}/`, units(), written);

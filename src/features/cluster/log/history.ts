@@ -102,8 +102,9 @@ export class LogHistory implements History {
       const goesBackTo = older[0]?.head.since ?? Number.POSITIVE_INFINITY;
       if (position !== undefined && !(from >= goesBackTo)) throw positionGoneError();
       for (const { number, head } of older) {
-        for (const chunk of head.until > from ? await this.#chunks(view, number, head, where) : [])
+        for (const chunk of head.until > from ? await this.#chunks(view, number, head, where) : []) {
           yield* delivered(await chunkOf(view, number, chunk), from);
+        }
       }
     }
     for (const segment of segments) for (const units of segment.admitted(where)) yield* delivered(units, from);
@@ -176,7 +177,8 @@ async function chunkOf(view: DocumentView, segment: number, chunk: number): Prom
 
 async function countUse(view: DocumentView, segment: number, { chunks }: ArchiveHead): Promise<UseByHour> {
   const use = new UseByHour();
-  for (let chunk = 0; chunk < chunks; chunk++)
+  for (let chunk = 0; chunk < chunks; chunk++) {
     for (const { events } of await chunkOf(view, segment, chunk)) for (const event of events) use.add(event);
+  }
   return use;
 }

@@ -66,8 +66,9 @@ export async function readAll(view: DocumentView): Promise<StoredLog> {
 export async function applyAll({ snapshot, parts }: StoredLog, replica: Replica, deliver: Deliver): Promise<void> {
   if (snapshot) {
     const { position, digest } = snapshot.head;
-    for await (const events of unpackedEach<DomainEvent>(snapshot.chunks))
+    for await (const events of unpackedEach<DomainEvent>(snapshot.chunks)) {
       deliver(new Delivery(position, 'replay', events));
+    }
     replica.restore(snapshot.number, position, digest);
   }
   await applyParts(parts, replica, 'replay');
@@ -146,8 +147,9 @@ export async function applyParts(parts: readonly Part[], replica: Replica, sourc
   if (replica.number > 0 && !(await isContinued(parts[0], replica))) throw restoredError();
   for (const part of parts) {
     if ('head' in part) {
-      for await (const units of unpackedEach<ArchivedUnit>(part.chunks))
+      for await (const units of unpackedEach<ArchivedUnit>(part.chunks)) {
         replica.archived(units.map(admittedOf), source ?? 'other');
+      }
       replica.endArchived(part.number, part.head.digest);
       isBlind = true;
       continue;

@@ -119,9 +119,11 @@ export class Registration {
     for (;;) {
       const there = await (await engine.view()).get(escapedName(NODE, node));
       if (!there || self.hasEnded(factsIn(there).process ?? '')) return;
-      if (seen === undefined)
+      if (seen === undefined) {
         log('warn', { node }, 'this node ID was registered recently: waiting for the other process to exit');
-      else if (seen !== there.position) throw inUseError(there);
+      } else if (seen !== there.position) {
+        throw inUseError(there);
+      }
       seen = there.position;
       await sleep(POLL_INTERVAL_MS);
     }
@@ -190,13 +192,15 @@ export class Registration {
     this.#looked = { at, most, slowest };
     this.#isTimeInDoubt = most !== own && others.some(({ mayBeOld }) => mayBeOld);
     if (this.#isTimeInDoubt) return;
-    if (skew !== 0 && this.#skew === 0)
+    if (skew !== 0 && this.#skew === 0) {
       log(
         'warn',
         { ahead_seconds: Math.round(-skew / 1000) },
         "this node's clock differs from that of most other nodes: using their time",
       );
-    else if (skew === 0 && this.#skew !== 0) log('info', {}, 'the clock of this machine agrees with the others again');
+    } else if (skew === 0 && this.#skew !== 0) {
+      log('info', {}, 'the clock of this machine agrees with the others again');
+    }
     this.#skew = skew;
   }
 

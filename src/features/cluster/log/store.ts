@@ -168,8 +168,9 @@ export class LogStore implements ReplicatedStore {
     if (this.#isDisputed) throw storeUnavailable(DISPUTED);
     const { formatOfEvent, format = FORMAT } = this.#options;
     const shared = this.#replica.format;
-    if (shared < format && events.some((event) => (formatOfEvent?.(event) ?? 1) > shared))
+    if (shared < format && events.some((event) => (formatOfEvent?.(event) ?? 1) > shared)) {
       throw storeUnavailable('some nodes run an older version that does not support this kind of change: upgrade them');
+    }
     await this.#writer.commit(unitOf(events, this.#options.reducers, this.#replica.position));
   }
 
@@ -192,8 +193,9 @@ export class LogStore implements ReplicatedStore {
     for (const began = clock(); revision > this.#follower.position;) {
       await this.barrier();
       if (!readsOnly) return; // one barrier is enough: a client can only know a revision that was already written
-      if (clock() - began > this.#timeoutMs)
+      if (clock() - began > this.#timeoutMs) {
         throw storeUnavailable('the standby has not yet caught up to the requested revision');
+      }
       await sleep(BEHIND_MS);
     }
   }

@@ -55,8 +55,9 @@ export class LogSegment {
 
   /** @param units the decoded units of the record */
   add(record: Document, units: readonly CommitUnit[], refused: readonly number[]): void {
-    for (const [place, { events }] of units.entries())
+    for (const [place, { events }] of units.entries()) {
       if (!refused.includes(place)) for (const event of events) this.#places.add(event, this.#entries.length);
+    }
     this.#entries.push({ record, refused });
     this.newest = record;
     this.bytes += record.value.length;

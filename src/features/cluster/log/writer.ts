@@ -73,8 +73,9 @@ export class LogWriter {
 
   /** Rejects all sent commits. Called when this node has missed records, and so can never learn the outcome of those commits. */
   loseTrack(): void {
-    for (const name of [...this.#sent.keys()])
+    for (const name of [...this.#sent.keys()]) {
       this.#drop(name, storeUnavailable('this node missed records while it was disconnected'));
+    }
   }
 
   /** Finds out whether writing works again. */
@@ -225,8 +226,9 @@ export class LogWriter {
   #expire(): void {
     const open = this.#open();
     const before = this.#options.clock() - this.#options.timeLimits.commitMs;
-    for (const commit of open)
+    for (const commit of open) {
       if (commit.since <= before) commit.reject(storeUnavailable(this.#trouble ?? 'no response in time'));
+    }
     if (open.length > 0) return;
     clearInterval(this.#timer);
     this.#timer = undefined;

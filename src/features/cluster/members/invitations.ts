@@ -51,12 +51,13 @@ export class Invitations {
   async add(scope: Scope, node: string, key: SealedKey, digest: string): Promise<{ token: Token; address: string }> {
     const { cluster, tokens, changes, files, random } = this.#options;
     const { members, own } = await cluster.status(scope);
-    if (!(await files.isAuthentic(node, key)))
+    if (!(await files.isAuthentic(node, key))) {
       throw new PoolError(
         'forbidden',
         "The invitation is not signed with the CA's key: run ippool cluster invite as root on a node",
         { field: 'signature' },
       );
+    }
     requirePlaceFor(node, members);
 
     const id = newId('token', random);
@@ -79,13 +80,15 @@ export class Invitations {
   async claim(scope: Scope, node: string, digest: string, isDryRun: boolean): Promise<string | undefined> {
     const { tokens, changes, files, random } = this.#options;
     const { join } = scope;
-    if (join?.host !== node)
+    if (join?.host !== node) {
       throw new PoolError('forbidden', `Only the secret from ippool cluster invite ${node} permits this request`);
+    }
     const sealedKey = await files.read(join.token);
     const decide = (origin: AccessOrigin) => {
       const events = decideAcceptInvitation(tokens, newId('token', random), join.token, digest, origin);
-      if (sealedKey === undefined)
+      if (sealedKey === undefined) {
         throw new PoolError('conflict', 'Another node has made this invitation: send the request to that node');
+      }
       return isDryRun ? [] : events;
     };
     await changes.run(scope, decide);
@@ -97,8 +100,9 @@ export class Invitations {
   /** Deletes the keys of invitations that have expired or been revoked. */
   async sweep(): Promise<void> {
     const { tokens, files, now } = this.#options;
-    for (const id of await files.ids())
+    for (const id of await files.ids()) {
       if (!this.#pending.has(id) && (tokens.byId(id)?.expires_at ?? 0) <= now()) await files.remove(id);
+    }
   }
 }
 
@@ -109,8 +113,9 @@ export class Invitations {
 function requirePlaceFor(node: string, members: readonly ProbedMember[]): void {
   const others = members.filter((member) => member.node !== node || !member.isLearner);
   const remedy = (name: string) => `If it is gone for good, first run: ippool cluster remove-node ${name}`;
-  if (others.some((member) => member.node === node))
+  if (others.some((member) => member.node === node)) {
     throw new PoolError('node_exists', `${node} is already a node. ${remedy(node)}`, { node_id: node });
+  }
   const down = others.find(({ responds }) => !responds)?.node;
   if (down === undefined) return;
   const text = `No node can join while node ${down} does not respond. Start it. ${remedy(down)}`;

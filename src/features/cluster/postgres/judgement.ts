@@ -18,8 +18,9 @@ export function unitsText(units: readonly CommitUnit[]): string {
   const all = units.map(({ on, claims, changes, events }) => {
     const rows = events.flatMap((event): object[] => {
       // Events outside the pool's family affect only the `account` and `history` tables.
-      if (!isPoolEvent(event))
+      if (!isPoolEvent(event)) {
         return [{ type: event.type, at: timeOf(event.at), actor: event.actor, ...accountOf(event) }];
+      }
       return 'network' in event ? [rowOf(event, ids)] : [];
     });
     return [on, claims.flatMap((claim) => claimOf(claim, ids)), changes, rows];

@@ -37,8 +37,9 @@ export class AddressBook {
     this.isRemembered = segments.every(({ binding }) => saved?.networks[binding.dnsmasq] !== undefined);
     this.completed = new Promise((resolve) => (this.#onComplete = resolve));
     if (saved || segments.every(({ isNew }) => isNew)) this.complete();
-    for (const segment of segments)
+    for (const segment of segments) {
       segment.setNetworks({ networks: [...(saved?.networks[segment.binding.dnsmasq] ?? [])], problems: [] });
+    }
     const named = saved?.names.map(([key, name]) => ({ ...placeOf(key), name })) ?? [];
     this.#names = new ServedNames(this.#networks, [...named, ...(saved?.aliased ?? [])]);
     this.#rebuild();
@@ -81,8 +82,9 @@ export class AddressBook {
     const before = JSON.stringify(this.#networks);
     const changed = this.segments.filter((segment, index) => bindings[index] && segment.setNetworks(bindings[index]));
     if (changed.length === 0) return false;
-    for (const { networks, binding } of changed)
+    for (const { networks, binding } of changed) {
       this.#log.info(`${binding.dnsmasq} serves ${networks.map(({ cidr }) => cidr).join(', ') || 'no network'}`);
+    }
     if (JSON.stringify(this.#networks) !== before) this.#names = new ServedNames(this.#networks, this.#names);
     this.#rebuild();
     this.#isSaved = false;

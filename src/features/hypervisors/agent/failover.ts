@@ -177,8 +177,9 @@ export class Failover {
           refusal: { code: error.code, response: named, lacksQuorum: true },
         };
       }
-      if (error && ABOUT_THE_NODE.has(error.code))
+      if (error && ABOUT_THE_NODE.has(error.code)) {
         return { reason: `${server}: ${error.message}`, refusal: { code: error.code, response } };
+      }
       // Switch only if the current node has failed. A late response from a former node is no reason to switch back.
       if (this.#failed.has(this.#server)) this.#use(server);
       return response;

@@ -80,13 +80,16 @@ export class LostAddresses {
   /** Follows a change of a record. */
   update(before: VmRecord | undefined, record: VmRecord): void {
     // A start can replace an address before the reconciler has tried to register it again.
-    for (const entry of before && before.state !== 'unknown' ? before.dhcp : [])
+    for (const entry of before && before.state !== 'unknown' ? before.dhcp : []) {
       if (isReplaced(entry, record) && !includes(before?.view.held ?? [], entry)) this.add(record, entry);
+    }
     for (const loss of this.#all.filter(({ id }) => id === record.id)) {
       const { isInUse, replacement = loss.replacement } = outcomeOf(loss, record);
-      if (record.state === 'deleted' || includes(record.view.dhcp, loss)) this.#replace(loss, undefined);
-      else if ((isOpen(loss) || isInUse) && (isInUse !== loss.isInUse || replacement !== loss.replacement))
+      if (record.state === 'deleted' || includes(record.view.dhcp, loss)) {
+        this.#replace(loss, undefined);
+      } else if ((isOpen(loss) || isInUse) && (isInUse !== loss.isInUse || replacement !== loss.replacement)) {
         this.#replace(loss, { ...loss, isInUse, replacement, at: this.#options.now() });
+      }
     }
   }
 
@@ -133,8 +136,9 @@ function outcomeOf(
 function describe(loss: LostAddress): string {
   const { ip, isInUse, replacement } = loss;
   const start = `${lossText(loss, ip)}, which may belong to another VM now`;
-  if (isInUse)
+  if (isInUse) {
     return `${start}${STILL_IN_USE}. Stop and start the VM, so that it gets ${replacement ?? 'a new address'}`;
+  }
   if (replacement === undefined) return `${start}. It gets a new address at its next start`;
   return `${start}, and has ${replacement} instead. Update everything that refers to the old address`;
 }

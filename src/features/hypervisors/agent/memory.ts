@@ -139,8 +139,9 @@ export function keptHolds(record: VmRecord): KeptHold[] {
   // Skip a hold if the VM has the address again. The service creates a new hold when it next takes the address away.
   const taken = view.held.filter((held) => !includes(view.dhcp, held));
   return taken.flatMap(({ id, ...place }): KeptHold[] => {
-    if (isLive(record) && includes([...dhcp, ...retired], place))
+    if (isLive(record) && includes([...dhcp, ...retired], place)) {
       return [{ id, by: state === 'incoming' ? 'migration' : 'running' }];
+    }
     if (includes([...dhcp, ...unchecked], place)) return [{ id, by: 'unchecked' }];
     const image = images.find(({ addresses }) => includes(addresses, place));
     if (!image) return [];

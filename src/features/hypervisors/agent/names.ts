@@ -46,10 +46,13 @@ export class ServedNames {
     const wanted = networks.flatMap(({ domain }) => domains.qualify(hostname, { domain }) ?? []);
     const [label = ''] = hostname.toLowerCase().split('.');
     const holders: string[] = [];
-    for (const { domain, blocks } of [...this.#networks.values()].filter((each) => each.vrf === vrf))
-      for (const { ip, name } of blocks.all.flatMap(({ names }) => [...names.values()]))
-        if (name?.toLowerCase().startsWith(label) && wanted.includes(domains.qualify(name, { domain }) ?? ''))
+    for (const { domain, blocks } of [...this.#networks.values()].filter((each) => each.vrf === vrf)) {
+      for (const { ip, name } of blocks.all.flatMap(({ names }) => [...names.values()])) {
+        if (name?.toLowerCase().startsWith(label) && wanted.includes(domains.qualify(name, { domain }) ?? '')) {
           holders.push(ip);
+        }
+      }
+    }
     return holders;
   }
 
@@ -80,8 +83,9 @@ export class ServedNames {
   #blockOf(place: VrfAddress): NameBlock | undefined {
     const address = parseAddress(place.ip);
     if (!address) return undefined;
-    for (const { vrf, cidr, blocks } of this.#networks.values())
+    for (const { vrf, cidr, blocks } of this.#networks.values()) {
       if (vrf === place.vrf && contains(cidr, address)) return blocks.blockOf(address.value);
+    }
     return undefined;
   }
 }

@@ -131,8 +131,9 @@ export class AgentNodes {
   #adopt(nodes: readonly KnownNode[], problems: readonly string[]): void {
     const { settings, log } = this.#options;
     const warnings = [...problems];
-    if (preferredUrls(nodes).join() !== this.servers.join())
+    if (preferredUrls(nodes).join() !== this.servers.join()) {
       log.info(`The service is now at ${preferredUrls(nodes).join(', ')}`);
+    }
     this.#known = nodes;
     this.failover.setServers(this.servers);
     try {

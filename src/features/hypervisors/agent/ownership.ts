@@ -33,7 +33,9 @@ export class Ownership {
       const isComparable = saved.machine.length > 0 && machine.length > 0;
       ownership.#set(saved.isRefused || (isComparable && !isSameMachine(saved.machine, machine)));
       ownership.#isVouched = saved.isVouched === true && !ownership.#isForeign;
-    } else await ownership.#save({ isRefused: false });
+    } else {
+      await ownership.#save({ isRefused: false });
+    }
     return ownership;
   }
 

@@ -129,8 +129,9 @@ export class ServiceReconciler {
           : await this.#settle(record).catch((error: unknown) => ({
               problem: `VM ${id}: ${(error as Error).message}`,
             }));
-      if (disagreement?.problem !== undefined && disagreement.problem !== this.#unsettled.get(id)?.problem)
+      if (disagreement?.problem !== undefined && disagreement.problem !== this.#unsettled.get(id)?.problem) {
         this.#options.log.warn(disagreement.problem);
+      }
       if (disagreement) this.#unsettled.set(id, disagreement);
       else this.#unsettled.delete(id);
     };
@@ -210,9 +211,11 @@ export class ServiceReconciler {
     const { hosts, host, book } = this.#options;
     // Do not wait after a restore: the hold itself may be outdated, and the other VM cannot register its address until the hold ends.
     if (view.awaited === 'this_host') return false;
-    for (const place of places)
-      for (const { id, state } of book.usersOf(place))
+    for (const place of places) {
+      for (const { id, state } of book.usersOf(place)) {
         if (state === 'unknown' && !isAllocated(await hosts.getVm(host, id), place)) return true;
+      }
+    }
     return false;
   }
 
@@ -247,8 +250,9 @@ export class ServiceReconciler {
     if (news.isRenamed && hostname !== undefined) await update({ hostname });
     if (isRenewalDue(record, now())) await update({ renew: true });
     const { removedMacs } = news;
-    if (!records.areChecked || (state !== 'deleted' && record.view.vm.migrating_to !== null))
+    if (!records.areChecked || (state !== 'deleted' && record.view.vm.migrating_to !== null)) {
       return withNewsTold(record, removedMacs);
+    }
     // A deleted VM is released twice: the first release hands a migrating VM over, and the second frees any addresses that remain.
     for (const mac of state === 'deleted' ? [undefined, undefined] : (removedMacs ?? [])) {
       if (record.view.vm.nics.length === 0) break;
@@ -388,8 +392,9 @@ function problemOfLoss(
   refusal: ApiError | undefined,
   { host, records }: ReconcilerOptions,
 ): string {
-  if (refusal?.code !== 'stale_request' || state !== 'running')
+  if (refusal?.code !== 'stale_request' || state !== 'running') {
     return `VM ${id} has ${lost.ip} on this host, but the pool does not accept that: ${causeOf(refusal, lost, records.all)}`;
+  }
   const other = typeof refusal.details.host === 'string' ? refusal.details.host : undefined;
   const from = other === undefined ? '' : ` --from ${shellWord(other)}`;
   const move = `ippool vm move ${shellWord(id)} --to ${shellWord(host)} --force${from}`;
@@ -408,8 +413,9 @@ function causeOf(refusal: ApiError | undefined, { vrf, ip, mac }: Remembered, al
     ({ state, retired, view }) =>
       state === 'running' && [retired, view.held].every((list) => includes(list, { vrf, ip })),
   );
-  if (refusal.code === 'address_reserved' && keeper)
+  if (refusal.code === 'address_reserved' && keeper) {
     return `it is held for VM ${keeper.id}, whose guest may use it. Restart VM ${keeper.id} from the hypervisor, without any saved state`;
+  }
   // Replace the service's message, which advises using another MAC; a recovery cannot choose one.
   if (refusal.code !== 'mac_taken' || refusal.details.link_refused || mac === undefined) return refusal.message;
   return `another VM has its MAC. Find that VM with ippool search ${mac}, and release that address if it is outdated, or else change its MAC`;

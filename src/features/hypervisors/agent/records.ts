@@ -156,8 +156,9 @@ export class Records {
 
   /** Tries again to write the records that are newer than their files. @throws as {@link put} */
   async saveAgain(): Promise<void> {
-    for (const id of [...this.#unsaved.keys()])
+    for (const id of [...this.#unsaved.keys()]) {
       await this.lock(id, (record) => this.put(withEntries(record, this.#options.now())));
+    }
   }
 
   /** Call it before a start. If the VM has no addresses yet, its record is kept until {@link endAttempt}; see attempts.ts. */

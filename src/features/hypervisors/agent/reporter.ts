@@ -121,8 +121,9 @@ export class Reporter {
       this.hasNewInventory ||
       this.hasNewPins ||
       this.#options.ownAddresses().some((ip) => !this.#addresses.includes(ip))
-    )
+    ) {
       await this.report();
+    }
   }
 
   /** Tells the service that this host does not need some holds. @throws as {@link report} */

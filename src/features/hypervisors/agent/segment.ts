@@ -89,8 +89,9 @@ export class Segment {
     const cidrs = this.#networks.map(({ cidr }) => cidr);
     const { bridge } = this.binding;
     // dnsmasq keeps answering DNS after its bridge was renamed, so no sync fails.
-    if (!hasOwnUnit(this.binding) || existsSync(`/sys/class/net/${bridge}`))
+    if (!hasOwnUnit(this.binding) || existsSync(`/sys/class/net/${bridge}`)) {
       return faultsOf(this.#dnsmasq, this.keeper.problem, cidrs);
+    }
     const remedy = 'Create it again or, if it was renamed, follow docs/guides/changed-addresses.md';
     return [{ subjects: cidrs, text: `The bridge ${bridge} does not exist. ${remedy}` }];
   }
@@ -136,8 +137,9 @@ export class Segment {
   /** Waits until dnsmasq has forgotten the entries that were removed. @throws Error if it may still serve one */
   async withdraw(): Promise<void> {
     const problem = await this.keeper.start();
-    if (problem === SLOW || this.#dnsmasq.isBehind)
+    if (problem === SLOW || this.#dnsmasq.isBehind) {
       throw new Error(`Cannot stop serving an address. ${problem ?? SLOW}`);
+    }
   }
 
   /** Returns the expiry of each lease; see {@link ./renewals.ts}. */
@@ -228,8 +230,9 @@ export class Segment {
   /** Waits until dnsmasq has caught up, or has a problem that waiting does not solve. @returns the problem */
   async #answered(isLate: () => boolean): Promise<string | undefined> {
     let problem = await this.keeper.start();
-    while ((problem === SLOW || this.#dnsmasq.isSilent) && this.keeper.isRunning && !isLate())
+    while ((problem === SLOW || this.#dnsmasq.isSilent) && this.keeper.isRunning && !isLate()) {
       problem = await this.keeper.wait();
+    }
     return problem;
   }
 

@@ -136,8 +136,9 @@ export function problemOfNodes(server: string[]): string | undefined {
   const seen = new Set<string>();
   for (const text of serversOf({ server })) {
     const url = /^https?:\/\/[^\s,?#]+$/.test(text) && URL.canParse(text) ? new URL(text) : undefined;
-    if (!url)
+    if (!url) {
       return `lists ${JSON.stringify(text)}: name each node by an http or https URL, such as https://ippool1:8080`;
+    }
     if (url.username + url.password !== '') return `lists ${url.host} with a user or a password: use a token instead`;
     if (seen.has(url.href)) return `lists ${text} twice: name each node once`;
     seen.add(url.href);
@@ -189,17 +190,22 @@ export function checkSettings(value: unknown): SettingsFile {
           earlier.some((other) => other[name] !== undefined && other[name] === binding[name]),
         );
     if (repeated) throw new Error(`bindings[${index}].${repeated} is the same in another binding: merge the two`);
-    if (isFiltered(binding) && !isHooked(binding))
+    if (isFiltered(binding) && !isHooked(binding)) {
       throw new Error(`bindings[${index}].filter needs to know the guests: add libvirt_network or bridge`);
-    if (binding.keep_dhcp && binding.bridge === undefined)
+    }
+    if (binding.keep_dhcp && binding.bridge === undefined) {
       throw new Error(`bindings[${index}].keep_dhcp needs to know the guests: add bridge`);
-    if (binding.dedicated_domain !== undefined && !isHostName(binding.dedicated_domain))
+    }
+    if (binding.dedicated_domain !== undefined && !isHostName(binding.dedicated_domain)) {
       throw new Error(`bindings[${index}].dedicated_domain must be a DNS name such as vm.internal`);
-    if (!binding.networks && isHooked(binding))
+    }
+    if (!binding.networks && isHooked(binding)) {
       throw new Error(`bindings[${index}].networks is missing: list the networks in which its NICs get addresses`);
+    }
   }
-  if ((file.cert_file === undefined) !== (file.key_file === undefined))
+  if ((file.cert_file === undefined) !== (file.key_file === undefined)) {
     throw new Error('cert_file and key_file must be set together');
+  }
   const servers = [file.server ?? []].flat().flatMap(splitServers);
   if (servers.length <= 1 && !Array.isArray(file.server)) return file;
   const problem = problemOfNodes(servers);
@@ -209,6 +215,7 @@ export function checkSettings(value: unknown): SettingsFile {
 
 function refuseUnknown(value: object, known: object, prefix: string): void {
   const unknown = Object.keys(value).find((name) => !Object.hasOwn(known, name));
-  if (unknown !== undefined)
+  if (unknown !== undefined) {
     throw new Error(`${prefix}${unknown} is unknown: the settings are ${Object.keys(known).join(', ')}`);
+  }
 }

@@ -174,26 +174,29 @@ export class Starts {
   async #admit(stored: VmRecord, vm: LocalVm, intent: Intent): Promise<{ record: VmRecord; isCached: boolean }> {
     const { book, records, ownership, reporter } = this.#options;
     const { reason, resumes, force, isFromFile = false } = intent;
-    if (reason === 'attach' && intent.startedAt === undefined && isLive(stored) && this.#covers(stored.dhcp, vm))
+    if (reason === 'attach' && intent.startedAt === undefined && isLive(stored) && this.#covers(stored.dhcp, vm)) {
       return { record: stored, isCached: false };
+    }
     const isRestart = reason === 'start' && stored.state === 'running';
     const stopped = isRestart ? records.follow(stored, withoutPreviousGuest(stored)) : stored;
     const before = resumes ? withResumedImage(stopped) : stopped;
     if (force) return this.#force(stored, before, vm, intent);
     // The cache is marked as another machine's. After `ippool host replace`, a successful report clears that mark, so send one now instead
     // of waiting for the next regular report.
-    if (ownership.isForeign)
+    if (ownership.isForeign) {
       await within(
         PATIENCE_MS,
         () => reporter.report().catch(() => undefined),
         () => undefined,
       );
-    if (resumes)
+    }
+    if (resumes) {
       await refuseUnknownMemory(stopped, {
         macs: vm.nics.map(({ mac }) => mac),
         isFromFile,
         hasKeptAllAddresses: () => this.#hasKeptAllAddresses(vm),
       });
+    }
     // Save the state first, so that after a crash during the request, the agent can abort the migration that the service may have begun.
     if (reason === 'migrate') await records.putDurably(asIncoming(before));
     try {
@@ -401,8 +404,9 @@ export class Starts {
     } catch (error) {
       if (error instanceof Unreachable) return undefined;
       if (!(error instanceof ApiError)) throw error;
-      if (!refusesStart(error) || (error.code === 'host_conflict' && this.#options.ownership.isVouched))
+      if (!refusesStart(error) || (error.code === 'host_conflict' && this.#options.ownership.isVouched)) {
         return undefined;
+      }
       throw error;
     }
   }

@@ -74,8 +74,9 @@ export function formatFile(content: object & Pick<VmRecord, 'definition'>): stri
 /** @throws Error with the reason why the file is not usable */
 export function parseFile(text: string, reader: Reader): unknown {
   const { version, content } = checked(Type.Object({}), JSON.parse(text)) as { version: unknown; content: unknown };
-  if (version !== 1 && version !== VERSION && version !== VERSION_WITHOUT_UUID)
+  if (version !== 1 && version !== VERSION && version !== VERSION_WITHOUT_UUID) {
     throw new Error(`its version is not between 1 and ${VERSION_WITHOUT_UUID}`);
+  }
   return reader(content, version);
 }
 

@@ -198,8 +198,9 @@ export class StateFolder {
     try {
       return parseFile(readFileSync(path, 'utf8'), READERS[kind]);
     } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== 'ENOENT')
+      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') {
         this.#log.warn(`Ignoring ${path}: ${(error as Error).message}. ${advice}`);
+      }
       return undefined;
     }
   }

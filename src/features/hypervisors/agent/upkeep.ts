@@ -57,8 +57,9 @@ export class Upkeep {
     for (let rounds = 1, reported = ''; await pause(); rounds++) {
       await takeForcedNotes(this.#options).catch(() => undefined);
       await records.saveAgain().catch(() => undefined);
-      for (const id of records.attempts.countRound(follower.isConnected))
+      for (const id of records.attempts.countRound(follower.isConnected)) {
         await records.endAttempt(id).catch(() => undefined);
+      }
       if (idle.skip() && rounds < ROUNDS_PER_REPORT && reporter.restoredAt === undefined) continue;
       await this.#dropEnded().catch(() => undefined);
       if (!follower.isConnected) continue;
@@ -82,8 +83,9 @@ export class Upkeep {
   /** Drops the unguarded addresses that have expired, and the retired ones that a guest has given up. It needs no service. */
   async #dropEnded(): Promise<void> {
     const { book, records, unservedNics, now } = this.#options;
-    for (const record of records.all.filter(({ dhcp }) => dhcp.some((entry) => isOver(entry, now()))))
+    for (const record of records.all.filter(({ dhcp }) => dhcp.some((entry) => isOver(entry, now())))) {
       await records.change(record.id, (current) => withEntries(current, now()));
+    }
     const retiring = records.all.filter(({ retired }) => retired.length > 0);
     if (retiring.length === 0 || !records.areChecked) return;
     const unserved = new Set(unservedNics.all?.map(({ vm_id }) => vm_id));
@@ -92,9 +94,10 @@ export class Upkeep {
       record,
       givenUp: this.#renewals.givenUp(record, expiries, unserved.has(record.id)),
     }));
-    for (const { record, givenUp } of ended.filter((each) => each.givenUp.length > 0))
+    for (const { record, givenUp } of ended.filter((each) => each.givenUp.length > 0)) {
       await records.change(record.id, (current) =>
         current.retired === record.retired ? withoutRetired(current, givenUp) : current,
       );
+    }
   }
 }

@@ -88,8 +88,9 @@ export function parseConfiguration(args: readonly string[]): Configuration {
       found.files.push(file);
       for (const [, key = '', text = ''] of readOrEmpty(file).matchAll(
         /^\s*([a-z-]+)(?:\s*=\s*(.*?))?\s*(?:\s#.*)?$/gm,
-      ))
+      )) {
         options.push([key, text.replaceAll(/\\(["\\])|"/g, '$1')]);
+      }
     }
   }
   return found;

@@ -272,8 +272,9 @@ export class Dnsmasq {
     }
     const configuration = this.#configurationOf(pid);
     this.#staticConflicts = this.#files.conflictsWith(staticHostsOf(configuration));
-    if (pid === this.#pid && this.#changes === changes)
+    if (pid === this.#pid && this.#changes === changes) {
       this.#needsReload ||= this.#localNames.update(configuration, this.#version);
+    }
     // A process that we have not reloaded yet may still know files that were removed before a crash.
     if (pid !== this.#pid || this.#needsReload) this.#reload(pid);
     if (!this.#isSettled && !(await this.#settle(pid))) return this.#pass();
@@ -347,11 +348,13 @@ export class Dnsmasq {
       const cause = `dnsmasq has a dynamic range in ${formatCidr(cidr)} (dhcp-range=${range}), so guests may get other addresses than theirs`;
       return `${cause}. Remove that range, and restart dnsmasq`;
     }
-    if (source === 'foreign' && !files.includes(tagsPath) && this.#files.needsTags)
+    if (source === 'foreign' && !files.includes(tagsPath) && this.#files.needsTags) {
       return `dnsmasq ignores primary NICs and boot_file_uefi. Add conf-file=${tagsPath} to its configuration, and restart it`;
+    }
     // An upgrade may add tags. The running dnsmasq needs them only for HTTP boot.
-    if (subnets.some(bootsByHttp) && this.#hasChangedSinceStart(tagsPath))
+    if (subnets.some(bootsByHttp) && this.#hasChangedSinceStart(tagsPath)) {
       return `Guests cannot boot by HTTP, because ${tagsPath} has changed since dnsmasq started. Restart dnsmasq`;
+    }
     return source === 'outdated' ? `${configPath} has changed since dnsmasq started. Restart dnsmasq` : undefined;
   }
 
@@ -451,8 +454,9 @@ export class Dnsmasq {
   /** Always reads the file, but parses it only if it has changed. */
   #readLeases(): LeaseFile {
     const text = readIfExists(this.#leasesFile) ?? '';
-    if (this.#lastLeases?.text !== text)
+    if (this.#lastLeases?.text !== text) {
       this.#lastLeases = { text, leases: parseLeases(text), expiries: parseExpiries(text) };
+    }
     return this.#lastLeases;
   }
 }

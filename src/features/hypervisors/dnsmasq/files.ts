@@ -247,8 +247,9 @@ export class Files {
           folder.set(key, text, write);
         } catch (cause) {
           if (!isDiskFull(cause)) throw cause;
-          if (folder === this.#dhcp && macInDhcpLine(folder.get(key)) !== macInDhcpLine(text))
+          if (folder === this.#dhcp && macInDhcpLine(folder.get(key)) !== macInDhcpLine(text)) {
             folder.set(key, undefined, write);
+          }
           if (folder !== this.#hosts) unwritten.push(key);
           problem ??= unwritable(this.#dir, cause);
           this.#isAllDirty = true;
@@ -372,8 +373,9 @@ export class Files {
       if (parseAddress(key)) this.#dirty.add(key);
       else if (this.#options.set(key, options.get(key))) onChange({ needsReload: true });
     }
-    for (const ips of [this.#dhcp.keys, this.#claims.addresses, this.#macs.addresses, this.#entries.keys()])
+    for (const ips of [this.#dhcp.keys, this.#claims.addresses, this.#macs.addresses, this.#entries.keys()]) {
       for (const ip of ips) this.#dirty.add(ip);
+    }
     this.#isAllDirty = false;
   }
 

@@ -104,8 +104,9 @@ export function writeUnnoticed(path: string, text: string | undefined): void {
     if (lstatSync(path, { throwIfNoEntry: false })?.isFile()) renameSync(path, former);
     else rmSync(path, { force: true });
   };
-  if (text === undefined) moveAside();
-  else {
+  if (text === undefined) {
+    moveAside();
+  } else {
     withTemporary(path, text, (temporary) => {
       moveAside();
       linkSync(temporary, path);

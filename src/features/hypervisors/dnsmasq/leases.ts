@@ -39,10 +39,12 @@ export function parseLeases(text: string): DnsmasqLease[] {
     if (first === 'duid') server = second;
     const family = parseAddress(ip)?.family;
     const mac = parseMac(second);
-    if (family === 4 && mac !== undefined)
+    if (family === 4 && mac !== undefined) {
       leases.push({ ip, mac, ...(name === leaseLabelOf(ip) && { isLabeled: true }) });
-    if (family === 6 && /^\d+$/.test(second) && OCTETS.test(client) && OCTETS.test(server))
+    }
+    if (family === 6 && /^\d+$/.test(second) && OCTETS.test(client) && OCTETS.test(server)) {
       leases.push({ ip, iaid: Number(second) >>> 0, client, server });
+    }
   }
   return leases;
 }

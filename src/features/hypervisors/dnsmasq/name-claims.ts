@@ -61,8 +61,9 @@ export class NameClaims {
     for (const { name, isAlias } of wanted) {
       if (this.#changed.has(name)) continue;
       if (!granted.includes(name)) return { name, kind: 'withheld' };
-      if (!isAlias && this.#byName.get(name)?.some(({ ip, isGranted }) => isGranted && !own.includes(ip)))
+      if (!isAlias && this.#byName.get(name)?.some(({ ip, isGranted }) => isGranted && !own.includes(ip))) {
         return { name, kind: 'shared' };
+      }
     }
     return undefined;
   }

@@ -40,8 +40,9 @@ function optionsIn(reply: Buffer): Map<number, Buffer> {
   for (let at = OPTIONS_START; at < reply.length && reply[at] !== END;) {
     const [code = PAD, length = 0] = reply.subarray(at, at + 2);
     const value = reply.subarray(at + 2, at + 2 + length);
-    if (code !== PAD && value.length === length)
+    if (code !== PAD && value.length === length) {
       options.set(code, Buffer.concat([options.get(code) ?? Buffer.alloc(0), value]));
+    }
     at += code === PAD ? 1 : 2 + length;
   }
   return options;

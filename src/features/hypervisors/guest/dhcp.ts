@@ -68,11 +68,13 @@ export function nicIn({ cidr, ...settings }: GuestNetwork): GuestNic {
 
 /** Returns why dnsmasq cannot serve the network at all, with the remedy, or undefined if it can. */
 export function dhcpObstacleOf({ cidr: { family, prefixLength }, gateway_on_link }: GuestNetwork): string | undefined {
-  if (family === 6 && prefixLength < 64)
+  if (family === 6 && prefixLength < 64) {
     return 'Guests get no address by DHCP, because dnsmasq needs a /64 or a longer prefix: use such a network, or a static configuration';
+  }
   if (prefixLength === 0) return 'dnsmasq cannot serve a /0: use smaller networks, or a static configuration';
-  if (prefixLength === 32 && !gateway_on_link)
+  if (prefixLength === 32 && !gateway_on_link) {
     return 'dnsmasq serves a /32 only if its host is the gateway: set gateway and gateway_on_link, or use a static configuration';
+  }
   return undefined;
 }
 
@@ -91,15 +93,17 @@ export function dhcp4SettingsOf(network: GuestNetwork, warn = ignore): Dhcp4Sett
       `DHCP leaves out all routes but the default route, because ${cause}: combine routes, or use a static configuration`,
     );
   }
-  if (mtu !== undefined && mtu < MIN_MESSAGE_BYTES)
+  if (mtu !== undefined && mtu < MIN_MESSAGE_BYTES) {
     warn(`DHCP clients may ignore the MTU ${mtu}: set mtu to at least ${MIN_MESSAGE_BYTES}`);
+  }
   const essential = [...onLink.filter((hop) => hop === router).map(linkRouteTo), ...all.filter(isDefault)];
   const routes = listed.length + onLink.length === 0 ? [] : fits ? all : essential;
   const result = { ...commonSettingsOf(network, warn), router, routes, mtu };
-  if (!fitsSmallMessage(network, result))
+  if (!fitsSmallMessage(network, result)) {
     warn(
       `DHCP may leave out settings, because many clients accept only ${MIN_MESSAGE_BYTES} bytes: use fewer routes, servers, or search_domains`,
     );
+  }
   return result;
 }
 
@@ -107,14 +111,16 @@ export function dhcp6SettingsOf(network: GuestNetwork, warn = ignore): Dhcp6Sett
   const obstacle = dhcpObstacleOf(network);
   if (obstacle !== undefined) warn(obstacle);
   const lost = (['gateway_on_link', 'point_to_point', 'routes', 'mtu'] as const).filter((field) => network[field]);
-  if (lost.length > 0)
+  if (lost.length > 0) {
     warn(`DHCPv6 cannot send ${lost.join(', ')}: use router advertisements, or a static configuration`);
+  }
   const common = commonSettingsOf(network, warn);
   // Only UEFI boots over IPv6, and it takes a URL (RFC 5970).
   const file = network.boot_file_uefi ?? network.boot_file;
   if (file === undefined || /^[a-z]+:\/\//i.test(file)) return { ...common, bootUrl: file };
-  if (common.bootServer === undefined)
+  if (common.bootServer === undefined) {
     warn('DHCPv6 leaves out the boot file: set boot_server to an IPv6 address, or the file to a URL');
+  }
   const path = file.split('/').map(encodeURIComponent).join('/');
   return { ...common, bootUrl: common.bootServer && `tftp://[${common.bootServer}]/${path}` };
 }
@@ -147,10 +153,11 @@ export function encodeRoutes(routes: readonly GuestRoute[]): number[] {
 function commonSettingsOf(network: GuestNetwork, warn: WarnAboutGuest): DhcpSettings {
   const { dnsServers, domains, ntpServers } = interfaceSettingsOf(nicIn(network));
   const fitting = domains.filter((_, index) => sizeOfNames(domains.slice(0, index + 1)) <= MAX_OPTION_BYTES);
-  if (fitting.length < domains.length)
+  if (fitting.length < domains.length) {
     warn(
       `DHCP has room for only the first ${fitting.length} of ${domains.length} search domains: use fewer or shorter ones`,
     );
+  }
   const configured = ofFamily(network, 'dns_servers', dnsServers, warn);
   return {
     dnsServers: configured.length > 0 ? configured : defaultResolversOf(network),
@@ -172,10 +179,11 @@ function ofFamily(
   warn: WarnAboutGuest,
 ): string[] {
   const other = ips.find((ip) => familyOf(ip) !== family);
-  if (other !== undefined)
+  if (other !== undefined) {
     warn(
       `DHCP for IPv${family} leaves out ${other} in ${field}: set it in an IPv${familyOf(other)} network of the same guests`,
     );
+  }
   return ips.filter((ip) => familyOf(ip) === family);
 }
 

@@ -99,8 +99,9 @@ export function guestOf(vm: GuestVm, { nic, family }: Selection, warn: WarnAbout
   const interfaces = [first, ...others] as const;
   refuseAmbiguous(interfaces);
   const lease = interfaces.flatMap(({ addresses }) => addresses).find(({ expires_at }) => expires_at !== null);
-  if (lease)
+  if (lease) {
     warn(`${lease.ip} expires at ${String(lease.expires_at)}, but the guest will keep using it: renew the VM's leases`);
+  }
   for (const each of interfaces) {
     conflictsOf(each).forEach(warn);
     if (family === undefined) foreignRoutesOf(each, describeNic(each)).forEach(warn);
@@ -179,8 +180,9 @@ function refuseAmbiguous(interfaces: readonly GuestInterface[]): void {
 }
 
 function sameNameError(one: GuestInterface, other: GuestInterface): PoolError {
-  if (one.addresses[0]?.vrf !== other.addresses[0]?.vrf)
+  if (one.addresses[0]?.vrf !== other.addresses[0]?.vrf) {
     return formatError(`This VM has ${describeNic(one)} in several VRFs: set vrf to one of them`, 'vrf');
+  }
   const describe = ({ addresses, mac }: GuestInterface) =>
     `${addresses.map(({ ip }) => ip).join(', ')} ${mac === undefined ? 'without a MAC' : `with the MAC ${mac}`}`;
   const text =

@@ -14,8 +14,9 @@ import { netmaskOf } from '../../../base/net/netmask.ts';
 export function renderKernelIp(guest: GuestNetworking, warn: WarnAboutGuest): string[] {
   const nic = onlyInterface(guest, 'kernel-ip');
   const address = onlyAddress(nic, 4, 'kernel-ip');
-  if (!address || nic.addresses.length > 1)
+  if (!address || nic.addresses.length > 1) {
     throw formatError('The format kernel-ip has no IPv6: set family to 4, or use cloud-init', 'family');
+  }
   const device = deviceOf(guest, nic, warn);
   const servers = nic.dnsServers.filter((server) => familyOf(server) === 4).slice(0, 2);
   const ntp = nic.ntpServers.filter((server) => familyOf(server) === 4).slice(0, 1);
@@ -27,12 +28,14 @@ export function renderKernelIp(guest: GuestNetworking, warn: WarnAboutGuest): st
     ...(ntp.length < nic.ntpServers.length ? ['some NTP servers'] : []),
   ];
   if (omitted.length > 0) warn(`The format kernel-ip leaves out ${omitted.join(', ')}`);
-  if (nic.onLink.some((hop) => hop === nic.gateway4))
+  if (nic.onLink.some((hop) => hop === nic.gateway4)) {
     warn(
       'The format kernel-ip cannot mark a gateway as on the link, so the guest may get no default route: use another format',
     );
-  if (address.prefix_length === 32)
+  }
+  if (address.prefix_length === 32) {
     warn('The format kernel-ip has no /32, because a guest reads that netmask as unset: use another format');
+  }
   const { ip, prefix_length } = address;
   const fields = [
     ip,

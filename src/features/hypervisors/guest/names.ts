@@ -37,10 +37,11 @@ export function deviceNumberOf({ nicNames }: GuestNetworking, nic: GuestInterfac
     isDeclared || name === ''
       ? (interfaceNumberIn(name) ?? position) === position
       : interfaceNumberIn(name) === position && position < nicNames.length;
-  if (!isCertain)
+  if (!isCertain) {
     warn(
       `${describeNic(nic)} has the number ${position}: if that is not its device, declare all NICs in the order of their devices`,
     );
+  }
   return position;
 }
 

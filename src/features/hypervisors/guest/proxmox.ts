@@ -15,13 +15,15 @@ export function renderProxmox(guest: GuestNetworking, warn: WarnAboutGuest): str
   });
   const servers = [...new Set(interfaces.flatMap(({ dnsServers }) => dnsServers))];
   const domains = searchDomainsOf(guest, warn);
-  if (interfaces.some(({ routes, mtu }) => routes.length > 0 || mtu !== undefined))
+  if (interfaces.some(({ routes, mtu }) => routes.length > 0 || mtu !== undefined)) {
     warn('The format proxmox leaves out the routes and the MTU');
+  }
   if (interfaces.some(({ ntpServers }) => ntpServers.length > 0)) warn('The format proxmox leaves out the NTP servers');
-  if (interfaces.some((nic) => defaultRoutesOf(nic).some(({ via }) => nic.onLink.includes(via))))
+  if (interfaces.some((nic) => defaultRoutesOf(nic).some(({ via }) => nic.onLink.includes(via)))) {
     warn(
       'The format proxmox cannot mark a gateway as on the link, which some guests need: pass the format cloud-init to qm set --cicustom',
     );
+  }
   return [
     ...lines,
     ...(servers.length === 0 ? [] : [`nameserver: ${servers.join(' ')}`]),

@@ -93,19 +93,23 @@ export function interfaceSettingsOf(nic: GuestNic, nics: readonly GuestNic[] = [
 export function conflictsOf(nic: GuestNic): string[] {
   const { mtu = MIN_IPV6_MTU, routes } = interfaceSettingsOf(nic);
   const texts: string[] = [];
-  if (mtu < MIN_IPV6_MTU && hasFamily(nic, 6))
+  if (mtu < MIN_IPV6_MTU && hasFamily(nic, 6)) {
     texts.push(`The MTU ${mtu} turns IPv6 off in a guest: set mtu to at least ${MIN_IPV6_MTU}`);
+  }
   const lost = routesOf(nic.addresses).find(({ to, via }) => routes.some((each) => each.to === to && each.via !== via));
-  if (lost)
+  if (lost) {
     texts.push(`A guest gets only the first route to ${lost.to}, not the one via ${lost.via}: remove one of them`);
+  }
   const direct = routesOf(nic.addresses).find(
     (route) => isDefault(route) && isZero(route.via) && nicGatewayOf(nic, familyOf(route.via)),
   );
-  if (direct)
+  if (direct) {
     texts.push(`A guest uses the gateway instead of the route to ${direct.to} via ${direct.via}: remove one of them`);
+  }
   const isRouted = (family: Family) => offersDefault(nic, family) || routes.some(({ to }) => familyOf(to) === family);
-  if (nic.addresses.some(({ ip, point_to_point }) => point_to_point && !isRouted(familyOf(ip))))
+  if (nic.addresses.some(({ ip, point_to_point }) => point_to_point && !isRouted(familyOf(ip)))) {
     texts.push('With point_to_point and no gateway, a guest gets no route at all: set a gateway');
+  }
   return texts;
 }
 

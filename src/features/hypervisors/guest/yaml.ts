@@ -34,8 +34,9 @@ export function renderMetaData(guest: GuestNetworking, warn: WarnAboutGuest): st
 }
 
 function ethernets(guest: GuestNetworking, warn: WarnAboutGuest, routing: (nic: GuestInterface) => string[]): string[] {
-  if (guest.interfaces.some(({ ntpServers }) => ntpServers.length > 0))
+  if (guest.interfaces.some(({ ntpServers }) => ntpServers.length > 0)) {
     warn("This format leaves out the NTP servers: set them in the guest, or with ntp in cloud-init's user-data");
+  }
   const entries = guest.interfaces.flatMap((nic) => {
     const { mac, addresses, dnsServers, domains, mtu } = nic;
     const name = quote(interfaceNameOf(guest, nic));

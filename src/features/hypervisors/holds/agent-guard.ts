@@ -91,8 +91,9 @@ export class AgentGuard {
   /** Whether an address of a network is held for a host, or would be if it were released. */
   protectsAnyFor(host: string, network: Network): boolean {
     if (network.reservationIndex.countHoldsFor(host) > 0) return true;
-    for (const allocation of network.allocations())
+    for (const allocation of network.allocations()) {
       if (this.#serving.of(network, allocation).includes(host)) return true;
+    }
     return false;
   }
 
@@ -199,15 +200,18 @@ export class AgentGuard {
    * identify it by them.
    */
   #checkNetwork(network: Network, event: PoolEvent): void {
-    if (event.type === 'network_updated' && !event.unique_mac && network.settings.unique_mac)
+    if (event.type === 'network_updated' && !event.unique_mac && network.settings.unique_mac) {
       this.#refuseServed(network, 'must enforce unique MACs', { field: 'unique_mac' });
-    if (event.type === 'network_updated' && event.subnet_length !== undefined && !network.subnets)
+    }
+    if (event.type === 'network_updated' && event.subnet_length !== undefined && !network.subnets) {
       this.#refuseServed(network, 'cannot give each VM its own subnet', { field: 'subnet_length' });
+    }
     if (event.type === 'network_updated' && isResize(network, event)) this.#refuseNamedByCidr(network, event);
     if (event.type === 'network_removed') this.#refuseServed(network, 'cannot be deleted');
     if (event.type !== 'networks_reshaped') return;
-    for (const each of [network, ...(event.merged ?? []).flatMap((id) => this.#pool.find(id) ?? [])])
+    for (const each of [network, ...(event.merged ?? []).flatMap((id) => this.#pool.find(id) ?? [])]) {
       this.#refuseServed(each, 'cannot be split, merged, or moved');
+    }
   }
 
   /**

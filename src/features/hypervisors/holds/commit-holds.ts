@@ -113,8 +113,9 @@ export class CommitHolds {
    * also results in an address that is both allocated and held, but that address is not marked.
    */
   #returnOf({ network, offset, before, last }: Change): IpAllocated | undefined {
-    if (before || last.type !== 'ip_allocated' || last.epoch !== undefined || !this.#options.hasEpochs)
+    if (before || last.type !== 'ip_allocated' || last.epoch !== undefined || !this.#options.hasEpochs) {
       return undefined;
+    }
     return this.#heldAt(network, offset) ? last : undefined;
   }
 
@@ -144,8 +145,9 @@ export class CommitHolds {
     const serving = this.#options.serving.of(network, before);
     const staying = serving.length > 0 && after ? this.#staying(before, after, serving) : [];
     this.#lose({ network, allocation: after ?? before }, without(serving, staying));
-    if (!after && serving.length === 0)
+    if (!after && serving.length === 0) {
       this.#lose({ network, allocation: before }, this.#otherHoldersOf(network, before));
+    }
   }
 
   /**
@@ -205,8 +207,9 @@ export class CommitHolds {
       const hosts = isHostless(sibling.allocation)
         ? serving.among(arrived, sibling.network)
         : serving.among(becomesHostless ? placedOn(sibling.allocation.attributes) : [], network);
-      if (hosts.length > 0 && !this.#changeOf(sibling))
+      if (hosts.length > 0 && !this.#changeOf(sibling)) {
         this.#pinned.set(keyOf(sibling.network, sibling.allocation.offset), sibling);
+      }
     }
   }
 

@@ -95,12 +95,13 @@ export function refuseDisputed(hosts: HostTable, network: Network, event: IpAllo
   const subjects = place.size === 1n ? { addresses: [network.origin + place.offset] } : undefined;
   const disputes = within(hostDisputesIn(hosts, network, subjects), { first: place.offset, last: place.last });
   const dispute = disputes.find(({ vm_id }) => !isSameVm(vm_id, event.linked_uuid ?? event.vm_id));
-  if (dispute)
+  if (dispute) {
     throw new PoolError('address_reserved', describeDispute(dispute), {
       ip: dispute.ip,
       network: network.id,
       hosts: [dispute.host],
     });
+  }
 }
 
 /** Wraps `strangers` so that the allocator skips disputed addresses, just as it skips the addresses of unknown devices. */
@@ -135,8 +136,9 @@ export function withoutDisputed(hosts: HostTable, network: Network, host: HostAd
 function cachedDisputes(hosts: HostTable): (network: Network) => readonly Dispute[] {
   let last: { network: Network; cidr: string; revision: number; disputes: Dispute[] } | undefined;
   return (network) => {
-    if (last?.network !== network || last.cidr !== network.cidrText || last.revision !== hosts.revision)
+    if (last?.network !== network || last.cidr !== network.cidrText || last.revision !== hosts.revision) {
       last = { network, cidr: network.cidrText, revision: hosts.revision, disputes: hostDisputesIn(hosts, network) };
+    }
     return last.disputes;
   };
 }

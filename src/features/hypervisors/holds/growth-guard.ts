@@ -48,8 +48,9 @@ export class GrowthGuard {
         return [{ ...event, parts: parts.map((part) => this.#retire(before, part, origin)) }];
       }
       if (event.type === 'network_removed') cidrs?.delete(event.network);
-      if (event.type === 'network_updated' && event.cidr !== undefined)
+      if (event.type === 'network_updated' && event.cidr !== undefined) {
         (cidrs ??= new Map()).set(event.network, event.cidr);
+      }
     }
     if (!cidrs) return events;
     const own = events.map((event) =>

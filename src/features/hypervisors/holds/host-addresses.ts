@@ -101,17 +101,19 @@ export function hostAddressProblems(network: Network, host: HostAddresses, shows
     return isExposed(assignable, offset) && (!reserved || reserved.reservation.owner !== undefined);
   });
   const problems: string[] = [];
-  if (taken.length > 0)
+  if (taken.length > 0) {
     problems.push(
       `This host and a VM have the same address: ${listOf(taken)}. ` +
         'Give the VM another address and restart it, or remove the address from the host',
     );
-  if (open.length > 0)
+  }
+  if (open.length > 0) {
     problems.push(
       `A VM can get an address of this host: ${listOf(open.map((offset) => network.ipAt(offset)))}. ` +
         `ippool reserves at most ${limitIn(assignable)} addresses of a host in ${cidrText}; ` +
         `reserve the others with ippool reservation add RANGE -n ${id}`,
     );
+  }
   return problems;
 }
 

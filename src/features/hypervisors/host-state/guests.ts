@@ -144,15 +144,18 @@ export class HostGuests {
     const { addresses, faults } = this;
     const events: GuestsReported[] = [{ ...base, faults }];
     for (const refusal of this.#refusals.values()) events.push({ ...base, refusals: [refusal] });
-    for (let first = 0; first < addresses.length; first += BATCH)
+    for (let first = 0; first < addresses.length; first += BATCH) {
       events.push({ ...base, addresses: addresses.slice(first, first + BATCH) });
+    }
     return events;
   }
 
   #trackSilence(key: string, state: GuestAddressState | undefined, at: number): void {
-    if (!state) this.#users.delete(key);
-    else if (state.lease === 'current' || state.lease === 'earlier' || state.answer === state.mac)
+    if (!state) {
+      this.#users.delete(key);
+    } else if (state.lease === 'current' || state.lease === 'earlier' || state.answer === state.mac) {
       this.#users.set(key, state.mac);
+    }
     if (state?.guest !== 'running' || state.answer !== null) {
       this.#silences.delete(key);
       return;

@@ -97,8 +97,9 @@ export class HostReducer {
 
 /** Returns the event with its timestamps limited to `time`. */
 function movedBack(event: FamilyEvent, time: number): FamilyEvent {
-  if (event.type === 'guests_reported' && event.refusals)
+  if (event.type === 'guests_reported' && event.refusals) {
     return { ...event, at: time, refusals: event.refusals.map((each) => ({ ...each, at: Math.min(each.at, time) })) };
+  }
   if (event.type === 'start_forced') return { ...event, at: time, started_at: Math.min(event.started_at, time) };
   if (event.type !== 'host_reported') return { ...event, at: time };
   const { seen_at, refused } = event;

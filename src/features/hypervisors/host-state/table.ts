@@ -206,8 +206,9 @@ export class HostTable {
     this.#latest.clear();
     if (servedBy(known) !== servedBy(host)) this.#sorted.clear();
     if (event.type !== 'host_removed') return;
-    for (const place of this.#guests.get(event.name)?.addresses ?? [])
+    for (const place of this.#guests.get(event.name)?.addresses ?? []) {
       this.#running.delete(guestPlaceKeyOf(place), event.name);
+    }
     this.#guests.delete(event.name);
   }
 
@@ -235,8 +236,9 @@ export class HostTable {
     if (method === 'delete') this.#inventories.delete(name);
     if (disputed) this.#disputing.index(method, name, disputed);
     if (disputed || restored_at !== undefined) this.#recoveryRevision++;
-    for (const { network, keep_dhcp } of settings)
+    for (const { network, keep_dhcp } of settings) {
       if (keep_dhcp && networks.includes(network)) this.#keepingDhcp[method](network, name);
+    }
     for (const network of former_networks) this.#formerlyServing[method](network, name);
     for (const network of networks) this.#serving[method](network, name);
     if (restored_at === undefined || disputed) return;

@@ -5,8 +5,9 @@ import { type CallingAgent, refuseOtherMachine } from './identity.ts';
 
 /** Only a host's own token or an unlimited token may act for that host. @throws PoolError `forbidden` */
 export function requireAccess(scope: Scope, name: string): void {
-  if (scope.host === undefined) requireWholeSite(scope, 'hosts');
-  else if (scope.host !== name) {
+  if (scope.host === undefined) {
+    requireWholeSite(scope, 'hosts');
+  } else if (scope.host !== name) {
     const text = `This token is limited to the host ${scope.host}, and cannot act for ${name}: give the agent and its token the same name`;
     throw new PoolError('forbidden', text, { field: 'host' });
   }

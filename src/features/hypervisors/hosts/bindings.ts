@@ -45,8 +45,9 @@ export function resolveBinding(
   const problems: string[] = [];
   const namedByCidr: string[] = [];
   const wanted = new Set(texts ? [] : visibility.networks(scope, vrf).filter(isForDhcp));
-  if (!texts && wanted.size === 0)
+  if (!texts && wanted.size === 0) {
     problems.push(`No network of the VRF ${vrf} enforces unique MACs: run ippool network update NETWORK --unique-mac`);
+  }
   for (const text of texts ?? []) {
     const network = visibility.findNetwork(scope, text, vrf) ?? findResized(visibility, scope, { text, vrf }, served);
     if (network && parseCidr(text)) namedByCidr.push(network.id);
@@ -58,10 +59,11 @@ export function resolveBinding(
     const renumbering = renumberings.all.get(id);
     const target = renumbering && visibility.find(scope, renumbering.target);
     if (target?.vrf === vrf && (renumbering?.status !== 'aborted' || isForDhcp(target))) wanted.add(target);
-    if (renumbering && isRenumberingUnderWay(renumbering) && !target)
+    if (renumbering && isRenumberingUnderWay(renumbering) && !target) {
       problems.push(
         `${cidrText} is being renumbered into a network that this host cannot see: give it a token for both`,
       );
+    }
   }
   for (const network of wanted) if (!isForDhcp(network)) problems.push(notForDhcpError(network).message);
   const networks = [...wanted].filter(isForDhcp);

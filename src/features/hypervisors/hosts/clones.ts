@@ -39,8 +39,9 @@ export function linkCandidatesOf(
   // A NIC that is still there keeps its address, unless that NIC asks for the address of a declared VM.
   const isGivenUp = ({ allocation: { attributes } }: LocatedAllocation) =>
     domain.listsAllNics && byAddress.get(attributes.mac ?? '')?.length !== 0;
-  if (matches.length === 0 || !own.every((each) => isGivenUp(each) && mayRelease(options, domain, each)))
+  if (matches.length === 0 || !own.every((each) => isGivenUp(each) && mayRelease(options, domain, each))) {
     return asUsual;
+  }
   return { matches, superseded: own };
 }
 
@@ -68,10 +69,12 @@ function staticMatchesOf(
   return found.filter((match) => {
     const { network, allocation } = match;
     const { vm_id, offset, attributes } = allocation;
-    if (vm_id === '' || isUuid(vm_id) || !isFixedAddress(match) || (fixedMacAt(network, offset) ?? mac) !== mac)
+    if (vm_id === '' || isUuid(vm_id) || !isFixedAddress(match) || (fixedMacAt(network, offset) ?? mac) !== mac) {
       return false;
-    if (![vm_id, attributes.hostname].some((name) => name !== undefined && isSameHostOrShortName(name, guest.name)))
+    }
+    if (![vm_id, attributes.hostname].some((name) => name !== undefined && isSameHostOrShortName(name, guest.name))) {
       return false;
+    }
     return finder
       .onAnyHost(scope, { vmId: vm_id })
       .filter((each) => realms.keyOf(each.network) === realms.keyOf(network))

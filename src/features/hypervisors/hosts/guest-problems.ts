@@ -13,8 +13,9 @@ type FindConflict = (network: Network, offset: bigint) => string | undefined;
 
 export function guestProblemsOf(hosts: HostTable, name: string, networks: readonly Network[]): string[] {
   const problems = new Set<string>();
-  for (const { problem } of troubledGuestsOf(hosts, name, networks))
+  for (const { problem } of troubledGuestsOf(hosts, name, networks)) {
     if (problems.add(problem).size === MAX_PROBLEMS) break;
+  }
   return [...problems];
 }
 

@@ -109,8 +109,9 @@ export class HostVms {
     // migration needs, so one request cannot contain both `hold` and `migration`.
     const assurances = hold.length > 0 ? { withdrawnOn: agent.host } : {};
     return this.#respond(scope, agent, vmId, () => {
-      if (hold.length > 0 && migration)
+      if (hold.length > 0 && migration) {
         throw invalid('hold', 'it cannot be combined with migration; send two requests');
+      }
       return this.#change(scope, agent, change, assurances, (all, origin, local) => [
         ...decideChange(local, all, change, origin),
         ...decideLostHolds(local, vmId, hold, origin),
@@ -230,8 +231,9 @@ function decideRemoval(
     const text = `Nothing was released: ${vmId} is migrating. Try again when the migration has ended`;
     throw new PoolError('host_mismatch', text, { vm_id: vmId });
   }
-  if (moving.length > 0)
+  if (moving.length > 0) {
     return moving.flatMap(({ network, allocation }) => decideHostRelease(network, allocation, host, origin).events);
+  }
   return all.flatMap(({ network, allocation }) => {
     const { attributes } = allocation;
     const isReleased = mac === undefined || (attributes.mac === mac && !attributes.floating);

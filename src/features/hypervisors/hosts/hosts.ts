@@ -63,10 +63,11 @@ export class Hosts {
     const peers = agents.guardsUnserved ? report.peers : undefined;
     const inventory = agents.guardsUnserved ? report.inventory : undefined;
     const problems = [...report.problems];
-    if (!inventory && report.inventory?.some((guest) => guest.addresses?.length))
+    if (!inventory && report.inventory?.some((guest) => guest.addresses?.length)) {
       problems.push(
         'Static addresses of guests are not protected unless they are allocated. Upgrade all nodes of the ippool cluster',
       );
+    }
     return recordingConflicts(this.#options, scope, agent, async () => {
       requireAccess(scope, agent.host);
       await this.#holdAfterDisputes(scope, agent, { ...report, disputed });
@@ -337,11 +338,12 @@ async function decideVacate(networks: readonly Network[], host: string, origin: 
   const isPlaced: RecordPredicate = ({ facts }) => (facts & placed) !== 0;
   const slicer = new TimeSlicer();
   const events: PoolEvent[] = [];
-  for (const network of networks)
+  for (const network of networks) {
     await slicer.each(network.scan(isPlaced), (found) => {
       if (typeof found === 'number' || found.attributes.host !== host) return;
       const change = { host: found.attributes.migrating_to ?? null, migrating_to: null };
       events.push(...decideUpdate(network, found, change, origin));
     });
+  }
   return events;
 }

@@ -119,10 +119,11 @@ export class Joins {
    */
   #requireAccess({ join }: Scope, host: string): void {
     if (!join) return;
-    if (join.host !== host)
+    if (join.host !== host) {
       throw new PoolError('forbidden', `This join secret is for the host ${join.host}, not for ${host}`, {
         field: 'host',
       });
+    }
     if (!this.#options.tokens.byId(join.token)) throw joinSecretError('unknown');
   }
 }

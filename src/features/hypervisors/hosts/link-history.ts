@@ -130,8 +130,9 @@ async function hostsOfPredecessor(
  */
 async function isDeletedHost({ history, hosts }: HostOptions, name: string): Promise<boolean> {
   if (hosts.all.has(name)) return false;
-  for await (const { event } of history.search({ types: ['host_removed'] }))
+  for await (const { event } of history.search({ types: ['host_removed'] })) {
     if ('name' in event && event.name === name) return true;
+  }
   return false;
 }
 

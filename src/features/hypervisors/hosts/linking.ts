@@ -70,8 +70,9 @@ export function allocationsToLink(
   const hasOtherId = own.length > 0 && !own.some(({ allocation }) => isSameVm(allocation.vm_id, vmId));
   // After a restore, an agent registers one address at a time, and may have begun with one that the pool lacked.
   const isRelinked = domain.isRestored && !matches.some(hasDomain);
-  if (hasOtherId && !isRelinked && !domain.past?.wasLinked)
+  if (hasOtherId && !isRelinked && !domain.past?.wasLinked) {
     throw otherIdError(match, own[0]?.allocation.vm_id ?? domain.id);
+  }
 
   const matched = realms.of(matches);
   const others = finder
@@ -107,16 +108,18 @@ function refuseOtherDomain(
   own: readonly LocatedAllocation[],
   joining: readonly LocatedAllocation[],
 ): void {
-  if (joining.some(own.length === 0 ? hasDomain : isLinked))
+  if (joining.some(own.length === 0 ? hasDomain : isLinked)) {
     throw linkRefusal(
       match,
       'which belongs to another guest: use another MAC, or delete that guest, or declare its host dead if that host runs an agent and is off',
     );
-  if (own.length === 0 && isUuid(match.allocation.vm_id) && !domain.force && !domain.isRestored)
+  }
+  if (own.length === 0 && isUuid(match.allocation.vm_id) && !domain.force && !domain.isRestored) {
     throw linkRefusal(
       match,
       'which was entered under another UUID: use another MAC, or force the start if this guest is that VM',
     );
+  }
 }
 
 /**
@@ -162,10 +165,11 @@ export function refuseOtherHost(
       throw linkRefusal(match, `not on ${name}: if it is this guest, ${remedy}`, { host });
     }
     const seen_on = force ? undefined : lastHostOf?.(match.network, match.mac);
-    if (seen_on !== undefined && seen_on !== name && !hosts.isDead(seen_on))
+    if (seen_on !== undefined && seen_on !== name && !hosts.isDead(seen_on)) {
       throw linkRefusal(match, `and was last seen on host ${seen_on}: stop the guest there, and force the start`, {
         seen_on,
       });
+    }
   }
 }
 

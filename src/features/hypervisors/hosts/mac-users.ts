@@ -37,8 +37,9 @@ export class MacUsers {
 
   #collectUnserved(): SetMap<string, StoredUnservedNic & MacUser> {
     const byMac = new SetMap<string, StoredUnservedNic & MacUser>();
-    for (const [reporter, { report, death }] of this.#hosts.all)
+    for (const [reporter, { report, death }] of this.#hosts.all) {
       if (!death) for (const nic of report.unserved ?? []) byMac.add(nic.mac, { ...nic, reporter });
+    }
     return byMac;
   }
 }

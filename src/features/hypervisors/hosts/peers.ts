@@ -39,8 +39,9 @@ export function peerProblems(hosts: HostTable, { name, peers = [] }: HostReporte
 function otherNameOf(hosts: HostTable, name: string, peer: string): string | undefined {
   if (hosts.all.has(peer)) return undefined;
   const isThisHost = (each: string) => nodeOf(each) === nodeOf(name) && !hosts.all.has(each);
-  for (const [other, { report, death }] of hosts.all)
+  for (const [other, { report, death }] of hosts.all) {
     if (!death && nodeOf(other) === nodeOf(peer) && report.peers?.some(isThisHost)) return other;
+  }
   return undefined;
 }
 
@@ -93,8 +94,9 @@ export function decideInheritance(hosts: HostTable, name: string, network: Netwo
   for (const allocation of network.allocations()) {
     if (!isOnHost(allocation.attributes, name) || !isGuardable(allocation)) continue;
     // HoldTransfers passes on the holds that the host has already.
-    if (!heldAt(network, allocation.offset)?.hosts.includes(name))
+    if (!heldAt(network, allocation.offset)?.hosts.includes(name)) {
       events.push(...decideAddedHold({ network, allocation }, heirs, origin));
+    }
   }
   return events;
 }

@@ -31,7 +31,9 @@ export function termsOfRecovery({ hosts }: HostOptions, _scope: Scope, situation
   } else if (laterHost !== undefined) {
     const text = `${vmId} has started on host ${laterHost} since it ran on ${local.name}: stop it on ${local.name}`;
     throw new PoolError('host_mismatch', text, { field: 'host', vm_id: vmId, host: laterHost });
-  } else if (lead === 0) refuseRegistered(hosts, restoredAt, situation);
+  } else if (lead === 0) {
+    refuseRegistered(hosts, restoredAt, situation);
+  }
   const force = request.force || isOrphan || (restoredAt !== undefined && holder !== undefined);
   const epoch = stored === undefined ? undefined : latestStartOf(stored, sent);
   // The backup may be older than a VM that a user has recorded in a reservation.

@@ -46,8 +46,9 @@ export class HostTakeovers {
     const { hosts, transactions } = options;
     const { reason, force, runningFor } = request;
     const isClaim = runningFor !== undefined;
-    if (isClaim && (reason !== 'attach' || force))
+    if (isClaim && (reason !== 'attach' || force)) {
       throw invalid('running_for', 'it needs the reason attach, and cannot be combined with force');
+    }
     const isFenced = hosts.groups.including(domain.local.name).length > 0;
     if (!(isFenced || isClaim) || force || !['start', 'attach'].includes(reason)) return request;
     const situation = situationOf(options, scope, domain, request);
@@ -121,8 +122,9 @@ export class HostTakeovers {
   async #within(limitMs: number, isTrue: () => boolean): Promise<boolean> {
     const { changes, transactions } = this.#options;
     const catchUp = () => changes.drained().then(() => transactions.latest());
-    for (let waited = 0; waited < limitMs && !isTrue(); waited += POLL_MS)
+    for (let waited = 0; waited < limitMs && !isTrue(); waited += POLL_MS) {
       await Promise.all([sleep(POLL_MS), catchUp()]);
+    }
     if (!isTrue()) await catchUp();
     return isTrue();
   }

@@ -81,8 +81,9 @@ export class DnsmasqEntries {
 
   /** Brings the entries up to date with the pool. */
   update(): void {
-    if (this.#needsRebuild) this.#rebuild();
-    else {
+    if (this.#needsRebuild) {
+      this.#rebuild();
+    } else {
       for (const event of this.#pending) this.#follow(event);
       this.#followDefaultRoutes();
     }
@@ -131,8 +132,9 @@ export class DnsmasqEntries {
     for (const vmId of new Set(owners.map(({ vm_id }) => vm_id))) {
       for (const { network, allocation } of vmId === '' ? [] : this.#options.pool.ofVm(vmId)) {
         const entry = this.#subnets.has(network) ? this.#files.get(network.ipAt(allocation.offset)) : undefined;
-        if (entry && entry.defaultRoute !== this.#defaultRouteOf(network, allocation))
+        if (entry && entry.defaultRoute !== this.#defaultRouteOf(network, allocation)) {
           this.#refresh(network, allocation.offset);
+        }
       }
     }
   }
@@ -170,8 +172,9 @@ export class DnsmasqEntries {
     const subnet = this.#subnets.get(network);
     const address = this.#served.addressOf(network, allocation);
     const { mac } = allocation.attributes;
-    if (address && mac !== undefined && isSharedMac(network, mac))
+    if (address && mac !== undefined && isSharedMac(network, mac)) {
       this.#sharedMacs.set(network, (this.#sharedMacs.get(network) ?? new Set<string>()).add(mac));
+    }
     return (
       subnet &&
       address && { ...address, subnet, vm: allocation.vm_id, defaultRoute: this.#defaultRouteOf(network, allocation) }

@@ -27,8 +27,9 @@ export function findGaps(
     const gaps: Gap[] = [];
     const renumbering = renumberings.all.get(network.id);
     const target = renumbering && !renumbering.status.startsWith('abort') ? pool.find(renumbering.target) : undefined;
-    if (target && !served.includes(target))
+    if (target && !served.includes(target)) {
       gaps.push({ networks: [network.id, target.id], text: unservedTargetText(network, target) });
+    }
     if (unreached.includes(network.cidrText)) {
       const sources = [...renumberings.all.values()].filter((each) => each.target === network.id);
       gaps.push({

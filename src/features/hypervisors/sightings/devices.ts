@@ -56,12 +56,14 @@ export class ObservedDevices implements DeviceDirectory {
     const { observed, hosts } = this.#options;
     for (const { resource } of observed.unexpected) yield resource;
     if (isLimited(scope)) return;
-    for (const { resource } of observed.all())
+    for (const { resource } of observed.all()) {
       if (resource.kind === 'address') yield { ip: resource.ip, name: resource.hostname, mac: resource.mac };
+    }
     for (const host of hosts.all.keys()) {
       for (const { resource } of observed.pins.ofHost(host)) yield resource;
-      for (const { ip, guest, mac } of hosts.inventories.get(host)?.within(ALL_ADDRESSES) ?? [])
+      for (const { ip, guest, mac } of hosts.inventories.get(host)?.within(ALL_ADDRESSES) ?? []) {
         yield { ip, name: guest.name, mac };
+      }
     }
   }
 }

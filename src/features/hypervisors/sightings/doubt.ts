@@ -25,8 +25,9 @@ export function findDoubted(all: readonly Contradiction[]): Set<string> {
   const doubted = new Set<string>();
   const doubt = (keyOf: (each: Contradiction) => string, isImplausible: (claim: Claim) => boolean) => {
     const credible = all.filter(({ observation }) => !doubted.has(observation.key));
-    for (const claim of groupsOf(credible, keyOf))
+    for (const claim of groupsOf(credible, keyOf)) {
       if (isImplausible(claim)) for (const { observation } of claim) doubted.add(observation.key);
+    }
   };
   doubt(
     (each) => `${each.spot.network.id} ${deviceOf(each)}`,

@@ -119,12 +119,13 @@ export class Intake {
     }
     const isNews =
       known?.resource.tags?.host === host ? at - observed.lastSeen(known) >= SEEN_MS : this.#roomLeft.takeGuest();
-    if (isNews)
+    if (isNews) {
       this.edits.push({
         type: 'resources_observed',
         vrf,
         resource: { kind: 'vm', id: guestId(network, mac), tags: { host } },
       });
+    }
   }
 
   /** Whether an allocation with this MAC is already placed on the reporting host. */

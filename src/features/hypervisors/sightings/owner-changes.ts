@@ -59,8 +59,9 @@ export class OwnerChanges {
     // Updates and removed reservations count as changes of owner too: an update may have changed the MAC, and a reservation may have been a
     // hold.
     const { type } = event;
-    if (type !== 'ip_released' && type !== 'ip_adopted' && type !== 'ip_updated' && type !== 'reservation_removed')
+    if (type !== 'ip_released' && type !== 'ip_adopted' && type !== 'ip_updated' && type !== 'reservation_removed') {
       return;
+    }
     if (this.#recent.size >= GENERATION) {
       this.#older = this.#recent;
       this.#recent = new Map<string, number>();

@@ -20,9 +20,11 @@ export class Room {
 
   constructor(observed: Observed, host: string) {
     for (const { resource } of observed.unexpected) if (resource.tags.host === host) this.takeAddress(resource);
-    for (const { kind, sightings } of observed.sources.get(AGENTS)?.listings.values() ?? [])
-      for (const { resource } of kind === 'vm' ? sightings.values() : [])
+    for (const { kind, sightings } of observed.sources.get(AGENTS)?.listings.values() ?? []) {
+      for (const { resource } of kind === 'vm' ? sightings.values() : []) {
         if (resource.tags?.host === host) this.takeGuest();
+      }
+    }
   }
 
   /** @returns false if there is no room */

@@ -124,8 +124,9 @@ export class Sightings implements WireState {
         yield 2;
       }
     }
-    for (const { value } of staticUsesIn(hosts, network, network.assignable.space))
+    for (const { value } of staticUsesIn(hosts, network, network.assignable.space)) {
       offsets.push(value - network.origin);
+    }
     for (const { offset } of hostDisputesIn(hosts, network)) offsets.push(offset);
     return offsets.sort((a, b) => Number(a > b) - Number(a < b));
   }

@@ -87,8 +87,9 @@ export class ObservedStrangers implements Strangers {
   ): string | undefined {
     if (this.isEmpty) return undefined;
     const pin = rivalPinAt(this.pins, network, offset, attributes.mac);
-    if (pin)
+    if (pin) {
       return `${pin.ip} is ${describePin(seesHosts(scope) ? pin : undefined)}. Unless this allocation is for that client, remove that entry, or choose another address`;
+    }
     const { observed, now } = this.#options;
     const isRival = (each: Observation<ObservedAddress>) =>
       (attributes.mac === undefined || each.resource.mac !== attributes.mac) &&
@@ -159,7 +160,8 @@ export class ObservedStrangers implements Strangers {
 }
 
 function findLast({ first, last }: Span, isMatch: (offset: bigint) => boolean): bigint | undefined {
-  for (let offset = last - first < MAX_CHECKED ? last : first + MAX_CHECKED - 1n; offset >= first; offset--)
+  for (let offset = last - first < MAX_CHECKED ? last : first + MAX_CHECKED - 1n; offset >= first; offset--) {
     if (isMatch(offset)) return offset;
+  }
   return undefined;
 }

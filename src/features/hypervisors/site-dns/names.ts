@@ -57,16 +57,19 @@ export class ZoneNames {
   /** Queues events that have been applied. This is the only work that a commit does for DNS. */
   note(events: readonly DomainEvent[]): void {
     for (const event of events) {
-      if (!ADDRESS_EVENTS.has(event.type)) this.#needsScan ||= networkIdsOf(event).length > 0 || isTenantEvent(event);
-      else if (((event as AddressEvent).vrf ?? DEFAULT_VRF) === this.#options.vrf)
+      if (!ADDRESS_EVENTS.has(event.type)) {
+        this.#needsScan ||= networkIdsOf(event).length > 0 || isTenantEvent(event);
+      } else if (((event as AddressEvent).vrf ?? DEFAULT_VRF) === this.#options.vrf) {
         this.#events.push(event as AddressEvent);
+      }
     }
   }
 
   /** Resolves when all queued events have reached the zones. Until then, a name that moves may be missing at both addresses. */
   async settle(): Promise<void> {
-    while (this.#settling !== undefined || this.#needsScan || this.#events.length > 0)
+    while (this.#settling !== undefined || this.#needsScan || this.#events.length > 0) {
       await (this.#settling ??= this.#work().finally(() => (this.#settling = undefined)));
+    }
   }
 
   /** The tenant whose network contains an address, if any. */
@@ -94,8 +97,9 @@ export class ZoneNames {
     const named = networks.filter((network) => domainOf(network) !== undefined);
     this.#domains = new DnsDomains(named.map((network) => this.#nameSpaceOf(network)));
     for (const domain of this.#domains.all) this.#claim(domain);
-    for (const { cidr } of named)
+    for (const { cidr } of named) {
       this.#claim(reverseName({ family: cidr.family, value: cidr.base }, cidr.prefixLength));
+    }
     // `ServedNetworks` searches its list for every address, and needs only the networks in a renumbering here, so pass only those.
     this.#served = new ServedNetworks(
       networks.filter(({ id }) => renumberings.partners.has(id)),
@@ -103,8 +107,9 @@ export class ZoneNames {
     );
     yield* this.#byAddress.keys();
     for (const network of networks) {
-      for (const { offset, attributes } of network.allocations())
+      for (const { offset, attributes } of network.allocations()) {
         yield (domainOf(network) ?? attributes.meta?.ptr) === undefined ? undefined : network.ipAt(offset);
+      }
     }
   }
 

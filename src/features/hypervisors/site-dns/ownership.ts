@@ -111,8 +111,9 @@ function takenText(name: string, tenant: string | undefined, ip: string): string
 }
 
 function conflictOf(name: string, foreign: readonly DnsRecord[], hiddenBy: string | undefined): string | undefined {
-  if (hiddenBy !== undefined)
+  if (hiddenBy !== undefined) {
     return `${name} is below ${hiddenBy}, which is delegated or redirected. Add that zone to --dns-zones, or change the name`;
+  }
   const isReverse = name.endsWith('.arpa');
   const alternative = isReverse ? 'give the VM another address' : 'give the VM another host name';
   const marker = foreign.find(({ type, data }) => type === 'TXT' && data.startsWith(MARK, 1))?.data;

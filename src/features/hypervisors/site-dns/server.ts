@@ -50,8 +50,9 @@ export class DnsServer {
   /** Sends an update that changes nothing, to find out whether the zone accepts updates. */
   async probe(zone: string, signal: AbortSignal): Promise<void> {
     const code = await this.update(zone, [], signal);
-    if (code !== 'NOERROR')
+    if (code !== 'NOERROR') {
       throw this.#refusal(zone, 'updates', code, 'update-policy, and thaw the zone if it is frozen');
+    }
   }
 
   /** @returns the code of the response, or `message too large` if nothing was sent. Unless it is NOERROR, nothing has changed */

@@ -44,8 +44,9 @@ export class Signer {
   verify(message: Buffer, { code, signature }: Response, isLast: boolean): string | undefined {
     const { name } = this.#key;
     if (!signature) {
-      if (!this.#hasVerified || isLast || this.#covered.length > MAX_UNSIGNED)
+      if (!this.#hasVerified || isLast || this.#covered.length > MAX_UNSIGNED) {
         return `responded with ${code} and without a signature. Check that it is the primary server, and that it has the key ${name}`;
+      }
       this.#covered.push(message);
       return undefined;
     }
@@ -63,10 +64,12 @@ export class Signer {
     const unsigned = [id, message.subarray(2, 10), uint(message.readUInt16BE(10) - 1, 2), message.subarray(12, offset)];
     const variables = this.#hasVerified ? [timers] : [...this.#identity(), timers, rest];
     const expected = this.#mac([...this.#covered, ...unsigned, ...variables]);
-    if (mac.length !== expected.length || !timingSafeEqual(mac, expected))
+    if (mac.length !== expected.length || !timingSafeEqual(mac, expected)) {
       return 'sent a response with an invalid signature. Check that nothing between ippool and the server changes DNS messages';
-    if (error === BADTIME || Math.abs(this.#now() / 1000 - timers.readUIntBE(0, 6)) > FUDGE)
+    }
+    if (error === BADTIME || Math.abs(this.#now() / 1000 - timers.readUIntBE(0, 6)) > FUDGE) {
       return `has a clock that differs from this host's by more than ${FUDGE} s (BADTIME). Set both clocks`;
+    }
     this.#covered = [sized(mac)];
     this.#hasVerified = true;
     return undefined;

@@ -64,8 +64,9 @@ export class Attachments {
     const { key } = reference;
     // A runtime that gives up on a slow attachment detaches it at once, so attachments that are still in progress count too.
     const pending = [...this.#attaching].filter((each) => each.key === key).map(({ vmId }) => vmId);
-    for (const vmId of new Set([...pending, ...(await this.#vmIdsOf(scope, reference))]))
+    for (const vmId of new Set([...pending, ...(await this.#vmIdsOf(scope, reference))])) {
       await this.#detach(scope, vmId, (each) => each === key);
+    }
   }
 
   /**
@@ -78,8 +79,9 @@ export class Attachments {
     const named = await this.#resolve(scope, attached);
     for (const { id } of new Set([...named, ...named.map((network) => this.#successorOf(scope, network))])) {
       for await (const slice of this.#options.listing.list(scope, { network: id })) {
-        for (const { allocation } of slice)
+        for (const { allocation } of slice) {
           if (attachmentKeysOf(allocation.attributes).some(isStale)) vmIds.add(allocation.vm_id);
+        }
       }
     }
     for (const vmId of vmIds) await this.#detach(scope, vmId, isStale);
@@ -101,15 +103,17 @@ export class Attachments {
   async requireRoom(scope: Scope, attached: AttachedNetworks): Promise<void> {
     const { pool } = attached;
     const networks = (await this.#resolve(scope, attached)).map((network) => this.#successorOf(scope, network));
-    if (pool !== undefined && !networks.some(({ pools }) => pools?.named(pool)))
+    if (pool !== undefined && !networks.some(({ pools }) => pools?.named(pool))) {
       throw invalid('ipam.pool', `none of the networks has a pool named ${pool}`);
+    }
     const { transactions, strangers } = this.#options;
     for (const network of networks) {
       const { cidrText, settings, pools } = network;
       if (settings.drain) throw new PoolError('network_draining', `${cidrText} is not active: see ippool network show`);
       const named = pool !== undefined && pools?.named(pool) ? pool : undefined;
-      if (finish(exhaustionIn(transactions.local(), network, strangers, named)))
+      if (finish(exhaustionIn(transactions.local(), network, strangers, named))) {
         throw new PoolError('pool_exhausted', `${cidrText} or its pool is full: release addresses, or resize it`);
+      }
     }
   }
 

@@ -145,8 +145,9 @@ export class VmChanges {
       if (all.length === 0) throw vmNotFoundError(vmId);
       const kept = realms.of(all.filter((located) => isOfOtherInstance(located, removal.instance)));
       const existing = all.filter(({ network }) => !kept.includes(realms.keyOf(network)));
-      if (!removal.allVrfs && realms.of(existing).length > 1)
+      if (!removal.allVrfs && realms.of(existing).length > 1) {
         throw severalRealmsError(vmId, existing, 'set all_vrfs to release all of them');
+      }
       const host = scope.host ?? removal.host;
       const releases = existing.map(({ network, allocation }) => decideHostRelease(network, allocation, host, origin));
       const refused = releases.filter(({ refusal }) => refusal !== undefined);
@@ -177,8 +178,9 @@ export class VmChanges {
     const earlier = visible.filter(isDeclared);
     const own = realms.of(slots.length === 0 ? earlier.slice(0, 1) : slots);
     const isOwn = ({ network }: LocatedAllocation) => own.includes(realms.keyOf(network));
-    if (!earlier.every(isOwn))
+    if (!earlier.every(isOwn)) {
       throw severalRealmsError(vmId, [...slots, ...earlier], 'first release the addresses that it gives up');
+    }
     const existing = finder.onAnyHost(scope, declaration).filter(isOwn);
     const releasable = existing.filter(
       (located) => isDeclared(located) && !located.allocation.attributes.floating && !finder.isBeingRenumbered(located),
@@ -224,16 +226,18 @@ export class VmChanges {
     const macs = new Map<string, number>();
     const claim = (mac: string | undefined, position: number) => {
       if (mac === undefined || mac === 'auto') return;
-      if ((macs.get(mac) ?? position) !== position)
+      if ((macs.get(mac) ?? position) !== position) {
         throw invalid(`nics[${position}].mac`, `another NIC of this VM has the MAC ${mac}`);
+      }
       macs.set(mac, position);
     };
     for (const [position, nic] of request.nics.entries()) {
       const own = slots.filter((slot) => slot.nic === nic);
       const mac = macOf(nic, own, existing);
       claim(mac, position);
-      for (const { network, allocation } of draft.addNic(own, mac))
+      for (const { network, allocation } of draft.addNic(own, mac)) {
         claim(fixedMacAt(network, allocation.offset), position);
+      }
     }
     const { events, declared, others, released } = draft;
     const untouched = finder.visible(scope, request).filter((a) => !existing.some((b) => isSameAllocation(a, b)));

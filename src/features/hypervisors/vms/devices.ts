@@ -73,8 +73,9 @@ export class Devices {
     }
     const { ip } = place;
     const isReplacement = network === old.network;
-    if (isReplacement && ip !== undefined && network.offsetOf(ip) === allocation.offset)
+    if (isReplacement && ip !== undefined && network.offsetOf(ip) === allocation.offset) {
       return { events: [], result: old };
+    }
     refuseIrreplaceable(this.#options.finder, old, 'id');
     // An idempotency key identifies an allocation only within its network.
     const owner = isReplacement ? ownerOf(allocation) : { vm_id: '', nic: '' };

@@ -109,8 +109,9 @@ export class DeclarationDraft {
       ...((attributes.host !== undefined || startsAgain) && this.#hostChange()),
       ...(instanceOf(attributes) !== undefined && this.#instanceChange()),
     };
-    if (declaration.names && sharesNames(attributes, before.hostname))
+    if (declaration.names && sharesNames(attributes, before.hostname)) {
       change.meta = { ...change.meta, ...declaration.names };
+    }
     if (losesPrimary(allocation, declaration.nics)) change.meta = { ...change.meta, primary: false };
     const [event] = this.#add(decideUpdate(network, allocation, change, this.#options.origin));
     this.others.push({ network, allocation: allocationAfter(allocation, event) });
@@ -192,8 +193,9 @@ export class DeclarationDraft {
       ? { ...this.#hostChange(), ...this.#instanceChange() }
       : this.#changeOf(slot, current, mac);
     const change = { ...own, ...VM_EXISTS, ...this.#linkChange(allocation), meta: this.#withPrimary(own.meta, slot) };
-    if (slot.ip !== undefined && network.offsetOf(slot.ip) !== allocation.offset)
+    if (slot.ip !== undefined && network.offsetOf(slot.ip) !== allocation.offset) {
       return this.#replace(slot, slot.ip, current, { ...change, mac });
+    }
     const [event] = this.#add(
       allocation.nic === slot.nic.name
         ? decideUpdate(network, allocation, change, origin)

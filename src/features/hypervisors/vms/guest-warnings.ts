@@ -138,8 +138,9 @@ export class GuestWarnings {
       const all = state.allocationsOf(vmId);
       // A VM with a single address has no problems other than those of its network. So check it only for the worst of them: that DHCP
       // cannot serve the network.
-      if (all.length > 1 || all.some(({ network }) => obstacleOf(network) !== undefined))
+      if (all.length > 1 || all.some(({ network }) => obstacleOf(network) !== undefined)) {
         texts.push(...this.#ofVm(finder.assemble(vmId, all)));
+      }
       yield CHECK * all.length;
     }
     return limitWarnings(texts, WARNING_LIMITS.guestSettings, (rest) => `Further warnings about settings: ${rest}`);
@@ -163,8 +164,9 @@ export class GuestWarnings {
     const isServedByOld = nics.some(({ addresses }) =>
       addresses.some(({ network }) => this.#hasOldAgent(host, network)),
     );
-    if (isServedByOld && primaryIndexOf(nics) !== -1)
+    if (isServedByOld && primaryIndexOf(nics) !== -1) {
       texts.push(`${id}: The agent on ${host} is too old to give only the primary NIC a default route: upgrade it`);
+    }
     return texts;
   }
 
@@ -179,15 +181,17 @@ export class GuestWarnings {
     const texts: string[] = [];
     const chosen = defaultNicOf(nics, 4);
     const routed = nics.filter(({ byDhcp }) => offersDefault(byDhcp, 4));
-    if (chosen && routed.length > 0 && !routed.includes(chosen))
+    if (chosen && routed.length > 0 && !routed.includes(chosen)) {
       texts.push(
         `The guest gets no default route by DHCP, which does not serve ${describeNic(chosen)}: give that NIC a MAC and a served network, or configure it in the guest`,
       );
+    }
     const withIpv6 = nics.filter((nic) => hasFamily(nic, 6));
-    if (withIpv6.length > 1 && withIpv6.some((nic) => !isPrimary(nic) && hasFamily(nic.byDhcp, 6)))
+    if (withIpv6.length > 1 && withIpv6.some((nic) => !isPrimary(nic) && hasFamily(nic.byDhcp, 6))) {
       texts.push(
         'DHCPv6 cannot give only the primary NIC a default route: ignore router advertisements on the other NICs',
       );
+    }
     return texts;
   }
 
@@ -212,15 +216,17 @@ function problemsOf({ addresses, mac }: VmNic): string[] {
   const nic = guestNicOf({ addresses: fixed });
   const texts = conflictsOf(nic);
   for (const family of mac === undefined ? [] : [4, 6]) {
-    if (fixed.filter(({ network }) => isForDhcp(network) && network.cidr.family === family).length > 1)
+    if (fixed.filter(({ network }) => isForDhcp(network) && network.cidr.family === family).length > 1) {
       texts.push(`DHCP gives it only one of its IPv${family} addresses: configure the others in the guest`);
+    }
   }
   for (const { network } of mac === undefined ? [] : fixed) {
     const obstacle = obstacleOf(network);
     if (obstacle !== undefined) texts.push(obstacle);
   }
-  if (isPrimary(nic) && !offersDefault(nic, 4) && !offersDefault(nic, 6))
+  if (isPrimary(nic) && !offersDefault(nic, 4) && !offersDefault(nic, 6)) {
     texts.push('It is primary, but gets no default route: give its network a gateway');
+  }
   return texts;
 }
 

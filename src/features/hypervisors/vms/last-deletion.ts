@@ -66,8 +66,9 @@ export async function withoutDeletedHosts(
   if (!oldest) return releases;
   // Search the history for deletions, because a host that never had an agent is missing from the host table too, but keeps its VMs.
   const deleted = new Set<unknown>();
-  for await (const { event } of history.search({ types: ['host_removed'], since: oldest.at }))
+  for await (const { event } of history.search({ types: ['host_removed'], since: oldest.at })) {
     if ('name' in event) deleted.add(event.name);
+  }
   return releases.map((release) => {
     const { host, ...rest } = release;
     return host !== undefined && deleted.has(host) && !hosts.all.has(host) ? rest : release;

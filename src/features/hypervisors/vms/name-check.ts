@@ -84,8 +84,9 @@ export class DnsNameCheck {
 
   #checkName(kind: 'host name' | 'alias', text: string, network: Network): void {
     const full = this.#qualify(text, network);
-    if (full === undefined) this.#texts.add(`The ${kind} '${text}' ${whyUnserved(text, network)}`);
-    else if (full !== dnsName(text) && dnsName(text)?.includes('.')) {
+    if (full === undefined) {
+      this.#texts.add(`The ${kind} '${text}' ${whyUnserved(text, network)}`);
+    } else if (full !== dnsName(text) && dnsName(text)?.includes('.')) {
       const hint = kind === 'alias' ? '' : '. For a PTR record in another DNS domain, set ptr';
       this.#texts.add(
         `The ${kind} '${text}' resolves as ${full}, because names stay inside the DNS domain of their network${hint}`,
@@ -133,10 +134,11 @@ export class DnsNameCheck {
   #checkAgents({ id }: Network): void {
     const { hosts } = this.#options;
     for (const [name, { report }] of hosts.all) {
-      if (report.version === undefined && hosts.serves(name, id))
+      if (report.version === undefined && hosts.serves(name, id)) {
         this.#texts.add(
           `The agent on ${isLimited(this.#scope) ? 'a host' : name} is too old to serve aliases: upgrade it`,
         );
+      }
     }
   }
 
@@ -145,8 +147,9 @@ export class DnsNameCheck {
     const networks = this.#networks.filter((network) => domains.has(this.#spaceOf(network).domain));
     const check = ({ vm_id, attributes }: Allocation, network: Network) => {
       const name = this.#qualify(attributes.hostname, network);
-      if (name !== undefined && (vmsByAlias.get(name) ?? vm_id) !== vm_id)
+      if (name !== undefined && (vmsByAlias.get(name) ?? vm_id) !== vm_id) {
         this.#texts.add(`The alias ${name} has no effect while it is the host name of ${vm_id || 'another address'}`);
+      }
     };
     if (vmsByAlias.size > MAX_SEARCHES) yield* this.#visit(networks, check);
     else for (const alias of vmsByAlias.keys()) yield* this.#visit(networks, check, this.#mayHave(alias), MAX_MATCHES);
@@ -182,10 +185,11 @@ export class DnsNameCheck {
       yield CHECK;
     }
     for (const [ptr, hasZone] of isPublished) {
-      if (!hasZone)
+      if (!hasZone) {
         this.#texts.add(
           `The PTR name '${ptr}' gets no DNS record: the server needs --dns-zones with the reverse zone of its address`,
         );
+      }
     }
   }
 
@@ -201,10 +205,11 @@ export class DnsNameCheck {
     if (all.length < 2) return 1;
     const vm = finder.assemble(vmId, all);
     const missing = (['aliases', 'ptr'] as const).filter((field) => vm[field] && !attributes.meta?.[field]);
-    if (missing.length > 0 && sharesNames(attributes, vm.hostname))
+    if (missing.length > 0 && sharesNames(attributes, vm.hostname)) {
       this.#texts.add(
         `${ip} lacks the ${missing.join(' and ')} of ${vmId}: set these names on the VM again to include it`,
       );
+    }
     return all.length;
   }
 
@@ -284,8 +289,9 @@ function suffixesOf(name: string): string[] {
 /** Explains why DNS does not serve a name. The result completes a sentence that begins with the name. */
 function whyUnserved(text: string, { settings, cidrText }: Network): string {
   const domain = settings.meta?.domain;
-  if (dnsName(text) === undefined)
+  if (dnsName(text) === undefined) {
     return 'gets no DNS record: use only letters, digits, and inner hyphens, at most 63 between two dots';
+  }
   if (domain === undefined) return `gets no DNS record in ${cidrText}: give that network a DNS domain`;
   return `gets no DNS record, because in ${domain} it is too long or belongs to the DNS domain of another network: choose another name`;
 }

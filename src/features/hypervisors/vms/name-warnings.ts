@@ -29,8 +29,9 @@ export class NameWarnings {
       if (event.type === 'ip_allocated' || event.type === 'ip_updated' || event.type === 'ip_adopted') {
         this.#noteNames(scope, event);
         if (!pool.mayHaveFurtherNames || event.type === 'ip_updated' || event.vm_id === '' || event.floating) continue;
-        if (events.length > FEW_EVENTS || this.#hasFurtherNames(scope, event.vm_id))
+        if (events.length > FEW_EVENTS || this.#hasFurtherNames(scope, event.vm_id)) {
           this.#changesIn(scope, event).additions.push({ network: event.network, ip: event.ip, vmId: event.vm_id });
+        }
       } else if (event.type === 'network_updated' && event.changed?.includes('domain')) {
         this.#changesIn(scope, event).domains.set(event.network, event.meta?.domain);
       } else if (event.type === 'network_added') {

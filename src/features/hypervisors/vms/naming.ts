@@ -52,14 +52,16 @@ export class VmNaming {
     const { finder, realms } = this.#options;
     if (all.length === 0) throw vmNotFoundError(vmId);
     if (realms.of(all).length > 1) throw severalRealmsError(vmId, all, 'declare it with all its NICs');
-    if (all.every(({ allocation }) => allocation.attributes.floating))
+    if (all.every(({ allocation }) => allocation.attributes.floating)) {
       throw invalid(
         'vm_id',
         `${vmId} has only floating addresses, which have their own names: change those allocations`,
       );
+    }
     const before = finder.assemble(vmId, all);
-    if (hostname !== undefined && hostname !== (before.hostname ?? null))
+    if (hostname !== undefined && hostname !== (before.hostname ?? null)) {
       this.#refuseNamedByHypervisor(before, all, hostname);
+    }
     const updates = all.map(({ network, allocation }) => {
       const events = sharesNames(allocation.attributes, before.hostname)
         ? decideUpdate(network, allocation, { hostname, meta: names }, origin)

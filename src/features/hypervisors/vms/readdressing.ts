@@ -57,8 +57,9 @@ export class Readdressing {
     const { vmId, ips } = request;
     if (all.length === 0) throw vmNotFoundError(vmId);
     const pairs = ips.map((ip) => ({ ip, old: this.#predecessorOf(request, ip, all) }));
-    if (new Set(pairs.map(({ old }) => old)).size < pairs.length)
+    if (new Set(pairs.map(({ old }) => old)).size < pairs.length) {
       throw invalid('ips', 'it has two addresses for one network');
+    }
     const changed = pairs.filter(({ ip, old }) => old.network.offsetOf(ip) !== old.allocation.offset);
     const own = realms.of(changed.map(({ old }) => old));
     const siblings = all.filter(({ network }) => own.includes(realms.keyOf(network)));

@@ -134,8 +134,9 @@ export function refuseIrreplaceable(finder: VmFinder, old: LocatedAllocation, fi
     const text = `${ip} is a floating address, a range, or a prefix, and cannot be replaced: release it, and allocate another`;
     throw new PoolError('address_mismatch', text, details);
   }
-  if (attachmentKeysOf(allocation.attributes).length > 0)
+  if (attachmentKeysOf(allocation.attributes).length > 0) {
     throw new PoolError('address_mismatch', `${ip} is attached through CNI: stop its guest first`, details);
+  }
   if (finder.isBeingRenumbered(old)) {
     const text = `${ip} is part of a renumbering, and cannot be replaced: confirm the move of this VM, or abort the renumbering`;
     throw new PoolError('renumbering_conflict', text, details);

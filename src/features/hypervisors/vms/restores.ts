@@ -71,8 +71,9 @@ export class VmRestores {
     const { finder, transactions, counters } = this.#options;
     await transactions.latest();
     // Release expired leases first. Otherwise the history would not show the expiry, and an earlier deletion would be taken for the last.
-    for (const network of new Set(finder.visible(scope, reference).map((each) => each.network)))
+    for (const network of new Set(finder.visible(scope, reference).map((each) => each.network))) {
       await transactions.settle(network);
+    }
     const releases = await withoutDeletedHosts(this.#options, await findLastDeletion(this.#options, scope, reference));
     const result = await commitOnLatest(
       transactions,
@@ -125,8 +126,9 @@ export class VmRestores {
     const { finder } = this.#options;
     const { vm_id, at: deletedAt } = newest;
     const isBack = ({ network, first }: Wanted) => isSameVm(network.byOffset(first)?.vm_id ?? '', vm_id);
-    if (wanted.every(isBack))
+    if (wanted.every(isBack)) {
       return { events: [], result: { vm: finder.assemble(vm_id, existing), deletedAt, allocated: [], skipped } };
+    }
     if (existing.length > 0) throw existsError(vm_id, existing);
     refuseTaken(vm_id, wanted);
     refuseSameNic(vm_id, wanted);

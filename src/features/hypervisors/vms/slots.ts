@@ -75,23 +75,28 @@ export class SlotMatcher {
 
   #wishesOf(scope: Scope, { vrf }: Declaration, nic: DeclaredNic, position: number): Wish[] {
     const field = `nics[${position}]`;
-    if (vrf !== undefined && (nic.vrf ?? vrf) !== vrf)
+    if (vrf !== undefined && (nic.vrf ?? vrf) !== vrf) {
       throw invalid(`${field}.vrf`, `the request is limited to the VRF ${vrf}`);
+    }
     const networks = nic.networks.map((text) => this.#visibility.resolveNetwork(scope, text, nic.vrf ?? vrf));
     if (new Set(networks).size < networks.length) throw invalid(`${field}.networks`, 'it lists a network twice');
-    if (new Set(networks.map((network) => network.vrf)).size > 1)
+    if (new Set(networks.map((network) => network.vrf)).size > 1) {
       throw invalid(`${field}.networks`, 'the networks of one NIC must be in the same VRF');
+    }
     const { ips = [], pool, primaryNetworks = [] } = nic;
     const preferred = primaryNetworks.map((text) => {
       const network = this.#visibility.resolveNetwork(scope, text, networks[0]?.vrf);
-      if (!networks.includes(network))
+      if (!networks.includes(network)) {
         throw invalid(`${field}.primary_networks`, `${text} is not one of the NIC's networks`);
-      if (network.gateway === undefined && !network.subnets)
+      }
+      if (network.gateway === undefined && !network.subnets) {
         throw invalid(`${field}.primary_networks`, `${text} has no gateway`);
+      }
       return network;
     });
-    if (pool !== undefined && !networks.some(({ pools }) => pools?.named(pool)))
+    if (pool !== undefined && !networks.some(({ pools }) => pools?.named(pool))) {
       throw invalid(`${field}.pool`, `none of the NIC's networks has a pool named ${pool}`);
+    }
     const stray = ips.find((ip) => networks.every((network) => network.offsetOf(ip) === undefined));
     if (stray !== undefined) {
       const reason = lengthAdvice(stray) ?? `${JSON.stringify(stray)} is not an address in one of the NIC's networks`;
@@ -214,8 +219,9 @@ function refuseShared(slots: readonly Slot[]): void {
     }
     if (offset === undefined) continue;
     const wanted = `${network.id} ${offset}`;
-    if (wanted !== kept && taken.has(wanted))
+    if (wanted !== kept && taken.has(wanted)) {
       throw invalid(`nics[${slot.position}].ips`, `another NIC also asks for ${network.ipAt(offset)}`);
+    }
     taken.add(wanted);
   }
 }

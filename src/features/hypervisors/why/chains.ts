@@ -191,18 +191,20 @@ async function withoutAddress(
   if (refusal && now - refusal.at < REFUSAL_MS) return refusedFirstStart(text, refusal, now);
   const releases = await findLastDeletion(options, scope, reference);
   const [release] = releases;
-  if (!release && scope.host !== undefined)
+  if (!release && scope.host !== undefined) {
     return brokenLink(
       'no_address',
       `There is no such VM on ${scope.host}: ${id}`,
       'This token sees only the VMs of its host. Run the command on the host of the VM, or after ippool login',
     );
-  if (!release)
+  }
+  if (!release) {
     return brokenLink(
       'no_address',
       `There is no such VM${vrf === undefined ? '' : ` in the VRF ${vrf}`}: ${id}`,
       'See ippool vm list. If the VM has started without asking ippool, check that ippool serves its network, and run ippool doctor on its host',
     );
+  }
   const restore = command('vm restore', id, ...vrfFlagOf(vrf));
   return (
     strayGuestLink(options, scope, releases) ??

@@ -90,10 +90,11 @@ function rivalLink(sources: SeenSources, subject: WhySubject): LinkFinding | und
   if (!sighting) return undefined;
   const { mac } = sighting.resource;
   const text = `${describeDevice(subject, mac)} was seen at ${ip}`;
-  if (isLeftToRouter(hosts, network, allocation))
+  if (isLeftToRouter(hosts, network, allocation)) {
     return skippedLink(
       `${text} ${ago(sighting.seen_at, now)}. The other DHCP server may give it away while the VM is stopped`,
     );
+  }
   const isGuest = !isLimited(scope) && vmWithMac(network, mac) !== undefined;
   const remedy = isGuest
     ? (findWrongLease(hosts, network, mac, ip)?.remedy ?? conflictRemedyOf(ip, 'guest'))
@@ -155,7 +156,7 @@ function conflictLink(
   );
   // Only a later report of the same host can show that the conflict has ended.
   const { status, lastSeen } = witness ? statuses.statusOf(scope, witness, false) : { status: 'dead', lastSeen: now };
-  if (!isStopped && (isCaught || lastSeen - seen_at < conflictRenewalMs(sighting) + REPORT_MS))
+  if (!isStopped && (isCaught || lastSeen - seen_at < conflictRenewalMs(sighting) + REPORT_MS)) {
     return {
       ...brokenLink(
         sightings.isDoubted(network, sighting) ? 'doubted_conflict' : 'conflict',
@@ -164,6 +165,7 @@ function conflictLink(
       ),
       cause,
     };
+  }
   const since = isStopped ? 'That guest has stopped since' : 'It has not been seen there since';
   const past = unknownLink(`Past (${ago(seen_at, now)}): ${text}. ${since}`, ifUnrepaired(remedy));
   return { ...past, kind: 'past_conflict', cause };

@@ -138,7 +138,7 @@ function followAgent({ hosts, statuses }: Sources, subject: WhySubject, host: Ho
 }
 
 function agentLink({ name, status, lastSeen, restoredAt, settings }: HostStatus, now: number): LinkFinding {
-  if (restoredAt !== undefined)
+  if (restoredAt !== undefined) {
     return brokenLink(
       'awaited_host',
       `A backup was restored, and the agent on ${name} has not registered its VMs again`,
@@ -146,7 +146,8 @@ function agentLink({ name, status, lastSeen, restoredAt, settings }: HostStatus,
         ? `See ${command('host show', name)}`
         : awaitedRemedy(name, [...settings.values()]),
     );
-  if (status !== 'online')
+  }
+  if (status !== 'online') {
     return {
       ...brokenLink(
         'offline_host',
@@ -155,6 +156,7 @@ function agentLink({ name, status, lastSeen, restoredAt, settings }: HostStatus,
       ),
       cause: name,
     };
+  }
   return okLink(`Reported ${ago(lastSeen, now)}`);
 }
 
@@ -171,7 +173,8 @@ function faultOf(
 function fromProblems({ scope }: WhySubject, { report: { problems, networks } }: Host): LinkFinding {
   const first = problems.find((problem) => !isAboutLoss(problem));
   if (first === undefined) return okLink('The agent reports no problem');
-  if (networks.length === 1 && first.startsWith('dnsmasq is not running'))
+  if (networks.length === 1 && first.startsWith('dnsmasq is not running')) {
     return brokenBy('dnsmasq_of_host', scope, first, 'dnsmasq is not running');
+  }
   return unknownLink('The agent reports a problem, which may affect this VM', isLimited(scope) ? ASK_OPERATOR : first);
 }

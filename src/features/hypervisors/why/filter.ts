@@ -67,15 +67,19 @@ export async function filterLinks(sources: Sources & DeletionSource, scope: Scop
         cause: lease ? `${mac} ${ip}` : finding.vm_id,
         isEffect: !hasSent || lease !== undefined,
       });
-      if (hasSent) links.push(fault(lease?.remedy ?? (await remedyOf(sources, scope, vm, finding, network))));
+      if (hasSent) {
+        links.push(fault(lease?.remedy ?? (await remedyOf(sources, scope, vm, finding, network))));
+      }
       // A copy has the ID of its original, so its VMID leads to this same chain.
-      else if (!isLimited(scope) && guest && isSameVm(guest.vm_id, vm.linkedUuid ?? vm.id))
+      else if (!isLimited(scope) && guest && isSameVm(guest.vm_id, vm.linkedUuid ?? vm.id)) {
         links.push({ ...fault(runningCopyRemedy(guest)), isEffect: false });
-      else if (blocked) links.push(okLink(text));
-      else
+      } else if (blocked) {
+        links.push(okLink(text));
+      } else {
         links.push(
           fault(isLimited(scope) ? ASK_OPERATOR : `Run ippool why ${shellWord(guest?.vmid ?? finding.vm_id)}`),
         );
+      }
     }
   }
   return links;
@@ -98,8 +102,9 @@ async function remedyOf(
   if (former !== undefined) return former;
   const offset = network.offsetOf(ip);
   const owner = isLimited(scope) || offset === undefined ? undefined : network.byOffset(offset);
-  if (owner && owner.attributes.mac === undefined && isSameHost(vm.hostname, owner.vm_id))
+  if (owner && owner.attributes.mac === undefined && isSameHost(vm.hostname, owner.vm_id)) {
     return `${ip} was allocated to the name of the guest instead of its ID. To give it to the guest, run: ${claimCommand(vm, network, ip)}`;
+  }
   const allocate = (...flags: string[]) =>
     command('allocate', '--network', network.cidrText, ...vrfFlagOf(network.vrf), ...flags);
   const floating = allocate('--vm', vm.id, '--nic', 'vip', '--ip', ip, '--floating');

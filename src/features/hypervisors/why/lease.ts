@@ -41,17 +41,21 @@ export function leaseLink(subject: WhySubject, state: Omit<GuestAddressState, 'v
   if (other_lease?.ip === ip) return okLink(`The DHCP server ${other_lease.server} has leased ${ip} to the guest`);
   if (external) return externalLink(ip, answer);
   if (lease === 'current' && answer !== null) return okLink(`dnsmasq has leased ${ip} to the guest`);
-  if (typeof answer === 'string')
+  if (typeof answer === 'string') {
     return okLink(`The guest answers at ${ip}, with a static configuration or an earlier lease`);
-  if (guest === 'unknown')
+  }
+  if (guest === 'unknown') {
     return unknownLink(`${ip} is not leased, and the VM may be stopped`, `If it runs, check ${clientCheckOf(subject)}`);
+  }
   const remedy = silenceRemedyOf(subject, state);
-  if (lease === 'current' || lease === 'earlier')
+  if (lease === 'current' || lease === 'earlier') {
     return answer === null
       ? brokenLink('silent_guest', `${ip} is still leased, but the guest does not answer there`, remedy)
       : unknownLink(`The guest has not renewed the lease of ${ip} since it started`, remedy);
-  if (answer === null)
+  }
+  if (answer === null) {
     return brokenLink('silent_guest', `The guest has no lease of ${ip}, and does not answer there`, remedy);
+  }
   const unprobed = `${remedy}. With "observe" on its binding, the agent also recognizes a static configuration`;
   return lease === 'never'
     ? brokenLink('silent_guest', `The guest has not leased ${ip} since it started`, unprobed)

@@ -79,12 +79,13 @@ function servedNameLink(sources: Sources, subject: WhySubject, delivery: LinkFin
   const hasDnsmasq = delivery.lease !== undefined;
   if ((!site && !hasDnsmasq) || allocation.size > 1n) return undefined;
   const { name, aliases } = new DnsDomains([space]).qualifyAll({ name: hostname, aliases: meta?.aliases }, space);
-  if (hostname !== undefined && name === undefined)
+  if (hostname !== undefined && name === undefined) {
     return brokenLink(
       'invalid_name',
       `DNS cannot serve the host name "${hostname}" of ${ip}`,
       `Use letters, digits, and hyphens, and dots only in a network with a DNS domain: ${renaming(subject, false)}`,
     );
+  }
   const names = name === undefined ? aliases : [name, ...aliases];
   if (names.length === 0) return skippedLink(`${ip} has no host name`);
   const findings = names.flatMap((each) => {
@@ -105,8 +106,9 @@ function servedNameLink(sources: Sources, subject: WhySubject, delivery: LinkFin
 function inDnsmasq(sources: Sources, subject: WhySubject, name: string, isAlias: boolean): LinkFinding {
   const { host = '' } = subject;
   const isLocal = dhcpServerOf(sources, subject) === 'self';
-  if (!isLocal && !sources.hosts.all.get(host)?.report.reports_guests)
+  if (!isLocal && !sources.hosts.all.get(host)?.report.reports_guests) {
     return unknownLink(`The agent does not report whether it serves ${name}`);
+  }
   const fault = isLocal ? localFaultOf(sources, subject) : reportedFaultOf(sources, subject);
   if (fault?.name !== name) return okLink(name);
   // nameLink decides whether that is a fault, and words it.
@@ -153,11 +155,12 @@ function inSiteDns({ scope, ip }: WhySubject, name: string, { active, zones }: S
   // If tenants compete for a name, the problem mentions only the first address that was left out, which may belong to another VM.
   const isOfOther = wordsOf(own).some((word) => word !== ip && parseAddress(word));
   const problem = zone.error ?? (isOfOther ? undefined : own);
-  if (problem !== undefined)
+  if (problem !== undefined) {
     return {
       ...brokenBy('site_dns', scope, problem, `ippool cannot update ${name} in the DNS server`),
       cause: problem,
     };
+  }
   const isCertain = !isOfOther && zone.failed_names === zone.problems.length && zone.lag_seconds <= MAX_LAG;
   return isCertain ? okLink(name) : unknownLink(`The DNS server lacks some updates, which may include ${name}`);
 }

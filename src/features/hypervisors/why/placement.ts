@@ -17,18 +17,20 @@ export function macLink(
   const { mac, floating } = allocation.attributes;
   const isFurther = floating === true || allocation.size > 1n || allocation.nic.includes('#');
   const setMac = command('allocation edit', ip, ...vrfFlagOf(network.vrf), '--mac', 'MAC');
-  if (mac === undefined && !isFurther)
+  if (mac === undefined && !isFurther) {
     return brokenLink(
       'no_mac',
       `${ip} has no MAC, so DHCP cannot offer it`,
       `Unless the guest configures it itself, run ${setMac}`,
     );
-  if (mac !== undefined && isSharedMac(network, mac))
+  }
+  if (mac !== undefined && isSharedMac(network, mac)) {
     return brokenLink(
       'duplicate_mac',
       `Several VMs have the MAC ${mac}, so DHCP serves none of them`,
       `Give each its own with ${setMac}`,
     );
+  }
   const partner = visibility.find(scope, renumberings.partners.get(network.id) ?? '');
   const served = new ServedNetworks(partner ? [network, partner] : [network], renumberings);
   const address = served.addressOf(network, allocation);
@@ -44,27 +46,31 @@ export function hostLink({ hosts }: Sources, { scope, vm, network, allocation, h
   // With --from, the command spares a VM that has moved since, and any VM with the same ID on another host.
   const source = name === undefined ? vrfFlagOf(network.vrf) : ['--from', name];
   const move = (target = 'HOST', ...flags: string[]) => command('vm move', vm.id, '--to', target, ...flags, ...source);
-  if (name === undefined)
+  if (name === undefined) {
     return brokenLink(
       'no_host',
       'The VM has no host, so no agent serves it',
       `Start it on a host with an agent, or run ${move()}`,
     );
-  if (hosts.serves(name, id))
+  }
+  if (hosts.serves(name, id)) {
     return okLink(vm.migratingTo === undefined ? name : `${name}, migrating to ${vm.migratingTo}`);
+  }
   const host = hosts.all.get(name);
-  if (host?.report.networks.includes(id))
+  if (host?.report.networks.includes(id)) {
     return {
       ...brokenLink('dead_host', `${name} was declared dead`, `Start the VM on another host, or run ${move()}`),
       cause: name,
     };
+  }
   const wasServed = host?.report.former_networks?.includes(id) && !host.death && hasStarted([{ network, allocation }]);
-  if (host || isLimited(scope))
+  if (host || isLimited(scope)) {
     return brokenLink(
       wasServed ? 'no_longer_bound' : 'unbound_network',
       `No agent on ${name} serves ${cidrText}`,
       `Add the network to a binding of the agent on ${name}, or stop the VM and run ${move('HOST', '--force')}`,
     );
+  }
   const similar = [...hosts.all.keys()].filter((each) => hosts.serves(each, id) && isSimilar(each, name));
   const hint = similar.length > 0 ? `Did you mean ${similar.slice(0, 3).join(' or ')}?` : 'See ippool host list.';
   const meant = similar.length === 1 ? similar[0] : similar.find((each) => resemblesAgent(name, [each]));

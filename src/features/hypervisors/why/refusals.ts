@@ -80,8 +80,10 @@ function latest(
   ids?: readonly string[],
 ): HostRefusal | undefined {
   let found: HostRefusal | undefined;
-  for (const [host, { refusals }] of hosts.guests)
-    for (const refusal of ids?.flatMap((id) => refusals.get(id) ?? []) ?? refusals.values())
+  for (const [host, { refusals }] of hosts.guests) {
+    for (const refusal of ids?.flatMap((id) => refusals.get(id) ?? []) ?? refusals.values()) {
       if (refusal.at >= (found?.at ?? 0) && matches(host, refusal)) found = { ...refusal, host };
+    }
+  }
   return found;
 }

@@ -25,10 +25,13 @@ export function reportedLinks(hosts: HostTable, scope: Scope, vm: Vm): LinkFindi
     for (const problem of report.problems.filter(isAboutVm)) {
       const { cause: text, remedy } = reportedProblem(problem);
       const finding = { text, remedy: remedy ?? `See journalctl -u ippool-agent on ${name}`, headline: text };
-      if (!vmWithLossIn(problem)) links.push({ ...finding, status: 'broken', kind: 'reported_by_agent' });
-      else if (text.includes(STILL_IN_USE)) links.push({ ...finding, status: 'broken', kind: 'lost_address' });
-      else if (!isInPool || name === vm.host)
+      if (!vmWithLossIn(problem)) {
+        links.push({ ...finding, status: 'broken', kind: 'reported_by_agent' });
+      } else if (text.includes(STILL_IN_USE)) {
+        links.push({ ...finding, status: 'broken', kind: 'lost_address' });
+      } else if (!isInPool || name === vm.host) {
         links.push({ ...finding, status: isInPool ? 'unknown' : 'broken', kind: 'changed_address' });
+      }
     }
   }
   return links;

@@ -53,11 +53,12 @@ export class Suspects {
     for (const host of living) yield* this.#guestsOf(host, 'misnamed');
     for (const host of living) for (const place of silences.on(host).slice(0, FEW)) yield this.#ownerOf(place);
     let room = FEW;
-    for (const host of living)
+    for (const host of living) {
       for (const suspect of this.#guestsOf(host, 'silent')) {
         yield suspect;
         if (suspect && --room === 0) return;
       }
+    }
   }
 
   *#reportedBy(host: Host): Found {
@@ -71,11 +72,12 @@ export class Suspects {
     if (isKeptByGuest.size === 0 && !hosts.inventories.has(name)) return;
     const networks = boundNetworksOf(visibility, this.#scope, host);
     // A guest still runs here although its address has gone elsewhere, perhaps with a second guest.
-    for (const network of networks)
+    for (const network of networks) {
       for (const id of isKeptByGuest) {
         const offset = network.reservations.get(id)?.first;
         if (offset !== undefined) yield this.#at(network, offset);
       }
+    }
     for (const { guest } of troubledGuestsOf(hosts, name, networks)) {
       yield this.#named(guest.vm_id, name);
       for (const place of guest.addresses ?? []) yield this.#ownerOf(place);
@@ -83,8 +85,9 @@ export class Suspects {
   }
 
   *#guestsOf({ report }: Host, doubt: Doubt): Found {
-    for (const place of this.#options.hosts.guests.get(report.name)?.inDoubt[doubt].values() ?? [])
+    for (const place of this.#options.hosts.guests.get(report.name)?.inDoubt[doubt].values() ?? []) {
       yield this.#ownerOf(place);
+    }
   }
 
   /** The owners or former owners of the addresses at which an unexpected device was seen, and the VMs whose MACs those devices have. */
@@ -133,12 +136,15 @@ export class Suspects {
     if (networks.length === 0) return;
     const { isInStep, status, problems } = statuses.statusOf(this.#scope, host, false);
     if (isInStep || (status === 'online' && isStarting(problems))) return;
-    for (const { vrf, subjects } of hosts.guests.get(name)?.faults ?? [])
+    for (const { vrf, subjects } of hosts.guests.get(name)?.faults ?? []) {
       for (const ip of subjects.filter((each) => parseAddress(each))) yield this.#ownerOf({ vrf, ip });
-    for (const network of networks)
+    }
+    for (const network of networks) {
       for (const ip of host.report.addresses ?? []) yield this.#at(network, network.offsetOf(ip));
-    for (const network of networks)
+    }
+    for (const network of networks) {
       yield* this.#someIn(network, ({ allocation: { attributes } }) => attributes.mac && isOnHost(attributes, name));
+    }
   }
 
   /** The VMs that have run on a host in a network that it no longer serves. */
@@ -158,8 +164,9 @@ export class Suspects {
     for (const { vm_id, macs } of recent.reverse()) {
       yield this.#named(vm_id, name);
       // A VM that a user has entered under another ID is known only by the MAC of the refused domain.
-      for (const network of boundNetworksOf(visibility, this.#scope, host))
+      for (const network of boundNetworksOf(visibility, this.#scope, host)) {
         for (const allocation of macs.flatMap((mac) => network.byMac(mac))) yield this.#vmOf({ network, allocation });
+      }
     }
   }
 

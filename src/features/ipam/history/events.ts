@@ -171,8 +171,9 @@ export class Events {
         return { after: id, position: history.positionBefore(id), where };
       }
     }
-    for await (const first of history.after())
+    for await (const first of history.after()) {
       return { position: history.positionBefore(history.idOf(first, 0)), where };
+    }
     return {};
   }
 

@@ -182,8 +182,9 @@ export class HistoryService {
     const { ip, end_ip, vrf } = tenure;
     const types = ['ip_released', 'networks_reshaped'];
     const query = { ...(end_ip === undefined && { ip }), vrf, since, after: record, types, withMoves: true };
-    for await (const { event } of this.#search(scope, query))
+    for await (const { event } of this.#search(scope, query)) {
       if ((event.type === 'ip_released' || isMove(event)) && sharesAddress(event, tenure)) return false;
+    }
     return true;
   }
 
@@ -191,9 +192,11 @@ export class HistoryService {
   async #current(scope: Scope, ip: string | undefined, vmId: string | undefined): Promise<Current[]> {
     const current: Current[] = [];
     const vrfs = ip === undefined ? [undefined] : this.#visibility.containing(scope, ip).map(({ vrf }) => vrf);
-    for (const vrf of vrfs)
-      for await (const slice of this.#listing.list(scope, { ip, vrf, vmId }))
+    for (const vrf of vrfs) {
+      for await (const slice of this.#listing.list(scope, { ip, vrf, vmId })) {
         for (const found of slice) current.push({ ...found, until: undefined });
+      }
+    }
     const now = this.#transactions.now();
     for (const network of this.#visibility.expiring(scope, now)) {
       if (!network.leases.hasExpired(now)) continue;
@@ -202,8 +205,9 @@ export class HistoryService {
       for (const allocation of network.leases.expired(now, Number.POSITIVE_INFINITY)) {
         const { offset: first, last, vm_id, attributes } = allocation;
         if (offset !== undefined && (offset < first || offset > last)) continue;
-        if (vmId === undefined || isSameVm(vm_id, vmId))
+        if (vmId === undefined || isSameVm(vm_id, vmId)) {
           current.push({ network, allocation, until: attributes.expires_at });
+        }
       }
     }
     return current;

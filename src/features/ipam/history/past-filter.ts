@@ -43,8 +43,9 @@ export function isListed(event: IpReleased, filter: ListFilter): boolean {
     const last = parseAddress(event.end_ip ?? event.ip);
     if (!first || !last) return false;
     if (!isPlaced({ family: first.family, first: first.value, last: last.value }, filter)) return false;
-    if (cidr && (first.family !== cidr.family || last.value < cidr.base || first.value > lastAddress(cidr)))
+    if (cidr && (first.family !== cidr.family || last.value < cidr.base || first.value > lastAddress(cidr))) {
       return false;
+    }
   }
   if (tag !== undefined && !event.tags?.includes(tag)) return false;
   if (!matchesHostAndLifetime(event, filter)) return false;

@@ -16,8 +16,9 @@ export class CarveDraft {
   /** Claims names for this batch. @throws PoolError `conflict` if an earlier request of the batch, perhaps a duplicate, has one of them */
   name(vrf: string, names: readonly string[]): void {
     const all = names.map((name) => `${vrf}\0${name}`);
-    if (all.some((name) => this.#names.has(name)))
+    if (all.some((name) => this.#names.has(name))) {
       throw new PoolError('conflict', 'A concurrent request is using the same name: try again');
+    }
     for (const name of all) this.#names.add(name);
   }
 }

@@ -176,8 +176,9 @@ export class Carving {
       from > starts.first ? from : starts.first,
       starts.last,
     )) {
-      if (block && isPlaced(cidrRangeOf(block.cidr), filter))
+      if (block && isPlaced(cidrRangeOf(block.cidr), filter)) {
         slice.push({ ...block, holders: block.holders.filter((holder) => visibility.canSee(scope, holder)) });
+      }
       if (++visited % SLICE !== 0) continue;
       yield slice;
       slice = [];
@@ -273,8 +274,9 @@ function prefixLengthOf(
 /** Returns the IDs and names of the blocks. With a key, the IDs are derived from it, so a retry on any node finds the same blocks. */
 function childrenOf({ cidr, key, name, count }: RequestedCarving, random: () => number): ChildName[] {
   if (cidr && (count ?? 1) > 1) throw invalid('count', 'it cannot be more than 1 together with cidr; omit one of them');
-  if (name !== undefined && count !== undefined && `${name}-${count}`.length > NAME_LENGTH)
+  if (name !== undefined && count !== undefined && `${name}-${count}`.length > NAME_LENGTH) {
     throw invalid('name', `with the suffix -${count}, it is longer than ${NAME_LENGTH} characters`);
+  }
   return Array.from({ length: count ?? 1 }, (_, nth) => ({
     id: key === undefined ? newId('net', random) : `net-${key}${nth === 0 ? '' : `-${nth + 1}`}`,
     name: name === undefined || count === undefined ? name : `${name}-${nth + 1}`,

@@ -130,10 +130,11 @@ export class Containers {
   async *tree(scope: Scope, { vrf, after, isNeeded }: TreeQuery): AsyncGenerator<TreeEntry[]> {
     const { pool, transactions, visibility } = this.#core;
     const position = after === undefined ? undefined : parseTreePosition(after);
-    if (after !== undefined && !position)
+    if (after !== undefined && !position) {
       throw new PoolError('invalid_request', 'cursor is invalid: use the one in the Link header of the previous page', {
         field: 'cursor',
       });
+    }
     transactions.local();
     for (const { vrf: name, only } of visibility.vrfs(scope, vrf)) {
       if (only) {

@@ -48,11 +48,13 @@ export async function coolingAtDeletion(
   if (!network || !range) return [];
   const search = { network: network.id, since: Math.min(deletion.at - RECENT_MS, now - longestMs) };
   const events: AddressEvent[] = [];
-  for await (const event of eventsAt(history, { ...search, ...(after !== undefined && { after }) }, range))
+  for await (const event of eventsAt(history, { ...search, ...(after !== undefined && { after }) }, range)) {
     events.push(event);
+  }
   for (const event of events.reverse()) {
-    if (event.type === 'ip_allocated') network.released?.allocated(allocationOf(network, event));
-    else {
+    if (event.type === 'ip_allocated') {
+      network.released?.allocated(allocationOf(network, event));
+    } else {
       const span = coolingSpanOf(network, event);
       if (span) network.cool(span, event.type === 'ip_remembered' && event.superseded === true);
     }
@@ -71,18 +73,21 @@ async function* eventsAt(
   for await (const { id, event } of history.search({ ...search, types: TYPES })) {
     if (!isPoolEvent(event) || event.type === 'network_added') return;
     if (event.type === 'network_updated' && event.cidr !== undefined) kept = common(kept, parseRange(event.cidr));
-    if (event.type === 'networks_reshaped')
+    if (event.type === 'networks_reshaped') {
       kept = common(kept, parseRange(event.parts.find(({ network }) => network === search.network)?.cidr ?? ''));
+    }
     if (!kept) return;
     if (event.type === 'networks_reshaped') {
-      for (const network of [event.network, ...(event.merged ?? [])])
+      for (const network of [event.network, ...(event.merged ?? [])]) {
         yield* eventsAt(history, { ...search, network, after: id }, kept);
+      }
       return;
     }
     if (event.type !== 'ip_allocated' && event.type !== 'ip_released' && event.type !== 'ip_remembered') continue;
     const part = common(kept, parseRange(`${event.ip}-${event.end_ip ?? event.ip}`));
-    if (part)
+    if (part) {
       yield { ...event, ip: formatAddress(part.family, part.first), end_ip: formatAddress(part.family, part.last) };
+    }
   }
 }
 

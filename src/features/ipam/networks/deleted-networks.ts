@@ -170,15 +170,18 @@ export class DeletedNetworks {
     const types = ['ip_allocated', 'network_added', 'network_removed'];
     for await (const { id, event } of this.#core.history.search({ network, types })) {
       if (!isPoolEvent(event)) return [];
-      if (event.type === 'ip_allocated') again.add(keyOf(event));
-      else if (event.type === 'network_removed') {
+      if (event.type === 'ip_allocated') {
+        again.add(keyOf(event));
+      } else if (event.type === 'network_removed') {
         if (!isDeletion(event)) return [];
         const released = await this.#releasedBy(event, id);
         const latest = new Set(restorableOf(released, event));
         return released.filter(
           (each) => each.type === 'ip_remembered' || (latest.has(each) && !again.has(keyOf(each))),
         );
-      } else if (event.type !== 'network_added' || !event.restored) return [];
+      } else if (event.type !== 'network_added' || !event.restored) {
+        return [];
+      }
     }
     return [];
   }

@@ -133,8 +133,9 @@ function markOf(network: Network, { first, last }: Span, isUsed: boolean): strin
   const free = network.free.share(first, last);
   if (isUsed && free === 0) return '9';
   let assignable = 0;
-  for (const span of clipSpans(network.assignable.spans, first, last))
+  for (const span of clipSpans(network.assignable.spans, first, last)) {
     assignable += Number(span.last - span.first + 1n);
+  }
   if (!isUsed) {
     for (const { offset } of network.cooldown.from(first)) {
       if (offset <= last) return 'c';

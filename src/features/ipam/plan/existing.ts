@@ -68,8 +68,9 @@ export class ExistingBlocks {
     const take = (part: Wanted, candidates: Iterable<Block> = []) => {
       for (const block of candidates) {
         if (this.#taken.has(block) || block.vrf !== this.#vrf || !this.#canSee(block)) continue;
-        if ((inside && !liesIn(block, inside)) || !meets(block, this.#uses.get(block) ?? block.settings, part))
+        if ((inside && !liesIn(block, inside)) || !meets(block, this.#uses.get(block) ?? block.settings, part)) {
           continue;
+        }
         this.#taken.add(block);
         found.set(part, block);
         return;

@@ -66,7 +66,9 @@ export function* layOutPlan(options: LayoutOptions): Steps<PlanLayout> {
         if (site.container) refuseInactive(site.container);
         layout.placed.push({ requirement, cidr });
         yield* fill({ ref, cidr }, part.parts);
-      } else missing.push({ ...requirement, parent: undefined }, ...part.parts.flatMap(requirementsOf));
+      } else {
+        missing.push({ ...requirement, parent: undefined }, ...part.parts.flatMap(requirementsOf));
+      }
       yield VISIT;
     }
     if (missing.length > 0) yield* placeIn(site, missing);
@@ -90,8 +92,9 @@ export function* layOutPlan(options: LayoutOptions): Steps<PlanLayout> {
       yield VISIT;
     }
     layout.unplaced.push(...unplaced);
-    for (const shortage of shortages)
+    for (const shortage of shortages) {
       layout.shortages.push(site.ref === undefined ? shortage : { parent: site.ref, ...shortage });
+    }
   };
 
   const isUnplaced = !container && wanted.every(({ cidr }) => !cidr);

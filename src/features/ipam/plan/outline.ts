@@ -28,10 +28,12 @@ export function* outline<R extends BlockRequirement>(
   const inside = new Map<string | undefined, R[]>();
   for (const requirement of requirements) {
     const { ref, parent, cidr } = requirement;
-    if (byRef.has(ref))
+    if (byRef.has(ref)) {
       throw invalidRequirement(requirement, 'ref', 'another requirement has the same ref; choose a unique one');
-    if (cidr && cidr.family !== family)
+    }
+    if (cidr && cidr.family !== family) {
       throw invalidRequirement(requirement, 'cidr', 'its address family differs from that of the plan');
+    }
     byRef.set(ref, requirement);
     const siblings = inside.get(parent);
     if (siblings) siblings.push(requirement);
@@ -47,22 +49,26 @@ export function* outline<R extends BlockRequirement>(
   const partOf = function* (requirement: R, depth: number): Steps<OutlineNode<R>> {
     placed++;
     yield VISIT;
-    if (depth > BITS[family])
+    if (depth > BITS[family]) {
       throw invalidRequirement(requirement, 'parent_ref', 'the containers are nested too deeply');
+    }
     const parts = yield* partsIn(requirement.ref, depth + 1);
     const priority = requirement.priority ?? parts.reduce((most, part) => Math.max(most, part.priority), 1);
     const lengthOf = requirement.kind === 'network' ? lengthOfNetwork : lengthOfContainer;
     const prefixLength = lengthOf(requirement, family, parts);
-    if (prefixLength > BITS[family])
+    if (prefixLength > BITS[family]) {
       throw invalidRequirement(requirement, 'prefix_length', `it must be at most ${BITS[family]} for IPv${family}`);
+    }
     return { requirement, prefixLength, priority, parts };
   };
   for (const requirement of requirements) {
     const parent = requirement.parent === undefined ? undefined : byRef.get(requirement.parent);
-    if (requirement.parent !== undefined && parent?.kind !== 'container')
+    if (requirement.parent !== undefined && parent?.kind !== 'container') {
       throw invalidRequirement(requirement, 'parent_ref', `${requirement.parent} is not a container in the plan`);
-    if (requirement.cidr && parent && !parent.cidr)
+    }
+    if (requirement.cidr && parent && !parent.cidr) {
       throw invalidRequirement(parent, 'cidr', `it is required, because its child ${requirement.ref} has a cidr`);
+    }
   }
   const roots = yield* partsIn(undefined, 0);
   if (placed === requirements.length) return roots;
@@ -82,12 +88,13 @@ function leadsInCircle<R extends BlockRequirement>(requirement: R, byRef: Readon
 function lengthOfContainer(requirement: BlockRequirement, family: Family, parts: readonly OutlineNode[]): number {
   const known = requirement.cidr?.prefixLength ?? requirement.prefixLength;
   if (known !== undefined) return known;
-  if (parts.length === 0)
+  if (parts.length === 0) {
     throw invalidRequirement(
       requirement,
       'prefix_length',
       'it is required, because the container has no children that determine its size',
     );
+  }
   const bits = BITS[family];
   const sum = parts.reduce((size, { prefixLength }) => size + (1n << BigInt(bits - prefixLength)), 0n);
   const thousandths = BigInt(Math.round((requirement.growth ?? 1) * 1000));

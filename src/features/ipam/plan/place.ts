@@ -82,12 +82,13 @@ export function* place<R extends BlockRequirement>(
   const placement: PlanPlacement<R> = { placed: [], unplaced: [], shortages: [] };
   const parts = yield* outline(requirements, family);
   const unplaceable = cidr ? undefined : parts.find(({ requirement }) => !requirement.cidr);
-  if (unplaceable)
+  if (unplaceable) {
     throw invalidRequirement(
       unplaceable.requirement,
       'cidr',
       'it is required, because the plan has no container to allocate from',
     );
+  }
   yield* placeIn({ free: yield* free.copy(), cidr, findOccupied, parts, parent: undefined, strategy, placement });
   return placement;
 }

@@ -36,8 +36,11 @@ export class PlanTable {
       const { created_at = known?.created_at ?? event.at, ...set } = event;
       this.#plans.set(event.plan, { set, created_at, applied: undefined });
       this.#forgetOne(event.vrf);
-    } else if (event.type === 'plan_discarded') this.#plans.delete(event.plan);
-    else if (known) this.#plans.set(event.plan, { ...known, applied: event });
+    } else if (event.type === 'plan_discarded') {
+      this.#plans.delete(event.plan);
+    } else if (known) {
+      this.#plans.set(event.plan, { ...known, applied: event });
+    }
   }
 
   /** Yields the fewest events that recreate the current state. */

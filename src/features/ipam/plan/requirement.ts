@@ -55,12 +55,13 @@ export function lengthOfNetwork(requirement: BlockRequirement, family: Family): 
   const known = cidr?.prefixLength ?? prefixLength;
   if (known !== undefined) return known;
   const usual = PURPOSES.get(purpose);
-  if (minHosts === undefined && !usual)
+  if (minHosts === undefined && !usual) {
     throw invalidRequirement(
       requirement,
       'min_hosts',
       'the size of the network is missing; set min_hosts or prefix_length',
     );
+  }
   const grown = (minHosts ?? 1) * Math.max(growth, usual?.growth ?? 1);
   const hosts = Math.min(Math.ceil(Number(grown.toFixed(6))), Math.max(maxHosts, minHosts ?? 1), MAX_HOSTS);
   const length = prefixLengthFor(

@@ -148,7 +148,7 @@ export class Plans<P> {
     const realized = await this.#mutex.runExclusive(async () => {
       const { set, applied } = this.#require(scope, id);
       const requests = requestsOf(applied ? [] : set.blocks, application);
-      if (requests.size > 0 || terms.isDryRun)
+      if (requests.size > 0 || terms.isDryRun) {
         return this.#realizer.add(
           scope,
           { ...terms, plan: id },
@@ -156,6 +156,7 @@ export class Plans<P> {
           (origin) => finish(decide(origin)),
           (network) => requests.get(network),
         );
+      }
       await transactions.commitExclusive(
         scope,
         () => '',

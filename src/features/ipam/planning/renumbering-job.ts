@@ -74,8 +74,9 @@ export class RenumberingJob {
   async #advance(renumbering: Renumbering): Promise<void> {
     const { pool } = this.#options;
     const source = pool.find(renumbering.source);
-    if (!source) await this.#commit(renumbering, () => NO_STEP);
-    else if (renumbering.status === 'aborting') {
+    if (!source) {
+      await this.#commit(renumbering, () => NO_STEP);
+    } else if (renumbering.status === 'aborting') {
       await this.#inBatches(renumbering, this.#inStage(renumbering, source, 'both'), (current, old, origin) =>
         decideUndo(pool, current, old, origin),
       );
@@ -83,8 +84,9 @@ export class RenumberingJob {
     } else if (renumbering.status === 'running') {
       await this.#allocate(renumbering, source);
       await this.#releaseOnDate(renumbering, source);
-      if (source.count === 0)
+      if (source.count === 0) {
         await this.#commit(renumbering, (current, origin) => decideMoved(pool, current, [], origin));
+      }
     }
   }
 
@@ -115,8 +117,9 @@ export class RenumberingJob {
         return decideChange(current, {}, origin, events);
       },
     );
-    if (problem !== renumbering.problem)
+    if (problem !== renumbering.problem) {
       await this.#commit(renumbering, (current, origin) => decideChange(current, { problem }, origin));
+    }
   }
 
   async #releaseOnDate(renumbering: Renumbering, source: Network): Promise<void> {
@@ -199,8 +202,9 @@ export async function* allocationSlicesOf(network: Network, from?: bigint): Asyn
 
 /** @throws PoolError `network_not_found`; `invalid_request` if the target belongs to another tenant, which would then see the VMs */
 export function requireTarget({ tenants }: PlanningOptions, source: Network, target: Network | undefined): Network {
-  if (!target)
+  if (!target) {
     throw new PoolError('network_not_found', 'The new network has been deleted: restore it, or abort the renumbering');
+  }
   if (tenants.nameOf(source) === tenants.nameOf(target)) return target;
   const text = `to is invalid: ${target.cidrText} must belong to the same tenant as ${source.cidrText}`;
   throw new PoolError('invalid_request', text, { field: 'to' });

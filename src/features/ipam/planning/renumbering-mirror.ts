@@ -43,8 +43,9 @@ export class RenumberingMirror {
       const partner = this.#partnerOf(id);
       if (!partner) continue;
       networks.add(partner);
-      for (const owner of affected.owners)
+      for (const owner of affected.owners) {
         if (owner.startsWith(`${id}\0`)) owners.add(partner.id + owner.slice(id.length));
+      }
     }
     return { networks: [...networks], owners: [...owners] };
   }

@@ -214,8 +214,9 @@ function confirmable({ source, target }: Found, vm_id: string): Allocation[] {
 
 async function progressOf(found: Found): Promise<RenumberingProgress> {
   const stages = { waiting: 0, both: 0, manual: 0 };
-  for await (const slice of isRenumberingUnderWay(found.renumbering) ? allocationSlicesOf(found.source) : [])
+  for await (const slice of isRenumberingUnderWay(found.renumbering) ? allocationSlicesOf(found.source) : []) {
     for (const allocation of slice) stages[stageOf(found.target, { network: found.source, allocation })]++;
+  }
   return { ...found, stages };
 }
 

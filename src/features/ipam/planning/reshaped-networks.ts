@@ -54,8 +54,9 @@ function countIn(networks: readonly Network[], { cidr }: Pick<Network, 'cidr'>):
   for (const network of networks) {
     const { first, last } = offsetSpanOf(network, cidr);
     counts.allocations += network.contentsOf({ first, last }).count;
-    for (const each of network.reservations.values())
+    for (const each of network.reservations.values()) {
       if (each.first >= first && each.last <= last) counts.reservations++;
+    }
   }
   return counts;
 }

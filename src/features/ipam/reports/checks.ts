@@ -106,8 +106,9 @@ export class Checks {
       else groups.set(tenant, [block]);
     }
     const shortages = (await this.shortages.find(scope, networks, UNDERSIZED)).filter(({ pool }) => !pool);
-    for (const finding of await this.shortages.describe(scope, shortages))
+    for (const finding of await this.shortages.describe(scope, shortages)) {
       found.add([finding], byId.get(finding.objects[0]?.id ?? ''));
+    }
     const steps = [checkContainers(await slicer.sort(blocks, byPosition))];
     for (const group of groups.values()) {
       const spansVrfs = (await slicer.filter(group, ({ vrf }) => vrf !== group[0]?.vrf)).length > 0;
@@ -122,8 +123,9 @@ export class Checks {
     const view = JSON.stringify([scope.tenant, [...(scope.networks ?? [])], network, vrf]);
     await this.#checkAllocations(networks, view, found, byId, slicer);
     if (this.#hasUnknownHosts(scope)) {
-      for (const finding of await slicer.run(checkHosts(networks, this.#options.hosts)))
+      for (const finding of await slicer.run(checkHosts(networks, this.#options.hosts))) {
         found.add([finding], undefined);
+      }
     }
     let allocations = 0;
     await slicer.each(counts, (count) => (allocations += count));

@@ -34,8 +34,9 @@ export class FillLevels {
       if (!isPoolEvent(event) || !('network' in event) || event.network === previous) continue;
       previous = event.network;
       const network = this.#pool.find(event.network);
-      if (!network) this.#passed.delete(event.network);
-      else if (this.#mayHaveChanged(network)) {
+      if (!network) {
+        this.#passed.delete(event.network);
+      } else if (this.#mayHaveChanged(network)) {
         if (this.#due.size === 0) setImmediate(() => this.#checkDue());
         this.#due.add(network.id);
       }

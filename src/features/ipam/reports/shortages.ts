@@ -94,7 +94,9 @@ export class Shortages {
         // Whether a fixed MAC is in use also depends on other networks.
         if (!hasFixedMacs(network)) verdicts.set(network, verdict);
         yield EXAMINE * (1 + (pools?.all.length ?? 0));
-      } else if (index % 100 === 0) yield 100 * GLANCE;
+      } else if (index % 100 === 0) {
+        yield 100 * GLANCE;
+      }
       for (const shortage of verdict.shortages) found.push(shortage);
     }
     return found;

@@ -32,7 +32,9 @@ export function daysOfTrend(days: readonly UseOfStep[], breaks: readonly TrendBr
   let first = 0;
   for (const { at, kind } of breaks) {
     const day = days.findLastIndex((each) => each.at <= at);
-    if (kind === 'reshaped') first = Math.max(first, day);
+    if (kind === 'reshaped') {
+      first = Math.max(first, day);
+    }
     // A network that is restored on the day of its deletion has no gap in its daily levels.
     else if (days[day]?.allocated === 0) {
       const restored = days.findIndex(({ allocated }, index) => index > day && allocated > 0);

@@ -101,8 +101,9 @@ export class Usage {
     const { id } = await transactions.resolveNetwork(scope, text, vrf);
     const span = this.#spanOf(period);
     const select = () => [visibility.resolveNetwork(scope, id)];
-    for await (const { network, capacity, reachable, steps } of this.#read(scope, select, networkSourcesOf, span))
+    for await (const { network, capacity, reachable, steps } of this.#read(scope, select, networkSourcesOf, span)) {
       return { step: span.step, capacity, reachable, steps, network };
+    }
     throw new PoolError('internal', 'A network without its use');
   }
 
@@ -124,8 +125,9 @@ export class Usage {
     const from = transactions.now() - (DAYS_OF_FORECAST - 1) * DAY_MS;
     const breaks = await this.#breaks(scope, from);
     const span = this.#spanOf({ from, step: 'day' });
-    for await (const use of this.#read(scope, () => visibility.ordered(scope), networkSourcesOf, span))
+    for await (const use of this.#read(scope, () => visibility.ordered(scope), networkSourcesOf, span)) {
       yield this.#forecastOf(use, breaks);
+    }
   }
 
   #breaks(scope: Scope, since: number): Promise<Map<string, TrendBreak[]>> {
@@ -246,8 +248,9 @@ export class Usage {
     const now = this.#core.transactions.now();
     const end = Math.min(to ?? now, now);
     const begin = from ?? end - 30 * DAY_MS;
-    if (begin > end)
+    if (begin > end) {
       throw new PoolError('invalid_request', 'from must be before to, and not in the future', { field: 'from' });
+    }
     return {
       step: step ?? (end - begin > 7 * DAY_MS ? 'day' : 'hour'),
       first: hourOf(begin),

@@ -85,7 +85,7 @@ export class Verification {
       bySeverity[CONFLICT_SEVERITIES[kind]]++;
       const known = found.get(kind) ?? [];
       found.set(kind, known);
-      if (known.length < MAX_CONFLICTS)
+      if (known.length < MAX_CONFLICTS) {
         known.push({
           kind,
           severity: CONFLICT_SEVERITIES[kind],
@@ -93,6 +93,7 @@ export class Verification {
           problem: `${object?.at ?? 'This node'} ${problem}`,
           remedy,
         });
+      }
     };
     let networks = 0;
     let allocations = 0;
@@ -104,16 +105,18 @@ export class Verification {
       if (this.#hasOverdueLease(network)) await transactions.settle(network);
       this.#checkNetwork(network, add);
       for (const each of checkConsistency(network)) {
-        if (each)
+        if (each) {
           add(each.kind === 'lost' ? 'lost_address' : 'duplicate_allocation', spanOf(network, each), each.problem);
+        }
         if (slicer.isDue(STEP)) await slicer.pause();
       }
       if (compared < MAX_SAMPLES) compared += await this.#compare(network, add, slicer);
       if (slicer.isDue(STEP)) await slicer.pause();
     }
     const replicas = isLimited(scope) ? undefined : this.#replicas?.();
-    if (replicas && replicas.different > 0)
+    if (replicas && replicas.different > 0) {
       add('replica_mismatch', undefined, `has another checksum than ${replicas.different} of the other nodes`);
+    }
     const conflicts = [...found.values()].flat();
     const count = bySeverity.high + bySeverity.medium + bySeverity.low;
     return { conflicts, count, bySeverity, networks, allocations, compared, replicas };
@@ -126,13 +129,16 @@ export class Verification {
   #checkNetwork(network: Network, add: Add): void {
     const now = this.#core.transactions.now();
     const status = networkStatusOf(network.settings);
-    if (status !== 'active' && network.count > 0)
+    if (status !== 'active' && network.count > 0) {
       add('allocation_in_inactive_network', subjectOf(network), `is ${status} and has ${network.count} allocations`);
+    }
     const { next = Infinity } = network.leases;
-    if (this.#hasOverdueLease(network))
+    if (this.#hasOverdueLease(network)) {
       add('overdue_lease', subjectOf(network), `has a lease that expired at ${new Date(next).toISOString()}`);
-    for (const dispute of disputesIn(network))
+    }
+    for (const dispute of disputesIn(network)) {
       add('duplicate_allocation', spanOf(network, dispute), dispute.problem, dispute.remedy);
+    }
     for (const reservation of network.reservations.values()) {
       const { id, kind, first, last, expires_at, created_at } = reservation;
       const isPermanent = kind === 'host' || kind === 'former_end';
@@ -151,8 +157,9 @@ export class Verification {
       if (place++ % every === 0 && compared < SAMPLES) {
         compared++;
         const problem = await this.#contradiction(network, allocation);
-        if (problem !== undefined)
+        if (problem !== undefined) {
           add('history_mismatch', spanOf(network, { first: allocation.offset, last: allocation.last }), problem);
+        }
       }
       if (slicer.isDue(STEP)) await slicer.pause();
     }

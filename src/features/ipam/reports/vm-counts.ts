@@ -62,8 +62,9 @@ export class VmCounts {
     if (size <= COUNTED_AT_ONCE) return this.#count(scope, networks, slicer);
     const key = JSON.stringify([scope.tenant, scope.host, scope.networks && [...scope.networks], filter]);
     const last = this.#kept.get(key);
-    if (!last || (last.position !== position() && Math.abs(now() - last.count.at) >= size * REUSE_MS))
+    if (!last || (last.position !== position() && Math.abs(now() - last.count.at) >= size * REUSE_MS)) {
       this.#running ??= this.#recount(key, scope, networks).finally(() => (this.#running = undefined));
+    }
     return last && this.#withoutEmptyHosts(last.count);
   }
 
@@ -98,8 +99,9 @@ export class VmCounts {
       if (all.length > FEW_ADDRESSES) for (const { allocation } of all) large.add(allocation.vm_id);
       else if (first?.network !== network || first.allocation.offset !== offset) return;
       if (first) count.total++;
-      for (const host of new Set(own.map(({ allocation }) => allocation.attributes.host)))
+      for (const host of new Set(own.map(({ allocation }) => allocation.attributes.host))) {
         if (host !== undefined) count.byHost.set(host, (count.byHost.get(host) ?? 0) + 1);
+      }
       for (const located of own) {
         const { host, lifetime } = located.allocation.attributes;
         if (host === undefined) continue;
@@ -108,8 +110,9 @@ export class VmCounts {
         if (lifetime !== undefined) count.withLifetimes.add(host);
       }
     };
-    for (const network of networks)
+    for (const network of networks) {
       await slicer.each(network.allocations(), (allocation) => visit({ network, allocation }), LOOKUP);
+    }
     return count;
   }
 

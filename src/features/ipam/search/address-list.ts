@@ -127,8 +127,9 @@ export class AddressLister {
           const id = (network.origin + run.last).toString(16).padStart(DIGITS, '0');
           const withheld = run.state === 'free' ? whyWithheld(network, run, strangers, isTenantAtQuota) : undefined;
           const device = run.first === run.last && !run.allocation ? deviceAt(run.first) : undefined;
-          if (query.withheld === undefined || query.withheld === (withheld !== undefined))
+          if (query.withheld === undefined || query.withheld === (withheld !== undefined)) {
             slice.push({ key: [valueOf(run, device), id], entry: { network, run, withheld, device } });
+          }
         }
         if (!slicer.isDue(typeof run === 'number' ? run : RUN)) continue;
         yield slice;
@@ -187,8 +188,9 @@ export class AddressLister {
     if (typed !== undefined && named.length === 0) {
       const text = (readMac(typed) ?? readPartOfMac(typed) ?? typed).toLowerCase();
       const predicate = predicateOf(scope, { text }, this.#transactions.now());
-      for (const span of clipSpans([space], from, space.last))
+      for (const span of clipSpans([space], from, space.last)) {
         yield* runsMentioning(network, span, text, predicate, devices);
+      }
       return;
     }
     let next = from; // an allocation may reach from one span into the next

@@ -174,10 +174,13 @@ export class SearchService {
     const folded = text.toLowerCase();
     const isFound = (allocation: Allocation) => mentions(allocation, folded);
     const patterns = patternsOf(text);
-    if (patterns.length === 0) yield* oneByOne(networks, () => true, isFound, slicer);
-    else if (isLimited(scope))
+    if (patterns.length === 0) {
+      yield* oneByOne(networks, () => true, isFound, slicer);
+    } else if (isLimited(scope)) {
       yield* oneByOne(networks, (cursor) => patterns.some((pattern) => cursor.contains(pattern)), isFound, slicer);
-    else for (const pattern of patterns) yield* this.#all(networks, pattern, isFound, slicer);
+    } else {
+      for (const pattern of patterns) yield* this.#all(networks, pattern, isFound, slicer);
+    }
   }
 
   async *#all(networks: readonly Network[], pattern: BytePattern, isFound: Test, slicer: TimeSlicer): Results {
@@ -250,8 +253,9 @@ async function* within(networks: readonly Network[], ranges: readonly Range[], s
       const { cidr, origin, assignable } = network;
       const [span] = cidr.family === family ? clipSpans([assignable.space], first - origin, last - origin) : [];
       for (const step of span ? network.scan(() => true, span) : []) {
-        if (span && typeof step !== 'number' && step.offset <= span.last && step.last >= span.first)
+        if (span && typeof step !== 'number' && step.offset <= span.last && step.last >= span.first) {
           yield { network, allocation: step };
+        }
         if (slicer.isDue(READ)) await slicer.pause();
       }
       if (slicer.isDue(GLANCE)) await slicer.pause();

@@ -26,8 +26,9 @@ export class Exports {
   async export(scope: Scope, network?: string, vrf?: string): Promise<Iterable<string>> {
     await this.#transactions.latest(scope);
     const only = network === undefined ? undefined : this.#visibility.resolveNetwork(scope, network, vrf).id;
-    for (const each of this.#visibility.expiring(scope, this.#transactions.now(), vrf))
+    for (const each of this.#visibility.expiring(scope, this.#transactions.now(), vrf)) {
       await this.#transactions.settle(each);
+    }
     const isPartial = isLimited(scope) || network !== undefined || vrf !== undefined;
     await this.#transactions.applied();
     const now = this.#transactions.now();

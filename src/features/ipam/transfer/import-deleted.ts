@@ -36,9 +36,12 @@ export function importDeleted(
   const parsed = parseCidr(cidr);
   if (spec.kind === 'container' && parsed) {
     const { created_at, updated_at } = spec;
-    for (const event of decideAddContainer(state, id, { ...spec, cidr: parsed }, origin))
+    for (const event of decideAddContainer(state, id, { ...spec, cidr: parsed }, origin)) {
       if (event.type === 'container_added') add({ ...event, created_at, updated_at });
-  } else add(restoreNetwork(spec, vrfField, origin));
+    }
+  } else {
+    add(restoreNetwork(spec, vrfField, origin));
+  }
   const network = state.find(id);
   for (const reservation of network ? reservations : []) {
     const event = network && restoreReservation(network, reservation, origin);

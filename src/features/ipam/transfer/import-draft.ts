@@ -245,8 +245,9 @@ function activated(event: NetworkAdded): NetworkAdded {
 function anonymousAt(network: Network, { ip, count = 1, prefixLength }: ImportedAllocation): Allocation | undefined {
   const offset = ip === undefined ? undefined : network.offsetOf(ip);
   const found = offset === undefined ? undefined : network.byOffset(offset);
-  if (found?.offset !== offset || found?.vm_id !== '' || found.attributes.prefix_length !== prefixLength)
+  if (found?.offset !== offset || found?.vm_id !== '' || found.attributes.prefix_length !== prefixLength) {
     return undefined;
+  }
   return prefixLength !== undefined || found.size === BigInt(count) ? found : undefined;
 }
 

@@ -115,7 +115,9 @@ export class RestoreDraft {
       if (!latest || latest.at <= spec.allocated_at) {
         this.#latest.set(network, { place: this.#events.length, at: spec.allocated_at });
       }
-    } else if (event) this.#refuseTwice(network, event);
+    } else if (event) {
+      this.#refuseTwice(network, event);
+    }
     return this.#take(event, isNew);
   }
 

@@ -97,8 +97,9 @@ export class RestoreNetworks {
   add(row: NetworkToRestore): RestoredNetwork {
     const { scope, origin, pool, visibility, ids } = this.#options;
     const given = withValidEnd(canonical(row), origin.at);
-    if (given.kept_until !== undefined)
+    if (given.kept_until !== undefined) {
       return this.#addDeleted({ ...given, kept_until: given.kept_until, id: this.#idOf(row.id) });
+    }
     if (given.kind === 'container') return this.#addContainer({ ...given, id: this.#idOf(row.id) });
     const [twin] = visibility.named(scope, given.cidr, given.vrf).filter((each) => !this.#removed.has(each));
     const spec = { ...given, id: this.#idOf(row.id, twin) };
@@ -124,13 +125,14 @@ export class RestoreNetworks {
     const gateway = spec.gateway === undefined ? undefined : parseAddress(spec.gateway);
     const { id, vrf, name, subnet_length, meta } = spec;
     const ranges = meta?.point_to_point ? spec.ranges?.flatMap((text) => parseRange(text) ?? []) : undefined;
-    if (cidr)
+    if (cidr) {
       decideAddNetwork(
         this.#added,
         id,
         { cidr, gateway, vrf, name, subnet_length, meta, ranges, special: true },
         origin,
       );
+    }
     const added = restoreNetwork(spec, spec.vrf === DEFAULT_VRF ? {} : { vrf: spec.vrf }, origin);
     const problem = violation(this.#added, added);
     if (problem !== undefined) throw new PoolError('invalid_request', problem, { field: 'networks' });
@@ -162,8 +164,9 @@ export class RestoreNetworks {
   }
 
   #addDeleted(spec: NetworkToRestore & { readonly kept_until: number }): RestoredNetwork {
-    if (spec.kept_until <= this.#options.origin.at)
+    if (spec.kept_until <= this.#options.origin.at) {
       return { ...UNCHANGED, outcome: { leftOut: 'it was deleted too long ago to be restored' } };
+    }
     const added = importDeleted(this.#options, spec);
     return added ? { outcome: 'new', removed: [], added } : UNCHANGED;
   }

@@ -14,8 +14,9 @@ export function readAnsible(text: string): StaticHosts {
   text.split('\n').forEach((raw, index) => {
     const line = index + 1;
     const content = raw.replace(/^\s*;.*|(?:^|\s)#.*/s, '').trim();
-    if (/^\[[^\]:]+(?::(?:vars|children))?\]$/.test(content)) hasHosts = !content.includes(':');
-    else if (content !== '' && hasHosts) {
+    if (/^\[[^\]:]+(?::(?:vars|children))?\]$/.test(content)) {
+      hasHosts = !content.includes(':');
+    } else if (content !== '' && hasHosts) {
       const host = (content.split(/\s/, 1)[0] ?? '')
         .slice(0, 300)
         .replace(PORT, '')

@@ -20,17 +20,22 @@ export function parseStatements(text: string, file: string): DhcpdStatement[] {
   let current: DhcpdStatement | undefined;
   let line = 1;
   for (const [token] of text.matchAll(new RegExp(TOKEN, 'g'))) {
-    if (token === '\n') line++;
-    else if (token === '}') {
-      if (current || !open.pop())
+    if (token === '\n') {
+      line++;
+    } else if (token === '}') {
+      if (current || !open.pop()) {
         throw lineError(file, line, 'has an unexpected }: remove it, or add the missing ; before it');
+      }
     } else if (token === ';' || token === '{') {
       current ??= { line, words: [], body: [] };
       (open.at(-1)?.body ?? all).push(current);
-      if (token === '{' && open.push(current) > DEPTH_LIMIT)
+      if (token === '{' && open.push(current) > DEPTH_LIMIT) {
         throw lineError(file, line, `is nested deeper than the limit of ${DEPTH_LIMIT} levels`);
+      }
       current = undefined;
-    } else if (!token.startsWith('#')) (current ??= { line, words: [], body: [] }).words.push(token);
+    } else if (!token.startsWith('#')) {
+      (current ??= { line, words: [], body: [] }).words.push(token);
+    }
   }
   const unfinished = open[0] ?? current;
   if (unfinished) {

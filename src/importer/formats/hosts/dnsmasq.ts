@@ -22,12 +22,17 @@ export function readDnsmasq(text: string): StaticHosts {
       .replaceAll('"', '')
       .split(',')
       .map((each) => each.trim());
-    if (option === 'dhcp-host') readHost(found, line, values);
-    else if (option === 'host-record') readHost(records, line, values);
-    else if (option === 'dhcp-range') readRange(found, line, values);
-    else if (option === 'read-ethers') found.skipped.push(otherFile(line, '/etc/ethers'));
-    else if (INCLUDES.test(option)) found.skipped.push(otherFile(line, values[0] ?? ''));
-    else if (/^dhcp-option(?:-force)?$/.test(option)) {
+    if (option === 'dhcp-host') {
+      readHost(found, line, values);
+    } else if (option === 'host-record') {
+      readHost(records, line, values);
+    } else if (option === 'dhcp-range') {
+      readRange(found, line, values);
+    } else if (option === 'read-ethers') {
+      found.skipped.push(otherFile(line, '/etc/ethers'));
+    } else if (INCLUDES.test(option)) {
+      found.skipped.push(otherFile(line, values[0] ?? ''));
+    } else if (/^dhcp-option(?:-force)?$/.test(option)) {
       const at = values.findIndex((each) => /^(?:\d+$|option:)/.test(each)); // after the tags
       if (values[at] === '3' || values[at] === 'option:router') routers.push(...values.slice(at + 1, at + 9));
     }
@@ -47,11 +52,13 @@ function readHost({ hosts, skipped }: StaticHosts, line: number, values: readonl
   const macs: string[] = [];
   const names: string[] = [];
   for (const value of values) {
-    if (IPV4.test(value) || value.startsWith('[') || addressIn(value) !== undefined)
+    if (IPV4.test(value) || value.startsWith('[') || addressIn(value) !== undefined) {
       addresses.push(value.replaceAll(/^\[|\]$/g, ''));
-    else if (HARDWARE.test(value) && (value.includes(':') || parseLooseMac(value)))
+    } else if (HARDWARE.test(value) && (value.includes(':') || parseLooseMac(value))) {
       macs.push(parseLooseMac(value) ?? value);
-    else if (!OTHER_VALUE.test(value)) names.push(value);
+    } else if (!OTHER_VALUE.test(value)) {
+      names.push(value);
+    }
   }
   const [mac, ...otherMacs] = macs;
   const [name, ...otherNames] = names;

@@ -16,9 +16,11 @@ export function readEtcHosts(text: string): StaticHosts {
     if (ip === '') return;
     const address = addressIn(ip) ?? ip;
     const earlier = lines.get(address);
-    if (NO_MACHINE.test(ip)) found.skipped.push({ line, reason: `${ip} is not the address of a machine in a network` });
-    else if (earlier !== undefined) found.skipped.push({ line, reason: `${ip} has its name from line ${earlier}` });
-    else {
+    if (NO_MACHINE.test(ip)) {
+      found.skipped.push({ line, reason: `${ip} is not the address of a machine in a network` });
+    } else if (earlier !== undefined) {
+      found.skipped.push({ line, reason: `${ip} has its name from line ${earlier}` });
+    } else {
       lines.set(address, line);
       // Handwritten lists in this format may also have MACs, netmasks, and remarks.
       const mac = words.find((word) => word.split(/[:-]/).length === 6 && parseLooseMac(word) !== undefined);

@@ -9,10 +9,13 @@ export function readEthers(text: string): StaticHosts {
     const line = index + 1;
     const [mac = '', ip = '', name, ...unread] = content.replace(/#.*/s, '').trim().split(/\s+/);
     if (mac === '') return;
-    if (addressIn(ip) !== undefined || /^[\d.]+$/.test(ip)) found.hosts.push({ line, ip, mac, name, unread });
-    else if (name !== undefined && addressIn(name) !== undefined)
+    if (addressIn(ip) !== undefined || /^[\d.]+$/.test(ip)) {
+      found.hosts.push({ line, ip, mac, name, unread });
+    } else if (name !== undefined && addressIn(name) !== undefined) {
       found.hosts.push({ line, ip: name, mac, name: ip, unread });
-    else found.skipped.push(withoutAddress(line, ip || mac));
+    } else {
+      found.skipped.push(withoutAddress(line, ip || mac));
+    }
   });
   return found;
 }

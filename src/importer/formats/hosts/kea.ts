@@ -21,8 +21,9 @@ export function readKea(text: string, file: string): StaticHosts {
     .map((entry) => (isObject(entry.arguments) ? entry.arguments : entry))
     .flatMap(({ Dhcp4, Dhcp6 }) => [Dhcp4, Dhcp6].filter(isObject));
   for (const server of servers) {
-    for (const database of [...entriesOf(server['hosts-database']), ...entriesOf(server['hosts-databases'])])
+    for (const database of [...entriesOf(server['hosts-database']), ...entriesOf(server['hosts-databases'])]) {
       found.skipped.push(otherFile(lineOf(database), 'a database of hosts'));
+    }
     const global = [...entriesOf(server['client-classes']), server].flatMap(routersOf);
     const subnets = [server, ...entriesOf(server['shared-networks'])].flatMap((parent) => {
       const children = [...entriesOf(parent.subnet4), ...entriesOf(parent.subnet6)];
@@ -30,8 +31,9 @@ export function readKea(text: string, file: string): StaticHosts {
       for (const subnet of children) readSubnet(found, subnet, inherited, file);
       return children;
     });
-    for (const { reservations } of [server, ...subnets])
+    for (const { reservations } of [server, ...subnets]) {
       for (const reservation of entriesOf(reservations)) readReservation(found, reservation);
+    }
   }
   return found;
 }

@@ -21,13 +21,15 @@ export async function addressLines(counts: readonly AddressCount[]): Promise<str
     const labels = network
       ? `network="${escape(network.id)}",vrf="${escape(network.vrf)}",cidr="${network.cidrText}"`
       : `tenant="${escape(tenant)}"`;
-    for (const state of COUNTED_STATES)
+    for (const state of COUNTED_STATES) {
       text += `${NAME}{${labels},family="${family}",state="${state}"} ${count[state]}\n`;
+    }
     outside += `${OUTSIDE_NAME}{${labels},family="${family}"} ${count.outsideRanges}\n`;
     for (const { name, isDefault, allocated, available: free, cooling } of count.pools ?? []) {
       const own = `${labels},family="${family}",pool="${escape(name)}",default="${isDefault}"`;
-      for (const [state, value] of Object.entries({ allocated, free, cooling }))
+      for (const [state, value] of Object.entries({ allocated, free, cooling })) {
         pools += `${POOL_NAME}{${own},state="${state}"} ${Number(value)}\n`;
+      }
     }
   }
   return text + outside + pools;

@@ -12,8 +12,9 @@ interface Request {
 /** Reads the version and machine of a host's agent from the request headers. @throws PoolError `invalid_request` */
 export function agentOf(request: Request, host: string): CallingAgent {
   const version = headerOf(request, 'x-agent-version');
-  if (version !== undefined && !/^[!-~]{1,64}$/.test(version))
+  if (version !== undefined && !/^[!-~]{1,64}$/.test(version)) {
     throw invalid('X-Agent-Version', 'it must be 1 to 64 ASCII characters without spaces, such as 1.2.0');
+  }
   const machine = headerOf(request, 'x-machine')?.split(/ +/);
   if (machine && (machine.length > MAX_MARKS || !machine.every((mark) => MACHINE_MARK.test(mark)))) {
     const rule = `it must be 1 to ${MAX_MARKS} marks separated by spaces, each a kind and 8 to 64 hexadecimal digits, such as dmi:0123abcd`;

@@ -84,8 +84,9 @@ export function* parseStepwise(bytes: Buffer, isEssential: IsEssential = refuseN
   const parsing = { isEssential, isAmbiguous: false };
   const values = (yield* parse(bytes, yield* divide(bytes), parsing)) as unknown[];
   const [value] = values;
-  if (values.length !== 1 || typeof value !== 'object' || value === null)
+  if (values.length !== 1 || typeof value !== 'object' || value === null) {
     throw new SyntaxError('neither an object nor a list');
+  }
   return { value, isAmbiguous: parsing.isAmbiguous };
 }
 
@@ -137,10 +138,12 @@ class Divider {
   }
 
   #open(at: number, isObject: boolean): void {
-    if (this.#outer.push(this.#current) > MAX_LEVELS)
+    if (this.#outer.push(this.#current) > MAX_LEVELS) {
       throw invalid(`The body is nested more than ${MAX_LEVELS} levels deep`);
-    if (++this.#containers > MAX_CONTAINERS)
+    }
+    if (++this.#containers > MAX_CONTAINERS) {
       throw invalid(`The body has more than ${MAX_CONTAINERS} objects and lists: split it into several requests`);
+    }
     this.#current = new Container(at, isObject);
   }
 
@@ -172,8 +175,9 @@ function* parse(bytes: Buffer, container: Container, parsing: Parsing): Steps<ob
     parsing.isAmbiguous ||= hasDuplicateName(text, entries);
     yield Math.ceil(text.length / PARSED);
     const value = inner && (yield* parse(bytes, inner, parsing));
-    if (Array.isArray(entries)) for (const entry of entries) list.push(value ?? entry);
-    else {
+    if (Array.isArray(entries)) {
+      for (const entry of entries) list.push(value ?? entry);
+    } else {
       for (const name in entries) {
         if (++names > MAX_NAMES && !parsing.isEssential(name)) continue;
         parsing.isAmbiguous ||= Object.hasOwn(object, name);

@@ -28,9 +28,11 @@ export async function liveListOf(
   const ids: string[] = [];
   const addresses = new Map<string, LiveEntry>();
   for (const [index, entry] of live.entries()) {
-    if (typeof entry === 'string') ids.push(entry);
-    else if (!complete)
+    if (typeof entry === 'string') {
+      ids.push(entry);
+    } else if (!complete) {
       throw invalid(`live[${index}]`, 'only a complete list may have objects: add "complete":true, or send the vm_id');
+    }
     // The response for several networks repeats its first address.
     for (const each of typeof entry === 'string' ? [] : ([entry, ...(entry.addresses ?? [])] as Entry[])) {
       if (slicer.isDue(ENTRY)) await slicer.pause();
@@ -38,8 +40,9 @@ export async function liveListOf(
       ids.push(each.vm_id);
       const address = addressOf({ ...each, vm_id: each.vm_id }, `live[${index}]`, vrf ?? undefined, canStoreLifetimes);
       // A floating address moves without its VMs' files, and a past allocation has ended.
-      if (each.floating !== true && typeof each.released_at !== 'string')
+      if (each.floating !== true && typeof each.released_at !== 'string') {
         addresses.set(`${each.vm_id} ${address.ip} ${address.vrf ?? ''}`, address);
+      }
     }
     if (slicer.isDue(1)) await slicer.pause();
   }

@@ -33,8 +33,9 @@ export function specOf({
   const { vrf, gateway, ranges, excluded, pools, tags, name, description, expires_at, marks, ...more } =
     withOwnNames(settings);
   const { meta, rest } = takeMetadata(more);
-  if (gateway === '')
+  if (gateway === '') {
     throw new PoolError('invalid_request', 'gateway is invalid: use none for no gateway', { field: 'gateway' });
+  }
   return {
     ...rest,
     meta: (marks ?? labelChanges) ? { ...meta, marks, labelChanges } : meta,

@@ -47,8 +47,9 @@ export async function readPlainBody(request: IncomingMessage, limit: number, isE
  */
 export function takePlainBody(request: IncomingMessage, limit: number): Body | undefined {
   const length = request.readableLength;
-  if (length === 0 || length > SMALL || length !== Number(request.headers['content-length']) || request.destroyed)
+  if (length === 0 || length > SMALL || length !== Number(request.headers['content-length']) || request.destroyed) {
     return undefined;
+  }
   try {
     return parsedAtOnce(request.read() as Buffer);
   } catch (error) {

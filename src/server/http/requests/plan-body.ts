@@ -26,11 +26,12 @@ export function planSpecOf(body: PlanRequest, templates: Templates): PlanSpec & 
   if (requirements.length === 0) throw invalid('requirements', 'it is empty; add at least one requirement');
   const levels = (body.blueprint ?? []).map(levelOf);
   const count = requirements.reduce((sum, requirement) => sum + (requirement.count ?? 1), 0);
-  if (levels.reduceRight((sum, { values }) => values.length * (sum + 1), count) > PLAN_LIMIT)
+  if (levels.reduceRight((sum, { values }) => values.length * (sum + 1), count) > PLAN_LIMIT) {
     throw invalid(
       'requirements',
       `count and blueprint expand it to more than ${PLAN_LIMIT} entries; split it into several plans`,
     );
+  }
   const refs = new Refs();
   let bytes = 0;
   const wanted = requirements.flatMap((requirement) => {

@@ -8,15 +8,17 @@ import { hostReportOf } from './allocation-body.ts';
 export function declarationOf(reference: VmReference, body: VmRequest): Declaration {
   const nics = body.nics.map(nicOf);
   for (const [position, { name }] of nics.entries()) {
-    if (nics.slice(0, position).some((nic) => nic.name === name))
+    if (nics.slice(0, position).some((nic) => nic.name === name)) {
       throw invalid(`nics[${position}].name`, `another NIC is also named ${name}`);
+    }
   }
   const [first, second] = nics.filter(({ primary }) => primary);
-  if (first && second)
+  if (first && second) {
     throw invalid(
       `nics[${nics.indexOf(second)}].primary`,
       `${first.name} is primary too, and a VM has one default route`,
     );
+  }
   if (body.force && !body.host) throw invalid('force', 'it requires host: name the host that takes over the VM');
   return {
     ...reference,
@@ -35,8 +37,9 @@ export function declarationOf(reference: VmReference, body: VmRequest): Declarat
 function nicOf(nic: VmRequest['nics'][number], position: number): DeclaredNic {
   const { name, networks, vrf, mac, ips, pool, primary, primary_networks } = nic;
   const hasPreference = (primary_networks?.length ?? 0) > 0;
-  if (hasPreference && primary === false)
+  if (hasPreference && primary === false) {
     throw invalid(`nics[${position}].primary_networks`, 'it cannot be combined with "primary": false');
+  }
   return {
     name,
     networks,

@@ -165,8 +165,9 @@ export function allocationHandlers(
         sameMacs.add(outcomes);
         warnOfStrangers(ctx, strangers, outcomes);
       };
-      for await (const outcomes of atomic ? allocateAll(scope, requests) : bulk.allocate(scope, requests))
+      for await (const outcomes of atomic ? allocateAll(scope, requests) : bulk.allocate(scope, requests)) {
         add(outcomes);
+      }
       ctx.state.refusals = response.refusals;
       sameMacs.report(ctx);
       respondParts(ctx, 200, response.parts(ignoredOf(ctx)));
@@ -199,8 +200,9 @@ export function allocationHandlers(
 
     'PATCH /api/v1/allocations/{id}': async (ctx, { params, query, body }) => {
       const { mac, hostname, description, tags, vm_id, nic, force } = body;
-      if (body.ip || body.network || body.network_id || body.vrf)
+      if (body.ip || body.network || body.network_id || body.vrf) {
         refuseMove(await listing.byId(scopeOf(ctx), params.id), body);
+      }
       const attributes = {
         tags: tagsAndLabels(tags).tags,
         meta: body.label_changes ? { ...metadataOf(body), labelChanges: body.label_changes } : metadataOf(body),
@@ -219,13 +221,15 @@ export function allocationHandlers(
 
     'POST /api/v1/allocations/{id}/release': async (ctx, { params, query }) => {
       const released = await allocationsFor(query).releaseById(scopeOf(ctx), params.id, query.host);
-      if (!query.dry_run) respondEmpty(ctx);
-      else
+      if (!query.dry_run) {
+        respondEmpty(ctx);
+      } else {
         respondJson(ctx, 200, {
           dry_run: true,
           allocation: view.allocation(released),
           cooldown_seconds: cooldownOf(released),
         });
+      }
     },
 
     'POST /api/v1/allocations/{id}/replace-address': async (ctx, { params, query, body }) => {
@@ -282,8 +286,9 @@ function currentFilterOf(query: ListQuery): ListFilter {
   const networks =
     (account ?? platform ?? tier ?? region) === undefined ? undefined : { account, platform, tier, region };
   if ((networks ?? q ?? expiresWithin) === undefined && isMissing !== true) return {};
-  if ([...statusesOf(query)].every((status) => status === 'allocated'))
+  if ([...statusesOf(query)].every((status) => status === 'allocated')) {
     return { networks, text: q?.toLowerCase(), expiresWithin, isMissing };
+  }
   const text =
     'status is invalid: it must be allocated to filter by account, platform, tier, region, q, expires_within, or missing';
   throw new PoolError('invalid_request', text, { field: 'status' });

@@ -32,8 +32,9 @@ export function clusterHandlers(
     },
 
     'DELETE /api/v1/cluster/nodes/{node}': async (ctx, { params: { node } }) => {
-      if (node.length > 300)
+      if (node.length > 300) {
         throw new PoolError('invalid_request', 'node is invalid: it is too long', { field: 'node' });
+      }
       await cluster.remove(scopeOf(ctx), node);
       await record(scopeOf(ctx));
       respondEmpty(ctx);

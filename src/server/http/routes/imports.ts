@@ -123,8 +123,9 @@ function* importRowsOf(
     const row = yield* read(index);
     rows.push({ list: 'allocations', index, row: row instanceof PoolError ? row : { ...row, keepsSpelling: true } });
   }
-  for (const index of allocations.keys())
+  for (const index of allocations.keys()) {
     if (!twins.has(index)) rows.push({ list: 'allocations', index, row: yield* read(index) });
+  }
   return rows;
 }
 

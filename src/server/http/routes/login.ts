@@ -34,8 +34,9 @@ export function loginRouter({ login, authenticator }: BrowserLogin): Router {
   router.get(CALLBACK, async (ctx) => {
     const name = attemptName(String(ctx.query.state));
     const attempt = attemptIn(cookieOf(ctx.req, name));
-    if (!attempt)
+    if (!attempt) {
       throw new PoolError('unauthorized', 'The sign-in expired or was started in another browser: try again');
+    }
     const { idToken, seconds } = await login.finish(ctx.querystring, attempt);
     await authenticator.bySession(idToken); // refuses a user without a role before a session is created
     redirect(ctx, pathIn(ctx, attempt.next), sessionCookie(idToken, seconds), cookieText(name, '', 0));

@@ -10,8 +10,9 @@ const TEXT = 'text/plain; version=0.0.4; charset=utf-8';
 export function metricsHandlers(metrics: Metrics | undefined): Handlers<typeof METRICS_OPERATIONS> {
   return {
     'GET /metrics': async (ctx) => {
-      if (!metrics)
+      if (!metrics) {
         throw new PoolError('route_not_found', 'Metrics are disabled: start the server without --metrics-port off');
+      }
       const text = await metrics.text(scopeOf(ctx));
       ctx.type = TEXT;
       ctx.body = text;

@@ -170,8 +170,9 @@ export function networkHandlers(
       const { cidr, kind: requestedKind, ...rest } = settings;
       const block = await resolveChanged(ctx, params.network, query.vrf, body.vrf ?? undefined);
       const { kind, vrf } = block;
-      if ((requestedKind ?? kind) !== kind)
+      if ((requestedKind ?? kind) !== kind) {
         throw invalid('kind', `a ${kind} cannot become a ${String(requestedKind)}; delete it, and add it again`);
+      }
       if (kind === 'container') {
         refuseRealizing(realizing);
         if ((body.vrf ?? vrf) !== vrf) throw invalid('vrf', `the container belongs to VRF ${vrf}, and cannot be moved`);

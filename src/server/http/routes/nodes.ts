@@ -21,8 +21,9 @@ export function nodeListHandlers(directions: Directions, health: Health): Handle
       const [url] = distinct([query.url ?? `${ctx.protocol}://${ctx.host}`]);
       if (url === undefined) throw invalid('url', 'it must be a URL such as https://hv1:8080');
       // Without its store, a node may list members that have since been replaced.
-      if (directions.cluster && !health.ready)
+      if (directions.cluster && !health.ready) {
         throw new PoolError('store_unavailable', 'This node is not ready: ask another node, or try again later');
+      }
       const { nodes, is_complete } = await allNodes(ctx, directions);
       const isDirect = nodes.some(({ is_self, urls }) => is_self && urls.includes(url)) || isOwnLoopback(ctx, url);
       const shown = seesHosts(scopeOf(ctx))

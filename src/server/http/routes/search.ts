@@ -45,10 +45,11 @@ export function searchHandlers({
 
   return {
     'GET /api/v1/search': async (ctx, { query: { q, devices, limit = DEFAULT_LIMIT } }) => {
-      if (q === undefined)
+      if (q === undefined) {
         throw new PoolError('invalid_request', 'q is missing: say what to search for, such as ?q=web-1', {
           field: 'q',
         });
+      }
       const { blocks, allocations, hasMore } = await search.search(scopeOf(ctx), q, limit);
       const found = devices ? await addressList.findDevices(scopeOf(ctx), q, limit + 1) : undefined;
       respondJson(ctx, 200, {

@@ -95,8 +95,9 @@ function hasListener(path: string): Promise<boolean> {
 function bindError(path: string, cause: unknown): PoolError {
   const { code, message } = cause as NodeJS.ErrnoException;
   // libuv reports a missing folder as EACCES.
-  if (!existsSync(dirname(path)))
+  if (!existsSync(dirname(path))) {
     return failed(path, 'its folder does not exist: create it, or choose another --socket', cause);
+  }
   if (code !== 'EACCES') return failed(path, message, cause);
   return failed(path, 'permission denied: correct the permissions of the folder', cause);
 }

@@ -94,12 +94,14 @@ export class SidecarCalls {
       const reason = parseAddress(ip) ? `${ip} is not in ${cidrs}` : `${JSON.stringify(ip)} is not an IP address`;
       warnings.add(`ip was ignored: ${lengthAdvice(ip) ?? reason}`);
     }
-    if (mac && macWishOf(mac) === undefined)
+    if (mac && macWishOf(mac) === undefined) {
       warnings.add(
         `mac was ignored: ${JSON.stringify(mac)} is neither auto nor a unicast MAC such as 52:54:00:12:34:56`,
       );
-    if (lifetime && !this.#services.allocations.canStoreLifetimes())
+    }
+    if (lifetime && !this.#services.allocations.canStoreLifetimes()) {
       warnings.add('lifetime was ignored: the cluster has a node of an earlier release; upgrade all nodes');
+    }
     return warnings.size === 0 ? undefined : [...warnings];
   }
 

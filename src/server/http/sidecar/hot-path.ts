@@ -102,8 +102,9 @@ export function hotPath(options: AppOptions, regular: Handler): Handler {
     if (wait) response.once(WAITS, () => caller.watch(response, scope));
     let reply = await calls.allocate(scope, DEFAULT_NETWORK_ID, body, vrf, wait);
     if (reply.warnings) for (const text of reply.warnings) addWarning(headers, text);
-    if (ignored.length > 0 || reply.warnings)
+    if (ignored.length > 0 || reply.warnings) {
       reply = { ...reply, body: withIgnored({ ...reply.body, warnings: reply.warnings }, ignored) };
+    }
     const ofGuest = body.hostname || body.mac ? useCases.guestWarnings.of(scope) : undefined;
     if (ofGuest) for (const text of await ofGuest) addWarning(headers, text);
     // `caller.scope` is replaced when a waiting request is identified again, so this returns the scope that made the commit.

@@ -100,9 +100,10 @@ export class EventStreams {
       name: 'event streams',
       receive: (events) => this.#receive(events),
       ended: (error) => {
-        for (const each of this.#all)
+        for (const each of this.#all) {
           if (error === undefined) each.end();
           else each.destroy();
+        }
       },
     });
     this.#groups.push({ ...view, streams: new Set([stream]), after: this.#events.newest() });

@@ -18,9 +18,11 @@ export class EventTally {
       const { type, network } = event;
       const ofNetwork = this.#byNetwork.get(network) ?? [];
       const known = ofNetwork.find((change) => change.type === type);
-      if (known) known.count++;
-      else if (this.changes.length === MAX_CHANGES) this.hasMore = true;
-      else {
+      if (known) {
+        known.count++;
+      } else if (this.changes.length === MAX_CHANGES) {
+        this.hasMore = true;
+      } else {
         const change = { type, network_id: network ?? null, count: 1 };
         this.changes.push(change);
         this.#byNetwork.set(network, [...ofNetwork, change]);

@@ -38,8 +38,9 @@ export function cniApi(attachments: Attachments, server: Server) {
   ) =>
     router.post(`${PREFIX}/${name}`, async (ctx) => {
       const scope = await server.admit(ctx, operation, { isProbe: name === 'STATUS' });
-      if (scope.host !== undefined)
+      if (scope.host !== undefined) {
         throw new PoolError('forbidden', 'CNI needs a token that was created without --own');
+      }
       const config = await server.readBody<CniConfig>(ctx, name === 'DEL' ? checkConfigOfDel : checkConfig);
       const result = await run(scope, callOf(ctx, config), ctx);
       if (result === undefined) ctx.status = 204;
@@ -61,8 +62,9 @@ export function cniApi(attachments: Attachments, server: Server) {
   command('GC', 'DELETE /api/v1/vms/{vm_id}', async (scope, call, ctx) => {
     const isStale = call.staleness();
     // Stop if the plugin has disconnected: its runtime then goes on to start containers that are not in the list.
-    if (isStale)
+    if (isStale) {
       await attachments.collect(scope, attachedNetworksOf(call.config), (key) => isStale(key) && ctx.writable);
+    }
   });
   router.all(`${PREFIX}/{*rest}`, ({ method, path }) => {
     throw new PoolError('route_not_found', `No route ${method} ${path.slice(0, 128)}`);

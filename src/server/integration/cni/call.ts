@@ -54,13 +54,15 @@ export class CniCall {
   attachment(): Attachment {
     const { containerId, ifname } = this.#environment;
     const reference = this.reference();
-    if (!CONTAINER_ID.test(containerId) && !isVmId(containerId))
+    if (!CONTAINER_ID.test(containerId) && !isVmId(containerId)) {
       throw invalid('CNI_CONTAINERID', 'it must be letters, digits, and . _ -, and start with a letter or digit');
-    if (!IFNAME.test(ifname) || Buffer.byteLength(ifname) > 15)
+    }
+    if (!IFNAME.test(ifname) || Buffer.byteLength(ifname) > 15) {
       throw invalid(
         'CNI_IFNAME',
         'it must be the name of an interface, such as eth0: up to 15 bytes of UTF-8, without / : or spaces',
       );
+    }
     this.#requireHost();
     const guest = this.#kubeVirtGuest();
     return { ...reference, vmId: guest?.vmId ?? reference.vmId, host: this.#host, guest: guest?.name };

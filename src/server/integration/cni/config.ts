@@ -110,8 +110,9 @@ export function requireValidRoutes({ ipam: { routes = [] } }: CniConfig): void {
   for (const [index, { dst, gw }] of routes.entries()) {
     const field = `ipam.routes[${index}]`;
     const { family } = cidrField(`${field}.dst`, dst);
-    if (gw !== undefined && addressField(`${field}.gw`, gw).family !== family)
+    if (gw !== undefined && addressField(`${field}.gw`, gw).family !== family) {
       throw invalid(`${field}.gw`, `it must be an IPv${family} address, like its destination ${dst}`);
+    }
   }
 }
 

@@ -38,8 +38,9 @@ export function resultView(config: CniConfig, nic: GuestNic, nics: readonly Gues
   const domain = addresses.find((address) => address.domain !== undefined)?.domain;
   const warnings = [...conflictsOf(nic), ...foreignRoutesOf(nic, 'the interface')];
   const warn: WarnAboutGuest = (text) => warnings.push(text);
-  if (mtu !== undefined && mtu !== config.mtu)
+  if (mtu !== undefined && mtu !== config.mtu) {
     warn(`An IPAM plugin cannot set the MTU: set mtu to ${mtu} in the CNI configuration`);
+  }
   if (ntpServers.length > 0) warn('CNI cannot pass on NTP servers: set them in the guest');
   const wanted = routesOf(config.ipam.routes ?? [], nic, settings, warn).filter(
     (route) => !yieldsToPrimary(route, nic, nics),
@@ -74,8 +75,9 @@ function routesOf(
   const defaults = defaultRoutesOf(settings).filter(({ to }) => listsDefault(nic, familyOf(to)));
   const announced = [...settings.routes, ...defaults].map(({ to, via }) => ({ dst: to, gw: via }));
   const own = nic.addresses.flatMap((address) => enclosingNetwork(withPrefix(address)) ?? []).map(formatCidr);
-  for (const { dst } of announced.filter((route) => own.includes(route.dst)))
+  for (const { dst } of announced.filter((route) => own.includes(route.dst))) {
     warn(`The route to ${dst} is left out, because CNI reaches the interface's own prefix directly`);
+  }
   const listed: CniRoute[] = [...configured, ...announced];
   const routes: CniRoute[] = [];
   for (const route of listed) {

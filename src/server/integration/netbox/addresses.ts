@@ -58,8 +58,9 @@ export class NetboxAddresses {
         const allocation = network.within({ first, last });
         if (!allocation) break;
         const address = allocatedAddress({ network, allocation });
-        if (nextOffsetFor(id, network, address.offset) === address.offset && netboxIdOf(address) === id)
+        if (nextOffsetFor(id, network, address.offset) === address.offset && netboxIdOf(address) === id) {
           found.push(address);
+        }
         first = nextOffsetFor(id, network, allocation.last + 1n);
       }
     }
@@ -122,8 +123,9 @@ export class NetboxAddresses {
     refuseOtherVrf(network, body);
     if (body.address !== undefined) {
       const host = hostField('address', body.address);
-      if (host.value !== network.origin + offset || !hasLengthOf(network, host))
+      if (host.value !== network.origin + offset || !hasLengthOf(network, host)) {
         throw invalid('address', 'it cannot be changed: add the new address, and delete this one');
+      }
     }
     const mac = macInDescription(body);
     const losesMac =
@@ -151,8 +153,9 @@ export function freeIn(
   const offsets = network.freeFor(pool);
   for (const { first, last } of (pool ?? network.pools?.usual)?.spans ?? [network.assignable.space]) {
     for (let at = offsets.next(first); at !== undefined && at <= last && free.length < limit;) {
-      if (strangers.isEmpty || strangers.findWithheld(network, { first: at, last: at }, undefined) === undefined)
+      if (strangers.isEmpty || strangers.findWithheld(network, { first: at, last: at }, undefined) === undefined) {
         free.push(at);
+      }
       at = offsets.next(at + 1n);
     }
   }
@@ -171,19 +174,22 @@ function vmIdOf(mac: string | undefined): string | undefined {
 
 function requestOf({ network, pool, body, host }: Placed): RequestedAllocation {
   refuseOtherVrf(network, body);
-  if (!host && body.address !== undefined)
+  if (!host && body.address !== undefined) {
     throw invalid('address', 'ippool chooses it: omit it, or post it to ip-addresses');
+  }
   // A network that is being renumbered would forward the request, and the client would get an address of another prefix.
   const status = networkStatusOf(network.settings);
-  if (!host && status !== 'active')
+  if (!host && status !== 'active') {
     throw new PoolError('network_draining', `The prefix ${network.cidrText} is ${status}: use another one`);
+  }
   const region = pool ?? (host ? network.pools?.at(host.value - network.origin) : network.pools?.usual);
   const { ttl, max_ttl, name } = network.pools?.all.find((each) => each === region)?.settings ?? {};
-  if ((ttl ?? max_ttl) !== undefined)
+  if ((ttl ?? max_ttl) !== undefined) {
     throw invalid(
       'body',
       `addresses of the pool ${String(name)} expire, and NetBox clients cannot renew them: use another range`,
     );
+  }
   const mac = macInDescription(body);
   return {
     network: network.id,

@@ -94,8 +94,9 @@ export function netboxApi({ cases, tenants, store }: NetboxOptions, server: Serv
   const route = (method: string, path: string, operation: OperationId, run: (call: Call) => unknown) =>
     router.register(PREFIX + path, [method], async (ctx) => {
       const scope = await server.admit(ctx, operation);
-      if (scope.host !== undefined)
+      if (scope.host !== undefined) {
         throw new PoolError('forbidden', 'The NetBox API needs a token that was created without --own');
+      }
       const { url, root } = urlsOf(ctx, server);
       const isList = method === 'GET' && !path.endsWith(':id');
       if (!isList) refuseFilters(url.searchParams);
@@ -218,8 +219,9 @@ export function netboxApi({ cases, tenants, store }: NetboxOptions, server: Serv
           isFull &&
           isProxmox &&
           netboxRangesOf(source.network).some((range) => freeIn(range, 1, cases.strangers).length > 0)
-        )
+        ) {
           return undefined;
+        }
         throw error;
       }
     });
@@ -238,8 +240,9 @@ export function netboxApi({ cases, tenants, store }: NetboxOptions, server: Serv
     const { items, isList } = await readAddresses(call);
     const wanted = await addresses.place(call.scope, items);
     const [first] = wanted;
-    if (isList || first?.body.description !== GATEWAY || !isPosted(first.network))
+    if (isList || first?.body.description !== GATEWAY || !isPosted(first.network)) {
       return addedView(call, await addresses.add(call.scope, wanted), isList);
+    }
     const { network, host } = first;
     await prefixes.addGateway(await server.admit(call.ctx, AS.changeNetwork), network, host);
     return addressView(call.root, gatewayAddress(network, host.value - network.origin));

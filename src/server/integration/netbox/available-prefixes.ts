@@ -19,8 +19,9 @@ export async function freeBlocksIn(
 ): Promise<Cidr[]> {
   if (parent.kind === 'network') return [parent.cidr];
   const free: Cidr[] = [];
-  for await (const slice of carving.blocks(scope, parent.id, { status: 'free' }))
+  for await (const slice of carving.blocks(scope, parent.id, { status: 'free' })) {
     if (free.push(...slice.map(({ cidr }) => cidr)) >= limit) break;
+  }
   return free.slice(0, limit);
 }
 

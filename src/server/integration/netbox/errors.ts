@@ -46,10 +46,12 @@ export function errors(server: Server): Middleware {
 }
 
 function netboxMessageOf({ code, message, details }: PoolError): string {
-  if (code === 'unauthorized')
+  if (code === 'unauthorized') {
     return details.reason === 'missing' ? 'Authentication credentials were not provided.' : 'Invalid token';
-  if (code === 'pool_exhausted' && details.free === undefined)
+  }
+  if (code === 'pool_exhausted' && details.free === undefined) {
     return `An insufficient number of IP addresses are available within the prefix ${String(details.cidr)} (${message})`;
+  }
   return code === 'address_taken' ? `Duplicate IP address found: ${message}` : message;
 }
 

@@ -46,8 +46,9 @@ export class NetboxPage<T> {
       const keyOf = Object.hasOwn(keys, name) ? keys[name] : undefined;
       return keyOf ? [{ keyOf, sign: name === term ? 1 : -1 }] : [];
     });
-    if (this.#isOrdered && this.#offset >= MAX_ORDERED)
+    if (this.#isOrdered && this.#offset >= MAX_ORDERED) {
       throw invalid('offset', `with ordering, it must be less than ${MAX_ORDERED}: add a filter, or omit ordering`);
+    }
   }
 
   /** Whether no further row can be on the page. */

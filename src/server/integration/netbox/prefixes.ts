@@ -63,8 +63,9 @@ export class Prefixes {
   async #all(scope: Scope, test: (prefix: NetboxPrefix) => boolean): Promise<NetboxPrefix[]> {
     const found: NetboxPrefix[] = [];
     // `tree` yields every container regardless of `isNeeded`, so containers are tested here.
-    for await (const slice of this.#cases.containers.tree(scope, { isNeeded: test }))
+    for await (const slice of this.#cases.containers.tree(scope, { isNeeded: test })) {
       for (const { block } of slice) if (block.kind === 'network' || test(block)) found.push(block);
+    }
     return found;
   }
 
@@ -95,8 +96,9 @@ export class Prefixes {
   /** Returns the network that contains an address from a request body. @throws PoolError `invalid_request`, `ambiguous_vrf` */
   async around(scope: Scope, field: string, host: NetboxHostAddress, vrf: number | undefined): Promise<Network> {
     const found = await this.#inVrf(scope, vrf, ({ cidr }) => contains(cidr, host));
-    if (found.length === 0)
+    if (found.length === 0) {
       throw invalid(field, `no prefix contains ${formatAddress(host.family, host.value)}: add one first`);
+    }
     const network = impliedOf(found);
     if (hasLengthOf(network, host)) return network;
     throw invalid(field, `it must have the length of its prefix, ${network.cidrText}`);
@@ -131,8 +133,9 @@ export class Prefixes {
     if (found.length > 0) {
       const existing = found.find(isGlobal) ?? impliedOf(found);
       return this.#update(scope, existing, () => {
-        if (isPosted(existing))
+        if (isPosted(existing)) {
           throw new PoolError('network_exists', `Duplicate prefix found: ${text}`, { field: 'prefix' });
+        }
         // Clients send `active` by default, and that must not open a network that an operator has closed.
         const status = body.status === 'active' ? undefined : newStatusOf(existing, body);
         return { description: body.description || undefined, status, meta: { marks: { netboxPosted: 'adopted' } } };
@@ -150,8 +153,9 @@ export class Prefixes {
   /** Changes the description and the status, if they are present. */
   async change(scope: Scope, prefix: NetboxPrefix, body: PrefixChange): Promise<NetboxPrefix> {
     refuseOtherVrf(prefix, body);
-    if (body.prefix !== undefined && formatCidr(cidrField('prefix', body.prefix)) !== prefix.cidrText)
+    if (body.prefix !== undefined && formatCidr(cidrField('prefix', body.prefix)) !== prefix.cidrText) {
       throw invalid('prefix', 'it cannot be changed here: use ippool network resize');
+    }
     const spec = { description: body.description === '' ? null : body.description, status: newStatusOf(prefix, body) };
     const { containers, networks } = this.#cases;
     return (prefix.kind === 'container' ? containers : networks).update(scope, prefix.id, spec);
@@ -196,8 +200,9 @@ export class Prefixes {
     const start = hostField('start_address', body.start_address);
     const end = hostField('end_address', body.end_address);
     const network = await this.around(scope, 'start_address', start, vrfIdOf(body));
-    if (!contains(network.cidr, end) || end.value < start.value)
+    if (!contains(network.cidr, end) || end.value < start.value) {
       throw invalid('end_address', `it must be in ${network.cidrText}, and not before start_address`);
+    }
     const range = { family: start.family, first: start.value, last: end.value };
     if (isPosted(network)) refuseUnusable(network, start.value - network.origin, end.value - network.origin);
     const same = () => netboxRangesOf(network).filter(({ pool }) => pool.settings.range === formatRange(range));

@@ -105,8 +105,9 @@ export const checkRange = strictChecker(RangeBody);
 export function checkAddresses(value: unknown): Validated<{ items: AddressBody[]; isList: boolean }> {
   const isList = Array.isArray(value);
   const values: unknown[] = isList ? value : [value];
-  if (values.length > MAX_ITEMS)
+  if (values.length > MAX_ITEMS) {
     return { problem: { field: 'body', message: `A list can have at most ${MAX_ITEMS} addresses` } };
+  }
   const items: AddressBody[] = [];
   for (const checked of values.map(checkAddress)) {
     if ('problem' in checked) return checked;

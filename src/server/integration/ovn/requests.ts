@@ -50,11 +50,12 @@ export const checkAllocation = checker(Allocation);
 
 /** @throws PoolError `invalid_request` */
 export function toMembership({ network = '', cluster = '' }: Readonly<Record<string, string>>): OvnMembership {
-  if (!NETWORK.test(network))
+  if (!NETWORK.test(network)) {
     throw invalid(
       'network',
       'it must be 1 to 253 lowercase letters, digits, and hyphens, with no hyphen first or last',
     );
+  }
   return { name: shortened(network), fullName: network, cluster };
 }
 
@@ -114,7 +115,8 @@ function vmIdOf(kind: 'workload' | 'owner', text: string): string {
 
 function oneOfEach<T extends Pick<Address, 'family'>>(field: string, values: T[]): T[] {
   const [first, second] = values;
-  if (second && second.family === first?.family)
+  if (second && second.family === first?.family) {
     throw invalid(field, 'it must contain at most one entry per address family');
+  }
   return values.sort((a, b) => a.family - b.family);
 }

@@ -183,8 +183,9 @@ function Unallocated({ row }: { readonly row: ListedAddress }) {
       </>
     );
   }
-  if (reservation)
+  if (reservation) {
     return <>{`${reservation.reason}${reservation.vm_id === null ? '' : ` (for ${reservation.vm_id})`}`}</>;
+  }
   if (withheld) return <>{WITHHELD_TITLES[withheld]}</>;
   if (!cooling && device) return <>A device may still use it</>;
   const where = pool === undefined ? '' : ` in the pool ${pool}`;

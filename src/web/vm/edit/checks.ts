@@ -11,8 +11,9 @@ import { removedIn, replacedIn, type VmDraft } from './draft.ts';
  * after it.
  */
 export function refuseOutdated(shown: Vm | undefined, current: Vm | null): void {
-  if (!shown && current)
+  if (!shown && current) {
     throw new Error(`A VM with the ID ${current.vm_id} already exists: edit it, or choose another ID`);
+  }
   const keyOf = ({ host, migrating_to, nics }: Vm) =>
     JSON.stringify([
       host,
@@ -22,10 +23,11 @@ export function refuseOutdated(shown: Vm | undefined, current: Vm | null): void 
         addresses.map(({ allocation_id, declared }) => [allocation_id, declared]),
       ]),
     ]);
-  if (shown && (!current || keyOf(current) !== keyOf(shown)))
+  if (shown && (!current || keyOf(current) !== keyOf(shown))) {
     throw new Error(
       'The addresses or the hypervisor of this VM have changed since you opened this dialog: cancel it, and edit the VM again',
     );
+  }
 }
 
 /**
@@ -38,14 +40,16 @@ export function refuseAmbiguous(vm: Vm | undefined, draft: VmDraft): void {
     if (!current) continue;
     const cidr = parseCidr(current.network);
     const address = parseAddress(ip);
-    if (cidr && address && !contains(cidr, address))
+    if (cidr && address && !contains(cidr, address)) {
       throw new Error(`${ip} cannot replace ${current.ip}: enter an address in ${current.network}`);
+    }
   }
   const [replaced] = replacedIn(draft);
-  if (replaced && removedIn(draft, vm).length > 0 && rows.some(({ current }) => !current))
+  if (replaced && removedIn(draft, vm).length > 0 && rows.some(({ current }) => !current)) {
     throw new Error(
       `One edit cannot add, remove, and replace addresses: keep ${replaced.ip} for now, and replace it afterwards`,
     );
+  }
 }
 
 /** Throws if a dry run would release or replace other addresses (`released`) than those that the dialog has told the user about. */
@@ -58,9 +62,10 @@ export function refuseUnannounced(vm: Vm | undefined, draft: VmDraft, released: 
   const actual = describeEffects(
     released.map(({ ip, replaced_by }) => `${replaced_by === undefined ? 'release' : 'replace'} ${ip}`),
   );
-  if (actual !== announced)
+  if (actual !== announced) {
     throw new Error(
       `Nothing was changed: this would ${actual}, not ${announced}. Save one change at a time. ` +
         'An address that a container or a renumbering uses cannot be removed here',
     );
+  }
 }

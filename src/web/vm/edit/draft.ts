@@ -110,8 +110,9 @@ export function withNetwork(
   const [first, ...others] = nic.addresses;
   const chosen = { ...row, network };
   const suggested = twinOf(row.network, networks);
-  if (nic.current || row !== first || others.some((each) => each.network !== suggested || each.ip !== ''))
+  if (nic.current || row !== first || others.some((each) => each.network !== suggested || each.ip !== '')) {
     return { ...nic, addresses: nic.addresses.map((each) => (each === row ? chosen : each)) };
+  }
   const twin = twinOf(network, networks);
   return { ...nic, addresses: twin === undefined ? [chosen] : [chosen, { ...NEW_ADDRESS, network: twin }] };
 }

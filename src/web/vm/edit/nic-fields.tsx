@@ -128,8 +128,9 @@ function NetworkChoice({ name, address: { network, current }, networks, onChange
     const title = fullTitleOf(networks?.find(({ id }) => id === network) ?? { cidr: current.network });
     return <Field {...shared} value={title} onInput={onChange} isReadOnly />;
   }
-  if (!networks)
+  if (!networks) {
     return <Field {...shared} value={network} onInput={onChange} placeholder="name, CIDR, or ID" isRequired />;
+  }
   const titles = networks.map(
     (each) => [each.id, `${fullTitleOf(each)}${each.vrf === 'default' ? '' : ` (VRF ${each.vrf})`}`] as const,
   );

@@ -55,7 +55,7 @@ describe('the event family of drift', () => {
 
   it('when a user ignores a drift finding, ippool deletes earlier requests to ignore findings if they have expired', () => {
     const reducer = new DriftReducer();
-    for (const at of [0, 10])
+    for (const at of [0, 10]) {
       reducer.apply({
         type: 'drift_ignored',
         drift: `d${at}`,
@@ -65,6 +65,7 @@ describe('the event family of drift', () => {
         actor: 'a',
         request_id: 'r',
       });
+    }
     assert.equal([...reducer.snapshot()].length, 1);
   });
 

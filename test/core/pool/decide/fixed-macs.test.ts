@@ -74,10 +74,11 @@ describe('an address with a fixed MAC', () => {
 
   it('a range cannot include an address with a fixed MAC, even for the NIC that has the MAC', () => {
     const { setting, network } = start();
-    for (const ip of ['10.0.0.3', '10.0.0.4', IP])
+    for (const ip of ['10.0.0.3', '10.0.0.4', IP]) {
       assert.throws(() => setting.decide(network, 'a', { ip, count: 3, ...WITH_FIXED }), {
         message: `ip ${IP} has the fixed MAC ${FIXED}: it cannot be part of a range or prefix`,
       });
+    }
     assert.equal(setting.allocate(network, 'a', { count: 5, ...WITH_FIXED }), '10.0.0.6-10.0.0.10');
     assert.equal(setting.allocate(network, 'b', { count: 4 }), '10.0.0.1-10.0.0.4');
   });
@@ -91,8 +92,9 @@ describe("a network's list of fixed MACs", () => {
 
   it('only host addresses of the network can have a fixed MAC, and no two can have the same one', () => {
     adding({ '10.0.0.17': FIXED, '10.0.0.30': OTHER })();
-    for (const ip of ['10.0.0.16', '10.0.0.31', '::10.0.0.20'])
+    for (const ip of ['10.0.0.16', '10.0.0.31', '::10.0.0.20']) {
       assert.throws(adding({ [ip]: FIXED }), { code: 'invalid_request', message: /is not a host address/ });
+    }
     assert.throws(adding({ '10.0.0.17': FIXED, '10.0.0.18': FIXED }), /two VMs could get that MAC/);
   });
 
@@ -111,7 +113,8 @@ describe("a network's list of fixed MACs", () => {
       decideUpdateNetwork(setting.pool, network, { meta: { fixed_macs: { [IP]: FIXED } } }, setting.origin);
     };
     fixing(WITH_FIXED)();
-    for (const spec of [{}, { attributes: { mac: OTHER } }, { ...WITH_FIXED, count: 2 }])
+    for (const spec of [{}, { attributes: { mac: OTHER } }, { ...WITH_FIXED, count: 2 }]) {
       assert.throws(fixing(spec), { code: 'network_in_use' });
+    }
   });
 });

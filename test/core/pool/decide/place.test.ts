@@ -30,8 +30,9 @@ describe('decideAllocate, the choice of a place', () => {
       setting.now += seconds * 1000;
       return setting.allocate(network, 'a');
     };
-    for (const spec of [{ sticky_seconds: 60 }, { cooldown_seconds: 60 }])
+    for (const spec of [{ sticky_seconds: 60 }, { cooldown_seconds: 60 }]) {
       assert.deepEqual([ipAfter(59, spec), ipAfter(60, spec)], ['10.0.0.9', '10.0.0.1']);
+    }
     const endCooldownEarly = (setting: Setting, network: Network) => {
       setting.apply(decideUpdateNetwork(setting.pool, network, { cooldown_seconds: 0 }, setting.origin));
       setting.allocate(network, 'b', { ip: '10.0.0.9', attributes: { floating: true } });

@@ -158,8 +158,9 @@ export function reserve(model: Model, reservation: Reservation): void {
   const overlaps = (other: Reservation) =>
     other.ips.some(isInside) && !(other.kind === 'hold' && (surrounds || isSameVm(other, reservation)));
   if (network.reservations.some(overlaps)) throw new Refusal('reservation_overlap');
-  if (network.allocations.some((each) => isInside(each.ip) && !isFor(each) && !surrounds))
+  if (network.allocations.some((each) => isInside(each.ip) && !isFor(each) && !surrounds)) {
     throw new Refusal('address_taken');
+  }
   network.reservations.push({ ...reservation, addedAt: model.now });
 }
 

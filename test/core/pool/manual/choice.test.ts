@@ -157,8 +157,9 @@ class Pair {
     this.#setting.apply(decideRelease(this.#real, allocation, 'released', this.#setting.origin));
     this.#log.push(`${this.#model.now} s: release ${ip}`);
     const kind = this.#dice.oneIn(3, nic ? this.#dice.pick(KEPT) : KEPT[0]);
-    if (kind && !this.#network.reservations.some(({ ips }) => ips.includes(ip)))
+    if (kind && !this.#network.reservations.some(({ ips }) => ips.includes(ip))) {
       this.#reserve({ kind, ips: [ip], vm_id, nic });
+    }
   }
 
   #reserveForUser(): void {

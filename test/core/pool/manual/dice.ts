@@ -72,8 +72,9 @@ export class Dice extends Random {
   /** The NIC's own MAC, unless that would be a duplicate or a change: the model has no conflicts of MACs. */
   mac(owner: Owner): string | undefined {
     const mac = macOf(owner.vm_id!, owner.nic);
-    if (!owner.nic && allocationsOf(this.#model, owner.vm_id!).some(({ position }) => position !== undefined))
+    if (!owner.nic && allocationsOf(this.#model, owner.vm_id!).some(({ position }) => position !== undefined)) {
       return undefined;
+    }
     return allocationsIn(this.#model).some((each) => each.mac && (each.mac === mac) !== isSameOwner(each, owner))
       ? undefined
       : mac;

@@ -75,8 +75,9 @@ function readInputs(model: Model, { stored }: Site): void {
     Object.assign(allocation, { mac, host, position });
   }
   unreserve(model, ({ kind }) => kind !== 'user');
-  for (const each of stored.reservations)
+  for (const each of stored.reservations) {
     if (each.kind !== 'user') networkAround(model, each.ips[0]!).reservations.push(each as Reservation);
+  }
 }
 
 /** Applies a step to the model, and tries each way to settle its open choices. Returns the difference if none leads to `actual`. */

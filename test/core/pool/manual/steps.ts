@@ -280,8 +280,12 @@ const vmDelete: StepMaker = (dice) => {
 
 const vmReplace: StepMaker = (dice, state) => {
   const old = dice.allocation((each) => VMS.includes(each.vm_id!) && each.nic && !each.floating && !each.cni);
-  if (!old || networkAround(state, old.ip).reservations.some(({ ips, expiresAt }) => expiresAt && ips.includes(old.ip)))
+  if (
+    !old ||
+    networkAround(state, old.ip).reservations.some(({ ips, expiresAt }) => expiresAt && ips.includes(old.ip))
+  ) {
     return undefined;
+  }
   const ip = dice.ip(networkAround(state, old.ip).name);
   // An address with another fixed MAC needs a declaration.
   if ((networkAround(state, ip).fixedMacs[ip] ?? old.mac) !== old.mac) return undefined;

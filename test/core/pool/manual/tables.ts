@@ -84,8 +84,9 @@ export function addressFor(model: Model, network: Network, want: Want): { ip: st
   const ofNic = (matches: (reservation: Reservation) => boolean) => {
     const isOwn = (each?: Reservation) => each !== undefined && isSameOwner(each, want) && matches(each);
     const found = reserved(isOwn);
-    if (!found && allowedIn({ ...network, fixedMacs: {} }).some((ip) => isOwn(reservationAt(network, ip))))
+    if (!found && allowedIn({ ...network, fixedMacs: {} }).some((ip) => isOwn(reservationAt(network, ip)))) {
       throw new Refusal('address_reserved');
+    }
     return found;
   };
   const hasFormer = network.reservations.some((each) => each.kind === 'former_address' && isSameOwner(each, want));

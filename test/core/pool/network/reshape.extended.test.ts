@@ -55,8 +55,9 @@ it(`random splits, merges, resizes, and moves of networks keep every allocation 
         if (choice === 10) return resize(pool, network, random, step);
         if (choice === 1) return reserve(network, random, step);
         const allocations = [...network.allocations()];
-        if (choice < 5 && allocations.length > 0)
+        if (choice < 5 && allocations.length > 0) {
           return decideRelease(network, random.pick(allocations), 'released', at(step));
+        }
         const request = { owner: { vm_id: `vm-${step}`, nic: '' }, attributes: { hostname: `h${step}` } };
         const count = random.below(4) === 0 ? 3 : undefined;
         return decideAllocate(

@@ -25,7 +25,8 @@ describe('heldForOf', () => {
     ['ignores a reservation of several addresses', { range: '10.9.0.3-10.9.0.4' }, undefined],
     ['ignores a reservation that expires', { expires_at: 1 }, undefined],
   ];
-  for (const [what, changes, hosts] of rows)
+  for (const [what, changes, hosts] of rows) {
     it(`finding the hosts that must confirm the release of a held address ${what}`, () =>
       assert.deepEqual(heldForOf({ ...EARLIER_HOLD, ...changes }), hosts));
+  }
 });

@@ -46,8 +46,9 @@ class NaiveCooldown {
     for (const { released } of ended) {
       const left = { ...released, last: offset - 1n };
       const right = { ...released, offset: last + 1n };
-      for (const part of [left, right])
+      for (const part of [left, right]) {
         if (part.offset <= part.last) this.all.push({ released: part, isCooling: true, isKept: false });
+      }
     }
   }
 

@@ -76,8 +76,9 @@ function expectedFree(network: Network, length: number): bigint[] {
 
 function start(subnet_length: number, more: object = {}) {
   const pool = new AddressSpace();
-  for (const event of decideAddNetwork(pool, 'n', { cidr: cidrOf(32, 27), subnet_length, ...more }, ORIGIN))
+  for (const event of decideAddNetwork(pool, 'n', { cidr: cidrOf(32, 27), subnet_length, ...more }, ORIGIN)) {
     pool.apply(event);
+  }
   return { pool, network: pool.network('n') };
 }
 
@@ -101,8 +102,9 @@ it('after random changes to a network that gives each VM its own subnet, exactly
         let at = network.free.next(network.assignable.space.first);
         at !== undefined;
         at = network.free.next(at + 1n)
-      )
+      ) {
         free.push(at);
+      }
       assert.deepEqual(free, expected);
       assert.deepEqual([...checkConsistency(network)].filter(Boolean), []);
     }
@@ -114,8 +116,9 @@ it('in a network with per-VM subnets, replaying the journal refuses events that 
   const { pool } = start(30);
   const allocated = { type: 'ip_allocated', network: 'n', vm_id: 'a', nic: '', ip: '10.0.0.34', ...ORIGIN } as const;
   const updated = { type: 'network_updated', network: 'n', excluded: [], strategy: 'lowest', ...ORIGIN } as const;
-  for (const place of [{ ip: '10.0.0.33' }, { end_ip: '10.0.0.38' }])
+  for (const place of [{ ip: '10.0.0.33' }, { end_ip: '10.0.0.38' }]) {
     assert.ok(violation(pool, { ...allocated, ...place }));
+  }
   assert.ok(violation(pool, { ...updated, subnet_length: 30, gateway: '10.0.0.33' }));
   const overlay = new PoolOverlay(pool);
   overlay.apply({ ...updated, subnet_length: 29 });

@@ -60,8 +60,9 @@ describe('AllocationRecords', () => {
         assert.equal(records.storedIds, ids.length);
         for (const [record, allocation] of model) {
           const { storedId } = allocation;
-          if (storedId !== undefined && ids.indexOf(storedId) === ids.lastIndexOf(storedId))
+          if (storedId !== undefined && ids.indexOf(storedId) === ids.lastIndexOf(storedId)) {
             assert.deepEqual(records.withId(storedId), [{ network: `net-${allocation.offset}`, record }]);
+          }
           assert.deepEqual(records.read(record), allocation);
           assert.equal(records.offset(record), allocation.offset);
           assert.equal(records.last(record), allocation.last);

@@ -31,9 +31,11 @@ it(`choosing free CIDRs in a container gives the same result as a naive search o
         pool.apply(event);
       }
     };
-    for (const vrf of VRFS)
-      for (const cidr of Object.values(WHOLE))
+    for (const vrf of VRFS) {
+      for (const cidr of Object.values(WHOLE)) {
         apply(decideAddContainer(pool, `${vrf}${cidr?.family}`, { cidr: cidr ?? assert.fail(), vrf }, ORIGIN));
+      }
+    }
     for (let step = 0; step < 40; step++) {
       const networks = [...pool.networks];
       const containers = [...pool.tree.containers];

@@ -126,11 +126,12 @@ function check(pool: AddressSpace): void {
       );
       const [first, ...rest] = all;
       const behind = first && [...pool.tree.from(vrf, family, placeAfter(first))].flat().map(({ id }) => id);
-      if (behind)
+      if (behind) {
         assert.deepEqual(
           behind,
           rest.map(({ id }) => id),
         );
+      }
     }
   }
 }

@@ -43,8 +43,9 @@ function heldAfter(events: readonly PoolEvent[]) {
   const allocations = new Map<string, (typeof HELD)[number]>();
   for (const event of events) {
     if (event.type === 'ip_released') allocations.delete(event.ip);
-    if (event.type === 'ip_allocated')
+    if (event.type === 'ip_allocated') {
       allocations.set(event.ip, [event.ip, event.vm_id, event.hostname, event.at - began]);
+    }
     if (event.type === 'ip_updated') {
       const before = allocations.get(event.ip)!;
       allocations.set(event.ip, [before[0], before[1], event.hostname, before[3]]);

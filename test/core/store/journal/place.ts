@@ -131,8 +131,9 @@ export function copiesOf(write: (place: Place) => Promise<void>): (t: TestContex
   let files: Files | undefined;
   return async (t) => {
     const place = await Place.make(t);
-    if (files) await place.restore(files);
-    else {
+    if (files) {
+      await place.restore(files);
+    } else {
       await write(place);
       files = await place.files();
     }

@@ -120,8 +120,9 @@ describe('journal: a repair that loses nothing', () => {
     const before = await place.files();
     await repair(place);
     const after = await place.files();
-    for (const [name, bytes] of before)
+    for (const [name, bytes] of before) {
       assert.deepEqual(after.get(name.startsWith('history') ? name : `${name}.damaged-${STAMP}`), bytes, name);
+    }
     assert.deepEqual((await verifyFolder(place.dir, reducersOf())).findings, []);
   });
 

@@ -27,8 +27,9 @@ describe('journal: stored ids', () => {
     const last = await place.open();
     assert.deepEqual([ipWithId(last, 'old-5'), ipWithId(last, 'old-6')], [ipOf(5), ipOf(6)]);
     const found: string[] = [];
-    for await (const { event } of last.journal.history.search({ about: { id: 'old-6', texts: [] } }))
+    for await (const { event } of last.journal.history.search({ about: { id: 'old-6', texts: [] } })) {
       found.push(event.type);
+    }
     assert.deepEqual(found, ['ip_updated', 'ip_allocated']);
     await last.close();
     assert.deepEqual((await verifyDataFolder(place.dir, reducersOf())).findings, []);

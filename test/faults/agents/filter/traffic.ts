@@ -25,11 +25,12 @@ export class Traffic {
       await this.#site.stage.wait(TICK_MS);
       const before = this.#wrongSince;
       this.#wrongSince = new Map();
-      for (const spot of this.#site.guests)
+      for (const spot of this.#site.guests) {
         for (const [nic, lease] of spot.guest.leases) {
           if (lease && spot.domain.vm.isStatic && !this.#site.disks.has(nic)) this.#site.disks.set(nic, lease.ip);
           for (const ip of new Set([lease?.ip, this.#site.disks.get(nic)])) if (ip) this.#send(spot, nic, ip, before);
         }
+      }
     }
   }
 
@@ -49,16 +50,18 @@ export class Traffic {
     const grant = service.ledger.grants.get(ip);
     if (grant?.vmId === uuid || service.ledger.holds.some((hold) => hold.ip === ip && hold.vmId === uuid)) {
       // A guest may lease its address from another host, before its own host has learned of that address.
-      if (isLeased && !passes && (lease.server === machine || contact.hasWritten(machine, noteWrong())))
+      if (isLeased && !passes && (lease.server === machine || contact.hasWritten(machine, noteWrong()))) {
         stage.fail('cut off', `${use}, which is its own, but the filter drops it`, ip, name);
+      }
       const runsTwice = guests.some((other) => other.domain !== domain && other.domain.vm === domain.vm);
       if (isLeased) this.#count(use, runsTwice ? 'VM that runs twice' : 'own address', passes);
       return;
     }
     this.#count(use, isLeased ? this.#exceptionFor(ip) : 'address on the disk', passes);
     if (!passes || !grant || !this.#canKnow(spot, ip)) return;
-    if (stage.time.now - noteWrong() > BLOCK_MS)
+    if (stage.time.now - noteWrong() > BLOCK_MS) {
       stage.fail('not blocked', `${use}, which belongs to another VM`, ip, name);
+    }
   }
 
   /** An agent also permits every address that its own dnsmasq gives to the guest. */

@@ -61,8 +61,9 @@ export class Cache {
       readVms: () => [...this.#files.keys()].filter((name) => name.startsWith('vms/')).map(readVm),
       setOutdated: async (id, isOutdated) => {
         const name = `vms/${id}`;
-        if (isOutdated !== this.#outdated.has(name))
+        if (isOutdated !== this.#outdated.has(name)) {
           await durably(() => (isOutdated ? this.#outdated.add(name) : this.#outdated.delete(name)));
+        }
       },
       readNetworks: () => this.#read<SavedNetworks>('networks'),
       readOwner: () => this.#read<CacheOwner>('machine'),

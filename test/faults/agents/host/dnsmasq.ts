@@ -86,9 +86,11 @@ export class Dnsmasq {
 
   #serve(entries: readonly DnsmasqEntry[]): void {
     const note = (verb: string, some: readonly DnsmasqEntry[], others: readonly DnsmasqEntry[]) => {
-      for (const { ip, mac } of some)
-        if (!others.some((other) => other.ip === ip && other.mac === mac))
+      for (const { ip, mac } of some) {
+        if (!others.some((other) => other.ip === ip && other.mac === mac)) {
           this.#stage.note('detail', `${this.#host}: dnsmasq ${verb} ${ip} for ${mac}`);
+        }
+      }
     };
     note('drops', this.entries ?? [], entries);
     note('serves', entries, this.entries ?? []);

@@ -170,20 +170,22 @@ export class Libvirt {
 
   /** Call it while libvirtd is down. It then starts without definitions, and running domains become transient. */
   unmount(): void {
-    for (const domain of this.domains.values())
+    for (const domain of this.domains.values()) {
       if (domain.persistent && !(domain.qemu && domain.snapshots.length > 0)) {
         domain.hidden = domain.persistent;
         domain.persistent = undefined;
       }
+    }
   }
 
   /** Call it while libvirtd is down. */
   mount(): void {
-    for (const domain of this.domains.values())
+    for (const domain of this.domains.values()) {
       if (domain.hidden) {
         domain.persistent = domain.hidden;
         domain.hidden = undefined;
       }
+    }
   }
 
   /** As `virsh event`, for the agent that is this process. */

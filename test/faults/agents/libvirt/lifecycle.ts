@@ -12,12 +12,13 @@ export async function prepare(daemon: Daemon, domain: Domain, qemu: Qemu): Promi
     await daemon.hook(domain, 'prepare', domainXml(vm, qemu.nics, qemu.ticket));
     for (const nic of qemu.nics) if (!nic.network.isBridge) await daemon.hook(domain, 'port-created', portXml(vm, nic));
     const { kernel } = daemon;
-    if (kernel)
+    if (kernel) {
       await daemon.hook(
         domain,
         'start',
         domainXml(vm, qemu.nics, qemu.ticket, (nic) => kernel.addTap(qemu, nic)),
       );
+    }
   } catch (error) {
     if (error instanceof Refused) await daemon.stop(domain, 'unknown');
     throw error;

@@ -89,8 +89,9 @@ export class Cluster {
       this.check();
       stage.count('start: refused');
       const isOffered = wasOffered && vm.grant === grant && node.replica.isQuorate;
-      if (isOffered || (wasSteady && node.disturbedAt < began))
+      if (isOffered || (wasSteady && node.disturbedAt < began)) {
         stage.fail('needless refusal', `${vm.name} on ${node.name}: ${(error as Error).message}`, vm.name);
+      }
     }
   }
 
@@ -129,16 +130,19 @@ export class Cluster {
     // While a restore waits for a node, the pool gives out no address.
     const isWaiting = ledger.awaited.length > 0;
     const isRestoring = isWaiting || ledger.disputes.length > 0;
-    for (const node of this.nodes)
+    for (const node of this.nodes) {
       if (!node.hooks || !node.link.isWorking || !node.replica.isQuorate || isRestoring) node.disturbedAt = now;
+    }
     for (const vm of this.vms) {
       const { name, uuid } = vm;
       const other = this.vms.find((each) => each !== vm && each.ip !== undefined && each.ip === vm.ip);
       if (other) stage.fail('shared address', `${name} and ${other.name} both have ${vm.ip}`, name, other.name, vm.ip!);
       const own = [...ledger.grantsOf(uuid), ...ledger.holds, ...ledger.disputes].filter(({ vmId }) => vmId === uuid);
-      for (const ip of this.#offered(vm).concat(vm.ip ?? []))
-        if (!isWaiting && !own.some((each) => each.ip === ip))
+      for (const ip of this.#offered(vm).concat(vm.ip ?? [])) {
+        if (!isWaiting && !own.some((each) => each.ip === ip)) {
           stage.fail('unprotected address', `${name} has ${ip}, or can start with it`, name, ip);
+        }
+      }
       const [grant] = ledger.grantsOf(uuid);
       if (grant?.ip === STATIC_IP) stage.fail('unprotected address', `${name} has a static address`, name, STATIC_IP);
       const holder = this.nodes.find((node) => node.name === grant?.host && !ledger.isDead(node.name));

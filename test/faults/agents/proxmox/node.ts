@@ -102,8 +102,9 @@ export class Node {
       const nic = kind === 'VM' ? `virtio=${mac}\nsmbios1: uuid=${uuid}` : `hwaddr=${mac},ip=dhcp`;
       const text = `${hasHook ? `hookscript: ${HOOKSCRIPT}\n` : ''}net0: bridge=vmbr0,${nic}\n${files.get(`${vmid}.ipconfig`) ?? ''}`;
       if (node === undefined) return [];
-      if (this.#parsed.get(vmid)?.key !== node + text)
+      if (this.#parsed.get(vmid)?.key !== node + text) {
         this.#parsed.set(vmid, { key: node + text, config: { vmid, node, ...parseConfig(text, kind) } });
+      }
       return this.#parsed.get(vmid)!.config;
     });
     vms.push(IGNORED);

@@ -63,8 +63,9 @@ async function heal(cluster: Cluster): Promise<void> {
   for (const { link } of nodes) link.deliverStuck();
   for (const { name, isGone } of nodes) if (isGone) await admin.hosts.declareDead(name, { force: true });
   await stage.wait(1000);
-  if (!(await stage.until(() => endRestore(cluster), 4 * STEADY_MS, 5000)))
+  if (!(await stage.until(() => endRestore(cluster), 4 * STEADY_MS, 5000))) {
     stage.fail('not in step', `The restore has not ended: ${JSON.stringify(service.ledger.disputes)}`);
+  }
   for (const vm of vms) {
     vm.ip = vm.run = undefined;
     cluster.move(vm, stage.random.pick(nodes.filter(({ isOn }) => isOn)));
@@ -72,15 +73,17 @@ async function heal(cluster: Cluster): Promise<void> {
   await stage.wait(5000);
   for (const vm of vms) {
     stage.spawn(cluster.start(vm));
-    if (!(await stage.until(() => vm.ip !== undefined, STEADY_MS)))
+    if (!(await stage.until(() => vm.ip !== undefined, STEADY_MS))) {
       stage.fail('needless refusal', `${vm.name} has no address`, vm.name);
+    }
   }
   const left = () => [
     ...service.ledger.holds.map(({ ip }) => ip),
     ...[...history.at(-1)!.files.keys()].filter((path) => path.includes('/claim/')),
   ];
-  if (!(await stage.until(() => left().length === 0, 60_000)))
+  if (!(await stage.until(() => left().length === 0, 60_000))) {
     stage.fail('needless hold', left().join(', '), ...left());
+  }
 }
 
 /** A new guest is destroyed after the service has stored its start, but before its node has learned that. Its address must not leak. */

@@ -54,8 +54,9 @@ function belongsElsewhere(id: string, { machine, domain: { vm } }: Start, site: 
     if (other.host === machine.host || other.isClone || service.ledger.isDead(other.host)) return false;
     const { grants, holds } = service.ledger;
     const isOwn = ({ vmId }: { readonly vmId: string }) => vmId === id;
-    if ([...grants.values()].some((grant) => isOwn(grant) && [grant.host, grant.migratingTo].includes(other.host)))
+    if ([...grants.values()].some((grant) => isOwn(grant) && [grant.host, grant.migratingTo].includes(other.host))) {
       return true;
+    }
     // Once the VM is released, a host's last word that the guest runs counts even if the VM has been forced away since.
     const isClaimed = service.ledger.grantsOf(id).length === 0 && service.ledger.isReportedRunning(other.host, id);
     const ranAt = isClaimed ? past.lastRunOf(other.libvirt.domains.get(vm.uuid)!) : undefined;

@@ -38,12 +38,13 @@ export class Judge {
       this.update();
       const obstacles = [...evidence.causes].filter((cause) => !YIELDING_TO_FORCE.includes(cause));
       if (evidence.lackedService || (start.isForced && obstacles.length > 0)) return outcome;
-      if (start.isForced && !evidence.wasServed)
+      if (start.isForced && !evidence.wasServed) {
         this.#fail(
           'force fails',
           start,
           'it has started without DHCP, although the service could have given it addresses',
         );
+      }
       this.#past.admitted(start, start.nics);
       return outcome;
     } catch (error) {
@@ -60,8 +61,9 @@ export class Judge {
     for (const [start, evidence] of this.#starts) {
       evidence.lackedService ||= site.contact.isOnItsOwn(start.machine) || site.service.ledger.awaited.length > 0;
       evidence.wasServed ||= start.nics.every((nic) => entryAt(start.machine, nic));
-      for (const [cause, holds] of Object.entries(CAUSES))
+      for (const [cause, holds] of Object.entries(CAUSES)) {
         if (holds(start, site, this.#past)) evidence.causes.add(cause);
+      }
     }
   }
 

@@ -144,11 +144,13 @@ export class Ledger {
       if (host !== undefined) this.#stage.fail('address of a host', `${ip} of ${host} is allocated`, ip);
     }
     for (const event of events as readonly PoolEvent[]) {
-      if (event.type === 'ip_updated' && event.before && 'linked_uuid' in event.before)
+      if (event.type === 'ip_updated' && event.before && 'linked_uuid' in event.before) {
         this.#stage.count(event.linked_uuid ? 'link: made' : 'link: ended');
+      }
       // The token of an agent has the name of its host.
-      if (event.type === 'ip_released' && event.description === 'imported' && event.actor.startsWith('hv'))
+      if (event.type === 'ip_released' && event.description === 'imported' && event.actor.startsWith('hv')) {
         this.#stage.fail('entered address released', `${event.actor} has released ${event.ip}`, event.ip);
+      }
     }
     this.#replay(events);
   }
@@ -173,8 +175,9 @@ export class Ledger {
     for (const event of JSON.parse(JSON.stringify(events)) as DomainEvent[]) {
       this.log.push(event);
       const violation = this.#states.reducers.admit(event);
-      if (violation !== undefined)
+      if (violation !== undefined) {
         this.#stage.fail('unreadable log', `${event.type} is refused: ${violation}`, event.ip ?? event.type);
+      }
     }
   }
 }

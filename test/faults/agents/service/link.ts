@@ -128,8 +128,9 @@ export class Link {
       const head = { ok: status === 200, status, statusText: '', headers: new Map<string, string>() };
       return caller.respond({ ...head, body: undefined, text: async () => text });
     }
-    if (this.unanswered !== undefined && url.includes(this.unanswered))
+    if (this.unanswered !== undefined && url.includes(this.unanswered)) {
       return this.#arrive(url, sent, { ...caller, respond: () => caller.fail('the connection was reset') }, '');
+    }
     // The service answers an unknown method with 405, as an older one answers the POST.
     const init = this.refusesDigests && isFeed(url) && sent.method === 'POST' ? { ...sent, method: 'PATCH' } : sent;
     const fates = ['dropped', 'unanswered', 'delayed', 'delayed', 'repeated', 'answered late'] as const;
@@ -143,9 +144,11 @@ export class Link {
       this.#stuck.add(deliver);
       stage.time.after(undefined, stage.between(10, stage.random.pick([1000, 5000, 30_000, 600_000])), deliver);
     };
-    if (fate === 'dropped') lose();
-    else if (fate === 'unanswered') this.#arrive(url, init, { ...NOBODY, respond: lose, fail: lose }, '');
-    else if (fate === 'answered late') {
+    if (fate === 'dropped') {
+      lose();
+    } else if (fate === 'unanswered') {
+      this.#arrive(url, init, { ...NOBODY, respond: lose, fail: lose }, '');
+    } else if (fate === 'answered late') {
       const respond = (response: FetchResponse) =>
         stage.time.after(undefined, stage.between(100, 6000), () => caller.respond(response));
       this.#arrive(url, init, { ...caller, respond }, '');
@@ -223,8 +226,9 @@ export class Link {
         await stage.wait(weather() === 'flaky' && stage.chance(0.3) ? stage.between(1, 4000) : 1, process);
         while (weather() === 'silent' && !signal?.aborted) await stage.wait(1000, process);
         waiting.delete(waiter);
-        if (signal?.aborted || ['refusing', 'foreign'].includes(weather()))
+        if (signal?.aborted || ['refusing', 'foreign'].includes(weather())) {
           throw new Error('the connection was closed');
+        }
         if (pieces.length > 0) yield Buffer.concat(pieces.splice(0));
         else if (state === 'broken') throw new Error('the connection was reset');
         else if (state !== 'open') return;

@@ -60,8 +60,9 @@ async function autostart(spot: Spot, site: Site): Promise<void> {
   const { stage } = site;
   const { domain } = spot;
   const attempt = async (name: string, work: typeof lifecycle.start) => {
-    if (isIdle(spot) && isStartable(domain) && !domain.managed)
+    if (isIdle(spot) && isStartable(domain) && !domain.managed) {
       await perform(site, 'step', name, launch(site, spot, work));
+    }
   };
   if (stage.chance(0.5)) {
     await attempt('autostart with a late disk', lifecycle.failToStart);
@@ -183,8 +184,9 @@ function clone(original: Machine, site: Site): Action | undefined {
     const copy = site.add(original.host, `${original.name}-clone`, original.token);
     copy.cache = original.cache.copy();
     for (const [network, { entries }] of original.dnsmasqs) copy.dnsmasqs.get(network)!.entries = entries;
-    for (const { vm, persistent } of original.libvirt.domains.values())
+    for (const { vm, persistent } of original.libvirt.domains.values()) {
       copy.libvirt.domainOf(vm).persistent = persistent;
+    }
     site.exceptions.cloned(original, copy);
     copy.boot();
   };

@@ -45,8 +45,9 @@ function isConnected(machine: Machine, { contact }: Site): boolean {
 
 /** The general list of causes accepts that a VM belongs to another host, but a fenced host is no cause here. */
 function judge(target: Spot, fenced: Machine, outcome: string, { stage }: Site): void {
-  if (outcome.includes(`belong to host ${fenced.host}`))
+  if (outcome.includes(`belong to host ${fenced.host}`)) {
     stage.fail('needless refusal', `${describe(target)}: ${outcome}`, target.domain.vm.name);
+  }
 }
 
 function failOver(target: Spot, site: Site): Action | undefined {

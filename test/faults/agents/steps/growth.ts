@@ -36,8 +36,9 @@ async function probe(network: Network, { stage, admin, service, machines, profil
   const hasFollowed = (host: string) =>
     machines.some((machine) => machine.host === host && machine.dnsmasqs.get(network)!.prefixLength === LENGTH);
   if (granted[0]) stage.fail('unserved address', `The former broadcast address ${end} is allocated`, end);
-  if (granted[1] && !profile.hosts.every(hasFollowed))
+  if (granted[1] && !profile.hosts.every(hasFollowed)) {
     stage.fail('unserved address', `${added} is allocated before every host serves it`, added);
+  }
 }
 
 /** Gives a VM that has no addresses yet some in the added range. */

@@ -10,8 +10,9 @@ export function call(text: string, send: () => Promise<unknown>, expected?: stri
     send().then(
       () => 'done',
       (error: unknown) => {
-        if (error instanceof ApiError && (error.status !== 400 || error.code === expected))
+        if (error instanceof ApiError && (error.status !== 400 || error.code === expected)) {
           return `${error.code}: ${error.message}`;
+        }
         if (error instanceof Unreachable) return 'unreachable';
         throw error;
       },

@@ -64,8 +64,9 @@ function forceUnheard(spot: Spot, site: Site): Action | undefined {
   const { stage, guests } = site;
   const { machine, domain } = spot;
   const { run: agentRun } = machine;
-  if (!agentRun?.routes || !isStartable(domain) || guests.some((each) => each.domain.vm === domain.vm))
+  if (!agentRun?.routes || !isStartable(domain) || guests.some((each) => each.domain.vm === domain.vm)) {
     return undefined;
+  }
   const run = async () => {
     await runForce(machine, domain.vm.uuid);
     agentRun.isDeaf = true;
@@ -74,8 +75,9 @@ function forceUnheard(spot: Spot, site: Site): Action | undefined {
       ['stop', () => stop(spot)],
     ]);
     agentRun.isDeaf = false;
-    if (outcome === 'done' && agentRun.agent?.gate.isForced(domain.vm.uuid))
+    if (outcome === 'done' && agentRun.agent?.gate.isForced(domain.vm.uuid)) {
       stage.fail('forced twice', `${describe(spot)} still has a permit`, domain.vm.name);
+    }
     return outcome;
   };
   return { text: describe(spot), run: () => stage.alone(run) };

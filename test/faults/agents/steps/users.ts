@@ -49,8 +49,9 @@ function noteLaterStart(site: Site, spot: Spot, wasHere: boolean): void {
   const { machine, domain } = spot;
   const hasMoved = !wasHere && isGrantedHere(site, spot);
   if (!hasMoved && !domain.qemu?.guest) return;
-  for (const { domain: other } of guests)
+  for (const { domain: other } of guests) {
     if (other.vm === domain.vm && other !== domain) laterStarts.set(other.qemu!, machine.host);
+  }
 }
 
 /** Undefined if libvirt would refuse that now. */

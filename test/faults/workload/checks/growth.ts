@@ -12,8 +12,9 @@ export function checkGrowth(log: readonly Json[]): Failure[] {
   const changed = new Map<string, number>();
   for (const [index, event] of log.entries()) {
     const { type, name, network, cidr, request_id, at } = event;
-    if (type === 'host_reported')
+    if (type === 'host_reported') {
       served.set(name, new Map(event.networks.map((id: string) => [id, served.get(name)?.get(id) ?? index])));
+    }
     if (type === 'host_declared_dead' || type === 'host_removed') served.delete(name);
     if (type === 'network_updated' && isLarger(cidr, cidrs.get(network)) && isServable(cidr)) {
       const isServed = [...served.values()].some(
@@ -21,11 +22,13 @@ export function checkGrowth(log: readonly Json[]): Failure[] {
       );
       const reserves = (each: Json) => each.request_id === request_id && each.reason?.startsWith('Added by a resize');
       const problem = `${network} grew to ${cidr} without a reservation of the added range`;
-      if (isServed && !log.slice(index).some(reserves))
+      if (isServed && !log.slice(index).some(reserves)) {
         failures.push({ kind: 'not held', problem, requests: [request_id], at });
+      }
     }
-    if (type.startsWith('network'))
+    if (type.startsWith('network')) {
       for (const part of event.parts ?? [event]) if (part.cidr) cidrs.set(part.network, part.cidr);
+    }
     if (/^(?:network|reservation)/.test(type)) changed.set(network, index);
   }
   return failures;

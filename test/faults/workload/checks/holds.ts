@@ -38,10 +38,12 @@ export class Holds {
     }
     if (type === 'host_declared_dead' || type === 'host_removed') this.#served.delete(name);
     if (type === 'reservation_added' && event.held_for) this.#open.push(event);
-    if (type === 'reservation_removed')
+    if (type === 'reservation_removed') {
       this.#open = this.#open.filter((hold) => hold.network !== network || hold.reservation !== event.reservation);
-    if (type === 'network_removed' || type === 'networks_reshaped')
+    }
+    if (type === 'network_removed' || type === 'networks_reshaped') {
       this.#open = this.#open.filter((hold) => ![network, ...(event.merged ?? [])].includes(hold.network));
+    }
   }
 
   #checkExpiry({ network, ip, end_ip, vm_id, mac, floating, host, at }: Json, index: number): void {
@@ -63,8 +65,9 @@ export class Holds {
         hold.network !== network ||
         !overlaps({ ip: hold.range }, event) ||
         isSameVm(hold.vm_id, event.linked_uuid ?? vm_id)
-      )
+      ) {
         continue;
+      }
       if (!hold.held_for.some((host: string) => this.#served.get(host)?.has(network))) continue;
       const problem = `${ip} went to "${vm_id}" while it was held for "${hold.vm_id}"`;
       this.failures.push({ kind: 'not held', problem, requests: [hold.request_id, request_id], ip, at });

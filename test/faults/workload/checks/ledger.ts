@@ -50,8 +50,9 @@ export class Ledger {
       }
       if (event.type === 'networks_reshaped' && event.to_vrf) this.#move(event, vrf, index);
       if (event.type === 'network_removed' && event.request_id === 'expiry') this.#checkExpiry(event);
-      if (/^network(?:_added|_updated|s_reshaped)$/.test(event.type))
+      if (/^network(?:_added|_updated|s_reshaped)$/.test(event.type)) {
         for (const part of event.parts ?? [event]) this.#networks.set(part.network, part);
+      }
     }
   }
 
@@ -67,8 +68,9 @@ export class Ledger {
       if (other.vrf !== vrf || !overlaps(other.event, event)) continue;
       const problem = `${event.ip} went to "${event.vm_id}" while "${other.event.vm_id}" had it`;
       const requests = [other.event.request_id, event.request_id];
-      if (!isSameVm(other.event.vm_id, event.vm_id))
+      if (!isSameVm(other.event.vm_id, event.vm_id)) {
         this.failures.push({ kind: 'two owners', problem, requests, ip: event.ip });
+      }
     }
     const tenure = { event, vrf, from, until: Infinity };
     this.tenures.push(tenure);

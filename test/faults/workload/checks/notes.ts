@@ -34,8 +34,9 @@ export function checkNotes(exchanges: readonly Exchange[], { commits }: Stored):
 
 /** Returns the attributes of an allocation before an event, and those of its successors. Two addresses that become one are skipped. */
 function changeIn(events: readonly Json[], event: Json): [Json, Json[]] {
-  if (event.type === 'ip_updated')
+  if (event.type === 'ip_updated') {
     return [Object.fromEntries(Object.entries(event.before ?? {}).filter(([, value]) => value !== null)), [event]];
+  }
   if (event.type !== 'ip_released') return [{}, []];
   const ofNic = (type: string) =>
     events.filter(

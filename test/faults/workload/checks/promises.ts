@@ -26,8 +26,9 @@ export function checkPromises(exchanges: readonly Exchange[], { log, state }: St
     const events = caused.get(exchange.id)!.map((index) => log[index]);
     failures.push(...checkEffects(exchange, events));
     if (exchange.route === 'POST /api/v1/reconcile') failures.push(...checkCompleteList(exchange, events));
-    if (exchange.granted.length > 0)
+    if (exchange.granted.length > 0) {
       failures.push(...checkGrants(exchange, windowOf(exchange, exchanges, caused), ledger));
+    }
   }
   return failures;
 }
@@ -76,13 +77,15 @@ export function checkEffects(
     failures.push({ kind, problem, requests: [id], ip });
   const releases = events.filter(({ type }) => type === 'ip_released');
   for (const { ip, vm_id = null } of released) {
-    if (!releases.some((event) => overlaps({ ip }, event) && isOfVm(event, vm_id)))
+    if (!releases.some((event) => overlaps({ ip }, event) && isOfVm(event, vm_id))) {
       fail('lost', ip, `the release of ${ip} was acknowledged, but is not in the log`);
+    }
   }
   for (const event of releases) {
     const { ip, vm_id, reason } = event;
-    if (onlyOf !== undefined && reason === undefined && !isOfVm(event, onlyOf))
+    if (onlyOf !== undefined && reason === undefined && !isOfVm(event, onlyOf)) {
       fail('lost', ip, `a request for "${onlyOf}" released ${ip} of "${vm_id}"`);
+    }
   }
   // The entries of a list repair the pool even if its clean-up is refused.
   const isRepair = (type: string) => route === 'POST /api/v1/reconcile' && type === 'ip_allocated';
@@ -90,8 +93,9 @@ export function checkEffects(
     ({ type, reason }) => CHANGES_OWNER.includes(type) && reason !== 'expired' && !isRepair(type),
   );
   const isExcused = MAY_BE_INCOMPLETE.has(route) && body?.details?.is_incomplete === true;
-  if (change && status >= 400 && status < 500 && !isExcused)
+  if (change && status >= 400 && status < 500 && !isExcused) {
     fail('half applied', change.ip, `the request got ${status}, but stored ${change.type} for ${change.ip}`);
+  }
   return failures;
 }
 

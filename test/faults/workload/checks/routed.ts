@@ -22,7 +22,8 @@ function* problemsIn(pool: AddressSpace) {
     }
     const ip = network.gatewayText ?? '';
     const [around] = pool.networksAt(ip, network.vrf);
-    if (around && around.assignable.unassignableAt(around.offsetOf(ip)!) === undefined)
+    if (around && around.assignable.unassignableAt(around.offsetOf(ip)!) === undefined) {
       yield { ip, problem: `${around.cidrText} can allocate the gateway of ${network.cidrText}` };
+    }
   }
 }

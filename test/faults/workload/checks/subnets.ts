@@ -7,8 +7,9 @@ import { Ledger, type Tenure } from './ledger.ts';
 export function checkSubnets(log: readonly Json[]): Failure[] {
   const lengths = new Map<string, number>();
   const lengthsAt = log.map((event) => {
-    if (/^network(?:_added|_updated|s_reshaped)$/.test(event.type))
+    if (/^network(?:_added|_updated|s_reshaped)$/.test(event.type)) {
       for (const part of event.parts ?? [event]) lengths.set(part.network, part.subnet_length);
+    }
     return lengths.get(event.network);
   });
   const subnetOf = ({ event, from }: Tenure) => enclosingNetwork(`${event.ip}/${lengthsAt[from] ?? 32}`)!;

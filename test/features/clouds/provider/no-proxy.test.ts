@@ -19,6 +19,7 @@ it('NO_PROXY matches domains, addresses, CIDRs, and ports', () => {
     ['fd00::/8', 'fd00::1', true],
     ['fd00:0::1', 'fd00::1', true],
     ['[fd00::1]:8006', 'fd00::1', true],
-  ] as const)
+  ] as const) {
     assert.equal(isExempt(list, host, 8006), expected, `${host} in "${list}"`);
+  }
 });

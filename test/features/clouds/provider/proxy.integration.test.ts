@@ -124,7 +124,11 @@ describe('HTTPS_PROXY', () => {
       OS_PROJECT_NAME: 'p',
     };
     const context = testContext({ environment, secrets: { key: JSON.stringify(KEY_FILE) } });
-    for (const provider of [GCP.create({ projects: 'shop', credentials: 'key' }, context), NEUTRON.create({}, context)])
+    for (const provider of [
+      GCP.create({ projects: 'shop', credentials: 'key' }, context),
+      NEUTRON.create({}, context),
+    ]) {
       await assert.rejects(provider.validate(never()), { message: /^The proxy .* 403/ });
+    }
   });
 });

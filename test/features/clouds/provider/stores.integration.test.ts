@@ -56,8 +56,9 @@ describe('a sync in a real server', { concurrency: true, timeout: 600_000 }, () 
     await second.stop();
     await succeed('journal', 'verify', data);
     await succeed('restore', backup, '--db', copy);
-    for (const each of [data, copy])
+    for (const each of [data, copy]) {
       assert.deepEqual(await assertSynced((await start('--data', each)).client), resources);
+    }
   });
 
   for (const { name, skip, start: startDatabase } of [ETCD, POSTGRES]) {

@@ -56,8 +56,9 @@ describe("an etcd member with certificates from the service's CA", { skip: missi
     const first = await expiryAt(ports[0]!);
     time += 31 * DAY_MS;
     t.mock.timers.tick(10_000);
-    for (const port of ports)
+    for (const port of ports) {
       await until('the certificate is renewed', async () => (await expiryAt(port)) === first + 31 * DAY_MS);
+    }
     assert.equal(statSync(join(data_dir, 'member.pem')).mode & 0o777, 0o600);
   });
 

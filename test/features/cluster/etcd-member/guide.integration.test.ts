@@ -56,8 +56,9 @@ async function made(t: TestContext): Promise<Machine> {
 
 async function follow(machine: Machine, lines: readonly string[]): Promise<void> {
   for (const line of lines) {
-    if (line.includes(' serve ')) await machine.start(line, `${/node\d/.exec(line)?.[0] ?? 'node'}.log`);
-    else {
+    if (line.includes(' serve ')) {
+      await machine.start(line, `${/node\d/.exec(line)?.[0] ?? 'node'}.log`);
+    } else {
       const { code, stderr } = await machine.run(line);
       assert.equal(code, 0, `${line}: ${stderr}`);
     }

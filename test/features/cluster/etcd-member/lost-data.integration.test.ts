@@ -29,7 +29,7 @@ describe('a node without data', { skip: missingEtcd() }, () => {
   for (const [which, values] of [
     ['first', FIRST],
     ['joined', { ...FIRST, join: true, enable_single_node: false, initial_members: { hv2: '127.0.0.1:1' } }],
-  ] as const)
+  ] as const) {
     it(`a ${which} node of setup that has lost its whole data folder refuses to start, and creates neither a cluster nor a CA`, async (t) => {
       const { settings, data_dir, args, startAndStop } = await nodeWith(t, values);
       writeFileSync(join(settings, 'server-ca.pem'), '');
@@ -37,8 +37,9 @@ describe('a node without data', { skip: missingEtcd() }, () => {
       assert.match((await runCli(['doctor', ...args])).stdout, /remove-node\s+hv1/);
       assert.deepEqual(readdirSync(data_dir), []);
     });
+  }
 
-  for (const tls_auto of [true, false])
+  for (const tls_auto of [true, false]) {
     it(`a first node that was configured by hand, ${tls_auto ? 'with' : 'without'} tls_auto, founds its cluster only once`, async (t) => {
       const { data_dir, startAndStop } = await nodeWith(t, { ...FIRST, tls_auto });
       await startAndStop();
@@ -46,4 +47,5 @@ describe('a node without data', { skip: missingEtcd() }, () => {
       await assert.rejects(startAndStop(), REFUSAL);
       assert.equal(existsSync(join(data_dir, 'etcd')), false);
     });
+  }
 });

@@ -81,8 +81,9 @@ describe('a commit that nobody waits for any more', { skip: missingEtcd() }, () 
       await Promise.all([own.barrier(), other.barrier()]);
       const reducers = reducersOf();
       await new ClusterState(site.engine(prefix), prefix, 'word').read(reducers);
-      for (const pool of [here.pool, there.pool])
+      for (const pool of [here.pool, there.pool]) {
         assert.deepEqual(stateSummaryOf(reducersOf(pool)), stateSummaryOf(reducers));
+      }
     };
     const heldThere = (vm_id: string) => there.listing.get(SCOPE, { network: 'default', owner: { vm_id, nic: '' } });
     return { late, again, agree, heldThere, give: (vm_id: string) => ask(there, vm_id) };

@@ -123,8 +123,9 @@ function dataFramesIn(chunks: readonly Buffer[]) {
     const type = rest.readUInt8(3);
     const flags = rest.readUInt8(4);
     const stream = rest.readUInt32BE(5);
-    if (type === DATA && end <= rest.length)
+    if (type === DATA && end <= rest.length) {
       frames.push({ stream, body: rest.subarray(HEADER_BYTES, end), isLast: (flags & END_STREAM) !== 0 });
+    }
     rest = rest.subarray(end);
   }
   return frames;

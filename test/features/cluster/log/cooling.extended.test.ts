@@ -51,8 +51,9 @@ describe('cooling and sticky addresses in a shared log', () => {
     };
     const take = async ({ op, owner, count, at, seconds, network }: Step) => {
       const who = { vm_id: owner === 0 ? '' : `vm${owner}`, nic: '' };
-      if (op === 'pass') app.pass(seconds * 1000);
-      else if (op === 'set') {
+      if (op === 'pass') {
+        app.pass(seconds * 1000);
+      } else if (op === 'set') {
         // What is released from now on is remembered otherwise, or not at all.
         const [cooldown_seconds, sticky_seconds] = [count % 2, count > 2 ? 1 : 0].map((each) => each * seconds);
         await app.networks.update(SCOPE, 'default', { cooldown_seconds, sticky_seconds });

@@ -25,8 +25,9 @@ class LimitedEngine extends MemoryEngine {
   }
 
   override async change(change: DocumentChange) {
-    for (const [name, value] of change.put ?? [])
+    for (const [name, value] of change.put ?? []) {
       assert.ok(Buffer.byteLength(value) <= this.maxDocumentBytes, `${name} is too large`);
+    }
     return super.change(change);
   }
 }
@@ -96,8 +97,9 @@ describe('an archive in a database that limits the size of a document', () => {
     const events = times(1000, (n) => allocated(`vm${n}`, `10.0.${n >> 8}.${n & 255}`, { hostname: `web${n}` }));
     const { search, parts } = await archive(t, inCommitsOf(20, events));
     assert.deepEqual(parts, ['use', 'places']);
-    for (const query of [{ vm_id: 'vm7' }, { ip: '10.0.0.7' }, { hostname: 'web7' }])
+    for (const query of [{ vm_id: 'vm7' }, { ip: '10.0.0.7' }, { hostname: 'web7' }]) {
       assert.deepEqual(await search(query), [events[7]]);
+    }
   });
 
   it("a single server's history is written to a cluster's log archive completely, even if one commit has thousands of events", async () => {

@@ -72,8 +72,9 @@ export function engineConformance({ name, place }: EnginePlace): void {
     it("a snapshot read of a cluster's storage backend lists 200 keys in order, and does not see later writes", async (t) => {
       const engine = await opened(place(t).engine());
       const names = Array.from({ length: 200 }, (_, n) => `a/${String(n).padStart(3, '0')}`);
-      for (let n = 0; n < 200; n += 100)
+      for (let n = 0; n < 200; n += 100) {
         await engine.change({ put: names.slice(n, n + 100).map((each) => [each, each]) });
+      }
       const view = await engine.view();
       await engine.change({ put: [['a/000', 'later'], ['a/500', 'later']] }); // prettier-ignore
       const found = await view.list('a/');
@@ -112,8 +113,9 @@ export function engineConformance({ name, place }: EnginePlace): void {
       const { engine: make } = place(t);
       const engine = await opened(make());
       const { position } = await engine.change({ put: [['log/a', '0']] });
-      for (const [n, key] of ['log/b', 'other', 'log/a', 'log/b'].entries())
+      for (const [n, key] of ['log/b', 'other', 'log/a', 'log/b'].entries()) {
         await engine.change({ put: [[key, String(n)]] });
+      }
       await engine.change({ remove: ['log/b'] });
       const delivered: Document[] = [];
       const end = make().watch(position, { put: (document) => delivered.push(document), ended: assert.ifError });

@@ -36,8 +36,9 @@ function write(): void {
   const lines = log.documents.map((document): Line => {
     reader.see(document);
     const { name, position, value } = document;
-    if (!name.startsWith(RECORD))
+    if (!name.startsWith(RECORD)) {
       return { name, position, text: value.toString(), digest: reader.endings.at(-1)?.digest };
+    }
     return { name, position, units: parseRecord(value), admitted: reader.admittedIn(document) };
   });
   writeFileSync(fileOf(FORMAT), lines.map((line) => `${JSON.stringify(line)}\n`).join(''));
@@ -87,11 +88,12 @@ for (let format = 1; format <= FORMAT; format++) {
     if (format === 11) {
       it("the cluster log fixture for compatibility tests contains an allocation with a lifetime, and a host's settings", () => {
         const events = unitsOf(true).flatMap((unit) => unit.events);
-        for (const field of ['lifetime', 'settings'])
+        for (const field of ['lifetime', 'settings']) {
           assert.ok(
             events.some((event) => field in event),
             field,
           );
+        }
       });
     }
 

@@ -40,8 +40,9 @@ const typesOf = (numbers: readonly number[]) => numbers.map((number) => PARTS[nu
 describe('the history of a shared log: a search by host name, by MAC, or without some types', () => {
   it("a history search by host name, MAC, or event type reads only those archives of the cluster's log that contain a match", async (t) => {
     const { search } = await archived(t);
-    for (const [query, numbers] of SEARCHES)
+    for (const [query, numbers] of SEARCHES) {
       assert.deepEqual(await search(query), { types: typesOf(numbers), read: numbers }, JSON.stringify(query));
+    }
   });
 
   for (const [index, events] of PARTS.entries()) {

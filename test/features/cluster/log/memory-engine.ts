@@ -54,8 +54,9 @@ export class Shelf {
       this.newest = this.position;
     }
     for (const name of remove) {
-      for (const key of this.documents.keys())
+      for (const key of this.documents.keys()) {
         if (key === name || (name.endsWith('/') && key.startsWith(name))) this.documents.delete(key);
+      }
     }
     for (const wake of this.watchers) wake();
     return { isDone, position: this.position, found: [] };

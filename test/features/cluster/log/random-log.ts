@@ -63,13 +63,15 @@ export class RandomLog {
       if (unit.events.length > 0) (random.below(4) === 0 ? this.#late : units).push(unit);
       if (random.below(8) === 0) units.push(...units.slice(-1));
     }
-    if (this.#late.length > 0 && random.below(3) === 0)
+    if (this.#late.length > 0 && random.below(3) === 0) {
       units.push(...this.#late.splice(random.below(this.#late.length), 1));
-    if (units.length > 0)
+    }
+    if (units.length > 0) {
       this.#put(
         `${numbered(RECORD, this.#segment)}/n/w/${this.documents.length}`,
         encodeLogRecord(units.map(unitText)),
       );
+    }
   }
 
   #decide(node: Reader): DomainEvent[] {
@@ -97,8 +99,9 @@ export class RandomLog {
     const digest = `digest-${this.#steps}`;
     if (choice === 0) return decideRevokeToken(tokens, name, false, origin);
     if (choice === 1) return decideRotateToken(tokens, name, digest, 1000, origin);
-    if (choice === 2)
+    if (choice === 2) {
       return decideSetTenant(tokens, { name, vrfs: [this.#random.pick(['r', 'g'])], networks: [] }, origin);
+    }
     if (choice === 3) return decideRemoveTenant(tokens, name, origin);
     return decideAddToken(tokens, `token-${this.#steps}`, { name, digest, role: 'admin' }, origin);
   }
@@ -110,10 +113,12 @@ export class RandomLog {
     const [first] = system.webhooks.keys();
     const choice = random.below(5);
     if (choice === 0) return decideRemoveWebhook(system, url, origin);
-    if (choice === 1 && first !== undefined)
+    if (choice === 1 && first !== undefined) {
       return [{ type: 'webhook_advanced', at, webhook: first, after: String(at) } as DomainEvent];
-    if (choice < 4)
+    }
+    if (choice < 4) {
       return decideAddWebhook(system, `hook-${this.#steps}`, { url, secret: 'whsec_' }, undefined, origin);
+    }
     const nodes = ['a', 'b', 'c'].filter(() => random.below(2) === 0);
     const members = nodes.map((node) => ({ id: `m-${node}`, node, address: `${node}:1` }));
     return decideSeen(system, { nodes, members, leader: nodes[0] }, origin);

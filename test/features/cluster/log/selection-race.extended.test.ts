@@ -27,8 +27,9 @@ it('a VM gets one address even if two nodes select different networks for it', a
   const first = await start('n1');
   const second = await start('n2', late);
   const select = { site: 'ams1' };
-  for (const [id, cidr] of Object.entries({ small: '10.1.0.0/32', large: '10.2.0.0/24' }))
+  for (const [id, cidr] of Object.entries({ small: '10.1.0.0/32', large: '10.2.0.0/24' })) {
     await first.networks.add(SCOPE, { cidr: parseCidr(cidr)!, meta: select }, id);
+  }
   for (let round = 0; round < sized(3, 10); round++) {
     const other = `other-${round}`;
     const vm = `vm-${round}`;

@@ -61,8 +61,9 @@ describe('upkeep of a shared log', () => {
   const LAST = Array.from({ length: 12 }, (_, n) => `last ${n}`);
   /** So many that there are two snapshots behind the old allocation. */
   async function commitLast(shelf: Shelf, store: LogStore): Promise<void> {
-    for (const [n, owner] of LAST.entries())
+    for (const [n, owner] of LAST.entries()) {
       await commit(shelf, store, allocated(owner, `10.0.0.${10 + n}`, { at: NOON }));
+    }
   }
 
   it('a cluster deletes history that is older than the retention period, but no current allocation', async (t) => {

@@ -67,7 +67,7 @@ describe('a probe', () => {
 });
 
 describe('the removal of the leader', () => {
-  for (const step of ['remove', 'fenceOff'] as const)
+  for (const step of ['remove', 'fenceOff'] as const) {
     it(`removing the cluster's leader retries the step ${step} and succeeds if an election interrupts that step`, async () => {
       const members = new FakeMembership([member('1'), member('2'), member('3')]);
       const call = members[step].bind(members);
@@ -77,6 +77,7 @@ describe('the removal of the leader', () => {
       await cluster(members, { node: '2', settleMs: 60_000 }).remove(SCOPE, '1');
       assert.deepEqual([attempts, members.calls.length], [2, 2]);
     });
+  }
 });
 
 describe('a change of the members that etcd refuses', () => {

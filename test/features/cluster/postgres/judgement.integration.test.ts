@@ -101,8 +101,9 @@ describe('the judgement of PostgreSQL', { skip: missingPostgres() }, () => {
       for (let step = 0; step < 80; step++) log.grow();
       for (const document of log.documents) reader.see(document);
       const { schema, admitted } = await judged(log.documents);
-      for (const document of log.documents.filter(({ name }) => name.startsWith(RECORD)))
+      for (const document of log.documents.filter(({ name }) => name.startsWith(RECORD))) {
         assert.deepEqual(admitted.get(document.name), reader.admittedIn(document), document.name);
+      }
       const rows = await site.postgres.sql(
         `SELECT network, host(ip) AS ip, host(end_ip) AS end_ip, vm_id FROM "${schema}".allocation ORDER BY network, ip`,
       );

@@ -9,8 +9,9 @@ import { missingPostgres } from '../../../support/programs/postgres-programs.ts'
 import { Site } from './site.ts';
 
 // Every step of the schema needs a fixture.
-for (let step = 1; step <= NEWEST_SCHEMA; step++)
+for (let step = 1; step <= NEWEST_SCHEMA; step++) {
   describe(`a database with step ${step} of the schema`, { skip: missingPostgres() }, () => testUpgrade(step));
+}
 
 function testUpgrade(step: number): void {
   let site: Site;
@@ -28,8 +29,9 @@ function testUpgrade(step: number): void {
     const session = await new Servers(site.postgres.url.replace('postgres@', 'app@')).connect(60_000);
     unprivileged = migrateSchema(session, 'ippool', 'test').finally(() => session.destroy());
     await Promise.allSettled([unprivileged]);
-    for (const engine of [site.engine('ippool'), site.engine('fresh')])
+    for (const engine of [site.engine('ippool'), site.engine('fresh')]) {
       await engine.open().finally(() => engine.close());
+    }
   });
   after(() => site.stop());
 

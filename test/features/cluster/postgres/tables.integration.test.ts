@@ -235,8 +235,9 @@ describe('the tables in PostgreSQL', { skip: missingPostgres() }, () => {
   it('the PostgreSQL tables refuse a manual change, even from a superuser', async (t) => {
     const { sql } = await started(t);
     const changes = [`${INSERT} '10.0.0.77', '10.0.0.77', 'vm3')`, 'DELETE FROM network', 'TRUNCATE reservation'];
-    for (const text of [...changes, `UPDATE allocation SET vm_id = 'vm3'`])
+    for (const text of [...changes, `UPDATE allocation SET vm_id = 'vm3'`]) {
       await assert.rejects(sql(text), { code: '42501' }, text);
+    }
   });
 
   it('PostgreSQL constraints forbid a duplicate address or owner, even with the triggers off', async (t) => {
@@ -252,8 +253,9 @@ describe('the tables in PostgreSQL', { skip: missingPostgres() }, () => {
       ['10.0.0.15', '10.0.0.16', 'vm3', exclusion],
       ['10.0.0.1/24', '10.0.0.1/24', 'vm3', check],
       ['10.0.0.3', '10.0.0.2', 'vm3', check],
-    ] as const)
+    ] as const) {
       await assert.rejects(insert(ip, end, vm), { code }, ip);
+    }
     await insert('10.0.0.77', '10.0.0.77', 'vm3');
   });
 

@@ -45,8 +45,9 @@ async function startSite(t: TestContext) {
   for (const index of ports.keys()) await startNode(index);
   const admin = new Client({ server: urls[0] });
   await admin.networks.add({ name: 'lan', cidr: '10.9.0.0/24', strategy: 'lowest', unique_mac: true });
-  for (const name of urls.flatMap((url) => hostsOf(urls, url).slice(0, 2)))
+  for (const name of urls.flatMap((url) => hostsOf(urls, url).slice(0, 2))) {
     hosts.push(await new Hypervisor(t, name, urls, { dnsmasqOf: withoutProcess }).start());
+  }
   return { etcd, links, urls, nodes, hosts, admin, startNode };
 }
 
@@ -59,7 +60,9 @@ async function watchStarts(t: TestContext, url: string, onStart: (status?: numbe
       if (method === 'PUT' && path.includes('/vms/') && onStart(answer.statusCode) === 'lose') {
         answer.resume();
         response.destroy();
-      } else answer.pipe(response.writeHead(answer.statusCode ?? 0, answer.headers));
+      } else {
+        answer.pipe(response.writeHead(answer.statusCode ?? 0, answer.headers));
+      }
     });
     request.pipe(call).on('error', () => response.destroy());
   }).listen(port, '127.0.0.1');
@@ -82,7 +85,7 @@ describe('agents with several nodes', () => {
       };
       const expectNames = () =>
         eventually(() => {
-          for (const host of hosts)
+          for (const host of hosts) {
             assert.deepEqual(
               host
                 .lines('hosts')
@@ -90,6 +93,7 @@ describe('agents with several nodes', () => {
                 .sort(),
               addresses.toSorted(),
             );
+          }
         });
       const expectSpread = () =>
         eventually(async () => {

@@ -90,23 +90,25 @@ describe('an agent with several nodes', () => {
     'rejects the Host header': answers(403, 'foreign_origin'),
     'refuses the token': answers(401, 'unauthorized'),
   };
-  for (const [name, behavior] of Object.entries(FAILURES))
+  for (const [name, behavior] of Object.entries(FAILURES)) {
     it(`an agent fails over from a node that ${name}, and stays on the next node`, async (t) => {
       const { failover, asked, request } = clusterOf(t, { [FIRST]: behavior });
       assert.deepEqual([(await request()).status, (await request()).status], [200, 200]);
       assert.deepEqual([asked, failover.server], [[FIRST, SECOND, SECOND], SECOND]);
     });
+  }
 
   for (const [code, status] of Object.entries({
     pool_exhausted: 503,
     agents_pending: 503,
     stale_request: 409,
     internal: 500,
-  }))
+  })) {
     it(`an agent returns a cluster node's error ${code} to the caller without trying another node`, async (t) => {
       const { asked, request } = clusterOf(t, { [FIRST]: answers(status, code) });
       assert.deepEqual([JSON.parse(await (await request()).text()), asked], [{ code }, [FIRST]]);
     });
+  }
 
   it("if no cluster node responds, the agent's error names them all, but if one node refuses the request, the agent reports that refusal", async (t) => {
     const { nodes, request } = clusterOf(t, { [FIRST]: isDown, [SECOND]: isDown, [THIRD]: isDown });

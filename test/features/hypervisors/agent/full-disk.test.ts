@@ -15,8 +15,9 @@ const servedBy = (hv: Hypervisor) => hv.lines('dhcp').map((line) => line.split('
 /** Lets every write to the state and to the files of dnsmasq fail. Renaming and removing still work. @returns the repair */
 function fillDisk(t: TestContext, { settings }: Hypervisor): () => void {
   const refuse = (path: unknown) => {
-    if (String(path).startsWith(dirname(settings.state_dir)))
+    if (String(path).startsWith(dirname(settings.state_dir))) {
       throw Object.assign(new Error('ENOSPC: no space left on device'), { code: 'ENOSPC' });
+    }
   };
   const { writeFileSync } = fs;
   const { open } = fs.promises;

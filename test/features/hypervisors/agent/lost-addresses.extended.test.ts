@@ -166,7 +166,7 @@ describe('a VM whose host returns after it was declared dead', () => {
     assert.equal(await output('status', '--check'), '');
   });
 
-  for (const fate of ['is still free', 'has moved with it'])
+  for (const fate of ['is still free', 'has moved with it']) {
     it(`when a host that was declared dead returns, ippool does not warn that its VM has lost an address if the address ${fate}`, async (t) => {
       const { admin, hv1, hv2, die, messages } = await start(t);
       await hv1.agent.vms.stopped('vm1');
@@ -175,6 +175,7 @@ describe('a VM whose host returns after it was declared dead', () => {
       await hv1.start();
       for (const text of await messages()) assert.doesNotMatch(text, /has lost/);
     });
+  }
 });
 
 it('the agent reads version 2 of lost.json, its list of VMs that have lost an address', async (t) => {

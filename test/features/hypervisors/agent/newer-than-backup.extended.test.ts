@@ -46,8 +46,9 @@ describe('a host that has joined after the backup', () => {
       throw new PoolError('unauthorized', 'No');
     });
     const names = Array.from({ length: 21 }, (_, index) => `hv${10 + index}`);
-    for (const name of [...names, '--force', '$(id)', 'a%1Bb', 'x'.repeat(300)])
+    for (const name of [...names, '--force', '$(id)', 'a%1Bb', 'x'.repeat(300)]) {
       await assert.rejects(async () => identify({ url: `/api/v1/hosts/${name}` }, 'r1', 'PUT /api/v1/hosts/{host}'));
+    }
     assert.deepEqual(agents.names, names.slice(1));
     now = 90_000;
     assert.deepEqual(agents.names, []);

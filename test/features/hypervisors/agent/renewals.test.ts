@@ -18,8 +18,9 @@ describe('a retired address', () => {
   it("after a running VM's address changes, the old address is freed only when the agent sees the NIC renew its DHCP lease", () => {
     const renewals = new Renewals();
     const record = recordOf(OLD);
-    for (const each of [leases(), leases('1', '1'), leases(), leases('1', '2')])
+    for (const each of [leases(), leases('1', '1'), leases(), leases('1', '2')]) {
       assert.deepEqual(renewals.givenUp(record, each), []);
+    }
     assert.deepEqual(renewals.givenUp(recordOf(OLD), leases('2')), [], 'after a revert');
     assert.deepEqual(renewals.givenUp(record, leases('2')), [OLD]);
   });
@@ -50,7 +51,8 @@ describe('a retired address', () => {
 
   it('the agent reads lease expiry times from the lease files of both dnsmasq and libvirt', () => {
     const json = '[{"ip-address":"10.0.1.0","mac-address":"52:54:00:00:00:01","expiry-time":17}]';
-    for (const text of [json, '17 52:54:00:00:00:01 10.0.1.0 * *\nduid 00:01\n18 52:54:00:00:00:02 10.0.1.1'])
+    for (const text of [json, '17 52:54:00:00:00:01 10.0.1.0 * *\nduid 00:01\n18 52:54:00:00:00:02 10.0.1.1']) {
       assert.deepEqual([...parseExpiries(text)], [['10.0.1.0', '17']]);
+    }
   });
 });

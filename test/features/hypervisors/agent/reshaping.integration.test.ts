@@ -24,8 +24,9 @@ describe('a network that an agent serves', () => {
     for (const dry_run of [false, true]) {
       await assert.rejects(admin.networks.split('lan', { prefix_length: 26, gateway: 'first', dry_run }), IN_USE);
       await assert.rejects(admin.networks.move('lan', { vrf: 'blue', dry_run }), IN_USE);
-      for (const name of ['lan', 'beside'])
+      for (const name of ['lan', 'beside']) {
         await assert.rejects(admin.networks.merge(name, { prefix_length: 24, gateway: 'first', dry_run }), IN_USE);
+      }
     }
   });
 
@@ -33,8 +34,9 @@ describe('a network that an agent serves', () => {
     const { admin, hv } = await start(t, 'lan');
     await admin.networks.update('lan', { cidr: '10.9.0.0/24', mtu: 1400, domain: 'vm.test' });
     await eventually(() => {
-      for (const option of [/_29,option:mtu,1400/, /_29,.*,12,"web1"/])
+      for (const option of [/_29,option:mtu,1400/, /_29,.*,12,"web1"/]) {
         assert.match(hv.lines('options').join('\n'), option);
+      }
     });
   });
 

@@ -201,8 +201,9 @@ for (const [name, skip, nodes, makeStore] of STORES) {
               [ip],
             );
           }
-          for (const ip of ['10.9.0.4', '10.9.0.99'])
+          for (const ip of ['10.9.0.4', '10.9.0.99']) {
             await assert.rejects(admin.allocations.create({ network: 'lan', ip }), { code: 'address_reserved' });
+          }
           await eventually(() => assert.ok(hv1.lines('dhcp').includes(line(3, '10.9.0.100'))));
         },
       );

@@ -31,11 +31,12 @@ describe('the settings of an agent', () => {
   });
 
   it('invalid agent settings are refused with the name of the wrong setting', () => {
-    for (const [settings, field] of WRONG)
+    for (const [settings, field] of WRONG) {
       assert.throws(
         () => checkSettings(settings),
         (error: Error) => error.message.startsWith(`${field} `),
       );
+    }
     assert.throws(() => readSettings('/nonexistent/agent.json'), { code: 'usage' });
   });
 });

@@ -48,8 +48,9 @@ describe('StateFolder', () => {
       [folder.readOwner(), folder.readNetworks(), folder.readVms()],
       [undefined, undefined, [newRecord('whole')]],
     );
-    for (const [name, , reason] of damaged)
+    for (const [name, , reason] of damaged) {
       assert.match(warnings.find((text) => text.includes(join(dir, name))) ?? name, reason);
+    }
   });
 
   it('an agent refuses a state folder that another agent uses, or that cannot be created', async (t) => {

@@ -63,8 +63,9 @@ describe('ippool agent', { skip: missingHost() }, () => {
     const secret = async (flags: string) =>
       (JSON.parse(await host.run(`${create} ${flags}`)) as { secret: string }).secret;
     authorization = quoted(`Authorization: Bearer ${await secret('root --role admin')}`);
-    for (const name of ['hv1', 'hv2'])
+    for (const name of ['hv1', 'hv2']) {
       await host.run(`echo ${await secret(`${name} --role allocator --own`)} > ${name}.token`);
+    }
     const network =
       '--network 10.88.0.0/24 --gateway 10.88.0.254 --exclude 10.88.0.1-10.88.0.9 --strategy lowest --sticky 0';
     await host.serve(`ippool serve --host 0.0.0.0 --data data ${network}`);
@@ -123,10 +124,11 @@ describe('ippool agent', { skip: missingHost() }, () => {
 
   it("a VM's DNS alias resolves on both hypervisors, unless another VM has that name as its host name", async () => {
     const everywhere = async (name: string, ip: string) => {
-      for (const server of ['10.88.0.1', '10.88.0.2'])
+      for (const server of ['10.88.0.1', '10.88.0.2']) {
         await host.machine.until(
           `test "$(busybox nslookup -type=A ${name} ${server} | grep '^Address: ')" = 'Address: ${ip}'`,
         );
+      }
     };
     const update = (vm_id: string, names: object) =>
       host.run(

@@ -25,8 +25,9 @@ describe('the configuration of a dnsmasq', () => {
       ['10.0.0.0/23', '10.0.0.2,10.0.0.9', false],
       ['fd00::/64', 'fd00::,static,3600', true],
       ['fd00::/64', 'fd00::,static,120,1h', false],
-    ] as const)
+    ] as const) {
       assert.equal(isStaticFor(parseCidr(cidr)!, range), expected, range);
+    }
   });
 
   it("ippool finds dnsmasq's DHCP ranges on dnsmasq's command line, in a conf-file, and in a conf-dir", (t) => {

@@ -21,7 +21,8 @@ describe('isReloadCheaper', () => {
     ['a hundred VM starts in a small network', { names: 250, leases: 100, dhcpLines: 200, files: 110 }, false],
     ['a hundred addresses among 20,000 DHCP lines', { names: 20_000, leases: 0, dhcpLines: 20_000, files: 110 }, false],
   ] as const;
-  for (const [name, load, expected] of cases)
+  for (const [name, load, expected] of cases) {
     it(`ippool estimates that a full dnsmasq reload is ${expected ? 'cheaper' : 'no cheaper'} than letting dnsmasq read each changed file, given ${name}`, () =>
       assert.equal(isReloadCheaper(load), expected));
+  }
 });

@@ -136,8 +136,9 @@ describe('ippool serve --dnsmasq', { skip: missingHost() }, () => {
   it('dnsmasq offers a VM its address even if its host name is a dnsmasq keyword, a number, invalid, or a duplicate', async () => {
     const names = ['ignore', '4711', '12h', 'a,b,ignore', 'twin', 'twin'];
     const ips: string[] = [];
-    for (const [index, hostname] of names.entries())
+    for (const [index, hostname] of names.entries()) {
       ips.push(await allocate(`odd-${index}`, 20 + index, { hostname }, hostname.includes(',') ? OF_NAME : undefined));
+    }
     for (const [index, ip] of ips.entries()) assert.equal((await discover(20 + index)).ip, ip, names[index]);
     assert.deepEqual(await host.resolve('A', '4711.vm.test'), [ips[1]]);
     assert.deepEqual(await host.resolve('A', 'twin.vm.test'), ips.slice(4).sort());

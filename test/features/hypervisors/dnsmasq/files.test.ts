@@ -93,7 +93,7 @@ describe('several changed files of names', () => {
     ['does not wait for dnsmasq if a reload follows', { others: crowd, count: 90, answers: true }, []],
     ['does not wait for dnsmasq if there are few DNS names', { others: [], count: 90, answers: true }, []],
   ] as const;
-  for (const [title, { others, count, answers, ...first }, expected] of cases)
+  for (const [title, { others, count, answers, ...first }, expected] of cases) {
     it(`when writing several hosts files, ippool ${title}`, async (t) => {
       const { dir, open, write } = setUp(t);
       const countFiles = () => readdirSync(join(dir, 'hosts')).length;
@@ -103,11 +103,13 @@ describe('several changed files of names', () => {
         return Promise.resolve(answers);
       });
       await write(files);
-      for (let n = 0; n < count; n++)
+      for (let n = 0; n < count; n++) {
         files.set(`10.1.${n}.2`, { ip: `10.1.${n}.2`, subnet, name: `vm${n}`, ...(n === 0 && first) });
+      }
       await write(files);
       assert.deepEqual([filesAtEachWait, countFiles()], [expected, count]);
     });
+  }
 });
 
 describe('a name that two tenants ask for', () => {
@@ -166,7 +168,12 @@ describe('an alias', () => {
 describe('a repair', () => {
   const entry: DnsmasqEntry = { ...WEB_OF_A, mac: '52:54:00:00:00:01' };
 
-  for (const name of ['ippool.conf', 'dhcp/ippool-10.1.0.2', 'hosts/ippool-10.1.0.0_28', 'options/ippool-10.1.0.0_24'])
+  for (const name of [
+    'ippool.conf',
+    'dhcp/ippool-10.1.0.2',
+    'hosts/ippool-10.1.0.0_28',
+    'options/ippool-10.1.0.0_24',
+  ]) {
     it(`ippool restores the dnsmasq file ${name} after someone has edited or deleted it`, async (t) => {
       const { dir, open, write } = setUp(t);
       const files = open([entry]);
@@ -180,6 +187,7 @@ describe('a repair', () => {
         assert.equal(readFileSync(path, 'utf8'), text);
       }
     });
+  }
 
   it("checking dnsmasq's files for damage does not regenerate each VM's lines if the files are intact", async (t) => {
     const { open, write } = setUp(t);

@@ -102,8 +102,9 @@ describe('a subnet that two agents know by its CIDR', { skip: missingHost() }, (
   const lan = site('');
   const reports = (name: Name, text: string) => lan.until(`${lan.api('GET', `hosts/${name}`)} | grep ${quoted(text)}`);
   const assertRenewals = async (...masks: string[]) => {
-    for (const [index, mask] of masks.entries())
+    for (const [index, mask] of masks.entries()) {
       assert.equal(await lan.renew(index + 1), `renew 10.88.1.1${index + 1} ${mask} ${ROUTER}`);
+    }
   };
 
   before(async () => {

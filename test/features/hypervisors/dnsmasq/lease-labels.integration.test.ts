@@ -33,7 +33,7 @@ const GUESTS = VMS.map(({ ips: [ip = ''], hostname = [], aliases = [] }, index):
 });
 const skip = missingHost() || missingProgram(() => cached('release-82748a21'));
 
-for (const version of isCached('dnsmasq-2.85') ? ['dnsmasq', 'dnsmasq-2.85'] : ['dnsmasq'])
+for (const version of isCached('dnsmasq-2.85') ? ['dnsmasq', 'dnsmasq-2.85'] : ['dnsmasq']) {
   describe(`lease labels with ${version}`, { skip }, () => {
     let host: Host;
     let observer: string;
@@ -138,3 +138,4 @@ for (const version of isCached('dnsmasq-2.85') ? ['dnsmasq', 'dnsmasq-2.85'] : [
       assert.deepEqual(await host.resolve('PTR', '10.88.0.10'), ['web.vm.test']);
     });
   });
+}

@@ -129,11 +129,12 @@ describe('the names in a network with a domain', { skip: missingHost() }, () => 
     await host.machine.until(`! ${IS_FORWARDED}`);
   });
 
-  if (isCached('dnsmasq-2.85'))
+  if (isCached('dnsmasq-2.85')) {
     it('dnsmasq 2.85 sends a guest its host name in the DHCP lease, but forwards an AAAA query for an IPv4-only VM upstream', async () => {
       host.install('dnsmasq', `${withLibrariesOf(cached('dnsmasq'))} ${cached('dnsmasq-2.85')}/usr/sbin/dnsmasq`);
       await restartDnsmasq(OUR_SERVERS);
       assert.equal(await leasedName(12), '4711');
       await host.machine.until(IS_FORWARDED);
     });
+  }
 });

@@ -55,11 +55,14 @@ const seen: Record<string, string> = {};
 for (const guest of JSON.parse(process.argv[2] ?? '') as Guest[]) {
   const { ip, names } = guest;
   seen[`PTR ${ip}`] = await lookUp(guest, `${octetsOf(ip).reverse().join('.')}.in-addr.arpa`, 'PTR');
-  for (const name of names)
+  for (const name of names) {
     for (const type of ['A', 'AAAA'] as const) seen[`${type} ${name}`] = await lookUp(guest, name, type);
-  for (const [how, proposal] of Object.entries(PROPOSALS))
-    for (const [kind, type] of Object.entries({ DISCOVER, REQUEST, INFORM }))
+  }
+  for (const [how, proposal] of Object.entries(PROPOSALS)) {
+    for (const [kind, type] of Object.entries({ DISCOVER, REQUEST, INFORM })) {
       seen[`${kind} ${ip} with ${how}`] = await exchange(type, guest, proposal);
+    }
+  }
 }
 socket.close();
 console.log(JSON.stringify(seen));

@@ -178,8 +178,9 @@ for (const writer of ['agent', 'serve --dnsmasq']) {
       for (const [network, ip] of [
         ['c', '10.93.0.3'],
         ['c6', 'fd93::2'],
-      ])
+      ]) {
         await host.machine.until(`${curl('GET', `networks/${network}/reservations`)} | grep '"${ip}".*host itself'`);
+      }
       if (isAgent) await stop('agent.pid');
       await host.crash();
       await (isAgent ? host.serve(`ippool ${SERVE}`) : startWriter());

@@ -9,13 +9,15 @@ const OTHER = '52:54:00:00:00:0b';
 
 describe("somebody else's static host", () => {
   const claims = new MacClaims();
-  for (const [ip, cidr] of Object.entries({ '10.0.0.2': '10.0.0.0/24', 'fd00::2': 'fd00::/64' }))
+  for (const [ip, cidr] of Object.entries({ '10.0.0.2': '10.0.0.0/24', 'fd00::2': 'fd00::/64' })) {
     claims.set(ip, { ip, mac: OURS, vm: 'web 1', subnet: { cidr: parseCidr(cidr)! } });
+  }
   const displacedBy = (...hosts: string[]) => staticHostConflicts(hosts, claims).flatMap(({ displaced }) => displaced);
 
   it("an operator's dhcp-host entry in dnsmasq is a conflict if it gives a VM's address to another device, or a different address to the VM", () => {
-    for (const host of [`${OTHER},10.0.0.2`, 'printer, 10.0.0.2', `${OURS},10.0.0.9,web`])
+    for (const host of [`${OTHER},10.0.0.2`, 'printer, 10.0.0.2', `${OURS},10.0.0.9,web`]) {
       assert.deepEqual(displacedBy(host), ['10.0.0.2']);
+    }
     assert.deepEqual(displacedBy('id:0:3:0:1,[FD00:0::2]'), ['fd00::2']);
   });
 

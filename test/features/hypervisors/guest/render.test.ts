@@ -112,8 +112,9 @@ describe('a guest configuration', () => {
     assert.match(textOf(vm, 'cloud-init'), /to: "198.51.100.254\/32", via: "0.0.0.0", scope: link/);
     assert.match(textOf(vm, 'firecracker'), /"on-link": "198.51.100.254"/);
     assert.match(textOf(vm, 'env'), /VM_NIC0_ON_LINK='198.51.100.254'/);
-    for (const format of ['proxmox', 'kernel-ip'] as const)
+    for (const format of ['proxmox', 'kernel-ip'] as const) {
       assert.match(renderConfig(vm, format).warnings.join(), /on the link/);
+    }
   });
 
   it("a generated guest configuration in any format either includes the network's NTP servers or comes with a warning that they are missing", () => {

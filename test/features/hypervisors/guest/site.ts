@@ -128,8 +128,9 @@ export class Site {
       this.api('GET', `vms/${vm}/config?${query}`, undefined, `guest/config/${file}`);
     const format = /^(?:cloud-init|netplan)/.exec(consumer)?.[0];
     let warnings = format ? await save(`format=${format}`, format) : '';
-    if (consumer === 'networkd')
+    if (consumer === 'networkd') {
       for (const name of names) warnings += await save(`format=networkd&nic=${name}`, `networkd-${name}`);
+    }
     // With a read-only /sys, networkd does not wait for udev. The clients end with their PID namespace, and release nothing.
     const printed = await this.host.run(`${IN_GUEST} unshare --mount --uts --pid --fork sh -ec 'cd /run/root
       mount -t proc none proc; mount -t sysfs -o ro none sys; mount -t tmpfs none run

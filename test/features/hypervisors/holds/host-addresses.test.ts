@@ -45,8 +45,12 @@ describe("the reservation of a host's own address", () => {
     const site = new Guarded();
     const other = site.add('other', '10.1.0.0/28');
     report(site, 12);
-    for (const change of [site.update({ description: 'lab' }), site.update({ cidr: parseCidr('10.1.0.0/27') }, other)])
+    for (const change of [
+      site.update({ description: 'lab' }),
+      site.update({ cidr: parseCidr('10.1.0.0/27') }, other),
+    ]) {
       assert.throws(() => site.guard([...removalOf(site, 12), ...change]), RESERVED);
+    }
     site.commit(site.update({ cidr: parseCidr('10.0.0.0/29') }));
     assert.deepEqual(site.reserved, []);
   });

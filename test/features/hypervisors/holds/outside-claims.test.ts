@@ -17,8 +17,9 @@ describe('a disputed address', () => {
     const site = new Guarded();
     dispute(site, 5);
     const range = (first: number, last: number) => site.allocation('db', first, { end_ip: at(last) });
-    for (const events of [site.allocation('db', 5), range(4, 5), range(5, 6)])
+    for (const events of [site.allocation('db', 5), range(4, 5), range(5, 6)]) {
       assert.throws(() => site.guard(events), RESERVED);
+    }
     for (const events of [site.allocation('web', 5), range(3, 4), range(6, 7)]) site.guard(events);
     site.commit(site.allocation('', 5), { isRecovery: true });
     assert.throws(() => site.guard(site.adoption(5, 'db')), RESERVED);
@@ -75,10 +76,12 @@ describe("a guest's static address", () => {
     configure(site, 'hv1');
     const own = { mac: macOf(1) };
     const other = { mac: macOf(2) };
-    for (const [vm, more] of [[UUID, other], ['db', own], [''], ['101'], ['web'], ['db', { hostname: 'WEB' }]])
+    for (const [vm, more] of [[UUID, other], ['db', own], [''], ['101'], ['web'], ['db', { hostname: 'WEB' }]]) {
       site.guard(site.allocation(vm, 5, more));
-    for (const [vm, more] of [['db'], ['web', other]])
+    }
+    for (const [vm, more] of [['db'], ['web', other]]) {
       assert.throws(() => site.guard(site.allocation(vm, 5, more)), RESERVED);
+    }
     site.commit(site.allocation('', 5));
     assert.throws(() => site.guard(site.adoption(5, 'db')), RESERVED);
   });

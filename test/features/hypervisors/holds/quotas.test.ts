@@ -7,8 +7,9 @@ async function start(t: TestContext, limited: string) {
   const site = await startSite(t);
   const { admin } = site;
   await admin.networks.update('lan', { cidr: '10.9.0.0/24', ...(limited === 'network' && { max_addresses: 3 }) });
-  if (limited === 'pool')
+  if (limited === 'pool') {
     await admin.networks.update('lan', { pools: [{ name: 'vms', range: '10.9.0.2-10.9.0.254', max_addresses: 3 }] });
+  }
   if (limited === 'tenant') {
     const origin = { at: site.app.clock.now, actor: 'test', request_id: 'tenant' };
     site.app.reducers.apply({

@@ -93,8 +93,9 @@ describe('the kind of a reservation', () => {
   it('while a cluster node runs an older version, the service tells its own reservations from users\' reservations by their "reason" text', async (t) => {
     const { admin } = await startSite(t, { store: Object.assign(new MemoryStore(), { sharedFormat: 9 }) });
     const { hold, added_range, former_end, ...accepted } = WORDINGS;
-    for (const wording of [hold, added_range, former_end])
+    for (const wording of [hold, added_range, former_end]) {
       await assert.rejects(admin.networks.reserve('lan', { range, ...wording }), { details: { field: 'reason' } });
+    }
     for (const [kind, wording] of Object.entries({ ...accepted, user: { reason: 'printer' } })) {
       const added = await admin.networks.reserve('lan', { range, ...wording });
       assert.equal(added.kind, kind);

@@ -17,8 +17,9 @@ async function setUp(...options: Parameters<typeof startLan>) {
   const fill = async (network = 'lan') => {
     const numbers: number[] = [];
     const { id } = await admin.networks.get(network);
-    while (app.pool.network(id).available > 0n)
+    while (app.pool.network(id).available > 0n) {
       numbers.push(Number((await allocate(`vm${app.clock.now}`, { network })).split('.')[3]));
+    }
     return numbers;
   };
   const moveGateway = () => admin.networks.update('lan', { gateway: '10.9.0.6' });

@@ -62,8 +62,9 @@ describe('the join secret of hv1', () => {
     for (const events of changes) assert.throws(() => check(site, events), FORBIDDEN);
     site.report('hv2', { networks: [] });
     for (const events of changes) check(site, events);
-    for (const spec of [poolOf({ max_ttl: 60 }), { meta: { labels: { team: 'web' } } }])
+    for (const spec of [poolOf({ max_ttl: 60 }), { meta: { labels: { team: 'web' } } }]) {
       assert.throws(() => check(site, site.update(spec)), FORBIDDEN);
+    }
   });
 });
 

@@ -42,8 +42,9 @@ describe('whether a VM has kept all its addresses', () => {
     const earlier = await start(t);
     const { app, hv1, hasKeptAll } = await start(t);
     await earlier.hv1.declare(1);
-    for (const event of earlier.app.reducers.snapshot().events)
+    for (const event of earlier.app.reducers.snapshot().events) {
       if (event.type === 'ip_allocated') app.reducers.apply(event);
+    }
     await hv1.declare(1);
     assert.equal(await hasKeptAll(), false);
   });

@@ -98,8 +98,9 @@ describe('the claim of a running guest', () => {
     const claim = { reason: 'attach', running_for: 5 } as const;
     await assert.rejects(hv2.declare(1, { ...claim, running_for: 20 }, epoch), { code: 'host_mismatch' });
     await assert.rejects(hv2.declare(1, claim, 0), { code: 'stale_request' });
-    for (const wrong of [{ reason: 'start' }, { force: true }, { running_for: -1 }] as const)
+    for (const wrong of [{ reason: 'start' }, { force: true }, { running_for: -1 }] as const) {
       await assert.rejects(hv2.declare(1, { ...claim, ...wrong }, epoch), { code: 'invalid_request' });
+    }
     assert.equal((await admin.vms.get('vm1')).host, 'hv1');
     await admin.vms.delete('vm1');
     await assert.rejects(hv2.declare(1, claim), { code: 'allocation_not_found' });

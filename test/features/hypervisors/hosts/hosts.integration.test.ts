@@ -216,8 +216,9 @@ describe('hosts', () => {
     await admin.hosts.remove('hv2');
     assert.deepEqual(await states(), ['online true']);
     const actions: string[] = [];
-    for await (const { action, resource } of admin.audit())
+    for await (const { action, resource } of admin.audit()) {
       if (action.startsWith('host')) actions.push(`${action} ${resource}`);
+    }
     assert.deepEqual(actions, ['host_removed hv2', 'host_declared_dead hv2']);
   });
 });

@@ -88,8 +88,9 @@ describe('a VM that a user has entered', () => {
     await hv1.start({ nics: [nicOf(1, 'dmz')] });
     const exported = await new Response(await admin.export({ network: 'dmz' })).text();
     const { admin: other } = await startSite(t);
-    for (const damaged of [exported.replace(UUID, 'x'), exported.replace('web1', UUID)])
+    for (const damaged of [exported.replace(UUID, 'x'), exported.replace('web1', UUID)]) {
       await assert.rejects(other.import(JSON.parse(damaged)), { code: 'import_refused' });
+    }
     await other.import(JSON.parse(exported));
     assert.equal((await other.vms.get(UUID)).vm_id, 'web1');
   });
@@ -131,8 +132,9 @@ describe('a VM that a user has entered', () => {
   it('a host token cannot claim or release a manually created VM by naming its VM ID, even with the right MAC', async (t) => {
     const { hv1, hv2, enter, list } = await start(t);
     const tryToFree = async () => {
-      for (const reason of ['start', 'attach', 'migrate', 'recover'] as const)
+      for (const reason of ['start', 'attach', 'migrate', 'recover'] as const) {
         await assert.rejects(hv1.start({ reason, force: true }, 'web1'), { code: 'host_mismatch' });
+      }
       await hv1.client.hosts.releaseVm('hv1', 'web1');
       await assert.rejects(hv1.client.vms.delete('web1'), GONE);
       assert.equal((await list({ vm_id: 'web1' }))[0]?.ip, IP);
@@ -153,8 +155,9 @@ describe('a VM that a user has entered', () => {
     await admin.tokens.setTenant({ name: 'b', networks: ['dmz'] });
     await assert.rejects(hv1.start({ nics: [nicOf(1), nicOf(2, 'dmz')] }), REFUSED);
     await hv1.start();
-    for (const number of [2, 3])
+    for (const number of [2, 3]) {
       await assert.rejects(hv1.start({ reason: 'attach', nics: [nicOf(number, 'dmz')] }), { code: 'host_mismatch' });
+    }
     await admin.allocations.create({ network: 'dmz', vm_id: 'web1', nic: 'more' });
     await admin.vms.delete(UUID);
     assert.deepEqual(

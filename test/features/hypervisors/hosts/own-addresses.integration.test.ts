@@ -246,8 +246,9 @@ describe("a host's own address", () => {
     await hv1.report({ addresses: ['10.9.0.2'] });
     const done = restore();
     await hv1.report({ addresses: ['10.9.0.3'] });
-    for (const vm of [2, 3])
+    for (const vm of [2, 3]) {
       await hv1.declare(vm, { reason: 'recover', nics: [{ ...nicOf(vm), ips: [`10.9.0.${vm}`] }] });
+    }
     const { problems } = await hv1.report({ ...done, addresses: ['10.9.0.3'] });
     assert.match(String(problems), /same address: 10\.9\.0\.3\./);
     assert.deepEqual(await reserved(), ['10.9.0.3']);

@@ -94,8 +94,9 @@ describe('an address outside the ranges', () => {
     await hv1.report({ addresses: [ip(22)] });
     await admin.networks.add({ cidr: '10.2.0.0/24', gateway: ip(23), gateway_on_link: true });
     const causes = { 1: /gateway/, 20: /excluded/, 21: /printer/, 22: /hypervisor/, 23: /another network/ };
-    for (const [number, message] of Object.entries(causes))
+    for (const [number, message] of Object.entries(causes)) {
       await assert.rejects(set('web', Number(number)), { ...RESERVED, message });
+    }
     await assert.rejects(admin.import({ allocations: [{ ip: ip(21), count: 1, vm_id: 'block' }] }));
     await set('hv1', 22);
   });

@@ -21,8 +21,9 @@ describe('after a restore', () => {
     assert.equal((await hv3.declare(3, { nics: [nicOf(3, 'other')] })).awaited, undefined);
     assert.equal((await hv1.get(1)).awaited, 'this_host');
     await hv1.report(done);
-    for (const reason of ['start', 'attach', 'migrate'] as const)
+    for (const reason of ['start', 'attach', 'migrate'] as const) {
       await assert.rejects(hv1.declare(1, { reason }), { code: 'agents_pending' }, reason);
+    }
     assert.equal((await hv1.declare(1, { force: true })).awaited, 'other_hosts');
     await hv2.report(done);
     assert.equal((await hv1.declare(1)).awaited, undefined);
@@ -46,8 +47,9 @@ describe('after a restore', () => {
     await admin.vms.delete('vm1');
     await hv1.declare(1, RECOVERY, epoch);
     await hv1.report(done);
-    for (const sent of [epoch - 1, epoch, undefined])
+    for (const sent of [epoch - 1, epoch, undefined]) {
       await assert.rejects(hv2.declare(1, RECOVERY, sent), { code: 'host_mismatch', message: /hv1/ });
+    }
     const { vm, epoch: stored } = await hv2.declare(1, RECOVERY, epoch + 7);
     assert.deepEqual([vm.host, stored, (await hv1.held(1)).length], ['hv2', epoch + 7, 1]);
     await assert.rejects(hv1.declare(1, RECOVERY, epoch), { code: 'stale_request' });
@@ -129,7 +131,7 @@ describe('a report with a disputed address', () => {
     ],
     ["an address inside the VM's range", { end_ip: OTHER_IP }, { ip: OTHER_IP }],
     ["the VM's UUID in upper case", {}, { ip: OTHER_IP, vm_id: UUID.toUpperCase() }],
-  ] as const)
+  ] as const) {
     it(`after a backup restore, a VM's start must wait if another host reports an address conflict that involves ${how}`, async (t) => {
       const { app, admin, hv1, hv2, done } = await start(t);
       const { id: network } = await admin.networks.get('lan');
@@ -141,6 +143,7 @@ describe('a report with a disputed address', () => {
       assert.equal((await hv1.client.hosts.getVm('hv1', UUID)).awaited, 'other_hosts');
       assert.equal((await hv1.get(1)).awaited, undefined);
     });
+  }
 
   it('after a backup restore, an address that a host claims for its guest goes to no other VM, unless that host is declared dead', async (t) => {
     const { admin, hv1 } = await disputing(t);
@@ -211,8 +214,9 @@ describe('a guest that was linked after the backup', () => {
     const uuid = '6f1c2a90-3b7d-4e15-9c48-d2a07be5f301';
     await admin.allocations.create({ network: 'lan', vm_id: 'web', ip: '10.9.0.2', mac: nicOf(2).mac, host: 'hv1' });
     restore();
-    for (const n of [3, 2])
+    for (const n of [3, 2]) {
       await hosts.declareVm('hv1', uuid, { reason: 'recover', nics: [{ ...nicOf(n), ips: [`10.9.0.${n}`] }] });
+    }
     const { dhcp } = await hosts.getVm('hv1', uuid);
     assert.deepEqual(dhcp.map(({ ip }) => ip).sort(), ['10.9.0.2', '10.9.0.3']);
   });

@@ -103,10 +103,11 @@ describe('a VM whose migration has not been reported', () => {
   it('a VM cannot migrate again until the target host of its last migration has reported the arrival', async (t) => {
     const { hv1, hv2, hv3, epoch: started } = await startRunning(t);
     const { epoch } = await hv2.declare(1, { reason: 'migrate' }, started);
-    for (const agent of [hv3, hv1])
+    for (const agent of [hv3, hv1]) {
       await assert.rejects(agent.declare(1, { reason: 'migrate' }, epoch), {
         message: /the agent on hv2 has reported/,
       });
+    }
     const arrived = await hv2.update(1, { migration: 'completed' }, epoch);
     const { vm } = await hv3.declare(1, { reason: 'migrate' }, arrived.epoch);
     assert.deepEqual([vm.host, vm.migrating_to], ['hv2', 'hv3']);

@@ -60,8 +60,9 @@ export async function startSite(...options: Parameters<typeof startLan>) {
   const restore = () => {
     app.pass(1000);
     const { now } = app.clock;
-    for (const event of [...app.reducers.snapshot().events])
+    for (const event of [...app.reducers.snapshot().events]) {
       if (event.type === 'host_reported') app.reducers.apply({ ...event, restored_at: now });
+    }
     return { recovered_from: new Date(now).toISOString() };
   };
 

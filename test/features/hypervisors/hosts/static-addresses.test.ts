@@ -148,8 +148,9 @@ describe('the inventory of a host', () => {
     );
     const replayed = new HostReducer();
     for (const event of events) replayed.apply(event);
-    for (const [event] of [replayed.snapshot(), replayed.offline.afterRestore(app.clock.now)])
+    for (const [event] of [replayed.snapshot(), replayed.offline.afterRestore(app.clock.now)]) {
       assert.deepEqual(event.inventory, inventory);
+    }
     await assert.rejects(allocate('other', '10.9.0.2'), RESERVED);
 
     await admin.hosts.declareDead('pve1', { force: true });

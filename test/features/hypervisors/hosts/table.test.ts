@@ -105,8 +105,9 @@ describe('the table of hosts', () => {
         );
       assert.deepEqual(table.namesDisputing(network, { vmId: 'web', addresses: [] }), disputing('vm_id', 'web'));
       assert.deepEqual(table.namesDisputing(network, { macs: [MAC], addresses: [] }), disputing('mac', MAC));
-      for (const ip of IPS)
+      for (const ip of IPS) {
         assert.deepEqual(table.namesDisputing(network, { addresses: [valueOf(ip)] }), disputing('ip', ip));
+      }
     }));
 
   it('the revision number of the recovery state after a backup restore changes whenever the pending hosts or their conflicts change', () => {

@@ -23,8 +23,9 @@ async function startDuringStall(t: TestContext, stallMs: number, answerMs: numbe
     await Promise.all(nodes.map((node) => node.kill('SIGKILL')));
     await etcd.stop();
   });
-  for (const id of 'ab')
+  for (const id of 'ab') {
     nodes.push(await startServer({ args: ['--etcd', etcd.endpoints[0], '--node-id', id], env: timeScaleEnv(SCALE) }));
+  }
   const [a, b] = nodes.map(({ url }) => new Client({ server: url, timeout: LIMIT_MS }));
   const hv1 = a.hosts.as(machineOf(1));
   const hv2 = b.hosts.as(machineOf(2));

@@ -242,8 +242,9 @@ describe('DnsmasqSync', () => {
   it('if dnsmasq is not running, every request that waits for a DHCP update gets a warning, but the server logs the warning only once', async (t) => {
     const { sync, warnings } = await open(t);
     await sync.start();
-    for (const warning of await Promise.all([sync.served(REQUEST), sync.served(REQUEST)]))
+    for (const warning of await Promise.all([sync.served(REQUEST), sync.served(REQUEST)])) {
       assert.match(String(warning), /not running/);
+    }
     assert.equal(warnings.length, 1);
   });
 });

@@ -27,11 +27,12 @@ const devicesOf = async (client: Client) =>
 describe('unrecorded devices', () => {
   it('the list and the search find a device by name, MAC, or address, until it is recorded', async (t) => {
     const { admin, allocate } = await startWithDevices(t);
-    for (const q of ['cAM', macOf(8).replaceAll(':', '-'), '10.9.0.3'])
+    for (const q of ['cAM', macOf(8).replaceAll(':', '-'), '10.9.0.3']) {
       assert.deepEqual(
         [await listed(admin, { q, devices: true }), await found(admin, q)],
         [['10.9.0.3'], ['10.9.0.3']],
       );
+    }
     await allocate({ ip: '10.9.0.3' });
     assert.deepEqual([await listed(admin, { q: 'cam', devices: true }), await found(admin, 'cam')], [[], []]);
   });

@@ -100,8 +100,9 @@ describe('the sightings of agents', () => {
       ],
       guests: [{ vrf: 'blue', mac: macOf(1) }],
     });
-    for (const fault of [{ ip: '10.9.0' }, { mac: 'ff:ff:ff:ff:ff:ff' }, { age: -1 }])
+    for (const fault of [{ ip: '10.9.0' }, { mac: 'ff:ff:ff:ff:ff:ff' }, { age: -1 }]) {
       await assert.rejects(hv1.see(seen(2, 9), { ...seen(3, 9), ...fault }), { status: 400 });
+    }
     await assert.rejects(hv1.client.hosts.reportSightings('hv2', {}), { code: 'forbidden' });
     const listings = [{ kind: 'vm', complete: true, resources: [] }] as const;
     await assert.rejects(admin.discovery.push({ provider: 'ippool-agents', listings }), { code: 'provider_conflict' });

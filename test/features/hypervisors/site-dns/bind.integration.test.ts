@@ -46,8 +46,9 @@ describe('updates of BIND', { skip: missingSite() }, () => {
     const { id } = await site.allocate('a', 'Web');
     await site.allocate('a', 'web.vm.test.', { network: 'six', ip: 'fd88::2' });
     const texts = ['a b', '*', '"; update delete web', 'é', '_x', 'a..b', 'x'.repeat(64), 'a\\.b'];
-    for (const [index, text] of texts.entries())
+    for (const [index, text] of texts.entries()) {
       await site.allocate(`text-${index}`, text, { ip: `10.88.0.${100 + index}` });
+    }
     const six = marked('web', 'AAAA', 'fd88::2');
     await site.expect(FORWARD, marked('web', 'A', '10.88.0.2'), six);
     await site.expect(REVERSE, marked('2.0.88', 'PTR', 'web.vm.test'));
@@ -70,8 +71,9 @@ describe('updates of BIND', { skip: missingSite() }, () => {
     await site.expect('other.test', marked('lb2', 'A', '10.88.0.9'));
     await site.expect(REVERSE, marked('9.0.88', 'PTR', 'lb2.other.test'));
 
-    for (const [name, cidr] of Object.entries({ old: '10.1.0.0/24', new: '10.2.0.0/24' }))
+    for (const [name, cidr] of Object.entries({ old: '10.1.0.0/24', new: '10.2.0.0/24' })) {
       await site.call('POST /networks', { name, cidr, gateway: 'first', ...DOMAIN });
+    }
     for (const name of ['db', 'slow']) await site.allocate(name, name, { network: 'old' });
     await site.call('POST /networks/old/renumbering', { to: 'new' });
     await eventually(async () =>

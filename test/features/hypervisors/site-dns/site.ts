@@ -32,8 +32,9 @@ export class Site {
     const host = await Host.make();
     t.after(() => host.machine.stop());
     const root = cached('bind');
-    for (const path of ['sbin/named', 'sbin/tsig-keygen', 'bin/dig', 'bin/nsupdate'])
+    for (const path of ['sbin/named', 'sbin/tsig-keygen', 'bin/dig', 'bin/nsupdate']) {
       host.install(String(path.split('/')[1]), `${withLibrariesOf(root)} ${quoted(join(root, 'usr', path))}`);
+    }
     await host.run('mkdir /var/lib/bind');
     return new Site(host);
   }
@@ -65,8 +66,9 @@ export class Site {
       this.path('empty.zone'),
       '$TTL 300\n@ SOA ns.site.test. root.site.test. 1 1h 1h 1w 60\n@ NS ns.site.test.\n',
     );
-    for (const [, zone = ''] of text.matchAll(/^zone "(.+?)"/gm))
+    for (const [, zone = ''] of text.matchAll(/^zone "(.+?)"/gm)) {
       await this.host.run(`cp empty.zone /var/lib/bind/${zone}`);
+    }
   }
 
   async startBind(): Promise<void> {

@@ -37,8 +37,9 @@ it("an indexed lookup of a VM's allocations matches a full scan after any sequen
   ];
   for (let step = 0; step < sized(300, 3000); step++) {
     pass(1000);
-    for (let n = 0; step === INDEXED_FROM && n < 10; n++)
+    for (let n = 0; step === INDEXED_FROM && n < 10; n++) {
       await networks.add(SCOPE, { cidr: parseCidr(`10.2.${n}.0/24`)! }, `net-${n}`);
+    }
     await pick<() => Promise<unknown>>(changes)().catch((error: unknown) => {
       if (!(error instanceof PoolError) || error.code === 'internal') throw error;
     });

@@ -85,8 +85,9 @@ async function startTwoNodes(t: TestContext) {
   };
   const first = await start('n1');
   const second = await start('n2');
-  for (const [id, cidr] of Object.entries({ lan: '10.1.0.0/24', wan: '10.2.0.0/24' }))
+  for (const [id, cidr] of Object.entries({ lan: '10.1.0.0/24', wan: '10.2.0.0/24' })) {
     await first.networks.add(SCOPE, { cidr: parseCidr(cidr)! }, id);
+  }
   return [first, second] as const;
 }
 

@@ -130,8 +130,9 @@ describe('the pages of a sorted list of VMs', () => {
       await random
         .pick(changes)()
         .catch((error: unknown) => assert.ok(error instanceof PoolError, String(error)));
-      for (const query of [random.pick(queries), random.pick(queries)])
+      for (const query of [random.pick(queries), random.pick(queries)]) {
         assert.deepEqual(await allPages(3, query), await page(undefined, query), `step ${step}`);
+      }
     }
     assert.ok((await page()).length > 0);
   });

@@ -24,8 +24,9 @@ async function startVm(t: TestContext, store = new MemoryStore()) {
   const stored = () => {
     const table = new HostTable();
     const reducer = new HostReducer(table);
-    for (const event of site.app.reducers.snapshot().events)
+    for (const event of site.app.reducers.snapshot().events) {
       if (reducer.types.includes(event.type)) reducer.apply(event);
+    }
     return table.guests;
   };
   return { ...site, hv1, tell, statuses, stored };
@@ -68,7 +69,7 @@ describe('the chain of a VM', () => {
     assert.equal((await statuses()).allocation, 'ok');
   });
 
-  for (const cidr of ['fd00::/56', '192.0.2.7/32'])
+  for (const cidr of ['fd00::/56', '192.0.2.7/32']) {
     it(`"ippool why" skips the dnsmasq check for a VM in ${cidr}, where dnsmasq cannot give a DHCP lease`, async (t) => {
       const { admin, register, statuses } = await startVm(t);
       await admin.networks.add({ name: 'odd', cidr, unique_mac: true });
@@ -76,6 +77,7 @@ describe('the chain of a VM', () => {
       await admin.vms.set('vm2', { host: 'hv2', nics: [{ name: 'eth0', ...nicOf(2, 'odd') }] });
       assert.equal((await statuses('vm2')).dnsmasq, 'skipped');
     });
+  }
 
   it('"ippool why" rates a guest\'s DHCP lease as ok, broken, or unknown according to what the host\'s agent has reported', async (t) => {
     const { hv1, tell, statuses } = await startVm(t);
@@ -116,8 +118,9 @@ describe('the chain of a VM', () => {
     const { admin, hv1 } = await startVm(t);
     for (const number of [2, 3, 4, 5]) await hv1.declare(number);
     await assert.rejects(hv1.declare(6, { hostname: 'late' }), { code: 'pool_exhausted' });
-    for (const text of ['vm6', 'LATE', macOf(6)])
+    for (const text of ['vm6', 'LATE', macOf(6)]) {
       assert.match((await admin.vms.why(text)).links[0].text, /VM vm6 was refused on hv1/);
+    }
   });
 
   it('the commands that "ippool why" suggests have their VM IDs quoted for the shell, and include the VRF', async (t) => {
@@ -156,8 +159,9 @@ describe('the chain of a VM', () => {
     const chain = await inside.vms.why('vm1');
     assert.deepEqual([chain.broken, chain.refused_start?.host], ['dnsmasq', null]);
     assert.doesNotMatch(JSON.stringify(chain), /secret/);
-    for (const { vms } of [outside, hv2.client])
+    for (const { vms } of [outside, hv2.client]) {
       assert.equal(JSON.stringify(await vms.why('vm1')), JSON.stringify(await vms.why('vm9')).replaceAll('vm9', 'vm1'));
+    }
     assert.match((await hv2.client.vms.why('vm1')).links[0].text, /no such VM on hv2/);
     await admin.vms.set('vm3', { host: 'hv3', nics: [{ name: 'eth0', ...nicOf(3) }] });
     assert.doesNotMatch(JSON.stringify(await inside.vms.why('vm3')), /hv1|hv2|registered/);
@@ -214,10 +218,11 @@ describe('a report about guests', () => {
 
   it("only a host's 100 most recent refusals to start a VM are stored", async (t) => {
     const { tell, stored } = await startVm(t);
-    for (let tens = 0; tens < 11; tens++)
+    for (let tens = 0; tens < 11; tens++) {
       await tell({
         refusals: Array.from({ length: 10 }, (_, n) => ({ vm_id: `v${tens}${n}`, macs: [], text: '', age: 0 })),
       });
+    }
     const ids = [...stored().get('hv1')!.refusals.keys()];
     assert.deepEqual([ids.length, ids[0]], [100, 'v10']);
   });

@@ -15,8 +15,9 @@ describe('the chain of a VM in a cluster', { skip: missingEtcd() }, () => {
       await Promise.all(nodes.map((node) => node.kill('SIGKILL')));
       await etcd.stop();
     });
-    for (const id of ['a', 'b'])
+    for (const id of ['a', 'b']) {
       nodes.push(await startServer({ args: ['--etcd', etcd.endpoints[0], '--node-id', id] }));
+    }
     const { networks, vms } = new Client({ server: nodes[1].url });
     await networks.add({ name: 'lan', cidr: '10.9.0.0/24', unique_mac: true });
     const start = (name: string) => new Hypervisor(t, name, nodes[0].url, { dnsmasqOf: withoutProcess }).start();

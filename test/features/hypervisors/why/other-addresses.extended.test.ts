@@ -160,7 +160,7 @@ describe('a guest that does not answer', () => {
   for (const [what, state] of [
     ['whose lease has ended meanwhile', { lease: 'never' }],
     ["that has its address from the router's DHCP server", { lease: 'none', external: true }],
-  ] as const)
+  ] as const) {
     it(`status --check warns of a silent guest ${what}, if an agent has seen it at its address`, async (t) => {
       const { see, tell, checkAfter } = await startSilent(t);
       await see('10.1.0.100', macOf(1));
@@ -169,11 +169,12 @@ describe('a guest that does not answer', () => {
       await tell({ ...state, answer: null });
       assert.match(await checkAfter(4), /^warning guest_silent/);
     });
+  }
 
   for (const [what, state] of [
     ['leased', { lease: 'current' }],
     ['answered a probe at', { lease: 'none', answer: macOf(1) }],
-  ] as const)
+  ] as const) {
     it(`status --check warns of a silent guest without a lease that has ${what} its address before a restart`, async (t) => {
       const { tell, checkAfter } = await startSilent(t);
       await tell(state);
@@ -181,12 +182,13 @@ describe('a guest that does not answer', () => {
       await tell({ lease: 'never', answer: null });
       assert.match(await checkAfter(10), /^warning guest_silent/);
     });
+  }
 
   for (const [what, state] of [
     ['restarts', { guest: 'booting', lease: undefined }],
     ['answers between two reboots', { lease: 'earlier', answer: macOf(1) }],
     ['is paused', { lease: 'earlier' }],
-  ] as const)
+  ] as const) {
     it(`the ten minutes of silence begin again if the guest ${what}`, async (t) => {
       const { tell, checkAfter } = await startSilent(t);
       await tell(SILENT);
@@ -196,6 +198,7 @@ describe('a guest that does not answer', () => {
       await tell(SILENT);
       assert.equal(await checkAfter(9), 'exit 0');
     });
+  }
 
   it('a silent guest stays a note on Proxmox and under an agent of 0.6.0, which cannot see a pause', async (t) => {
     const { hv1, tell, checkAfter } = await startSilent(t);
@@ -303,7 +306,7 @@ describe('an address outside the range', () => {
 });
 
 describe('the use of a wrong address', () => {
-  for (const witness of ['the filter', 'a sighting'])
+  for (const witness of ['the filter', 'a sighting']) {
     it(`"ippool why" advises giving a VM its former address back if ${witness} shows that the guest still uses it`, async (t) => {
       const { admin, hv1, run, tell, catchAt, see, follow } = await start(t);
       await hv1.client.hosts.releaseVm('hv1', UUID);
@@ -317,6 +320,7 @@ describe('the use of a wrong address', () => {
       await follow(await run('why web1'), /The VM had 10\.1\.0\.100 before.* to the VM: ippool (.*)/);
       assert.equal((await admin.vms.get(UUID)).nics[0].addresses[0].ip, GUEST.ip);
     });
+  }
 
   it('if a guest uses an address that is not allocated to it, "ippool why" prints working commands to allocate a floating address or a range', async (t) => {
     const { run, catchAt, follow } = await start(t);

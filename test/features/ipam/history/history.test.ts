@@ -49,8 +49,9 @@ describe('the searches of the history', () => {
     const store = new MemoryStore();
     const { history } = await createTestApp({ store });
     const mac = '52:54:00:00:00:01';
-    for (const [n, more] of [{ hostname: 'Web' }, { mac }, {}].entries())
+    for (const [n, more] of [{ hostname: 'Web' }, { mac }, {}].entries()) {
       await store.commit([allocated(`vm${n}`, '172.16.0.9', 1), ended(`vm${n}`, '172.16.0.9', 2, more)]);
+    }
     await store.commit([{ type: 'host_reported', name: 'hv1', networks: [], problems: [], ...at(3) }]);
     const { mock } = t.mock.method(store.history, 'search');
     const counts = async (entries: AsyncIterable<unknown>) => ({

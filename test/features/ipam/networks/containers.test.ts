@@ -22,8 +22,9 @@ function cidrAt(place: number, prefixLength: number): string {
 /** Networks at two of three places, in a container for all, and in some more. */
 async function startSite(cidrs: readonly string[]) {
   const app = await createTestApp({ cidr: '10.0.0.0/24' });
-  for (const cidr of new Set([cidrAt(0, 17), ...cidrs]))
+  for (const cidr of new Set([cidrAt(0, 17), ...cidrs])) {
     app.pool.apply({ type: 'container_added', network: `c-${cidr}`, cidr, ...ORIGIN });
+  }
   for (let place = 0; place < PLACES; place++) {
     if (place % 3 === 2) continue;
     const network = { network: `n-${place}`, cidr: cidrAt(place, 28), excluded: [], strategy: 'round-robin' } as const;

@@ -9,8 +9,9 @@ const REAL = { isDryRun: false };
 
 async function start(...cidrs: string[]) {
   const app = await createTestApp({ keepDeletedMs: 86_400_000 });
-  for (const [index, text] of cidrs.entries())
+  for (const [index, text] of cidrs.entries()) {
     await app.networks.add(SCOPE, { cidr: parseCidr(text) ?? assert.fail(), cooldown_seconds: 600 }, `net-${index}`);
+  }
   const allocate = (network: string, ip: string, ttl?: number) =>
     app.allocations.allocate(SCOPE, requestOf(ip, { network, ip, ttl }));
   const cool = async (network: string, ip: string) => {

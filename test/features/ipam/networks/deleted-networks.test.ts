@@ -12,16 +12,18 @@ describe('deleted.restore', () => {
     const store = new MemoryStore();
     const { networks, allocations, tokens, deleted, pool } = await createTestApp({ store, keepDeletedMs: 60_000 });
     await tokens.setTenant(SCOPE, { name: 'acme', vrfs: ['blue'], networks: [], addresses: 1 });
-    for (const [id, cidr] of Object.entries({ old: '10.1.0.0/24', other: '10.2.0.0/24' }))
+    for (const [id, cidr] of Object.entries({ old: '10.1.0.0/24', other: '10.2.0.0/24' })) {
       await networks.add(SCOPE, { cidr: parseCidr(cidr) ?? assert.fail(), vrf: 'blue' }, id);
+    }
     await allocations.allocate(SCOPE, requestOf('restored', { network: 'old' }));
     await networks.update(SCOPE, 'old', { drain: true });
     await networks.remove(SCOPE, 'old', true);
 
     let hook: Promise<unknown> | undefined;
     t.mock.method(store, 'commit', (events) => {
-      if (events[0].type === 'network_added')
+      if (events[0].type === 'network_added') {
         hook = allocations.allocate(SCOPE, requestOf('new', { network: 'other' })).catch(({ code }) => code);
+      }
       return MemoryStore.prototype.commit.call(store, events);
     });
     await deleted.restore(SCOPE, 'old');
@@ -37,8 +39,9 @@ describe('a restore that takes several commits', () => {
     const site = await startSite({ atOnce: 2 });
     const { networks, allocations, tokens } = site;
     await tokens.setTenant(SCOPE, { name: 'acme', vrfs: ['blue'], networks: [], addresses: 3 });
-    for (const [id, cidr] of Object.entries({ old: '10.1.0.0/24', other: '10.2.0.0/24' }))
+    for (const [id, cidr] of Object.entries({ old: '10.1.0.0/24', other: '10.2.0.0/24' })) {
       await networks.add(SCOPE, { cidr: parseCidr(cidr) ?? assert.fail(), vrf: 'blue' }, id);
+    }
     for (const vm of ['a', 'b', 'c']) await allocations.allocate(SCOPE, requestOf(vm, { network: 'old' }));
     await networks.update(SCOPE, 'old', { drain: true });
     await networks.remove(SCOPE, 'old', true);
@@ -114,8 +117,9 @@ describe('a restore that takes several commits', () => {
     await restore();
     await tokens.setTenant(SCOPE, { name: 'acme', vrfs: ['blue'], networks: [], addresses: 6 });
     await networks.update(SCOPE, 'old', { drain: false });
-    for (const ip of ['10.1.0.201', '10.1.0.202', '10.1.0.203'])
+    for (const ip of ['10.1.0.201', '10.1.0.202', '10.1.0.203']) {
       await allocations.allocate(SCOPE, requestOf(`vm-${ip}`, { network: 'old', ip }));
+    }
     await networks.update(SCOPE, 'old', { drain: true });
     await networks.remove(SCOPE, 'old', true);
     afterFirstCommit(() => post('/networks/old/split', { prefix_length: 25 }));

@@ -15,8 +15,9 @@ const textOf = ({ block, parent, depth }: TreeEntry) => `${block.id} in ${parent
 describe('sortTree', () => {
   it('the first page of a sorted network tree is computed without building the rows of most other networks', async () => {
     const { containers, pool } = await createTestApp({ cidr: '192.168.0.0/24' });
-    for (const cidr of ['10.0.0.0/14', '10.1.0.0/16', '10.6.0.0/16'])
+    for (const cidr of ['10.0.0.0/14', '10.1.0.0/16', '10.6.0.0/16']) {
       pool.apply({ type: 'container_added', network: cidr, cidr, ...ORIGIN });
+    }
     for (let n = 0; n < NETWORKS; n++) {
       const cidr = `10.${n >> 8}.${n & 255}.0/24`;
       const name = `rack-${(n * 7919) % 2003}`;

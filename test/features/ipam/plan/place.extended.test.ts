@@ -38,8 +38,9 @@ function freeOf(used: number): FreeBlocks {
 function* listsOf(values: readonly number[], count: number, isOrdered = false): Generator<number[]> {
   yield [];
   if (count === 0) return;
-  for (const [nth, value] of values.entries())
+  for (const [nth, value] of values.entries()) {
     for (const rest of listsOf(isOrdered ? values.slice(nth) : values, count - 1, isOrdered)) yield [value, ...rest];
+  }
 }
 
 /** Which requirements have a place if each is refused only next to those before it. */
@@ -67,7 +68,7 @@ describe('place', () => {
   it('the network planner finds room for all requested networks whenever an exhaustive search does', () => {
     let all = 0;
     let some = 0;
-    for (const used of USED)
+    for (const used of USED) {
       for (const lengths of listsOf(LENGTHS, 4, true)) {
         const what = `${lengths.join(' ')} beside ${used.toString(2)}`;
         const fit = canFit(BigInt(used), lengths.toSorted());
@@ -91,12 +92,13 @@ describe('place', () => {
         });
         assert.deepEqual(shortages, [{ prefixLength: needed }], what);
       }
+    }
     assert.ok(all > 100 && some > 100, `${all} ${some}`);
   });
 
   it('when space is short, the network planner places networks by priority or by size, as requested, and refuses only those that no longer fit', () => {
     const differing = new Set<string>();
-    for (const used of USED.slice(0, 4))
+    for (const used of USED.slice(0, 4)) {
       for (const lengths of listsOf([29, 30, 31], 4)) {
         const indexes = lengths.map((_, index) => index);
         const priorityOf = (index: number) => (index * 7) % 3;
@@ -113,6 +115,7 @@ describe('place', () => {
         });
         if (new Set(kept).size === 3) differing.add(lengths.join(' '));
       }
+    }
     assert.ok(differing.size > 0, 'there are requirements for which every strategy has another result');
   });
 });

@@ -48,8 +48,9 @@ describe('what a check costs', () => {
 
   it('the health check pauses for other requests after every few hundred allocations, even in a sparsely used /8', async () => {
     const { checks, pool } = await createTestApp({ cidr: '10.0.0.0/8' });
-    for (let n = 0; n < 2000; n++)
+    for (let n = 0; n < 2000; n++) {
       pool.apply({ type: 'ip_allocated', ...ELSEWHERE, ip: `10.${n >> 6}.${4 * (n & 63)}.5`, vm_id: `vm-${n}` });
+    }
     let turns = 0;
     let next = setImmediate(function count() {
       turns++;

@@ -23,8 +23,9 @@ describe('jobs', () => {
     ] as const) {
       const { next } = scheduleOf(DEFAULT_SCHEDULES[name]);
       const times: string[] = [];
-      for (let at = next(MIDNIGHT - 1); at !== undefined && at < MIDNIGHT + 24 * HOUR_MS; at = next(at))
+      for (let at = next(MIDNIGHT - 1); at !== undefined && at < MIDNIGHT + 24 * HOUR_MS; at = next(at)) {
         times.push(new Date(at).toISOString().slice(11, 16));
+      }
       assert.equal(times.length, runs, name);
       assert.ok(times.includes(some), name);
     }

@@ -21,8 +21,9 @@ async function start() {
   await add('10.0.16.0/28', 'full');
   for (const third of [32, 96, 128, 160, 192, 224]) await add(`10.0.${third}.0/24`, `part-${third}`);
   const fill = async (count: number) => {
-    for (let vm = 0; vm < count; vm++)
+    for (let vm = 0; vm < count; vm++) {
       await app.allocations.allocate(SCOPE, requestOf(`vm-${vm}`, { network: 'full' }));
+    }
   };
   await fill(13);
   app.pass(100 * DAY_MS);

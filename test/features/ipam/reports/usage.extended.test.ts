@@ -88,8 +88,9 @@ describe('usage', () => {
       ['vm-1', '10.0.0.5'],
       ['vm-2', '10.0.0.205'],
       ['vm-3', '10.0.0.206'],
-    ] as const)
+    ] as const) {
       await app.allocations.allocate(SCOPE, requestOf(vm_id, { ip }));
+    }
     app.pass(HOUR_MS);
     const spec = { prefixLength: 25, gateway: null };
     const { after } = await app.reshaping.split(SCOPE, 'default', spec, { isDryRun: false });

@@ -21,11 +21,12 @@ async function start(): Promise<TestApp> {
   const v6 = { network: 'v6', cidr: 'fd00::/64', excluded: ['fd00::9'], strategy: 'lowest', ...ORIGIN } as const;
   app.pool.apply({ type: 'network_added', ...v6 });
   for (const network of ['default', 'v6']) {
-    for (let vm = 0; vm < 30; vm++)
+    for (let vm = 0; vm < 30; vm++) {
       await app.allocations.allocate(
         SCOPE,
         requestOf(`vm-${vm}`, { network, attributes: { mac: `52:54:00:00:00:${vm + 10}` } }),
       );
+    }
     await app.allocations.release(SCOPE, { network, owner: { vm_id: 'vm-7', nic: '' } });
   }
   return app;

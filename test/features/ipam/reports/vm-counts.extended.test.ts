@@ -50,13 +50,14 @@ describe('the count of VMs', () => {
     const { pool, give, remove, pass, vmCounts } = await startSite({ cidr: '10.0.0.0/16' });
     const network = pool.network('default');
     const size = COUNTED_AT_ONCE + 1;
-    for (let index = 0; index < size; index++)
+    for (let index = 0; index < size; index++) {
       pool.apply({
         ...ELSEWHERE,
         type: 'ip_allocated',
         ip: `10.0.${1 + (index >> 8)}.${index & 255}`,
         vm_id: `vm${index}`,
       });
+    }
     await give({ network: 'default', vm_id: 'last', host: 'hv1' });
     const scans = t.mock.method(network, 'allocations').mock;
     const reaches = (total: number, scope: Parameters<typeof vmCounts.of>[0] = SCOPE) =>

@@ -70,8 +70,9 @@ describe('search', () => {
     const origin = { at: NOW, actor: 'setup', request_id: 's-2' };
     pool.apply({ type: 'ip_allocated', network: 'default', ip: '10.0.9.9', ...lost, ...origin });
     for (const scope of [ADMIN, TENANT]) {
-      for (const text of ['hv-robot', 'key-secret', String(lost.expires_at), 'setup'])
+      for (const text of ['hv-robot', 'key-secret', String(lost.expires_at), 'setup']) {
         assert.deepEqual((await search.search(scope, text, 9)).allocations, [], text);
+      }
       assert.equal((await search.search(scope, 'VM-', 100)).allocations.length, 9);
     }
   });

@@ -37,7 +37,8 @@ describe('a backup of a running service', () => {
 
   it('a backup is refused to a caller that is limited to a tenant, a host, or some networks', async () => {
     const { backups } = await createTestApp();
-    for (const limit of [{ tenant: 'red' }, { networks: new Set(['default']) }, { host: 'h' }])
+    for (const limit of [{ tenant: 'red' }, { networks: new Set(['default']) }, { host: 'h' }]) {
       await rejects(backups.backup({ ...SCOPE, ...limit }, '1.0', true), 'forbidden');
+    }
   });
 });

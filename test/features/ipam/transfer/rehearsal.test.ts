@@ -119,8 +119,9 @@ describe('the dry run of an import', () => {
       const { imports, allocations } = await createTestApp({ cidr: '10.0.0.0/27', ...settings });
       for (const each of Array.from({ length: random.below(10) }, request)) {
         const isMade = await allocations.allocate(SCOPE, each).then(Boolean, () => false);
-        if (isMade && random.below(2) === 0)
+        if (isMade && random.below(2) === 0) {
           await allocations.release(SCOPE, { network: 'default', owner: each.owner });
+        }
       }
       const rows = listed(Array.from({ length: 1 + random.below(30) }, request));
       const predicted = outcomeOf(await imports.import(SCOPE, rows, true));

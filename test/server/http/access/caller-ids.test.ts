@@ -49,8 +49,9 @@ describe('the ids of events', () => {
         audit.map(({ id }) => id).reverse(),
         entries.map(({ id }) => id),
       );
-      for (const [index, { id }] of entries.entries())
+      for (const [index, { id }] of entries.entries()) {
         assert.deepEqual((await list(name, `/events?after=${id}`)).entries, entries.slice(index + 1));
+      }
       for (const path of ['/events?limit=1', '/audit?limit=1', '/allocations?status=released&limit=1']) {
         let count = 0;
         for (let at: string | undefined = path; at !== undefined; count++) at = (await list(name, at)).next;
@@ -69,8 +70,9 @@ describe('the ids of events', () => {
       ['acme', ofRoot],
       ['acme', '9999'],
       ['root', ofAcme],
-    ] as const)
+    ] as const) {
       assert.equal((await send(name, `/events?after=${id ?? ''}`)).status, 400, `${name} ${id ?? ''}`);
+    }
   });
 
   it('event IDs that are encrypted for a tenant are the same on every cluster node, and any node can decrypt them', async () => {
@@ -93,9 +95,11 @@ describe('a response', () => {
       revisions: { revision: 7, health: () => ({ writable: true }), reached, barrier: () => Promise.resolve() },
     });
     const shown = [];
-    for (const path of ['/networks', '/ip/a', '/nowhere'])
-      for (const name of ['root', 'acme', 'guest', 'nobody'])
+    for (const path of ['/networks', '/ip/a', '/nowhere']) {
+      for (const name of ['root', 'acme', 'guest', 'nobody']) {
         shown.push((await send(name, path).set('X-Ippool-Revision', '5')).get('X-Ippool-Revision') ?? '');
+      }
+    }
     assert.deepEqual([shown.join(), waited], ['7,,,,7,,,,,,,', [5, 5]]);
     const ids = await Promise.all([1, 2].map(async () => (await api.get('/livez')).get('X-Request-Id') ?? ''));
     assert.notEqual(ids[0]?.slice(0, 8), ids[1]?.slice(0, 8));

@@ -101,8 +101,9 @@ describe('the token of a host, and a VM that is not on that host', () => {
     }
     const declare = (host: string, reason: string, networks: string[]) =>
       send(host, 'put', `/hosts/${host}/vms/${vm_id}`, { reason, nics: [{ mac: MAC, networks }] });
-    for (const { status, text } of [await declare('hv1', 'start', ['lan']), await declare('hv2', 'migrate', ['san'])])
+    for (const { status, text } of [await declare('hv1', 'start', ['lan']), await declare('hv2', 'migrate', ['san'])]) {
       assert.ok(status < 300, text);
+    }
     assert.equal((await ips(`?vm_id=${vm_id}`)).length, 2);
   });
 });

@@ -44,13 +44,14 @@ describe('the names of nodes and hosts', () => {
     ['allocate -n lan --json', /pinned/],
     ['address 10.9.0.2 --json', /pinned/],
     ['network update lan --cidr 10.8.0.0/28 --gateway 10.8.0.1 --json', /agent/],
-  ] as const)
+  ] as const) {
     it(`"ippool ${line}" gives a tenant the cause, and only an operator the host`, async (t) => {
       const [tenant, operator] = await (await start(t)).outputsOf(line);
       assert.match(tenant, cause);
       assert.doesNotMatch(tenant, /hv1/);
       assert.match(operator, /hv1/);
     });
+  }
 
   it('a tenant who asks for a pinned address is warned without the name of the host', async (t) => {
     const { tenant, hv1, outputsOf } = await start(t);

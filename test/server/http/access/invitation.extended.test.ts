@@ -101,8 +101,9 @@ describe("a new node's secret", () => {
       { ...request, name: 'hv3' },
       { ...request, sealed_key: seal('hv2').request.sealed_key },
       { ...request, signature: 'a' },
-    ])
+    ]) {
       await assert.rejects(admin.cluster.invite(wrong), { ...FORBIDDEN, message: /as root on a node/ });
+    }
     assert.deepEqual([await waiting(), await tokenNames()], [0, ['root', 'op']]);
   });
 
@@ -145,11 +146,13 @@ describe("a new node's secret", () => {
 
     const headers = { Authorization: `Bearer ${(await admin.tokens.create({ name: 'a', role: 'admin' })).secret}` };
     const texts = [JSON.stringify([...app.reducers.snapshot().events])];
-    for (const page of ['backup', 'audit?details=object'])
+    for (const page of ['backup', 'audit?details=object']) {
       texts.push(await (await fetch(`${url}/api/v1/${page}`, { headers })).text());
+    }
     for (const text of texts) assert.match(text, /invite:hv2/);
-    for (const text of [...texts, JSON.stringify(app.log)])
+    for (const text of [...texts, JSON.stringify(app.log)]) {
       for (const hidden of [request.sealed_key, secret]) assert.ok(!text.includes(hidden));
+    }
   });
 
   it('if the server lacks the CA key that it must hand to an invited cluster node, the join fails without using up the invitation', async (t) => {

@@ -64,8 +64,9 @@ describe('a join secret in a network that another host serves', () => {
 
   it("a hypervisor that is joining can look up another host's VM only by giving both the VM's ID and its MAC", async (t) => {
     const { list } = await start(t);
-    for (const query of [`vm_id=${UUID}`, 'vm_id_prefix=0', `mac=${MAC}`, 'hostname=payroll', 'q=pay', 'host=hv1'])
+    for (const query of [`vm_id=${UUID}`, 'vm_id_prefix=0', `mac=${MAC}`, 'hostname=payroll', 'q=pay', 'host=hv1']) {
       assert.deepEqual(await list(query), [], query);
+    }
     assert.deepEqual(await list(`vm_id=${UUID}&mac=${MAC}&q=pay`), []);
     const [{ ip: address, vm_id, mac, host, hostname }] = await list(`vm_id=${UUID}&mac=${MAC}`);
     assert.deepEqual([address, vm_id, mac, host, hostname], [ip(100), UUID, MAC, 'hv1', '']);
@@ -107,8 +108,9 @@ describe('a join secret in a network that another host serves', () => {
       { ranges: ['10.8.0.100-10.8.0.119'] },
       { pools: [{ name: 'existing-1', range: '10.8.0.120-10.8.0.199' }] },
       { ranges: ['10.8.0.100-10.8.0.209'], pools: [{ name: 'mine', range: '10.8.0.200-10.8.0.209' }] },
-    ])
+    ]) {
       await assert.rejects(networks.update('wide', change), { code: 'forbidden' }, JSON.stringify(change));
+    }
 
     const around = ['10.8.0.0-10.8.0.99', '10.8.0.200-10.8.0.255'];
     const pools = around.map((range, index) => ({ name: `existing-${index + 1}`, range }));

@@ -61,8 +61,9 @@ describe('a join secret', () => {
     );
     const passed = async (secret: string, refusal: number) => {
       const found = new Set<string>();
-      for (const route of [...routes, last])
+      for (const route of [...routes, last]) {
         if ((await statusOf(url, route, secret)) !== refusal) found.add(route.replace('/api/v1', ''));
+      }
       return found;
     };
     const reads = [
@@ -104,8 +105,9 @@ describe('a join secret', () => {
       'POST /netbox/api/ipam/ip-addresses/',
       'POST /cni/v1/ADD',
       'POST /login/token',
-    ])
+    ]) {
       assert.equal(await statusOf(url, route, setup_secret), 403, route);
+    }
   });
 
   it("a hypervisor's join secret can be exchanged for a host token only once, and is never stored in plain text", async (t) => {
@@ -232,8 +234,9 @@ describe('a join secret', () => {
       () => networks.update(network, { pools: [] }),
       () => networks.update('lan', { pools: [{ name: 'brief', range: '10.9.0.2-10.9.0.6', max_ttl: 60 }] }),
       () => networks.update('lan', { labels }),
-    ])
+    ]) {
       await assert.rejects(change(), FORBIDDEN, String(change));
+    }
     await assert.rejects(networks.get('hidden'), { code: 'network_not_found' });
     assert.equal(state(), before);
   });

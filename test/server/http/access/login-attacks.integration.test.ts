@@ -81,7 +81,8 @@ describe('attacks on people who sign in', () => {
     assert.deepEqual([response.status, response.headers.get('Retry-After')], [503, '10']);
     const reason = /is unavailable: .*WWW-Authenticate.*--oidc-client-secret/;
     const signal = AbortSignal.timeout(LIMIT_MS);
-    while (!reason.test(server.stdout()))
+    while (!reason.test(server.stdout())) {
       await once(server.child.stdout, 'data', { signal }).catch(() => assert.match(server.stdout(), reason));
+    }
   });
 });

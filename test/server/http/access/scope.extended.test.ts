@@ -60,8 +60,9 @@ function methodsOf(useCase: object): string[] {
     let at = Object.getPrototypeOf(useCase) as object;
     at !== Object.prototype;
     at = Object.getPrototypeOf(at) as object
-  )
+  ) {
     for (const name of Object.getOwnPropertyNames(at)) if (name !== 'constructor') names.add(name);
+  }
   return [...names];
 }
 
@@ -166,8 +167,9 @@ describe('a scope that is limited to one network', () => {
       // Of the page that signs people out, which is no operation of the API.
       await site.tokens.signOut({ actor: 'oidc:reader', requestId: 'r-5' }, 'session', Number.MAX_SAFE_INTEGER);
       // A limited scope is refused before these: see features/clouds/service/proposals/roles.extended.test.ts.
-      for (const name of ['proposals.propose', 'proposals.drafter', 'reviews.statusOf', 'reviews.findHindrance'])
+      for (const name of ['proposals.propose', 'proposals.drafter', 'reviews.statusOf', 'reviews.findHindrance']) {
         called.add(name);
+      }
       called.add('reviews.findWait');
       // Only for changes that propose something.
       for (const name of ['plans.previewProposals', 'proposals.findWarning']) called.add(name);

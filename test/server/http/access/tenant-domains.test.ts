@@ -7,8 +7,9 @@ async function start(domains: Readonly<Record<string, string>>) {
   const site = await startSite({
     identify: ({ headers: { from } }, requestId) => ({ actor: from ?? 'root', requestId, tenant: from }),
   });
-  for (const [index, name] of ['a1', 'b1', 'b2', 'lan'].entries())
+  for (const [index, name] of ['a1', 'b1', 'b2', 'lan'].entries()) {
     await site.add(`10.${index + 1}.0.0/24`, { name, domain: domains[name] });
+  }
   await site.add('10.9.0.0/24', { name: 'private', vrf: 'blue' });
   await site.post('/tenants', { name: 'a', networks: ['a1'] });
   await site.post('/tenants', { name: 'b', networks: ['b1', 'b2'], vrfs: ['blue'] });
@@ -39,8 +40,9 @@ describe('the domain that a tenant sets', () => {
 
   it('a tenant can keep a DNS domain that it already shares with another tenant, but cannot take a new subdomain of it', async () => {
     const { updateAsB } = await start({ a1: 'vm.test', b1: 'vm.test' });
-    for (const body of [{ mtu: 9000 }, { domain: 'vm.test', description: 'x' }])
+    for (const body of [{ mtu: 9000 }, { domain: 'vm.test', description: 'x' }]) {
       assert.equal((await updateAsB('b1', body)).status, 200);
+    }
     assert.equal((await updateAsB('b2', { domain: 'web.vm.test' })).status, 403);
     assert.equal((await updateAsB('b1', { domain: null })).status, 200);
   });

@@ -61,8 +61,9 @@ describe('a tenant with VRFs of its own', () => {
       assert.deepEqual(response, await alone.send('red', path, body), path);
       assert.equal(response.status, status, `${path}: ${response.text}`);
     };
-    for (const path of ['summary', 'summary?tenant=blue', 'usage?by=label:team', 'check', 'check?vrf=blue', 'verify'])
+    for (const path of ['summary', 'summary?tenant=blue', 'usage?by=label:team', 'check', 'check?vrf=blue', 'verify']) {
       await compare(200, `/${path}`);
+    }
     for (const path of [
       'recommendations',
       'report',
@@ -70,14 +71,16 @@ describe('a tenant with VRFs of its own', () => {
       'search?q=web',
       'search?q=02:00:00:00:00:01',
       'networks/site/blocks',
-    ])
+    ]) {
       await compare(200, `/${path}`);
+    }
     for (const view of ['map', 'usage', 'forecast', 'addresses/10.0.0.1']) {
       await compare(200, `/networks/web/${view}`);
       await compare(404, `/networks/${network}/${view}`);
     }
-    for (const path of [`/networks/${container}/blocks`, `/check?network=${network}`, `/plans/${plan}`])
+    for (const path of [`/networks/${container}/blocks`, `/check?network=${network}`, `/plans/${plan}`]) {
       await compare(404, path);
+    }
     for (const action of ['apply', 'rebase']) await compare(404, `/plans/${plan}/${action}`, {});
     await compare(404, `/recommendations/reclaim:${spare}/dismiss`, { reason: 'sabotage' });
     const requirements = [{ name: 'db', prefix_length: 24 }];

@@ -87,10 +87,12 @@ describe('PATCH /api/v1/allocations/{id}', () => {
     const { patch, path, ips } = await start();
     await patch(path, { mac: '52:54:00:00:00:01', hostname: 'new', tags: ['n'] });
     await patch(path, { mac: '52:54:00:00:00:02' });
-    for (const query of ['mac=52:54:00:00:00:02', 'hostname=new', 'tag=n'])
+    for (const query of ['mac=52:54:00:00:00:02', 'hostname=new', 'tag=n']) {
       assert.equal((await ips(`?${query}`)).length, 1);
-    for (const query of ['mac=52:54:00:00:00:01', 'hostname=web', 'tag=x'])
+    }
+    for (const query of ['mac=52:54:00:00:00:01', 'hostname=web', 'tag=x']) {
       assert.deepEqual(await ips(`?${query}`), []);
+    }
   });
 });
 
@@ -146,8 +148,9 @@ describe('POST /api/v1/allocations/{id}/replace-address', () => {
       [{ ip: '10.1.0.300' }, 400, 'invalid_address', 'ip'],
       [{ network: 'elsewhere' }, 404, 'network_not_found', undefined],
       [{}, 400, 'invalid_request', 'ip'],
-    ] as const)
+    ] as const) {
       assertError(await replace(request), status, code, field);
+    }
     assert.deepEqual((await replace({ ip: device.ip })).body, device);
     assert.deepEqual((await get(`/allocations/${device.id}`)).body, device);
   });
@@ -167,8 +170,9 @@ describe('POST /api/v1/allocations/{id}/replace-address', () => {
   });
 
   it("a range and a VM's address cannot be replaced as a device's", async () => {
-    for (const more of [{ count: 2 }, { vm_id: 'web' }])
+    for (const more of [{ count: 2 }, { vm_id: 'web' }]) {
       assertError(await (await startWithDevice(more)).replace({ ip: '10.1.0.50' }), 409, 'address_mismatch', 'id');
+    }
   });
 });
 

@@ -34,8 +34,9 @@ describe('GET /api/v1/allocations', () => {
     assert.deepEqual(await ips('?q=ROD'), ['172.16.0.3', 'fd00:1::1']);
     assert.deepEqual(await ips('?expires_within=60'), ['10.1.0.20']);
     assert.deepEqual(await ips('?missing'), ['172.16.0.3']);
-    for (const filter of ['q=web', 'expires_within=60', 'missing'])
+    for (const filter of ['q=web', 'expires_within=60', 'missing']) {
       assert.equal((await get(`/allocations?all&${filter}`)).status, 400);
+    }
   });
 
   it('the allocation list can be read in pages of any size', async () => {

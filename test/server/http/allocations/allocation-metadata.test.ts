@@ -51,8 +51,9 @@ describe('the metadata of an allocation', () => {
       [ip],
     );
     await post(`/allocations/${id}/release`);
-    for (const [query, expected] of filters)
+    for (const [query, expected] of filters) {
       assert.deepEqual((await ips(`?all=true&${query}`)).sort(), expected, query);
+    }
     assert.deepEqual(
       { ...(await get(`/allocations/${id}`)).body, ...METADATA },
       (await get(`/allocations/${id}`)).body,

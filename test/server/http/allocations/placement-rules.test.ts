@@ -28,8 +28,9 @@ describe('a selector', () => {
       for (const [vm_id, ip] of [
         ['a', '10.1.0.7'],
         ['b', '10.1.0.8'],
-      ])
+      ]) {
         await post(`/allocations/${(await give({ network: 'second', vm_id, ip })).id}/release`);
+      }
       await post('/networks/third/reservations', { range: '10.2.0.9', vm_id: 'b', reason: 'its own' });
       assert.equal((await give({ select, vm_id: 'a' })).ip, '10.1.0.7');
       assert.equal((await give({ select, vm_id: 'b' })).ip, '10.2.0.9');

@@ -248,8 +248,9 @@ describe('POST /api/v1/reconcile for one host', () => {
     const site = await start();
     const hosts = { a1: 'h1', a2: 'h1', b1: 'h2', b2: 'h2', leaving: 'h1', arriving: 'h2' };
     for (const [vm_id, host] of Object.entries(hosts)) await site.give({ network: 'default', vm_id, host });
-    for (const [vm_id, host] of Object.entries({ leaving: 'h2', arriving: 'h1' }))
+    for (const [vm_id, host] of Object.entries({ leaving: 'h2', arriving: 'h1' })) {
       await site.api.post('/api/v1/ip/allocate').send({ vm_id, host, migrating: true }).expect(200);
+    }
     const hosted = async () => (await site.holders()).filter((id) => !ALL.includes(id));
     return { ...site, hosted };
   }
@@ -277,8 +278,9 @@ describe('POST /api/v1/reconcile for one host', () => {
     assertError(await ask([], { host: 'h1', ...NOW_WET }), 409, 'unsafe_reconcile', 'live');
     assertError(await ask([], { allow_empty: true, ...NOW_WET }), 409, 'unsafe_reconcile', 'live');
     assertError(await ask(['typo'], { host: 'h1', allow_empty: true, ...NOW_WET }), 409, 'unsafe_reconcile', 'live');
-    for (const released of [0, 2])
+    for (const released of [0, 2]) {
       assert.equal((await reconcile([], { host: 'h1', allow_empty: true, ...NOW_WET })).released, released);
+    }
     assert.deepEqual(await hosted(), ['b1', 'b2', 'leaving', 'arriving']);
   });
 

@@ -75,11 +75,12 @@ describe('a spelling', () => {
       await api.get(`${NETWORKS}/${path}/reservations`).expect(200);
       await api.get(`${ALLOCATIONS}?network_id=${path}`).expect(200);
       await api.get(`/api/v1/ip/stats?network=${path}`).expect(200);
-      for (const name of ['network', 'network_id', 'cidr'])
+      for (const name of ['network', 'network_id', 'cidr']) {
         await api
           .post(ALLOCATIONS)
           .send({ [name]: text })
           .expect(201);
+      }
       await api
         .post(ALLOCATIONS)
         .send({ networks: [text], vm_id: text.replaceAll(/\W/g, '') })

@@ -73,8 +73,9 @@ describe('GET /api/v1/activity', () => {
     const messages = await first(31);
     const expected = { [`network_added ${id}`]: 1, [`ip_allocated ${id}`]: 10, 'ip_allocated default': 20 };
     assert.deepEqual(changesIn(messages), expected);
-    for (const { count, latest, has_more } of messages)
+    for (const { count, latest, has_more } of messages) {
       assert.deepEqual([latest?.length, has_more], [Math.min(count, 8), false]);
+    }
     const { body: events } = await get<object[]>('/events');
     assert.deepEqual(messages.flatMap(({ latest }) => latest).slice(-8), events.slice(-8));
     assert.deepEqual(await second(31), messages);

@@ -136,8 +136,9 @@ describe('GET /api/v1/audit', () => {
     const { actions, net, pass, remove } = await start();
     const inNet = (await actions('')).slice(1);
     assert.equal(inNet.length, 5);
-    for (const resource of [net, 'vms', '10.1.0.0%2F24'])
+    for (const resource of [net, 'vms', '10.1.0.0%2F24']) {
       assert.deepEqual(await actions(`?resource=${resource}`), inNet);
+    }
     assert.deepEqual(await actions('?resource=10.1.0.2-10.1.0.5'), ['ip_allocated 10.1.0.2-10.1.0.5']);
     assert.deepEqual(await actions('?resource=nowhere'), []);
     await remove('/ip/release/vm-2?network=vms').expect(200);

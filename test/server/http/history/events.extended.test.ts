@@ -141,8 +141,9 @@ describe('GET /api/v1/events', () => {
     for (const vm_id of ['vm-1', 'vm-2', 'vm-3']) {
       for (const { network } of [second, first]) await give({ network, vm_id });
       // Equal streams are put together after each turn.
-      for (const each of [first, second])
+      for (const each of [first, second]) {
         while (!each.text.includes(vm_id)) each.text += (await each.reader.read()).value ?? assert.fail();
+      }
     }
     assert.doesNotMatch(first.text, /10\.2\.0\./);
     assert.doesNotMatch(second.text, /10\.1\.0\./);

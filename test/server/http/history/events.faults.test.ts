@@ -19,8 +19,9 @@ describe('GET /api/v1/events', () => {
     socket.pause();
     const read = new Set<string>();
     const reading = (async () => {
-      for await (const { id } of new Client({ server: url }).watch({ since: '2026-01-01' }))
+      for await (const { id } of new Client({ server: url }).watch({ since: '2026-01-01' })) {
         if (read.add(id).size === EVENTS) break;
+      }
     })();
     const closed = new Promise((resolve) => socket.once('close', resolve).once('error', resolve));
     const description = 'x'.repeat(500);

@@ -294,8 +294,9 @@ describe('the history of an address whose network is restored, imported, or move
     await give('vm-1');
     const seen = async () => {
       const found = [];
-      for await (const { vrf, from, until = NaN } of service.tenures({ ...SCOPE, tenant: 'acme' }, { ip: IP }))
+      for await (const { vrf, from, until = NaN } of service.tenures({ ...SCOPE, tenant: 'acme' }, { ip: IP })) {
         found.push([vrf, (from - NOW) / 1000, (until - NOW) / 1000]);
+      }
       return found;
     };
     await change(`/networks/${id}/move`, { vrf: 'green' });

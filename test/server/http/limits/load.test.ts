@@ -66,7 +66,7 @@ describe('bounds on the load', () => {
     assert.deepEqual(outcomes, ['first 200', 'release 200', 'allocate 200', 'read 200']);
   });
 
-  for (const path of ['/api/v1/vms/vm-1', '/api/v1/hosts/hv1/vms/vm-1'])
+  for (const path of ['/api/v1/vms/vm-1', '/api/v1/hosts/hv1/vms/vm-1']) {
     it(`under load, a DELETE of ${path} is served before a PUT, and a PUT before a GET`, async (t) => {
       const { send, finish, outcomes } = await start(t, { active: 1, queued: 9, waitMs: 60_000 });
       await send('first', READ);
@@ -74,6 +74,7 @@ describe('bounds on the load', () => {
       for (let at = 0; at < 4; at++) await finish();
       assert.deepEqual(outcomes, ['first 200', 'DELETE 200', 'PUT 200', 'GET 200']);
     });
+  }
 
   it('overload refuses requests with 503: reads first, allocations next, and releases last', async (t) => {
     const { send, outcomes } = await start(t, { active: 1, queued: 2, waitMs: 60_000 });

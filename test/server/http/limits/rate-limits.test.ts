@@ -88,8 +88,9 @@ describe('a rate limit', () => {
       return (response.body as NewToken).secret;
     });
     const statuses = [];
-    for (const secret of await Promise.all(tokens))
+    for (const secret of await Promise.all(tokens)) {
       statuses.push((await post('ip/allocate', secret, { vm_id: 'vm' })).status);
+    }
     assert.deepEqual(statuses, [404, 404, 429]); // it has no network yet
   });
 

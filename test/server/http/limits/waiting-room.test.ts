@@ -113,8 +113,9 @@ describe('a request that arrives while the server loads', () => {
   it('while the server loads its data, a request gets 503 at once if the queue of waiting requests is full', async (t) => {
     const { call, finishLoading } = await start(t);
     const large = []; // a chunked body takes 128 slots
-    while (large.length < SLOTS / 128)
+    while (large.length < SLOTS / 128) {
       large.push(await call('POST', ALLOCATE, { vm_id: 'a' }, { 'Transfer-Encoding': 'chunked' }));
+    }
     assert.deepEqual(await (await call('GET', '/api/v1/ip/a')).response, [503, 'loading']);
 
     const closed = once(large[0]!.request.socket, 'close');

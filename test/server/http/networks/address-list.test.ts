@@ -33,8 +33,9 @@ describe('GET /api/v1/networks/{network}/addresses', () => {
     const { list, briefly, get } = await startLan();
     assert.equal(await briefly(''), '0 1 2-3 4 5 6 7 8 9-11 12-13 14 15-19 20-22 23-27 28-30 31');
     const entries = await list();
-    for (const { ip, end_ip = ip, state } of entries)
+    for (const { ip, end_ip = ip, state } of entries) {
       assert.equal((await get<AddressReport>(`${PATH}/${end_ip}`)).body.state, state, ip);
+    }
     assert.deepEqual(
       entries.flatMap(({ exclusion }) => exclusion ?? []),
       ['network_address', 'gateway', 'excluded', 'announced', 'outside_the_ranges', 'broadcast_address'],
@@ -59,8 +60,9 @@ describe('GET /api/v1/networks/{network}/addresses', () => {
       ['52-54-00-00-00-9F', '7'],
       ['52:54', '6 7'],
       ['hv-1', '9-11'],
-    ] as const)
+    ] as const) {
       assert.equal(await briefly(`?q=${q}`), found, q);
+    }
     assert.equal(await briefly('?q=10.1.'), await briefly(''));
   });
 
@@ -73,8 +75,9 @@ describe('GET /api/v1/networks/{network}/addresses', () => {
       ['-host', '6 9-11 7'],
       ['age', '9-11 7 6'],
       ['-ip', '9-11 7 6'],
-    ] as const)
+    ] as const) {
       assert.equal(await briefly(`?state=allocated&sort=${sort}`), found, sort);
+    }
   });
 
   it("reading a network's address list in pages gives the same entries as reading it in one request", async () => {
@@ -83,13 +86,14 @@ describe('GET /api/v1/networks/{network}/addresses', () => {
       const all = (await site.list(`?${query}`)).map(({ ip }) => ip);
       assert.deepEqual((await pagesOf(site, `${PATH}?${query}&limit=2`)).flat(), all, query);
     }
-    for (const position of ['nonsense', '7', '[0,"xyz"]'])
+    for (const position of ['nonsense', '7', '[0,"xyz"]']) {
       assertError(
         await site.get(`${PATH}?cursor=${Buffer.from(position).toString('base64url')}`),
         400,
         'invalid_request',
         'cursor',
       );
+    }
   });
 
   it('the address list of an IPv6 /64 shows its free addresses as ranges, instead of one entry for each address', async () => {

@@ -71,8 +71,9 @@ it(`random requests for networks from a container give the same results as a ref
     }
     known.push(block);
   };
-  for (const vrf of ['default', 'blue'])
+  for (const vrf of ['default', 'blue']) {
     for (const cidr of WHOLE) learn(await site.add(cidr, { kind: 'container', vrf }));
+  }
   let wish = wishOf(random, known);
   const seen = { carved: 0, repeated: 0, partly: 0, full: 0, taken: 0, invalid: 0, misnamed: 0 };
   // Some seeds need longer to reach the rare outcomes.

@@ -134,8 +134,9 @@ describe('carving', () => {
     assert.equal(await carved({ prefix_length: 56, kind: 'container', name: 'inner' }), 'fd00::/56');
     assert.equal(await carved({ hosts: 3 }), 'fd00:0:0:100::/64');
     assert.equal(await carved({ hosts: 3, gateway: 'first' }, 'inner'), 'fd00::/64');
-    for (const cidr of ['fd00::/64', 'fd00:0:0:1::/64', 'fd00::/56'])
+    for (const cidr of ['fd00::/64', 'fd00:0:0:1::/64', 'fd00::/56']) {
       assertError(await carve({ cidr }), 409, 'network_overlap', 'cidr');
+    }
     assertError(await carve({ prefix_length: 48, kind: 'container' }), 400, 'invalid_request', 'prefix_length');
     assertError(await carve({ prefix_length: 47 }), 400, 'invalid_request', 'prefix_length');
     assertError(await carve({ cidr: 'fd01::/64' }), 400, 'invalid_request', 'cidr');
@@ -220,8 +221,9 @@ describe('carving', () => {
     const { carved, pool } = await startContainer('10.0.0.0/8');
     const network = { type: 'network_added', excluded: [], strategy: 'round-robin' } as const;
     const origin = { at: 1, actor: 'anna', request_id: 'r-1' };
-    for (let n = 0; n < 2000; n++)
+    for (let n = 0; n < 2000; n++) {
       pool.apply({ ...network, ...origin, network: `n-${n}`, cidr: `10.0.${n >>> 6}.${(n & 63) * 4}/30` });
+    }
     const [container] = pool.tree.containers;
     const request = { isOver: false };
     const response = carved({ prefix_length: 30 }).finally(() => (request.isOver = true));

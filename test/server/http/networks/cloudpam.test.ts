@@ -16,11 +16,12 @@ describe('the migration from CloudPAM', () => {
     const named = [...page.matchAll(/`((?:GET|POST) )?(\/api\/v1[^`?]+)/g)];
     const lines = Array.from(page.matchAll(/`ippool ([^`]+)`/g), ([, line = '']) => `${line} `);
     assert.ok(named.length > 10 && lines.length > 10);
-    for (const [, method = ' ', path = ''] of named)
+    for (const [, method = ' ', path = ''] of named) {
       assert.ok(
         routes.some((route) => route.endsWith(method + path)),
         path,
       );
+    }
     for (const line of lines) {
       const flags = Array.from(line.matchAll(/--([\w-]+)/g), ([, name]) => name);
       const fitting = COMMANDS.filter(({ words }) => line.startsWith(`${words} `));

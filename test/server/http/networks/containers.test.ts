@@ -58,8 +58,9 @@ describe('containers', () => {
     const identify = (request: IncomingMessage, id: string) => ({ ...anonymous(request, id), ...limit });
     const { post, api } = await startSite({ cidr: '10.1.0.0/24', identify });
     for (const vrf of ['default', 'blue']) {
-      for (const cidr of ['10.0.0.0/8', '10.0.0.0/16', '10.1.0.0/24', '10.1.0.0/16', 'fd00::/48', 'fd00::/64'])
+      for (const cidr of ['10.0.0.0/8', '10.0.0.0/16', '10.1.0.0/24', '10.1.0.0/16', 'fd00::/48', 'fd00::/64']) {
         await post('/networks', { cidr, vrf, kind: 'container' });
+      }
       for (const cidr of ['10.0.0.0/24', '10.2.0.0/24', 'fd00::/64']) await post('/networks', { cidr, vrf });
     }
     const pages = async (limit: number) => {

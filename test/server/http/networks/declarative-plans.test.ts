@@ -13,8 +13,9 @@ it('applying a subnet plan with declarative=true again adds no duplicates, becau
     return blocks[0]?.cidr;
   };
   const uses = [{ site: 'ams' }, { site: 'fra' }, { tags: ['tenant:acme'] }, { labels: { team: 'web' } }, {}];
-  for (const run of ['first', 'second'])
+  for (const run of ['first', 'second']) {
     for (const [nth, use] of uses.entries()) assert.equal(await apply(use), `10.0.${nth}.0/24`, `${run} run`);
+  }
   await patch('/networks/10.0.0.0%2F24', { owner: 'ada' });
   assert.equal(await apply({ site: 'ams', description: 'edited', mtu: 9000 }), '10.0.0.0/24');
 });

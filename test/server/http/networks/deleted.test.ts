@@ -49,8 +49,9 @@ describe('a deleted network', () => {
     const { deleted_at = '', kept_until = '', ...rest } = gone!;
     assert.deepEqual(rest, lab);
     assert.equal(Date.parse(kept_until) - Date.parse(deleted_at), 30 * 86_400_000);
-    for (const path of ['/networks/lab', `/networks/${lab.id}`, '/networks/lab/stats', '/networks/lab/reservations'])
+    for (const path of ['/networks/lab', `/networks/${lab.id}`, '/networks/lab/stats', '/networks/lab/reservations']) {
       assertError(await get(path), 404, 'network_not_found');
+    }
     assert.deepEqual((await restore('lab')).body, lab);
     assert.deepEqual((await get<object[]>('/networks/lab/reservations')).body, reservations);
     assert.deepEqual(await deleted(), []);
@@ -134,8 +135,9 @@ describe('a deleted network', () => {
     await drop('lab');
     const second = await add('fd00::/64', { name: 'lab' });
     const assertAmbiguous = async () => {
-      for (const text of ['lab', 'FD00:0::%2F64'])
+      for (const text of ['lab', 'FD00:0::%2F64']) {
         assertError(await remove(`/networks/${text}?purge=true`), 409, 'ambiguous_network', 'network');
+      }
     };
     await assertAmbiguous();
     assert.equal((await get(`/networks/${second.id}`)).status, 200);

@@ -38,8 +38,9 @@ describe('a reserved network with expires_at', () => {
     const { add, patch, get, reservedAfter } = await start();
     const later = new Date(NOW + 2 * MINUTE).toISOString();
     const changes = [{ status: 'active' }, { expires_at: null }, { expires_at: later }, { description: 'other' }];
-    for (const [index, change] of changes.entries())
+    for (const [index, change] of changes.entries()) {
       await patch(`/networks/${(await add(`10.1.${index}.0/24`, { name: `n${index}`, ...RESERVED })).id}`, change);
+    }
     assert.deepEqual(await reservedAfter(MINUTE), ['10.1.1.0/24', '10.1.2.0/24']);
     assert.deepEqual(await reservedAfter(MINUTE), ['10.1.1.0/24']);
     const { body } = await get<Network>('/networks/n0');
@@ -159,12 +160,13 @@ describe('a reserved network with expires_at', () => {
   it('adding a network refuses an expires_at in the past, and any expires_at for a container or a realized network', async () => {
     const { post } = await start();
     const past = new Date(NOW).toISOString();
-    for (const more of [{ expires_at: past }, { kind: 'container' }, { realize: true }])
+    for (const more of [{ expires_at: past }, { kind: 'container' }, { realize: true }]) {
       assertError(
         await post('/networks', { cidr: '10.1.0.0/24', ...RESERVED, ...more }),
         400,
         'invalid_request',
         'expires_at',
       );
+    }
   });
 });

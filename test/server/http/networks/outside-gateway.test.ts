@@ -55,8 +55,9 @@ describe('a gateway outside its network', () => {
       { gateway: '10.4.0.1' },
       ...['fe80::1', '0.0.0.0', '127.0.0.1', '224.0.0.1', '255.255.255.255', '10.5.0.255'].map(routed),
     ];
-    for (const body of bodies)
+    for (const body of bodies) {
       assertError(await post('/networks', { cidr: '10.5.0.0/24', ...body }), 400, 'invalid_request', 'gateway');
+    }
     await add('10.5.0.0/24', routed('10.4.0.1'));
     assertError(await patch('/networks/routed', { gateway_on_link: false }), 400, 'invalid_request', 'gateway');
     assert.equal((await patch('/networks/routed', { gateway_on_link: false, gateway: 'first' })).status, 200);

@@ -118,8 +118,9 @@ describe('a renumbering', () => {
     await add('fd00::/64', { name: 'six' });
     await add('10.3.0.0/24', { name: 'other' });
     await give({ network: 'other', vm_id: 'vm-1' });
-    for (const body of [{ to: 'default' }, { to: 'six' }, { to: 'new', release_at: '2025-01-03' }])
+    for (const body of [{ to: 'default' }, { to: 'six' }, { to: 'new', release_at: '2025-01-03' }]) {
       assertError(await post(PATH, body), 400, 'invalid_request', body.release_at ? 'release_at' : 'to');
+    }
     assertError(await post(PATH, { to: 'other' }), 409, 'renumbering_conflict');
     await begin();
     await add('10.4.0.0/24', { name: 'empty' });

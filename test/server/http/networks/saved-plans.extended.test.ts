@@ -131,8 +131,9 @@ describe('a plan that is kept', () => {
     assert.equal((await post('/tenants', { name: 'acme', vrfs: ['green'] })).status, 200);
     scope = { tenant: 'acme' };
     assert.deepEqual((await get('/plans')).body, []);
-    for (const response of [await get(`/plans/${id}`), await post(`/plans/${id}/apply`)])
+    for (const response of [await get(`/plans/${id}`), await post(`/plans/${id}/apply`)]) {
       assertError(response, 404, 'plan_not_found');
+    }
     const own = await keep([{ min_hosts: 5 }], { container: '10.0.0.0/16', vrf: 'green' });
     assert.equal((await post(`/plans/${own.id}/apply`)).status, 200);
   });

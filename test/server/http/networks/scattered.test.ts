@@ -38,8 +38,9 @@ describe('scattered addresses', () => {
   it('declaring a VM is refused if one NIC requests an address that is tied to a MAC, and another NIC requests that MAC', async () => {
     const { put, get } = await start();
     const nics = [nic('eth0', { networks: ['public'], ips: [A] }), nic('eth1', { mac: MAC_A })];
-    for (const order of [nics, nics.toReversed()])
+    for (const order of [nics, nics.toReversed()]) {
       assertError(await put('web', { nics: order }), 400, 'invalid_request', 'nics[1].mac');
+    }
     assert.equal((await get('/vms/web')).status, 404);
   });
 
@@ -57,13 +58,15 @@ describe('scattered addresses', () => {
       '/networks/public/addresses',
       '/summary',
       '/verify',
-    ])
+    ]) {
       assert.equal((await get(path)).status, 200, path);
+    }
     assert.doesNotMatch((await get('/check')).text, /overlap|this network/);
     const other = await startSite();
     const imported = await other.post('/import', (await get('/export')).body);
-    for (const path of ['/networks/public', '/allocations?network=public'])
+    for (const path of ['/networks/public', '/allocations?network=public']) {
       assert.deepEqual((await other.get(path)).body, (await get(path)).body, imported.text);
+    }
   });
 
   it('a network that groups a few unrelated IPs under the CIDR 0.0.0.0/0 is not found by a lookup of any other address', async () => {
@@ -77,21 +80,29 @@ describe('scattered addresses', () => {
   it('clearing the list of address ranges from which a network allocates causes a warning only if the network is point-to-point', async () => {
     const { patch } = await startVmSite();
     const warningOf = async (change: object) => (await patch('/networks/wan', change)).get('Warning') ?? '';
-    for (const change of [{ ranges: ['10.2.0.7'] }, { ranges: [] }, { point_to_point: true }, { ranges: ['10.2.0.7'] }])
+    for (const change of [
+      { ranges: ['10.2.0.7'] },
+      { ranges: [] },
+      { point_to_point: true },
+      { ranges: ['10.2.0.7'] },
+    ]) {
       assert.equal(await warningOf(change), '');
+    }
     assert.match(await warningOf({ ranges: [] }), /10\.2\.0\.0\/24: It no longer has ranges/);
   });
 
   it('a network that groups unrelated addresses under the CIDR 0.0.0.0/0 refuses gateway="first", and a loopback or multicast gateway', async () => {
     const { patch } = await start();
-    for (const gateway of ['first', '127.0.0.1', '224.0.0.1'])
+    for (const gateway of ['first', '127.0.0.1', '224.0.0.1']) {
       assertError(await patch('/networks/public', { gateway }), 400, 'invalid_request', 'gateway');
+    }
   });
 
   it('a 0.0.0.0/0 network is valid only if it is point-to-point and restricted to ranges of usable addresses', async () => {
     const { patch } = await start();
-    for (const change of [{ ranges: [] }, { ranges: ['127.0.0.1'] }, { point_to_point: false }])
+    for (const change of [{ ranges: [] }, { ranges: ['127.0.0.1'] }, { point_to_point: false }]) {
       assertError(await patch('/networks/public', change), 400, 'invalid_request', 'cidr');
+    }
   });
 });
 
@@ -155,8 +166,9 @@ describe('a fixed MAC', () => {
       await patch(path, { mac: MAC }),
       await patch(path, { vm_id: 'b', force: true, mac: MAC }),
       await put('a', { nics: [nic('eth0', { networks: ['public'], mac: MAC })] }),
-    ])
+    ]) {
       assertError(response, 409, 'address_reserved', 'mac');
+    }
     assert.equal((await patch(path, { mac: null })).body.mac, MAC_A);
     const { body } = await get<{ allocations: { mac: string }[] }>('/export');
     body.allocations[0]!.mac = MAC;
@@ -176,8 +188,9 @@ describe('a fixed MAC', () => {
 
   it("a network's fixed_macs setting (a map from IP to MAC) is refused if an entry is invalid or contradicts an existing allocation", async () => {
     const { patch, allocate } = await start();
-    for (const fixed_macs of [{ x: MAC }, { [A]: 'x' }, { 'fd00::1': MAC }, { [A]: MAC, [B]: MAC }])
+    for (const fixed_macs of [{ x: MAC }, { [A]: 'x' }, { 'fd00::1': MAC }, { [A]: MAC, [B]: MAC }]) {
       assertError(await patch('/networks/public', { fixed_macs }), 400, 'invalid_request', 'fixed_macs');
+    }
     await allocate('a');
     assertError(await patch('/networks/public', { fixed_macs: { [A]: MAC } }), 409, 'network_in_use');
   });

@@ -41,8 +41,9 @@ describe('a network that is split', () => {
     assert.deepEqual([before[0]?.cidr, before[0]?.allocations, before[0]?.reservations], ['10.0.0.0/24', 2, 1]);
     const [first, second] = after;
     assert.equal(first?.id, web.id);
-    for (const { allocations: _, reservations: __, ...network } of after)
+    for (const { allocations: _, reservations: __, ...network } of after) {
       assert.deepEqual((await get(`/networks/${network.id}`)).body, network);
+    }
     assert.deepEqual((await get(`/allocations/${low.id}`)).body, { ...low, network: '10.0.0.0/25', prefix_length: 25 });
     const { body } = await get(`/allocations/${high.id}`);
     assert.deepEqual([body.network_id, body.mac, body.expires_at], [second?.id, high.mac, high.expires_at]);

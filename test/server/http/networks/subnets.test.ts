@@ -102,8 +102,13 @@ describe('a network with a subnet for each VM', () => {
       assertError(added, 400, 'invalid_request', field);
       assertError(await patch('/networks/micro', settings), 400, 'invalid_request', field);
     }
-    for (const request of [{ cidr: 'fd00::/64' }, { cidr: '10.9.0.0/31' }, { cidr: '10.9.0.0/24', kind: 'container' }])
+    for (const request of [
+      { cidr: 'fd00::/64' },
+      { cidr: '10.9.0.0/31' },
+      { cidr: '10.9.0.0/24', kind: 'container' },
+    ]) {
       assertError(await post('/networks', { ...request, subnet_length: 30 }), 400, 'invalid_request', 'subnet_length');
+    }
   });
 
   it("a network's subnet length can change only while nothing is allocated or cooling down", async () => {
@@ -113,8 +118,9 @@ describe('a network with a subnet for each VM', () => {
     });
     await allocate('filler-0', { ip: '10.200.0.6' });
     assert.equal((await patch('/networks/micro', network)).status, 200);
-    for (const subnet_length of [29, null])
+    for (const subnet_length of [29, null]) {
       assertError(await patch('/networks/micro', { subnet_length }), 409, 'network_in_use');
+    }
     await remove('/ip/release-by-ip/10.200.0.6');
     assertError(await patch('/networks/micro', { subnet_length: 29 }), 409, 'network_in_use');
     pass(60_000);

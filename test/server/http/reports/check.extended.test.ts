@@ -71,8 +71,9 @@ const CAUSES: Readonly<Record<(typeof RULE_NAMES)[number], (site: Site) => Promi
   no_owner: ({ give }) => give({ network: 'default' }),
   no_lease: async ({ add, give }) => {
     await add('10.8.0.0/24', { name: 'leases' });
-    for (const [n, ttl] of [1e7, 1e7, undefined].entries())
+    for (const [n, ttl] of [1e7, 1e7, undefined].entries()) {
       await give({ network: 'leases', vm_id: `lease-${ttl}`, nic: `eth${n}`, ttl });
+    }
   },
   former_address: async (site) => {
     await replaceAddress(site);
@@ -208,6 +209,7 @@ function requireCommand(line: string): void {
   const command = COMMANDS.find((each) => `${words.join(' ')} `.startsWith(`${each.words} `));
   assert.ok(command, line);
   const flags = flagsOf(command).flatMap(({ name, short = name }) => [`--${name}`, `-${short}`]);
-  for (const flag of words.filter((word) => word.startsWith('-')))
+  for (const flag of words.filter((word) => word.startsWith('-'))) {
     assert.ok(flags.includes(flag), `${flag} in ${line}`);
+  }
 }

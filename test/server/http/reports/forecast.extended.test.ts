@@ -17,7 +17,9 @@ describe('GET /api/v1/networks/{network}/forecast', () => {
       if (day < 13) {
         assert.equal(body.reason, `not enough history: ${day + 1} of 14 days`);
         assert.deepEqual([body.reached, body.expected], [[], []]);
-      } else assert.equal(body.reason, null);
+      } else {
+        assert.equal(body.reason, null);
+      }
       if (day < 59) pass(DAY_MS);
     }
     const { body } = await get<NetworkForecast>('/networks/default/forecast');
@@ -42,8 +44,9 @@ describe('GET /api/v1/networks/{network}/forecast', () => {
 
   it("a network's usage forecast ignores the history from before a merge or a restore, so neither counts as growth", async () => {
     const { add, post, get, patch, remove, pass, allocations } = await startSite();
-    for (const [name, cidr] of Object.entries({ a: '10.0.0.0/25', b: '10.0.0.128/25', c: '10.0.1.0/24' }))
+    for (const [name, cidr] of Object.entries({ a: '10.0.0.0/25', b: '10.0.0.128/25', c: '10.0.1.0/24' })) {
       await add(cidr, { name });
+    }
     let count = 0;
     const grow = async (days: number, ...networks: string[]) => {
       for (let day = 0; day < days; day++) {

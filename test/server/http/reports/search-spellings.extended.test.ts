@@ -39,7 +39,8 @@ describe('a search', () => {
       }
     }
     assert.deepEqual(wrong, []);
-    for (const text of ['10.27.0.23/24', 'FD00:000A::/48'])
+    for (const text of ['10.27.0.23/24', 'FD00:000A::/48']) {
       assert.equal((await get<object[]>(`/networks?q=${encodeURIComponent(text)}`)).body.length, 1, text);
+    }
   });
 });

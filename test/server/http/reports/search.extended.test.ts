@@ -73,8 +73,9 @@ describe('GET /api/v1/search', () => {
 
   it('a search for fewer than two characters gets 400', async () => {
     const { api } = await startSite();
-    for (const query of ['', '?q=', '?q=a', `?q=${'a'.repeat(129)}`])
+    for (const query of ['', '?q=', '?q=a', `?q=${'a'.repeat(129)}`]) {
       assertError(await api.get(`/api/v1/search${query}`), 400, 'invalid_request', 'q');
+    }
   });
 });
 

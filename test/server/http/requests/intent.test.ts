@@ -26,8 +26,9 @@ describe('a request for a dry run that a call does not offer', () => {
   it('DELETE /ip/release, which has no dry-run mode, refuses dry_run in a JSON or form body and releases nothing', async () => {
     const { api, give, ips } = await startSite();
     const { ip } = await give({ network: 'default', vm_id: 'a' });
-    for (const body of ['{"dry_run":true}', 'dry_run=true'])
+    for (const body of ['{"dry_run":true}', 'dry_run=true']) {
       assertRefused(await api.delete(`${V1}/ip/release/a`).type('form').send(body), 'dry_run');
+    }
     assert.deepEqual(await ips(''), [ip]);
   });
 
@@ -76,8 +77,9 @@ describe('a field of a response that the call cannot set', () => {
     await add('10.0.0.0/8', { kind: 'container', name: 'site' });
     assertRefused(await patch('/networks/site', { vrf: 'blue' }), 'vrf');
     const allocation = await give({ network: network.id, vm_id: 'a' });
-    for (const [name, value] of Object.entries({ vrf: 'blue', ip: '10.0.0.99', network_id: 'default' }))
+    for (const [name, value] of Object.entries({ vrf: 'blue', ip: '10.0.0.99', network_id: 'default' })) {
       assertRefused(await patch(`/allocations/${allocation.id}`, { ...allocation, [name]: value }), name);
+    }
     assert.equal((await patch(`/allocations/${allocation.id}`, allocation)).status, 200);
   });
 
@@ -91,8 +93,9 @@ describe('a field of a response that the call cannot set', () => {
       await post(`/allocations/${id}/renew`, request),
       await patch(`/allocations/${id}`, { network: 'default', hostname: 'b' }),
       await post('/networks/default/reservations', { network_id: 'default', range: '172.16.0.9', reason: 'a' }),
-    ])
+    ]) {
       assert.ok(status < 300, text);
+    }
     assertRefused(await patch(`/allocations/${id}`, { network: 'c' }), 'network');
     assertRefused(await post(`/allocations/${id}/renew`, { expires_at: '2030-01-01T00:00:00Z' }), 'expires_at');
   });
@@ -131,18 +134,20 @@ describe('an unknown name on a route of the first release', () => {
   it('for backward compatibility, routes such as PATCH /networks/{id} ignore a harmless unknown field like "comment" with a warning', async () => {
     const { api, give } = await startSite();
     const { id } = await give({ network: 'default', vm_id: 'a' });
-    for (const path of ['/allocations', '/ip/allocations', '/networks', '/audit', '/networks/default/reservations'])
+    for (const path of ['/allocations', '/ip/allocations', '/networks', '/audit', '/networks/default/reservations']) {
       await api
         .get(`${V1}${path}?_=1&page=1`)
         .expect(200)
         .expect('Warning', /_, page/);
+    }
     await api.get(`${V1}/history?vm_id=a&_=1`).expect(200).expect('Warning', /_/);
-    for (const path of [`/allocations/${id}`, '/networks/default'])
+    for (const path of [`/allocations/${id}`, '/networks/default']) {
       await api
         .patch(V1 + path)
         .send({ comment: 'x' })
         .expect(200)
         .expect('Warning', /comment/);
+    }
     await api
       .delete(`${V1}/ip/release/a?reason=stop`)
       .expect(200)
@@ -182,8 +187,9 @@ describe('an unknown name on a route of the first release', () => {
   it('the API refuses an unsupported parameter that seems meant to narrow a request, such as ?nic= on /ip/release', async () => {
     const { get, give, patch, post, remove } = await startSite();
     const { id } = await give({ network: 'default', vm_id: 'a' });
-    for (const name of ['page', 'offset', 'hostname', 'tenant_id', 'filter', 'createdAfter'])
+    for (const name of ['page', 'offset', 'hostname', 'tenant_id', 'filter', 'createdAfter']) {
       assertRefused(await get(`/ip/allocations?${name}=2`), name);
+    }
     assertRefused(await remove('/ip/release/a?nic=eth1'), 'nic');
     assertRefused(await remove('/ip/release/a?if_host=hv-1'), 'if_host');
     assertRefused(await patch(`/allocations/${id}`, { ttl: 60 }), 'ttl');

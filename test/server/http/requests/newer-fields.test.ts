@@ -56,8 +56,12 @@ describe('a newer field of a lenient call', () => {
     assert.equal((await api.get('/api/v1/networks/row')).body.subnet_length, 30);
 
     await post('ip/allocate', { vm_id: 'a', host: 'hv1' });
-    for (const [path, take_over] of Object.entries({ 'ip/allocate': 'false', 'ip/allocate?network=default': 'False' }))
+    for (const [path, take_over] of Object.entries({
+      'ip/allocate': 'false',
+      'ip/allocate?network=default': 'False',
+    })) {
       assert.equal((await post(path, { vm_id: 'a', host: 'hv2', take_over })).body.code, 'host_mismatch');
+    }
     await post('reconcile', { live: [], host: 'hv1', allow_empty: 'true', dry_run: false }).expect(200);
   });
 
@@ -91,8 +95,9 @@ describe('a newer field of a lenient call', () => {
       .put('/api/v1/vms/web?instance=new')
       .send({ nics: [{ name: 'eth0', networks: [network] }] })
       .expect(201);
-    for (const path of ['release/web', 'release-by-ip/172.16.0.2'])
+    for (const path of ['release/web', 'release-by-ip/172.16.0.2']) {
       assertError(await api.delete(`/api/v1/ip/${path}?instance=old`), 400, 'invalid_request', 'instance');
+    }
     await api.get('/api/v1/ip/allocations?instance=old').expect(200, /172\.16\.0\.2/);
   });
 
@@ -109,8 +114,9 @@ describe('a newer field of a lenient call', () => {
         [['flavor'], ['flavors'], []],
         id,
       );
-      for (const name of ['color', 'flavors'])
+      for (const name of ['color', 'flavors']) {
         assert.doesNotThrow(() => parameterRule(id, 'post', grown)(name, {}, 'a'), id);
+      }
     }
   });
 

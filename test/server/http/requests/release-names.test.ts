@@ -30,15 +30,17 @@ describe('a misnamed field that decides what a clean-up releases', () => {
         assertError(await post(`/reconcile?${name}=true`, list), 400, 'invalid_request', name);
       }
     }
-    for (const [name, value] of Object.entries({ grace: 601, grace_minutes: 11, grace_hours: 1, gracePeriod: '1h' }))
+    for (const [name, value] of Object.entries({ grace: 601, grace_minutes: 11, grace_hours: 1, gracePeriod: '1h' })) {
       assertError(await post('/reconcile', { ...list, [name]: value }), 400, 'invalid_request', name);
-    for (const name of ['vm_prefix', 'node', 'complete'])
+    }
+    for (const name of ['vm_prefix', 'node', 'complete']) {
       assertError(
         await post('/reconcile', { ...list, scope: { [name]: 'yes' } }),
         400,
         'invalid_request',
         `scope.${name}`,
       );
+    }
     assertError(
       await post('/reconcile', { ...list, host: 'hv1', complete: 'yes' }),
       400,

@@ -57,8 +57,9 @@ describe('the lifetime of an allocation', () => {
   it('a release with ?if_lifetime=run frees an IP that was requested only until the VM stops, and gets 409 for a permanent IP', async () => {
     const { run, end, list } = await start();
     assert.equal((await run({ lifetime: 'kept' })).lifetime, 'kept');
-    for (const query of ['', '&network=*'])
+    for (const query of ['', '&network=*']) {
       assert.equal(assertError(await end(query), 409, 'lifetime_mismatch', 'if_lifetime').lifetime, 'kept');
+    }
     const { lifetime, ip } = await run();
     assert.equal(lifetime, 'run');
     assertError(await end('&ip=172.16.0.99'), 409, 'address_mismatch');

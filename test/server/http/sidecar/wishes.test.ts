@@ -125,8 +125,9 @@ for (const path of ['/api/v1/ip/allocate', '/api/v1/ip/allocate?network=default'
       assert.equal('mac' in (await allocate({ vm_id: 'a' })), false);
       const stored = await allocate({ vm_id: 'a', mac: '52-54-00-00-00-01' });
       assert.deepEqual([stored.mac, stored.warnings], [MAC, undefined]);
-      for (const more of [{}, { mac: 'auto' }, { mac: MAC }, { mac: '' }, { mac: null, ip: '' }])
+      for (const more of [{}, { mac: 'auto' }, { mac: MAC }, { mac: '' }, { mac: null, ip: '' }]) {
         assert.deepEqual(await allocate({ vm_id: 'a', ...more }), stored);
+      }
       await api.get('/api/v1/ip/a').expect(200, stored);
       await api.get('/api/v1/ip/allocations').expect(200, [stored]);
     });

@@ -89,7 +89,8 @@ describe('the primary NIC', () => {
       { primary_networks: ['wan'] },
       { primary_networks: ['lan'], primary: false },
       { primary_networks: ['storage'], networks: ['storage'] },
-    ])
+    ]) {
       await refused('nics[0].primary_networks', { ...eth0, ...more });
+    }
   });
 });

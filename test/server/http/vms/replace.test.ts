@@ -83,8 +83,9 @@ describe('replacing an address', () => {
       ['10.2.0.7', 'invalid_address'],
       ['nonsense', 'invalid_address'],
       ['10.1.0.51', 'invalid_request'],
-    ])
+    ]) {
       assert.equal((await replace([NEW, second])).body.code, code, second);
+    }
     assert.deepEqual([ipsOf(await vm('web')), await reserved()], [{ '': [OLD, 'fd00:1::5'] }, []]);
     assert.deepEqual(ipsOf((await replace([NEW, 'FD00:1::7'])).body), { '': [NEW, 'fd00:1::7'] });
   });

@@ -223,8 +223,9 @@ describe('a VM on a host', () => {
   it("a PUT that names a different host for a VM that is not migrating gets 409; with force, all the VM's addresses move to that host", async () => {
     const { declare, put, give, get } = await startVmSite();
     const { id } = await give({ network: 'wan', vm_id: 'a', nic: 'extra', host: 'hv1' });
-    for (const more of [{}, { migrating: false }])
+    for (const more of [{}, { migrating: false }]) {
       assertError(await put('a', { nics: NICS, host: 'hv2', ...more }), 409, 'host_mismatch', 'host');
+    }
     assert.deepEqual(placeOf(await declare('a', NICS)), ['hv1', null]);
     assert.deepEqual(placeOf(await declare('a', NICS, { host: 'hv2', force: true })), ['hv2', null]);
     assert.equal((await get(`/allocations/${id}`)).body.host, 'hv2', 'all addresses move');
@@ -235,8 +236,9 @@ describe('a VM on a host', () => {
     await declare('a', NICS, { host: 'hv1' });
     await declare('a', NICS, { host: 'hv2', migrating: true });
     const both = [...NICS, nic('eth1', WAN)];
-    for (const host of ['hv1', 'hv2', undefined])
+    for (const host of ['hv1', 'hv2', undefined]) {
       assert.deepEqual(placeOf(await declare('a', both, { host })), ['hv1', 'hv2']);
+    }
     assertError(await remove('/vms/a?host=hv1'), 409, 'host_mismatch');
     assert.deepEqual(
       [placeOf(await vm('a')), ipsOf(await vm('a'))],
@@ -259,8 +261,9 @@ describe('a VM on a host', () => {
     await refuses({ nics: NICS });
     await refuses({ nics: NICS, host: 'hv1', migrating: false });
     limit({ host: 'hv2' });
-    for (const more of [{}, { host: 'hv2', migrating: false }, { host: 'hv2', force: true }])
+    for (const more of [{}, { host: 'hv2', migrating: false }, { host: 'hv2', force: true }]) {
       await refuses({ nics: [], ...more });
+    }
     await declare('a', both, { host: 'hv2', migrating: false });
     assert.deepEqual(ipsOf(await declare('a', NICS)), { eth0: ['10.1.0.2'] });
   });
@@ -316,8 +319,9 @@ describe('VMs of two tenants with the same ID in a shared VRF', () => {
   async function startTenants() {
     const site = await startVmSite();
     await site.add('10.3.0.0/24', { name: 'dmz', gateway: 'first' });
-    for (const [name, network] of Object.entries({ acme: 'dmz', beta: 'wan' }))
+    for (const [name, network] of Object.entries({ acme: 'dmz', beta: 'wan' })) {
       assert.equal((await site.post('/tenants', { name, networks: [network] })).status, 200);
+    }
     return site;
   }
   const DMZ = { networks: ['dmz'] };

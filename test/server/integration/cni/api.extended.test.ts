@@ -170,8 +170,9 @@ describe('the CNI routes', () => {
     const address = await site.add(launcher('p1', 'a'));
     await site.add(launcher('p2', 'b'));
     assert.equal(await site.call('CHECK', { id: 'p1', config: { prevResult: { ips: [{ address }] } } }), 'ok');
-    for (const other of [{ host: 'c' }, { ifname: 'eth1' }, { config: { name: 'x' } }])
+    for (const other of [{ host: 'c' }, { ifname: 'eth1' }, { config: { name: 'x' } }]) {
       assert.equal((await site.call('CHECK', { id: 'p1', ...other })).details, 'allocation_not_found');
+    }
     assert.equal(await site.call('DEL', launcher('p1', 'a', '')), 'ok');
     assert.deepEqual(await site.allocated(), ['10.1.0.2']);
     assert.equal(await site.call('DEL', { id: 'p2', host: 'b', ipam: { network: 'changed' } }), 'ok');

@@ -122,8 +122,9 @@ describe('the NetBox API', () => {
     await add('10.0.0.0/8', { name: 'large' });
     await add('10.0.0.0/8', { name: 'twin', vrf: 'blue' });
     await add('fd00::/48', { name: 'sparse', strategy: 'random' });
-    for (const ip of ['10.0.0.5', '10.1.0.5', '10.1.0.6', '10.255.0.5'])
+    for (const ip of ['10.0.0.5', '10.1.0.5', '10.1.0.6', '10.255.0.5']) {
       for (const network of ['large', 'twin']) await give({ network, ip });
+    }
     await give({ network: 'large', ip: '10.2.0.1', count: 9 });
     await give({ network: 'sparse', count: 8, contiguous: false });
     await give({ network: 'sparse', ip: 'fd00:0:0:ffff:ffff:ffff:ffff:ffff' });
@@ -138,8 +139,9 @@ describe('the NetBox API', () => {
   it("the NetBox API's lookup by ID does not iterate over the addresses inside a delegated prefix or a range", async (t) => {
     const { netbox, add, give, pool } = await startNetbox();
     const network = pool.network((await add('fd00::/48', { name: 'delegating' })).id);
-    for (const size of [{ prefix_length: 64 }, { prefix_length: 56 }, { count: 1000 }, { prefix_length: 64 }])
+    for (const size of [{ prefix_length: 64 }, { prefix_length: 56 }, { count: 1000 }, { prefix_length: 64 }]) {
       await give({ network: 'delegating', ...size });
+    }
     const own = await netbox.create('/ip-addresses/', { address: 'fd00:0:0:ff00::9/48' });
     const all = await netbox.list('/ip-addresses/');
     const within = network.within.bind(network);
@@ -260,8 +262,9 @@ describe('the NetBox API', () => {
     await add('172.16.0.0/24', { vrf: 'blue' });
     const address = '172.16.0.9/24';
     assert.equal((await netbox.create('/ip-addresses/', { address, vrf: { name: 'blue' } })).vrf?.name, 'blue');
-    for (const vrf of [{ name: 'red' }, { rd: '65000:1' }, { id: vrfId('blue'), name: 'red' }])
+    for (const vrf of [{ name: 'red' }, { rd: '65000:1' }, { id: vrfId('blue'), name: 'red' }]) {
       await netbox.expect(400, 'POST', '/ip-addresses/', { address: '172.16.0.10/24', vrf });
+    }
     await netbox.create('/prefixes/', { prefix: '172.16.0.0/24', vrf: vrfId('blue') });
     assert.ok((await netbox.expect(400, 'POST', '/ip-addresses/', { address: '172.16.0.10/24' })).vrf);
     await netbox.create('/prefixes/', { prefix: '172.16.0.0/24' });
@@ -386,8 +389,9 @@ describe('the NetBox API', () => {
     await (await tokenFor({ name: 'hv1', role: 'allocator', own: true })).expect(403, 'GET', '/ip-addresses/');
     const viewer = await tokenFor({ name: 'noc', role: 'viewer' });
     await viewer.expect(200, 'GET', `/ip-addresses/${foreign.id}/`);
-    for (const method of ['PATCH', 'PUT', 'DELETE'])
+    for (const method of ['PATCH', 'PUT', 'DELETE']) {
       await viewer.expect(403, method, `/ip-addresses/${foreign.id}/`, {});
+    }
 
     const acme = await tokenFor({ name: 'acme-pve', role: 'operator', tenant: 'acme' });
     for (const method of ['GET', 'PATCH', 'DELETE']) await acme.expect(404, method, `/ip-addresses/${foreign.id}/`);

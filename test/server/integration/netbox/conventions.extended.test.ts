@@ -10,8 +10,9 @@ describe('the conventions of NetBox', () => {
     const { netbox } = await startNetbox();
     const made = await netbox.create('/ip-addresses/?fields=id', [{ address: '172.16.0.9/24' }]);
     assert.deepEqual(made.map(Object.keys), [['id']]);
-    for (const kind of ['ip-addresses', 'prefixes', 'ip-ranges', 'vrfs', 'aggregates'])
+    for (const kind of ['ip-addresses', 'prefixes', 'ip-ranges', 'vrfs', 'aggregates']) {
       await netbox.list(`/${kind}/?limit=1&brief=1&ordering=id&exclude=config_context&format=json`);
+    }
     const fieldsOf = async (query: string) => Object.keys((await netbox.list(`/ip-addresses/?${query}`))[0]);
     assert.deepEqual(await fieldsOf('brief=1'), ['id', 'url', 'display', 'family', 'address', 'description']);
     assert.deepEqual(await fieldsOf('brief=1&fields=address,id,unknown'), ['id', 'address']);
@@ -55,8 +56,9 @@ describe('the conventions of NetBox', () => {
       'prefix=172.16.0.3/24',
       'within=172.16.0.3/16',
       'within_include=+172.16.0.3/24',
-    ])
+    ]) {
       assert.equal((await netbox.list(`/prefixes/?${filter}`)).length, 1, filter);
+    }
     assert.deepEqual(await netbox.list('/prefixes/?within=172.16.0.0/24'), []);
     await give({ network: 'default', ip: '172.16.0.8', hostname: 'Db1' });
     const made = await netbox.create('/ip-addresses/', {
@@ -71,8 +73,9 @@ describe('the conventions of NetBox', () => {
       'dns_name__ie=Web1',
       'parent=172.16.0.9',
       `id=${made.id}`,
-    ])
+    ]) {
       assert.deepEqual(await netbox.addresses(filter), ['172.16.0.9/24'], filter);
+    }
     assert.deepEqual(await netbox.addresses('dns_name=db1&parent=172.16.0.9/30&mask_length=24'), ['172.16.0.8/24']);
     const cleared = await netbox.expect(200, 'PUT', `/ip-addresses/${made.id}/`, { dns_name: ' ', description: ' ' });
     assert.deepEqual([cleared.dns_name, cleared.description], ['', '']);
@@ -103,8 +106,9 @@ describe('the conventions of NetBox', () => {
     assert.deepEqual([child.prefix, child.status.value], ['10.1.0.0/24', 'reserved']);
     const cidrsOf = (rows) => rows.map(({ prefix }) => prefix);
     assert.deepEqual(cidrsOf(await netbox.expect(200, 'GET', available)), ['10.1.1.0/24', '10.1.2.0/23']);
-    for (const filter of ['prefix=10.1.0.0/22', 'status=container', `id=${parent.id}`])
+    for (const filter of ['prefix=10.1.0.0/22', 'status=container', `id=${parent.id}`]) {
       assert.deepEqual(await netbox.list(`/prefixes/?${filter}`), [parent], filter);
+    }
     assert.deepEqual(cidrsOf(await netbox.list('/prefixes/?contains=10.1.0.5')), ['10.1.0.0/24']);
     assert.match((await netbox.expect(409, 'POST', available, { prefix_length: 22 })).detail, /10\.1\.2\.0\/23/);
     assert.ok(
@@ -125,8 +129,9 @@ describe('the conventions of NetBox', () => {
     assert.deepEqual([body.status, body.description], ['planned', 'a']);
     const changed = await netbox.expect(200, 'PATCH', path, { status: 'active', description: ' ' });
     assert.deepEqual([changed.status.value, changed.description], ['active', '']);
-    for (const change of [{ status: 'container' }, { prefix: '10.1.0.0/23' }, { vrf: null }, { is_pool: true }])
+    for (const change of [{ status: 'container' }, { prefix: '10.1.0.0/23' }, { vrf: null }, { is_pool: true }]) {
       assert.deepEqual(Object.keys(await netbox.expect(400, 'PATCH', path, change)), Object.keys(change));
+    }
     const { id } = await netbox.create(`${path}available-ips/`);
     assert.equal((await netbox.expect(200, 'PATCH', `/ip-addresses/${id}/`, { vrf: null })).vrf.name, 'blue');
     await netbox.expect(409, 'DELETE', `/prefixes/${await netbox.prefixId('10.0.0.0/8')}/`);

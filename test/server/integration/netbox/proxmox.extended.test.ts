@@ -48,8 +48,9 @@ async function start(cidr = '10.250.0.0/24') {
     },
     async deleteSubnet(gateway: string, ranges: readonly Range[] = []) {
       const id = await prefix();
-      if ((await call('GET', `/ip-addresses/?parent=${cidr}`)).results.length > 1)
+      if ((await call('GET', `/ip-addresses/?parent=${cidr}`)).results.length > 1) {
         throw new Error('still contains entries');
+      }
       await proxmox.deleteIp(gateway);
       for (const each of ranges) await proxmox.deleteRange(each);
       await call('DELETE', `/prefixes/${id}/`);

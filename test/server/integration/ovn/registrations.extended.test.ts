@@ -49,8 +49,9 @@ describe('a network of OVN-Kubernetes', () => {
 
   it('at most 32 Kubernetes clusters can register the same OVN network', async () => {
     const { cluster } = await startOvn();
-    for (let nth = 1; nth <= 33; nth++)
+    for (let nth = 1; nth <= 33; nth++) {
       assert.equal((await cluster(`c${nth}`).register()).status, nth < 33 ? 204 : 409);
+    }
   });
 
   it('a Kubernetes cluster cannot deregister from an OVN network while its pods have addresses there', async () => {

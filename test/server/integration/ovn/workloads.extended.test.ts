@@ -42,8 +42,9 @@ describe('a workload of OVN-Kubernetes', () => {
 
   it("the OVN API releases a workload's IPs even if its ID has quotes or backslashes, or its labels have non-ASCII text", async () => {
     const { east, pool, get, patch } = await startBlue();
-    for (const id of ['a"b', 'a\\b', 'plain'])
+    for (const id of ['a"b', 'a\\b', 'plain']) {
       await east.allocate(id, { requested_ips: [`fd50::${id.length}${id.charCodeAt(1)}`] });
+    }
     const { id, labels } =
       (await get<NetworkAllocation[]>('/allocations')).body.find(({ vm_id }) => vm_id?.includes('plain')) ??
       assert.fail();

@@ -22,8 +22,9 @@ describe('a service with two VRFs that have the same CIDRs', () => {
       { skip },
       async () => {
         const all = Math.ceil(RUNS / RUNS_PER_SEED);
-        for (let done = 0; done < all; done += SEEDS_PER_SERVICE)
+        for (let done = 0; done < all; done += SEEDS_PER_SERVICE) {
           await checkVrfs({ open, restarts, seed: SEED + done, seeds: Math.min(SEEDS_PER_SERVICE, all - done) });
+        }
       },
     );
   }

@@ -29,8 +29,9 @@ export class Admission {
     const add = async () => {
       const { members } = await this.#cluster.status();
       // An interrupted join may have left a learner.
-      if (members.some(({ node_id, role }) => node_id === this.#name && role === 'learner'))
+      if (members.some(({ node_id, role }) => node_id === this.#name && role === 'learner')) {
         await this.#cluster.remove(this.#name);
+      }
       await this.#cluster.add(this.#name, this.#address);
     };
     return { text: `Add ${this.#name} to the cluster, at ${this.#address}`, run: () => (this.#adding = add()) };

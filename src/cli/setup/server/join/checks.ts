@@ -18,11 +18,13 @@ export function membersToJoin({ members }: ClusterStatus, name: string): Member[
   const others = members.filter(({ node_id, role }) => node_id !== name || role !== 'learner');
   const remedy = (node: Member['node_id']) =>
     `If it is gone for good, run this on another node: ippool cluster remove-node ${node}`;
-  if (others.some(({ node_id }) => node_id === name))
+  if (others.some(({ node_id }) => node_id === name)) {
     throw setupRefusal(`The cluster already has a node ${name}. ${remedy(name)}`);
+  }
   const down = others.find(({ responds }) => !responds)?.node_id;
-  if (down !== undefined)
+  if (down !== undefined) {
     throw setupRefusal(`No node can join while node ${down} does not respond. Start it. ${remedy(down)}`);
+  }
   return others;
 }
 

@@ -31,20 +31,23 @@ export async function requireNoServiceInUse(goal: Goal, { members }: ClusterStat
   const hasClusterCa = isClusterCa(autoCaOf(config));
   const node = readNode();
   const member = node && members.find(({ node_id }) => node_id === node.node_id);
-  if (member && member.role !== 'learner' && member.raft_addr === node.raft_addr && hasClusterCa)
+  if (member && member.role !== 'learner' && member.raft_addr === node.raft_addr && hasClusterCa) {
     throw setupRefusal(
       `This machine is already the node ${node.node_id}. To check or repair it, run: ippool setup server`,
     );
+  }
 
   const agent = await agentOfLocalService(settings.users.port);
-  if (agent && !isClusterCa(readTextIfExists(agent.ca_file ?? '')))
+  if (agent && !isClusterCa(readTextIfExists(agent.ca_file ?? ''))) {
     throw setupRefusal(
       "This host's VMs get their addresses from its own service, whose data the cluster does not have. First let it join the cluster as a hypervisor, with the line from ippool host add",
     );
-  if ((await settings.unit.isActive()) && (!hasClusterCa || (await isNodeReady(endpoint))))
+  }
+  if ((await settings.unit.isActive()) && (!hasClusterCa || (await isNodeReady(endpoint)))) {
     throw setupRefusal(
       'This machine runs a service of its own, whose data the cluster would not get. If nothing needs that service, run: systemctl disable --now ippool',
     );
+  }
 }
 
 /**
@@ -65,8 +68,9 @@ export async function clearingSteps(
   const move = () => {
     mkdirSync(folder, { recursive: true, mode: 0o700 });
     // Keep a copy of these files, because the join overwrites them. They are copied, not renamed, as they may be on another file system.
-    for (const path of [ADMIN_TOKEN_PATH, ...separateCa].filter((each) => existsSync(each)))
+    for (const path of [ADMIN_TOKEN_PATH, ...separateCa].filter((each) => existsSync(each))) {
       cpSync(path, join(folder, basename(path)), { recursive: true });
+    }
     for (const name of names()) renameSync(join(data, name), join(folder, name));
     giveToService(data);
   };

@@ -15,14 +15,16 @@ import { ServiceSettings } from '../settings.ts';
 
 /** Makes an invitation with the service and the CA of this machine. @throws PoolError, ApiError, Unreachable */
 export async function inviteFromThisNode(name: string, env: NodeJS.ProcessEnv): Promise<NewInvitation> {
-  if (process.getuid?.() !== 0)
+  if (process.getuid?.() !== 0) {
     throw setupRefusal("An invitation contains the CA's key. Run this command as root on a node");
+  }
   const settings = hasSystemd() ? new ServiceSettings(new Programs(env)) : undefined;
   const { member, autoTls } = settings?.configWith(settings.tlsVariables([])) ?? {};
-  if (!settings || !member?.file.tls_auto || !autoTls)
+  if (!settings || !member?.file.tls_auto || !autoTls) {
     throw setupRefusal(
       'This machine is not a node. Run this command on a node, or first turn the service into one with: ippool setup server --cluster',
     );
+  }
   return invite((await Admin.connect(settings, env)).client, autoTls.dir, name);
 }
 

@@ -23,15 +23,17 @@ export async function requireEtcd(
 ): Promise<{ version: string; notes: string[] }> {
   const { IPPOOL_ETCD_BINARY: program = 'etcd', PATH = SERVICE_PATH } = settings.environmentWith({});
   const version = await etcdVersionOf(program, PATH);
-  if (version === undefined)
+  if (version === undefined) {
     throw setupRefusal(
       program === 'etcd'
         ? `A cluster needs etcd, which is not installed. ${INSTALL}`
         : `IPPOOL_ETCD_BINARY is ${program}, which does not run as etcd. Correct or remove that setting`,
     );
+  }
   const [major, minor] = version.split(/\D/);
-  if (Number(major) === 3 ? Number(minor) < 4 : Number(major) < 3)
+  if (Number(major) === 3 ? Number(minor) < 4 : Number(major) < 3) {
     throw setupRefusal(`etcd ${version} is too old. Install version 3.4 or later, or name it in IPPOOL_ETCD_BINARY`);
+  }
   const { isSuccess: hasOwnUnit } = await programs.attempt('systemctl', 'is-active', '--quiet', 'etcd.service');
   const note = 'ippool does not use etcd.service. If nothing else does, run: systemctl disable --now etcd';
   return { version, notes: hasOwnUnit ? [note] : [] };

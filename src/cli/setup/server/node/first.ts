@@ -33,14 +33,16 @@ export async function planFirstNode(goal: Goal, input: Input, programs: Programs
   requireClusterable(settings);
   const former = readNode();
   if (former && isNode()) {
-    if ((givenPeerAddress(input) ?? former.raft_addr) !== former.raft_addr)
+    if ((givenPeerAddress(input) ?? former.raft_addr) !== former.raft_addr) {
       throw flagError('peer-address', `cannot change from ${former.raft_addr}: undo the setup of this node first`);
+    }
     return planOf(journalSteps(former.data_dir));
   }
-  if (former && !hasJournal(former.data_dir))
+  if (former && !hasJournal(former.data_dir)) {
     throw setupRefusal(
       'This machine has not finished joining or leaving a cluster. First run: ippool setup server --undo',
     );
+  }
 
   const etcd = await requireEtcd(settings, programs);
   const name = [readAgent()?.host, hostname()].find((each) => each && nodeIdOf(each) !== undefined) ?? '1';

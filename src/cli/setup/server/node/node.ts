@@ -65,16 +65,19 @@ export function setNode(isOn: boolean): void {
 export function requireClusterable({ users }: ServiceSettings): void {
   const byHand = 'or set up the cluster by hand, as docs/operate/etcd.md describes';
   const backend = isNode() ? undefined : clusterBackend(users);
-  if (backend)
+  if (backend) {
     throw setupRefusal(`The service already keeps its data in ${backend.place}, so it needs no further cluster`);
-  if (users.tls?.current.cert)
+  }
+  if (users.tls?.current.cert) {
     throw setupRefusal(
       `The nodes share the service's own CA, but this service has your certificate. Remove IPPOOL_TLS_CERT and IPPOOL_TLS_KEY from ${SERVICE_ENV_FILE}, ${byHand}`,
     );
-  if (users.dnsmasq)
+  }
+  if (users.dnsmasq) {
     throw setupRefusal(
       `A cluster cannot keep a dnsmasq up to date. Let the agent do that (ippool setup libvirt), and remove IPPOOL_DNSMASQ from ${SERVICE_ENV_FILE}`,
     );
+  }
 }
 
 /** Returns the step that writes cluster.json. @throws PoolError if a node cannot have this name */

@@ -33,11 +33,12 @@ export function givenPeerAddress(input: Input): string | undefined {
   if (text === undefined) return undefined;
   const { host, port } = (isIP(text) === 0 ? parseHostPort(text) : undefined) ?? { host: text, port: PEER_PORT };
   const own = readOwnAddresses().map(({ ip }) => ip);
-  if (!own.includes(host.toLowerCase()))
+  if (!own.includes(host.toLowerCase())) {
     throw flagError(
       'peer-address',
       `${JSON.stringify(text)} must be an address of this machine, with or without a port: ${own.join(', ') || 'it has none'}`,
     );
+  }
   if (port < 1024) throw flagError('peer-address', 'needs a port of 1024 or higher');
   return withPort(host.toLowerCase(), port);
 }
@@ -62,11 +63,12 @@ async function mainAddress(programs: Programs): Promise<string> {
       family,
     );
     const [address, ...others] = routed.length > 0 ? routed : addressesOf(shared, family);
-    if (others.length > 0)
+    if (others.length > 0) {
       throw flagError(
         'peer-address',
         `is missing: choose the address at which the other nodes reach this machine, out of ${[address, ...others].join(', ')}`,
       );
+    }
     if (address !== undefined) return address;
   }
   throw setupRefusal(

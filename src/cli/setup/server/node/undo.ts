@@ -74,8 +74,9 @@ async function clusterOf(
   const wasRemoved = async () => (await unit.lastMessage()).includes('was removed from the cluster');
   if (!(await unit.isActive())) {
     if (await wasRemoved()) return undefined;
-    if (input.on('dry-run'))
+    if (input.on('dry-run')) {
       throw setupRefusal('Only a running node knows its cluster. First run: systemctl start ippool');
+    }
     // Ignore a failure to start, because the checks below explain it.
     const { text, run } = unit.launchStep('Start');
     await progress.run(planOf([{ text, run: () => Promise.allSettled([run()]) }]));

@@ -12,10 +12,11 @@ export async function planNodeUpgrade(programs: Programs): Promise<StepPlan> {
   if (!isNode() || !(await unit.shouldRun())) return planOf([]);
   const endpoint = await serviceEndpointOf(serviceConfigOf(unit, environmentOf(unit)));
   // Do not wait for a node that was not ready before the upgrade, because a failed wait would leave the package half installed.
-  if (!(await isNodeReady(endpoint)))
+  if (!(await isNodeReady(endpoint))) {
     return {
       steps: [],
       notes: ['This node was not ready before the upgrade. Run ippool status before you upgrade another one.'],
     };
+  }
   return { steps: [readyStep(endpoint, programs)], notes: ['Upgrade the nodes of the cluster one at a time.'] };
 }

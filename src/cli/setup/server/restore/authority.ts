@@ -47,8 +47,9 @@ export async function findAuthority(
 function checked(source: string, key: string | undefined, certificate: string | undefined): RestoredAuthority {
   const unusable = (problem: string) =>
     setupRefusal(`The CA in ${source} is unusable: ${problem}. Copy ${CA_KEY} and ${CA_CERTIFICATE} again`);
-  if (key === undefined || certificate === undefined)
+  if (key === undefined || certificate === undefined) {
     throw unusable(`${key === undefined ? CA_KEY : CA_CERTIFICATE} is missing`);
+  }
   const parse = <T>(name: string, read: () => T): T => {
     try {
       return read();
@@ -57,7 +58,8 @@ function checked(source: string, key: string | undefined, certificate: string | 
     }
   };
   const parsed = parse(CA_CERTIFICATE, () => new X509Certificate(certificate));
-  if (!parsed.ca || !parsed.checkPrivateKey(parse(CA_KEY, () => createPrivateKey(key))))
+  if (!parsed.ca || !parsed.checkPrivateKey(parse(CA_KEY, () => createPrivateKey(key)))) {
     throw unusable(`${CA_CERTIFICATE} is not the CA certificate for ${CA_KEY}`);
+  }
   return { key, certificate, source };
 }

@@ -25,8 +25,9 @@ export interface Backup extends LoadedBackup, SiteFacts {
  * @throws PoolError
  */
 export async function openBackup(named: string): Promise<Backup> {
-  if (named === '' || !existsSync(named))
+  if (named === '' || !existsSync(named)) {
     throw flagError('restore', `${JSON.stringify(named)} does not exist: name the folder with your copies`);
+  }
   const path = resolve(named);
   if (await isFolder(path)) return readRecoveryFile(await newestIn(path), path);
   return { ...(await readRecoveryFile(path, dirname(path))), isNamed: true };
@@ -53,8 +54,9 @@ async function newestIn(folder: string): Promise<string> {
   const series = [...(await seriesIn(folder)), ...((await isFolder(subfolder)) ? await seriesIn(subfolder) : [])];
   const newest = series.sort((a, b) => a.time - b.time).at(-1);
   if (newest) return newest.path;
-  if (!existsSync(subfolder) && lstatSync(subfolder, { throwIfNoEntry: false }))
+  if (!existsSync(subfolder) && lstatSync(subfolder, { throwIfNoEntry: false })) {
     throw setupRefusal(`${subfolder} is only a symbolic link. Copy the files in ${BACKUP_FOLDER}/ to ${folder}`);
+  }
   throw setupRefusal(
     `${folder} contains no backup. Copy the files in ${BACKUP_FOLDER}/ there. If your backup has another name, pass its path instead of the folder`,
   );

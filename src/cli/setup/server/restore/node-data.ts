@@ -73,7 +73,7 @@ export async function chooseSource(
   }
   const machines = [...backup.machines, ...own.machines];
   const objection = objectionTo(own, backup, ca, service.config);
-  if (objection === undefined)
+  if (objection === undefined) {
     return {
       chosen: { ...own, file: chosenPath },
       machines,
@@ -82,6 +82,7 @@ export async function chooseSource(
         `${basename(backup.file)}, with ${describeContent(backup)}, is not restored, because this node's data is newer.`,
       ],
     };
+  }
   if (!hasMember) return onlyBackup;
   const path = join(data, `${timedName('former-node')}.backup.gz`);
   const note = `This node's data, with ${describeContent(own)}, is not restored, because ${objection}. To use it instead, stop the service before it allocates anything, because that would be lost, and run: ippool setup server --restore ${shellWord(path)}`;
@@ -95,11 +96,13 @@ function refuseIfAvoidable(error: unknown): void {
     setupRefusal(
       `Cannot read this node's data, because ${problem}. To do without that data, name the backup's file instead of its folder`,
     );
-  if (error instanceof PoolError && error.details.field === 'etcd-binary')
+  if (error instanceof PoolError && error.details.field === 'etcd-binary') {
     throw refusal('etcd cannot be run. Install it again: apt install etcd-server');
+  }
   // Both Node.js and etcd use these words.
-  if (message.includes('no space left on device'))
+  if (message.includes('no space left on device')) {
     throw refusal(`${tmpdir()} is full. Set TMPDIR to a folder with more space`);
+  }
 }
 
 /** Returns the reason why the backup counts instead of the node's data, if there is one. */
@@ -109,8 +112,9 @@ function objectionTo(own: Backup, backup: Backup, ca: string | undefined, config
   if (backup.isNamed) return 'you have named a file';
   if (ca !== undefined && !isOwnCa(ca)) return 'the copies have another CA';
   if (readSuccession(config.data).successor) return 'the node has stepped down for a recovered service';
-  if (own.rank !== backup.rank)
+  if (own.rank !== backup.rank) {
     return own.rank < backup.rank ? 'the backup was made after another recovery' : undefined;
+  }
   // Positions start again when a single server becomes a cluster, so they can be compared only within one cluster.
   const isSameCluster = own.memberIds.some((id) => backup.memberIds.includes(id));
   const isNewer = isSameCluster ? own.head.position > backup.head.position : own.asOf > backup.asOf;
@@ -125,8 +129,9 @@ function saveStep(path: string, { config, binary }: OwnService): SetupStep {
 /** The preview of sound data can fail if the running member writes during the copy. */
 function retryStep(backup: Backup, service: OwnService): SetupStep {
   const run = async () => {
-    if (await preview(backup, service).catch(() => undefined))
+    if (await preview(backup, service).catch(() => undefined)) {
       throw new Error("This node's data is readable now that the node has stopped, so the plan is outdated");
+    }
   };
   return { text: "Check that this node's data is still unreadable", run };
 }

@@ -47,12 +47,13 @@ export async function requireOldServiceGone(
     const isServing = isNode()
       ? (await answerAt(endpoint.url, [])) === 'ready'
       : !readSuccession(config.data).successor;
-    if (isServing)
+    if (isServing) {
       throw setupRefusal(
         isNode()
           ? 'The copies are sound, but this node still has a quorum, so the cluster needs no recovery. See ippool status'
           : 'The copies are sound, but the service is running on this machine. To replace its data with the backup, first run: systemctl stop ippool',
       );
+    }
   }
   const cas = [authority?.certificate, endpoint.ca(), agent?.ca_file && readTextIfExists(agent.ca_file)].flatMap(
     (ca) => ca ?? [],
@@ -63,14 +64,16 @@ export async function requireOldServiceGone(
   const answers = await Promise.all(urls.map((url) => answerAt(url, cas)));
   const ready = urls[answers.indexOf('ready')];
   const unready = urls[answers.indexOf('unready')];
-  if (ready !== undefined)
+  if (ready !== undefined) {
     throw setupRefusal(
       `The copies are sound, but the old service still answers at ${ready}, ${consequence}. To move it here, first run this on its machine: ${RETIRE_COMMAND}`,
     );
-  if (unready !== undefined)
+  }
+  if (unready !== undefined) {
     throw setupRefusal(
       `The copies are sound, but the old service still runs at ${unready}. It is not ready now, but it may become so, ${consequence}. First run this on its machine: ${RETIRE_COMMAND}`,
     );
+  }
   return urls;
 }
 

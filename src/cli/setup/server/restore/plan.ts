@@ -58,10 +58,11 @@ export async function planRecovery(named: string, context: Context, programs: Pr
   const input = withFormerPort(context.input, knownUrls(given, agent), programs);
   const goal = await goalOf(input, programs);
   const backend = isNode() ? undefined : clusterBackend(goal.config);
-  if (backend)
+  if (backend) {
     throw setupRefusal(
       `The service keeps its data in ${backend.place}. Restore that with ippool restore, or remove the setting from ${SERVICE_ENV_FILE} to recover a single server`,
     );
+  }
 
   const source = await sourceOf(given, goal, programs);
   const { chosen: backup, machines } = source;
@@ -71,10 +72,11 @@ export async function planRecovery(named: string, context: Context, programs: Pr
   if (await isRestored(backup, goal)) {
     // An earlier run has restored the backup. If the restored service is stopped, check again that the old service has not come back.
     if (!(await goal.settings.unit.isActive())) await requireOldServiceGone(situation, undefined, formerUrls);
-    if (backup.head.created !== restoredTimeOf(goal.config.data))
+    if (backup.head.created !== restoredTimeOf(goal.config.data)) {
       context.out.warn(
         `${basename(backup.file)} was not restored, because it was made after this service was recovered. To replace the service's data with the backup, see "Restore under systemd" in docs/operate/backup.md`,
       );
+    }
     return { ...recovery, steps: await handoverSteps(situation, 'resumed'), notes: [] };
   }
   const secrets = await secretsOf(situation);
@@ -141,10 +143,11 @@ async function requireStartable({ goal: { config, settings }, programs }: Recove
   await requireRunnable(settings.unit, programs);
   const isOwnPort = config.port === settings.users.port && (await settings.unit.shouldRun());
   const listener = isOwnPort ? undefined : await listenerOn(config.port, programs);
-  if (listener)
+  if (listener) {
     throw setupRefusal(
       `Port ${config.port} belongs to ${listener.name} (process ${listener.pid}). Stop it, or choose another port with --port`,
     );
+  }
 }
 
 async function planRestore(

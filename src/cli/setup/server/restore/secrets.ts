@@ -46,27 +46,31 @@ export async function secretsOf({
   ];
   const adminToken = tokens.find((secret) => secret !== undefined && backup.isAdmin(secret));
   const faults: (readonly [problem: string, withForce: string])[] = [];
-  if (config.autoTls && !authority)
+  if (config.autoTls && !authority) {
     faults.push([
       `${backup.folder} lacks the CA: copy the folder /var/lib/ippool/tls of the old service there`,
       'creates a new CA, after which every host must join again',
     ]);
-  if (authority && agent?.ca_file !== undefined && !isTrusted(authority, agent.ca_file))
+  }
+  if (authority && agent?.ca_file !== undefined && !isTrusted(authority, agent.ca_file)) {
     faults.push([
       `The CA in ${authority.source} is not the one that this host trusts (${agent.ca_file}), so it may belong to another service`,
       'uses that CA anyway',
     ]);
-  if (adminToken === undefined)
+  }
+  if (adminToken === undefined) {
     faults.push([
       existsSync(tokenPath)
         ? `${tokenPath} is not an admin token of ${basename(backup.file)}`
         : `${backup.folder} lacks the admin token: copy ${ADMIN_TOKEN_PATH} of the old service there`,
       'creates a new admin token',
     ]);
-  if (faults.length > 0 && !input.on('force'))
+  }
+  if (faults.length > 0 && !input.on('force')) {
     throw setupRefusal(
       `${faults.map(([problem]) => problem).join('. ')}. If you have no other copy, add --force, which ${faults.map(([, withForce]) => withForce).join(', and ')}`,
     );
+  }
   return { authority, adminToken };
 }
 
@@ -102,10 +106,11 @@ function adminTokenSteps(
   aside: string,
 ): SetupStep[] {
   const save = (secret: string) => replace(ADMIN_TOKEN_PATH, `${secret}\n`, 0o600, aside);
-  if (adminToken !== undefined)
+  if (adminToken !== undefined) {
     return adminToken === savedSecretIn(ADMIN_TOKEN_PATH)
       ? []
       : [{ text: `Copy the admin token to ${ADMIN_TOKEN_PATH}`, run: () => save(adminToken) }];
+  }
   let name = 'admin';
   for (let number = 2; backup.tokenNames.includes(name); number++) name = `admin-${number}`;
   const run = async () => {

@@ -63,8 +63,9 @@ export function previousAddress(network: Network, need: Need, now: number): bigi
 function isLost(network: Network, { strangers, mac, macChoice, size }: Need, previous: bigint): boolean {
   const span = { first: previous, last: previous + size - 1n };
   if (macChoice?.findObstacle(span) !== undefined || rivalPinAt(strangers?.pins, network, previous, mac)) return true;
-  if (strangers?.configured?.find(network, span) !== undefined)
+  if (strangers?.configured?.find(network, span) !== undefined) {
     return !strangers.configured.isFor(network, previous, mac ?? undefined);
+  }
   return (
     strangers !== undefined &&
     typeof mac === 'string' &&
@@ -118,8 +119,9 @@ function availableIn(
   const { size, isPrefix, pool } = need;
   const inPool = pool ? spans.flatMap((each) => [...clipSpans([each], pool.first, pool.last)]) : spans;
   const previous = previousOf(network, need, now);
-  if (previous !== undefined && spanAt(inPool, previous) && findObstacle?.(spanFrom(previous, need)) === undefined)
+  if (previous !== undefined && spanAt(inPool, previous) && findObstacle?.(spanFrom(previous, need)) === undefined) {
     return previous;
+  }
   const assignable = assignableFor(network, need);
   const align = (offset: bigint) => (isPrefix ? offset + ((size - ((network.origin + offset) % size)) % size) : offset);
   for (const { first, last } of inPool) {

@@ -30,8 +30,9 @@ export function findPlace(network: Network, need: Need, strategy: SearchStrategy
 
   // A wish that agrees with the usual choice changes nothing. Any other wish yields to a reservation, but not to the rows below it.
   const { wish } = need;
-  if (wish !== undefined && wish !== usual?.offset && whyNotWished(network, wish, need, now) === undefined)
+  if (wish !== undefined && wish !== usual?.offset && whyNotWished(network, wish, need, now) === undefined) {
     return offsetsFrom(wish, need);
+  }
   if (!usual) throw exhaustedError(network, need, now);
   return usual;
 }

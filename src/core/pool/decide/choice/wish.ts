@@ -23,8 +23,9 @@ export function whyNotWished(network: Network, wish: bigint, need: Need, now: nu
   const reserved = reservedAddress(network, need, now);
   if (reserved !== undefined && !isReserved) return `${network.ipAt(reserved)} is reserved for ${owner.vm_id}`;
   const fixed = reserved ?? ofFixedMac(network, need);
-  if (fixed !== undefined && mac && mac === fixedMacAt(network, fixed))
+  if (fixed !== undefined && mac && mac === fixedMacAt(network, fixed)) {
     return `the MAC ${mac} belongs to ${network.ipAt(fixed)}`;
+  }
   const pinned = fixed === undefined ? ofPin(network, need) : undefined;
   if (pinned !== undefined) return `${network.ipAt(pinned)} is pinned to the NIC's MAC`;
   const ip = network.ipAt(wish);
@@ -44,20 +45,24 @@ function whyNotChosen(network: Network, offset: bigint, need: Need, isReserved: 
   const span = { first: offset, last: offset };
   const mac = need.mac ?? undefined;
   if (demandIn(span, need) !== undefined) return 'is demanded by another NIC';
-  if (macChoice?.findObstacle(span) !== undefined)
+  if (macChoice?.findObstacle(span) !== undefined) {
     return `has the fixed MAC ${fixedMacAt(network, offset) ?? ''}: give the NIC that MAC, or choose another address`;
+  }
   if (rivalPinAt(strangers?.pins, network, offset, mac)) return `is ${describePin()}`;
-  if ((strangers?.findWithheld(network, span, mac) ?? strangers?.configured?.find(network, span)) !== undefined)
+  if ((strangers?.findWithheld(network, span, mac) ?? strangers?.configured?.find(network, span)) !== undefined) {
     return 'is used by another device';
+  }
   if (isReserved) return undefined;
-  if (strangers?.findSuspected(network, span) !== undefined && strangers.hasSeenOther(network, offset, mac))
+  if (strangers?.findSuspected(network, span) !== undefined && strangers.hasSeenOther(network, offset, mac)) {
     return 'may be used by another device';
+  }
   const vrf = network.vrf === DEFAULT_VRF ? '' : ` --vrf ${shellWord(network.vrf)}`;
   const replace = `ippool vm set ${shellWord(owner.vm_id)} --ip ${network.ipAt(offset)} --replace${vrf}`;
   const howToDemand = `a new VM can demand it with POST /api/v1/allocations. For this one, run: ${replace}`;
   const state = addressStateAt(network, offset, need);
-  if (state.kind === 'closed' && isOnRequest(state.cause))
+  if (state.kind === 'closed' && isOnRequest(state.cause)) {
     return `is or was a router or server of the network; ${howToDemand}`;
+  }
   if (state.kind === 'closed' || state.kind === 'reserved') return `is reserved; ${howToDemand}`;
   if (!isInRegion(regionOf(network, need), span)) {
     const name = network.pools?.at(offset)?.settings.name;

@@ -120,8 +120,9 @@ export class HistoryRetention {
   /** Replaces the index of an earlier release. The old index stays if the segment has since lost its end, as the evidence of that loss. */
   async #renew(segment: Numbered, old: SegmentIndex): Promise<void> {
     const index = await indexOf(segment, this.#abort.signal);
-    if (index.last_seq !== old.last_seq)
+    if (index.last_seq !== old.last_seq) {
       throw new Error(`it ends with record ${index.last_seq} instead of ${old.last_seq}`);
+    }
     await writeIndex(this.#options.dir, index);
     this.#options.log('info', { file: segment.name, to: index.last_seq }, 'history indexed');
   }

@@ -58,8 +58,9 @@ export async function thinSegment(
   try {
     await writeLines(path, linesWithout(repeats, segment, thinned, signal));
     const index = await indexOf({ ...segment, path }, signal);
-    if (index.last_seq !== end.seq)
+    if (index.last_seq !== end.seq) {
       throw new Error(`its copy ends with record ${index.last_seq} instead of ${end.seq}`);
+    }
     await publish(dir, path, segment.name);
     await writeIndex(dir, index);
   } finally {

@@ -26,8 +26,9 @@ export async function verifyHistory({ segments, journals }: FolderContents, note
       let original: JournalHeader['end'];
       const end = await scanJournal(path, seq, {
         header: (header) => {
-          if (header.base !== seq)
+          if (header.base !== seq) {
             note(name, 0, 'history', `its header says that it begins after record ${header.base}`);
+          }
           continues(name, header);
           original = header.end;
         },
@@ -52,7 +53,8 @@ export async function verifyHistory({ segments, journals }: FolderContents, note
 
 /** Reads a journal's header without checking it, because it is verified elsewhere. Returns undefined if it cannot be parsed. */
 export async function headerOf({ path }: Numbered): Promise<JournalHeader | undefined> {
-  for await (const { bytes } of readFileLines(path))
+  for await (const { bytes } of readFileLines(path)) {
     return unseal(bytes)?.value as unknown as JournalHeader | undefined;
+  }
   return undefined;
 }

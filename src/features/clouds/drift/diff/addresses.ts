@@ -55,8 +55,9 @@ export class AddressDiff {
     const reserved = new Set<string | undefined>();
     for (const { key, resource, stale_since } of domain.subnets) {
       for (const link of records.linksOf(key)) links.set(link.block, link);
-      if (stale_since === undefined)
+      if (stale_since === undefined) {
         for (const ip of [resource.gateway, ...(resource.reserved ?? [])]) reserved.add(ip);
+      }
       yield;
     }
     const vrfs = domain.linkedVrfs.length > 1 ? domain.linkedVrfs : [];
@@ -71,9 +72,11 @@ export class AddressDiff {
       if (isContested && !link) continue;
       if (link && observation.account !== link.account) this.#noteListing(link, observation);
       const isReserved = reserved.has(observation.resource.ip);
-      if (block) this.#note(observation, address, block, link, isReserved);
-      else if (!isReserved && observation.stale_since === undefined)
+      if (block) {
+        this.#note(observation, address, block, link, isReserved);
+      } else if (!isReserved && observation.stale_since === undefined) {
         this.unplanned.push({ observation, vrf: domain.vrf, address });
+      }
     }
   }
 
@@ -243,8 +246,9 @@ export class AddressDiff {
   *#findVms(): DiffSteps<Set<string>> {
     const vms = new Set<string>();
     for (const { resource, stale_since } of this.#input.observed.all()) {
-      if (resource.kind === 'vm' && stale_since === undefined)
+      if (resource.kind === 'vm' && stale_since === undefined) {
         vms.add(resource.id.toLowerCase()).add((resource.name ?? resource.id).toLowerCase());
+      }
       yield;
     }
     return vms;

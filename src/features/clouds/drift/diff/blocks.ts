@@ -100,8 +100,9 @@ export class BlockDiff {
       const links = this.#matched.has(id) ? [] : (records.links.get(id) ?? []);
       const link = links.some((each) => this.#isThere(each)) ? undefined : links.find((each) => this.#isGone(each));
       const block = link && desired.find(id);
-      if (!block) yield;
-      else {
+      if (!block) {
+        yield;
+      } else {
         const observation = observed.find(link.observation);
         const remedies = ['correct', 'unlink'] as const;
         yield { kind: 'missing', vrf: block.vrf, subject: block.cidrText, remedies, observation, block, link };

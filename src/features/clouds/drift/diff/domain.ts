@@ -12,8 +12,9 @@ export function* findDomains(input: DiffInput): DiffSteps<Iterable<RoutingDomain
   const index = new DomainIndex();
   for (const observation of input.observed.all()) {
     const { resource, provider, account, region } = observation;
-    if (resource.kind === 'network')
+    if (resource.kind === 'network') {
       index.add(provider, account, region, resource.id).network = observation as Observation<ObservedNetwork>;
+    }
     yield;
   }
   for (const observation of input.observed.all()) {
@@ -52,8 +53,9 @@ class DomainIndex {
   /** Returns the domain of the network that a resource names: the network in the resource's region, or else a global network. */
   near(provider: string, account: string, region: string, id: string): RoutingDomain {
     const last = this.#last;
-    if (last?.id === id && last.region === region && last.account === account && last.provider === provider)
+    if (last?.id === id && last.region === region && last.account === account && last.provider === provider) {
       return last;
+    }
     const regional = this.all.get(keyOf(provider, account, region, id));
     const global = regional ? undefined : this.all.get(keyOf(provider, account, '', id));
     return (this.#last = regional ?? (global?.network ? global : this.add(provider, account, region, id)));

@@ -74,7 +74,7 @@ export function compareLinked(
     return { kind, vrf: block.vrf, subject, remedies, observation, block, link };
   });
   const reserved = subject === block.cidrText ? findFreeReserved(input, observation, block) : undefined;
-  if (reserved !== undefined)
+  if (reserved !== undefined) {
     differences.push({
       kind: 'in_use_but_free',
       vrf: block.vrf,
@@ -84,6 +84,7 @@ export function compareLinked(
       block,
       link,
     });
+  }
   return differences;
 }
 
@@ -93,8 +94,9 @@ export function compareLinked(
  * not check reserved addresses.
  */
 function findFreeReserved({ desired }: DiffInput, { resource }: Observation, block: DesiredBlock): string | undefined {
-  if (resource.kind === 'subnet' && resource.is_reserved)
+  if (resource.kind === 'subnet' && resource.is_reserved) {
     return block.settings.drain ? undefined : formatAddress(block.cidr.family, firstHost(block.cidr));
+  }
   const text = resource.kind === 'subnet' && resource.gateway !== block.gatewayText ? resource.gateway : undefined;
   const address = text === undefined ? undefined : parseAddress(text);
   const isOwn = address !== undefined && desired.findNetworkAt(address, block.vrf)?.id === block.id;

@@ -69,8 +69,9 @@ function placeOf({ account, region }: Partial<Location> = {}): string {
 }
 
 function userOf({ observation, vms }: Drift): string {
-  if (observation?.resource.kind === 'subnet')
+  if (observation?.resource.kind === 'subnet') {
     return `the ${observation.resource.is_reserved ? 'provider' : 'gateway'} of the ${nameOf(observation)}`;
+  }
   if (observation?.resource.kind !== 'address') return 'something';
   const { hostname, vm, mac, id } = observation.resource;
   const name = vms?.user ?? hostname ?? vm;

@@ -13,12 +13,16 @@ export class Controls {
   }
 
   apply(event: ControlEvent): void {
-    if (event.type === 'freeze_set') this.freezes.set(event.provider, event);
-    else if (event.type === 'provider_limits_set') {
+    if (event.type === 'freeze_set') {
+      this.freezes.set(event.provider, event);
+    } else if (event.type === 'provider_limits_set') {
       if ((event.changes_per_hour ?? event.quiet_hours) === undefined) this.limits.delete(event.provider);
       else this.limits.set(event.provider, event);
-    } else if (event.provider === undefined) this.freezes.clear();
-    else this.freezes.delete(event.provider);
+    } else if (event.provider === undefined) {
+      this.freezes.clear();
+    } else {
+      this.freezes.delete(event.provider);
+    }
   }
 
   snapshot(): ControlEvent[] {

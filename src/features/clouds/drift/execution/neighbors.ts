@@ -13,8 +13,9 @@ import { LAG_MS, UNKNOWN_MS } from './timing.ts';
 export function findPredecessor({ open }: ProposalTable, { made }: Proposal): Proposal | undefined {
   let isOlder = true;
   for (const other of open.values()) {
-    if (other.made.proposal === made.proposal) isOlder = false;
-    else if (isSameSubnet(made.action, other.made.action)) {
+    if (other.made.proposal === made.proposal) {
+      isOlder = false;
+    } else if (isSameSubnet(made.action, other.made.action)) {
       if (mayHaveChanged(other) || (isOlder && proposalStatusOf(other) !== 'pending')) return other;
     }
   }

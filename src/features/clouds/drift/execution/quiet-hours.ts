@@ -14,11 +14,12 @@ export function isQuiet({ from, to, time_zone }: QuietHours, at: number): boolea
 
 /** @throws PoolError `invalid_request` */
 export function checkQuietHours({ from, to, time_zone }: QuietHours): void {
-  if (from === to)
+  if (from === to) {
     throw invalid(
       'to',
       `it must differ from quiet_hours.from (${to}); to stop all changes, freeze the provider (ippool provider freeze)`,
     );
+  }
   try {
     wallClockOf(time_zone);
   } catch {

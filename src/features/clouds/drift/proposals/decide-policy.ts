@@ -16,11 +16,12 @@ export function decideSetPolicy(table: ProposalTable, policy: Policy, origin: Dr
   const known = table.policies.find(({ name }) => name === policy.name);
   if (known && canonicalJson(toPolicy(known)) === canonicalJson(policy)) return [];
   const others = table.policies.filter((each) => each !== known);
-  if (others.length >= MAX_POLICIES)
+  if (others.length >= MAX_POLICIES) {
     throw new PoolError(
       'quota_exceeded',
       `The limit of ${MAX_POLICIES} policies is reached: remove one first (ippool policy list)`,
     );
+  }
   const all = [...others, policy].sort((a, b) => (a.name < b.name ? -1 : 1));
   return [{ type: 'policy_set', ...policy, ...origin }, ...tighten(table, all, origin)];
 }
@@ -28,8 +29,9 @@ export function decideSetPolicy(table: ProposalTable, policy: Policy, origin: Dr
 /** Removes a policy. Removing one that required no approval can make open proposals stricter. @throws PoolError `policy_not_found` */
 export function decideRemovePolicy(table: ProposalTable, name: string, origin: DriftOrigin): PolicyEvent[] {
   const others = table.policies.filter((each) => each.name !== name);
-  if (others.length < table.policies.length)
+  if (others.length < table.policies.length) {
     return [{ type: 'policy_removed', name, ...origin }, ...tighten(table, others, origin)];
+  }
   const policy = name.slice(0, 64);
   throw new PoolError('policy_not_found', `Policy ${policy} not found: see ippool policy list`, { policy });
 }
@@ -61,28 +63,34 @@ function tighten(table: ProposalTable, policies: readonly Policy[], origin: Drif
 function refuseMistake(policy: Policy): void {
   const { approvals, expires_seconds, may_delete, min_size = 0, max_size = Infinity } = policy;
   const refuse = (field: keyof Policy, text: string) => new PoolError('invalid_request', text, { field });
-  if ((approvals ?? expires_seconds ?? may_delete) === undefined)
+  if ((approvals ?? expires_seconds ?? may_delete) === undefined) {
     throw refuse('approvals', 'The policy sets nothing: add approvals, expires_seconds, or may_delete');
+  }
   if (min_size > max_size) throw refuse('max_size', `max_size is invalid: it must be at least min_size, ${min_size}`);
   const idle = (['provider', 'severity'] as const).find((field) => policy[field] !== undefined);
-  if (idle && DESTRUCTIONS.some((kind) => kind === policy.kind))
+  if (idle && DESTRUCTIONS.some((kind) => kind === policy.kind)) {
     throw refuse(idle, `${idle} is invalid: it does not apply to a policy of kind ${policy.kind}; omit it`);
-  if (policy.kind === 'release_addresses' && policy.account !== undefined)
+  }
+  if (policy.kind === 'release_addresses' && policy.account !== undefined) {
     throw refuse('account', 'account is invalid: a release_addresses proposal can span several accounts; omit it');
+  }
   if (may_delete === undefined) return;
-  if (policy.provider === undefined)
+  if (policy.provider === undefined) {
     throw refuse(
       'provider',
       'provider is missing: may_delete requires it, because two providers can use the same subnet IDs',
     );
-  if (policy.severity !== undefined)
+  }
+  if (policy.severity !== undefined) {
     throw refuse(
       'severity',
       'severity is invalid: it cannot be combined with may_delete; omit it, or create two policies',
     );
-  if ((policy.kind ?? 'delete_subnet') !== 'delete_subnet')
+  }
+  if ((policy.kind ?? 'delete_subnet') !== 'delete_subnet') {
     throw refuse(
       'kind',
       'kind is invalid: may_delete applies only to delete_subnet; omit kind, or create two policies',
     );
+  }
 }

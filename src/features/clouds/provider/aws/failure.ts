@@ -41,8 +41,9 @@ export function toProviderError(thrown: unknown, action: string, subject: string
   if (GONE.test(name)) return failed('gone', name);
   if (FORBIDDEN.test(name)) return failed('denied', explainDenial(name, message));
   if (REFUSED.test(name)) return failed('denied', `${name}; check the credentials, and that the region is enabled`);
-  if (status === 400 && EXPLAINED.test(name))
+  if (status === 400 && EXPLAINED.test(name)) {
     return failed('denied', `${name}: ${message.slice(0, MAX_MESSAGE_LENGTH)}`);
+  }
   if (status < 300) return failed('transient', 'the response is incomplete');
   // A 404 comes from a server other than AWS, so it does not mean that a resource is gone.
   return failed(status === 404 ? 'denied' : failureOfStatus(status), `${name} (status ${status})`);

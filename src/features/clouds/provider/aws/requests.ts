@@ -96,8 +96,9 @@ function checkCreation(action: CreateSubnet): void {
 /** https://docs.aws.amazon.com/vpc/latest/userguide/subnet-sizing.html */
 function checkSize(action: ProviderAction): void {
   const { family, prefixLength: length } = actionCidrOf(action);
-  if (family === 4) requireThat(length >= 16 && length <= 28, 'cidr', `a /16 to a /28 in AWS, not a /${length}`);
-  else {
+  if (family === 4) {
+    requireThat(length >= 16 && length <= 28, 'cidr', `a /16 to a /28 in AWS, not a /${length}`);
+  } else {
     const isValid = length >= 44 && length <= 64 && length % 4 === 0;
     requireThat(isValid, 'cidr', `a /44, /48, /52, /56, /60, or /64 in AWS, not a /${length}`);
   }

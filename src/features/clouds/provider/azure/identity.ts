@@ -29,8 +29,9 @@ export class ServerIdentity implements AzureCredentials {
 
   async access(signal: AbortSignal): Promise<Access> {
     const { AZURE_CLIENT_ID: clientId, AZURE_RESOURCE_MANAGER_ENDPOINT: endpoint } = this.#context.environment;
-    if (endpoint && !Check(AzureOriginUrl, endpoint))
+    if (endpoint && !Check(AzureOriginUrl, endpoint)) {
       throw new ProviderError('denied', `AZURE_RESOURCE_MANAGER_ENDPOINT must be a URL such as ${RESOURCE_MANAGER}`);
+    }
     const origin = originOf(endpoint || RESOURCE_MANAGER);
     const ca = this.#caName === undefined ? undefined : await this.#context.readSecret(this.#caName);
     const who = `${this.#kind} identity${clientId ? ` ${clientId}` : ''}`;

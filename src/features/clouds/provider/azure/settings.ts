@@ -42,8 +42,9 @@ export function parseAzureSettings(settings: ProviderSettings): AzureSettings {
 function loginOf(settings: ProviderSettings): AzureSettings['login'] {
   const secret = secretSetting(settings, 'credentials');
   const identity = textSetting(settings, 'identity', /^(managed|workload)$/, 'managed or workload');
-  if (secret !== undefined && identity !== undefined)
+  if (secret !== undefined && identity !== undefined) {
     throw invalidSetting('identity', 'omitted if settings.credentials is set');
+  }
   if (secret !== undefined) return { secret };
   if (identity !== undefined) return { identity: identity as IdentityKind };
   throw invalidSetting('credentials', 'the name of a secret with a service principal, unless settings.identity is set');

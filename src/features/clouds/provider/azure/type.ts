@@ -57,8 +57,9 @@ function azureProvider(settings: AzureSettings, context: ProviderContext): Provi
     const read = async (link: string | undefined) => {
       const { items, next } = await api.list(operation, link ?? pathOf(id, name), item, signal);
       const here = items.filter(({ location }) => location === region) as Static<Collection['item']>[];
-      if (here.length === 0 && next === undefined && name === NETWORKS.name)
+      if (here.length === 0 && next === undefined && name === NETWORKS.name) {
         await requireRegions(api, id, [region], signal);
+      }
       return { resources: here.flatMap(translate), next };
     };
     yield* pagesOf([{ name, read }], checkpoint);

@@ -128,12 +128,14 @@ function explain(status: number, body: unknown): Explanation {
   // A 404 without Google's error body comes from another server, so it does not mean that a resource is gone.
   if (typeof message !== 'string') return status === 404 ? { failure: 'denied' } : {};
   // Compute Engine throttles with 403. https://cloud.google.com/compute/api-quota
-  if (status === 429 || /^(userR|r)ateLimitExceeded$/.test(errors?.[0]?.reason ?? ''))
+  if (status === 429 || /^(userR|r)ateLimitExceeded$/.test(errors?.[0]?.reason ?? '')) {
     return { failure: 'throttled', message, retryAfterMs: QUOTA_MS };
+  }
   // A concurrent change came first, or is still running. This request had no effect, and may succeed after the resource is read again.
   if (status === 412 || errors?.[0]?.reason === 'resourceNotReady') return { failure: 'throttled', message };
   // Google reports an expired page token as a plain 400, so it can be recognized only by the message.
-  if (status === 400 && message.includes('pageToken'))
+  if (status === 400 && message.includes('pageToken')) {
     return { failure: 'gone', message: 'the page token has expired' };
+  }
   return { message: status === 401 ? 'the credentials were rejected' : message };
 }

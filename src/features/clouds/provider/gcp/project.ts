@@ -64,8 +64,9 @@ export class GcpProject {
   async addresses(): Promise<ListingStep<ObservedAddress>[]> {
     const reserved = this.#step('addresses', this.#addresses(), async (items) => {
       const addresses: ObservedAddress[] = [];
-      for (const address of items as GcpAddress[])
+      for (const address of items as GcpAddress[]) {
         addresses.push(...toStaticAddresses(await this.#placed(address), this.#id));
+      }
       return addresses;
     });
     const ofInstances = (await this.#zones()).map((zone) =>

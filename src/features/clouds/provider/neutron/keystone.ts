@@ -141,8 +141,9 @@ export class Keystone {
   async send({ url, scope, ...change }: NeutronChange): Promise<Receipt> {
     const token = await this.#token(scope, change.signal);
     const explain = (status: number, body: unknown, { headers }: IncomingMessage): Explanation => {
-      if (status !== 401)
+      if (status !== 401) {
         return { ...receiptOf(headers), message: Check(Refusal, body) ? body.NeutronError.message : undefined };
+      }
       this.#tokens.delete(scope);
       return {
         ...receiptOf(headers),

@@ -73,8 +73,9 @@ export function neutronProvider(keystone: Keystone, selection: NeutronSelection,
   ): AsyncIterable<ListingPage<R>> {
     const { neutron, project, hasRole } = await connect(listing, listing.signal);
     // Without a role in a project, Neutron silently lists only what that project shares, so the listing is only a sample.
-    for await (const page of pagesOf(stepsOf(neutron, project), listing.checkpoint))
+    for await (const page of pagesOf(stepsOf(neutron, project), listing.checkpoint)) {
       yield { ...page, isSample: !hasRole };
+    }
   }
 
   /**
@@ -107,8 +108,9 @@ export function neutronProvider(keystone: Keystone, selection: NeutronSelection,
     },
     async *accounts(signal) {
       const regions = await readRegions(signal);
-      for (const { id, name } of await readProjects(signal))
+      for (const { id, name } of await readProjects(signal)) {
         yield { key: ACCOUNT_PREFIX + id, ...(name && { name }), regions };
+      }
     },
     listNetworks: (listing) => list(neutronNetworkSteps, listing),
     listSubnets: (listing) => list(subnetSteps, listing),

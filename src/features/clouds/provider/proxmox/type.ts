@@ -17,8 +17,9 @@ export const PROXMOX: ProviderType = {
   },
   create(settings, context) {
     const url = NODE_URL.exec(settings.url ?? '')?.[1];
-    if (url === undefined || !URL.canParse(url))
+    if (url === undefined || !URL.canParse(url)) {
       throw invalidSetting('url', 'the URL of a node, such as https://pve1.example:8006');
+    }
     const token = secretSetting(settings, 'token');
     if (token === undefined) throw invalidSetting('token', 'the name of a secret with an API token');
     const ipam = textSetting(

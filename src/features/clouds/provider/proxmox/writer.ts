@@ -92,8 +92,9 @@ class StagedSdn {
   async inspectTagging(action: TagSubnet): Promise<SubnetInspection> {
     const vnet = this.#vnets.find((each) => hasMark(each, action.mark));
     const staged = vnet?.subnets.find((each) => each.subnet === action.subnet);
-    if (!vnet || !staged)
+    if (!vnet || !staged) {
       throw new ProviderError('denied', `The subnet ${action.subnet} is not in a vnet with ippool's ownership mark`);
+    }
     const [subnet] = translateProxmoxSubnet(vnet, staged);
     const current = parseAlias(vnet.alias ?? '');
     const tags = retagged(current.tags ?? {}, action);
@@ -143,8 +144,9 @@ class StagedSdn {
     for (const { vnet, state, subnets } of this.#vnets) {
       if (state && !(vnet === own.vnet && state === own.state)) others.push(`vnet ${vnet}`);
       for (const each of subnets) {
-        if (each.state && !(each.subnet === own.subnet && each.state === own.state))
+        if (each.state && !(each.subnet === own.subnet && each.state === own.state)) {
           others.push(`subnet ${each.subnet}`);
+        }
       }
     }
     if (others.length === 0) return { next: this.#call(change) };

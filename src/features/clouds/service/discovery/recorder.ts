@@ -165,8 +165,9 @@ export class Recorder {
 
 function counted({ ...counts }: { -readonly [Name in keyof SyncCounts]: number }, findings: readonly SyncChange[]) {
   for (const { event, created = 0, updated = 0, stale = 0 } of findings) {
-    if (event.type === 'listings_completed')
+    if (event.type === 'listings_completed') {
       counts.listed += event.accounts.length * event.regions.length * event.kinds.length;
+    }
     counts.created += created;
     counts.updated += updated;
     counts.stale += stale;

@@ -105,8 +105,9 @@ export class SyncRun {
         const reading = next.value;
         this.#readings.add(reading);
         const error = outages.find(reading.listing) ?? (await this.#read(provider, reading, outages));
-        if (isTemporary(error)) failed.push({ reading, error });
-        else {
+        if (isTemporary(error)) {
+          failed.push({ reading, error });
+        } else {
           this.#readings.delete(reading);
           if (error) await this.#abandon(reading, syncProblemOf(error));
         }

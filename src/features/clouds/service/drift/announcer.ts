@@ -81,10 +81,11 @@ export class DriftAnnouncer {
       await changes.run(SELF, (origin) =>
         all.slice(first, first + BATCH).flatMap((each): DriftEvent[] => {
           const known = records.announced.get(typeof each === 'string' ? each : each.id);
-          if (typeof each === 'string')
+          if (typeof each === 'string') {
             return known
               ? [{ type: 'drift_resolved', drift: each, kind: known.kind, subject: known.subject, ...origin }]
               : [];
+          }
           const { id: drift, kind, severity, subject } = each;
           return known
             ? []

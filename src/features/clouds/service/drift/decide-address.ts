@@ -110,11 +110,12 @@ export class AddressRemedy {
     const owner = this.#user;
     // Hooks may know a VM by its name, and its provider by its UUID.
     const isOwn = [vm, hostname].some((name) => name !== undefined && isSameVm(name, allocation.vm_id));
-    if (isOwn || owner === NOBODY)
+    if (isOwn || owner === NOBODY) {
       return {
         events: decideUpdate(this.#network, allocation, { mac: resource.mac }, origin),
         result: `Set the MAC of ${ip} to ${mac}`,
       };
+    }
     const events = decideAdopt(
       this.#network,
       allocation,

@@ -53,19 +53,21 @@ export class BlockRemedies {
     const { desired, records } = this.#options;
     const { observation: seen, subject, link } = drift;
     if (remedy === 'unlink') requireWholeSite(this.#scope, 'links');
-    if (remedy === 'import')
+    if (remedy === 'import') {
       return this.#import(drift.prefixes ?? (seen ? [{ observation: seen, text: subject }] : []), drift.vrf);
+    }
     const block = drift.block && desired.find(drift.block.id);
     if (!block) return undefined;
     const links = records.links.get(block.id) ?? [];
     const own = links.filter((each) => each.observation === link?.observation);
     if (link && own.length === 0) return undefined;
-    if (remedy === 'unlink')
+    if (remedy === 'unlink') {
       return {
         events: [],
         also: unlink(own, this.#origin),
         result: `Unlink ${nameOf(block)} from ${link?.resource_id ?? ''}`,
       };
+    }
     if (drift.kind === 'missing') {
       const isBack = links.some((each) =>
         findLinkable(this.#options, each.observation)?.resource.cidrs.includes(subject),

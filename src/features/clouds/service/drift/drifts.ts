@@ -170,8 +170,9 @@ export class Drifts {
   async ignore(scope: Scope, id: string, reason: string, until: number): Promise<Drift> {
     const drift = await this.get(scope, id);
     await this.#options.changes.run(scope, (origin) => {
-      if (until <= origin.at)
+      if (until <= origin.at) {
         throw new PoolError('invalid_request', 'until is invalid: it must be in the future', { field: 'until' });
+      }
       const known = this.findIgnored(drift);
       if (known?.reason === reason && known.until === until) return [];
       return [{ type: 'drift_ignored', drift: id, reason, until, ...origin }];
@@ -222,8 +223,9 @@ export class Drifts {
     const counts = { total: 0, ignored: 0, by_severity: zeros(DRIFT_SEVERITY_ORDER), by_kind: zeros(DRIFT_KINDS) };
     for await (const slice of pausedSlicesOf(drifts)) {
       for (const drift of slice.filter(isSelected)) {
-        if (this.findIgnored(drift)) counts.ignored++;
-        else {
+        if (this.findIgnored(drift)) {
+          counts.ignored++;
+        } else {
           counts.total++;
           counts.by_severity[drift.severity]++;
           counts.by_kind[drift.kind]++;

@@ -32,8 +32,9 @@ export class DriftLinks {
     await transactions.latest(scope);
     for await (const blocks of pausedSlicesOf(
       await new TimeSlicer(scope.isAbandoned).run(visibility.listBlocks(scope)),
-    ))
+    )) {
       yield blocks.flatMap((block) => (records.links.get(block.id) ?? []).map((link) => ({ block, link })));
+    }
   }
 
   /**
@@ -94,10 +95,11 @@ export class DriftLinks {
   /** The observed networks with their VRFs, in slices. @throws PoolError `forbidden` */
   async *mappings(scope: Scope): AsyncGenerator<VrfMapping[]> {
     requireWholeSite(scope, 'links and mappings');
-    for await (const domains of pausedSlicesOf((await this.#options.reports.latest(scope)).domains))
+    for await (const domains of pausedSlicesOf((await this.#options.reports.latest(scope)).domains)) {
       yield domains.filter(
         (domain): domain is VrfMapping => domain.network !== undefined && domain.network.stale_since === undefined,
       );
+    }
   }
 
   /**

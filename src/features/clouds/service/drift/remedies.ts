@@ -58,8 +58,9 @@ export class Remedies {
       report.add(this.#try(scope, request.remedy, drift, (events) => addNetworks(added, events)));
       if (index % BATCH === BATCH - 1) await nextSlice();
     }
-    if (request.remedy === 'import' && !request.ids && (request.filter.kind?.includes('in_use_but_free') ?? true))
+    if (request.remedy === 'import' && !request.ids && (request.filter.kind?.includes('in_use_but_free') ?? true)) {
       report.further_addresses = await countFree(added, this.#options.reports.last?.unplanned ?? [], request.filter);
+    }
     return report;
   }
 
@@ -93,8 +94,9 @@ export class Remedies {
         const size =
           drifts[next]?.kind === 'in_use_but_free' && remedy === 'import' ? Math.min(BATCH, limit - report.applied) : 1;
         const batch = drifts.slice(next, (next += size));
-        for (const result of await Promise.all(batch.map((drift) => this.#commit(scope, remedy, drift))))
+        for (const result of await Promise.all(batch.map((drift) => this.#commit(scope, remedy, drift)))) {
           report.add(result);
+        }
         for (const { id } of batch) tried.add(id);
         await nextSlice();
       }
@@ -113,9 +115,11 @@ export class Remedies {
       for (const { drift } of slice) {
         if (ids && !unknown.delete(drift.id)) continue;
         // Deletions come first, because they may make room for networks that are added or grow.
-        if (drift.remedies.includes(remedy))
+        if (drift.remedies.includes(remedy)) {
           phases[drift.kind === 'missing' ? 0 : isOfAddress(drift) ? 2 : 1].push(drift);
-        else if (ids) report.add(failure(drift, inapplicableError(remedy, drift)));
+        } else if (ids) {
+          report.add(failure(drift, inapplicableError(remedy, drift)));
+        }
       }
     }
     for (const id of unknown) report.add(unchanged({ id, subject: undefined }));
@@ -197,8 +201,9 @@ function failure({ id, subject }: Drift, error: unknown): RemedyOutcome {
 function inapplicableError(remedy: Remedy, drift: Drift): PoolError {
   const { kind, remedies } = drift;
   const advice = remedyText(adviceOn(drift));
-  if (remedy === 'adopt' && advice !== undefined)
+  if (remedy === 'adopt' && advice !== undefined) {
     return new PoolError('invalid_request', `remedy is invalid: the owner may still use ${drift.subject}. ${advice}`);
+  }
   const instead =
     remedies.length > 0 ? `use ${remedies.join(' or ')}` : 'see docs/concepts/drift.md for how to resolve it';
   return new PoolError('invalid_request', `remedy is invalid: ${remedy} does not apply to this ${kind}; ${instead}`);
@@ -206,8 +211,9 @@ function inapplicableError(remedy: Remedy, drift: Drift): PoolError {
 
 /** Adds the new networks to `pool`. If two providers report the same network, it is added only once. */
 function addNetworks(pool: AddressSpace, events: readonly PoolEvent[]): void {
-  for (const event of events)
+  for (const event of events) {
     if (event.type === 'network_added' && violation(pool, event) === undefined) pool.apply(event);
+  }
 }
 
 /** Counts the distinct observed addresses that are free in `pool` and match the filter's provider, account, and region. */
@@ -220,8 +226,9 @@ async function countFree(pool: AddressSpace, addresses: readonly Unplanned[], fi
       if (PLACE.some((name) => (filter[name] ?? observation[name]) !== observation[name])) continue;
       if (!isInRegion(observation.region)) continue;
       const network = desired.findNetworkAt(address, vrf);
-      if (network && desired.isFree(network, address))
+      if (network && desired.isFree(network, address)) {
         free.add(`${vrf} ${formatAddress(address.family, address.value)}`);
+      }
     }
   }
   return free.size;

@@ -70,8 +70,9 @@ export class DriftReports {
     const now = position();
     return this.#mutex.runExclusive(async () => {
       const last = this.#last;
-      if (last && (last.number >= number || (last.position === now && transactions.now() < last.at + FRESH_MS)))
+      if (last && (last.number >= number || (last.position === now && transactions.now() < last.at + FRESH_MS))) {
         return last;
+      }
       return (this.#last = await this.#compute());
     });
   }

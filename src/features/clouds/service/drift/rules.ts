@@ -32,11 +32,12 @@ export class DriftRules {
     const { changes, records } = this.#options;
     await changes.run(scope, (origin): StoredDriftRule[] => {
       const known = records.rules.find(({ name }) => name === spec.name);
-      if (!known && records.rules.length >= MAX_RULES)
+      if (!known && records.rules.length >= MAX_RULES) {
         throw new PoolError(
           'quota_exceeded',
           `The limit of ${MAX_RULES} drift rules is reached: remove one first (ippool rule list)`,
         );
+      }
       return known && serializeSpec(toSpec(known)) === serializeSpec(spec)
         ? []
         : [{ type: 'drift_rule_set', ...spec, ...origin }];
@@ -48,8 +49,9 @@ export class DriftRules {
     requireWholeSite(scope, 'rules');
     const { changes, records } = this.#options;
     await changes.run(scope, (origin) => {
-      if (records.rules.some(({ name }) => name === text))
+      if (records.rules.some(({ name }) => name === text)) {
         return [{ type: 'drift_rule_removed', name: text, ...origin }];
+      }
       const rule = text.slice(0, 64);
       throw new PoolError('rule_not_found', `Rule ${rule} not found: see ippool rule list`, { rule });
     });

@@ -109,8 +109,9 @@ export class Executor {
         await run.step();
       } catch (err) {
         run.postpone(RETRY_MS);
-        if (err !== this.#reads.signal.reason)
+        if (err !== this.#reads.signal.reason) {
           this.#place?.log.warn({ err, provider }, 'could not execute a step of a proposal; will retry');
+        }
       }
     }
   }

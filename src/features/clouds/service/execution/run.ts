@@ -152,8 +152,9 @@ export class Run {
     if (proposalStatusOf(proposal) === 'pending' || mayHaveChanged(proposal)) return undefined;
     if (clock.now() >= made.expires_at) return { status: 'expired' };
     // A proposal that has begun cannot return to pending, even if its calls had no effect, so it is withdrawn instead.
-    if (hasBegun(proposal) && policyTermsOf(table.policies, made, made.at).required > approvalsOf(proposal).length)
+    if (hasBegun(proposal) && policyTermsOf(table.policies, made, made.at).required > approvalsOf(proposal).length) {
       return { status: 'withdrawn', reason: 'The policies have come to require more approvals: propose it again' };
+    }
     const reason = veto(proposal);
     return reason === undefined ? undefined : { status: 'withdrawn', reason };
   }

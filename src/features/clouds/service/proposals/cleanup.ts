@@ -20,8 +20,9 @@ export class ProposalCleanup {
    */
   async run(): Promise<void> {
     const { table, changes, transactions } = this.#options;
-    while (decideCleanup(table, { at: transactions.now(), actor: SELF.actor, request_id: SELF.requestId }).length > 0)
+    while (decideCleanup(table, { at: transactions.now(), actor: SELF.actor, request_id: SELF.requestId }).length > 0) {
       await changes.run(SELF, (origin) => decideCleanup(table, origin));
+    }
   }
 
   /** Counts the stored proposals by status. */

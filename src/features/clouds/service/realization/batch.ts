@@ -51,12 +51,13 @@ export async function loadProviders(
   for (const provider of new Set(names.flatMap((name) => name ?? []))) {
     const draft = await options.proposals.drafter(scope, provider);
     const { writer } = await options.connections.of(resolveSource(options.observed, provider).spec);
-    if (!writer)
+    if (!writer) {
       throw new PoolError(
         'provider_conflict',
         `The provider ${provider} is read-only: ippool cannot make changes through it`,
         { provider },
       );
+    }
     loaded.set(provider, { draft, writer, destinations: new Destinations(options, provider, domains) });
   }
   return loaded;

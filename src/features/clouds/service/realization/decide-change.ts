@@ -54,8 +54,9 @@ export class RealizationChange {
     const exists = known !== undefined && mayExist(observed, known, network.cidrText);
     if (exists) this.#refuseElsewhere(known, request);
     const isCreating = known?.phase === 'creating';
-    if (exists && (isCreating ? isRealizationUnderWay(known) : known.phase === 'realized'))
+    if (exists && (isCreating ? isRealizationUnderWay(known) : known.phase === 'realized')) {
       return { events: own, also: [] };
+    }
     const withdrawn = this.#withdraw('The network is to keep its subnet');
     const changed = addressSpaceOf([networkAdded(network), ...own]).network(network.id);
     const kept = known ? exists && !isCreating && !hasLeftovers(known) && intentOf(known) : this.#adopt(changed);
@@ -73,8 +74,9 @@ export class RealizationChange {
 
   /** Stops managing the subnet, but keeps it and its link. @throws PoolError `network_realized` while the subnet is being changed */
   letGo(spec: NetworkSpec): RealizationCommit {
-    if (!this.#known)
+    if (!this.#known) {
       return { events: decideUpdateNetwork(this.#options.pool, this.#network, spec, this.#origin), also: [] };
+    }
     return {
       events: this.#update(spec),
       also: [...this.#withdraw('The network is no longer realized'), this.#removed()],
@@ -90,8 +92,9 @@ export class RealizationChange {
     const { observed, table, renumberings } = this.#options;
     const { id, count, cidrText: cidr } = this.#network;
     const known = this.#known;
-    if (!known)
+    if (!known) {
       throw invalid('network', `${id} is not realized; delete it like any other network (ippool network delete ${id})`);
+    }
     if (known.phase === 'deleting' && isRealizationUnderWay(known)) return { events: [], also: [] };
     if (count > 0) {
       const text = `Network ${id} has ${plural(count, 'allocation')}: release them first`;
@@ -105,8 +108,9 @@ export class RealizationChange {
       return { events, also: [...withdrawn, ...also] };
     }
     const subnet = subnetOf(known);
-    if (!subnet)
+    if (!subnet) {
       throw this.#refusal('may have a subnet whose ID is unknown: realize it again first, or stop managing the subnet');
+    }
     if (known.range_of === undefined) this.#refuseShared(subnet);
     const mark = table.realizations.findMark(subnet);
     const kind = known.range_of === undefined ? 'delete_subnet' : 'remove_range';
@@ -147,8 +151,9 @@ export class RealizationChange {
     if (!this.#known || !isRealizationUnderWay(this.#known)) return [];
     const { proposed_in: proposal = '' } = this.#known;
     const open = this.#options.table.open.get(proposal);
-    if (!open || mayHaveChanged(open))
+    if (!open || mayHaveChanged(open)) {
       throw this.#refusal(`is being changed by the proposal ${proposal}: wait until that has ended`);
+    }
     return [{ type: 'proposal_ended', proposal, status: 'withdrawn', reason, ...this.#origin }];
   }
 
@@ -165,29 +170,34 @@ export class RealizationChange {
     const resource = id && findLinkable(this.#options, subnetKey(id))?.resource;
     if (!id || (resource && (resource.kind !== 'subnet' || !resource.cidrs.includes(cidrText)))) return undefined;
     const mark = this.#options.table.realizations.findMark(id);
-    if (mark === undefined)
+    if (mark === undefined) {
       throw invalid('realize', `network ${block} already has the subnet ${id.subnet}, which ippool did not create`);
-    if (!resource)
+    }
+    if (!resource) {
       throw invalid('realize', `no sync has reported the subnet ${id.subnet} yet; sync ${id.provider} first`);
-    if (resource.cidrs.length > 1)
+    }
+    if (resource.cidrs.length > 1) {
       throw invalid('realize', `the subnet ${id.subnet} already exists with several CIDRs`);
+    }
     if (changed.cidrText !== cidrText) throw this.#refusal(`has the subnet ${id.subnet}, and cannot change its CIDR`);
     const { zone } = resource;
     const reserved = [resource.gateway ?? [], resource.reserved ?? []].flat();
     const settings = { ...changed.settings, gateway: changed.gatewayText };
     const free = reserved.filter((ip) => hostAddressIn(changed, ip) && !isWithheld(ip, settings));
-    if (free.length > 0)
+    if (free.length > 0) {
       throw this.#refusal(`would allocate addresses that the provider reserves: exclude ${free.join(', ')}`);
+    }
     return { block, ...id, mark, phase: 'realized', reserved, ...(zone !== undefined && { zone }) };
   }
 
   #refuseElsewhere(known: StoredRealization, request: RealizationSpec): void {
     const field = (['provider', 'zone'] as const).find((name) => (request[name] ?? known[name]) !== known[name]);
-    if (field)
+    if (field) {
       throw invalid(
         field,
         `it is ${known[field] ?? 'none'} for the existing subnet of network ${known.block}, and cannot be changed`,
       );
+    }
   }
 
   /** Refuses to delete a subnet that another network still uses. Secondary ranges must be removed before their subnet. */

@@ -45,8 +45,9 @@ export function decideCreation(
   request: RealizationSpec,
 ): NetworkSpec {
   const { id, settings } = network;
-  if (id === DEFAULT_NETWORK_ID)
+  if (id === DEFAULT_NETWORK_ID) {
     throw invalid('realize', "the default network is managed by the server's flags; add another network");
+  }
   refuseRenumbering(options.renumberings, [id]);
   const known = options.table.realizations.all.get(id);
   // A half-done creation must be continued at the same location.
@@ -92,11 +93,12 @@ function decideSubnet(
 ): NetworkSpec {
   if (request.provider === undefined) throw missing('provider', 'see ippool provider list');
   const { id: block, cidr, cidrText, gatewayText, settings } = network;
-  if (network.subnets)
+  if (network.subnets) {
     throw invalid(
       'realize',
       "a provider's subnet has one gateway for all VMs, but this network has subnet_length: omit one of them",
     );
+  }
   const { writer, destinations } = batch.provider(request.provider);
   const destination = destinations.resolve(network, request, !writer.isParentless);
   const tags = writer.actions.includes('tag_subnet') ? providerTagsOf(network) : [];

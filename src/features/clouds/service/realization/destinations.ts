@@ -62,17 +62,20 @@ export class Destinations {
     // In an account with regions, every subnet is in a region, so skip the account's global listing.
     const regional = new Set(listed.flatMap(({ account, region }) => (region === '' ? [] : account)));
     const all = listed.filter(({ account, region }) => region !== '' || !regional.has(account));
-    if (all.length === 0)
+    if (all.length === 0) {
       throw invalid(
         'provider',
         `no sync has listed the subnets of ${provider} yet; run ippool provider sync ${provider}`,
       );
+    }
     const ofAccount = all.filter(({ account }) => account === (meta?.account ?? account));
-    if (ofAccount.length === 0)
+    if (ofAccount.length === 0) {
       throw invalid('account', `the accounts of ${provider} are ${named(all.map((each) => each.account))}`);
+    }
     const found = ofAccount.filter(({ region }) => region === '' || region === (meta?.region ?? region));
-    if (found.length === 0)
+    if (found.length === 0) {
       throw invalid('region', `the regions of ${provider} are ${named(ofAccount.map((each) => each.region))}`);
+    }
     return found;
   }
 
@@ -88,15 +91,18 @@ export class Destinations {
     const byId = domains.filter(({ id }) => id === name);
     const found = byId.length > 0 ? byId : domains.filter((domain) => domain.network?.resource.name === name);
     const [parent] = found;
-    if (!parent)
+    if (!parent) {
       throw invalid(
         'provider_network',
         `the networks of ${this.#provider} in this location are ${named(domains.map(({ id }) => id))}`,
       );
-    if (found.length > 1)
+    }
+    if (found.length > 1) {
       throw invalid('provider_network', `several networks are named ${name}; set account and region, or use an ID`);
-    if (!hasRoom(parent, network))
+    }
+    if (!hasRoom(parent, network)) {
       throw invalid('provider_network', `${network.cidrText} is not inside ${named(cidrsOf(parent))}`);
+    }
     if (parent.vrf === network.vrf) return parent;
     const remedy = `use that VRF, or map it (ippool mapping set ${parent.network?.key} --to-vrf ${network.vrf})`;
     throw invalid('provider_network', `${name} belongs to the VRF ${parent.vrf}; ${remedy}`);

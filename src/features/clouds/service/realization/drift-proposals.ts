@@ -170,8 +170,9 @@ export class DriftProposals {
   #deletionOf(drift: Drift): DeleteSubnet | PoolError {
     const action = { kind: 'delete_subnet', ...this.#subjectOf(drift) } as const;
     const resource = drift.observation?.resource;
-    if (resource?.kind === 'subnet' && resource.cidrs.length > 1)
+    if (resource?.kind === 'subnet' && resource.cidrs.length > 1) {
       return invalid('action', `${action.subnet} has other CIDRs, which would be deleted along with ${action.cidr}`);
+    }
     if (action.mark !== undefined || findPermit(this.#options.table.policies, action)) return action;
     const text = `ippool did not create the subnet ${action.subnet}: import it, or list it in may_delete of a policy`;
     return new PoolError('forbidden', text);

@@ -89,8 +89,9 @@ export class PortFilter {
   /** Loads the ports that an earlier run of the agent left in nftables, because the hypervisor may not answer for a long time. */
   async open(records: readonly VmRecord[]): Promise<void> {
     for (const record of records) this.#records.set(record.id, record);
-    for (const port of await this.#table.readPorts().catch(() => []))
+    for (const port of await this.#table.readPorts().catch(() => [])) {
       if (this.#segments.has(port.zone)) this.#ports.set(port.name, port);
+    }
     await this.refresh();
   }
 
@@ -127,9 +128,11 @@ export class PortFilter {
     const former = this.ports.filter(({ vmId }) => guests.has(vmId) || isGone?.(vmId));
     const names = [...former, ...[...guests.values()].flat()].map(({ name }) => name);
     for (const name of names) this.#ports.delete(name);
-    for (const [vmId, ports] of guests)
-      for (const { binding, ...port } of ports)
+    for (const [vmId, ports] of guests) {
+      for (const { binding, ...port } of ports) {
         if (binding && isFiltered(binding)) this.#ports.set(port.name, { ...port, vmId, zone: zoneIdOf(binding) });
+      }
+    }
     // Even if nothing has changed, wait for a write in progress, which may be removing the rules of an earlier port with the same name.
     if (this.#decide(names) || this.#queue.isBusy) await this.#queue.writeForStart();
   }

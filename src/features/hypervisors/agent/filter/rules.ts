@@ -94,12 +94,13 @@ function guardedIn(
   if (!binding.keep_dhcp) return { ranges: all, routerIps: new Set(), routerMacs: new Set() };
   const idle = new Set(networks.flatMap((network) => network.idle ?? []));
   const routerMacs = new Set<string>();
-  for (const record of owners)
+  for (const record of owners) {
     for (const entry of record.dhcp.filter((each) => segment.isLeftToRouter(record.dhcp, each))) {
       if (!entry.ip.includes(':')) routerMacs.add(entry.mac);
       if (isLive(record)) idle.delete(entry.ip);
       else if (segment.isInRanges(entry) === false) idle.add(entry.ip);
     }
+  }
   const guarded = all.filter((text) => !idle.has(text));
   const isRouters = (ip: string) =>
     !ip.includes(':') && segment.isInRanges({ vrf, ip }) === false && !networks.some(({ gateway }) => gateway === ip);

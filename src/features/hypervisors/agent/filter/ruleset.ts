@@ -140,8 +140,9 @@ function differenceOf(before: Rules, after: Rules): string {
 function elementsNotIn({ zones, ports }: Rules, other: Rules): Map<string, Element> {
   const elements: Element[] = [];
   for (const zone of zones.values()) if (other.zones.get(zone.id) !== zone) elements.push(...zoneElementsOf(zone));
-  for (const port of ports.values())
+  for (const port of ports.values()) {
     if (other.ports.get(port.name) !== port) elements.push(...portElementsOf(port, zones.get(port.zone)));
+  }
   return new Map(elements.map((each) => [[each.set, each.key, each.rest].join(), each]));
 }
 

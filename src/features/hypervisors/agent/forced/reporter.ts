@@ -50,8 +50,9 @@ export class ForcedReporter {
     // cluster with an older node, refuses the report.
     const problems = await Promise.all(records.all.map((record) => this.#problemsOf(record)));
     this.#problems = problems.flat();
-    for (const record of unreported.filter((_, index) => answered[index]))
+    for (const record of unreported.filter((_, index) => answered[index])) {
       for (const start of record.forcedStarts ?? []) await this.#record(record, start);
+    }
   }
 
   async #claim(record: VmRecord): Promise<boolean> {

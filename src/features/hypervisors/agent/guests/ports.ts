@@ -104,8 +104,9 @@ function proxmoxFaultOf(ports: readonly AttachedPort[]): PortFault | undefined {
 
 function faultOf({ name, bridge, isUp }: AttachedPort, expected: string | undefined): PortFault | undefined {
   if (bridge === undefined) return [name, 'on no bridge'];
-  if (expected !== undefined && bridge !== expected && bridge !== OPEN_VSWITCH)
+  if (expected !== undefined && bridge !== expected && bridge !== OPEN_VSWITCH) {
     return [name, `on ${bridge} instead of ${expected}`];
+  }
   return isUp ? undefined : [name, 'down'];
 }
 

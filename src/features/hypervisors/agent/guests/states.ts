@@ -78,8 +78,9 @@ export class GuestStates {
     if (other_lease?.ip === place.ip) return { guest: state, lease, other_lease };
     // If another server has given the guest a foreign address, dnsmasq's lease is outdated, even though dnsmasq keeps it. Another address
     // of the same VM does not count, because a NIC with several addresses leases only one.
-    if (other_lease && !dhcp.some(({ ip }) => ip === other_lease.ip))
+    if (other_lease && !dhcp.some(({ ip }) => ip === other_lease.ip)) {
       return { guest: state, lease: lease === 'current' ? 'earlier' : lease, other_lease };
+    }
     return boot && lease !== 'current' && now - boot.at < BOOT_MS ? { guest: 'booting' } : { guest: state, lease };
   }
 

@@ -42,11 +42,12 @@ export function refusalOf(error: unknown, { vm, remove }: HypervisorTerms, hint?
   const code = error instanceof ApiError || error instanceof PoolError ? error.code : '';
   const sentences = [causeOf(error, remove)].concat(hint ?? []);
   if (isOutage(error)) sentences.push(RECOVERY_ADVICE);
-  if (vm !== undefined)
+  if (vm !== undefined) {
     sentences.push(
       `If the VM starts anyway, ${RISKS[code] ?? GENERAL_RISK}`,
       `To accept that, run: ippool force ${shellWord(vm)}`,
     );
+  }
   return Object.assign(new Error(sentences.join('. '), { cause: error }), { code });
 }
 
@@ -64,8 +65,9 @@ function isUnanswered(cause: unknown): boolean {
 function causeOf(error: unknown, remove: string): string {
   if (!(error instanceof ApiError)) return (error as Error).message;
   const { host, network, cidr, vrf, retry_after } = error.details;
-  if (error.code === 'host_mismatch' && typeof host === 'string')
+  if (error.code === 'host_mismatch' && typeof host === 'string') {
     return `The addresses of this VM belong to host ${host}, where it ${error.details.is_running ? 'is still running' : 'ran last'}`;
+  }
   if (error.code !== 'pool_exhausted' || typeof cidr !== 'string') return error.message;
   const remedy =
     typeof retry_after === 'number'

@@ -73,8 +73,9 @@ export class DomainDeletions {
   beginPass(): (skipped: ReadonlySet<string>) => void {
     const before = [...this.#evidence];
     return (skipped) => {
-      for (const [uuid, evidence] of before)
+      for (const [uuid, evidence] of before) {
         if (this.#evidence.get(uuid) === evidence && !skipped.has(uuid)) this.#evidence.delete(uuid);
+      }
     };
   }
 

@@ -125,9 +125,10 @@ export function virshDomains(uri: string, PATH: string | undefined, signal: Abor
       if (uuids.length === 0) return endings;
       const states = await each('domstate --reason', uuids);
       const managed = await virsh.uuids('list', signal, '--all --with-managed-save');
-      for (const [uuid, state] of states)
+      for (const [uuid, state] of states) {
         if (managed.includes(uuid)) endings.set(uuid, 'managed');
         else if (state.startsWith('shut off')) endings.set(uuid, ENDINGS[state] ?? 'unknown');
+      }
       return endings;
     },
 

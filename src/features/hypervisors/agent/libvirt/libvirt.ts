@@ -188,8 +188,9 @@ export function connectLibvirt(
       const uuid = await uuidOf(body, domains);
       if (!agent.vms.get(uuid)) throw new Error(`This host keeps nothing for ${body.trim()}. See ippool host show`);
       await hooks.activity.watch(async (touched) => {
-        if ((await domains.list()).has(uuid) || touched.has(uuid))
+        if ((await domains.list()).has(uuid) || touched.has(uuid)) {
           throw new Error(`libvirt still has the domain ${body.trim()}. To release its addresses, undefine it`);
+        }
         await agent.vms.release(uuid);
       });
       return `The addresses of ${uuid} on this host are released.\n`;

@@ -44,8 +44,9 @@ export class MissingDomains {
    * a definition or an image of it, and that the host has rebooted or an operator has deleted the VM.
    */
   hasEnded({ id, state, transientInBoot, images, vm, isReleased }: KnownVm): boolean {
-    if (state !== 'stopped' || transientInBoot === undefined || images.length > 0 || vm.migrating_to !== null)
+    if (state !== 'stopped' || transientInBoot === undefined || images.length > 0 || vm.migrating_to !== null) {
       return false;
+    }
     // Within the same boot, wait for a second pass, because in the first, libvirt's event that the guest was saved may not have arrived
     // yet.
     return transientInBoot !== this.#bootId || (isReleased && this.#seen.has(id));
@@ -60,7 +61,8 @@ function remedyFor({ id, images, isReleased }: KnownVm, isMost: boolean): string
   // Do not recommend `ippool vm delete`: it would also delete a VM that a user has entered, or that has since moved to another host.
   const command = `on its host: ${HOOK} forget ${id}`;
   if (images.length > 0) return `It is kept because it has a saved guest or a snapshot. To release it, run ${command}`;
-  if (isMost && !isReleased)
+  if (isMost && !isReleased) {
     return `It is kept because most domains of its host are missing. To release it, run ${command}`;
+  }
   return `It is released ${GRACE_MINUTES} minutes after it went missing. To release it now, run ${command}`;
 }

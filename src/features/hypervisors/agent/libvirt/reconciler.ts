@@ -113,8 +113,9 @@ export class LibvirtReconciler {
       defined.filter(({ id }) => this.#active.has(id)),
       (id) => observed.has(id),
     );
-    for (const vm of linkable(agent, defined))
+    for (const vm of linkable(agent, defined)) {
       if (!this.#active.has(vm.id)) await take(vm.id, [() => agent.starts.link(vm)]);
+    }
     for (const uuid of new Set([...agent.vms.list().map(({ id }) => id), ...observed.keys()])) {
       const domain = observed.get(uuid);
       await take(uuid, domain ? this.#steps(uuid, domain, inspection) : this.#absenceSteps(uuid, inspection));
@@ -215,10 +216,12 @@ export class LibvirtReconciler {
     if (state !== undefined) {
       if (listed.isActive && state !== 'running') yield () => agent.vms.running(id);
       // If a guest has stopped without a hook call, and libvirt knows no reason, the host has crashed. Its VMs may start from the cache.
-      if (!listed.isActive && state !== 'stopped')
+      if (!listed.isActive && state !== 'stopped') {
         yield () => agent.vms.stopped(id, { mayHaveLeft: ending === undefined });
-      if (!listed.isActive && ending !== undefined && ending !== 'unknown')
+      }
+      if (!listed.isActive && ending !== undefined && ending !== 'unknown') {
         yield () => agent.vms.explain(id, ending === 'migrated' ? 'migrated' : 'ended');
+      }
       if (definitions) yield () => agent.vms.rename(id, listed.name);
     }
     if (!definitions || !snapshots || (!listed.isActive && ending === undefined)) return;
@@ -252,8 +255,9 @@ export class LibvirtReconciler {
       agent.vms.get(id)?.images.some(({ addresses }) => addresses.some(({ mac }) => mac === nic.mac));
     // Remove a MAC only if none of its NICs is needed. `removeNic` releases all addresses of the MAC, and a NIC that has moved is served in
     // two networks.
-    for (const mac of new Set(served().map((nic) => nic.mac)))
+    for (const mac of new Set(served().map((nic) => nic.mac))) {
       if (!served().some((nic) => nic.mac === mac && isNeeded(nic))) yield () => agent.vms.removeNic(id, mac);
+    }
   }
 }
 

@@ -54,13 +54,16 @@ export class Admissions {
     if (
       !this.#agent.isConnected &&
       (need === 'attach' || !(await hooks.takeovers.loanFor(guest.id, guest.config, cluster)))
-    )
+    ) {
       throw new Error('It gets its addresses when the agent reaches the service again');
+    }
     // If a NIC is switching to a static address, and another guest is configured with its current one, release the current one first.
     // Clones get addresses before their creator configures static ones, so two clones could otherwise each wait for the other's address.
-    for (const nic of guest.nics)
-      if (this.#agent.isConnected && leavesWantedAddress(hooks.guests, guest, nic))
+    for (const nic of guest.nics) {
+      if (this.#agent.isConnected && leavesWantedAddress(hooks.guests, guest, nic)) {
         await this.#agent.vms.removeNic(guest.id, nic.mac);
+      }
+    }
     const start = (wanted: ProxmoxGuest) => hooks.start(wanted, cluster, { isUnseen: true });
     const attach = (wanted: ProxmoxGuest) =>
       this.#agent.starts.addNic(wanted).catch((error: unknown) => {

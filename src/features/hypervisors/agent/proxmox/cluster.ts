@@ -176,8 +176,9 @@ export class ProxmoxFiles {
     const all = ifPresentSync(() => readdirSync(join(this.#root, PID_FILES))) ?? [];
     const names = all.filter((name) => /^\d+\.pid$/.test(name));
     const processes: (Process | undefined)[] = [];
-    while (names.length > 0)
+    while (names.length > 0) {
       processes.push(...(await Promise.all(names.splice(0, PARALLEL_READS).map((name) => this.#qemuOf(name)))));
+    }
     return processes.filter((each) => each !== undefined);
   }
 

@@ -26,8 +26,9 @@ export class DestroyedGuests {
     this.#last = cluster;
     const present = new Set(cluster.vms.map(({ id }) => id));
     const gone = before?.vms.flatMap(({ id }) => (id === undefined || present.has(id) ? [] : id)) ?? [];
-    if (before && gone.length > 0 && countedChanges(before, cluster) >= expectedChanges(before, cluster))
+    if (before && gone.length > 0 && countedChanges(before, cluster) >= expectedChanges(before, cluster)) {
       for (const id of gone) this.#ids.add(id);
+    }
     for (const id of this.#ids) if (present.has(id) || !this.#records.find(id)) this.#ids.delete(id);
   }
 }

@@ -66,10 +66,11 @@ export class GuestSteps {
     yield () => this.#agent.vms.stopped(id);
     if (this.#agent.vms.get(id)?.isMissing) return;
     const blank = cluster.vms.find(isBlank);
-    if (blank)
+    if (blank) {
       throw new Error(
         `Its addresses stay until ${blank.kind} ${blank.vmid}, which may be the same guest, is restored or destroyed`,
       );
+    }
     yield () => this.#agent.vms.release(id);
   }
 
@@ -106,8 +107,9 @@ export class GuestSteps {
       if (name !== undefined && mayHaveName) yield () => agent.vms.rename(id, name);
       if (!active) yield* this.#newMacSteps(id, only, cluster);
       // A running guest may keep its static address when its NIC is replaced or comes back.
-      if (!active || !hasStaticAddress(active))
+      if (!active || !hasStaticAddress(active)) {
         for (const mac of this.#lostMacs(id, only)) yield () => agent.vms.removeNic(id, mac);
+      }
     }
   }
 

@@ -82,8 +82,9 @@ export class ProxmoxGuests {
   /** Fills in the IDs of processes without a UUID. A guest keeps running if its file is emptied or lost, so its record is used then. */
   identify(processes: readonly Process[], { vms }: ProxmoxCluster): Process[] {
     const ids = new Map<string, string | undefined>();
-    for (const { id, state, definition } of this.#agent.records.all)
+    for (const { id, state, definition } of this.#agent.records.all) {
       if (definition && state === 'running') ids.set(definition.vmid, id);
+    }
     for (const config of vms) if (!isBlank(config)) ids.set(config.vmid, config.id);
     return processes.map(({ vmid, uuid }) => ({ vmid, uuid: uuid ?? ids.get(vmid) }));
   }
@@ -196,8 +197,9 @@ export class ProxmoxGuests {
       ...(isDisconnected && { isDisconnected }),
       ...(uuidOf(config.options) === undefined && { lacksUuid: true }),
     };
-    if (JSON.stringify(definition) !== JSON.stringify(records.find(id)?.definition))
+    if (JSON.stringify(definition) !== JSON.stringify(records.find(id)?.definition)) {
       await records.change(id, (record) => withDefinition(record, definition));
+    }
   }
 
   #isHere(id: string): boolean {
@@ -206,10 +208,12 @@ export class ProxmoxGuests {
 
   #identitiesByVmid(): SetMap<string, GuestIdentity> {
     const known = new SetMap<string, GuestIdentity>();
-    for (const { id, definition } of this.#agent.records.all)
+    for (const { id, definition } of this.#agent.records.all) {
       if (definition) known.add(definition.vmid, { id, ...definition });
-    for (const [id, offer] of this.#offers)
+    }
+    for (const [id, offer] of this.#offers) {
       if (offer) known.add(offer.vmid, { id, vmid: offer.vmid, macs: offer.view.dhcp.map(({ mac }) => mac) });
+    }
     return known;
   }
 

@@ -99,10 +99,11 @@ export class ProxmoxHookCalls {
 
   /** Allocates a VM's addresses without starting it. @returns the arguments of `qm set` */
   async ipconfig(guest: ProxmoxGuest, cluster: ProxmoxCluster, warn: WarnAboutGuest): Promise<string> {
-    if (guest.config.kind !== 'VM')
+    if (guest.config.kind !== 'VM') {
       throw new Error(
         `${guestLabelOf(guest.config)} has no cloud-init options. Give its NIC ip=dhcp, or a free address`,
       );
+    }
     if (this.#agent.settings.all_guests) this.refuseCopy(guest, cluster);
     // A running guest must not be served as a new start, which would give up the addresses that are held for it.
     const isRunning = this.#agent.vms.get(guest.id)?.state === 'running';
@@ -166,8 +167,9 @@ export class ProxmoxHookCalls {
       return await start(agent.gate.isForced(guest.config.vmid));
     } catch (error) {
       if (!(error instanceof ApiError) || error.code !== 'host_mismatch') throw error;
-      if (!isQuorate || !nodes.some((each) => nodeHostName(each, cluster, agent.settings) === error.details.host))
+      if (!isQuorate || !nodes.some((each) => nodeHostName(each, cluster, agent.settings) === error.details.host)) {
         throw error;
+      }
       // Only twins on other nodes matter here, because `#asStart` has already checked that no twin runs on this node.
       const twin = guest.twins.find((each) => each.node !== node);
       if (twin && !(await this.takeovers.hasClaimed(guest.id, guest.config.vmid, cluster))) {

@@ -57,9 +57,11 @@ export class InventoryReporter {
     all.sort((a, b) => rankOf(a) - rankOf(b) || Number(a.vmid) - Number(b.vmid));
     this.#guests = new Map(all.map((guest) => [guest.vmid, guest]));
     this.#byAddress = new SetMap();
-    for (const guest of this.#guests.values())
-      for (const { vrf, ip, dormant } of guest.addresses ?? [])
+    for (const guest of this.#guests.values()) {
+      for (const { vrf, ip, dormant } of guest.addresses ?? []) {
         if (!dormant) this.#byAddress.add(`${vrf} ${ip}`, guest);
+      }
+    }
     this.#publish();
   }
 

@@ -75,8 +75,9 @@ export async function startProxmox({ agent, log, PATH }: ProxmoxOptions): Promis
       // A new VM may need the address or the MAC of one that was destroyed a moment ago.
       if (!agent.vms.get(guest.id)) await reconcile(reconciler.pass());
       // One pass replaces the first addresses of a clone, and another ends their holds. After the start, those would last until its stop.
-      for (let left = 2; left > 0 && isChangingAddresses(agent, hooks.guests, guest); left--)
+      for (let left = 2; left > 0 && isChangingAddresses(agent, hooks.guests, guest); left--) {
         await reconcile(reconciler.pass());
+      }
       if (isForced) hooks.force(guest);
       const nics = (await hooks.preStart(guest, cluster))?.vm.nics ?? [];
       const ips = nics.flatMap(({ addresses }) => addresses.map(({ ip }) => ip));

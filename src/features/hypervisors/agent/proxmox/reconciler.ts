@@ -84,9 +84,11 @@ export class ProxmoxReconciler {
       const { takeovers } = this.#hooks;
       // An error is ignored here, because the pass that follows reports why the files cannot be read.
       const files = await this.#files.fingerprint().catch(() => '');
-      if (this.#schedule.isPassDue([files, records.changes, isConnected, takeovers.fingerprint].join()))
+      if (this.#schedule.isPassDue([files, records.changes, isConnected, takeovers.fingerprint].join())) {
         await this.#watchedPass();
-      else if (takeovers.isRefreshDue) await takeovers.refresh(await this.#files.membership());
+      } else if (takeovers.isRefreshDue) {
+        await takeovers.refresh(await this.#files.membership());
+      }
       if (isConnected && reporter.hasNewInventory) reporter.report().catch(() => undefined);
       return this.#problems;
     });
@@ -144,8 +146,9 @@ export class ProxmoxReconciler {
     await this.#admit(candidates, run);
     for (const [id, observed] of all) await run(id, observed.configs[0], this.#steps.final(id, observed));
     for (const { guest } of candidates) unsettled.add(guest.id);
-    for (const [id, observed] of changed)
+    for (const [id, observed] of changed) {
       if (!unsettled.has(id) && !touched.has(id)) this.#noteSettled(before.get(id), observed);
+    }
     inspection.complete(
       this.#agent.vms
         .list()
@@ -177,8 +180,9 @@ export class ProxmoxReconciler {
       record.unchecked.length === 0 &&
       !this.#hooks.guests.awaitsName(record.id, config) &&
       this.#hooks.guests.nicsOf(config.options).length > 0;
-    if (isUsual && record.images.length === config.images.length && isDeepStrictEqual(before, record))
+    if (isUsual && record.images.length === config.images.length && isDeepStrictEqual(before, record)) {
       this.#settled.set(record, { options: config.options, processes: processes.length });
+    }
   }
 
   /** Whether a guest is unchanged since `#noteSettled`. A changed or moved file is parsed again, so its options are a new object. */
@@ -196,8 +200,9 @@ export class ProxmoxReconciler {
   async #inspect(): Promise<VmInspection> {
     const { vms, records, reconciler } = this.#agent;
     const inspection = vms.inspect();
-    if (!records.all.some(({ definition, unchecked }) => definition?.startsUnseen && unchecked.length > 0))
+    if (!records.all.some(({ definition, unchecked }) => definition?.startsUnseen && unchecked.length > 0)) {
       return inspection;
+    }
     try {
       await reconciler.withdraw();
       return inspection;
@@ -253,9 +258,11 @@ export class ProxmoxReconciler {
     const runningByUuid = new SetMap<string | undefined, Process>();
     for (const each of running) runningByUuid.add(each.uuid, each);
     const byUuid = new Map<string | undefined, VmConfig[]>();
-    for (const config of cluster.vms.filter((each) => !isTemplate(each)))
-      for (const uuid of new Set([config.id, ...config.otherSections.map(uuidOf)]))
+    for (const config of cluster.vms.filter((each) => !isTemplate(each))) {
+      for (const uuid of new Set([config.id, ...config.otherSections.map(uuidOf)])) {
         if (uuid !== undefined) byUuid.set(uuid, [...(byUuid.get(uuid) ?? []), config]);
+      }
+    }
 
     const exists = (id: string) => byUuid.has(id) || runningByUuid.has(id);
     inspection.nics(this.#guestsOf(running, byUuid), exists);
@@ -324,8 +331,9 @@ export class ProxmoxReconciler {
     yield () =>
       this.#schedule.attempt(vmid, request, async () => {
         await this.#admissions.admit(guest, cluster, need);
-        if (this.#admissions.needOf(guest, isRunning) === need)
+        if (this.#admissions.needOf(guest, isRunning) === need) {
           throw new Error('The service has not granted all its addresses yet');
+        }
       });
     if (!isRunning) yield () => vms.stopped(guest.id);
   }

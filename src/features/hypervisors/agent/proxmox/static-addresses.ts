@@ -41,8 +41,9 @@ export async function withStaticAddresses<T>(
       // If the address may already be allocated to this guest, let the service decide, because it gives the address only to its owner. A
       // forced start would ignore the service's refusal, so it is always checked here.
       if (isForced || !guests.mayOwn(guest.id, nic, ip)) refuseRival(nic, ip);
-      if (!isOnBridge(guests, nic, ip))
+      if (!isOnBridge(guests, nic, ip)) {
         throw staticError(guest, nic, ip, `is not in ${guests.networksOf(nic.binding).join(' or ')}`);
+      }
     }
   }
   try {

@@ -56,8 +56,9 @@ export class TagWriter {
     const cluster = await hooks.guests.read();
     for (const [id, { due }] of this.#written) if (due <= this.#polls) this.#written.delete(id);
     let isSettled = true;
-    for (const config of cluster.vms.filter((each) => each.node === node && each.kind === 'VM'))
+    for (const config of cluster.vms.filter((each) => each.node === node && each.kind === 'VM')) {
       isSettled = !signal.aborted && (await this.#attempt(config, cluster)) && isSettled;
+    }
     this.#settled = isSettled ? state : undefined;
   }
 
@@ -83,8 +84,9 @@ export class TagWriter {
       const pause = Math.min(2 * (failure?.pause ?? 1), MAX_PAUSE);
       this.#failures.set(vmid, { pause, due: this.#polls + pause });
       // One failure is usual while a tool configures the VM.
-      if (pause === 4 && !signal.aborted)
+      if (pause === 4 && !signal.aborted) {
         log.warn(`Cannot update the tags of VM ${vmid}, and will keep trying: ${(error as Error).message}`);
+      }
       return false;
     }
   }

@@ -44,8 +44,9 @@ export async function setAddressTags(
   if (kept.length === before.length && added.length === 0) return;
   // With the digest of the file, Proxmox refuses the call if somebody else changes the VM first.
   const bytes = await files.readVmFile(config);
-  if (JSON.stringify(parseConfig(bytes.toString()).options) !== JSON.stringify(config.options))
+  if (JSON.stringify(parseConfig(bytes.toString()).options) !== JSON.stringify(config.options)) {
     throw new Error(`VM ${config.vmid} has just been changed`);
+  }
   const text = [...kept, ...added].join(';');
   const change = text === '' ? ['--delete', 'tags'] : ['--tags', text];
   const { isSuccess, stderr } = await runProgram({

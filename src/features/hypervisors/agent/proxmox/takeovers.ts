@@ -123,11 +123,12 @@ export class ProxmoxTakeovers implements Peers {
     const before = String(this.names);
     this.names = cluster.nodes.map((node) => this.#hostOf(node, cluster)).sort();
     if (String(this.names) !== before) this.#areNamesReported = false;
-    if (!this.#areNamesReported && this.#agent.isConnected)
+    if (!this.#areNamesReported && this.#agent.isConnected) {
       this.#areNamesReported = await this.#agent.reporter.report().then(
         () => true,
         () => false,
       );
+    }
     if (this.#areNamesReported && this.#isCleanupDue) await this.#cleanUp(cluster);
     this.#offers = new Map((await shared.list(cluster.node, 'offer')).map((id) => [id, this.#offers.get(id)]));
     this.#claims = new Set(await shared.list(cluster.node, 'claim'));
@@ -183,8 +184,9 @@ export class ProxmoxTakeovers implements Peers {
   async withdrawFromTwins(id: string, vmid: string, cluster: ProxmoxMembership): Promise<string[]> {
     return this.#agent.records.lock(id, async ({ epoch }) => {
       const isNewer = (offer: Found) => offer.node !== cluster.node && epochOf(offer) > epoch;
-      for (const offer of await this.#find(cluster.nodes, 'offer', id))
+      for (const offer of await this.#find(cluster.nodes, 'offer', id)) {
         if (offer.content?.vmid !== vmid && !isNewer(offer)) await this.#files.shared.remove(offer.node, 'offer', id);
+      }
       // A node writes its own offer before it removes its claim, so reading in this order finds at least one of them.
       const claimants = await this.claimants(id, cluster);
       return [...claimants, ...vmidsOf((await this.#find(cluster.nodes, 'offer', id)).filter(isNewer))];
@@ -229,15 +231,18 @@ export class ProxmoxTakeovers implements Peers {
     if (offer) {
       if (!isSameOffer(offer, before)) await shared.write(node, 'offer', id, formatOffer(offer));
       this.#offers.set(id, offer);
-    } else if (this.#offers.delete(id)) await shared.remove(node, 'offer', id);
+    } else if (this.#offers.delete(id)) {
+      await shared.remove(node, 'offer', id);
+    }
   }
 
   async #cleanUp(cluster: ProxmoxMembership): Promise<void> {
     const { shared } = this.#files;
     const restoredAt = this.#restoredAt;
     this.#isCleanupDue = false;
-    for (const { node, kind } of this.#abandoned(cluster))
+    for (const { node, kind } of this.#abandoned(cluster)) {
       for (const id of await shared.list(node, kind)) await shared.remove(node, kind, id);
+    }
     if (restoredAt === undefined || restoredAt === this.cleanedAfter) return;
     for (const id of await shared.list(cluster.node, 'claim')) await this.#agent.reconciler.reconcile(id);
     this.cleanedAfter = restoredAt;

@@ -22,8 +22,9 @@ export async function sweepServed(
 ): Promise<Device[]> {
   const served = (await hosts.get(host)).networks.filter(({ cidr }) => !cidr.includes(':'));
   const unknown = cidrs.find((text) => !served.some(({ cidr }) => cidr === text));
-  if (served.length === 0)
+  if (served.length === 0) {
     throw new PoolError('usage', `${host} serves no IPv4 network: add one to a binding of its agent`);
+  }
   if (unknown !== undefined) {
     const text = `${host} serves no IPv4 network ${unknown}: choose from ${served.map(({ cidr }) => cidr).join(', ')}`;
     throw new PoolError('usage', text);

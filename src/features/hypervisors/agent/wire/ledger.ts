@@ -53,10 +53,12 @@ export class Ledger {
 
   /** Returns the next report. Anything that does not fit into it is returned by a later call. */
   news({ evidence, guests }: Surveyed, now: number): Report {
-    for (const times of [this.#reportedAt, this.#probedAt])
+    for (const times of [this.#reportedAt, this.#probedAt]) {
       for (const [key, at] of times) if (now - at >= REPEAT_MS) times.delete(key);
-    for (const [key, { goneAt }] of this.#departed)
+    }
+    for (const [key, { goneAt }] of this.#departed) {
       if (now - goneAt >= WATCH_MS || this.#departed.size > MAX_DEPARTED) this.#departed.delete(key);
+    }
     const seen = new Map<string, Seen>();
     for (const { isTrusted, ...each } of evidence) {
       const key = keyOf(each);
@@ -87,9 +89,11 @@ export class Ledger {
       this.#departed.delete(key);
     }
     for (const device of gone) this.#departed.set(keyOf(device), { device, goneAt: now, probedAt: now });
-    for (const device of check)
-      if (!this.#checks.has(keyOf(device)) && this.#checks.size < MAX_CHECKS)
+    for (const device of check) {
+      if (!this.#checks.has(keyOf(device)) && this.#checks.size < MAX_CHECKS) {
         this.#checks.set(keyOf(device), { device, askedAt: now, silentSince: now, misses: 0 });
+      }
+    }
   }
 
   /**

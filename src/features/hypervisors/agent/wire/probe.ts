@@ -52,10 +52,11 @@ async function send(from: OwnAddress, ips: readonly string[]): Promise<void> {
       new Promise<NodeJS.ErrnoException | null>((resolve) => socket.send('', PORT, ip, resolve));
     // Other errors concern a single address, such as one without a route.
     const cause = (await Promise.all(ips.map(sendTo))).find((error) => error?.code === 'EPERM');
-    if (cause)
+    if (cause) {
       throw new Error(`This host's firewall drops probes from ${from.ip}: allow outgoing UDP to port ${PORT}`, {
         cause,
       });
+    }
   } finally {
     socket.close();
   }

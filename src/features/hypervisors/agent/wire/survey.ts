@@ -70,8 +70,9 @@ export class Surveyor {
           if (mac !== undefined) evidence.push({ vrf, ip, mac, source: 'interface', age: 0 });
         }
       }
-      for (const { ip, mac, expiry } of segment.leases())
+      for (const { ip, mac, expiry } of segment.leases()) {
         evidence.push({ vrf, ip, mac, source: 'lease', age: this.#ageOfLease(`${vrf} ${ip}`, expiry, now) });
+      }
       for (const { mac, bridge } of ports) if (bridges.has(bridge)) guests.push({ vrf, mac });
     }
     this.#surveyedAt = now;

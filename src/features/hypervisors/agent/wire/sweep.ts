@@ -44,8 +44,9 @@ export async function sweepSubnet(cidr: Cidr, { device, onAnswers }: SweepOption
     const before = await readNeighbors();
     const probed = new Set(await probe(from, [...waiting].slice(0, BATCH), before));
     polls = probed.size === 0 ? polls + 1 : 0;
-    if (polls > ROOM_POLLS)
+    if (polls > ROOM_POLLS) {
       throw refusal(cidr, 'the neighbor table stays half full. Raise the sysctl net.ipv4.neigh.default.gc_thresh3');
+    }
     const entries = await settled(from, probed);
     for (const ip of probed) waiting.delete(ip);
     // For a cached address, the kernel asks only the cached MAC. If that MAC has not answered, probe the address again, which sends a
@@ -64,8 +65,9 @@ export async function sweepSubnet(cidr: Cidr, { device, onAnswers }: SweepOption
 
 /** @returns this host's address in the subnet @throws PoolError `usage` */
 export function requireSweepable(cidr: Cidr, device: string | undefined): OwnAddress {
-  if (cidr.family !== 4 || cidr.prefixLength < SHORTEST_PREFIX)
+  if (cidr.family !== 4 || cidr.prefixLength < SHORTEST_PREFIX) {
     throw refusal(cidr, `choose an IPv4 subnet no larger than a /${SHORTEST_PREFIX}`);
+  }
   const from = attachmentTo(cidr, readOwnAddresses(), device);
   if (!from) throw refusal(cidr, `give this host an address in it${device === undefined ? '' : ` on ${device}`}`);
   return from;

@@ -114,8 +114,9 @@ export class HostFeeds {
     for (const network of local.served.all) this.#edits.follow(network, renumberings.all.get(network.id));
     for (const network of local.hasFilter ? local.served.all : []) {
       if (!this.#knownRanges.has(network.id)) this.#knownRanges.set(network.id, this.#guarded.of(network));
-      if (keepsDhcp(hosts, name, network) && !this.#knownIdle.has(network.id))
+      if (keepsDhcp(hosts, name, network) && !this.#knownIdle.has(network.id)) {
         this.#knownIdle.set(network.id, this.#guarded.idleIn(network).join());
+      }
     }
     signal.addEventListener('abort', () => this.#end(reader), { once: true });
   }
@@ -158,10 +159,12 @@ export class HostFeeds {
       if (this.#hasNewRanges(network)) yield* this.#endOutdated((premises) => premises.filters(network));
       yield ROUTE;
     }
-    if (events.some((event) => event.type === 'guests_reported' || event.type === 'host_declared_dead'))
+    if (events.some((event) => event.type === 'guests_reported' || event.type === 'host_declared_dead')) {
       for (const id of this.#withNewIdle()) yield* this.#endOutdated((premises) => premises.filtersBesideRouter(id));
-    if (events.some((event) => isHostEvent(event) || event.type === 'reservation_removed'))
+    }
+    if (events.some((event) => isHostEvent(event) || event.type === 'reservation_removed')) {
       for (const [reader, id] of this.#shared.watches.contested()) reader.noteVm(id);
+    }
   }
 
   /** An event of a host can outdate the feeds of other hosts only after a restore, or when the cluster has been upgraded. */
@@ -214,8 +217,9 @@ export class HostFeeds {
 
   #noteExemption(vmId: string): void {
     const guestIds = this.#options.pool.ofVm(vmId).map(({ allocation }) => guestIdOf(allocation));
-    for (const id of new Set([vmId, ...guestIds]))
+    for (const id of new Set([vmId, ...guestIds])) {
       for (const reader of this.#shared.watches.feedsOf(id)) reader.noteVm(id);
+    }
   }
 
   #note(event: PoolEvent): void {

@@ -40,8 +40,9 @@ export class FilterExemptions {
     requireWholeSite(scope, SUBJECT);
     await changes.run(scope, (origin): ExemptionEvent[] => {
       if (hosts.exemptions.has(name)) return [];
-      if (isUuid(name) || finder.onAnyHost(scope, { vmId }).length > 0)
+      if (isUuid(name) || finder.onAnyHost(scope, { vmId }).length > 0) {
         return [{ type: 'filter_exemption_added', name, ...origin }];
+      }
       const text = `VM ${vmId} not found. Use an ID from ippool vm list, or the UUID of its guest`;
       throw new PoolError('allocation_not_found', text, { vm_id: vmId });
     });

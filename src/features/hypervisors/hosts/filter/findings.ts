@@ -110,8 +110,9 @@ function ownerOf(
     if (ip === network.gatewayText) return { whose: 'is the gateway' };
     const [reservation] = network.reservationIndex.at(offset);
     const owner = reservation?.owner?.vm_id;
-    if (reservation)
+    if (reservation) {
       return { owner, whose: owner === undefined ? 'is reserved' : `is reserved for ${vmNamed(owner, owner, sender)}` };
+    }
   }
   return { whose: 'is not allocated' };
 }

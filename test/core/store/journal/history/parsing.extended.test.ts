@@ -38,8 +38,9 @@ describe("history: JSON.parse, which makes V8's table of strings grow", () => {
     const events = ['ip_updated', 'ip_released', 'ip_updated', 'ip_allocated'].map(eventOf);
     const { history, parsed } = await start(t, events);
     const read = [];
-    for await (const delivered of history.after(undefined, { types: ['ip_released'] }))
+    for await (const delivered of history.after(undefined, { types: ['ip_released'] })) {
       read.push([delivered.events.length, history.idOf(delivered, 1), delivered.events[1]]);
+    }
     assert.deepEqual(read, [[4, '2', events[1]]]);
     assert.equal(parsed(), 1);
   });

@@ -95,8 +95,9 @@ async function searched(history: History, query: HistorySearch): Promise<Recorde
 
 async function listed(history: History, after?: number, where?: Where): Promise<Recorded[]> {
   const all: Recorded[] = [];
-  for await (const each of history.after(after === undefined ? after : formatPosition(after), where))
+  for await (const each of history.after(after === undefined ? after : formatPosition(after), where)) {
     all.push(...each.events.map((event, place) => ({ id: history.idOf(each, place), event })));
+  }
   return all;
 }
 

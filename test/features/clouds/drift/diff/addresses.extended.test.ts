@@ -127,8 +127,9 @@ describe('the diff of addresses', () => {
 
   it('an address that was excluded because an unknown device uses it is listed as drift, with an offer to release it once the device is gone', () => {
     const world = linkedWorld('10.0.0.9');
-    for (const ip of ['10.0.0.9', '10.0.0.10'])
+    for (const ip of ['10.0.0.9', '10.0.0.10']) {
       world.record({ type: 'address_declined', block: 'lan', address: ip, provider: 'aws' });
+    }
     const shown = () => world.drifts().map(({ kind, subject, remedies }) => [kind, subject, ...remedies].join(' '));
     world.see(address('10.0.0.9'));
     assert.deepEqual(shown(), ['declined 10.0.0.9']); // somebody has removed the exclusion of the other one

@@ -76,8 +76,9 @@ export function expectedDrift({ blocks, prefixes, addresses, isListed }: Model):
   const isElsewhere = (block: Block, one: Prefix) => block.account !== undefined && block.account !== one.account;
 
   for (const one of prefixes) {
-    if (one.kind === 'container' && !one.isStale && isUntouched(one.vpc))
+    if (one.kind === 'container' && !one.isStale && isUntouched(one.vpc)) {
       lines.push(`default_network ${one.account.replace(':', '-')}-north-${one.vpc} ${cidrText(one)}`);
+    }
   }
   for (const one of live) {
     const vrf = vrfOf(one.vpc);
@@ -125,8 +126,9 @@ export function expectedDrift({ blocks, prefixes, addresses, isListed }: Model):
       const uses = reports.filter((use) => !use.isStale && !isReserved(use));
       const allocation = block.allocations.find((each) => each.at === at);
       if (!allocation && uses.length > 0) add('in_use_but_free');
-      if (allocation?.mac !== undefined && uses.some(({ mac }) => mac !== undefined && mac !== allocation.mac))
+      if (allocation?.mac !== undefined && uses.some(({ mac }) => mac !== undefined && mac !== allocation.mac)) {
         add('mac_mismatch');
+      }
       if (allocation && source && isListed && reports.every(({ isLongGone }) => isLongGone)) add('unseen');
     }
   }

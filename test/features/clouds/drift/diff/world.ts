@@ -51,8 +51,9 @@ export class World implements ObservedState {
   /** @throws PoolError if there is no room */
   plan(kind: 'network' | 'container', id: string, cidr: string, spec: Omit<NetworkSpec, 'cidr'> = {}): void {
     const decide = kind === 'network' ? decideAddNetwork : decideAddContainer;
-    for (const event of decide(this.pool, id, { ...spec, cidr: cidrField('cidr', cidr) }, ORIGIN))
+    for (const event of decide(this.pool, id, { ...spec, cidr: cidrField('cidr', cidr) }, ORIGIN)) {
       this.pool.apply(event);
+    }
   }
 
   allocate(network: string, ip: string, more: Partial<IpAllocated> = {}): void {

@@ -91,11 +91,12 @@ describe('a policy', () => {
       ['severity', { provider: 'aws', severity: 'info', may_delete: ['s'] }],
       ['kind', { provider: 'aws', kind: 'tag_subnet', may_delete: ['s'] }],
     ];
-    for (const [field, policy] of mistakes)
+    for (const [field, policy] of mistakes) {
       assert.throws(() => set(new ProposalTable(), { name: 'p', ...policy }), {
         code: 'invalid_request',
         details: { field },
       });
+    }
   });
 
   it('at most 100 approval policies can exist', () => {

@@ -129,8 +129,9 @@ export class FakeAzure {
   }
 
   #manage(method: string, path: string, query: URLSearchParams, body: string): Reply {
-    if (path === `/subscriptions/${SUBSCRIPTION}/locations`)
+    if (path === `/subscriptions/${SUBSCRIPTION}/locations`) {
       return json(200, { value: ['eastus', 'northeurope', 'westeurope'].map((name) => ({ name })) });
+    }
     const [, subscription, collection] = LIST.exec(path) ?? [];
     if (collection) {
       if (subscription !== SUBSCRIPTION) return error(404, 'SubscriptionNotFound', 'It could not be found');

@@ -41,8 +41,9 @@ describe('the identity of a server in Azure', () => {
     const resources: unknown[] = [];
     const { provider, fake } = await open(t, 'managed', ({ url = '', headers }) => {
       const resource = new URL(url, 'http://fake').searchParams.get('resource');
-      if (!isAssigned || headers.metadata !== 'true')
+      if (!isAssigned || headers.metadata !== 'true') {
         return json(400, { error: 'invalid_request', error_description: 'Identity not found' });
+      }
       resources.push(resource);
       const expires_on = String(Math.floor(Date.now() / 1000) + 86_400);
       return json(200, { access_token: TOKEN, token_type: 'Bearer', resource, expires_on });

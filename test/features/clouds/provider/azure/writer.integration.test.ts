@@ -42,8 +42,9 @@ describe('the writer of Azure', () => {
 
   it('ippool refuses to create an Azure subnet with a reserved name such as GatewaySubnet', async (t) => {
     const { writer, creation } = await open(t);
-    for (const name of ['GatewaySubnet', 'azurebastionsubnet', 'AzureFirewallSubnet', 'RouteServerSubnet'])
+    for (const name of ['GatewaySubnet', 'azurebastionsubnet', 'AzureFirewallSubnet', 'RouteServerSubnet']) {
       assert.throws(() => writer.callsOf({ ...creation, name }), { details: { field: 'name' } });
+    }
   });
 
   it('if the response to creating an Azure subnet is lost, ippool sees that the creation is pending and does not repeat it', async (t) => {

@@ -111,8 +111,9 @@ export class FakeSubnetworks {
     const others = this.#subnetworks(region).filter((each) => each !== before);
     const taken = others.filter(({ network }) => network === after?.network).flatMap(rangesOf);
     const conflict = after && rangesOf(after).find((a) => taken.some((b) => overlaps(parseCidr(a)!, parseCidr(b)!)));
-    if (conflict)
+    if (conflict) {
       return { code: 'INVALID_USAGE', message: `Invalid IPCidrRange: ${conflict} conflicts with a subnetwork` };
+    }
     const changed = after ? [{ ...after, fingerprint: btoa(String(++this.#changes)) }] : [];
     this.#lists.set(`${region}/subnetworks`, [...others, ...changed]);
     return undefined;

@@ -64,8 +64,9 @@ describe('the fake of Google Cloud', () => {
   });
 
   const hasGcloud = pathOf('gcloud') !== undefined;
-  if (!hasGcloud)
+  if (!hasGcloud) {
     console.log('gcloud is missing: only @google-cloud/compute reads the fake of Google Cloud as a second client');
+  }
   const skip = missingTools({ unshare: 'util-linux', ip: 'iproute2' });
 
   const found = new Map<string, Promise<Found>>();

@@ -97,8 +97,9 @@ export class FakeGoogle {
     if (fault === 'silent') return new Promise(() => undefined);
     if (fault === 'throttled') return error(403, 'rateLimitExceeded', 'Quota exceeded for quota metric Read requests');
     if (fault === 'transient') return error(503, 'backendError', 'Internal error. Please try again.');
-    if (fault === 'denied')
+    if (fault === 'denied') {
       return error(403, 'forbidden', `Required '${permission}' permission for 'projects/${path}'`);
+    }
     const reply =
       api === compute ? this.#compute(route, path, searchParams, body) : this.#subscription(route, path, body);
     return { ...reply, cut: fault === 'cut' };

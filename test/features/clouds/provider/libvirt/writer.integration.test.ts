@@ -136,7 +136,8 @@ describe('the writer of libvirt, with a real libvirtd', { skip: missingChroot('l
       ['untags', { kind: 'tag_subnet', ...target, untags: ['ippool'] }],
       ['subnet', { kind: 'delete_subnet', ...target, subnet: 'default; undefine web' }],
       ['kind', { kind: 'remove_range', ...target }],
-    ] as const)
+    ] as const) {
       await assertInvalid(site, action, field);
+    }
   });
 });

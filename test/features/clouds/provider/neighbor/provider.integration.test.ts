@@ -38,8 +38,9 @@ describe('the neighbor table of a real kernel', { skip: missingChroot('neighbor'
       ip neighbor add 10.1.0.7 lladdr 02:00:00:00:00:07 dev wire nud permanent
       ip neighbor add fe80::8 lladdr 02:00:00:00:00:08 dev wire nud stale
       busybox ping -c 1 -W 1 10.1.0.9 || true`);
-    for (const each of ['10.1.0.2/24', '10.1.0.3/24', 'fd00::2/64 nodad'])
+    for (const each of ['10.1.0.2/24', '10.1.0.3/24', 'fd00::2/64 nodad']) {
       await wire.runOnOther(`ip address add ${each} dev wire`);
+    }
     await wire.ping('10.1.0.2');
     await wire.ping('fd00::2');
   });

@@ -158,8 +158,9 @@ export class OpenStack {
   /** Puts Neutron into the catalog, in these regions. */
   async publish(regions: readonly string[], url = new URL(this.neutron).origin): Promise<void> {
     const service_id = await this.create(this.keystone, 'service', { type: 'network', name: 'neutron' });
-    for (const region of regions)
+    for (const region of regions) {
       await this.create(this.keystone, 'endpoint', { service_id, interface: 'public', region, url });
+    }
   }
 
   /** Adds a user who has {@link PASSWORD}, and a role in each of these projects. Resolves with its id. */
@@ -167,8 +168,9 @@ export class OpenStack {
     const user = await this.create(this.keystone, 'user', { name, password: PASSWORD });
     const response = await this.send('GET', `${this.keystone}/roles?name=${role}`);
     const { roles } = (await response.json()) as { roles: { id: string }[] };
-    for (const id of projects)
+    for (const id of projects) {
       await this.send('PUT', `${this.keystone}/projects/${id}/users/${user}/roles/${roles[0]?.id}`);
+    }
     return user;
   }
 

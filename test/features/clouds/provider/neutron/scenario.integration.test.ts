@@ -14,8 +14,9 @@ async function open(): Promise<ChangeableSite> {
   /** Creates what it does not know by this key, or else changes it. Resolves with its id. */
   const put = async (kind: string, key: string | number, fixed: object, changeable?: object): Promise<string> => {
     const id = ids.get(`${kind} ${key}`);
-    if (id !== undefined && changeable)
+    if (id !== undefined && changeable) {
       await site.send('PUT', `${site.neutron}/${kind}s/${id}`, { [kind]: changeable });
+    }
     const known = id ?? (await site.create(site.neutron, kind, { project_id, ...fixed, ...changeable }));
     ids.set(`${kind} ${key}`, known);
     return known;

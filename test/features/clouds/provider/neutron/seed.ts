@@ -42,8 +42,9 @@ export async function seed(site: OpenStack): Promise<Seeded> {
   const shared = await subnet('infra', await network('infra', 'shared', { shared: true }), '10.0.0.0/24', '10.0.0.1');
   const six = await subnet('infra', shared.network, 'fd00:0:0:1::/64', null, { project_id: projects.lab });
   await subnet('lab', await network('lab', 'bench'), '10.1.0.0/24', '10.1.0.1');
-  for (let at = 0; at < 3; at++)
+  for (let at = 0; at < 3; at++) {
     await subnet('shop', await network('shop', `shop-${at}`), `10.1.${at}.0/24`, `10.1.${at}.1`);
+  }
 
   const tagged = await create('shop', 'network', {});
   await site.send('PUT', `${site.neutron}/networks/${tagged}/tags`, { tags: ['env=a=b', 'legacy'] });

@@ -110,8 +110,9 @@ export function describeNeutronWriter(started: () => { readonly openStack: OpenS
         [deletion, { ...site, environment: openStack.variablesOf('reader', 'shop') }, /member role/],
         [deletion, { ...admin, settings: { projects: 'shop' } }, /settings/],
         [deletion, { ...admin, settings: { regions: 'Two' } }, /settings/],
-      ] as const)
+      ] as const) {
         await assert.rejects(read(refused, as), { failure: 'denied', message });
+      }
     });
 
     it('the access rules in config/providers suffice to create and delete Neutron subnets, but forbid deleting networks', async () => {
@@ -175,8 +176,9 @@ export function describeNeutronWriter(started: () => { readonly openStack: OpenS
         ['tags', { ...creation, tags: { a: 'b'.repeat(254) } }],
         ['tags', { ...creation, tags: { 'ippool=x': '' } }],
         ['subnet', { kind: 'delete_subnet', ...targetOf(creation, { id: '../networks/x' }) }],
-      ] as const)
+      ] as const) {
         await assertInvalid(site, action, field);
+      }
     });
   });
 }

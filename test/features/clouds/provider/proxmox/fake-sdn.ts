@@ -139,14 +139,18 @@ export class FakeSdn {
       }
       vnet.subnets.push({ cidr, gateway, pending: 'new' });
     } else if (call === CALLS.deleteSubnet) {
-      if (!subnet || subnet.pending === 'deleted')
+      if (!subnet || subnet.pending === 'deleted') {
         throw new Refusal(500, 'delete sdn subnet object failed: no such subnet');
+      }
       if (subnet.pending === 'new') vnet.subnets = vnet.subnets.filter((each) => each !== subnet);
       else subnet.pending = 'deleted';
     } else if (vnet.subnets.some(({ pending }) => pending !== 'deleted')) {
       throw new Refusal(500, "delete sdn vnet object failed: Can't delete vnet if subnets exists");
-    } else if (vnet.pending === 'new') this.vnets.delete(id);
-    else vnet.pending = 'deleted';
+    } else if (vnet.pending === 'new') {
+      this.vnets.delete(id);
+    } else {
+      vnet.pending = 'deleted';
+    }
   }
 
   #createVnet({ vnet = '', zone = '', alias, tag }: Query): void {
@@ -182,8 +186,9 @@ function view(
   { running, pending }: Query,
   update = {},
 ): object[] {
-  if (!pending)
+  if (!pending) {
     return state === (running ? 'new' : 'deleted') ? [] : [{ ...identity, ...members, ...(!running && update) }];
+  }
   return [
     state === 'new'
       ? { ...identity, state, pending: members }

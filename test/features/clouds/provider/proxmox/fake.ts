@@ -93,8 +93,9 @@ export class FakeProxmox {
     if (!call || (!this.hasSdn && path.includes('/sdn/'))) {
       throw new Refusal(501, `Method '${method} ${path}' not implemented`);
     }
-    if (method !== 'GET' && this.privileges['SDN.Allocate'] !== 1)
+    if (method !== 'GET' && this.privileges['SDN.Allocate'] !== 1) {
       throw new Refusal(403, 'Permission check failed (/sdn, SDN.Allocate)');
+    }
     const query = Object.fromEntries([...searchParams, ...new URLSearchParams(body)]);
     if (!Check(call.parameters, query as unknown)) throw new Refusal(400, 'Parameter verification failed.');
     const data: unknown = JSON.parse(JSON.stringify(this.#data(call, call.path.exec(path)?.slice(1) ?? [], query)));
@@ -139,8 +140,9 @@ export class FakeProxmox {
   #config([node = '', type, vmid]: readonly string[], isCurrent: boolean): object {
     if (this.nodes.get(node) !== 'online') throw new Refusal(595, 'No route to host');
     const guest = this.guests.get(Number(vmid));
-    if (guest?.node === node && guest.type === type)
+    if (guest?.node === node && guest.type === type) {
       return { ...guest.config, ...(!isCurrent && guest.pending), digest: '0'.repeat(40) };
+    }
     throw new Refusal(500, `Configuration file 'nodes/${node}/qemu-server/${vmid}.conf' does not exist`);
   }
 }

@@ -135,8 +135,9 @@ describe('Proxmox VE, against a fake', () => {
   for (const privileges of [{}, { 'VM.Audit': 0, 'SDN.Audit': 0 }] as const) {
     it(`Proxmox discovery marks its empty lists as incomplete if the token has only the privileges ${JSON.stringify(privileges)}`, async () => {
       fake.privileges = privileges;
-      for (const kind of ['network', 'subnet', 'vm', 'address'] as const)
+      for (const kind of ['network', 'subnet', 'vm', 'address'] as const) {
         assert.deepEqual(await list(kind), ['partial']);
+      }
       await assert.rejects(create().validate(never()), { failure: 'denied', message: /VM\.Audit/ });
     });
   }

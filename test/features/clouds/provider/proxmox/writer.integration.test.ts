@@ -229,7 +229,8 @@ describe('the writer of Proxmox VE, against a fake', () => {
       ['subnet', { ...deletion, subnet: '..' }],
       ['tags.vlan', { ...deletion, kind: 'tag_subnet', untags: ['vlan'] }],
       ['kind', { ...deletion, kind: 'remove_range' }],
-    ] as const)
+    ] as const) {
       await assertInvalid(site, action, field);
+    }
   });
 });

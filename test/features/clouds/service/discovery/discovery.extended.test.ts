@@ -51,8 +51,9 @@ it('the list of discovered resources reflects resources that were added, changed
   };
   const listed = async () => {
     const names: string[] = [];
-    for await (const slice of discovery.list(SCOPE, {}))
+    for await (const slice of discovery.list(SCOPE, {})) {
       names.push(...slice.map(({ resource }) => `${resource.id}:${resource.name}`));
+    }
     return names.join(' ');
   };
   await sample('old', 'c', 'a');
@@ -68,8 +69,9 @@ describe('a hostile push', () => {
   it("pushed discovery results are rejected if a tag name contains control characters, whatever the tag's value is", async () => {
     const { pushTags, ids } = await start();
     for (const name of ['a\nb', 'a\u2028b', 'a\u0000b', 'a\u001b[2J']) {
-      for (const value of [{ nested: [1] }, 'x'.repeat(2000)])
+      for (const value of [{ nested: [1] }, 'x'.repeat(2000)]) {
         assert.equal((await pushTags({ [name]: value })).status, 400, name);
+      }
     }
     assert.equal((await pushTags({ 'a\u001b[2J': 'text' })).status, 400);
     assert.equal(ids(), '');

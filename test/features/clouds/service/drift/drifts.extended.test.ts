@@ -39,8 +39,9 @@ describe('the list of drift', () => {
       'platform=kvm': 0,
       'vrf=blue': 0,
       'network=default': 2,
-    }))
+    })) {
       assert.equal((await site.list(`?${query}`)).length, count, query);
+    }
     assertError(await site.get('/drift?kind=odd'), 400, 'invalid_request', 'kind');
   });
 
@@ -63,8 +64,9 @@ describe('the list of drift', () => {
     await site.list();
     assert.equal(passes, once);
     await site.give({ network: 'default', vm_id: 'a', ip: '172.16.0.9' });
-    for (const lines of await Promise.all([site.lines(), site.lines(), site.lines()]))
+    for (const lines of await Promise.all([site.lines(), site.lines(), site.lines()])) {
       assert.deepEqual(lines, ALL.slice(1));
+    }
     assert.equal(passes, 2 * once);
   });
 
@@ -109,7 +111,7 @@ describe('the summary of the site', () => {
       site.post('/drift/vrfs', { observation: keyOf(vpc('')), vrf: 'blue' }),
     'the network is moved to another VRF': (site: Site) => site.post('/networks/lab/move', { vrf: 'blue' }),
     'the network gets the CIDR of the subnet': (site: Site) => site.patch('/networks/lab', { cidr: '10.0.8.0/23' }),
-  }))
+  })) {
     it(`GET /summary stops counting an overlap as soon as ${title}`, async () => {
       const site = await startDriftSite();
       await site.post('/networks', { name: 'lab', cidr: '10.0.8.0/24' });
@@ -119,11 +121,12 @@ describe('the summary of the site', () => {
       assert.equal(status, 200, text);
       assert.deepEqual([await criticalIn(site), await site.lines('?severity=critical')], [0, []]);
     });
+  }
 
   for (const [title, cure] of Object.entries({
     'its link is removed': (site: Site) => site.remove('/drift/links/lab'),
     'the network gets the CIDR of the subnet': (site: Site) => site.patch('/networks/lab', { cidr: '10.0.8.0/23' }),
-  }))
+  })) {
     it(`GET /summary stops counting a different CIDR as soon as ${title}`, async () => {
       const site = await startDriftSite();
       const observed = subnet('a', title.includes('link') ? '10.0.20.0/24' : '10.0.8.0/23');
@@ -134,6 +137,7 @@ describe('the summary of the site', () => {
       await cure(site);
       assert.deepEqual([await criticalIn(site), await site.lines('?severity=critical')], [0, []]);
     });
+  }
 });
 
 describe('mappings and rules', () => {
@@ -159,7 +163,8 @@ describe('mappings and rules', () => {
       ['kind', { kind: 'moved', unseen_days: 3 }],
       ['to_vrf', { to_vrf: '{vpc}' }],
     ] as const;
-    for (const [field, rule] of rules)
+    for (const [field, rule] of rules) {
       assertError(await site.post('/drift/rules', { name: 'a', ...rule }), 400, 'invalid_request', field);
+    }
   });
 });

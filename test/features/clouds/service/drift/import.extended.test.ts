@@ -84,8 +84,9 @@ describe('the remedy import', () => {
 
   it('importing discovered resources adds one network for a subnet that two providers report', async () => {
     const site = await startDriftSite();
-    for (const provider of ['a', 'b'])
+    for (const provider of ['a', 'b']) {
       await site.see([subnet(provider, '10.0.1.0/24')], { provider, account: `onprem:${provider}`, region: '' });
+    }
     await site.apply('import');
     assert.equal((await site.get<unknown[]>('/drift/links')).body.length, 2);
     assert.deepEqual(await site.lines(), []);

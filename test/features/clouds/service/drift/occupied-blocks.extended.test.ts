@@ -153,7 +153,8 @@ describe('a second VPC with the CIDR of a linked one', () => {
     await site.see([twin, subnet('new', '10.0.1.0/24'), subnet('other', '10.0.2.0/24', { network: 'twin' })]);
     assert.deepEqual(await site.lines(), ['overlap 10.0.0.0/16', 'overlap 10.0.0.0/16', 'unmanaged 10.0.1.0/24']);
     const overlaps: Drift[] = await site.list('?kind=overlap');
-    for (const { problem } of overlaps)
+    for (const { problem } of overlaps) {
       assert.ok(problem.includes(`ippool mapping set ${keyOf(twin)} --to-vrf`), problem);
+    }
   });
 });

@@ -43,8 +43,9 @@ it('a caller that is limited to some networks sees only the drift between those 
     new Set(['unchanged null']),
   );
   assert.equal((await site.apply('import')).applied, 1);
-  for (const remedy of ['correct', 'unlink'])
+  for (const remedy of ['correct', 'unlink']) {
     assert.equal((await site.apply(remedy)).results[0]?.code, 'forbidden', remedy);
+  }
   assertError(await site.post('/drift/links', { observation: keyOf(foreign), network: 'own' }), 403, 'forbidden');
   for (const path of ['/drift/vrfs', '/drift/rules']) assertError(await site.get(path), 403, 'forbidden');
 });

@@ -128,8 +128,9 @@ describe('the limits of a provider', () => {
         details: { field: 'quiet_hours.time_zone' },
       },
     );
-    for (const limits of [{}, { changes_per_hour: 5 }, { changes_per_hour: 5 }, {}])
+    for (const limits of [{}, { changes_per_hour: 5 }, { changes_per_hour: 5 }, {}]) {
       await interventions.setLimits(SCOPE, 'test', limits);
+    }
     assert.equal(world.commits.length, length + 2);
     assert.equal((await interventions.limits(SCOPE, 'test')).changes_per_hour, 100);
   });

@@ -25,8 +25,9 @@ async function start(...policies: readonly object[]) {
     await site.patch('/networks/lab', { drain: true });
   };
   await fill('a', 'b', 'c');
-  for (const [at, policy] of policies.entries())
+  for (const [at, policy] of policies.entries()) {
     assert.ok((await site.post('/policies', { name: `p${at}`, approvals: 'one', ...policy })).ok);
+  }
   return {
     ...site,
     caller,

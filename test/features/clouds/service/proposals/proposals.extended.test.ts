@@ -167,8 +167,9 @@ describe('a proposal', () => {
     assert.deepEqual(await list('status=rejected,done'), [ids[1]]);
     assert.deepEqual(await list('containing=10.0.2.9'), [ids[1]]);
     assert.equal((await ok<Summary>(admin, 'get /summary')).pending_proposals, 2);
-    for (const query of ['provider=x', 'account=x', 'region=x,y', 'tier=prd', 'kind=add_range', 'drift=x', 'plan=x'])
+    for (const query of ['provider=x', 'account=x', 'region=x,y', 'tier=prd', 'kind=add_range', 'drift=x', 'plan=x']) {
       assert.deepEqual(await list(query), []);
+    }
     const [, next = ''] = /\?(.*)>/.exec((await send(admin, 'get /proposals?limit=2')).get('Link') ?? '') ?? [];
     assert.deepEqual(await list(next), ids.slice(2));
   });

@@ -8,11 +8,13 @@ describe('a realized network', () => {
   it('ippool does not recommend resizing or merging a network for which it has created a cloud subnet', async () => {
     const lab = await startLab();
     const cidrs = { full: '10.0.1.0/28', empty: '10.0.8.0/22', neighbor: '10.0.12.0/22' };
-    for (const [name, cidr] of Object.entries(cidrs))
+    for (const [name, cidr] of Object.entries(cidrs)) {
       await lab.ok(lab.post('/networks', { name, cidr, ...LAB, ...REALIZE }));
+    }
     await lab.settle();
-    for (let left = Number((await lab.stats('full')).available_ips); left > 0; left--)
+    for (let left = Number((await lab.stats('full')).available_ips); left > 0; left--) {
       await lab.give({ network: 'full' });
+    }
     await lab.give({ network: 'empty' });
     lab.pass(100 * 86_400_000);
     const check = (await lab.get('/check')).text;

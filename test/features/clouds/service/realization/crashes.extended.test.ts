@@ -49,7 +49,8 @@ it('ippool creates and deletes a cloud subnet and its secondary range exactly on
   let lifetime = 0;
   while (
     await run(lifetime).catch((cause: unknown) => Promise.reject(new Error(`after ${lifetime} commits`, { cause })))
-  )
+  ) {
     lifetime += sized(5, 1);
+  }
   assert.ok(lifetime > 20, `only ${lifetime} commits`);
 });

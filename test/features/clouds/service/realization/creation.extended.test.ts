@@ -212,8 +212,9 @@ describe('a network that is realized', () => {
     const { id } = await lab.realized(WEB.cidr, 'web');
     const tag = (await lab.get('/networks/web')).get('ETag');
     limit = { networks: new Set([id]) };
-    for (const path of ['/networks/web', '/networks', '/networks?tree=true'])
+    for (const path of ['/networks/web', '/networks', '/networks?tree=true']) {
       assert.doesNotMatch((await lab.get(path)).text, /realization|subnet/, path);
+    }
     assert.equal((await lab.get('/networks/web')).get('ETag'), tag);
     for (const realize of [true, false]) await refused(lab.patch('/networks/web', { realize }), 'forbidden');
     await refused(lab.post('/networks/web/decommission'), 'forbidden');
@@ -227,8 +228,9 @@ describe('a network that is realized', () => {
       { dry_run: true },
       { dry_run: true, realize: false },
       { ...REALIZE, kind: 'container' },
-    ])
+    ]) {
       await refused(lab.post('/networks', { ...WEB, ...more }), 'invalid_request');
+    }
     await refused(lab.patch('/networks/default', REALIZE), 'invalid_request', /default/);
     await refused(lab.patch('/networks/default', { provider: 'lab' }), 'invalid_request', /only with "realize"/);
   });

@@ -192,8 +192,9 @@ describe('a realized network', () => {
     const lab = await start();
     await lab.add('10.0.0.0/24', { name: 'neighbor', gateway: 'first', ...LAB });
     const before = lab.store.commits.length;
-    for (const query of ['', '?force=true', '?purge=true'])
+    for (const query of ['', '?force=true', '?purge=true']) {
       await refused(lab.remove(`/networks/web${query}`), 'network_realized');
+    }
     for (const body of [{ cidr: '10.0.1.0/25' }, { account: 'aws:1' }, { region: null }, { gateway: 'last' }]) {
       await refused(lab.patch('/networks/web', body), 'network_realized');
       await refused(lab.patch('/networks/web', { ...body, ...REALIZE }), 'network_realized');
@@ -204,9 +205,11 @@ describe('a realized network', () => {
       'web/move': { vrf: 'blue' },
       'neighbor/merge': { prefix_length: 23 },
     };
-    for (const [path, body] of Object.entries(reshapes))
-      for (const dry_run of [true, false])
+    for (const [path, body] of Object.entries(reshapes)) {
+      for (const dry_run of [true, false]) {
         await refused(lab.post(`/networks/${path}`, { ...body, dry_run }), 'network_realized', /--no-realize/);
+      }
+    }
     assert.equal(lab.store.commits.length, before);
   });
 

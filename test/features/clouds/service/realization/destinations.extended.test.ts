@@ -73,7 +73,8 @@ describe('the destination of a subnet', async () => {
     [{ cidr: '10.0.9.0/24', account: 'aws:1' }, /^account is invalid: the accounts of lab are onprem:lab/],
     [{ cidr: '10.0.9.0/24', provider: undefined }, /^provider is missing/],
   ] as const;
-  for (const [body, message] of unknown)
+  for (const [body, message] of unknown) {
     it(`creating a cloud subnet is rejected if its location cannot be determined from the request ${JSON.stringify(body)}`, () =>
       refused(preview(body), 'invalid_request', message));
+  }
 });

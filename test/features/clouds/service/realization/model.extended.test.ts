@@ -62,13 +62,15 @@ function check(lab: Lab): void {
   const cidrs = lab.subnets().flatMap((subnet) => subnet.cidrs);
   const networks = [...lab.pool.networks].filter(({ id }) => id !== 'default');
   const { all } = lab.proposalTable.realizations;
-  for (const cidr of cidrs)
+  for (const cidr of cidrs) {
     assert.ok(
       networks.some(({ id, cidrText }) => cidrText === cidr && all.has(id)),
       `${cidr} is left behind`,
     );
-  for (const { cidrText, settings } of networks)
+  }
+  for (const { cidrText, settings } of networks) {
     assert.ok(settings.drain ?? cidrs.includes(cidrText), `${cidrText} is active without a subnet`);
+  }
   for (const block of all.keys()) assert.ok(lab.pool.find(block), `${block} is realized, and does not exist`);
   const events = lab.proposalTable.snapshot();
   const again = new ProposalReducer();
@@ -96,8 +98,9 @@ for (let run = 0; run < RUNS; run++) {
       await lab.require('none');
       // Whatever has failed can be brought to an end; a range only after its subnet.
       for (let round = 0; round < 2; round++) {
-        for (const { block } of [...lab.proposalTable.realizations.all.values()])
+        for (const { block } of [...lab.proposalTable.realizations.all.values()]) {
           await lab.patch(`/networks/${block}`, REALIZE);
+        }
         await lab.settle();
       }
       lab.pass(LISTING_LAG_MS);

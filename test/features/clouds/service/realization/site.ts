@@ -122,8 +122,9 @@ export async function startLab({ writer, before, ...options }: LabOptions = {}) 
       return lab.show(name);
     },
   };
-  if (before) for (const events of before.store.commits) await store.commit(events);
-  else {
+  if (before) {
+    for (const events of before.store.commits) await store.commit(events);
+  } else {
     fake.put(LAB, { kind: 'network', id: 'vpc', cidrs: ['10.0.0.0/16'] });
     await ok(site.post('/providers', { name: 'lab', type: 'fake', interval_seconds: null }));
     await sync();

@@ -127,8 +127,9 @@ export class Cluster {
     this.kill(node);
     this.ends.push(`${node.id}: ${error instanceof PoolError ? error.code : String(error)}`);
     if (!(error instanceof PoolError) || !EXPECTED_ENDS.has(error.code)) this.#failure ??= error;
-    if (this.nodes.get(node.id) === node)
+    if (this.nodes.get(node.id) === node) {
       this.time.after(undefined, 1000, () => this.nodes.get(node.id) === node && this.start(node.id));
+    }
   }
 
   /** A client changes something through a node. */
@@ -185,8 +186,9 @@ export class Cluster {
       assert.ok(kind === undefined || isKept, `${name} is left of a segment that was deleted`);
       if (!name.startsWith('node/')) continue;
       const { ending } = JSON.parse(value.toString()) as { ending?: { segment: number; digest: string } };
-      if (ending)
+      if (ending) {
         assert.equal(ending.digest, this.auditor.digests.get(ending.segment), `${name}, segment ${ending.segment}`);
+      }
     }
   }
 

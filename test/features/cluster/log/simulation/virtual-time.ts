@@ -68,8 +68,9 @@ export class VirtualTime {
     const end = this.now + (typeof ms === 'function' ? 600_000 : ms);
     for (let steps = 1; ; steps++) {
       await new Promise<void>((resolve) => process.nextTick(resolve)); // after all promises that can be settled now
-      if (steps % 5000 === 0 || this.#process?.usesStreams)
+      if (steps % 5000 === 0 || this.#process?.usesStreams) {
         await new Promise<void>((resolve) => REAL.setImmediate(resolve));
+      }
       const next = this.#timers[0];
       if (isOver()) return;
       if (!next || next.at > end) break;

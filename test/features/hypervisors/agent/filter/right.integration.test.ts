@@ -176,8 +176,9 @@ describe('the port filter and a guest that is right', { skip: missingLab(), conc
     const { host, wire, admin, boot, addNetwork } = lab;
     await host.destroy(2);
     await boot(2, guestXml(2, [nicXml(2), nicXml(3)]));
-    for (const sender of [2, 3, ['vnet3', macOf(2)] as const])
+    for (const sender of [2, 3, ['vnet3', macOf(2)] as const]) {
       await wire.passes(sender, arp('10.9.0.3'), arp('10.9.0.4'));
+    }
     await addNetwork('new', '10.10.0.0/29', '10.10.0.1');
     await admin.renumberings.start('lan', { to: 'new' });
     await lab.app.renumberingJob.run();

@@ -21,8 +21,9 @@ function startReporter(t: TestContext, count: number) {
         service.calls++;
         if (service.isDown) throw new Error('down');
         if (service.isHung) await new Promise(() => undefined);
-        if (service.isOld && report.addresses.some(({ external }) => external))
+        if (service.isOld && report.addresses.some(({ external }) => external)) {
           throw new ApiError({ status: 400, code: 'invalid_request', error: 'Unknown field', details: {} });
+        }
         reports.push(report);
       },
     },

@@ -37,8 +37,9 @@ describe('the port of a running guest', () => {
       [{ bridge: 'ovs-system' }],
       [{ ...LOOSE, mac: 'fe:54:00:00:00:02' }],
       [{ bridge: 'br1' }, {}],
-    ])
+    ]) {
       assert.equal(faultOf(ports), '');
+    }
   });
 
   it("the agent reports a Proxmox guest's port that is on no bridge, unless a user has disconnected the NIC in Proxmox", async (t) => {

@@ -74,8 +74,9 @@ describe('ippool why, with agents', { skip: missingHost() }, () => {
   before(async () => {
     await makeHost();
     await host.serve('ippool serve --db data');
-    for (const [name, cidr] of Object.entries({ lan: '10.88.0.0/24', six: 'fd88::/64', dmz: '10.89.0.0/24' }))
+    for (const [name, cidr] of Object.entries({ lan: '10.88.0.0/24', six: 'fd88::/64', dmz: '10.89.0.0/24' })) {
       await api('POST', 'networks', { name, cidr, unique_mac: true, domain: 'vm.test' });
+    }
     // An agent counts as offline after 90 s, so this one stops first and is tested last.
     const hv2 = 'ippool agent --server http://127.0.0.1:8080 --dnsmasq /var/lib/hv2 --host hv2';
     await host.machine.start(`sh -c 'echo $$ > hv2.pid; exec ${hv2}'`, 'hv2.log');
@@ -226,8 +227,9 @@ describe('status --check, with guests that do not answer', { skip: missingHost()
     const clock = join(import.meta.dirname, 'skip-time.mjs');
     await host.run(`cat > skip-time.mjs <<'END'\n${readFileSync(clock, 'utf8')}END`);
     await host.serve('env NODE_OPTIONS=--import=./skip-time.mjs ippool serve --db data');
-    for (const [name, cidr] of Object.entries({ lan: '10.88.0.0/24', six: 'fd88::/64' }))
+    for (const [name, cidr] of Object.entries({ lan: '10.88.0.0/24', six: 'fd88::/64' })) {
       await api('POST', 'networks', { name, cidr, unique_mac: true });
+    }
     const program = await compiled(join(import.meta.dirname, 'hypervisor.ts'));
     await host.machine.start([process.execPath, ...program].join(' '), 'hv1.log');
     for (const n of GUESTS) await Promise.all([plug(n), declare(n)]);
@@ -287,8 +289,9 @@ describe('ippool why, with serve --dnsmasq', { skip: missingHost() }, () => {
   });
 
   it('if the server manages dnsmasq itself (serve --dnsmasq), ippool why reports that two VMs have the same host name', async () => {
-    for (const id of ['a', 'b'])
+    for (const id of ['a', 'b']) {
       await api('PUT', `vms/${id}`, { hostname: 'twin', nics: [{ name: 'eth0', networks: ['lan'], mac: 'auto' }] });
+    }
     await assertWhy('a', 'DNS name', /twin also resolves/);
   });
 });

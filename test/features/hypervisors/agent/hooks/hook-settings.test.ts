@@ -41,7 +41,7 @@ describe('an installed hook.conf', () => {
 
 // Each hook is installed as a single file, so they cannot share these functions.
 describe('the hooks of libvirt and Proxmox', () => {
-  for (const name of ['decode_settings', 'load_settings', 'end_permits', 'note', 'withdraw_temporary', 'permit'])
+  for (const name of ['decode_settings', 'load_settings', 'end_permits', 'note', 'withdraw_temporary', 'permit']) {
     it(`the hook scripts for libvirt and Proxmox have identical copies of the shell function ${name}`, () => {
       const [libvirt, proxmox] = ['libvirt/hook.sh', 'proxmox/hookscript.sh'].map((file) => {
         const script = readFileSync(new URL(`../../../../../config/${file}`, import.meta.url), 'utf8');
@@ -50,4 +50,5 @@ describe('the hooks of libvirt and Proxmox', () => {
       assert.ok(libvirt);
       assert.equal(proxmox, libvirt);
     });
+  }
 });

@@ -37,15 +37,17 @@ describe('any refusal', () => {
   ];
 
   it('the error for every refused VM start ends with the risk of starting anyway, and the command that forces the start', () => {
-    for (const error of errors)
+    for (const error of errors) {
       assert.match(
         refusalOf(error, { vm: '100', remove: 'destroy' }).message,
         /\. If the VM starts anyway, [^.]+\. To accept that, run: ippool force 100$/,
       );
+    }
   });
 
   it("the hook's error for a refused migration does not suggest ippool force", () => {
-    for (const error of errors)
+    for (const error of errors) {
       assert.doesNotMatch(refusalOf(error, { vm: undefined, remove: 'destroy' }).message, /force/);
+    }
   });
 });

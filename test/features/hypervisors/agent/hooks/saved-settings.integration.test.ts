@@ -116,8 +116,9 @@ describe('agent.json', () => {
       null,
       2,
     );
-    for (const save of Object.values(SAVED))
+    for (const save of Object.values(SAVED)) {
       assert.deepEqual(readAgentSettingsFile(write(save(text))), { bindings: [binding] });
+    }
     assert.throws(() => readSettings(write(fixture('14-agent-bom.json'))), { code: 'usage', message: /: bindings / });
   });
 

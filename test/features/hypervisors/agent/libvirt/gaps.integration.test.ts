@@ -154,7 +154,7 @@ describe('a save file that the agent has never seen', () => {
     await assert.rejects(hv1.hook('restore', xmlOf(1)), /cannot tell which one that was/);
   });
 
-  for (const fate of ['allocated', 'held'])
+  for (const fate of ['allocated', 'held']) {
     it(`an agent that has lost its cache refuses to resume a saved guest whose address has been changed (the new address is ${fate})`, async (t) => {
       const { admin, hv1, hv2, loseCache, keptBy } = await save(t);
       await admin.vms.replaceAddresses(uuidOf(1), { ips: ['10.9.0.3'] });
@@ -169,6 +169,7 @@ describe('a save file that the agent has never seen', () => {
       await eventually(() => assert.equal(hv1.hv.agent.vms.get(uuidOf(1))?.state, 'stopped'));
       await assert.rejects(hv1.hook('restore', xmlOf(1)), /cannot tell which one that was/);
     });
+  }
 });
 
 describe('a running domain that is undefined and then saved at once', () => {
@@ -297,8 +298,9 @@ describe('a hold that only a restored backup has', () => {
     await admin.allocations.release(id);
     assert.equal((await admin.hosts.get('hv1')).holds?.length, 1);
     app.pass(1000);
-    for (const event of [...app.reducers.snapshot().events])
+    for (const event of [...app.reducers.snapshot().events]) {
       if (event.type === 'host_reported') app.reducers.apply({ ...event, restored_at: app.clock.now });
+    }
     await hv1.startAgent();
     await keptBy();
   });

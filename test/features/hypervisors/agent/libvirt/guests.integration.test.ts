@@ -54,8 +54,9 @@ describe('a saved guest', () => {
   it('a saved guest resumes with its address even if the address was reclaimed as a leak in the meantime', async (t) => {
     const { admin, hv1, hv2, keptBy, ipsOf } = await start(t);
     await hv1.managedSave(1);
-    for (let round = 0; round < 2; round++)
+    for (let round = 0; round < 2; round++) {
       await admin.reconcile({ live: ['other'], grace_seconds: 0, dry_run: false, force: true });
+    }
     await assert.rejects(ipsOf(1), GONE);
     await keptBy('saved');
     assert.equal(await hv2.start(2), '10.9.0.3');

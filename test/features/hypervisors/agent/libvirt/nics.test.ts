@@ -17,10 +17,12 @@ const portWith = (vlan: string) =>
 describe('a libvirt NIC in a VLAN of a bound bridge', () => {
   it("a libvirt NIC in a tagged VLAN gets no address from the bridge's untagged network", () => {
     for (const definitionWith of [domainWith, portWith]) {
-      for (const vlan of [VLAN, "<vlan trunk='yes'><tag id='42' nativeMode='untagged'/><tag id='0'/></vlan>"])
+      for (const vlan of [VLAN, "<vlan trunk='yes'><tag id='42' nativeMode='untagged'/><tag id='0'/></vlan>"]) {
         assert.deepEqual(localVmOf(definitionWith(vlan), agentWith()).nics, []);
-      for (const vlan of ['', VLAN.replace('42', '1'), "<vlan trunk='yes'><tag id='42'/><tag id='0'/></vlan>"])
+      }
+      for (const vlan of ['', VLAN.replace('42', '1'), "<vlan trunk='yes'><tag id='42'/><tag id='0'/></vlan>"]) {
         assert.deepEqual(localVmOf(definitionWith(vlan), agentWith()).nics, [nic]);
+      }
     }
   });
 

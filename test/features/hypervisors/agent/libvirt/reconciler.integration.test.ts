@@ -113,8 +113,9 @@ describe('reconciling with libvirt', () => {
 
   it('when the agent compares its VMs with libvirt and a query fails, it releases no VM until a later comparison succeeds', async () => {
     await hooks.prepare(domainOf(1));
-    for (const query of ['list', 'definitions', 'endings', 'snapshots', 'arrived', 'transient'])
+    for (const query of ['list', 'definitions', 'endings', 'snapshots', 'arrived', 'transient']) {
       await assert.rejects(pass({ ...libvirtWith(), [query]: () => Promise.reject(new Error('down')) }), /down/);
+    }
     await pass({ ...libvirtWith(domainOf(1)), definitions: async () => new Map() });
     assert.deepEqual(await macsOf(1), [macOf(1)]);
     await pass(libvirtWith());

@@ -131,8 +131,9 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
 
   it('during a migration, the libvirt hook sends its own version to the agent, and prints the domain XML that the agent returns', async () => {
     await serve((xml, version) => `${xml}<!-- ${version} -->`);
-    for (const xml of [BOUND, UNBOUND])
+    for (const xml of [BOUND, UNBOUND]) {
       assert.deepEqual(await call('migrate', xml), { ...SILENT, stdout: `${xml}<!-- 2 -->` });
+    }
   });
 
   it('the libvirt hook lets a saved guest resume if the agent is too old to support the restore call', async () => {
@@ -145,13 +146,15 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
     await serve(() => {
       throw new Error('lan is full: 100%s');
     });
-    for (const operation of ['prepare', 'restore'])
-      for (const xml of [BOUND, UNBOUND])
+    for (const operation of ['prepare', 'restore']) {
+      for (const xml of [BOUND, UNBOUND]) {
         assert.deepEqual(await call(operation, xml), {
           code: 1,
           stdout: '',
           stderr: `ippool: lan is full: 100%s${OVERRIDE}\n`,
         });
+      }
+    }
   });
 
   it('the libvirt hook refuses to start managed domains while the agent is down', async () => {
@@ -179,8 +182,9 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
       ['restore', UNBOUND],
       ['port-created', portXml(uuidOf(1), 'lan', macOf(1), 'default', 'virbr0')],
       ...['reconnect', 'start', 'started', 'stopped', 'release', 'port-deleted'].map((each) => [each, BOUND]),
-    ])
+    ]) {
       assert.deepEqual(await call(operation!, xml!), SILENT, `${operation} ${xml}`);
+    }
   });
 
   it("the libvirt hook records a VM's stop in a file only if the agent missed the stop or could not save it", async () => {
@@ -197,8 +201,9 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
   it('the libvirt hook tells the agent that a start has failed if libvirt releases the domain before it calls started', async () => {
     const failures: unknown[] = [];
     await serve((...args) => (failures.push(args[4]), ''), ['release']);
-    for (const calls of [['prepare'], [], ['prepare', 'started']])
+    for (const calls of [['prepare'], [], ['prepare', 'started']]) {
       for (const operation of [...calls, 'release']) await call(operation, BOUND);
+    }
     assert.deepEqual(failures, [true, false, false]);
     assert.deepEqual(
       readdirSync(folder).filter((name) => name.includes('starting')),
@@ -220,8 +225,9 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
   });
 
   it("the libvirt hook does not record a VM's stop if the XML has no valid UUID, or the state folder is missing", async () => {
-    for (const xml of ['', '<domain/>', domainXml('../web', 'web')])
+    for (const xml of ['', '<domain/>', domainXml('../web', 'web')]) {
       assert.deepEqual(await call('release', xml), SILENT);
+    }
     assert.equal(existsSync(join(state, 'stopped')), false);
     rmSync(state, { recursive: true });
     assert.deepEqual(await call('release', BOUND), SILENT);
@@ -286,7 +292,7 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
       // curl exits with 28 at its time limit.
       ['hangs', () => appendFileSync(join(folder, 'hook.conf'), 'curl() { return 28; }\n')],
       ['refuses', () => serve(() => Promise.reject(new Error('The disk is full')))],
-    ] as const)
+    ] as const) {
       it(`if the agent ${trouble}, the hook removes a force-started VM's temporary addresses from dnsmasq, and leaves all other entries`, async () => {
         await arrange();
         const dhcp = join(folder, 'my dnsmasq/dhcp');
@@ -295,13 +301,15 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
           `${macOf(1)},id:*,10.0.0.2`,
           `${macOf(1)},id:*,10.0.0.3,2m`,
           `${macOf(2)},id:*,10.0.0.4,2m`,
-        ])
+        ]) {
           writeFileSync(join(dhcp, `ippool-${line.split(',')[2]}`), `${line}\n`);
+        }
         listDhcpServers({ state_dir: state, bindings: [{ dnsmasq: join(dhcp, '..') }] }, { warn: assert.fail });
         await force();
         assert.equal(await codeOf('prepare'), 0);
         assert.deepEqual(readdirSync(dhcp), ['ippool-10.0.0.2', 'ippool-10.0.0.4']);
       });
+    }
 
     it('the libvirt hook tells the agent that a start is forced, even if the agent was down when ippool force ran', async () => {
       await force();

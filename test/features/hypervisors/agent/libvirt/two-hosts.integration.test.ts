@@ -7,7 +7,7 @@ import { LibvirtHost } from './stand-in.ts';
 import { uuidOf } from './xml.ts';
 
 describe('a VM that was started by force while it runs on another host', () => {
-  for (const isDeclaredDead of [true, false])
+  for (const isDeclaredDead of [true, false]) {
     it(`ippool why reports that a force-started VM runs on two hosts, until one copy stops (the original host is ${isDeclaredDead ? 'declared dead' : 'alive'})`, async (t) => {
       const { url, admin, tokenOf } = await startLan(t);
       const hostOf = async (name: string) => new LibvirtHost(t, name, url, await tokenOf(name)).startAgent();
@@ -28,6 +28,7 @@ describe('a VM that was started by force while it runs on another host', () => {
       await hv2.destroy(1);
       await eventually(async () => assert.equal((await hostLink())?.status, 'ok'));
     });
+  }
 });
 
 describe('a host that returns without a transient domain that now runs on another host', () => {

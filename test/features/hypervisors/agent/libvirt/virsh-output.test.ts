@@ -42,7 +42,8 @@ describe('the output of virsh', () => {
       ["event 'lifecycle' for domain 'web': Stopped Migrated", { name: 'web', kind: 'Stopped', detail: 'Migrated' }],
       ["event 'device-added' for domain 'web': net1", { name: 'web', kind: 'device-added', detail: '' }],
       ["event 'rtc-change' for domain 'web': 0", undefined],
-    ] as const)
+    ] as const) {
       assert.deepEqual(parseEvent(line), event);
+    }
   });
 });

@@ -42,11 +42,12 @@ describe('a starting agent', () => {
   for (const [name, isActive] of Object.entries({
     libvirt: Promise.resolve(true),
     systemctl: new Promise(() => undefined),
-  }))
+  })) {
     it(`an agent finishes its startup after five seconds if ${name} hangs`, async (t) => {
       const { started } = start(t, isActive);
       assert.equal(await isPending(started), true);
       t.mock.timers.tick(5000);
       assert.equal(await isPending(started), false);
     });
+  }
 });

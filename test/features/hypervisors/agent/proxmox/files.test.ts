@@ -72,8 +72,9 @@ describe('the VLANs of a Proxmox node', () => {
     assert.notEqual(await root.files.fingerprint(), before[0]);
     assert.notEqual((await root.files.cluster()).vms[0], before[1]);
     const nics = ['vmbr0,tag=20', 'office', 'srv10', 'office,tag=20', 'overlay'].map((each) => `bridge=${each}`);
-    for (const bridge of ['vmbr0.20', 'vmbr0v20', 'office'])
+    for (const bridge of ['vmbr0.20', 'vmbr0v20', 'office']) {
       assert.deepEqual(served(root, [{ bridge }], ...nics), [bridge, bridge, undefined, undefined, undefined]);
+    }
     root.write('etc/pve/sdn/.running-config', 'null');
     assert.equal((await root.files.cluster()).vms.length, 1);
   });

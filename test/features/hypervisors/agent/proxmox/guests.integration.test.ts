@@ -135,8 +135,9 @@ describe('with the hookscript alone', () => {
     await admin.networks.update('lan', { pools: [{ name: 'web', range: '10.9.0.5-10.9.0.6' }] });
     await admin.allocations.create({ network: 'lan', vm_id: '203', ip: '10.9.0.3' });
     const define = async (...numbers: number[]) => {
-      for (const root of roots)
+      for (const root of roots) {
         for (const each of numbers) root.defineContainer(200 + each, veth(each, `ip=10.9.0.${each}/29`), 'pve1');
+      }
       for (const node of [pve1, pve2]) await node.pass();
       return admin.networks.stats('lan');
     };
@@ -167,8 +168,9 @@ describe('with the hookscript alone', () => {
     const { admin, pve1 } = await start(t, { all_guests: false });
     const { report } = HostsClient.prototype;
     const older = t.mock.method(HostsClient.prototype, 'report', function (host, body, options) {
-      if (body.inventory)
+      if (body.inventory) {
         throw new ApiError({ status: 400, details: {}, error: 'inventory is unknown', code: 'invalid_request' });
+      }
       return report.call(this, host, body, options);
     });
     const problems = () => pve1.pass().then(async () => (await admin.hosts.get('pve1')).problems.join());
@@ -186,8 +188,9 @@ describe('with the hookscript alone', () => {
     const { admin, pve1 } = await start(t, { all_guests: false });
     const { report } = HostsClient.prototype;
     t.mock.method(HostsClient.prototype, 'report', function (host, body, options) {
-      if (body.inventory?.some((guest) => 'skipped' in guest))
+      if (body.inventory?.some((guest) => 'skipped' in guest)) {
         throw new ApiError({ status: 400, details: {}, error: 'skipped is unknown', code: 'invalid_request' });
+      }
       return report.call(this, host, body, options);
     });
     // The site has a template, which the agent skips.
@@ -293,8 +296,9 @@ describe('a guest without the hookscript', () => {
     for (const number of [1, 2]) pve1.root.define(100 + number, vm(number));
     await pve1.pass();
     const swapped = [await ips(102), await ips(101)];
-    for (const number of [1, 2])
+    for (const number of [1, 2]) {
       pve1.root.define(100 + number, vm(number, `ipconfig0: ip=${swapped[number - 1]}/29\n`));
+    }
     await eventually(async () => assert.equal(await pve1.pass(), ''));
     assert.deepEqual([await ips(101), await ips(102), await problems()], [...swapped, '']);
   });
@@ -395,8 +399,9 @@ describe('a guest without the hookscript', () => {
     pve2.root.define(100, vm(1));
     pve2.root.run(100, `uuid=${uuidOf(1)}`);
     const starts = t.mock.method(pve2.host.agent.starts, 'start');
-    for (let polls = 0; polls < 20; polls++)
+    for (let polls = 0; polls < 20; polls++) {
       assert.match(String(await pve2.reconciler.poll()), /host pve1.*ippool force 100/);
+    }
     assert.equal(starts.mock.callCount(), 5);
     pve2.host.agent.gate.force('100');
     assert.deepEqual([await pve2.pass(), (await get(100)).host], ['', 'pve2']);
@@ -420,7 +425,7 @@ describe('a guest without the hookscript', () => {
     });
   }
 
-  for (const all_guests of [true, false])
+  for (const all_guests of [true, false]) {
     it(`${all_guests ? 'with' : 'without'} --all-guests, a copy that runs beside its original is an error that names only the copy, until it stops`, async (t) => {
       const { admin, pve1, problems } = await start(t, { all_guests });
       pve1.root.define(105, vm(1, `${HOOK}name: web\n`));
@@ -449,6 +454,7 @@ describe('a guest without the hookscript', () => {
         all_guests ? ['note'] : [],
       );
     });
+  }
 });
 
 describe('a change of ipconfig0 while the VM runs', () => {
@@ -458,12 +464,12 @@ describe('a change of ipconfig0 while the VM runs', () => {
   /** Proxmox keeps the former options in this section until the next start. */
   const changed = (options: string, former: string) => `${options}\n[special:cloudinit]\n${former}`;
 
-  for (const hook of ['', HOOK])
+  for (const hook of ['', HOOK]) {
     for (const [what, before, former] of [
       ['another static address', OLD, OLD],
       ['DHCP', DHCP, DHCP],
       ['no ipconfig0', '', 'added: ipconfig0\n'],
-    ])
+    ]) {
       it(`a running Proxmox VM with ${what} and ${hook ? 'the' : 'no'} hookscript gets its new static address at its next start, and no other VM gets either`, async (t) => {
         const { admin, pve1, ips, problems } = await start(t);
         const boot = async (options: string) => {
@@ -482,6 +488,8 @@ describe('a change of ipconfig0 while the VM runs', () => {
         await boot(NEW);
         assert.deepEqual([await problems(), await ips(100)], ['', '10.9.0.3']);
       });
+    }
+  }
 
   it('a Proxmox VM that migrates before its new ipconfig0 takes effect keeps its address', async (t) => {
     const { pve1, pve2, roots, get, ips } = await start(t);
@@ -520,7 +528,7 @@ describe('a backup that is restored beside its original with --unique', () => {
     return { ...site, codes: async () => (await admin.summary()).vm_problems.map(({ code }) => code) };
   }
 
-  for (const name of ['web', 'WEB.vm.test'])
+  for (const name of ['web', 'WEB.vm.test']) {
     it(`a Proxmox guest called ${name} gets no name that another VM has until it runs`, async (t) => {
       const { pve1, get, ips, codes } = await restore(t, name);
       assert.deepEqual([(await get(101)).hostname, await ips(101), await codes()], [null, '10.9.0.3', []]);
@@ -531,6 +539,7 @@ describe('a backup that is restored beside its original with --unique', () => {
       await pve1.pass();
       await eventually(async () => assert.deepEqual([(await get(101)).hostname, await codes()], ['copy', []]));
     });
+  }
 
   it('a Proxmox guest that has never run gets its name when the other VM gives that name up', async (t) => {
     const { pve1, pve2, get } = await restore(t);
@@ -579,8 +588,9 @@ describe('a guest that needs no address', () => {
       ['201', /container 201 .* neither ip=dhcp nor/],
       ['202', /container 202 .* no NIC on a bridge or VLAN/],
       ['900', /VM 900 .* is a template/],
-    ] as const)
+    ] as const) {
       assert.match((await admin.vms.why(vmid)).links[0].text, reason);
+    }
     await assert.rejects(get(101), { code: 'allocation_not_found' });
     assert.equal(await problems(), '');
   });

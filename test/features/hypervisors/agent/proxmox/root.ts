@@ -78,8 +78,9 @@ export class Root {
   }
 
   destroy(vmid: number): void {
-    for (const type of ['qemu-server', 'lxc'])
+    for (const type of ['qemu-server', 'lxc']) {
       rmSync(this.pathOf(`etc/pve/nodes/${this.#node}/${type}/${vmid}.conf`), { force: true });
+    }
     this.#list(vmid, undefined);
   }
 

@@ -117,13 +117,15 @@ const select: Step = async (sequence) => {
     app.networkPicker.allocate(SCOPE, body.select, selectedRequestOf(body, undefined)),
   );
   if (!done) return false;
-  if (existing.length > 0) assert.ok(existing.some(({ id }) => id === new AllocationIds().of(done.result)));
-  else
+  if (existing.length > 0) {
+    assert.ok(existing.some(({ id }) => id === new AllocationIds().of(done.result)));
+  } else {
     hold(
       sequence,
       done.result,
       choices.flatMap(({ permitted }) => permitted),
     );
+  }
   return true;
 };
 

@@ -58,8 +58,9 @@ export class Subscriber {
     const known = this.allocations.get(id);
     assert.equal(known === undefined, type === 'ip_allocated', `${type} of the allocation ${id}`);
     const { hostname = null } = data;
-    if (type === 'ip_updated' && hostname !== known?.hostname)
+    if (type === 'ip_updated' && hostname !== known?.hostname) {
       assert.deepEqual(data.before, { hostname: known?.hostname });
+    }
     const owner = `${String(data.vm_id)}/${String(data.nic)}`;
     if (type === 'ip_released') this.allocations.delete(id);
     else this.allocations.set(id, { ...this.#space.block(resource), id, vrf: vrf ?? '', owner, hostname });
