@@ -17,6 +17,9 @@ const except = (rule, ...paths) => ({
   rules: { [`ippool/${rule}`]: 'error' },
 });
 
+/** An array literal whose elements are all written out. */
+const TUPLE = 'ArrayExpression:not(:has(> SpreadElement))';
+
 export default defineConfig(
   {
     ignores: [
@@ -47,6 +50,30 @@ export default defineConfig(
     },
   },
   { files: ['test/**'], rules: { '@typescript-eslint/no-non-null-assertion': 'off' } },
+
+  // Each line does one thing.
+  {
+    files: ['**/*.{ts,tsx}'],
+    rules: {
+      curly: ['error', 'multi-line', 'consistent'],
+      'one-var': ['error', 'never'],
+      'no-restricted-syntax': [
+        'error',
+        {
+          selector: `VariableDeclarator[id.type=ArrayPattern] > ${TUPLE}, VariableDeclarator[id.type=ArrayPattern] > TSAsExpression > ${TUPLE}`,
+          message: 'Declare each variable in a statement of its own.',
+        },
+        {
+          selector: `AssignmentExpression[left.type=ArrayPattern] > ${TUPLE}`,
+          message: 'Assign each variable in a statement of its own. For a real swap, disable this rule on that line.',
+        },
+        {
+          selector: ':matches(SpreadElement, JSXSpreadAttribute) > :matches(ObjectExpression, ArrayExpression)',
+          message: 'Write the members out, instead of spreading a literal.',
+        },
+      ],
+    },
+  },
 
   // The clock, the random source, and the environment are parameters, so that tests can replace them.
   except('no-environment', 'config/environment.ts'),

@@ -9,7 +9,8 @@ describe('the grid of a map', () => {
       const { columns, rows, placeOf, indexAt } = gridOf(4096, turn);
       assert.deepEqual([columns, rows, new Set(placeOf).size], [64, 64, 4096]);
       for (let index = 1; index < 4096; index++) {
-        const [a = 0, b = 0] = [placeOf[index - 1], placeOf[index]];
+        const a = placeOf[index - 1] ?? 0;
+        const b = placeOf[index] ?? 0;
         assert.equal(Math.abs((a % 64) - (b % 64)) + Math.abs(Math.floor(a / 64) - Math.floor(b / 64)), 1);
         assert.equal(indexAt[b], index);
       }
@@ -26,7 +27,8 @@ describe('the grid of a map', () => {
         return Math.min(...places.map((place) => (axis === 0 ? place % 64 : Math.floor(place / 64))));
       }) as [number, number];
       for (let index = 0; index < 4096; index += 16) {
-        const [inWhole = 0, inPart = 0] = [whole.placeOf[quarter * 256 + index / 16], part.placeOf[index]];
+        const inWhole = whole.placeOf[quarter * 256 + index / 16] ?? 0;
+        const inPart = part.placeOf[index] ?? 0;
         assert.deepEqual(
           [(inWhole % 64) - left, Math.floor(inWhole / 64) - top],
           [(inPart % 64) >> 2, Math.floor(inPart / 64) >> 2],

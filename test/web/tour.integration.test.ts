@@ -11,7 +11,8 @@ describe('every page of the console', () => {
   it('every console page passes accessibility checks, fits a 360-pixel screen, and stays within its limits on API calls and size', async () => {
     const { client, server, open } = await sampleSite();
     const { page, problems } = await open(WITHOUT_CALLS);
-    const [tooWide, tooMany] = [[], []] as [string[], string[]];
+    const tooWide: string[] = [];
+    const tooMany: string[] = [];
     const calls = callsOf(page);
     for (const [name, [hash, ...selectors]] of Object.entries(await tourOf(client))) {
       // Leave the last page first, so that neither its polls nor its elements count for the next one.

@@ -36,7 +36,8 @@ function faultOf(text: string, isValid: (text: string) => boolean): string {
   if (!isValid('a'.repeat(Math.max(3, characters.length)))) return `is too long (${text.length} characters)`;
   const wrong = characters.find((character) => !isValid(`a${character}a`));
   if (wrong !== undefined) return `contains ${nameOf(wrong)}`;
-  const [first = '', last = ''] = [characters[0], characters.at(-1)];
+  const first = characters[0] ?? '';
+  const last = characters.at(-1) ?? '';
   if (!isValid(`${first}aa`)) return `starts with ${nameOf(first)}`;
   return isValid(`aa${last}`) ? 'is not allowed' : `ends with ${nameOf(last)}`;
 }

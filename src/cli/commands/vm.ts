@@ -336,7 +336,8 @@ const vmConfig: Command = {
   ],
   examples: ['vm config web1 --seed ./seed', 'vm config web1 --format kernel-ip --family 4'],
   run: async ({ input, out, client }) => {
-    const [format = 'cloud-init', folder] = [input.oneOf('format', CONFIG_FORMATS), input.text('seed')];
+    const format = input.oneOf('format', CONFIG_FORMATS) ?? 'cloud-init';
+    const folder = input.text('seed');
     if (folder !== undefined && format !== 'cloud-init') {
       throw flagError('seed', `cannot be combined with --format ${format}`);
     }

@@ -98,7 +98,8 @@ export async function checkSync(dir: string, clock: () => number): Promise<Diagn
         times.push(clock() - began);
       }
       times.sort((a, b) => a - b);
-      const [median = 0, slowest = 0] = [times[SYNCS / 2], times.at(-1)];
+      const median = times[SYNCS / 2] ?? 0;
+      const slowest = times.at(-1) ?? 0;
       const text = `${median.toFixed(1)} ms, at most ${slowest.toFixed(1)} ms`;
       const remedy = 'use a faster disk, or find out what else writes to it: every change waits for a sync';
       return median > SLOW_MS ? warning(about, text, remedy) : ok(about, text);

@@ -162,7 +162,8 @@ function isPresent(sighting: Sighting | undefined): sighting is Sighting {
 export function isSame(a: unknown, b: unknown): boolean {
   if (a === b) return true;
   if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return false;
-  const [left, right] = [a, b] as [Record<string, unknown>, Record<string, unknown>];
+  const left = a as Record<string, unknown>;
+  const right = b as Record<string, unknown>;
   for (const name in left) if (!isSame(left[name], right[name])) return false;
   for (const name in right) if (right[name] !== undefined && !Object.hasOwn(left, name)) return false;
   return true;

@@ -80,7 +80,8 @@ it('networks and containers are the same after an export to CSV and an import in
   await other.run('import', 'a.csv');
   await other.run('export', '--networks', '--out', 'b.csv');
   assert.equal(readFileSync(join(dir, 'b.csv'), 'utf8'), text);
-  const [, site] = [await other.networks.get('10.1.0.0/16'), await other.networks.get('site')];
+  await other.networks.get('10.1.0.0/16');
+  const site = await other.networks.get('site');
   assert.deepEqual({ ...site, ...METADATA }, site);
   writeFileSync(join(dir, 'c.csv'), 'kind,cidr,vlan\nnetwork,10.9.0.0/24,4095\n');
   await assert.rejects(other.run('import', 'c.csv'), /vlan is invalid/);

@@ -12,7 +12,8 @@ export function skewOf(own: number, others: readonly number[]): number {
   if (others.length < 2) return 0;
   const differences = [0, ...others.map((other) => other - own)].sort((a, b) => a - b);
   const middle = (differences.length - 1) / 2;
-  const [low = 0, high = 0] = [differences[Math.floor(middle)], differences[Math.ceil(middle)]];
+  const low = differences[Math.floor(middle)] ?? 0;
+  const high = differences[Math.ceil(middle)] ?? 0;
   const skew = Math.abs(low) < Math.abs(high) ? low : high;
   return Math.abs(skew) > TOLERANCE_MS ? skew : 0;
 }

@@ -74,7 +74,10 @@ export class Upkeep {
       if (isReported && rounds < ROUNDS_PER_REPORT && reporter.restoredAt === undefined) continue;
       await book.save();
       await reporter.report().then(
-        () => ([rounds, reported] = [0, current]),
+        () => {
+          rounds = 0;
+          reported = current;
+        },
         () => follower.restart(),
       );
     }

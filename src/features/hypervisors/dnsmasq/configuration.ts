@@ -163,7 +163,8 @@ export function needsUntaggedOptions(cidr: Cidr, ranges: readonly string[]): boo
 export function isStaticFor(cidr: Cidr, range: string): boolean {
   const fields = range.split(',').map((field) => field.trim());
   const mode = fields.indexOf('static');
-  const [start, size = ''] = [parseAddress(fields[mode - 1] ?? ''), fields[mode + 1]];
+  const start = parseAddress(fields[mode - 1] ?? '');
+  const size = fields[mode + 1] ?? '';
   if (!start || !contains(cidr, start)) return false;
   if (cidr.family === 4) return !parseAddress(size) || size === netmaskOf(cidr.prefixLength);
   return (/^\d+$/.test(size) && Number(size) <= 128 ? Number(size) : 64) <= cidr.prefixLength;

@@ -50,7 +50,9 @@ function hostNameLine(
   { subnet, name, aliases, mac = '' }: DnsmasqEntry,
   subnetTags: readonly string[],
 ): string | undefined {
-  const [given = '', domain, checked] = [dnsName(name), dnsName(subnet.domain), parseMac(mac)];
+  const given = dnsName(name) ?? '';
+  const domain = dnsName(subnet.domain);
+  const checked = parseMac(mac);
   if (checked === undefined || subnet.cidr.family === 6) return undefined;
   // Without a domain, dnsmasq sends the first name in `hostsdir` by itself, even if that is an alias.
   const maySendAlias = domain === undefined && aliases !== undefined && aliases.length > 0;

@@ -150,7 +150,7 @@ export class SearchService {
     }
     // A split, merge, or move empties the networks that it replaces. The search then continues in those that were added since.
     const isGone = (network: Network) => this.#visibility.find(scope, network.id) !== network;
-    for (let from = 0, until = this.#pool.added; ; [from, until] = [until, this.#pool.added]) {
+    for (let from = 0, until = this.#pool.added; ; from = until, until = this.#pool.added) {
       const all = await slicer.run(this.#visibility.listNetworks(scope));
       const networks = await slicer.filter(all, ({ sequence }) => sequence >= from);
       yield* this.#in(scope, await slicer.filter(networks, ({ count }) => count > 0), text, slicer);

@@ -45,7 +45,8 @@ function readSubnet(
   inherited: readonly string[],
   file: string,
 ): void {
-  const [line, text = ''] = [lineOf(subnet), trimmedText(subnet.subnet)];
+  const line = lineOf(subnet);
+  const text = trimmedText(subnet.subnet) ?? '';
   const cidr = networkIn(text);
   if (!cidr) throw lineError(file, line, `has the invalid subnet ${quotedExcerpt(text)}`);
   const pools = entriesOf(subnet.pools);

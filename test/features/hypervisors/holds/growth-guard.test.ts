@@ -79,7 +79,8 @@ describe('a served network that grows', () => {
 
   it('the range added to an enlarged network stays reserved until each host serves it, leaves the network, or is declared dead', async (t) => {
     const { app, admin, register, reserved } = await setUp(t);
-    const [hv1] = [await register(1), await register(2)];
+    const hv1 = await register(1);
+    await register(2);
     app.pass(600_000);
     await admin.networks.update('lan', { cidr: LARGE });
     await hv1.report(serving(LARGE));
@@ -262,7 +263,8 @@ describe('a served network that grows', () => {
 
   it('after a backup is restored, a running guest can register an IP in a newly added range that not all hosts serve yet', async (t) => {
     const { register, resize, restore } = await setUp(t);
-    const [hv1] = [await register(1), await register(2)];
+    const hv1 = await register(1);
+    await register(2);
     await resize(LARGE);
     restore();
     await hv1.report();

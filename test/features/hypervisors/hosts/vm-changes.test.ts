@@ -13,7 +13,9 @@ const nicsOf = (number: number) => [{ name: 'eth0', ...nicOf(number) }];
 async function start(t: TestContext) {
   const site = await startSite(t);
   const { vms, hosts } = site.admin;
-  const [hv1, hv2] = [await site.register(1), await site.register(2), await site.register(3)];
+  const hv1 = await site.register(1);
+  const hv2 = await site.register(2);
+  await site.register(3);
   const { epoch } = await hv1.declare(1);
   await vms.set('web', { nics: nicsOf(2), host: 'hv1' });
   const startDomain = (number: number) =>

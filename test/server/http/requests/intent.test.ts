@@ -157,7 +157,10 @@ describe('an unknown name on a route of the first release', () => {
   it('for backward compatibility, routes such as /ip/release ignore an unsupported "force" parameter with a warning', async () => {
     const { api, add, give, post, ips } = await startSite();
     const allocate = (vm_id: string) => give({ network: 'default', vm_id });
-    const [, b, c, d] = [await allocate('a'), await allocate('b'), await allocate('c'), await allocate('d')];
+    await allocate('a');
+    const b = await allocate('b');
+    const c = await allocate('c');
+    const d = await allocate('d');
     const reserved = await post<{ id: string }>('/networks/default/reservations', { range: '172.16.0.9', reason: 'a' });
     const empty = await add('10.0.0.0/24');
     for (const send of [

@@ -28,7 +28,8 @@ export function azureCallOf(
     operation,
     async send(_, signal) {
       const { headers } = await api.send(path, { ...request, signal });
-      const [requestId, link] = [headers[REQUEST_ID], headers['azure-asyncoperation']] as (string | undefined)[];
+      const requestId = headers[REQUEST_ID] as string | undefined;
+      const link = headers['azure-asyncoperation'] as string | undefined;
       // Azure has accepted the change, so it may have had an effect: even one that fails can leave a subnet behind.
       const doubt = (reason: string) => new ProviderError('transient', `${operation} ${reason}`, undefined, requestId);
       if (link === undefined) return { requestId };
