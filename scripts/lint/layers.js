@@ -25,7 +25,6 @@ export const ORDER = {
     'own-labels.ts',
     'access/',
     'installation/',
-    'observed/',
     'pool/',
     'renumbering/',
     'store/',
@@ -33,7 +32,7 @@ export const ORDER = {
     'tokens.ts',
     'allocations/',
   ],
-  'features/': ['cluster/', 'checks/', 'hypervisors/', 'ipam/', 'clouds/'],
+  'features/': ['cluster/', 'checks/', 'observed/', 'hypervisors/', 'ipam/', 'clouds/'],
   'features/cluster/': [
     'membership.ts',
     'replicated-store.ts',
@@ -112,7 +111,7 @@ export const CALLERS = ['cli/', 'features/hypervisors/agent/'];
 export const OUTSIDE_SERVICE = [
   ...BROWSER,
   ...CALLERS,
-  ...['base/', 'core/observed/', 'core/pool/', 'config/', 'client/'],
+  ...['base/', 'features/observed/', 'core/pool/', 'config/', 'client/'],
   ...below('features/', 'cluster/etcd-member/', 'hypervisors/guest/', 'hypervisors/dnsmasq/', 'clouds/provider/*.ts'),
   ...below('server/', 'succession/', 'migration/', 'wiring/'),
 ];

@@ -10,9 +10,9 @@
  */
 
 import type { TokenTable } from '../core/access/token-table.ts';
-import { Observed } from '../core/observed/observed.ts';
+import { Observed } from '../features/observed/observed.ts';
 import { ProposalTable } from '../features/clouds/drift/proposals/table.ts';
-import { DriftRecords } from '../core/observed/records/records.ts';
+import { DriftRecords } from '../features/observed/records/records.ts';
 import { PlanTable } from '../features/ipam/plan/plan-table.ts';
 import type { AddressSpace } from '../core/pool/address-space.ts';
 import type { Reducers } from '../core/store/reducers.ts';

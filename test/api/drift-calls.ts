@@ -1,7 +1,7 @@
-import { shortDigestOf } from '../../src/core/observed/digest.ts';
-import type { ProviderEvent } from '../../src/core/observed/events.ts';
-import { observationKey } from '../../src/core/observed/key.ts';
-import type { DriftEvent } from '../../src/core/observed/records/events.ts';
+import { shortDigestOf } from '../../src/base/collections/short-digest.ts';
+import type { ProviderEvent } from '../../src/features/observed/events.ts';
+import { observationKey } from '../../src/features/observed/key.ts';
+import type { DriftEvent } from '../../src/features/observed/records/events.ts';
 import type { PoolEvent } from '../../src/core/pool/events/events.ts';
 import { NOW } from '../support/app.ts';
 import type { Call } from './calls.ts';

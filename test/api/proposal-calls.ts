@@ -1,5 +1,5 @@
-import type { ProviderEvent } from '../../src/core/observed/events.ts';
-import { observationKey } from '../../src/core/observed/key.ts';
+import type { ProviderEvent } from '../../src/features/observed/events.ts';
+import { observationKey } from '../../src/features/observed/key.ts';
 import type { ProposalEvent, ProposalMade } from '../../src/features/clouds/drift/proposals/events.ts';
 import { NOW } from '../support/app.ts';
 import type { Call } from './calls.ts';

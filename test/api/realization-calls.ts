@@ -1,4 +1,4 @@
-import type { ProviderEvent } from '../../src/core/observed/events.ts';
+import type { ProviderEvent } from '../../src/features/observed/events.ts';
 import type { RealizationEvent } from '../../src/features/clouds/drift/realizations/events.ts';
 import type { PoolEvent } from '../../src/core/pool/events/events.ts';
 import { NOW } from '../support/app.ts';

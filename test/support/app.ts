@@ -15,9 +15,9 @@ import { decideAddNetwork, type NetworkSpec } from '../../src/core/pool/decide/n
 import { Deliveries } from '../../src/server/webhooks/deliveries.ts';
 import { WebhookSender } from '../../src/server/webhooks/sender.ts';
 import { Targets } from '../../src/server/webhooks/target.ts';
-import { Observed } from '../../src/core/observed/observed.ts';
+import { Observed } from '../../src/features/observed/observed.ts';
 import { ProposalTable } from '../../src/features/clouds/drift/proposals/table.ts';
-import { DriftRecords } from '../../src/core/observed/records/records.ts';
+import { DriftRecords } from '../../src/features/observed/records/records.ts';
 import { PlanTable } from '../../src/features/ipam/plan/plan-table.ts';
 import { HostTable } from '../../src/features/hypervisors/host-state/table.ts';
 import { SystemState } from '../../src/core/installation/state.ts';

@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import type { ObservedAddress, Resource, ResourceKind } from '../../core/observed/resource.ts';
+import type { ObservedAddress, Resource, ResourceKind } from '../../features/observed/resource.ts';
 import type { ColumnChoice } from '../../importer/formats/columns.ts';
 import { countLines } from '../../importer/formats/csv.ts';
 import { fileError, reading } from '../../base/input/file-error.ts';

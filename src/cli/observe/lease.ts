@@ -1,4 +1,4 @@
-import type { ObservedAddress } from '../../core/observed/resource.ts';
+import type { ObservedAddress } from '../../features/observed/resource.ts';
 import { lineError, quotedExcerpt } from '../../base/input/file-error.ts';
 import { addressIn, parseLooseMac } from '../../importer/formats/spelling.ts';
 import { present } from '../../features/clouds/provider/present.ts';

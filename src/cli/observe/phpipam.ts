@@ -1,5 +1,5 @@
 // Parses phpIPAM's exports of subnets and of IP addresses (Administration > Import / Export), saved as CSV.
-import type { ObservedAddress, ObservedNetwork, ObservedSubnet, Resource } from '../../core/observed/resource.ts';
+import type { ObservedAddress, ObservedNetwork, ObservedSubnet, Resource } from '../../features/observed/resource.ts';
 import {
   type ColumnChoice,
   ColumnReader,

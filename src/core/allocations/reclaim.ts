@@ -1,5 +1,5 @@
 import { mapStepwise } from '../../base/collections/steps.ts';
-import { shortDigestOf } from '../observed/digest.ts';
+import { shortDigestOf } from '../../base/collections/short-digest.ts';
 import type { Allocation } from '../pool/allocation/allocation.ts';
 import { VM_EXISTS } from '../pool/allocation/leak-mark.ts';
 import { decideRelease } from '../pool/decide/release.ts';

@@ -1,9 +1,9 @@
 import { Histogram } from '../../base/collections/histogram.ts';
 import type { Config } from '../../config/config.ts';
 import { environment } from '../../config/environment.ts';
-import { AGENTS } from '../../core/observed/agents.ts';
-import type { Observed } from '../../core/observed/observed.ts';
-import { lastSuccess, type ProviderSource } from '../../core/observed/source.ts';
+import { AGENTS } from '../../features/observed/agents.ts';
+import type { Observed } from '../../features/observed/observed.ts';
+import { lastSuccess, type ProviderSource } from '../../features/observed/source.ts';
 import { samplesOf } from '../http/metrics/histograms.ts';
 import type { Metric } from '../http/metrics/sample.ts';
 import type { SpanTracer } from './spans.ts';

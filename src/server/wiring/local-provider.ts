@@ -1,4 +1,4 @@
-import type { Resource } from '../../core/observed/resource.ts';
+import type { Resource } from '../../features/observed/resource.ts';
 import { ProviderError } from '../../base/provider-error.ts';
 import { kindsOf, listPages } from '../../features/clouds/provider/listing.ts';
 import type { ProviderSettings } from '../../features/clouds/provider/provider.ts';

@@ -1,11 +1,11 @@
 import { AccessReducer, limitsOf } from '../../core/access/reducer.ts';
 import { TokenTable } from '../../core/access/token-table.ts';
-import { ProviderReducer } from '../../core/observed/reducer.ts';
-import { Observed } from '../../core/observed/observed.ts';
+import { ProviderReducer } from '../../features/observed/reducer.ts';
+import { Observed } from '../../features/observed/observed.ts';
 import { ProposalReducer } from '../../features/clouds/drift/proposals/reducer.ts';
 import { ProposalTable } from '../../features/clouds/drift/proposals/table.ts';
-import { DriftReducer } from '../../core/observed/records/reducer.ts';
-import { DriftRecords } from '../../core/observed/records/records.ts';
+import { DriftReducer } from '../../features/observed/records/reducer.ts';
+import { DriftRecords } from '../../features/observed/records/records.ts';
 import { PlanReducer } from '../../features/ipam/plan/reducer.ts';
 import { PlanTable } from '../../features/ipam/plan/plan-table.ts';
 import { PoolReducer } from '../../core/pool/reducer.ts';

@@ -4,9 +4,9 @@
 //
 //     host_removed: event('hosts', 'name', { reason: 'FORMAT' }),
 import type { AccessEvent } from '../../core/access/events.ts';
-import type { ProviderEvent } from '../../core/observed/events.ts';
+import type { ProviderEvent } from '../../features/observed/events.ts';
 import type { ProposalEvent } from '../../features/clouds/drift/proposals/events.ts';
-import type { DriftEvent } from '../../core/observed/records/events.ts';
+import type { DriftEvent } from '../../features/observed/records/events.ts';
 import type { PlanEvent } from '../../features/ipam/plan/events.ts';
 import type { PoolEvent } from '../../core/pool/events/events.ts';
 import { FORMATS, type StoredFormat } from '../../core/store/formats.ts';

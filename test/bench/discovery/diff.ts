@@ -1,5 +1,5 @@
 import { diff } from '../../../src/features/clouds/drift/diff/diff.ts';
-import { Observed } from '../../../src/core/observed/observed.ts';
+import { Observed } from '../../../src/features/observed/observed.ts';
 import { FAKE } from '../../../src/features/clouds/provider/fake/type.ts';
 import { DesiredPool } from '../../../src/features/clouds/service/drift/desired.ts';
 import { ORIGIN, World } from '../../features/clouds/drift/diff/world.ts';

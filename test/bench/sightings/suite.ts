@@ -5,7 +5,7 @@ import { ROUND_MS } from '../../../src/features/hypervisors/agent/wire/observer.
 import { type Device, MAX_SIGHTINGS } from '../../../src/api/schemas/sightings.ts';
 import { Client } from '../../../src/client/client.ts';
 import { nodeFetch } from '../../../src/client/node-fetch.ts';
-import { SEEN_MS } from '../../../src/core/observed/reading.ts';
+import { SEEN_MS } from '../../../src/features/observed/reading.ts';
 import { formatAddress } from '../../../src/base/net/address.ts';
 import { deriveMac } from '../../../src/base/net/mac.ts';
 import { type OwnServer, Servers } from '../servers.ts';

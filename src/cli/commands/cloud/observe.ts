@@ -1,4 +1,4 @@
-import type { Resource, ResourceKind } from '../../../core/observed/resource.ts';
+import type { Resource, ResourceKind } from '../../../features/observed/resource.ts';
 import type { Command } from '../../command.ts';
 import { choicesOf, MAP_FLAG } from '../../exchange/read-flags.ts';
 import { EXIT_REFUSED } from '../../exit.ts';

@@ -1,4 +1,4 @@
-import type { Location } from '../../../core/observed/resource.ts';
+import type { Location } from '../../observed/resource.ts';
 
 // The changes that ippool can make at a provider. These objects are stored unchanged, so you may add fields but never rename one.
 

@@ -1,5 +1,5 @@
 // Normalizes what a provider reports into the stored form, so that two reads of an unchanged resource are equal.
-import type { Resource } from '../../../core/observed/resource.ts';
+import type { Resource } from '../../observed/resource.ts';
 import { formatAddress } from '../../../base/net/address.ts';
 import { canonicalAddress } from '../../../base/net/canonical.ts';
 import { enclosingNetwork, sizeOf } from '../../../base/net/cidr.ts';

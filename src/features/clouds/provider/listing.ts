@@ -1,4 +1,4 @@
-import type { ResourceKind } from '../../../core/observed/resource.ts';
+import type { ResourceKind } from '../../observed/resource.ts';
 import type { Capability, ListingPage, ListingRequest, Provider } from './provider.ts';
 
 /** The capability that is needed to list each kind of resource. A kind comes before the kinds that refer to it. */

@@ -1,7 +1,7 @@
 /*
  * The adapters for clouds and hypervisors. Each subfolder exports a `ProviderType`, listed in types.ts, which turns settings into a
  * `Provider`. A `Provider` lists its accounts, and then the networks, subnets, addresses, and VMs of each account and region, in
- * `ListingPage`s of provider-independent resources (core/observed/resource.ts). A provider that ippool can change also has a `ProviderWriter`
+ * `ListingPage`s of provider-independent resources (features/observed/resource.ts). A provider that ippool can change also has a `ProviderWriter`
  * (writer.ts).
  *
  * The other files here are shared helpers: calls.ts limits and retries requests, json-request.ts sends them, steps.ts pages through
@@ -16,7 +16,7 @@ import type {
   ObservedSubnet,
   ObservedVm,
   Resource,
-} from '../../../core/observed/resource.ts';
+} from '../../observed/resource.ts';
 import type { ProviderWriter } from './writer.ts';
 
 /**

@@ -1,4 +1,4 @@
-import type { Resource } from '../../../core/observed/resource.ts';
+import type { Resource } from '../../observed/resource.ts';
 import { ProviderError } from '../../../base/provider-error.ts';
 import type { ListingPage } from './provider.ts';
 

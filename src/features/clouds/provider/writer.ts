@@ -1,5 +1,5 @@
 import type { CreateSubnet, ProviderAction } from '../drift/action.ts';
-import type { ObservedSubnet } from '../../../core/observed/resource.ts';
+import type { ObservedSubnet } from '../../observed/resource.ts';
 
 /**
  * The part of a provider that makes changes. One conformance suite runs against every implementation.

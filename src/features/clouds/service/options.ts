@@ -1,6 +1,6 @@
 import type { Core } from '../../../core/engine/core.ts';
-import type { Observed } from '../../../core/observed/observed.ts';
-import type { DriftRecords } from '../../../core/observed/records/records.ts';
+import type { Observed } from '../../observed/observed.ts';
+import type { DriftRecords } from '../../observed/records/records.ts';
 import type { ProposalTable } from '../drift/proposals/table.ts';
 import type { ProviderConnections } from './discovery/connections.ts';
 

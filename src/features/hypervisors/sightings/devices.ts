@@ -1,7 +1,7 @@
 import type { Steps } from '../../../base/collections/steps.ts';
 import { isLimited, type Scope } from '../../../core/engine/scope.ts';
-import { isSighted } from '../../../core/observed/agents.ts';
-import { isObservedIn } from '../../../core/observed/routing-domain.ts';
+import { isSighted } from '../../observed/agents.ts';
+import { isObservedIn } from '../../observed/routing-domain.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
 import type { Pins } from '../../../core/pool/network/pins.ts';
 import type { DeviceDirectory, UnrecordedDevice } from '../../../core/engine/devices.ts';

@@ -1,7 +1,7 @@
 // Finds implausible sightings. Otherwise a router with proxy ARP, or a faulty host, could make all addresses of a network look used.
 import { clipSpans, type Span } from '../../../base/collections/span.ts';
-import { groupsOf } from '../../../core/observed/parts.ts';
-import type { Observation, ObservedAddress } from '../../../core/observed/resource.ts';
+import { groupsOf } from '../../observed/parts.ts';
+import type { Observation, ObservedAddress } from '../../observed/resource.ts';
 import type { Spot } from './spot.ts';
 
 /** A MAC that answers for more than this many addresses of a network is assumed to be a router. */

@@ -1,7 +1,7 @@
-import { agentListing, AGENTS } from '../../../core/observed/agents.ts';
-import type { ListingEvent } from '../../../core/observed/events.ts';
-import { groupsOf, splitForEvents } from '../../../core/observed/parts.ts';
-import type { Observation, Resource } from '../../../core/observed/resource.ts';
+import { agentListing, AGENTS } from '../../observed/agents.ts';
+import type { ListingEvent } from '../../observed/events.ts';
+import { groupsOf, splitForEvents } from '../../observed/parts.ts';
+import type { Observation, Resource } from '../../observed/resource.ts';
 
 /** A change of one stored sighting. */
 export interface Edit {

@@ -1,6 +1,6 @@
-import { conflictRenewalMs, findGuest, guestId, type SightedAddress } from '../../../core/observed/agents.ts';
-import type { AgentSighting } from '../../../core/observed/observed.ts';
-import { isSame, SEEN_MS } from '../../../core/observed/reading.ts';
+import { conflictRenewalMs, findGuest, guestId, type SightedAddress } from '../../observed/agents.ts';
+import type { AgentSighting } from '../../observed/observed.ts';
+import { isSame, SEEN_MS } from '../../observed/reading.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
 import { isLeftToRouter } from '../holds/idle-addresses.ts';
 import { placedOn } from '../holds/serving-hosts.ts';

@@ -1,5 +1,5 @@
-import type { Observed } from '../../../core/observed/observed.ts';
-import type { DriftRecords } from '../../../core/observed/records/records.ts';
+import type { Observed } from '../../observed/observed.ts';
+import type { DriftRecords } from '../../observed/records/records.ts';
 import type { HostTable } from '../host-state/table.ts';
 import type { OwnerChanges } from './owner-changes.ts';
 import type { Core } from '../../../core/engine/core.ts';

@@ -1,4 +1,4 @@
-import type { AgentSighting, Observed } from '../../../core/observed/observed.ts';
+import type { AgentSighting, Observed } from '../../observed/observed.ts';
 import { DEFAULT_VRF } from '../../../base/net/vrf.ts';
 import type { PoolEvent } from '../../../core/pool/events/events.ts';
 import { isPoolEvent } from '../../../core/pool/reducer.ts';

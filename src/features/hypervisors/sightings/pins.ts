@@ -1,6 +1,6 @@
-// Stores and reads the addresses that hypervisors have pinned; see core/observed/pins.ts.
-import { LAPSE_MS } from '../../../core/observed/agents.ts';
-import { type PinIndex, pinnedAddress, type StoredPin } from '../../../core/observed/pins.ts';
+// Stores and reads the addresses that hypervisors have pinned; see features/observed/pins.ts.
+import { LAPSE_MS } from '../../observed/agents.ts';
+import { type PinIndex, pinnedAddress, type StoredPin } from '../../observed/pins.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
 import type { Pin, Pins } from '../../../core/pool/network/pins.ts';
 import { type Edit, forget } from './edits.ts';

@@ -1,7 +1,7 @@
 import { bisect } from '../../../base/collections/bisect.ts';
 import type { Steps } from '../../../base/collections/steps.ts';
 import { sortStepwise } from '../../../base/collections/stepwise-sort.ts';
-import type { Observed } from '../../../core/observed/observed.ts';
+import type { Observed } from '../../observed/observed.ts';
 import { type Address, parseAddress } from '../../../base/net/address.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
 

@@ -1,9 +1,9 @@
-import { AGENTS, LAPSE_MS } from '../../../core/observed/agents.ts';
-import { decideSetProvider } from '../../../core/observed/decide.ts';
-import { PUSH } from '../../../core/observed/events.ts';
-import { isPin } from '../../../core/observed/pins.ts';
-import { FORGET_MS, SEEN_MS } from '../../../core/observed/reading.ts';
-import type { Sighting } from '../../../core/observed/source.ts';
+import { AGENTS, LAPSE_MS } from '../../observed/agents.ts';
+import { decideSetProvider } from '../../observed/decide.ts';
+import { PUSH } from '../../observed/events.ts';
+import { isPin } from '../../observed/pins.ts';
+import { FORGET_MS, SEEN_MS } from '../../observed/reading.ts';
+import type { Sighting } from '../../observed/source.ts';
 import { PoolError } from '../../../base/errors.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
 import { nextSlice, TimeSlicer } from '../../../base/timing/time-slicer.ts';

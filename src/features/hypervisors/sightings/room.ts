@@ -1,5 +1,5 @@
-import { AGENTS } from '../../../core/observed/agents.ts';
-import type { Observed } from '../../../core/observed/observed.ts';
+import { AGENTS } from '../../observed/agents.ts';
+import type { Observed } from '../../observed/observed.ts';
 
 /**
  * The maximum number of sightings that one host may store. The limit applies separately to guests, unexpected IPv4 addresses, and

@@ -1,10 +1,10 @@
 import type { Steps } from '../../../base/collections/steps.ts';
-import type { DesiredBlock } from '../../../core/observed/desired.ts';
-import { driftIdOf } from '../../../core/observed/drift-id.ts';
-import type { WireFinding, WireState } from '../../../core/observed/wire.ts';
-import { hostOfGuest, LAPSE_MS } from '../../../core/observed/agents.ts';
-import type { AgentSighting } from '../../../core/observed/observed.ts';
-import type { DriftIgnored } from '../../../core/observed/records/events.ts';
+import type { DesiredBlock } from '../../observed/desired.ts';
+import { driftIdOf } from '../../observed/drift-id.ts';
+import type { WireFinding, WireState } from '../../observed/wire.ts';
+import { hostOfGuest, LAPSE_MS } from '../../observed/agents.ts';
+import type { AgentSighting } from '../../observed/observed.ts';
+import type { DriftIgnored } from '../../observed/records/events.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
 import { describeVm, vmWithMac } from '../../../core/engine/vm-words.ts';
 import { hostDisputesIn } from '../holds/disputed-addresses.ts';

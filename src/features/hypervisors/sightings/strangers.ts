@@ -1,9 +1,9 @@
 import type { Offsets } from '../../../base/collections/offsets.ts';
 import type { Span } from '../../../base/collections/span.ts';
 import { SparseOffsets } from '../../../base/collections/sparse-offsets.ts';
-import { isObservedIn } from '../../../core/observed/routing-domain.ts';
-import { isSighted, LAPSE_MS } from '../../../core/observed/agents.ts';
-import type { Observation, ObservedAddress } from '../../../core/observed/resource.ts';
+import { isObservedIn } from '../../observed/routing-domain.ts';
+import { isSighted, LAPSE_MS } from '../../observed/agents.ts';
+import type { Observation, ObservedAddress } from '../../observed/resource.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
 import { describePin, type Pins, rivalPinAt } from '../../../core/pool/network/pins.ts';

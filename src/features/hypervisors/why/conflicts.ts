@@ -1,7 +1,7 @@
 // The findings about two guests at one address.
 import { conflictRemedyOf } from '../../../api/wording/drift-words.ts';
-import { conflictRenewalMs } from '../../../core/observed/agents.ts';
-import type { AgentSighting } from '../../../core/observed/observed.ts';
+import { conflictRenewalMs } from '../../observed/agents.ts';
+import type { AgentSighting } from '../../observed/observed.ts';
 import { isAboutSecondGuest, vmNamedIn } from '../../../api/values/lost-address-words.ts';
 import { standsForHost } from '../../../core/pool/decide/host.ts';
 import { guestIdOf } from '../../../core/pool/owner/link.ts';

@@ -1,4 +1,4 @@
-import type { AgentSighting } from '../../../core/observed/observed.ts';
+import type { AgentSighting } from '../../observed/observed.ts';
 import type { VmDirectory } from '../vms/directory.ts';
 import type { VmFinder } from '../vms/vm.ts';
 import type { SeenDevices } from './conflicts.ts';

@@ -20,7 +20,7 @@ import { AllocationIds, isAllocationId, parseAllocationId } from '../../../core/
 import { invalidAddressError, notFoundError } from '../../../core/allocations/allocations.ts';
 import { type AuditQuery, auditTest } from './audit-filter.ts';
 import { isMove } from '../../../core/pool/events/reshape-event.ts';
-import { SYNC_DETAIL_TYPES } from '../../../core/observed/reducer.ts';
+import { SYNC_DETAIL_TYPES } from '../../observed/reducer.ts';
 import { HOUSEKEEPING_TYPES } from '../../../core/installation/reducer.ts';
 import type { Scope } from '../../../core/engine/scope.ts';
 import type { AllocationListing, ListFilter } from '../../../core/allocations/listing.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { inspect } from 'node:util';
-import type { Location, ResourceKind } from '../../../../src/core/observed/resource.ts';
+import type { Location, ResourceKind } from '../../../../src/features/observed/resource.ts';
 import { ProviderError } from '../../../../src/base/provider-error.ts';
 import { CAPABILITY_OF, kindsOf, listPages } from '../../../../src/features/clouds/provider/listing.ts';
 import type { Provider, ProviderSettings, ProviderType } from '../../../../src/features/clouds/provider/provider.ts';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { Location, Resource, ResourceKind } from '../../../../src/core/observed/resource.ts';
+import type { Location, Resource, ResourceKind } from '../../../../src/features/observed/resource.ts';
 import { formatAddress, parseAddress } from '../../../../src/base/net/address.ts';
 import { formatCidr, parseCidr } from '../../../../src/base/net/cidr.ts';
 import { parseMac } from '../../../../src/base/net/mac.ts';

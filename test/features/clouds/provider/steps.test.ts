@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { ObservedVm } from '../../../../src/core/observed/resource.ts';
+import type { ObservedVm } from '../../../../src/features/observed/resource.ts';
 import { type ListingStep, pagesOf } from '../../../../src/features/clouds/provider/steps.ts';
 import { collect } from './reading.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import type { CreateSubnet, ProviderAction } from '../../../../src/features/clouds/drift/action.ts';
-import type { ObservedSubnet } from '../../../../src/core/observed/resource.ts';
+import type { ObservedSubnet } from '../../../../src/features/observed/resource.ts';
 import type { ProviderSettings, ProviderType } from '../../../../src/features/clouds/provider/provider.ts';
 import type { ProviderWriter } from '../../../../src/features/clouds/provider/writer.ts';
 import { until } from '../../../support/until.ts';

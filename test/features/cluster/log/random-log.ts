@@ -1,7 +1,7 @@
 import { decideAddToken, decideRevokeToken, decideRotateToken } from '../../../../src/core/access/decide.ts';
 import { decideRemoveTenant, decideSetTenant } from '../../../../src/core/access/decide-tenant.ts';
 import type { TokenTable } from '../../../../src/core/access/token-table.ts';
-import type { ProviderEvent } from '../../../../src/core/observed/events.ts';
+import type { ProviderEvent } from '../../../../src/features/observed/events.ts';
 import { PoolError } from '../../../../src/base/errors.ts';
 import type { PoolEvent } from '../../../../src/core/pool/events/events.ts';
 import { decideAddWebhook, decideRemoveWebhook, decideSeen } from '../../../../src/core/installation/decide.ts';

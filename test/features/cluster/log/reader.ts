@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { AccessReducer } from '../../../../src/core/access/reducer.ts';
-import { ProviderReducer } from '../../../../src/core/observed/reducer.ts';
+import { ProviderReducer } from '../../../../src/features/observed/reducer.ts';
 import { PoolReducer } from '../../../../src/core/pool/reducer.ts';
 import { HostReducer } from '../../../../src/features/hypervisors/host-state/reducer.ts';
 import { SystemReducer } from '../../../../src/core/installation/reducer.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { PinIndex } from '../../../../src/core/observed/pins.ts';
+import { PinIndex } from '../../../../src/features/observed/pins.ts';
 import { macOf, startSite } from '../hosts/site.ts';
 
 describe("a host's pins", () => {

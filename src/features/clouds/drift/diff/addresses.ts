@@ -1,12 +1,12 @@
 import { type Address, parseAddress } from '../../../../base/net/address.ts';
 import { DAY_MS } from '../../../../base/time-units.ts';
-import { isSighted } from '../../../../core/observed/agents.ts';
-import type { ResourceLink } from '../../../../core/observed/records/events.ts';
-import { findEffect } from '../../../../core/observed/records/rules.ts';
-import type { Observation, ObservedAddress } from '../../../../core/observed/resource.ts';
-import type { DesiredAllocation, DesiredBlock } from '../../../../core/observed/desired.ts';
+import { isSighted } from '../../../observed/agents.ts';
+import type { ResourceLink } from '../../../observed/records/events.ts';
+import { findEffect } from '../../../observed/records/rules.ts';
+import type { Observation, ObservedAddress } from '../../../observed/resource.ts';
+import type { DesiredAllocation, DesiredBlock } from '../../../observed/desired.ts';
 import { isUntouched } from './domain.ts';
-import type { MappedDomain } from '../../../../core/observed/routing-domain.ts';
+import type { MappedDomain } from '../../../observed/routing-domain.ts';
 import type { Difference, DiffInput, DiffSteps } from './drift.ts';
 
 /** An allocated address is reported as unseen after this many days without use, unless a rule sets another number. */

@@ -1,10 +1,10 @@
 import { contains, parseCidr } from '../../../../base/net/cidr.ts';
 import { MARK_TAG } from '../action.ts';
 import { isAwaited } from '../realizations/realization.ts';
-import type { ResourceLink } from '../../../../core/observed/records/events.ts';
-import type { Observation } from '../../../../core/observed/resource.ts';
+import type { ResourceLink } from '../../../observed/records/events.ts';
+import type { Observation } from '../../../observed/resource.ts';
 import { isUntouched } from './domain.ts';
-import type { MappedDomain, RoutingDomain } from '../../../../core/observed/routing-domain.ts';
+import type { MappedDomain, RoutingDomain } from '../../../observed/routing-domain.ts';
 import { blockKindOf, type Difference, type DiffInput, type DiffSteps, type ObservedPrefix } from './drift.ts';
 import { compareLinked, isElsewhere, pairCidrs, resolveLinks } from './linked.ts';
 import { cidrsOf, type Routed } from './overlaps.ts';

@@ -7,13 +7,13 @@
  * a drift in words.
  */
 
-import { driftIdOf } from '../../../../core/observed/drift-id.ts';
-import { DEFAULT_SEVERITIES } from '../../../../core/observed/kind.ts';
-import { findEffect } from '../../../../core/observed/records/rules.ts';
+import { driftIdOf } from '../../../observed/drift-id.ts';
+import { DEFAULT_SEVERITIES } from '../../../observed/kind.ts';
+import { findEffect } from '../../../observed/records/rules.ts';
 import { AddressDiff, type Unplanned } from './addresses.ts';
 import { BlockDiff } from './blocks.ts';
 import { findDomains } from './domain.ts';
-import { mapDomain, type MappedDomain } from '../../../../core/observed/routing-domain.ts';
+import { mapDomain, type MappedDomain } from '../../../observed/routing-domain.ts';
 import type { Difference, DiffInput, DiffSteps, Drift, ObservedPrefix } from './drift.ts';
 import { findOverlaps } from './overlaps.ts';
 

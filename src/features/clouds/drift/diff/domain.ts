@@ -1,10 +1,5 @@
-import type { MappedDomain, RoutingDomain } from '../../../../core/observed/routing-domain.ts';
-import type {
-  Observation,
-  ObservedAddress,
-  ObservedNetwork,
-  ObservedSubnet,
-} from '../../../../core/observed/resource.ts';
+import type { MappedDomain, RoutingDomain } from '../../../observed/routing-domain.ts';
+import type { Observation, ObservedAddress, ObservedNetwork, ObservedSubnet } from '../../../observed/resource.ts';
 import type { DiffInput, DiffSteps } from './drift.ts';
 
 /** Groups the observations by their network. */

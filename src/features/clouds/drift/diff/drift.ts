@@ -1,10 +1,10 @@
-import type { DriftKind, DriftSeverity, Remedy } from '../../../../core/observed/kind.ts';
+import type { DriftKind, DriftSeverity, Remedy } from '../../../observed/kind.ts';
 import type { RealizationTable } from '../realizations/table.ts';
-import type { AddressDeclined, ResourceLink } from '../../../../core/observed/records/events.ts';
-import type { DriftRecords } from '../../../../core/observed/records/records.ts';
-import type { Observation, ObservedState } from '../../../../core/observed/resource.ts';
-import type { WireFinding, WireState } from '../../../../core/observed/wire.ts';
-import type { DesiredAllocation, DesiredBlock, DesiredState } from '../../../../core/observed/desired.ts';
+import type { AddressDeclined, ResourceLink } from '../../../observed/records/events.ts';
+import type { DriftRecords } from '../../../observed/records/records.ts';
+import type { Observation, ObservedState } from '../../../observed/resource.ts';
+import type { WireFinding, WireState } from '../../../observed/wire.ts';
+import type { DesiredAllocation, DesiredBlock, DesiredState } from '../../../observed/desired.ts';
 
 /** The inputs of a comparison. */
 export interface DiffInput {

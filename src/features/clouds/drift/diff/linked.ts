@@ -2,12 +2,12 @@ import { userLabelsOf } from '../../../../core/own-labels.ts';
 import { formatAddress, parseAddress } from '../../../../base/net/address.ts';
 import { firstHost, overlaps, parseCidr } from '../../../../base/net/cidr.ts';
 import { isAwaited } from '../realizations/realization.ts';
-import type { ResourceLink } from '../../../../core/observed/records/events.ts';
-import type { Observation } from '../../../../core/observed/resource.ts';
-import type { DesiredBlock } from '../../../../core/observed/desired.ts';
+import type { ResourceLink } from '../../../observed/records/events.ts';
+import type { Observation } from '../../../observed/resource.ts';
+import type { DesiredBlock } from '../../../observed/desired.ts';
 import type { Difference, DiffInput } from './drift.ts';
 import { candidateNamesOf, labelsOf } from './naming.ts';
-import { toName } from '../../../../core/observed/names.ts';
+import { toName } from '../../../observed/names.ts';
 
 /** A link whose block exists. */
 export interface Linked {

@@ -1,7 +1,7 @@
 import { isMarkLabel, MAX_LABELS } from '../../../../core/own-labels.ts';
 import { MARK_TAG } from '../action.ts';
-import { toName, withSuffix } from '../../../../core/observed/names.ts';
-import type { Observation, Resource } from '../../../../core/observed/resource.ts';
+import { toName, withSuffix } from '../../../observed/names.ts';
+import type { Observation, Resource } from '../../../observed/resource.ts';
 
 // The labels of the plan have stricter rules than the tags of providers; see api/schemas/metadata.ts.
 

@@ -1,8 +1,8 @@
 import { sortStepwise } from '../../../../base/collections/stepwise-sort.ts';
 import { type Cidr, contains, parseCidr } from '../../../../base/net/cidr.ts';
-import type { Observation, ObservedNetwork, ObservedSubnet } from '../../../../core/observed/resource.ts';
+import type { Observation, ObservedNetwork, ObservedSubnet } from '../../../observed/resource.ts';
 import { isUntouched } from './domain.ts';
-import type { MappedDomain } from '../../../../core/observed/routing-domain.ts';
+import type { MappedDomain } from '../../../observed/routing-domain.ts';
 import type { DiffSteps, ObservedPrefix } from './drift.ts';
 
 /** A prefix that a domain routes: a CIDR of its network, or a CIDR of a subnet that lies outside the network's CIDRs. */

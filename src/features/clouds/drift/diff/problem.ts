@@ -1,7 +1,7 @@
 import { conflictRemedyOf } from '../../../../api/wording/drift-words.ts';
 import { shellWord } from '../../../../base/shell-quote.ts';
-import type { DriftKind } from '../../../../core/observed/kind.ts';
-import type { Location, Observation } from '../../../../core/observed/resource.ts';
+import type { DriftKind } from '../../../observed/kind.ts';
+import type { Location, Observation } from '../../../observed/resource.ts';
 import type { Drift } from './drift.ts';
 
 const DOUBT = '. This MAC or its host claims so many addresses that ippool gives them out when no other is left';

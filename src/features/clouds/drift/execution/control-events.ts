@@ -1,4 +1,4 @@
-import type { DriftOrigin } from '../../../../core/observed/records/events.ts';
+import type { DriftOrigin } from '../../../observed/records/events.ts';
 
 /** Freezes a provider: no call to it begins until the freeze is lifted. */
 export interface FreezeSet extends DriftOrigin {

@@ -1,11 +1,11 @@
 import { PoolError } from '../../../../base/errors.ts';
-import { resolveSource } from '../../../../core/observed/decide.ts';
-import type { Observed } from '../../../../core/observed/observed.ts';
+import { resolveSource } from '../../../observed/decide.ts';
+import type { Observed } from '../../../observed/observed.ts';
 import { canonicalJson } from '../proposals/conflict.ts';
 import type { ProposalEvent } from '../proposals/events.ts';
 import { approvalsOf, proposalStatusOf } from '../proposals/proposal.ts';
 import type { ProposalTable } from '../proposals/table.ts';
-import type { DriftOrigin } from '../../../../core/observed/records/events.ts';
+import type { DriftOrigin } from '../../../observed/records/events.ts';
 import type { ChangeLimits, ControlEvent, FreezeSet } from './control-events.ts';
 import { checkQuietHours } from './quiet-hours.ts';
 

@@ -1,7 +1,7 @@
 import { type CreateSubnet, MARK_TAG, type ProviderAction } from '../action.ts';
 import type { Policy } from '../proposals/policy-events.ts';
 import { findPermit } from '../proposals/policy.ts';
-import type { ObservedSubnet } from '../../../../core/observed/resource.ts';
+import type { ObservedSubnet } from '../../../observed/resource.ts';
 
 /** Whether a subnet carries the given mark. An undefined mark matches no subnet. */
 function hasMark(subnet: ObservedSubnet | undefined, mark: string | undefined): subnet is ObservedSubnet {

@@ -11,7 +11,7 @@ import { MINUTE_MS } from '../../../../base/time-units.ts';
 import type { CreateSubnet, DeleteSubnet, ProviderAction } from '../action.ts';
 import type { ProposalEnded } from '../proposals/events.ts';
 import type { Policy } from '../proposals/policy-events.ts';
-import type { ObservedSubnet } from '../../../../core/observed/resource.ts';
+import type { ObservedSubnet } from '../../../observed/resource.ts';
 import { type CallAttempt, mayHaveEffect } from './attempts.ts';
 import { findDanger, isCreatedBy } from './safety.ts';
 import { LAG_MS, READ_BACK_MS, UNKNOWN_MS } from './timing.ts';

@@ -1,5 +1,5 @@
 import { DAY_MS, HOUR_MS } from '../../../../base/time-units.ts';
-import type { DriftOrigin } from '../../../../core/observed/records/events.ts';
+import type { DriftOrigin } from '../../../observed/records/events.ts';
 import type { ProposalEvent } from './events.ts';
 import { hasBegun, isOverdue, proposalEndOf } from './proposal.ts';
 import type { ProposalTable } from './table.ts';

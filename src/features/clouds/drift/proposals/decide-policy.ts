@@ -1,6 +1,6 @@
 import { PoolError } from '../../../../base/errors.ts';
 import { DESTRUCTIONS } from '../../../../core/engine/approvals.ts';
-import type { DriftOrigin } from '../../../../core/observed/records/events.ts';
+import type { DriftOrigin } from '../../../observed/records/events.ts';
 import { canonicalJson } from './conflict.ts';
 import type { Policy, PolicyEvent, PolicySet, PolicyTerms, ProposalsTightened } from './policy-events.ts';
 import { policyTermsOf } from './policy.ts';

@@ -1,5 +1,5 @@
 import { PoolError } from '../../../../base/errors.ts';
-import type { DriftOrigin } from '../../../../core/observed/records/events.ts';
+import type { DriftOrigin } from '../../../observed/records/events.ts';
 import { isContradiction, isSameAction, isSameTarget } from './conflict.ts';
 import type { ProposalMade } from './events.ts';
 import type { PolicyTerms } from './policy-events.ts';

@@ -1,6 +1,6 @@
 import { PoolError } from '../../../../base/errors.ts';
 import { mayHaveChanged } from '../execution/attempts.ts';
-import type { DriftOrigin } from '../../../../core/observed/records/events.ts';
+import type { DriftOrigin } from '../../../observed/records/events.ts';
 import type { ProposalApproved, ProposalCommented, ProposalEvent } from './events.ts';
 import { approvalsOf, hasBegun, type Proposal, proposalEventsOf, statusAt } from './proposal.ts';
 import type { ProposalTable } from './table.ts';

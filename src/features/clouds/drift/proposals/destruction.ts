@@ -1,4 +1,4 @@
-import type { DriftOrigin } from '../../../../core/observed/records/events.ts';
+import type { DriftOrigin } from '../../../observed/records/events.ts';
 import { canonicalJson } from './conflict.ts';
 import { decidePropose, type ProposalDraft } from './decide-proposal.ts';
 import type { ProposalEvent } from './events.ts';

@@ -1,10 +1,10 @@
 import type { ProviderAction } from '../action.ts';
 import type { Destruction } from '../../../../core/engine/approvals.ts';
 import type { ControlEvent } from '../execution/control-events.ts';
-import type { DriftSeverity } from '../../../../core/observed/kind.ts';
-import type { ProviderSpec } from '../../../../core/observed/events.ts';
+import type { DriftSeverity } from '../../../observed/kind.ts';
+import type { ProviderSpec } from '../../../observed/events.ts';
 import type { RealizationEvent } from '../realizations/events.ts';
-import type { DriftOrigin } from '../../../../core/observed/records/events.ts';
+import type { DriftOrigin } from '../../../observed/records/events.ts';
 import type { PolicyEvent, PolicyTerms } from './policy-events.ts';
 
 /** What a proposal would do. */

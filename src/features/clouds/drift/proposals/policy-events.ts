@@ -1,5 +1,5 @@
-import type { DriftSeverity } from '../../../../core/observed/kind.ts';
-import type { DriftOrigin } from '../../../../core/observed/records/events.ts';
+import type { DriftSeverity } from '../../../observed/kind.ts';
+import type { DriftOrigin } from '../../../observed/records/events.ts';
 
 /** The names for the number of people who must approve a proposal. The index of each name is that number. */
 export const APPROVALS = ['none', 'one', 'two'] as const;

@@ -1,7 +1,7 @@
 import { parseCidr, sizeOf } from '../../../../base/net/cidr.ts';
 import { DAY_SECONDS } from '../../../../base/time-units.ts';
 import type { DeleteSubnet, RemoveRange } from '../action.ts';
-import { DRIFT_SEVERITY_ORDER, type DriftSeverity } from '../../../../core/observed/kind.ts';
+import { DRIFT_SEVERITY_ORDER, type DriftSeverity } from '../../../observed/kind.ts';
 import type { Action } from './events.ts';
 import { APPROVALS, type Policy, type PolicyTerms } from './policy-events.ts';
 

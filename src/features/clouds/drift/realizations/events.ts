@@ -1,5 +1,5 @@
-import type { DriftOrigin } from '../../../../core/observed/records/events.ts';
-import type { Location } from '../../../../core/observed/resource.ts';
+import type { DriftOrigin } from '../../../observed/records/events.ts';
+import type { Location } from '../../../observed/resource.ts';
 
 // These events belong to the family `proposal`. Every type that was ever written stays readable.
 

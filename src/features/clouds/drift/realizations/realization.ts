@@ -1,6 +1,6 @@
 import { LAG_MS } from '../execution/timing.ts';
-import type { ResourceLink } from '../../../../core/observed/records/events.ts';
-import type { ObservedState } from '../../../../core/observed/resource.ts';
+import type { ResourceLink } from '../../../observed/records/events.ts';
+import type { ObservedState } from '../../../observed/resource.ts';
 import type { StoredRealization, SubnetId } from './events.ts';
 import { subnetKey } from './table.ts';
 

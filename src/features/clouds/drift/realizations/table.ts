@@ -1,4 +1,4 @@
-import { observationKey } from '../../../../core/observed/key.ts';
+import { observationKey } from '../../../observed/key.ts';
 import type { ProposalEnded, ProposalMade } from '../proposals/events.ts';
 import type { RealizationEvent, StoredRealization, SubnetId, SubnetMarked } from './events.ts';
 

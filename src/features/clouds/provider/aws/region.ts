@@ -1,5 +1,5 @@
 import type { DescribeSubnetsRequest, EC2, NetworkInterface, Subnet, Vpc } from '@aws-sdk/client-ec2';
-import type { ObservedAddress, ObservedNetwork, ObservedSubnet } from '../../../../core/observed/resource.ts';
+import type { ObservedAddress, ObservedNetwork, ObservedSubnet } from '../../../observed/resource.ts';
 import { ProviderError } from '../../../../base/provider-error.ts';
 import type { ListingRequest } from '../provider.ts';
 import type { ListingStep } from '../steps.ts';

@@ -1,6 +1,6 @@
 // Translates the responses of EC2 into ippool's provider-independent resources.
 import type { Address, IpamPool, IpamPoolCidr, NetworkInterface, Subnet, Tag, Vpc } from '@aws-sdk/client-ec2';
-import type { ObservedAddress, ObservedNetwork, ObservedSubnet } from '../../../../core/observed/resource.ts';
+import type { ObservedAddress, ObservedNetwork, ObservedSubnet } from '../../../observed/resource.ts';
 import { formatAddress } from '../../../../base/net/address.ts';
 import { enclosingNetwork } from '../../../../base/net/cidr.ts';
 import { parseMac } from '../../../../base/net/mac.ts';

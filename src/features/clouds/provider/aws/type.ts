@@ -5,7 +5,7 @@
  * SDK's errors.
  */
 
-import type { Resource } from '../../../../core/observed/resource.ts';
+import type { Resource } from '../../../observed/resource.ts';
 import type { ListingRequest, Provider, ProviderContext, ProviderType } from '../provider.ts';
 import { type ListingStep, pagesOf } from '../steps.ts';
 import { listAccounts } from './accounts.ts';

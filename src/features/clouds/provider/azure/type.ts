@@ -5,7 +5,7 @@
  */
 
 import type { Static } from 'typebox';
-import type { Resource } from '../../../../core/observed/resource.ts';
+import type { Resource } from '../../../observed/resource.ts';
 import { ProviderError } from '../../../../base/provider-error.ts';
 import type { ListingRequest, Provider, ProviderContext, ProviderType } from '../provider.ts';
 import { pagesOf } from '../steps.ts';

@@ -1,4 +1,4 @@
-import type { Location, ObservedSubnet } from '../../../../core/observed/resource.ts';
+import type { Location, ObservedSubnet } from '../../../observed/resource.ts';
 import { HOUR_MS } from '../../../../base/time-units.ts';
 import { ProviderError } from '../../../../base/provider-error.ts';
 import type { Receipt } from '../writer.ts';

@@ -1,4 +1,4 @@
-import type { Resource } from '../../../../core/observed/resource.ts';
+import type { Resource } from '../../../observed/resource.ts';
 import { HOUR_MS } from '../../../../base/time-units.ts';
 import { ProviderError } from '../../../../base/provider-error.ts';
 import type { Capability, ListingRequest, Provider, ProviderContext } from '../provider.ts';

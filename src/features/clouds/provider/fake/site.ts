@@ -1,4 +1,4 @@
-import type { Location, Resource, ResourceKind } from '../../../../core/observed/resource.ts';
+import type { Location, Resource, ResourceKind } from '../../../observed/resource.ts';
 import { MINUTE_MS } from '../../../../base/time-units.ts';
 import { ProviderError, type ProviderFailure } from '../../../../base/provider-error.ts';
 import type { ListingPage, ProviderAccount } from '../provider.ts';

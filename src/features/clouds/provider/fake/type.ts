@@ -1,4 +1,4 @@
-import type { Location, Resource } from '../../../../core/observed/resource.ts';
+import type { Location, Resource } from '../../../observed/resource.ts';
 import { PoolError } from '../../../../base/errors.ts';
 import type { ProviderSettings, ProviderType } from '../provider.ts';
 import { fakeProvider } from './provider.ts';

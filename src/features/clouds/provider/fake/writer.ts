@@ -1,5 +1,5 @@
 import { type CreateSubnet, MARK_TAG, type ProviderAction } from '../../drift/action.ts';
-import type { ObservedSubnet } from '../../../../core/observed/resource.ts';
+import type { ObservedSubnet } from '../../../observed/resource.ts';
 import { formatAddress, parseAddress } from '../../../../base/net/address.ts';
 import { contains, firstHost, overlaps, parseCidr } from '../../../../base/net/cidr.ts';
 import { plural } from '../../../../base/plural.ts';

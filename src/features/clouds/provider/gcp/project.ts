@@ -1,4 +1,4 @@
-import type { ObservedAddress, ObservedNetwork, ObservedSubnet, Resource } from '../../../../core/observed/resource.ts';
+import type { ObservedAddress, ObservedNetwork, ObservedSubnet, Resource } from '../../../observed/resource.ts';
 import { ProviderError } from '../../../../base/provider-error.ts';
 import type { ListingRequest } from '../provider.ts';
 import type { ListingStep } from '../steps.ts';

@@ -1,7 +1,7 @@
 // Translates what Compute Engine describes into resources. Networks, subnetworks, and static addresses cannot be renamed, so their IDs are
 // based on their names. https://cloud.google.com/compute/docs/reference/rest/v1
 import { MARK_TAG } from '../../drift/action.ts';
-import type { ObservedAddress, ObservedNetwork, ObservedSubnet } from '../../../../core/observed/resource.ts';
+import type { ObservedAddress, ObservedNetwork, ObservedSubnet } from '../../../observed/resource.ts';
 import { formatAddress } from '../../../../base/net/address.ts';
 import { type Cidr, enclosingNetwork, lastAddress } from '../../../../base/net/cidr.ts';
 import { canonicalAddresses, resourceFields } from '../canonical.ts';

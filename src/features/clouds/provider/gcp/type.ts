@@ -4,7 +4,7 @@
  * waits for each change to finish. changes.ts receives change events from Pub/Sub.
  */
 
-import type { Resource } from '../../../../core/observed/resource.ts';
+import type { Resource } from '../../../observed/resource.ts';
 import { ProviderError } from '../../../../base/provider-error.ts';
 import type { ListingRequest, Provider, ProviderContext, ProviderType } from '../provider.ts';
 import { type ListingStep, pagesOf } from '../steps.ts';

@@ -1,4 +1,4 @@
-import type { ObservedAddress, ObservedNetwork, ObservedSubnet } from '../../../../core/observed/resource.ts';
+import type { ObservedAddress, ObservedNetwork, ObservedSubnet } from '../../../observed/resource.ts';
 import { resourceFields } from '../canonical.ts';
 import { canonicalCidrs } from '../../../../base/net/canonical.ts';
 import { present } from '../present.ts';

@@ -1,6 +1,6 @@
 // Turns this machine's interfaces and neighbors into resources.
 import { HOUR_SECONDS } from '../../../../base/time-units.ts';
-import type { ObservedAddress, ObservedSubnet } from '../../../../core/observed/resource.ts';
+import type { ObservedAddress, ObservedSubnet } from '../../../observed/resource.ts';
 import type { HostInterface } from '../../../../base/linux/links.ts';
 import type { Neighbor } from '../../../../base/linux/neighbors.ts';
 import { BITS } from '../../../../base/net/address.ts';

@@ -4,7 +4,7 @@
  * resources.ts translates the items. writer.ts creates, tags, and deletes subnets.
  */
 
-import type { Location, Resource } from '../../../../core/observed/resource.ts';
+import type { Location, Resource } from '../../../observed/resource.ts';
 import { ProviderError } from '../../../../base/provider-error.ts';
 import type { ListingPage, ListingRequest, Provider } from '../provider.ts';
 import { type ListingStep, pagesOf } from '../steps.ts';

@@ -2,7 +2,7 @@
 import * as Type from 'typebox';
 import type { Static } from 'typebox';
 import { MARK_TAG } from '../../drift/action.ts';
-import type { ObservedAddress, ObservedNetwork, ObservedSubnet } from '../../../../core/observed/resource.ts';
+import type { ObservedAddress, ObservedNetwork, ObservedSubnet } from '../../../observed/resource.ts';
 import { parseMac } from '../../../../base/net/mac.ts';
 import { resourceFields } from '../canonical.ts';
 import { canonicalAddress, canonicalCidrs } from '../../../../base/net/canonical.ts';

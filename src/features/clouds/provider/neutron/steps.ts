@@ -1,5 +1,5 @@
 // The requests that make up each listing of a project.
-import type { ObservedAddress, ObservedNetwork, ObservedSubnet } from '../../../../core/observed/resource.ts';
+import type { ObservedAddress, ObservedNetwork, ObservedSubnet } from '../../../observed/resource.ts';
 import type { ListingStep } from '../steps.ts';
 import type { Neutron } from './neutron.ts';
 import {

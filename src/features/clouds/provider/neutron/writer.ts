@@ -1,6 +1,6 @@
 // https://docs.openstack.org/api-ref/network/v2/#subnets
 import { type CreateSubnet, MARK_TAG, type ProviderAction } from '../../drift/action.ts';
-import type { Location } from '../../../../core/observed/resource.ts';
+import type { Location } from '../../../observed/resource.ts';
 import { actionCidrOf, formatUsers, recheck, requireThat } from '../cloud-rules.ts';
 import { ProviderError } from '../../../../base/provider-error.ts';
 import { newSubnetGatewayOf } from '../gateway.ts';

@@ -4,7 +4,7 @@
  * requests.ts. alias.ts stores a subnet's name and tags in the alias of its vnet.
  */
 
-import type { ObservedAddress, ObservedSubnet } from '../../../../core/observed/resource.ts';
+import type { ObservedAddress, ObservedSubnet } from '../../../observed/resource.ts';
 import { ProviderError } from '../../../../base/provider-error.ts';
 import { ownAccount } from '../own-account.ts';
 import type { ListingPage, ListingRequest, Provider, ProviderContext } from '../provider.ts';

@@ -1,9 +1,4 @@
-import type {
-  ObservedAddress,
-  ObservedNetwork,
-  ObservedSubnet,
-  ObservedVm,
-} from '../../../../core/observed/resource.ts';
+import type { ObservedAddress, ObservedNetwork, ObservedSubnet, ObservedVm } from '../../../observed/resource.ts';
 import { parseMac } from '../../../../base/net/mac.ts';
 import { resourceFields } from '../canonical.ts';
 import { canonicalAddress, canonicalCidrs } from '../../../../base/net/canonical.ts';

@@ -1,4 +1,4 @@
-import { type ProviderSpec, PUSH } from '../../../../core/observed/events.ts';
+import { type ProviderSpec, PUSH } from '../../../observed/events.ts';
 import { PoolError } from '../../../../base/errors.ts';
 import { CallLimiter, type CallLimits, type CallOutcome } from '../../provider/calls.ts';
 import type { Provider, ProviderContext, ProviderType } from '../../provider/provider.ts';

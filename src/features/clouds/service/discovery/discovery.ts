@@ -6,13 +6,13 @@ import {
   refuseReservedName,
   requireType,
   resolveSource,
-} from '../../../../core/observed/decide.ts';
-import { type ListingId, PUSH, type SyncEvent } from '../../../../core/observed/events.ts';
-import { groupsOf, inOrder } from '../../../../core/observed/parts.ts';
-import { listingKey } from '../../../../core/observed/key.ts';
-import { ListingComparison } from '../../../../core/observed/reading.ts';
-import type { KnownListing } from '../../../../core/observed/source.ts';
-import type { Observation, Resource, ResourceKind } from '../../../../core/observed/resource.ts';
+} from '../../../observed/decide.ts';
+import { type ListingId, PUSH, type SyncEvent } from '../../../observed/events.ts';
+import { groupsOf, inOrder } from '../../../observed/parts.ts';
+import { listingKey } from '../../../observed/key.ts';
+import { ListingComparison } from '../../../observed/reading.ts';
+import type { KnownListing } from '../../../observed/source.ts';
+import type { Observation, Resource, ResourceKind } from '../../../observed/resource.ts';
 import { PoolError } from '../../../../base/errors.ts';
 import { type AddressFilter, isAnyPlaced } from '../../../../base/net/placement.ts';
 import { hasMetadata } from '../../../../core/pool/network/metadata.ts';

@@ -1,4 +1,4 @@
-import type { Location } from '../../../../core/observed/resource.ts';
+import type { Location } from '../../../observed/resource.ts';
 import type { ProviderError } from '../../../../base/provider-error.ts';
 
 /** After this many consecutive listings have failed, each after all its retries, the account or region counts as unreachable. */

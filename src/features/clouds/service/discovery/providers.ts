@@ -4,10 +4,10 @@ import {
   decideSetProvider,
   refuseReservedName,
   resolveSource,
-} from '../../../../core/observed/decide.ts';
-import type { ProviderSpec, SyncEvent, SyncProblem } from '../../../../core/observed/events.ts';
-import { inOrder } from '../../../../core/observed/parts.ts';
-import { type ProviderSource, runningSync } from '../../../../core/observed/source.ts';
+} from '../../../observed/decide.ts';
+import type { ProviderSpec, SyncEvent, SyncProblem } from '../../../observed/events.ts';
+import { inOrder } from '../../../observed/parts.ts';
+import { type ProviderSource, runningSync } from '../../../observed/source.ts';
 import { ProviderError } from '../../../../base/provider-error.ts';
 import type { Capability } from '../../provider/provider.ts';
 import { requireWholeSite, type Scope } from '../../../../core/engine/scope.ts';
@@ -16,9 +16,9 @@ import { syncProblemOf } from './sync-run.ts';
 import type { Syncs } from './syncs.ts';
 import type { CloudOptions } from '../options.ts';
 
-export { type ProviderSpec, PUSH, type SyncEvent } from '../../../../core/observed/events.ts';
-export { inOrder } from '../../../../core/observed/parts.ts';
-export { type KnownListing, lastSuccess, nextSyncAt, type ProviderSource } from '../../../../core/observed/source.ts';
+export { type ProviderSpec, PUSH, type SyncEvent } from '../../../observed/events.ts';
+export { inOrder } from '../../../observed/parts.ts';
+export { type KnownListing, lastSuccess, nextSyncAt, type ProviderSource } from '../../../observed/source.ts';
 
 /** The result of testing a provider: the identity under which it knows ippool, or the problem. */
 export interface ProviderTrial {

@@ -1,4 +1,4 @@
-import { decideEndSync } from '../../../../core/observed/decide.ts';
+import { decideEndSync } from '../../../observed/decide.ts';
 import type {
   ListingEvent,
   ListingId,
@@ -6,10 +6,10 @@ import type {
   SyncEvent,
   SyncProblem,
   SyncStatus,
-} from '../../../../core/observed/events.ts';
-import { encodeListings, splitForEvents } from '../../../../core/observed/parts.ts';
-import type { SyncChange } from '../../../../core/observed/reading.ts';
-import { type ProviderSource, runningSync } from '../../../../core/observed/source.ts';
+} from '../../../observed/events.ts';
+import { encodeListings, splitForEvents } from '../../../observed/parts.ts';
+import type { SyncChange } from '../../../observed/reading.ts';
+import { type ProviderSource, runningSync } from '../../../observed/source.ts';
 import { PoolError } from '../../../../base/errors.ts';
 import type { ProviderAccount } from '../../provider/provider.ts';
 import { decideSetAccount } from '../../../../core/installation/decide-account.ts';

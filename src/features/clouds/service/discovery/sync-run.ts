@@ -1,7 +1,7 @@
-import type { ListingId, SyncProblem } from '../../../../core/observed/events.ts';
-import { listingKey } from '../../../../core/observed/key.ts';
-import { ListingComparison } from '../../../../core/observed/reading.ts';
-import type { ProviderSource } from '../../../../core/observed/source.ts';
+import type { ListingId, SyncProblem } from '../../../observed/events.ts';
+import { listingKey } from '../../../observed/key.ts';
+import { ListingComparison } from '../../../observed/reading.ts';
+import type { ProviderSource } from '../../../observed/source.ts';
 import { PoolError } from '../../../../base/errors.ts';
 import { isTemporary, ProviderError } from '../../../../base/provider-error.ts';
 import { kindsOf, listPages } from '../../provider/listing.ts';

@@ -1,6 +1,6 @@
-import { decideBeginSync, decideCancelSync } from '../../../../core/observed/decide.ts';
-import { type ProviderSpec, PUSH } from '../../../../core/observed/events.ts';
-import { nextSyncAt, type ProviderSource, runningSync } from '../../../../core/observed/source.ts';
+import { decideBeginSync, decideCancelSync } from '../../../observed/decide.ts';
+import { type ProviderSpec, PUSH } from '../../../observed/events.ts';
+import { nextSyncAt, type ProviderSource, runningSync } from '../../../observed/source.ts';
 import { sleep } from '../../../../base/timing/retry.ts';
 import type { Scope } from '../../../../core/engine/scope.ts';
 import { Recorder, type RecorderOptions } from './recorder.ts';

@@ -1,7 +1,7 @@
-import type { ListingId, SyncEvent } from '../../../../core/observed/events.ts';
-import { listingKey } from '../../../../core/observed/key.ts';
-import type { Observed } from '../../../../core/observed/observed.ts';
-import type { KnownListing, ProviderSource } from '../../../../core/observed/source.ts';
+import type { ListingId, SyncEvent } from '../../../observed/events.ts';
+import { listingKey } from '../../../observed/key.ts';
+import type { Observed } from '../../../observed/observed.ts';
+import type { KnownListing, ProviderSource } from '../../../observed/source.ts';
 import { PoolError } from '../../../../base/errors.ts';
 import type { Reclaim } from '../../../../core/allocations/reclaim.ts';
 import { hasOwnCleanup } from '../../../../core/allocations/reclaim-doubts.ts';

@@ -1,9 +1,9 @@
 import { VM_ID } from '../../../../api/values/vm-id.ts';
 import { subtractSpans } from '../../../../base/collections/span.ts';
 import type { Drift } from '../../drift/diff/drift.ts';
-import { shortDigestOf } from '../../../../core/observed/digest.ts';
-import type { Remedy } from '../../../../core/observed/kind.ts';
-import type { Observation, ObservedAddress } from '../../../../core/observed/resource.ts';
+import { shortDigestOf } from '../../../../base/collections/short-digest.ts';
+import type { Remedy } from '../../../observed/kind.ts';
+import type { Observation, ObservedAddress } from '../../../observed/resource.ts';
 import { type Address, parseAddress } from '../../../../base/net/address.ts';
 import type { Allocation } from '../../../../core/pool/allocation/allocation.ts';
 import { decideAdopt } from '../../../../core/pool/decide/adopt.ts';

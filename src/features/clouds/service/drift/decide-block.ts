@@ -1,7 +1,7 @@
 import { blockKindOf, type Drift, type ObservedPrefix } from '../../drift/diff/drift.ts';
 import { candidateNamesOf, labelsOf } from '../../drift/diff/naming.ts';
-import type { Remedy } from '../../../../core/observed/kind.ts';
-import type { DriftEvent } from '../../../../core/observed/records/events.ts';
+import type { Remedy } from '../../../observed/kind.ts';
+import type { DriftEvent } from '../../../observed/records/events.ts';
 import { PoolError } from '../../../../base/errors.ts';
 import { MAX_LABELS, userLabelsOf } from '../../../../core/own-labels.ts';
 import { type Cidr, contains, firstHost, lastAddress, lastHost, parseCidr } from '../../../../base/net/cidr.ts';

@@ -1,6 +1,6 @@
 import { labelsOf } from '../../drift/diff/naming.ts';
-import type { DriftEvent, ResourceLink } from '../../../../core/observed/records/events.ts';
-import type { Observation, ObservedNetwork, ObservedSubnet } from '../../../../core/observed/resource.ts';
+import type { DriftEvent, ResourceLink } from '../../../observed/records/events.ts';
+import type { Observation, ObservedNetwork, ObservedSubnet } from '../../../observed/resource.ts';
 import { type Address, parseAddress } from '../../../../base/net/address.ts';
 import { type Cidr, firstHost, lastHost } from '../../../../base/net/cidr.ts';
 import { parseRange, type Range } from '../../../../base/net/range.ts';

@@ -1,4 +1,4 @@
-import type { DesiredAllocation, DesiredBlock, DesiredState } from '../../../../core/observed/desired.ts';
+import type { DesiredAllocation, DesiredBlock, DesiredState } from '../../../observed/desired.ts';
 import { type Address, BITS } from '../../../../base/net/address.ts';
 import type { Cidr } from '../../../../base/net/cidr.ts';
 import { parseRange } from '../../../../base/net/range.ts';

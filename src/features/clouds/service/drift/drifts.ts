@@ -1,13 +1,8 @@
 import { bisect } from '../../../../base/collections/bisect.ts';
 import { blockKindOf, type Drift } from '../../drift/diff/drift.ts';
-import {
-  DRIFT_KINDS,
-  DRIFT_SEVERITY_ORDER,
-  type DriftKind,
-  type DriftSeverity,
-} from '../../../../core/observed/kind.ts';
-import type { DriftIgnored } from '../../../../core/observed/records/events.ts';
-import type { Observation } from '../../../../core/observed/resource.ts';
+import { DRIFT_KINDS, DRIFT_SEVERITY_ORDER, type DriftKind, type DriftSeverity } from '../../../observed/kind.ts';
+import type { DriftIgnored } from '../../../observed/records/events.ts';
+import type { Observation } from '../../../observed/resource.ts';
 import { PoolError } from '../../../../base/errors.ts';
 import { parseCidr } from '../../../../base/net/cidr.ts';
 import { type AddressFilter, isAnyPlaced } from '../../../../base/net/placement.ts';

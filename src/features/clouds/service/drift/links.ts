@@ -1,6 +1,6 @@
-import type { MappedDomain } from '../../../../core/observed/routing-domain.ts';
+import type { MappedDomain } from '../../../observed/routing-domain.ts';
 import { blockKindOf } from '../../drift/diff/drift.ts';
-import type { ResourceLink } from '../../../../core/observed/records/events.ts';
+import type { ResourceLink } from '../../../observed/records/events.ts';
 import { PoolError } from '../../../../base/errors.ts';
 import { parseCidr } from '../../../../base/net/cidr.ts';
 import type { Block } from '../../../../core/pool/tree/tree.ts';

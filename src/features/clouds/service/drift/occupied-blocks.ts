@@ -1,6 +1,6 @@
 import { Mutex } from 'async-mutex';
 import { findDomains } from '../../drift/diff/domain.ts';
-import { mapDomain, type RoutingDomain } from '../../../../core/observed/routing-domain.ts';
+import { mapDomain, type RoutingDomain } from '../../../observed/routing-domain.ts';
 import type { DiffInput } from '../../drift/diff/drift.ts';
 import { resolveLinks } from '../../drift/diff/linked.ts';
 import { cidrsOf } from '../../drift/diff/overlaps.ts';

@@ -1,8 +1,8 @@
 import { remedyText } from '../../../../base/remedy.ts';
 import type { Unplanned } from '../../drift/diff/addresses.ts';
 import type { Drift } from '../../drift/diff/drift.ts';
-import { shortDigestOf } from '../../../../core/observed/digest.ts';
-import type { Remedy } from '../../../../core/observed/kind.ts';
+import { shortDigestOf } from '../../../../base/collections/short-digest.ts';
+import type { Remedy } from '../../../observed/kind.ts';
 import { type ErrorCode, PoolError } from '../../../../base/errors.ts';
 import { formatAddress } from '../../../../base/net/address.ts';
 import type { Origin, PoolEvent } from '../../../../core/pool/events/events.ts';

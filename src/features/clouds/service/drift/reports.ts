@@ -1,7 +1,7 @@
 import { Mutex } from 'async-mutex';
 import { type Diff, diff } from '../../drift/diff/diff.ts';
 import type { DiffInput, Drift } from '../../drift/diff/drift.ts';
-import { DRIFT_SEVERITY_ORDER } from '../../../../core/observed/kind.ts';
+import { DRIFT_SEVERITY_ORDER } from '../../../observed/kind.ts';
 import { enclosingNetwork } from '../../../../base/net/cidr.ts';
 import { nextSlice, TimeSlicer } from '../../../../base/timing/time-slicer.ts';
 import { sleep } from '../../../../base/timing/retry.ts';

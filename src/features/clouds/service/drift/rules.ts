@@ -1,4 +1,4 @@
-import type { DriftRuleMatch, Effects, StoredDriftRule } from '../../../../core/observed/records/events.ts';
+import type { DriftRuleMatch, Effects, StoredDriftRule } from '../../../observed/records/events.ts';
 import { PoolError } from '../../../../base/errors.ts';
 import { requireWholeSite, type Scope } from '../../../../core/engine/scope.ts';
 import type { DriftOptions } from './options.ts';

@@ -1,7 +1,7 @@
 import type { ChangeLimits, FreezeSet } from '../../drift/execution/control-events.ts';
 import { decideFreeze, decideSetLimits, decideUnfreeze } from '../../drift/execution/decide-control.ts';
 import { DEFAULT_CHANGES_PER_HOUR, ExecutionHolds } from '../../drift/execution/holds.ts';
-import { resolveSource } from '../../../../core/observed/decide.ts';
+import { resolveSource } from '../../../observed/decide.ts';
 import { proposalStatusOf } from '../../drift/proposals/proposal.ts';
 import { PoolError } from '../../../../base/errors.ts';
 import { present } from '../../provider/present.ts';

@@ -4,7 +4,7 @@ import type { ExecutionHolds } from '../../drift/execution/holds.ts';
 import { aftermathOf } from '../../drift/execution/neighbors.ts';
 import { abandon, decideStep, type End, type ExecutionStep, inverseOf } from '../../drift/execution/step.ts';
 import { LAG_MS, READ_BACK_MS } from '../../drift/execution/timing.ts';
-import type { ProviderSpec } from '../../../../core/observed/events.ts';
+import type { ProviderSpec } from '../../../observed/events.ts';
 import { isSameTarget } from '../../drift/proposals/conflict.ts';
 import type { ProposalEnded } from '../../drift/proposals/events.ts';
 import { policyTermsOf } from '../../drift/proposals/policy.ts';

@@ -1,6 +1,6 @@
 import { ExecutionHolds } from '../../drift/execution/holds.ts';
 import { INTENT_MS } from '../../drift/execution/timing.ts';
-import type { ProviderSpec } from '../../../../core/observed/events.ts';
+import type { ProviderSpec } from '../../../observed/events.ts';
 import type { CallBegun, CallEnded } from '../../drift/proposals/events.ts';
 import {
   begunCallsOf,

@@ -1,5 +1,5 @@
 import { MARK_TAG, type ProviderAction } from '../../drift/action.ts';
-import { resolveSource } from '../../../../core/observed/decide.ts';
+import { resolveSource } from '../../../observed/decide.ts';
 import { decidePropose, type ProposalDraft } from '../../drift/proposals/decide-proposal.ts';
 import { descriptionOf } from '../../drift/proposals/describe.ts';
 import type { Action, ProposalMade } from '../../drift/proposals/events.ts';

@@ -2,7 +2,7 @@ import { isSameTarget } from '../../drift/proposals/conflict.ts';
 import { decideApprove, decideComment, decideDrop, resolveProposal } from '../../drift/proposals/decide-review.ts';
 import type { ProposalEvent } from '../../drift/proposals/events.ts';
 import { type Proposal, type ProposalStatus, statusAt } from '../../drift/proposals/proposal.ts';
-import type { DriftOrigin } from '../../../../core/observed/records/events.ts';
+import type { DriftOrigin } from '../../../observed/records/events.ts';
 import { PoolError } from '../../../../base/errors.ts';
 import { type AddressFilter, isAnyPlaced } from '../../../../base/net/placement.ts';
 import { type MetadataFilter, metadataMatcherOf, regionMatcherOf } from '../../../../core/engine/network-filter.ts';

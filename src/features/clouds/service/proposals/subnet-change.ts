@@ -1,7 +1,7 @@
 import { shellWord } from '../../../../base/shell-quote.ts';
 import type { DeleteSubnet, ProviderAction, TagSubnet } from '../../drift/action.ts';
 import { findPermit } from '../../drift/proposals/policy.ts';
-import type { ObservedSubnet } from '../../../../core/observed/resource.ts';
+import type { ObservedSubnet } from '../../../observed/resource.ts';
 import { invalid, PoolError } from '../../../../base/errors.ts';
 import { parseCidr } from '../../../../base/net/cidr.ts';
 import type { ProposalOptions } from './options.ts';

@@ -1,10 +1,10 @@
 import type { ProviderAction } from '../../drift/action.ts';
-import type { MappedDomain } from '../../../../core/observed/routing-domain.ts';
+import type { MappedDomain } from '../../../observed/routing-domain.ts';
 import { decidePropose, type ProposalDraft } from '../../drift/proposals/decide-proposal.ts';
 import type { ProposalEvent } from '../../drift/proposals/events.ts';
 import type { Proposal } from '../../drift/proposals/proposal.ts';
-import { resolveSource } from '../../../../core/observed/decide.ts';
-import type { DriftOrigin } from '../../../../core/observed/records/events.ts';
+import { resolveSource } from '../../../observed/decide.ts';
+import type { DriftOrigin } from '../../../observed/records/events.ts';
 import type { StoredRealization } from '../../drift/realizations/events.ts';
 import { PoolError } from '../../../../base/errors.ts';
 import type { ProviderWriter } from '../../provider/writer.ts';

@@ -1,10 +1,10 @@
 import { mayHaveChanged } from '../../drift/execution/attempts.ts';
-import type { ProviderEvent } from '../../../../core/observed/events.ts';
+import type { ProviderEvent } from '../../../observed/events.ts';
 import type { ProposalEvent } from '../../drift/proposals/events.ts';
 import type { StoredRealization, SubnetId } from '../../drift/realizations/events.ts';
 import { hasLeftovers, isRealizationUnderWay, mayExist, subnetOf } from '../../drift/realizations/realization.ts';
 import { subnetKey } from '../../drift/realizations/table.ts';
-import type { DriftEvent } from '../../../../core/observed/records/events.ts';
+import type { DriftEvent } from '../../../observed/records/events.ts';
 import { invalid, PoolError } from '../../../../base/errors.ts';
 import { refuseRenumbering } from '../../../ipam/plan/decide-renumbering.ts';
 import { plural } from '../../../../base/plural.ts';

@@ -1,5 +1,5 @@
 import { type CreateSubnet, MARK_TAG } from '../../drift/action.ts';
-import type { DesiredBlock } from '../../../../core/observed/desired.ts';
+import type { DesiredBlock } from '../../../observed/desired.ts';
 import type { StoredRealization, SubnetId } from '../../drift/realizations/events.ts';
 import { hasLeftovers, isAwaited, subnetOf } from '../../drift/realizations/realization.ts';
 import { invalid, PoolError } from '../../../../base/errors.ts';

@@ -1,7 +1,7 @@
-import type { MappedDomain } from '../../../../core/observed/routing-domain.ts';
-import { resolveSource } from '../../../../core/observed/decide.ts';
+import type { MappedDomain } from '../../../observed/routing-domain.ts';
+import { resolveSource } from '../../../observed/decide.ts';
 import type { Destination } from '../../drift/realizations/events.ts';
-import type { Location } from '../../../../core/observed/resource.ts';
+import type { Location } from '../../../observed/resource.ts';
 import { invalid, PoolError } from '../../../../base/errors.ts';
 import { contains, parseCidr } from '../../../../base/net/cidr.ts';
 import type { Network } from '../../../../core/pool/network/network.ts';

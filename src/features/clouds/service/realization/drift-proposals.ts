@@ -1,7 +1,7 @@
 import type { DeleteSubnet, TagSubnet } from '../../drift/action.ts';
 import type { Drift } from '../../drift/diff/drift.ts';
 import { labelsOf } from '../../drift/diff/naming.ts';
-import { PUSH } from '../../../../core/observed/events.ts';
+import { PUSH } from '../../../observed/events.ts';
 import { findPermit } from '../../drift/proposals/policy.ts';
 import type { Proposal } from '../../drift/proposals/proposal.ts';
 import type { SubnetId } from '../../drift/realizations/events.ts';

@@ -1,10 +1,10 @@
-import type { ProviderEvent } from '../../../../core/observed/events.ts';
-import { observationKey } from '../../../../core/observed/key.ts';
-import { FORGET_MS } from '../../../../core/observed/reading.ts';
+import type { ProviderEvent } from '../../../observed/events.ts';
+import { observationKey } from '../../../observed/key.ts';
+import { FORGET_MS } from '../../../observed/reading.ts';
 import type { MarkForgotten, StoredRealization, SubnetId } from '../../drift/realizations/events.ts';
 import { subnetOf } from '../../drift/realizations/realization.ts';
 import { subnetKey } from '../../drift/realizations/table.ts';
-import type { ResourceLink } from '../../../../core/observed/records/events.ts';
+import type { ResourceLink } from '../../../observed/records/events.ts';
 import { decideUpdateNetwork } from '../../../../core/pool/decide/network.ts';
 import type { Origin } from '../../../../core/pool/events/events.ts';
 import type { Network } from '../../../../core/pool/network/network.ts';

@@ -1,4 +1,4 @@
-import type { Observed } from '../../../../core/observed/observed.ts';
+import type { Observed } from '../../../observed/observed.ts';
 import type { Ends } from '../../../../core/pool/decide/carve.ts';
 
 /**

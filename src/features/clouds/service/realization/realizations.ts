@@ -1,4 +1,4 @@
-import type { MappedDomain } from '../../../../core/observed/routing-domain.ts';
+import type { MappedDomain } from '../../../observed/routing-domain.ts';
 import { PoolError } from '../../../../base/errors.ts';
 import type { StoredRealization } from '../../drift/realizations/events.ts';
 import { decideUpdateNetwork, type NetworkSpec } from '../../../../core/pool/decide/network.ts';

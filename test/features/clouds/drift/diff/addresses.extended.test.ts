@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { rangesField } from '../../../../../src/api/validation/fields.ts';
-import type { Location, ObservedAddress } from '../../../../../src/core/observed/resource.ts';
+import type { Location, ObservedAddress } from '../../../../../src/features/observed/resource.ts';
 import { parseAddress } from '../../../../../src/base/net/address.ts';
 import { DAY, World } from './world.ts';
 

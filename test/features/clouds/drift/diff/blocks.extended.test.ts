@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { ObservedNetwork, ObservedSubnet } from '../../../../../src/core/observed/resource.ts';
+import type { ObservedNetwork, ObservedSubnet } from '../../../../../src/features/observed/resource.ts';
 import { DAY, World } from './world.ts';
 
 const vpc = (id: string, ...cidrs: string[]): ObservedNetwork => ({ kind: 'network', id, cidrs });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { DRIFT_KINDS } from '../../../../../src/core/observed/kind.ts';
-import type { Observation } from '../../../../../src/core/observed/resource.ts';
+import { DRIFT_KINDS } from '../../../../../src/features/observed/kind.ts';
+import type { Observation } from '../../../../../src/features/observed/resource.ts';
 import { PoolError } from '../../../../../src/base/errors.ts';
 import { Random, SEED } from '../../../../faults/random.ts';
 import { sized } from '../../../../support/size.ts';

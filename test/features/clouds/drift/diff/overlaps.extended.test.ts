@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import type { MappedDomain } from '../../../../../src/core/observed/routing-domain.ts';
+import type { MappedDomain } from '../../../../../src/features/observed/routing-domain.ts';
 import { findOverlaps } from '../../../../../src/features/clouds/drift/diff/overlaps.ts';
 import { HOME, World } from './world.ts';
 

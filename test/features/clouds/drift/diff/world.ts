@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { diff } from '../../../../../src/features/clouds/drift/diff/diff.ts';
 import type { Drift } from '../../../../../src/features/clouds/drift/diff/drift.ts';
-import type { DriftEvent } from '../../../../../src/core/observed/records/events.ts';
-import { DriftRecords } from '../../../../../src/core/observed/records/records.ts';
-import type { Observation, ObservedState, Resource } from '../../../../../src/core/observed/resource.ts';
+import type { DriftEvent } from '../../../../../src/features/observed/records/events.ts';
+import { DriftRecords } from '../../../../../src/features/observed/records/records.ts';
+import type { Observation, ObservedState, Resource } from '../../../../../src/features/observed/resource.ts';
 import { cidrField } from '../../../../../src/api/validation/fields.ts';
 import { decideAddContainer } from '../../../../../src/core/pool/decide/container.ts';
 import { decideAddNetwork, type NetworkSpec } from '../../../../../src/core/pool/decide/network.ts';

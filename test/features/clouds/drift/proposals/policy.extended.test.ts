@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { DriftSeverity } from '../../../../../src/core/observed/kind.ts';
+import type { DriftSeverity } from '../../../../../src/features/observed/kind.ts';
 import {
   decideRemovePolicy,
   decideSetPolicy,

@@ -5,7 +5,7 @@ import { EC2 } from '@aws-sdk/client-ec2';
 import { Organizations } from '@aws-sdk/client-organizations';
 import { SQS } from '@aws-sdk/client-sqs';
 import { STS } from '@aws-sdk/client-sts';
-import type { Resource } from '../../../../../src/core/observed/resource.ts';
+import type { Resource } from '../../../../../src/features/observed/resource.ts';
 import { enclosingNetwork, formatCidr } from '../../../../../src/base/net/cidr.ts';
 import { AWS } from '../../../../../src/features/clouds/provider/aws/type.ts';
 import { testContext } from '../context.ts';

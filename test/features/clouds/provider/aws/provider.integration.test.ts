@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { Resource } from '../../../../../src/core/observed/resource.ts';
+import type { Resource } from '../../../../../src/features/observed/resource.ts';
 import { AWS } from '../../../../../src/features/clouds/provider/aws/type.ts';
 import { describeProvider } from '../provider.conformance.ts';
 import { collect, never, pagesOf, resourcesOf } from '../reading.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { Resource } from '../../../../../src/core/observed/resource.ts';
+import type { Resource } from '../../../../../src/features/observed/resource.ts';
 import { fakeProvider } from '../../../../../src/features/clouds/provider/fake/provider.ts';
 import { FakeSite, type Faults } from '../../../../../src/features/clouds/provider/fake/site.ts';
 import { FAKE } from '../../../../../src/features/clouds/provider/fake/type.ts';

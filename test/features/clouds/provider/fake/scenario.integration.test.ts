@@ -1,4 +1,4 @@
-import type { Resource } from '../../../../../src/core/observed/resource.ts';
+import type { Resource } from '../../../../../src/features/observed/resource.ts';
 import { fakeProvider } from '../../../../../src/features/clouds/provider/fake/provider.ts';
 import { FakeSite } from '../../../../../src/features/clouds/provider/fake/site.ts';
 import { describeScenario, SITE_CIDR, type SiteSubnet } from '../site-scenario.ts';

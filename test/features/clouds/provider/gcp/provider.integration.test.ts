@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { parse } from 'yaml';
-import type { Resource } from '../../../../../src/core/observed/resource.ts';
+import type { Resource } from '../../../../../src/features/observed/resource.ts';
 import { GCP } from '../../../../../src/features/clouds/provider/gcp/type.ts';
 import { describeProvider } from '../provider.conformance.ts';
 import { collect, type Located, never, pagesOf, readSite, resourcesOf } from '../reading.ts';

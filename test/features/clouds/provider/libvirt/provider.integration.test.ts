@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import type { Resource } from '../../../../../src/core/observed/resource.ts';
+import type { Resource } from '../../../../../src/features/observed/resource.ts';
 import { LIBVIRT } from '../../../../../src/features/clouds/provider/libvirt/type.ts';
 import { Virsh } from '../../../../../src/base/linux/libvirt/virsh.ts';
 import { missingChroot } from '../../../../support/programs/chroot.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import type { Resource } from '../../../../../src/core/observed/resource.ts';
+import type { Resource } from '../../../../../src/features/observed/resource.ts';
 import { parseNeighbors } from '../../../../../src/base/linux/neighbors.ts';
 import { neighborsOn } from '../../../../../src/features/clouds/provider/neighbor/table.ts';
 import { NEIGHBOR } from '../../../../../src/features/clouds/provider/neighbor/type.ts';

@@ -1,4 +1,4 @@
-import type { Resource } from '../../../../../src/core/observed/resource.ts';
+import type { Resource } from '../../../../../src/features/observed/resource.ts';
 import { type Located, resourcesOf } from '../reading.ts';
 import type { OpenStack } from './openstack.ts';
 

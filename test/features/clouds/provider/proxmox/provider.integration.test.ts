@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, describe, it } from 'node:test';
-import type { Resource, ResourceKind } from '../../../../../src/core/observed/resource.ts';
+import type { Resource, ResourceKind } from '../../../../../src/features/observed/resource.ts';
 import { PROXMOX } from '../../../../../src/features/clouds/provider/proxmox/type.ts';
 import { type TestContext, testContext } from '../context.ts';
 import { describeProvider } from '../provider.conformance.ts';

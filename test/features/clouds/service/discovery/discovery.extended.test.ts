@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { FORGET_MS } from '../../../../../src/core/observed/reading.ts';
+import { FORGET_MS } from '../../../../../src/features/observed/reading.ts';
 import { assertError } from '../../../../support/error-response.ts';
 import { SCOPE } from '../../../../support/service.ts';
 import { startLab } from './lab.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { ProviderRequest } from '../../../../../src/api/schemas/providers.ts';
-import { ProviderReducer } from '../../../../../src/core/observed/reducer.ts';
-import type { Resource } from '../../../../../src/core/observed/resource.ts';
+import { ProviderReducer } from '../../../../../src/features/observed/reducer.ts';
+import type { Resource } from '../../../../../src/features/observed/resource.ts';
 import { PoolError } from '../../../../../src/base/errors.ts';
 import { fakeProvider } from '../../../../../src/features/clouds/provider/fake/provider.ts';
 import { FakeSite } from '../../../../../src/features/clouds/provider/fake/site.ts';

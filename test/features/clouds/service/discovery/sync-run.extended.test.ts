@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { FORGET_MS } from '../../../../../src/core/observed/reading.ts';
+import { FORGET_MS } from '../../../../../src/features/observed/reading.ts';
 import { FakeSite, type Faults } from '../../../../../src/features/clouds/provider/fake/site.ts';
 import { PROGRESS_MS } from '../../../../../src/features/clouds/service/discovery/recorder.ts';
 import { NOW } from '../../../../support/app.ts';

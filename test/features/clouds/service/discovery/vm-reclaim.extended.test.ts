@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Sync } from '../../../../../src/api/schemas/providers.ts';
-import type { Resource } from '../../../../../src/core/observed/resource.ts';
+import type { Resource } from '../../../../../src/features/observed/resource.ts';
 import { AMS, FRA, RecordingStore, startLab } from './lab.ts';
 
 const GRACE_MS = 600_000;

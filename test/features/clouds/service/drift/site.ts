@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import type { Drift, RemedyReport } from '../../../../../src/api/schemas/drift.ts';
-import type { ProviderEvent } from '../../../../../src/core/observed/events.ts';
-import { observationKey } from '../../../../../src/core/observed/key.ts';
+import type { ProviderEvent } from '../../../../../src/features/observed/events.ts';
+import { observationKey } from '../../../../../src/features/observed/key.ts';
 import type {
   ObservedAddress,
   ObservedNetwork,
   ObservedSubnet,
   Resource,
-} from '../../../../../src/core/observed/resource.ts';
+} from '../../../../../src/features/observed/resource.ts';
 import { MemoryStore } from '../../../../../src/core/store/memory.ts';
 import type { AppOptions } from '../../../../support/app.ts';
 import { startSite } from '../../../../support/site.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { MARK_TAG, type ProviderAction } from '../../../../../src/features/clouds/drift/action.ts';
-import type { ObservedSubnet } from '../../../../../src/core/observed/resource.ts';
+import type { ObservedSubnet } from '../../../../../src/features/observed/resource.ts';
 import { LAB } from '../../provider/fake/writable.ts';
 import { SCOPE } from '../../../../support/service.ts';
 import { startLab } from './lab.ts';

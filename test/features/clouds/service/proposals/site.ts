@@ -4,7 +4,7 @@ import { jwtVerify, SignJWT } from 'jose';
 import { TokenTable } from '../../../../../src/core/access/token-table.ts';
 import type { Policy, Proposal, Proposed } from '../../../../../src/api/schemas/proposals.ts';
 import type { NewToken } from '../../../../../src/api/schemas/tokens.ts';
-import { observationKey } from '../../../../../src/core/observed/key.ts';
+import { observationKey } from '../../../../../src/features/observed/key.ts';
 import { byToken } from '../../../../../src/server/http/access.ts';
 import { csrfTokenOf } from '../../../../../src/server/http/session.ts';
 import { Authenticator } from '../../../../../src/server/oidc/authenticator.ts';

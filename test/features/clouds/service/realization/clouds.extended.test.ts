@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import type { ProviderEvent } from '../../../../../src/core/observed/events.ts';
+import type { ProviderEvent } from '../../../../../src/features/observed/events.ts';
 import { MemoryStore } from '../../../../../src/core/store/memory.ts';
 import { NOW } from '../../../../support/app.ts';
 import { startSite } from '../../../../support/site.ts';

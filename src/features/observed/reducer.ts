@@ -1,4 +1,4 @@
-import { NOTHING_CLAIMED, type Requirements } from '../claim.ts';
+import { NOTHING_CLAIMED, type Requirements } from '../../core/claim.ts';
 import type { ProviderEvent } from './events.ts';
 import { Observed } from './observed.ts';
 import { observedSnapshotOf } from './snapshot.ts';

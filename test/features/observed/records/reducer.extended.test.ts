@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { DriftEvent } from '../../../../src/core/observed/records/events.ts';
-import { DriftReducer } from '../../../../src/core/observed/records/reducer.ts';
+import type { DriftEvent } from '../../../../src/features/observed/records/events.ts';
+import { DriftReducer } from '../../../../src/features/observed/records/reducer.ts';
 import { Random, SEED } from '../../../faults/random.ts';
 
 const NAMES = ['a', 'b', 'c'] as const;

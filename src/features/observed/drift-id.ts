@@ -1,5 +1,5 @@
 import type { DesiredBlock } from './desired.ts';
-import { shortDigestOf } from './digest.ts';
+import { shortDigestOf } from '../../base/collections/short-digest.ts';
 import type { DriftKind } from './kind.ts';
 import type { ResourceLink } from './records/events.ts';
 import type { Observation } from './resource.ts';

@@ -1,4 +1,4 @@
-import { shortDigestOf } from './digest.ts';
+import { shortDigestOf } from '../../base/collections/short-digest.ts';
 
 // The names of networks and VRFs have stricter rules than those of providers; see api/schema.ts.
 

@@ -1,4 +1,4 @@
-import { shortDigestOf } from './digest.ts';
+import { shortDigestOf } from '../../base/collections/short-digest.ts';
 import type { Location, ResourceKind } from './resource.ts';
 import type { ListingId } from './events.ts';
 

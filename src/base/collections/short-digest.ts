@@ -1,5 +1,5 @@
-import { KeyedHash } from '../../base/collections/keyed-hash.ts';
-import { hex32 } from '../../base/net/hex.ts';
+import { KeyedHash } from './keyed-hash.ts';
+import { hex32 } from '../net/hex.ts';
 
 /** Returns a 64-bit hash as 16 hex digits. Stored keys and IDs depend on it, so it must never change. Do not use it for secrets. */
 export function shortDigestOf(text: string): string {

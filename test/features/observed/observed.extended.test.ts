@@ -1,14 +1,20 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import type { ListingId, ProviderEvent, SyncEvent } from '../../../src/core/observed/events.ts';
-import { ProviderReducer } from '../../../src/core/observed/reducer.ts';
-import { listingKey, observationKey } from '../../../src/core/observed/key.ts';
-import { encodeListings, splitForEvents } from '../../../src/core/observed/parts.ts';
+import type { ListingId, ProviderEvent, SyncEvent } from '../../../src/features/observed/events.ts';
+import { ProviderReducer } from '../../../src/features/observed/reducer.ts';
+import { listingKey, observationKey } from '../../../src/features/observed/key.ts';
+import { encodeListings, splitForEvents } from '../../../src/features/observed/parts.ts';
 import { finish } from '../../../src/base/collections/steps.ts';
-import { type SyncChange, FORGET_MS, isSame, ListingComparison, SEEN_MS } from '../../../src/core/observed/reading.ts';
-import { lastSuccess, nextSyncAt } from '../../../src/core/observed/source.ts';
-import type { Resource } from '../../../src/core/observed/resource.ts';
+import {
+  type SyncChange,
+  FORGET_MS,
+  isSame,
+  ListingComparison,
+  SEEN_MS,
+} from '../../../src/features/observed/reading.ts';
+import { lastSuccess, nextSyncAt } from '../../../src/features/observed/source.ts';
+import type { Resource } from '../../../src/features/observed/resource.ts';
 
 const VMS: ListingId = { account: 'onprem:lab', region: '', kind: 'vm' };
 const ORIGIN = { at: 0, actor: 'anna', request_id: 'r', provider: 'lab' };

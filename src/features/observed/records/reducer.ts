@@ -1,4 +1,4 @@
-import { NOTHING_CLAIMED, type Requirements } from '../../claim.ts';
+import { NOTHING_CLAIMED, type Requirements } from '../../../core/claim.ts';
 import type { DriftEvent } from './events.ts';
 import { DriftRecords } from './records.ts';
 
