@@ -18,7 +18,7 @@ test-integration:
 
 # JavaScript has no data races. These tests run requests in every order, and many at once.
 test-race:
-	npm test -- test/core/engine/interleavings.test.ts test/core/engine/together.test.ts test/server/http/ippool-client.extended.test.ts
+	npm test -- test/core/engine/commit/interleavings.test.ts test/core/engine/commit/together.test.ts test/server/http/ippool-client.extended.test.ts
 
 bench:
 	npm run bench

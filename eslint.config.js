@@ -83,8 +83,8 @@ export default defineConfig(
   except('no-random', 'server/wiring/**'),
   except('no-console'),
   // A tenant must not see the networks and allocations of another.
-  except('no-unfiltered-lookup', 'core/pool/**', 'core/engine/visibility.ts'),
-  except('no-unfiltered-vrf', 'core/pool/**', 'core/engine/own-blocks.ts'),
+  except('no-unfiltered-lookup', 'core/pool/**', 'core/engine/scope/visibility.ts'),
+  except('no-unfiltered-vrf', 'core/pool/**', 'core/engine/scope/own-blocks.ts'),
   // All long work of a process shares one event loop, and therefore one queue.
   except('no-module-state', 'base/timing/time-slicer.ts'),
   except('no-module-write', 'base/timing/time-slicer.ts'),

@@ -4,7 +4,7 @@ import type { AccessEvent, AccessOrigin, TenantSet } from './access/events.ts';
 import type { Token } from './access/token-table.ts';
 import { PoolError } from '../base/errors.ts';
 import { newId } from './engine/id.ts';
-import { peopleOf, type Scope } from './engine/scope.ts';
+import { peopleOf, type Scope } from './engine/scope/scope.ts';
 import type { Core } from './engine/core.ts';
 
 export type { TenantSet, Token };

@@ -1,11 +1,11 @@
 import type { Origin, PoolEvent } from '../core/pool/events/events.ts';
 import type { RealizationGuard } from '../features/clouds/service/realization/guard.ts';
-import type { DecisionChecks } from '../core/engine/checks.ts';
-import { type Affected, type Decision, hasEvents } from '../core/engine/decision.ts';
-import { refuseFirstUse, refuseGrowth } from '../core/engine/heap-limit.ts';
-import { refuseExposedGateways } from '../core/engine/outside-gateways.ts';
-import type { Scope } from '../core/engine/scope.ts';
-import { refuseForeignDomains } from '../core/engine/tenant-domains.ts';
+import type { DecisionChecks } from '../core/engine/commit/checks.ts';
+import { type Affected, type Decision, hasEvents } from '../core/engine/commit/decision.ts';
+import { refuseFirstUse, refuseGrowth } from '../core/engine/limits/heap-limit.ts';
+import { refuseExposedGateways } from '../core/engine/scope/outside-gateways.ts';
+import type { Scope } from '../core/engine/scope/scope.ts';
+import { refuseForeignDomains } from '../core/engine/scope/tenant-domains.ts';
 import type { AgentGuard } from '../features/hypervisors/holds/agent-guard.ts';
 import type { GrowthGuard } from '../features/hypervisors/holds/growth-guard.ts';
 import { JoinLimits } from '../features/hypervisors/holds/join-limits.ts';

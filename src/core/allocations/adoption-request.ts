@@ -3,7 +3,7 @@ import type { Owner } from '../pool/events/events.ts';
 import type { AttributesSpec } from '../pool/decide/update.ts';
 import { storedOwner } from '../pool/owner/normalize.ts';
 import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
-import type { Precondition } from '../engine/precondition.ts';
+import type { Precondition } from '../engine/commit/precondition.ts';
 
 /** A request to give an allocation to a VM. */
 export interface AdoptionRequest {

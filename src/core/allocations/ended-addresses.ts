@@ -2,7 +2,7 @@ import { DEFAULT_VRF } from '../../base/net/vrf.ts';
 import { MINUTE_MS } from '../../base/time-units.ts';
 import { TimeSlicer } from '../../base/timing/time-slicer.ts';
 import type { Core } from '../engine/core.ts';
-import type { Scope } from '../engine/scope.ts';
+import type { Scope } from '../engine/scope/scope.ts';
 import type { IpAdopted, IpReleased } from '../pool/events/events.ts';
 import { foldVm } from '../../base/uuid.ts';
 import { isPoolEvent } from '../pool/reducer.ts';

@@ -6,8 +6,8 @@ import type { Origin, Owner, PoolEvent } from '../pool/events/events.ts';
 import type { Network } from '../pool/network/network.ts';
 import { linkedOwner } from '../pool/owner/declared-owner.ts';
 import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
-import type { Scope } from '../engine/scope.ts';
-import type { Visibility } from '../engine/visibility.ts';
+import type { Scope } from '../engine/scope/scope.ts';
+import type { Visibility } from '../engine/scope/visibility.ts';
 
 interface OwnerRequest {
   /** Id, name, or CIDR. */

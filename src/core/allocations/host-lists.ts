@@ -7,7 +7,7 @@
 
 import { TimeSlicer } from '../../base/timing/time-slicer.ts';
 import type { Core } from '../engine/core.ts';
-import type { Scope } from '../engine/scope.ts';
+import type { Scope } from '../engine/scope/scope.ts';
 import type { Network } from '../pool/network/network.ts';
 import { canonicalHost } from '../pool/owner/normalize.ts';
 import { foldVm } from '../../base/uuid.ts';

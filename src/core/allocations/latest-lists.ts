@@ -1,5 +1,5 @@
 import { HOUR_MS } from '../../base/time-units.ts';
-import type { Scope } from '../engine/scope.ts';
+import type { Scope } from '../engine/scope/scope.ts';
 import { foldVm } from '../../base/uuid.ts';
 import type { Repairs } from './list-repair.ts';
 import type { LiveVms } from './vm-list.ts';

@@ -1,6 +1,6 @@
-import { command, vrfFlagOf } from '../engine/remedy.ts';
-import type { Scope } from '../engine/scope.ts';
-import type { Visibility } from '../engine/visibility.ts';
+import { command, vrfFlagOf } from '../engine/wording/remedy.ts';
+import type { Scope } from '../engine/scope/scope.ts';
+import type { Visibility } from '../engine/scope/visibility.ts';
 import { type ClaimedAddress, isRecorded, ownerAt } from './list-repair.ts';
 
 /** An address that a host lists for one VM, and that the pool has allocated to another owner. */

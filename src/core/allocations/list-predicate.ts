@@ -3,7 +3,7 @@ import type { Attributes, Lifetime } from '../pool/allocation/attributes.ts';
 import { isOnHost } from '../pool/decide/host.ts';
 import { factMaskOf, type RecordPredicate } from '../pool/table/record-cursor.ts';
 import type { MetadataQuery } from '../pool/network/metadata.ts';
-import { isLimited, type Scope } from '../engine/scope.ts';
+import { isLimited, type Scope } from '../engine/scope/scope.ts';
 
 /** The filters of a list that test the owner and attributes of an allocation, rather than its address. */
 export interface ContentFilter extends MetadataQuery {

@@ -11,7 +11,7 @@ import type { Network } from '../pool/network/network.ts';
 import { PoolError } from '../../base/errors.ts';
 import type { NetworkReference } from './request-types.ts';
 import { invalidAddressError, notFoundError } from './allocations.ts';
-import { mentions } from '../engine/mentions.ts';
+import { mentions } from '../engine/queries/mentions.ts';
 import type { Forwarding } from './forwarding.ts';
 import { listedWithoutOwner } from './hidden-owners.ts';
 import { ownerForHook } from '../pool/owner/declared-owner.ts';
@@ -20,11 +20,11 @@ import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts
 import { type ListPosition, listPositionOf, parseListPosition } from './list-position.ts';
 import { type ContentFilter, matchesHostAndLifetime, predicateOf } from './list-predicate.ts';
 import { isAlreadyListed, isPlacedIn, listSpanOf } from './list-span.ts';
-import { matcherOf, type NetworkFilter } from '../engine/network-filter.ts';
-import type { Scope } from '../engine/scope.ts';
+import { matcherOf, type NetworkFilter } from '../engine/queries/network-filter.ts';
+import type { Scope } from '../engine/scope/scope.ts';
 import { TimeSlicer } from '../../base/timing/time-slicer.ts';
-import type { Transactions } from '../engine/transactions.ts';
-import type { Visibility } from '../engine/visibility.ts';
+import type { Transactions } from '../engine/commit/transactions.ts';
+import type { Visibility } from '../engine/scope/visibility.ts';
 import type { Core } from '../engine/core.ts';
 
 /** The filter of a list: an allocation must match every member. */

@@ -8,10 +8,10 @@ import { byPosition } from '../pool/tree/network-order.ts';
 import { decidePart, partOf } from './allocation-request.ts';
 import type { AllocationResult, RequestedAllocation, RequestPart } from './request-types.ts';
 import type { AllocationCounters } from './counters.ts';
-import type { Decision } from '../engine/decision.ts';
-import { refuseFull } from '../engine/quotas.ts';
+import type { Decision } from '../engine/commit/decision.ts';
+import { refuseFull } from '../engine/limits/quotas.ts';
 import { lockKeysOf } from './request-parts.ts';
-import type { Scope } from '../engine/scope.ts';
+import type { Scope } from '../engine/scope/scope.ts';
 import type { Core } from '../engine/core.ts';
 import type { Forwarding } from './forwarding.ts';
 

@@ -10,12 +10,12 @@ import type { Network } from '../pool/network/network.ts';
 import type { AddressSpace } from '../pool/address-space.ts';
 import { outlivesDomain } from '../pool/owner/link.ts';
 import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
-import { describeRelease, type Approvals, type Permit } from '../engine/approvals.ts';
-import { isLimited, type Scope } from '../engine/scope.ts';
+import { describeRelease, type Approvals, type Permit } from '../engine/ports/approvals.ts';
+import { isLimited, type Scope } from '../engine/scope/scope.ts';
 import { TimeSlicer } from '../../base/timing/time-slicer.ts';
-import type { Transactions } from '../engine/transactions.ts';
-import type { Visibility } from '../engine/visibility.ts';
-import { ownerLockKey } from '../engine/inflight.ts';
+import type { Transactions } from '../engine/commit/transactions.ts';
+import type { Visibility } from '../engine/scope/visibility.ts';
+import { ownerLockKey } from '../engine/commit/inflight.ts';
 import type { Core } from '../engine/core.ts';
 import {
   type GuardingHosts,

@@ -5,8 +5,8 @@ import { isSameVm } from '../pool/owner/normalize.ts';
 import { claimedBy, partOf } from './allocation-request.ts';
 import type { RequestedAllocation, RequestPart } from './request-types.ts';
 import type { Forwarding } from './forwarding.ts';
-import { ownerLockKey, type LockKey } from '../engine/inflight.ts';
-import type { Scope } from '../engine/scope.ts';
+import { ownerLockKey, type LockKey } from '../engine/commit/inflight.ts';
+import type { Scope } from '../engine/scope/scope.ts';
 
 // Helpers for a group of allocation requests that succeed or fail together.
 

@@ -1,7 +1,7 @@
 import type { AllocationSpec } from '../pool/decide/allocate.ts';
 import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
 import type { Network } from '../pool/network/network.ts';
-import type { LockKey } from '../engine/inflight.ts';
+import type { LockKey } from '../engine/commit/inflight.ts';
 
 /** The optional preferences of a request for one address. As in DHCP, a wish that cannot be granted never makes the request fail. */
 export interface Wishes {

@@ -6,11 +6,11 @@ import { requireLifetime } from '../pool/allocation/lifetime.ts';
 import { outlivesDomain } from '../pool/owner/link.ts';
 import { isSameVm } from '../pool/owner/normalize.ts';
 import { notFoundError, type ReleaseConditions } from './allocations.ts';
-import { ownerLockKey } from '../engine/inflight.ts';
+import { ownerLockKey } from '../engine/commit/inflight.ts';
 import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
-import type { Scope } from '../engine/scope.ts';
-import type { Transactions } from '../engine/transactions.ts';
-import type { Visibility } from '../engine/visibility.ts';
+import type { Scope } from '../engine/scope/scope.ts';
+import type { Transactions } from '../engine/commit/transactions.ts';
+import type { Visibility } from '../engine/scope/visibility.ts';
 import type { Core } from '../engine/core.ts';
 
 interface VmRelease extends ReleaseConditions {

@@ -1,5 +1,5 @@
 import { TimeSlicer } from '../../base/timing/time-slicer.ts';
-import type { Scope } from '../engine/scope.ts';
+import type { Scope } from '../engine/scope/scope.ts';
 import type { Allocation } from '../pool/allocation/allocation.ts';
 import { isOnHost } from '../pool/decide/host.ts';
 import type { Owner } from '../pool/events/events.ts';

@@ -2,9 +2,9 @@ import { type ErrorCode, PoolError } from '../../base/errors.ts';
 import { hasFixedMacs } from '../pool/decide/fixed-macs.ts';
 import type { RequestedAllocation } from './request-types.ts';
 import type { Feed, FeedSubscription } from '../engine/feed.ts';
-import type { Scope } from '../engine/scope.ts';
+import type { Scope } from '../engine/scope/scope.ts';
 import type { NetworkSelector } from './network-picker.ts';
-import type { Visibility } from '../engine/visibility.ts';
+import type { Visibility } from '../engine/scope/visibility.ts';
 import { sleep } from '../../base/timing/retry.ts';
 import type { Core } from '../engine/core.ts';
 

@@ -6,7 +6,7 @@ import { whyNotWished } from '../pool/decide/choice/wish.ts';
 import { fixedMacAt, hasFixedMacs } from '../pool/decide/fixed-macs.ts';
 import { findSameMac } from '../pool/decide/mac.ts';
 import type { Core } from '../engine/core.ts';
-import type { Decision } from '../engine/decision.ts';
+import type { Decision } from '../engine/commit/decision.ts';
 import type { AllocationResult, MacVerdict, RequestedAllocation, RequestPart } from './request-types.ts';
 
 /** Decides a request without looking at its `wishes`. It has no side effects, so it may be called several times. */

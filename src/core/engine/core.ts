@@ -1,7 +1,7 @@
 import type { CoreState } from './state.ts';
-import type { Transactions } from './transactions.ts';
-import type { SerialChanges } from './serial-changes.ts';
-import type { DecisionChecks } from './checks.ts';
+import type { Transactions } from './commit/transactions.ts';
+import type { SerialChanges } from './commit/serial-changes.ts';
+import type { DecisionChecks } from './commit/checks.ts';
 import type { Strangers } from '../pool/network/strangers.ts';
 
 /** The state, services, and settings that all use cases share. A use case takes the core first, and then whatever else it needs. */

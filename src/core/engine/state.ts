@@ -5,10 +5,10 @@ import type { SystemState } from '../installation/state.ts';
 import type { ReadOnlyStore } from '../store/store.ts';
 import type { History } from '../store/history.ts';
 import type { Feed } from './feed.ts';
-import type { Clock } from './clock.ts';
-import type { Visibility } from './visibility.ts';
-import type { Quotas } from './quotas.ts';
-import type { Realms } from './realms.ts';
+import type { Clock } from './time/clock.ts';
+import type { Visibility } from './scope/visibility.ts';
+import type { Quotas } from './limits/quotas.ts';
+import type { Realms } from './scope/realms.ts';
 
 /**
  * The state and the services that do not commit. The checks of policies.ts take these instead of the `Core`, because they run inside a

@@ -9,7 +9,7 @@ import { type OperationId, OPERATIONS_BY_ID } from '../../api/endpoints.ts';
 import { isPartOfJoining } from '../../api/joining/join-rights.ts';
 import { PoolError } from '../../base/errors.ts';
 import type { Authenticator } from '../oidc/authenticator.ts';
-import type { Scope } from '../../core/engine/scope.ts';
+import type { Scope } from '../../core/engine/scope/scope.ts';
 import { secretDigestOf } from '../../base/process/secret.ts';
 import { sessionOf } from './session.ts';
 

@@ -17,7 +17,7 @@ import type { Metrics } from './metrics/metrics.ts';
 import type { Requests } from './metrics/requests.ts';
 import type { Revisions } from './revision.ts';
 import type { Templates } from './requests/templates.ts';
-import type { Scope } from '../../core/engine/scope.ts';
+import type { Scope } from '../../core/engine/scope/scope.ts';
 
 /** An API that shares our server but not our error format, such as one that imitates another product. */
 export interface MountedApi {

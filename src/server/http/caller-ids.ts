@@ -1,5 +1,5 @@
 import { type Cipher, createCipheriv, createDecipheriv, type Decipher, randomBytes } from 'node:crypto';
-import { isLimited, type Scope } from '../../core/engine/scope.ts';
+import { isLimited, type Scope } from '../../core/engine/scope/scope.ts';
 import type { HistoryService } from '../../features/ipam/history/history.ts';
 import type { Tokens } from '../../core/tokens.ts';
 

@@ -1,6 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { type OperationId, OPERATIONS_BY_ID } from '../../api/endpoints.ts';
-import type { CatchUp, Scope } from '../../core/engine/scope.ts';
+import type { CatchUp, Scope } from '../../core/engine/scope/scope.ts';
 import type { Identify } from './access.ts';
 import type { RateLimits } from './limits/rate-limits.ts';
 import { type Revisions, tryToCatchUp } from './revision.ts';

@@ -9,7 +9,7 @@ import { countOf } from '../../base/net/count.ts';
 import { firstHost, lastHost, parseCidr, sizeOf } from '../../base/net/cidr.ts';
 import type { AllocationListing } from '../../core/allocations/listing.ts';
 import type { Network } from '../../features/ipam/networks/networks.ts';
-import type { Scope } from '../../core/engine/scope.ts';
+import type { Scope } from '../../core/engine/scope/scope.ts';
 import { DAY_MS, MINUTE_MS } from '../../base/time-units.ts';
 import { scopeOf } from './access.ts';
 

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { Context } from 'koa';
 import { PoolError } from '../../base/errors.ts';
-import type { Precondition } from '../../core/engine/precondition.ts';
+import type { Precondition } from '../../core/engine/commit/precondition.ts';
 import { respondJson } from './respond.ts';
 
 /**

@@ -1,5 +1,5 @@
 import type { Context, Middleware, Next } from 'koa';
-import type { Scope } from '../../core/engine/scope.ts';
+import type { Scope } from '../../core/engine/scope/scope.ts';
 import type { GuestWarnings } from '../../features/hypervisors/vms/guest-warnings.ts';
 import { addWarnings } from './warning.ts';
 

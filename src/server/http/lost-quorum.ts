@@ -2,7 +2,7 @@ import type { Middleware } from 'koa';
 import { describeLostQuorum, type LostQuorum, withoutNodeNames } from '../../base/lost-quorum.ts';
 import { PoolError } from '../../base/errors.ts';
 import type { Health } from '../../core/engine/health.ts';
-import { type Scope, seesHosts } from '../../core/engine/scope.ts';
+import { type Scope, seesHosts } from '../../core/engine/scope/scope.ts';
 
 export function lostQuorumError(lost_quorum: LostQuorum): PoolError {
   return new PoolError('store_unavailable', describeLostQuorum(lost_quorum), { retry_after: 1, lost_quorum });

@@ -2,7 +2,7 @@ import type { Context, Middleware } from 'koa';
 import type { OperationId } from '../../api/endpoints.ts';
 import { refuseDryRun } from '../../api/unknown-names/intent.ts';
 import type { Validated } from '../../api/validation/validate.ts';
-import type { Scope } from '../../core/engine/scope.ts';
+import type { Scope } from '../../core/engine/scope/scope.ts';
 import { anonymous, untilAbandoned } from './access.ts';
 import type { AppOptions, MountedApi } from './app-options.ts';
 import { Caller } from './caller.ts';

@@ -11,7 +11,7 @@ import {
   stateOfRealization,
   type StoredRealization,
 } from '../../features/clouds/service/realization/realizations.ts';
-import type { Scope } from '../../core/engine/scope.ts';
+import type { Scope } from '../../core/engine/scope/scope.ts';
 import type { Views } from './views/view.ts';
 
 const ONLY_WITH = 'it works only with "realize":true';

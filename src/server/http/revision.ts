@@ -1,6 +1,6 @@
 import type { Context, Middleware } from 'koa';
 import { PoolError } from '../../base/errors.ts';
-import { type CatchUp, isLimited, type Scope } from '../../core/engine/scope.ts';
+import { type CatchUp, isLimited, type Scope } from '../../core/engine/scope/scope.ts';
 
 /** The progress of this node's replica. */
 export interface Revisions {

@@ -1,5 +1,5 @@
 import type { ServerResponse } from 'node:http';
-import { hasSameRights, type Scope } from '../../core/engine/scope.ts';
+import { hasSameRights, type Scope } from '../../core/engine/scope/scope.ts';
 
 /** How often the caller of an open response is checked again, in milliseconds. */
 const RECHECK_MS = 1000;

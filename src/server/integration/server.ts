@@ -9,7 +9,7 @@ import type { Context } from 'koa';
 import type { OperationId } from '../../api/endpoints.ts';
 import type { Validated } from '../../api/validation/validate.ts';
 import type { PoolError } from '../../base/errors.ts';
-import type { Scope } from '../../core/engine/scope.ts';
+import type { Scope } from '../../core/engine/scope/scope.ts';
 
 /** The functions that an API needs from the server that it is mounted on. */
 export interface Server {

@@ -6,7 +6,7 @@ import { MINUTE_MS } from '../../base/time-units.ts';
 import type { Config } from '../../config/config.ts';
 import type { PoolError } from '../../base/errors.ts';
 import type { Health } from '../../core/engine/health.ts';
-import type { Scope } from '../../core/engine/scope.ts';
+import type { Scope } from '../../core/engine/scope/scope.ts';
 import type { BackgroundTasks, UseCases } from '../use-cases.ts';
 import type { Reducers } from '../../core/store/reducers.ts';
 import type { Store } from '../../core/store/store.ts';

@@ -12,8 +12,8 @@ import type { Origin, PoolEvent } from '../../core/pool/events/events.ts';
 import type { Network } from '../../core/pool/network/network.ts';
 import type { AddressSpace } from '../../core/pool/address-space.ts';
 import { DEFAULT_NETWORK_ID } from '../../features/ipam/networks/networks.ts';
-import { retryConflicts } from '../../core/engine/attempts.ts';
-import type { Gate } from '../../core/engine/gate.ts';
+import { retryConflicts } from '../../core/engine/commit/attempts.ts';
+import type { Gate } from '../../core/engine/commit/gate.ts';
 import { StartSettings } from './start-settings.ts';
 
 /** Manages the network that the settings of `serve` define. It is added to an empty store, and never replaced afterwards. */

@@ -1,5 +1,5 @@
 import type { Metric } from '../http/metrics/sample.ts';
-import type { Scope } from '../../core/engine/scope.ts';
+import type { Scope } from '../../core/engine/scope/scope.ts';
 import type { Hosts } from '../../features/hypervisors/hosts/hosts.ts';
 
 const SELF: Scope = { actor: 'ippool', requestId: 'metrics' };

@@ -3,7 +3,7 @@ import { WaitingKeys } from '../auto-tls/waiting-keys.ts';
 import type { Config } from '../../config/config.ts';
 import type { Cluster } from '../../features/cluster/members/cluster.ts';
 import { Invitations } from '../../features/cluster/members/invitations.ts';
-import type { SerialChanges } from '../../core/engine/serial-changes.ts';
+import type { SerialChanges } from '../../core/engine/commit/serial-changes.ts';
 
 interface Parts {
   readonly cluster: Cluster;

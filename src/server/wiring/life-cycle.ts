@@ -1,5 +1,5 @@
 import { joinFacts } from '../http/join-directions.ts';
-import type { Receivers } from '../../core/engine/applier.ts';
+import type { Receivers } from '../../core/engine/commit/applier.ts';
 import { FillLevels } from '../../features/ipam/reports/fill-levels.ts';
 import { ChangeLog } from './change-log.ts';
 import { openToCallers } from './callers.ts';

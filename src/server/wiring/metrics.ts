@@ -15,7 +15,7 @@ import { listen, type RunningServer } from '../http/server/server.ts';
 import type { AddressSpace } from '../../core/pool/address-space.ts';
 import { ExhaustionDates } from '../../features/ipam/reports/exhaustion-dates.ts';
 import type { ChangeCounts } from '../../features/ipam/reports/change-counts.ts';
-import type { SearchOrigin } from '../../core/engine/search-origin.ts';
+import type { SearchOrigin } from '../../core/engine/commit/search-origin.ts';
 import type { BackgroundTasks, UseCases } from '../use-cases.ts';
 import type { Batches } from '../../core/store/batches.ts';
 import type { OpenableStore } from './stores.ts';

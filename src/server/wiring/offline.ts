@@ -11,7 +11,7 @@ import { journalFormatOf, later, load, repair, setTime, verifyDataFolder } from 
 import { allReducers } from './reducers.ts';
 import { word } from './word.ts';
 
-export { FIRST_SET } from '../../core/engine/clock.ts';
+export { FIRST_SET } from '../../core/engine/time/clock.ts';
 export { moveAside } from '../../core/store/journal/create.ts';
 
 /** Runs `work` on the whole state in the configured shared database, while no node is running. */

@@ -3,7 +3,7 @@ import type { PoolError } from '../../base/errors.ts';
 import { thisProcess } from '../../base/process/process-identity.ts';
 import type { PoolEvent } from '../../core/pool/events/events.ts';
 import { isPoolEvent } from '../../core/pool/reducer.ts';
-import type { SearchOrigin } from '../../core/engine/search-origin.ts';
+import type { SearchOrigin } from '../../core/engine/commit/search-origin.ts';
 import type { OnBatch } from '../../core/store/batches.ts';
 import type { Reducers } from '../../core/store/reducers.ts';
 import type { Engine } from '../../features/cluster/log/engine.ts';

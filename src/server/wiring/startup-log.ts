@@ -12,7 +12,7 @@ import { countOf } from '../../base/net/count.ts';
 import { DEFAULT_VRF } from '../../base/net/vrf.ts';
 import type { AddressSpace } from '../../core/pool/address-space.ts';
 import type { Network } from '../../core/pool/network/network.ts';
-import { type Clock, FIRST_SET } from '../../core/engine/clock.ts';
+import { type Clock, FIRST_SET } from '../../core/engine/time/clock.ts';
 import { HOUR_MS } from '../../base/time-units.ts';
 import { type DefaultNetwork, describeNetwork } from './default-network.ts';
 

@@ -2,7 +2,7 @@ import { readdir, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { samplesOf } from '../http/metrics/histograms.ts';
 import type { Metric, Sample } from '../http/metrics/sample.ts';
-import type { Gate } from '../../core/engine/gate.ts';
+import type { Gate } from '../../core/engine/commit/gate.ts';
 import type { Batches } from '../../core/store/batches.ts';
 import type { Store } from '../../core/store/store.ts';
 

@@ -3,7 +3,7 @@ import type { Logger } from 'pino';
 import type { LostQuorum } from '../../base/lost-quorum.ts';
 import type { Config } from '../../config/config.ts';
 import type { PoolError } from '../../base/errors.ts';
-import type { SearchOrigin } from '../../core/engine/search-origin.ts';
+import type { SearchOrigin } from '../../core/engine/commit/search-origin.ts';
 import type { OnBatch } from '../../core/store/batches.ts';
 import type { Reducers } from '../../core/store/reducers.ts';
 import { Journal } from '../../core/store/journal/journal.ts';

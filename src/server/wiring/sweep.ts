@@ -1,6 +1,6 @@
 import type { Logger } from 'pino';
 import type { Config } from '../../config/config.ts';
-import type { Clock } from '../../core/engine/clock.ts';
+import type { Clock } from '../../core/engine/time/clock.ts';
 import type { BackgroundTasks, UseCases } from '../use-cases.ts';
 import { logClockSet } from './startup-log.ts';
 

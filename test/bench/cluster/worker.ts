@@ -5,15 +5,15 @@ import { firstHost, parseCidr } from '../../../src/base/net/cidr.ts';
 import { PoolError } from '../../../src/base/errors.ts';
 import { AddressSpace } from '../../../src/core/pool/address-space.ts';
 import { isPoolEvent } from '../../../src/core/pool/reducer.ts';
-import { SearchOrigin } from '../../../src/core/engine/search-origin.ts';
-import { Clock } from '../../../src/core/engine/clock.ts';
+import { SearchOrigin } from '../../../src/core/engine/commit/search-origin.ts';
+import { Clock } from '../../../src/core/engine/time/clock.ts';
 import { useCases } from '../../../src/server/use-cases.ts';
 import { EtcdClient } from '../../../src/features/cluster/etcd/client.ts';
 import { EtcdEngine } from '../../../src/features/cluster/etcd/engine.ts';
 import { thisProcess } from '../../../src/base/process/process-identity.ts';
 import { LogStore } from '../../../src/features/cluster/log/store.ts';
 import { reducersOf } from '../../support/reducers.ts';
-import { Applier } from '../../../src/core/engine/applier.ts';
+import { Applier } from '../../../src/core/engine/commit/applier.ts';
 import { feedOf } from '../../support/feed.ts';
 
 // A process of the cluster benchmark: writes to etcd directly, or as a node without its HTTP server.

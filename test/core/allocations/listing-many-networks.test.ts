@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { before, describe, it } from 'node:test';
 import type { ListFilter } from '../../../src/core/allocations/listing.ts';
-import type { Scope } from '../../../src/core/engine/scope.ts';
+import type { Scope } from '../../../src/core/engine/scope/scope.ts';
 import { createTestApp, NOW, type TestApp } from '../../support/app.ts';
 import { SCOPE } from '../../support/service.ts';
 

@@ -1,6 +1,6 @@
 import { parseCidr } from '../../../src/base/net/cidr.ts';
-import { Applier } from '../../../src/core/engine/applier.ts';
-import { Clock } from '../../../src/core/engine/clock.ts';
+import { Applier } from '../../../src/core/engine/commit/applier.ts';
+import { Clock } from '../../../src/core/engine/time/clock.ts';
 import { AddressSpace } from '../../../src/core/pool/address-space.ts';
 import { MemoryStore } from '../../../src/core/store/memory.ts';
 import { liveListOf } from '../../../src/server/http/requests/live-list.ts';

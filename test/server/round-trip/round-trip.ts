@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { TokenTable } from '../../../src/core/access/token-table.ts';
 import { restoreRowsOf } from '../../../src/server/http/requests/restore-rows.ts';
 import { AddressSpace } from '../../../src/core/pool/address-space.ts';
-import { Clock } from '../../../src/core/engine/clock.ts';
+import { Clock } from '../../../src/core/engine/time/clock.ts';
 import { exportText } from '../../../src/features/ipam/transfer/export-text.ts';
 import type { ImportSummary } from '../../../src/features/ipam/transfer/imports.ts';
 import { type UseCases, useCases } from '../../../src/server/use-cases.ts';

@@ -6,7 +6,7 @@ import {
   decideSetAccount,
 } from '../../../core/installation/decide-account.ts';
 import type { AccountSet, SystemOrigin } from '../../../core/installation/events.ts';
-import { isLimited, requireWholeSite, type Scope } from '../../../core/engine/scope.ts';
+import { isLimited, requireWholeSite, type Scope } from '../../../core/engine/scope/scope.ts';
 import type { Core } from '../../../core/engine/core.ts';
 
 export type { AccountSet, AccountSpec };

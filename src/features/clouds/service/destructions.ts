@@ -3,9 +3,9 @@ import { policyTermsOf } from '../drift/proposals/policy.ts';
 import { approvalsOf, type Proposal } from '../drift/proposals/proposal.ts';
 import type { ProposalTable } from '../drift/proposals/table.ts';
 import { PoolError } from '../../../base/errors.ts';
-import type { Approvals, Destruction, Permit } from '../../../core/engine/approvals.ts';
+import type { Approvals, Destruction, Permit } from '../../../core/engine/ports/approvals.ts';
 import { newId, newUuid } from '../../../core/engine/id.ts';
-import { isLimited, peopleOf, type Scope } from '../../../core/engine/scope.ts';
+import { isLimited, peopleOf, type Scope } from '../../../core/engine/scope/scope.ts';
 import type { Core } from '../../../core/engine/core.ts';
 
 class Unapproved extends Error {

@@ -12,7 +12,7 @@ import type { Sightings } from '../../hypervisors/sightings/sightings.ts';
 import type { RealizationGuard } from './realization/guard.ts';
 import type { DestructionApprovals } from './destructions.ts';
 import type { Reclaim } from '../../../core/allocations/reclaim.ts';
-import type { Occupancy } from '../../../core/engine/occupied.ts';
+import type { Occupancy } from '../../../core/engine/ports/occupied.ts';
 import type { Proposal } from '../drift/proposals/proposal.ts';
 import { DesiredPool } from './drift/desired.ts';
 import { DriftReports } from './drift/reports.ts';

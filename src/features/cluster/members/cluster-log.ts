@@ -1,8 +1,8 @@
 import { decideSeen } from '../../../core/installation/decide.ts';
 import type { SystemState } from '../../../core/installation/state.ts';
 import type { Cluster } from './cluster.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
-import type { SerialChanges } from '../../../core/engine/serial-changes.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
+import type { SerialChanges } from '../../../core/engine/commit/serial-changes.ts';
 
 export interface ClusterLogOptions {
   readonly system: SystemState;

@@ -1,7 +1,7 @@
 import { PoolError } from '../../../base/errors.ts';
 import { isNearlyFull, type LiveNode, type Member, type Membership } from '../membership.ts';
 import type { SeenCluster } from '../../../core/installation/decide.ts';
-import { isLimited, type Scope } from '../../../core/engine/scope.ts';
+import { isLimited, type Scope } from '../../../core/engine/scope/scope.ts';
 import { retry } from '../../../base/timing/retry.ts';
 
 export interface ClusterOptions {

@@ -4,8 +4,8 @@ import type { AccessOrigin } from '../../../core/access/events.ts';
 import type { Token, TokenTable } from '../../../core/access/token-table.ts';
 import { PoolError } from '../../../base/errors.ts';
 import { newId } from '../../../core/engine/id.ts';
-import { peopleOf, type Scope } from '../../../core/engine/scope.ts';
-import type { SerialChanges } from '../../../core/engine/serial-changes.ts';
+import { peopleOf, type Scope } from '../../../core/engine/scope/scope.ts';
+import type { SerialChanges } from '../../../core/engine/commit/serial-changes.ts';
 import type { Cluster, ProbedMember } from './cluster.ts';
 
 interface SealedKey {

@@ -10,7 +10,7 @@ import { supports } from '../../../core/store/formats.ts';
 import type { HostTable } from '../host-state/table.ts';
 import { awaitedError } from './awaited-hosts.ts';
 import { CommitHolds } from './commit-holds.ts';
-import type { Assurances } from '../../../core/engine/decision.ts';
+import type { Assurances } from '../../../core/engine/commit/decision.ts';
 import { refuseDisputed } from './disputed-addresses.ts';
 import { type HeldAddress, heldIn, holdOf, isReservedByUser } from './held-addresses.ts';
 import { decideExposed, withoutExposed } from './host-addresses.ts';
@@ -19,7 +19,7 @@ import { isHostless, ServingHosts } from './serving-hosts.ts';
 import { refuseStatic } from './static-addresses.ts';
 import type { HoldOptions } from './options.ts';
 import type { ReadOnlyStore } from '../../../core/store/store.ts';
-import type { Realms } from '../../../core/engine/realms.ts';
+import type { Realms } from '../../../core/engine/scope/realms.ts';
 
 /**
  * Agents keep serving addresses, and start VMs, while they cannot reach the service. This guard sees every change of the pool, and makes

@@ -11,8 +11,8 @@ import type { PoolSettings } from '../../../core/pool/network/pool-settings.ts';
 import { isExistingPool } from '../../../core/pool/network/ranges.ts';
 import { isOneAddress } from '../../../core/pool/reservation/reservation-kind.ts';
 import type { HostTable } from '../host-state/table.ts';
-import type { Decision } from '../../../core/engine/decision.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import type { Decision } from '../../../core/engine/commit/decision.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { isHeldElsewhere, vmAllocationsOf } from './vm-ownership.ts';
 import type { HoldOptions } from './options.ts';
 

@@ -5,9 +5,9 @@ import { isOnHost } from '../../../core/pool/decide/host.ts';
 import type { IpAdopted, IpAllocated, IpUpdated, PoolEvent } from '../../../core/pool/events/events.ts';
 import { outlivesDomain } from '../../../core/pool/owner/link.ts';
 import { DEFAULT_VRF } from '../../../base/net/vrf.ts';
-import type { Decision } from '../../../core/engine/decision.ts';
+import type { Decision } from '../../../core/engine/commit/decision.ts';
 import { heldOfVm } from './held-addresses.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import type { CoreState } from '../../../core/engine/state.ts';
 
 type VmEvent = IpAllocated | IpAdopted | IpUpdated;

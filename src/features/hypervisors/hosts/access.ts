@@ -1,6 +1,6 @@
 import { PoolError } from '../../../base/errors.ts';
 import type { Host, HostTable } from '../host-state/table.ts';
-import { requireWholeSite, type Scope } from '../../../core/engine/scope.ts';
+import { requireWholeSite, type Scope } from '../../../core/engine/scope/scope.ts';
 import { type CallingAgent, refuseOtherMachine } from './identity.ts';
 
 /** Only a host's own token or an unlimited token may act for that host. @throws PoolError `forbidden` */

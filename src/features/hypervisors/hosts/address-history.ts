@@ -3,7 +3,7 @@ import { latestStartOf } from '../../../core/pool/allocation/epoch.ts';
 import type { PoolEvent } from '../../../core/pool/events/events.ts';
 import { foldVm } from '../../../base/uuid.ts';
 import type { History } from '../../../core/store/history.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import type { LocalVms, VmOnHost } from './local-vm.ts';
 
 const TYPES = ['ip_allocated', 'ip_updated', 'ip_adopted', 'ip_released', 'reservation_added'] as const;

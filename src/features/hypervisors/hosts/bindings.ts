@@ -7,8 +7,8 @@ import { isRenumberingUnderWay } from '../../../core/renumbering/events.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
 import { isForDhcp } from '../../../core/pool/network/network-settings.ts';
 import type { Host } from '../host-state/table.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
-import type { Visibility } from '../../../core/engine/visibility.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
+import type { Visibility } from '../../../core/engine/scope/visibility.ts';
 import type { HostOptions } from './options.ts';
 
 /** The networks that one dnsmasq of a host is to serve. */

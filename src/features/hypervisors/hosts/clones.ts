@@ -9,7 +9,7 @@ import type { LocatedAllocation } from '../../../core/pool/allocation/located-al
 import { fixedMacAt } from '../../../core/pool/decide/fixed-macs.ts';
 import { isUuid } from '../../../base/uuid.ts';
 import type { InventoryGuest } from '../host-state/inventory.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { isFixedAddress } from '../vms/replacer.ts';
 import { isLinked } from '../vms/vm.ts';
 import type { ReportedDomain, ResolvedNic } from './domain.ts';

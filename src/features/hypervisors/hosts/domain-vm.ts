@@ -5,7 +5,7 @@ import { isOfGuest } from '../../../core/pool/owner/link.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
 import { isSameVm } from '../../../core/pool/owner/normalize.ts';
 import { foldVm } from '../../../base/uuid.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import type { Declaration } from '../vms/declaration.ts';
 import { isLinked } from '../vms/vm.ts';
 import { linkCandidatesOf } from './clones.ts';

@@ -1,7 +1,7 @@
 import { DEFAULT_VRF } from '../../../base/net/vrf.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { findResized } from './bindings.ts';
 import type { LastStart } from './holds.ts';
 import type { LocalVms } from './local-vm.ts';

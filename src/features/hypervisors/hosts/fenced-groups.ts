@@ -2,7 +2,7 @@ import { invalid, PoolError } from '../../../base/errors.ts';
 import { guestIdOf } from '../../../core/pool/owner/link.ts';
 import { foldVm, isUuid } from '../../../base/uuid.ts';
 import type { FencedGroupEvent, FencedGroupSet } from '../host-state/fenced-groups.ts';
-import { requireWholeSite, type Scope } from '../../../core/engine/scope.ts';
+import { requireWholeSite, type Scope } from '../../../core/engine/scope/scope.ts';
 import { requireHost } from './access.ts';
 import type { HostOptions } from './options.ts';
 

@@ -3,7 +3,7 @@ import { guestIdOf } from '../../../core/pool/owner/link.ts';
 import { isSameVm } from '../../../core/pool/owner/normalize.ts';
 import { foldVm } from '../../../base/uuid.ts';
 import type { StartForced } from '../host-state/forced-start.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { requireRegistered } from './access.ts';
 import { boundNetworksOf } from './bindings.ts';
 import type { CallingAgent } from './identity.ts';

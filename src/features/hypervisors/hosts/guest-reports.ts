@@ -3,7 +3,7 @@ import { isOnHost } from '../../../core/pool/decide/host.ts';
 import type { Origin } from '../../../core/pool/events/events.ts';
 import { foldVm } from '../../../base/uuid.ts';
 import type { GuestAddressState, GuestsReported, ReportedDhcpFault, ReportedRefusal } from '../host-state/guests.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { requireRegistered } from './access.ts';
 import type { LocalRequest } from './domain.ts';
 import type { CallingAgent } from './identity.ts';

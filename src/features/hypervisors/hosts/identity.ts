@@ -5,7 +5,7 @@ import type { Host } from '../host-state/table.ts';
 import type { Origin } from '../../../core/pool/events/events.ts';
 import { shellWord } from '../../../base/shell-quote.ts';
 import { HOUR_MS } from '../../../base/time-units.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import type { HostOptions } from './options.ts';
 
 /** The minimum interval between two stored records of a refused machine's requests; milliseconds. */

@@ -16,7 +16,7 @@ import { shellWord } from '../../../base/shell-quote.ts';
 import type { StoredHostSettings } from '../host-state/events.ts';
 import type { Host } from '../host-state/table.ts';
 import { newId } from '../../../core/engine/id.ts';
-import { peopleOf, type Scope } from '../../../core/engine/scope.ts';
+import { peopleOf, type Scope } from '../../../core/engine/scope/scope.ts';
 import { guardedNetworksOf } from './bindings.ts';
 import { type CallingAgent, recordingConflicts } from './identity.ts';
 import type { HostOptions } from './options.ts';

@@ -4,7 +4,7 @@ import { hasStarted } from '../../../core/pool/allocation/epoch.ts';
 import type { IpAllocated, IpReleased, IpUpdated } from '../../../core/pool/events/events.ts';
 import { foldVm } from '../../../base/uuid.ts';
 import type { StartForced } from '../host-state/forced-start.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { heldOfVm } from '../holds/held-addresses.ts';
 import { placedOn } from '../holds/serving-hosts.ts';
 import { type LocalRequest, networksOfNics, type ReportedDomain } from './domain.ts';

@@ -9,7 +9,7 @@ import { guestIdOf } from '../../../core/pool/owner/link.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
 import { isSameVm } from '../../../core/pool/owner/normalize.ts';
 import { foldVm, isUuid } from '../../../base/uuid.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { isSameAllocation } from '../vms/vm.ts';
 import type { DomainPast, ReportedDomain } from './domain.ts';
 import { hasDomain, linkRefusal, type MacMatch, matchesOf } from './linking.ts';

@@ -1,6 +1,6 @@
 import { outlivesDomain } from '../../../core/pool/owner/link.ts';
 import { isForDhcp } from '../../../core/pool/network/network-settings.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { isConfiguredFor } from '../holds/static-addresses.ts';
 import type { Declaration } from '../vms/declaration.ts';
 import { notForDhcpError } from './bindings.ts';

@@ -7,7 +7,7 @@ import { isSameVm } from '../../../core/pool/owner/normalize.ts';
 import type { Host } from '../host-state/table.ts';
 import { findDisputeOf } from '../holds/disputed-addresses.ts';
 import { type HeldAddress, heldFor, heldOfVm } from '../holds/held-addresses.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { highestEpochOf, type Vm } from '../vms/vm.ts';
 import { boundNetworksOf, guardedNetworksOf } from './bindings.ts';
 import { exemptIdsOf } from './filter/exemptions.ts';

@@ -4,8 +4,8 @@ import type { LocatedAllocation } from '../../../core/pool/allocation/located-al
 import type { Network } from '../../../core/pool/network/network.ts';
 import type { GuestAddressState, OtherLease } from '../host-state/guests.ts';
 import type { HostTable } from '../host-state/table.ts';
-import { command, vrfFlagOf } from '../../../core/engine/remedy.ts';
-import { describeVm } from '../../../core/engine/vm-words.ts';
+import { command, vrfFlagOf } from '../../../core/engine/wording/remedy.ts';
+import { describeVm } from '../../../core/engine/wording/vm-words.ts';
 import { exemptIdsOf } from './filter/exemptions.ts';
 
 /** The maximum number of wrong leases listed for a host. */

@@ -1,7 +1,7 @@
 import { PoolError } from '../../../base/errors.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
 import { type Pins, unpinCommand } from '../../../core/pool/network/pins.ts';
-import { command, vrfFlagOf } from '../../../core/engine/remedy.ts';
+import { command, vrfFlagOf } from '../../../core/engine/wording/remedy.ts';
 
 /**
  * Refuses a new address for a NIC that its host has pinned to another one, which dnsmasq would give to the guest instead. The agent would

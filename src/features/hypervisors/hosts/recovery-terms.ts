@@ -7,7 +7,7 @@ import { guestIdOf } from '../../../core/pool/owner/link.ts';
 import { isSameVm } from '../../../core/pool/owner/normalize.ts';
 import { shellWord } from '../../../base/shell-quote.ts';
 import type { HostTable } from '../host-state/table.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { heldAt, isReservedByUser } from '../holds/held-addresses.ts';
 import type { ResolvedNic } from './domain.ts';
 import { staleRequestError } from './epoch.ts';

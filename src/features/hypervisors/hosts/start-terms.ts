@@ -3,7 +3,7 @@ import { PoolError } from '../../../base/errors.ts';
 import { hasStarted } from '../../../core/pool/allocation/epoch.ts';
 import { shellWord } from '../../../base/shell-quote.ts';
 import type { HostTable } from '../host-state/table.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { awaitedError } from '../holds/awaited-hosts.ts';
 import { disputedStartError, findDisputeOf } from '../holds/disputed-addresses.ts';
 import { placedOn } from '../holds/serving-hosts.ts';

@@ -5,7 +5,7 @@ import type { Host } from '../host-state/table.ts';
 import { growthProblems } from '../holds/dhcp-servers.ts';
 import { type HeldAddress, heldFor } from '../holds/held-addresses.ts';
 import { hostAddressProblems } from '../holds/host-addresses.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { boundNetworksOf, guardedNetworksOf } from './bindings.ts';
 import { explain, type ExplainedFinding } from './filter/findings.ts';
 import { guestProblemsOf } from './guest-problems.ts';

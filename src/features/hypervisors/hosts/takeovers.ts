@@ -13,7 +13,7 @@ import type { Origin } from '../../../core/pool/events/events.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
 import { foldVm } from '../../../base/uuid.ts';
 import { sleep } from '../../../base/timing/retry.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { decideAddedHold } from '../holds/added-hold.ts';
 import { decideHold, type HeldAddress, heldAt, heldOfVm } from '../holds/held-addresses.ts';
 import { isGuardable } from '../holds/serving-hosts.ts';

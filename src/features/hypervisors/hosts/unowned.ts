@@ -4,7 +4,7 @@ import { isVmId } from '../../../api/validation/fields.ts';
 import { type Allocation, ownerKey } from '../../../core/pool/allocation/allocation.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
 import { isUuid } from '../../../base/uuid.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import type { ReportedDomain, ResolvedNic } from './domain.ts';
 import type { MacMatch } from './linking.ts';
 import type { HostOptions } from './options.ts';

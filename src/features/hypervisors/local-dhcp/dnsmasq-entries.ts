@@ -10,11 +10,11 @@ import type { IpAdopted, IpAllocated, IpReleased, IpUpdated } from '../../../cor
 import type { Network } from '../../../core/pool/network/network.ts';
 import { isForDhcp } from '../../../core/pool/network/network-settings.ts';
 import { storedOwner } from '../../../core/pool/owner/normalize.ts';
-import { networkIdsOf } from '../../../core/engine/network-events.ts';
-import { Visibility } from '../../../core/engine/visibility.ts';
+import { networkIdsOf } from '../../../core/engine/commit/network-events.ts';
+import { Visibility } from '../../../core/engine/scope/visibility.ts';
 import { isSharedMac, ServedNetworks } from '../hosts/served.ts';
 import { guestNicOf, guestNetworkOf } from '../vms/guest-settings.ts';
-import { Realms } from '../../../core/engine/realms.ts';
+import { Realms } from '../../../core/engine/scope/realms.ts';
 import { VmFinder } from '../vms/vm.ts';
 import type { DomainEvent } from '../../../core/store/reducers.ts';
 

@@ -10,7 +10,7 @@ import type { NameFault } from '../dnsmasq/name-claims.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
 import { type DhcpServer, type LocalDhcp, SERVER } from '../holds/dhcp-servers.ts';
 import { hostAddressProblems } from '../holds/host-addresses.ts';
-import { isLimited, type Scope } from '../../../core/engine/scope.ts';
+import { isLimited, type Scope } from '../../../core/engine/scope/scope.ts';
 import type { Hosts } from '../hosts/hosts.ts';
 import type { Delivered } from '../../../core/store/delivered.ts';
 import { DnsmasqEntries, type DnsmasqEntriesOptions } from './dnsmasq-entries.ts';

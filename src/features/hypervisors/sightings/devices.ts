@@ -1,10 +1,10 @@
 import type { Steps } from '../../../base/collections/steps.ts';
-import { isLimited, type Scope } from '../../../core/engine/scope.ts';
+import { isLimited, type Scope } from '../../../core/engine/scope/scope.ts';
 import { isSighted } from '../../observed/agents.ts';
 import { isObservedIn } from '../../observed/routing-domain.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
 import type { Pins } from '../../../core/pool/network/pins.ts';
-import type { DeviceDirectory, UnrecordedDevice } from '../../../core/engine/devices.ts';
+import type { DeviceDirectory, UnrecordedDevice } from '../../../core/engine/ports/devices.ts';
 import { staticUsesIn } from '../holds/static-addresses.ts';
 import type { SightingOptions } from './options.ts';
 import type { Sightings } from './sightings.ts';

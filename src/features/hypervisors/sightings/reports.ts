@@ -7,7 +7,7 @@ import type { Sighting } from '../../observed/source.ts';
 import { PoolError } from '../../../base/errors.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
 import { nextSlice, TimeSlicer } from '../../../base/timing/time-slicer.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { forget, listingEventsOf } from './edits.ts';
 import { Intake, type SeenDevice, type SightedDevice, type SightedGuest, type Witness } from './intake.ts';
 import type { SightingOptions } from './options.ts';

@@ -6,7 +6,7 @@ import { hostOfGuest, LAPSE_MS } from '../../observed/agents.ts';
 import type { AgentSighting } from '../../observed/observed.ts';
 import type { DriftIgnored } from '../../observed/records/events.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
-import { describeVm, vmWithMac } from '../../../core/engine/vm-words.ts';
+import { describeVm, vmWithMac } from '../../../core/engine/wording/vm-words.ts';
 import { hostDisputesIn } from '../holds/disputed-addresses.ts';
 import { isLeftToRouter } from '../holds/idle-addresses.ts';
 import { staticUsesIn } from '../holds/static-addresses.ts';

@@ -10,7 +10,7 @@ import { describePin, type Pins, rivalPinAt } from '../../../core/pool/network/p
 import type { Strangers } from '../../../core/pool/network/strangers.ts';
 import { type Contradiction, findDoubted } from './doubt.ts';
 import type { SightingOptions } from './options.ts';
-import { type Scope, seesHosts } from '../../../core/engine/scope.ts';
+import { type Scope, seesHosts } from '../../../core/engine/scope/scope.ts';
 import { observedPins } from './pins.ts';
 import type { Sightings } from './sightings.ts';
 import { isManaged, KEPT_FOR_HOST, spotAt, UNOWNED } from './spot.ts';

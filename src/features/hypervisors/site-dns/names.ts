@@ -9,7 +9,7 @@ import { ownerOf } from '../../../core/pool/allocation/allocation.ts';
 import type { IpAdopted, IpAllocated, IpReleased, IpUpdated } from '../../../core/pool/events/events.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
 import { storedOwner } from '../../../core/pool/owner/normalize.ts';
-import { networkIdsOf } from '../../../core/engine/network-events.ts';
+import { networkIdsOf } from '../../../core/engine/commit/network-events.ts';
 import type { TimeSlicer } from '../../../base/timing/time-slicer.ts';
 import { ServedNetworks } from '../hosts/served.ts';
 import type { DomainEvent } from '../../../core/store/reducers.ts';

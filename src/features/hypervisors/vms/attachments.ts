@@ -14,7 +14,7 @@ import type { PoolEvent } from '../../../core/pool/events/events.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
 import { HOUR_MS } from '../../../base/time-units.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { affectedOf, type VmChanges } from './changes.ts';
 import type { Declaration, DeclaredNic } from './declaration.ts';
 import { finish } from '../../../base/collections/steps.ts';

@@ -1,7 +1,7 @@
-import type { Affected, Decide } from '../../../core/engine/decision.ts';
-import { withoutCommit } from '../../../core/engine/dry-run.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
-import type { Transactions } from '../../../core/engine/transactions.ts';
+import type { Affected, Decide } from '../../../core/engine/commit/decision.ts';
+import { withoutCommit } from '../../../core/engine/commit/dry-run.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
+import type { Transactions } from '../../../core/engine/commit/transactions.ts';
 
 export interface ChangeOptions {
   /** If true, the change is decided and may fail as usual, but nothing is committed. */

@@ -10,10 +10,10 @@ import type { AllocationListing } from '../../../core/allocations/listing.ts';
 import { guestIdOf } from '../../../core/pool/owner/link.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
-import { isKnownAs, mayBeOtherName, stemOf } from '../../../core/engine/known-names.ts';
-import { mentions } from '../../../core/engine/mentions.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
-import { readMac } from '../../../core/engine/search-text.ts';
+import { isKnownAs, mayBeOtherName, stemOf } from '../../../core/engine/queries/known-names.ts';
+import { mentions } from '../../../core/engine/queries/mentions.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
+import { readMac } from '../../../core/engine/queries/search-text.ts';
 import {
   formatSortKey,
   type Keyed,
@@ -21,9 +21,9 @@ import {
   type SortedPage,
   type SortKey,
   sortList,
-} from '../../../core/engine/sorted-list.ts';
-import type { Transactions } from '../../../core/engine/transactions.ts';
-import type { Visibility } from '../../../core/engine/visibility.ts';
+} from '../../../core/engine/queries/sorted-list.ts';
+import type { Transactions } from '../../../core/engine/commit/transactions.ts';
+import type { Visibility } from '../../../core/engine/scope/visibility.ts';
 import { SortedWindows, type VmSorting, WINDOW_SIZE } from './sorted-windows.ts';
 import { isSameAllocation, type Vm, type VmFinder, vmHostFieldsOf, vmNotFoundError, type VmReference } from './vm.ts';
 import { findGuests, onlyGuest } from './vmids.ts';

@@ -21,7 +21,7 @@ import { strategyNamed } from '../../../core/pool/space/strategy.ts';
 import { allocationAfter } from '../../../core/allocations/allocation-request.ts';
 import { newAllocationOf } from '../../../core/allocations/new-allocation.ts';
 import type { AllocationResult } from '../../../core/allocations/request-types.ts';
-import type { Earmark } from '../../../core/engine/decision.ts';
+import type { Earmark } from '../../../core/engine/commit/decision.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
 import type { Declaration } from './declaration.ts';
 import { inheritedNames, sharesNames } from './names.ts';

@@ -14,10 +14,10 @@ import type { IpAllocated, IpUpdated, PoolEvent } from '../../../core/pool/event
 import type { Network } from '../../../core/pool/network/network.ts';
 import { isForDhcp } from '../../../core/pool/network/network-settings.ts';
 import { TimeSlicer } from '../../../base/timing/time-slicer.ts';
-import type { Decision } from '../../../core/engine/decision.ts';
+import type { Decision } from '../../../core/engine/commit/decision.ts';
 import type { GrowthGuard } from '../holds/growth-guard.ts';
-import { networkIdsOf } from '../../../core/engine/network-events.ts';
-import { isLimited, type Scope } from '../../../core/engine/scope.ts';
+import { networkIdsOf } from '../../../core/engine/commit/network-events.ts';
+import { isLimited, type Scope } from '../../../core/engine/scope/scope.ts';
 import { guestNetworkOf, guestNicOf } from './guest-settings.ts';
 import { NameWarnings } from './name-warnings.ts';
 import { DHCP_ONLY, networkWarningsOf } from './network-warnings.ts';

@@ -5,7 +5,7 @@ import { foldVm, isUuid } from '../../../base/uuid.ts';
 import type { HistorySearch } from '../../../core/store/history.ts';
 import type { DomainEvent } from '../../../core/store/reducers.ts';
 import type { HostTable } from '../host-state/table.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import type { VmReference } from './vm.ts';
 import type { CoreState } from '../../../core/engine/state.ts';
 

@@ -4,12 +4,12 @@ import type { Origin } from '../../../core/pool/events/events.ts';
 import { pausedLifetime } from '../../../core/pool/allocation/lifetime.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
 import { allocationAfter } from '../../../core/allocations/allocation-request.ts';
-import type { Decision } from '../../../core/engine/decision.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import type { Decision } from '../../../core/engine/commit/decision.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { affectedOf } from './changes.ts';
 import { type ChangeOptions, commitOnLatest } from './commit.ts';
 import { livingRivalOf } from './placement.ts';
-import { severalRealmsError } from '../../../core/engine/realms.ts';
+import { severalRealmsError } from '../../../core/engine/scope/realms.ts';
 import { type Vm, vmHostFieldsOf, vmNotFoundError, type VmReference } from './vm.ts';
 import type { VmOptions } from './options.ts';
 

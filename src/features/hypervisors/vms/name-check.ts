@@ -8,7 +8,7 @@ import type { LocatedAllocation } from '../../../core/pool/allocation/located-al
 import type { Network } from '../../../core/pool/network/network.ts';
 import type { RecordPredicate } from '../../../core/pool/table/record-cursor.ts';
 import type { HostTable } from '../host-state/table.ts';
-import { isLimited, type Scope } from '../../../core/engine/scope.ts';
+import { isLimited, type Scope } from '../../../core/engine/scope/scope.ts';
 import { sharesNames } from './names.ts';
 import type { VmFinder } from './vm.ts';
 import type { CoreState } from '../../../core/engine/state.ts';

@@ -4,7 +4,7 @@ import { isLabel } from '../../../base/net/host-name.ts';
 import { DEFAULT_VRF } from '../../../base/net/vrf.ts';
 import type { IpAdopted, IpAllocated, IpUpdated, PoolEvent } from '../../../core/pool/events/events.ts';
 import { TimeSlicer } from '../../../base/timing/time-slicer.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { hasDns, DnsNameCheck, type NameCheckOptions, type NameChanges } from './name-check.ts';
 
 /** If a decision has more events than this, its VMs are not looked up during the decision, but later, in time slices. */

@@ -6,13 +6,13 @@ import type { LocatedAllocation } from '../../../core/pool/allocation/located-al
 import { isUuid } from '../../../base/uuid.ts';
 import { shellWord } from '../../../base/shell-quote.ts';
 import { allocationAfter } from '../../../core/allocations/allocation-request.ts';
-import type { Decision } from '../../../core/engine/decision.ts';
-import { command, vrfFlagOf } from '../../../core/engine/remedy.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import type { Decision } from '../../../core/engine/commit/decision.ts';
+import { command, vrfFlagOf } from '../../../core/engine/wording/remedy.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { affectedOf } from './changes.ts';
 import { type ChangeOptions, commitOnLatest } from './commit.ts';
 import { type NamesChange, sharesNames } from './names.ts';
-import { severalRealmsError } from '../../../core/engine/realms.ts';
+import { severalRealmsError } from '../../../core/engine/scope/realms.ts';
 import { isLinked, type Vm, vmNotFoundError, type VmReference } from './vm.ts';
 import type { VmOptions } from './options.ts';
 

@@ -5,7 +5,7 @@ import { latestStartOf } from '../../../core/pool/allocation/epoch.ts';
 import type { Attributes } from '../../../core/pool/events/events.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
 import type { HostTable } from '../host-state/table.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { placedOn } from '../holds/serving-hosts.ts';
 import type { Declaration } from './declaration.ts';
 import { highestEpochOf } from './vm.ts';

@@ -17,7 +17,7 @@ import { REASONS } from '../../../core/pool/reservation/reservation-kind.ts';
 import type { AllocationResult } from '../../../core/allocations/request-types.ts';
 import { userReservationAt } from '../holds/held-addresses.ts';
 import { newId } from '../../../core/engine/id.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { decideReallocation } from './reallocation.ts';
 import { isLinked, type Vm, type VmFinder } from './vm.ts';
 import type { VmOptions } from './options.ts';

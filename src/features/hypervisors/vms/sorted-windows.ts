@@ -7,7 +7,7 @@ import {
   type SortDirection,
   type SortKey,
   sortList,
-} from '../../../core/engine/sorted-list.ts';
+} from '../../../core/engine/queries/sorted-list.ts';
 
 /** How many VMs a window begins with. It may grow to twice as many. */
 export const WINDOW_SIZE = 1000;

@@ -1,6 +1,6 @@
 /*
  * This folder has the use cases that treat a VM as a whole. A `Vm` is not stored: `VmFinder`, in this file, assembles it from the
- * allocations that have the same ID. Tenants choose IDs independently, so an ID identifies a VM only within a realm (core/engine/realms.ts).
+ * allocations that have the same ID. Tenants choose IDs independently, so an ID identifies a VM only within a realm (core/engine/scope/realms.ts).
  *
  * The main change is a `Declaration`, which lists all NICs that a VM should have. `VmChanges` (changes.ts) matches it with the existing
  * allocations (slots.ts), determines the VM's host (placement.ts), and collects the events in a `DeclarationDraft` (draft.ts) for one
@@ -16,10 +16,10 @@ import { declaredPosition } from '../../../core/pool/allocation/declaration.ts';
 import { guestIdOf, isOfGuest } from '../../../core/pool/owner/link.ts';
 import { byPosition } from '../../../core/pool/tree/network-order.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
-import type { Visibility } from '../../../core/engine/visibility.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
+import type { Visibility } from '../../../core/engine/scope/visibility.ts';
 import { type VmNames, vmNamesOf } from './names.ts';
-import type { Realms } from '../../../core/engine/realms.ts';
+import type { Realms } from '../../../core/engine/scope/realms.ts';
 import type { CoreState } from '../../../core/engine/state.ts';
 
 /** A view of the allocations that have the same `vm_id`. It is never stored. */

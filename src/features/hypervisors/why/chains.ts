@@ -1,7 +1,7 @@
 import { WARNING_LIMITS } from '../../../api/values/warning-limits.ts';
 import { isUuid } from '../../../base/uuid.ts';
-import { command, vrfFlagOf } from '../../../core/engine/remedy.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import { command, vrfFlagOf } from '../../../core/engine/wording/remedy.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { findLastDeletion } from '../vms/last-deletion.ts';
 import { highestEpochOf, type Vm, type VmReference } from '../vms/vm.ts';
 import { configurationLink, staticLinks } from './configuration.ts';

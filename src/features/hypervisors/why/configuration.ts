@@ -1,7 +1,7 @@
 // Findings that follow from the configuration of a Proxmox guest.
 import { isOfStoppedCopy } from '../guest/copy-words.ts';
 import { isSameHost, isSameVm } from '../../../core/pool/owner/normalize.ts';
-import { isLimited, type Scope } from '../../../core/engine/scope.ts';
+import { isLimited, type Scope } from '../../../core/engine/scope/scope.ts';
 import { describeGuest, isConfiguredFor } from '../holds/static-addresses.ts';
 import { guestConflictAt, guestProblemOf } from '../hosts/guest-problems.ts';
 import type { Vm } from '../vms/vm.ts';

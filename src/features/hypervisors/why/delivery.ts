@@ -6,10 +6,10 @@ import { isStartedByScript, resemblesAgent } from '../../../core/pool/allocation
 import { guestIdOf } from '../../../core/pool/owner/link.ts';
 import { foldVm } from '../../../base/uuid.ts';
 import type { Host } from '../host-state/table.ts';
-import { command } from '../../../core/engine/remedy.ts';
-import { describeVm } from '../../../core/engine/vm-words.ts';
+import { command } from '../../../core/engine/wording/remedy.ts';
+import { describeVm } from '../../../core/engine/wording/vm-words.ts';
 import type { LocalDhcp } from '../holds/dhcp-servers.ts';
-import { isLimited } from '../../../core/engine/scope.ts';
+import { isLimited } from '../../../core/engine/scope/scope.ts';
 import { describeWrongLease, wrongLeaseAdvice, wrongLeaseOf } from '../hosts/other-leases.ts';
 import type { HostStatus } from '../hosts/status.ts';
 import { guestNetworkOf } from '../vms/guest-settings.ts';

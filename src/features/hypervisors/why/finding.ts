@@ -1,6 +1,6 @@
 import { reportedProblem, type WithRemedy } from '../../../base/remedy.ts';
 import { DAY_SECONDS, HOUR_SECONDS } from '../../../base/time-units.ts';
-import { isLimited, type Scope } from '../../../core/engine/scope.ts';
+import { isLimited, type Scope } from '../../../core/engine/scope/scope.ts';
 import type { FindingKind } from './ratings.ts';
 
 /** The links of the chain, in their order. */

@@ -7,8 +7,8 @@ import { isSameVm } from '../../../core/pool/owner/normalize.ts';
 import { parseAddress } from '../../../base/net/address.ts';
 import { DnsDomains, isInDomain } from '../../../base/net/host-name.ts';
 import type { GuestAddressState } from '../host-state/guests.ts';
-import { command, vrfFlagOf } from '../../../core/engine/remedy.ts';
-import { isLimited } from '../../../core/engine/scope.ts';
+import { command, vrfFlagOf } from '../../../core/engine/wording/remedy.ts';
+import { isLimited } from '../../../core/engine/scope/scope.ts';
 import { dhcpServerOf } from './delivery.ts';
 import {
   brokenBy,

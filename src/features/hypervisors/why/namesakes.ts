@@ -2,7 +2,7 @@
 import { hasStarted } from '../../../core/pool/allocation/epoch.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
 import { additionalNicName } from '../../../core/pool/owner/nic-name.ts';
-import { command, vrfFlagOf } from '../../../core/engine/remedy.ts';
+import { command, vrfFlagOf } from '../../../core/engine/wording/remedy.ts';
 import type { VmDirectory } from '../vms/directory.ts';
 import type { Vm } from '../vms/vm.ts';
 import type { LinkFindings } from './finding.ts';

@@ -7,9 +7,9 @@ import {
   type RatedCode,
 } from '../../../api/values/vm-problems.ts';
 import { TimeSlicer } from '../../../base/timing/time-slicer.ts';
-import { command, vrfFlagOf } from '../../../core/engine/remedy.ts';
-import { isLimited, type Scope, seesHosts } from '../../../core/engine/scope.ts';
-import { describeVm } from '../../../core/engine/vm-words.ts';
+import { command, vrfFlagOf } from '../../../core/engine/wording/remedy.ts';
+import { isLimited, type Scope, seesHosts } from '../../../core/engine/scope/scope.ts';
+import { describeVm } from '../../../core/engine/wording/vm-words.ts';
 import type { Vm, VmReference } from '../vms/vm.ts';
 import type { LinkFinding } from './finding.ts';
 import type { ChainsOptions } from './options.ts';

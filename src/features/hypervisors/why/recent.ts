@@ -1,5 +1,5 @@
 import type { Core } from '../../../core/engine/core.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 
 /** A scope with more networks or more allocations than this reuses a result. */
 const LARGE = { networks: 1000, allocations: 5000 } as const;

@@ -4,7 +4,7 @@ import { isAboutSecondGuest, STILL_IN_USE, vmNamedIn, vmWithLossIn } from '../..
 import { nearestHostName } from '../../../base/net/host-name.ts';
 import { isSameHost, isSameVm } from '../../../core/pool/owner/normalize.ts';
 import type { HostTable } from '../host-state/table.ts';
-import { isLimited, type Scope } from '../../../core/engine/scope.ts';
+import { isLimited, type Scope } from '../../../core/engine/scope/scope.ts';
 import type { Vm } from '../vms/vm.ts';
 import type { LinkFinding } from './finding.ts';
 

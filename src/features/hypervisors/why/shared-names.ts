@@ -6,7 +6,7 @@ import { type SurveyPart, Surveys } from '../../checks/survey.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
 import { GLANCE, TimeSlicer } from '../../../base/timing/time-slicer.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { RecentResults } from './recent.ts';
 import type { Sources } from './subject.ts';
 

@@ -1,7 +1,7 @@
 // Explains a guest that still uses its address although its host has released it, as after a migration to a host without an agent.
 import { DEFAULT_VRF } from '../../../base/net/vrf.ts';
-import { command } from '../../../core/engine/remedy.ts';
-import { isLimited, type Scope } from '../../../core/engine/scope.ts';
+import { command } from '../../../core/engine/wording/remedy.ts';
+import { isLimited, type Scope } from '../../../core/engine/scope/scope.ts';
 import type { IpReleased } from '../../../core/pool/events/events.ts';
 import { brokenLink, type LinkFinding } from './finding.ts';
 import type { ChainsOptions } from './options.ts';

@@ -3,7 +3,7 @@ import type { RenumberingTable } from '../../../core/renumbering/table.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
 import type { HostTable } from '../host-state/table.ts';
 import type { LocalDhcp } from '../holds/dhcp-servers.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import type { Hosts } from '../hosts/hosts.ts';
 import type { Vm } from '../vms/vm.ts';
 import type { Core } from '../../../core/engine/core.ts';

@@ -10,7 +10,7 @@ import type { LocatedAllocation } from '../../../core/pool/allocation/located-al
 import type { Network } from '../../../core/pool/network/network.ts';
 import type { Doubt, GuestPlace } from '../host-state/guests.ts';
 import type { Host } from '../host-state/table.ts';
-import { isLimited, type Scope, seesHosts } from '../../../core/engine/scope.ts';
+import { isLimited, type Scope, seesHosts } from '../../../core/engine/scope/scope.ts';
 import { boundNetworksOf } from '../hosts/bindings.ts';
 import { troubledGuestsOf } from '../hosts/guest-problems.ts';
 import { senderOf } from '../hosts/filter/findings.ts';

@@ -2,7 +2,7 @@ import type { AddressFilter } from '../../../base/net/placement.ts';
 import { otherNetworksOf } from '../../../core/pool/events/reshape-event.ts';
 import type { Block } from '../../../core/pool/tree/tree.ts';
 import type { Recorded } from '../../../core/store/history.ts';
-import { matcherOf, type NetworkFilter } from '../../../core/engine/network-filter.ts';
+import { matcherOf, type NetworkFilter } from '../../../core/engine/queries/network-filter.ts';
 import { TimeSlicer } from '../../../base/timing/time-slicer.ts';
 import { isPlacedEvent } from './past-filter.ts';
 

@@ -8,7 +8,7 @@ import { isLocated, isNewerRecord, type Recorded, type Where } from '../../../co
 import { type IsAbandoned, TimeSlicer } from '../../../base/timing/time-slicer.ts';
 import type { FeedSubscription } from '../../../core/engine/feed.ts';
 import { isPlacedEvent } from './past-filter.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import type { Core } from '../../../core/engine/core.ts';
 
 /** Selects events. An event must match all fields that are set. */

@@ -2,8 +2,8 @@ import { formatAddress } from '../../../base/net/address.ts';
 import { formatCidr, parseCidr } from '../../../base/net/cidr.ts';
 import { formatRange, parseRange } from '../../../base/net/range.ts';
 import type { EventSubjectFilter } from '../../../core/store/history.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
-import type { Visibility } from '../../../core/engine/visibility.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
+import type { Visibility } from '../../../core/engine/scope/visibility.ts';
 
 /** The part of a history query that selects the events of one resource. */
 export interface ResourceQuery {

@@ -9,7 +9,7 @@ import type { EventPosition, Events } from './events.ts';
 import type { WebhookAdvanced, WebhookFailed } from '../../../core/installation/events.ts';
 import type { Recorded } from '../../../core/store/history.ts';
 import { newId } from '../../../core/engine/id.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import type { Core } from '../../../core/engine/core.ts';
 
 export type { Webhook, WebhookSpec };

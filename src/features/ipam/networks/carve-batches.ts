@@ -2,10 +2,10 @@ import type { Steps } from '../../../base/collections/steps.ts';
 import { PoolError } from '../../../base/errors.ts';
 import { PendingBlocks } from '../../../core/pool/decide/carve.ts';
 import type { Origin, PoolEvent } from '../../../core/pool/events/events.ts';
-import type { Decision } from '../../../core/engine/decision.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
-import type { Transactions } from '../../../core/engine/transactions.ts';
-import type { Visibility } from '../../../core/engine/visibility.ts';
+import type { Decision } from '../../../core/engine/commit/decision.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
+import type { Transactions } from '../../../core/engine/commit/transactions.ts';
+import type { Visibility } from '../../../core/engine/scope/visibility.ts';
 
 /** The blocks and names that a batch has chosen so far, which the state does not show yet. */
 export class CarveDraft {

@@ -20,11 +20,11 @@ import type { Origin } from '../../../core/pool/events/events.ts';
 import type { Block } from '../../../core/pool/tree/tree.ts';
 import { nextSlice, stopIfAbandoned } from '../../../base/timing/time-slicer.ts';
 import { CarveBatches, CarveDraft } from './carve-batches.ts';
-import type { Decision } from '../../../core/engine/decision.ts';
+import type { Decision } from '../../../core/engine/commit/decision.ts';
 import { newId } from '../../../core/engine/id.ts';
-import type { FindOccupied, Occupancy } from '../../../core/engine/occupied.ts';
+import type { FindOccupied, Occupancy } from '../../../core/engine/ports/occupied.ts';
 import { findFree } from './free-space.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import type { Core } from '../../../core/engine/core.ts';
 
 export type { BlockState };

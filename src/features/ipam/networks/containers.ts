@@ -13,8 +13,8 @@ import { addressSpaceOf } from '../../../core/pool/snapshot/snapshot.ts';
 import type { Block } from '../../../core/pool/tree/tree.ts';
 import { nextSlice, stopIfAbandoned } from '../../../base/timing/time-slicer.ts';
 import { newId } from '../../../core/engine/id.ts';
-import { decideIf, type Precondition } from '../../../core/engine/precondition.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import { decideIf, type Precondition } from '../../../core/engine/commit/precondition.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { isFrom, parseTreePosition } from './tree-position.ts';
 import type { Core } from '../../../core/engine/core.ts';
 

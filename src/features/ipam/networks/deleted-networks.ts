@@ -11,14 +11,14 @@ import { violation } from '../../../core/pool/rules/invariants.ts';
 import type { AddressSpace } from '../../../core/pool/address-space.ts';
 import { addressSpaceOf, networkAdded } from '../../../core/pool/snapshot/snapshot.ts';
 import type { Block } from '../../../core/pool/tree/tree.ts';
-import { asIncomplete } from '../../../core/engine/incomplete.ts';
-import { ALL } from '../../../core/engine/inflight.ts';
-import { networkNotFoundError } from '../../../core/engine/network-errors.ts';
-import { command } from '../../../core/engine/remedy.ts';
+import { asIncomplete } from '../../../core/engine/wording/incomplete.ts';
+import { ALL } from '../../../core/engine/commit/inflight.ts';
+import { networkNotFoundError } from '../../../core/engine/wording/network-errors.ts';
+import { command } from '../../../core/engine/wording/remedy.ts';
 import { coolingAgain, fitting, type ReleasedEvent, restorableOf } from '../transfer/restore-released.ts';
 import { coolingAtDeletion } from './cooling-history.ts';
 import { releasedBy, requireAllReleased } from './deletion-history.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import type { Core } from '../../../core/engine/core.ts';
 
 /** A network or container as it was when it was deleted. */

@@ -3,9 +3,9 @@ import type { Deletion } from '../../../core/pool/network/deleted.ts';
 import type { Containers } from './containers.ts';
 import type { DeletedNetworks } from './deleted-networks.ts';
 import type { Network, Networks } from './networks.ts';
-import type { Precondition } from '../../../core/engine/precondition.ts';
-import { deletionOf, type Approvals, type Permit, purgeOf } from '../../../core/engine/approvals.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import type { Precondition } from '../../../core/engine/commit/precondition.ts';
+import { deletionOf, type Approvals, type Permit, purgeOf } from '../../../core/engine/ports/approvals.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 
 export interface DeletionsOptions {
   readonly networks: Networks;

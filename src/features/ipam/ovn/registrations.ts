@@ -7,9 +7,9 @@ import { decideAddNetwork, decideRemoveNetwork, decideUpdateNetwork } from '../.
 import type { Origin, PoolEvent } from '../../../core/pool/events/events.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
 import { newId } from '../../../core/engine/id.ts';
-import { ALL } from '../../../core/engine/inflight.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
-import type { Visibility } from '../../../core/engine/visibility.ts';
+import { ALL } from '../../../core/engine/commit/inflight.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
+import type { Visibility } from '../../../core/engine/scope/visibility.ts';
 import { referencesIn } from './reference.ts';
 import type { Core } from '../../../core/engine/core.ts';
 

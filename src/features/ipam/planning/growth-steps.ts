@@ -11,7 +11,7 @@ import {
   isDhcpReady,
   isRouted,
 } from '../../hypervisors/holds/dhcp-servers.ts';
-import { isLimited, type Scope } from '../../../core/engine/scope.ts';
+import { isLimited, type Scope } from '../../../core/engine/scope/scope.ts';
 
 /** The maximum number of hosts that a step names. */
 const MAX_LISTED = 8;

@@ -10,8 +10,8 @@ import type { PlannedNetwork } from '../plan/planned-network.ts';
 import type { Container } from '../../../core/pool/tree/container.ts';
 import type { Block } from '../../../core/pool/tree/tree.ts';
 import { newId } from '../../../core/engine/id.ts';
-import type { FindOccupied } from '../../../core/engine/occupied.ts';
-import { isLimited, type Scope } from '../../../core/engine/scope.ts';
+import type { FindOccupied } from '../../../core/engine/ports/occupied.ts';
+import { isLimited, type Scope } from '../../../core/engine/scope/scope.ts';
 import type { PlanningOptions } from './options.ts';
 
 /** The networks to plan, and where to place them. */

@@ -7,11 +7,11 @@ import { type AddressFilter, isAnyPlaced } from '../../../base/net/placement.ts'
 import type { PlanApplied, Planned } from '../plan/events.ts';
 import type { Origin, PoolEvent } from '../../../core/pool/events/events.ts';
 import { changeMetadata, type MetadataChange } from '../../../core/pool/network/metadata.ts';
-import type { Decision } from '../../../core/engine/decision.ts';
+import type { Decision } from '../../../core/engine/commit/decision.ts';
 import { newId } from '../../../core/engine/id.ts';
-import { type MetadataFilter, metadataMatcherOf } from '../../../core/engine/network-filter.ts';
+import { type MetadataFilter, metadataMatcherOf } from '../../../core/engine/queries/network-filter.ts';
 import { draftPlan, type PlanSpec } from './plan-draft.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import type { PlanningOptions } from './options.ts';
 import type { ProposalTerms, ProposingResult, Realizer, PlannedSubnetSpec } from './realizer.ts';
 

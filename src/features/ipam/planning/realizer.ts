@@ -1,5 +1,5 @@
-import type { Decision } from '../../../core/engine/decision.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import type { Decision } from '../../../core/engine/commit/decision.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import type { Origin } from '../../../core/pool/events/events.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
 

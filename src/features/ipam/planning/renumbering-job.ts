@@ -13,9 +13,9 @@ import type { Allocation } from '../../../core/pool/allocation/allocation.ts';
 import type { Origin, PoolEvent } from '../../../core/pool/events/events.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
 import { nextSlice } from '../../../base/timing/time-slicer.ts';
-import type { Earmark } from '../../../core/engine/decision.ts';
-import { ALL } from '../../../core/engine/inflight.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import type { Earmark } from '../../../core/engine/commit/decision.ts';
+import { ALL } from '../../../core/engine/commit/inflight.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { findUnreadyHost } from './renumbering-agents.ts';
 import type { PlanningOptions } from './options.ts';
 

@@ -7,9 +7,9 @@ import type { Origin, PoolEvent } from '../../../core/pool/events/events.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
 import type { AddressSpace } from '../../../core/pool/address-space.ts';
 import { storedOwner } from '../../../core/pool/owner/normalize.ts';
-import type { Affected } from '../../../core/engine/decision.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
-import type { Visibility } from '../../../core/engine/visibility.ts';
+import type { Affected } from '../../../core/engine/commit/decision.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
+import type { Visibility } from '../../../core/engine/scope/visibility.ts';
 
 /** Keeps the two addresses of a VM in step during a renumbering, whichever use case renews or migrates one of them. */
 export class RenumberingMirror {

@@ -18,11 +18,11 @@ import { spellingsOf } from '../../../core/pool/owner/normalize.ts';
 import { foldVm } from '../../../base/uuid.ts';
 import { notFoundError } from '../../../core/allocations/address-errors.ts';
 import type { NetworkReference } from '../../../core/allocations/request-types.ts';
-import type { Decision } from '../../../core/engine/decision.ts';
-import { ALL } from '../../../core/engine/inflight.ts';
+import type { Decision } from '../../../core/engine/commit/decision.ts';
+import { ALL } from '../../../core/engine/commit/inflight.ts';
 import { refuseLimitedHosts, refuseUnreadyHost } from './renumbering-agents.ts';
 import { allocationSlicesOf, requireTarget } from './renumbering-job.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import type { PlanningOptions } from './options.ts';
 
 interface Found {

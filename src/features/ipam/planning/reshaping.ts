@@ -9,11 +9,11 @@ import { decideSplit, type SplitSpec } from '../../../core/pool/decide/split.ts'
 import type { Origin, PoolEvent } from '../../../core/pool/events/events.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
 import { newId, numbersFrom } from '../../../core/engine/id.ts';
-import { ALL } from '../../../core/engine/inflight.ts';
-import { decideIf, type Precondition } from '../../../core/engine/precondition.ts';
+import { ALL } from '../../../core/engine/commit/inflight.ts';
+import { decideIf, type Precondition } from '../../../core/engine/commit/precondition.ts';
 import { growthOf } from './growth-steps.ts';
 import { type ReshapedNetworks, reshapedBy } from './reshaped-networks.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import type { PlanningOptions } from './options.ts';
 
 export type { NetworkPart } from '../../../core/pool/events/events.ts';

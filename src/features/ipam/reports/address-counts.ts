@@ -3,9 +3,9 @@ import type { Network } from '../../../core/pool/network/network.ts';
 import { countsOf } from '../../../core/pool/space/counts.ts';
 import { type PoolStats, poolStatsOf } from '../../../core/pool/space/pool-stats.ts';
 import { occupiedIn } from '../../../core/pool/network/strangers.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { TimeSlicer } from '../../../base/timing/time-slicer.ts';
-import type { Visibility } from '../../../core/engine/visibility.ts';
+import type { Visibility } from '../../../core/engine/scope/visibility.ts';
 import type { Core } from '../../../core/engine/core.ts';
 import type { Strangers } from '../../../core/pool/network/strangers.ts';
 

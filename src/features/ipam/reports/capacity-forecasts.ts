@@ -1,6 +1,6 @@
 import type { Network } from '../../../core/pool/network/network.ts';
 import { DAY_MS } from '../../../base/time-units.ts';
-import { isLimited, type Scope } from '../../../core/engine/scope.ts';
+import { isLimited, type Scope } from '../../../core/engine/scope/scope.ts';
 import { GLANCE, TimeSlicer } from '../../../base/timing/time-slicer.ts';
 import { isSelected, type SummaryFilter } from './summaries.ts';
 import type { Usage, UseOfStep } from './usage.ts';

@@ -14,7 +14,7 @@ import type { Network } from '../../../core/pool/network/network.ts';
 import { byPosition } from '../../../core/pool/tree/network-order.ts';
 import type { Block } from '../../../core/pool/tree/tree.ts';
 import { GLANCE, TimeSlicer } from '../../../base/timing/time-slicer.ts';
-import { isLimited, type Scope } from '../../../core/engine/scope.ts';
+import { isLimited, type Scope } from '../../../core/engine/scope/scope.ts';
 import { checkGuestSettings } from './guest-check.ts';
 import { Shortages, type ShortagesOptions } from './shortages.ts';
 import type { Core } from '../../../core/engine/core.ts';

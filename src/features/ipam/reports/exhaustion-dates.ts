@@ -1,7 +1,7 @@
 import { TopK } from '../../../base/collections/top-k.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
 import { DAY_MS, HOUR_MS } from '../../../base/time-units.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import type { Usage } from './usage.ts';
 
 /** A network, and the time at which it will be full if its recent trend continues. */

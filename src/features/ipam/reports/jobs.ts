@@ -5,7 +5,7 @@ import type { JobFinished } from '../../../core/installation/events.ts';
 import type { JobState } from '../../../core/installation/state.ts';
 import type { Networks } from '../networks/networks.ts';
 import type { Reports } from './reports.ts';
-import { requireWholeSite, type Scope } from '../../../core/engine/scope.ts';
+import { requireWholeSite, type Scope } from '../../../core/engine/scope/scope.ts';
 import type { Verification } from './verification.ts';
 import type { Core } from '../../../core/engine/core.ts';
 

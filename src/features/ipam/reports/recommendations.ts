@@ -15,8 +15,8 @@ import type { Network } from '../../../core/pool/network/network.ts';
 import type { DismissedRecommendation } from '../../../core/installation/events.ts';
 import type { Checks } from './checks.ts';
 import { findFree } from '../networks/free-space.ts';
-import type { Occupancy } from '../../../core/engine/occupied.ts';
-import { isLimited, type Scope } from '../../../core/engine/scope.ts';
+import type { Occupancy } from '../../../core/engine/ports/occupied.ts';
+import { isLimited, type Scope } from '../../../core/engine/scope/scope.ts';
 import { TimeSlicer } from '../../../base/timing/time-slicer.ts';
 import type { Core } from '../../../core/engine/core.ts';
 

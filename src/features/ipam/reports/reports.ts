@@ -4,7 +4,7 @@ import type { Network } from '../../../core/pool/network/network.ts';
 import { DAY_MS } from '../../../base/time-units.ts';
 import { type NetworkCounts, statsOf } from '../networks/network-stats.ts';
 import { TimeSlicer } from '../../../base/timing/time-slicer.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import type { Core } from '../../../core/engine/core.ts';
 
 /*

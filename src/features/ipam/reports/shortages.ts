@@ -7,8 +7,8 @@ import type { Network } from '../../../core/pool/network/network.ts';
 import { type PlanSurroundings, RoomFinder } from '../../../core/pool/tree/surroundings.ts';
 import { GLANCE, TimeSlicer } from '../../../base/timing/time-slicer.ts';
 import type { Core } from '../../../core/engine/core.ts';
-import type { Occupancy } from '../../../core/engine/occupied.ts';
-import { isLimited, type Scope } from '../../../core/engine/scope.ts';
+import type { Occupancy } from '../../../core/engine/ports/occupied.ts';
+import { isLimited, type Scope } from '../../../core/engine/scope/scope.ts';
 import { findFree } from '../networks/free-space.ts';
 import { DEFAULT_NETWORK_ID } from '../networks/networks.ts';
 

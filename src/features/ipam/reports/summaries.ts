@@ -12,7 +12,7 @@ import { TimeSlicer } from '../../../base/timing/time-slicer.ts';
 import { DAY_MS } from '../../../base/time-units.ts';
 import type { Containers } from '../networks/containers.ts';
 import { type NetworkCounts, statsOf } from '../networks/network-stats.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import type { Core } from '../../../core/engine/core.ts';
 import { OldestMarks } from './oldest-marks.ts';
 

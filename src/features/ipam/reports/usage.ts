@@ -8,7 +8,7 @@ import { DAY_MS } from '../../../base/time-units.ts';
 import { type UsageSource, poolSourcesOf, reachableCapacity, networkSourcesOf } from './usage-source.ts';
 import { HoursOfUse } from './hours-of-use.ts';
 import { daysOfTrend, type TrendBreak, trendBreaksSince } from './trend-breaks.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { TimeSlicer } from '../../../base/timing/time-slicer.ts';
 import type { Core } from '../../../core/engine/core.ts';
 

@@ -8,7 +8,7 @@ import { isSameVm } from '../../../core/pool/owner/normalize.ts';
 import type { WithRemedy } from '../../../base/remedy.ts';
 import { TimeSlicer } from '../../../base/timing/time-slicer.ts';
 import { DAY_MS } from '../../../base/time-units.ts';
-import { isLimited, type Scope } from '../../../core/engine/scope.ts';
+import { isLimited, type Scope } from '../../../core/engine/scope/scope.ts';
 import type { Core } from '../../../core/engine/core.ts';
 
 /** The kinds of conflict and their severities: the kinds of DotMac's audit, plus kinds that concern ippool's state in memory. */

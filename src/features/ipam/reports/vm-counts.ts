@@ -2,7 +2,7 @@ import type { LocatedAllocation } from '../../../core/pool/allocation/located-al
 import { isStartedByScript, resemblesAgent } from '../../../core/pool/allocation/script-hosts.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
 import { TimeSlicer } from '../../../base/timing/time-slicer.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { isSelected, type SummaryFilter } from './summaries.ts';
 import type { Core } from '../../../core/engine/core.ts';
 

@@ -7,7 +7,7 @@ import { networkStatusOf } from '../../../core/pool/network/network-status.ts';
 import { describePin } from '../../../core/pool/network/pins.ts';
 import type { Reservation } from '../../../core/pool/reservation/reservation.ts';
 import { unsuspectedIn, type Strangers } from '../../../core/pool/network/strangers.ts';
-import { type Scope, seesHosts } from '../../../core/engine/scope.ts';
+import { type Scope, seesHosts } from '../../../core/engine/scope/scope.ts';
 import { whyWithheld } from './withheld.ts';
 
 /** The current state of an address. */

@@ -5,7 +5,7 @@ import { type Reservation, type ReservedSpan, reservedSpansOf } from '../../../c
 import type { Unassignable } from '../../../core/pool/space/assignable.ts';
 import type { CoolingSpan } from '../../../core/pool/space/cooling-span.ts';
 import type { RecordPredicate } from '../../../core/pool/table/record-cursor.ts';
-import { mentions } from '../../../core/engine/mentions.ts';
+import { mentions } from '../../../core/engine/queries/mentions.ts';
 
 /** Neighboring addresses that are in the same state for the same reason. */
 export interface AddressRun extends Span {

@@ -1,7 +1,7 @@
 import { PoolError } from '../../../base/errors.ts';
 import { backupLines } from '../../../core/store/backup/write.ts';
 import type { Reducers } from '../../../core/store/reducers.ts';
-import { isLimited, type Scope } from '../../../core/engine/scope.ts';
+import { isLimited, type Scope } from '../../../core/engine/scope/scope.ts';
 import type { Core } from '../../../core/engine/core.ts';
 
 /** Backs up everything, including the data that an export leaves out: tokens, tenants, and the history. */

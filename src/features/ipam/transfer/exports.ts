@@ -1,8 +1,8 @@
 import type { ExportFilter, Reducers } from '../../../core/store/reducers.ts';
 import { exportText } from './export-text.ts';
-import { isLimited, type Scope } from '../../../core/engine/scope.ts';
-import type { Transactions } from '../../../core/engine/transactions.ts';
-import type { Visibility } from '../../../core/engine/visibility.ts';
+import { isLimited, type Scope } from '../../../core/engine/scope/scope.ts';
+import type { Transactions } from '../../../core/engine/commit/transactions.ts';
+import type { Visibility } from '../../../core/engine/scope/visibility.ts';
 import type { Core } from '../../../core/engine/core.ts';
 
 /** Exports the state in a form that an import can restore. Unlike a backup, an export has no tokens, tenants, or history. */

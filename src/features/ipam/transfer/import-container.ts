@@ -3,7 +3,7 @@ import { DEFAULT_VRF } from '../../../base/net/vrf.ts';
 import { type ContainerSpec, decideAddContainer } from '../../../core/pool/decide/container.ts';
 import type { ContainerEvent, Origin } from '../../../core/pool/events/events.ts';
 import type { AddressSpace } from '../../../core/pool/address-space.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import type { Core } from '../../../core/engine/core.ts';
 
 export interface ImportContainerOptions extends Core {

@@ -1,6 +1,6 @@
 import { PoolError } from '../../../base/errors.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
-import type { Visibility } from '../../../core/engine/visibility.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
+import type { Visibility } from '../../../core/engine/scope/visibility.ts';
 
 export type ImportList = 'networks' | 'reservations' | 'allocations' | 'released';
 

@@ -9,16 +9,16 @@
 
 import { PoolError } from '../../../base/errors.ts';
 import type { Origin, PoolEvent } from '../../../core/pool/events/events.ts';
-import type { Decision, Earmark } from '../../../core/engine/decision.ts';
+import type { Decision, Earmark } from '../../../core/engine/commit/decision.ts';
 import { ImportDraft, type ImportRow, waitsForDemands } from './import-draft.ts';
 import type { ImportSummary } from './import-report.ts';
-import { asIncomplete } from '../../../core/engine/incomplete.ts';
-import { ALL } from '../../../core/engine/inflight.ts';
+import { asIncomplete } from '../../../core/engine/wording/incomplete.ts';
+import { ALL } from '../../../core/engine/commit/inflight.ts';
 import { InconclusiveRehearsal } from './rehearsal.ts';
 import { RestoreDraft, type RestoreRow } from './restore-draft.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
-import type { Approvals } from '../../../core/engine/approvals.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import type { Approvals } from '../../../core/engine/ports/approvals.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { TimeSlicer } from '../../../base/timing/time-slicer.ts';
 import type { Core } from '../../../core/engine/core.ts';
 

@@ -11,7 +11,7 @@ import { PoolError } from '../../../base/errors.ts';
 import { ownerKey } from '../../../core/pool/allocation/allocation.ts';
 import type { IpAllocated, Owner, PoolEvent } from '../../../core/pool/events/events.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
-import type { Earmark } from '../../../core/engine/decision.ts';
+import type { Earmark } from '../../../core/engine/commit/decision.ts';
 import { ImportReport, type ImportSummary, type RowOrError, type RowOutcome } from './import-report.ts';
 import { RestoreNetworks, type RestoreNetworksOptions } from './restore-networks.ts';
 import { TakenAddresses } from './taken-addresses.ts';

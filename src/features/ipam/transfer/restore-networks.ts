@@ -17,8 +17,8 @@ import { importContainer } from './import-container.ts';
 import { importDeleted } from './import-deleted.ts';
 import { newId } from '../../../core/engine/id.ts';
 import type { RowOutcome } from './import-report.ts';
-import { deletionOf, type Approvals, purgeOf } from '../../../core/engine/approvals.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import { deletionOf, type Approvals, purgeOf } from '../../../core/engine/ports/approvals.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import type { Core } from '../../../core/engine/core.ts';
 
 export interface RestoreNetworksOptions extends Core {

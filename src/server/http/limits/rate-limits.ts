@@ -3,7 +3,7 @@ import { type OperationId, OPERATIONS_BY_ID } from '../../../api/endpoints.ts';
 import type { TokenTable } from '../../../core/access/token-table.ts';
 import { PoolError } from '../../../base/errors.ts';
 import type { Range } from '../../../base/net/range.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { bearerOf } from '../access.ts';
 import { secretDigestOf } from '../../../base/process/secret.ts';
 import { clientAddress } from './client-address.ts';

@@ -1,7 +1,7 @@
 import type { Registry } from 'prom-client';
 import type { AddressCounts } from '../../../features/ipam/reports/address-counts.ts';
 import type { AllocationCounters } from '../../../core/allocations/counters.ts';
-import { isLimited, type Scope } from '../../../core/engine/scope.ts';
+import { isLimited, type Scope } from '../../../core/engine/scope/scope.ts';
 import { addressLines } from './addresses.ts';
 import { samplesOf } from './histograms.ts';
 import type { Requests } from './requests.ts';

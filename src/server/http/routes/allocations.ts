@@ -12,12 +12,12 @@ import type {
   Allocations,
 } from '../../../core/allocations/allocations.ts';
 import { limitedTtl } from '../../../core/allocations/allocation-request.ts';
-import { cooldownOf } from '../../../core/engine/dry-run.ts';
+import { cooldownOf } from '../../../core/engine/commit/dry-run.ts';
 import { withIndex } from '../../../core/allocations/request-parts.ts';
 import { formatListPosition, parseListPosition } from '../../../core/allocations/list-position.ts';
 import type { AllocationListing, ListFilter } from '../../../core/allocations/listing.ts';
 import type { SightingUseCases } from '../../../features/hypervisors/sightings/use-cases.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { TimeSlicer } from '../../../base/timing/time-slicer.ts';
 import type { Bulk } from '../../../core/allocations/bulk.ts';
 import type { HistoryService } from '../../../features/ipam/history/history.ts';

@@ -6,7 +6,7 @@ import { PoolError } from '../../../base/errors.ts';
 import type { Cluster, ClusterOverview } from '../../../features/cluster/members/cluster.ts';
 import type { ClusterLog } from '../../../features/cluster/members/cluster-log.ts';
 import type { Health } from '../../../core/engine/health.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { respondEmpty, respondJson } from '../respond.ts';
 import { scopeOf } from '../access.ts';
 

@@ -1,6 +1,6 @@
 import type { DNS_OPERATIONS } from '../../../api/operations/dns.ts';
 import type { DnsStatus } from '../../../api/schemas/dns.ts';
-import { requireWholeSite } from '../../../core/engine/scope.ts';
+import { requireWholeSite } from '../../../core/engine/scope/scope.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
 import { respondJson } from '../respond.ts';

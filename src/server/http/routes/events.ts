@@ -3,7 +3,7 @@ import type { EVENT_OPERATIONS } from '../../../api/operations/events.ts';
 import { invalid } from '../../../api/validation/fields.ts';
 import type { Events } from '../../../features/ipam/history/events.ts';
 import type { Recorded } from '../../../features/ipam/history/history.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { scopeOf } from '../access.ts';
 import { ActivityStreams } from '../streams/activity-streams.ts';
 import type { CallerIds } from '../caller-ids.ts';

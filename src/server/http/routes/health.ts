@@ -3,7 +3,7 @@ import type { SERVICE_OPERATIONS } from '../../../api/operations/service.ts';
 import type { Handlers } from '../endpoints.ts';
 import type { HealthReport, Liveness, Readiness } from '../../../api/schema.ts';
 import type { Health } from '../../../core/engine/health.ts';
-import { isLimited } from '../../../core/engine/scope.ts';
+import { isLimited } from '../../../core/engine/scope/scope.ts';
 import type { Identify } from '../access.ts';
 import type { IgnoredNames } from '../ignored-names.ts';
 import { respondJson } from '../respond.ts';

@@ -4,7 +4,7 @@ import type { NODE_LIST_OPERATIONS } from '../../../api/operations/cluster.ts';
 import type { ServiceNodes } from '../../../api/schemas/cluster.ts';
 import { invalid, PoolError } from '../../../base/errors.ts';
 import type { Health } from '../../../core/engine/health.ts';
-import { seesHosts } from '../../../core/engine/scope.ts';
+import { seesHosts } from '../../../core/engine/scope/scope.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
 import { coveredUrls, type Directions, distinct, ownUrlsOf } from '../join-directions.ts';

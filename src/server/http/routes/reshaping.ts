@@ -3,7 +3,7 @@ import { addressField, cidrField } from '../../../api/validation/fields.ts';
 import type { RESHAPING_OPERATIONS } from '../../../api/operations/reshaping.ts';
 import type { Reshaped } from '../../../api/schemas/reshaping.ts';
 import type { ReshapedNetworks, ReshapeOptions, Reshaping } from '../../../features/ipam/planning/reshaping.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
 import { parseIfMatch } from '../etag.ts';

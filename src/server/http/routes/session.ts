@@ -3,7 +3,7 @@ import type { Context } from 'koa';
 import { isPermitted } from '../../../core/access/permissions.ts';
 import { AGENTS_PROVIDER } from '../../../api/wording/drift-words.ts';
 import { PoolError } from '../../../base/errors.ts';
-import { isLimited, type Scope } from '../../../core/engine/scope.ts';
+import { isLimited, type Scope } from '../../../core/engine/scope/scope.ts';
 import type { UseCases } from '../../use-cases.ts';
 import { HOUR_SECONDS } from '../../../base/time-units.ts';
 import { PUSH } from '../../../features/clouds/service/discovery/providers.ts';

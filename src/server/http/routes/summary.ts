@@ -6,7 +6,7 @@ import type { Summary, SummaryForecast } from '../../../api/schemas/summary.ts';
 import { PoolError } from '../../../base/errors.ts';
 import type { Cluster } from '../../../features/cluster/members/cluster.ts';
 import { labelKeysOf } from '../../../features/ipam/networks/network-map.ts';
-import { isLimited, type Scope } from '../../../core/engine/scope.ts';
+import { isLimited, type Scope } from '../../../core/engine/scope/scope.ts';
 import type { Hosts } from '../../../features/hypervisors/hosts/hosts.ts';
 import type { Checks } from '../../../features/ipam/reports/checks.ts';
 import type { NetworkGroup, Summaries } from '../../../features/ipam/reports/summaries.ts';
@@ -19,7 +19,7 @@ import type { CapacityForecasts } from '../../../features/ipam/reports/capacity-
 import type { Reservations } from '../../../core/allocations/reservations.ts';
 import type { HostLists } from '../../../core/allocations/host-lists.ts';
 import type { ListConflict } from '../../../core/allocations/list-conflict.ts';
-import { command, vrfFlagOf } from '../../../core/engine/remedy.ts';
+import { command, vrfFlagOf } from '../../../core/engine/wording/remedy.ts';
 import type { VmProblem } from '../../../features/hypervisors/why/problems.ts';
 import type { AddressLister } from '../../../features/ipam/search/address-list.ts';
 import type { SearchService } from '../../../features/ipam/search/search.ts';

@@ -3,7 +3,7 @@ import type { DeclaredVm, DeletedVm, MovedVm, RestoredVm } from '../../../api/sc
 import { renderConfig } from '../../../features/hypervisors/guest/render.ts';
 import { withDefaultResolvers } from '../../../features/hypervisors/guest/resolvers.ts';
 import { parseListPosition } from '../../../core/allocations/list-position.ts';
-import { parseSortKey } from '../../../core/engine/sorted-list.ts';
+import { parseSortKey } from '../../../core/engine/queries/sorted-list.ts';
 import type { UseCases } from '../../use-cases.ts';
 import { keptMacWarnings, unmetPinWarnings } from '../../../features/hypervisors/vms/replacer.ts';
 import { scopeOf } from '../access.ts';

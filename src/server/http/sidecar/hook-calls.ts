@@ -3,7 +3,7 @@ import { PoolError } from '../../../base/errors.ts';
 import { parseAddress } from '../../../base/net/address.ts';
 import { lengthAdvice } from '../../../base/net/cidr.ts';
 import { parseMac } from '../../../base/net/mac.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import type { AllocationResult, Allocations, ReleaseConditions } from '../../../core/allocations/allocations.ts';
 import type { AllocationListing } from '../../../core/allocations/listing.ts';
 import type { Wishes } from '../../../core/allocations/request-types.ts';

@@ -8,7 +8,7 @@ import { type Ignored, memberRule } from '../../../api/unknown-names/names.ts';
 import { IP_OPERATIONS } from '../../../api/operations/ip.ts';
 import { checker } from '../../../api/validation/validate.ts';
 import { DEFAULT_NETWORK_ID } from '../../../features/ipam/networks/networks.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { anonymous } from '../access.ts';
 import { admissionTest } from '../admission.ts';
 import type { AppOptions } from '../app-options.ts';

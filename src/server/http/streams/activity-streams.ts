@@ -3,7 +3,7 @@ import type { Activity } from '../../../api/schemas/activity.ts';
 import { EVENT_TYPES } from '../../../api/schemas/events.ts';
 import type { Events } from '../../../features/ipam/history/events.ts';
 import type { FeedSubscription } from '../../../core/engine/feed.ts';
-import { hasSameRights, type Scope } from '../../../core/engine/scope.ts';
+import { hasSameRights, type Scope } from '../../../core/engine/scope/scope.ts';
 import { canCall } from '../access.ts';
 import type { CallerIds } from '../caller-ids.ts';
 import type { EventStream } from './event-stream.ts';

@@ -1,7 +1,7 @@
 import type { EventCriteria, Events, EventStart, Selects } from '../../../features/ipam/history/events.ts';
 import type { FeedSubscription } from '../../../core/engine/feed.ts';
 import type { Recorded } from '../../../features/ipam/history/history.ts';
-import { hasSameLimits, isLimited, type Scope } from '../../../core/engine/scope.ts';
+import { hasSameLimits, isLimited, type Scope } from '../../../core/engine/scope/scope.ts';
 import { isNewerRecord } from '../../../features/ipam/history/events.ts';
 import type { CallerIds } from '../caller-ids.ts';
 import type { EventStream } from './event-stream.ts';

@@ -3,7 +3,7 @@ import { PoolError } from '../../../base/errors.ts';
 import { cidrRangeOf } from '../../../base/net/placement.ts';
 import { formatRange, type Range } from '../../../base/net/range.ts';
 import type { Block, TreeEntry, Containers } from '../../../features/ipam/networks/containers.ts';
-import { isLimited, type Scope } from '../../../core/engine/scope.ts';
+import { isLimited, type Scope } from '../../../core/engine/scope/scope.ts';
 import type { Carving } from '../../../features/ipam/networks/carving.ts';
 
 interface Services {

@@ -6,7 +6,7 @@ import {
   proposalEventsOf,
   type Reviews,
 } from '../../../features/clouds/service/proposals/reviews.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { canCall } from '../access.ts';
 
 const time = (at: number) => new Date(at).toISOString();

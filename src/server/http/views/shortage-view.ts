@@ -1,7 +1,7 @@
 import type { Summary } from '../../../api/schemas/summary.ts';
 import { NEARLY_FULL } from '../../../api/wording/percent.ts';
 import type { Network } from '../../../features/ipam/networks/networks.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { type AddressShortage, shortageSubjectOf, type Shortages } from '../../../features/ipam/reports/shortages.ts';
 
 const MAX_FULL = 10;

@@ -2,7 +2,7 @@ import Router from '@koa/router';
 import type { Context, Middleware } from 'koa';
 import type { OperationId } from '../../../api/endpoints.ts';
 import { PoolError } from '../../../base/errors.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import type { Attachments } from '../../../features/hypervisors/vms/attachments.ts';
 import { guestNicOf } from '../../../features/hypervisors/vms/guest-settings.ts';
 import { setJson } from '../json.ts';

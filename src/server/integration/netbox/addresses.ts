@@ -4,7 +4,7 @@ import { formatAddress } from '../../../base/net/address.ts';
 import { AllocationIds } from '../../../core/pool/allocation/allocation-id.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
 import type { RequestedAllocation } from '../../../core/allocations/allocations.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { TimeSlicer } from '../../../base/timing/time-slicer.ts';
 import { type Network, networkStatusOf } from '../../../features/ipam/networks/networks.ts';
 import type { UseCases } from '../../use-cases.ts';

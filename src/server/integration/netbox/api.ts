@@ -11,7 +11,7 @@ import type { TenantTable } from '../../../core/access/tenant-table.ts';
 import type { OperationId } from '../../../api/endpoints.ts';
 import { invalid } from '../../../api/validation/fields.ts';
 import { PoolError } from '../../../base/errors.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import type { UseCases } from '../../use-cases.ts';
 import { TimeSlicer } from '../../../base/timing/time-slicer.ts';
 import { setJson } from '../json.ts';

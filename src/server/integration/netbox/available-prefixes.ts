@@ -1,6 +1,6 @@
 import { invalid } from '../../../api/validation/fields.ts';
 import type { Cidr } from '../../../base/net/cidr.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import type { UseCases } from '../../use-cases.ts';
 import { createdSettings, type NetboxPrefix, refuseOtherVrf } from './prefixes.ts';
 import type { ChildBody } from './requests.ts';

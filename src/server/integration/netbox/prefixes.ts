@@ -7,7 +7,7 @@ import { contains, formatCidr } from '../../../base/net/cidr.ts';
 import { formatRange, parseRange } from '../../../base/net/range.ts';
 import { DEFAULT_VRF } from '../../../base/net/vrf.ts';
 import { REASONS } from '../../../core/pool/reservation/reservation-kind.ts';
-import type { Scope } from '../../../core/engine/scope.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import type { Block } from '../../../features/ipam/networks/containers.ts';
 import {
   innerGateway,

@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { AddressSpace } from '../../../../src/core/pool/address-space.ts';
 import { declaredPosition } from '../../../../src/core/pool/allocation/declaration.ts';
-import { SearchOrigin } from '../../../../src/core/engine/search-origin.ts';
+import { SearchOrigin } from '../../../../src/core/engine/commit/search-origin.ts';
 import type { Reducers } from '../../../../src/core/store/reducers.ts';
 import type { Store } from '../../../../src/core/store/store.ts';
 import { Random } from '../../../faults/random.ts';

@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { ServedNames } from '../../../../src/features/hypervisors/agent/names.ts';
 import { HostVmViews } from '../../../../src/server/http/views/host-view.ts';
-import { Transactions } from '../../../../src/core/engine/transactions.ts';
+import { Transactions } from '../../../../src/core/engine/commit/transactions.ts';
 import { MAX_FEEDS, MAX_FEEDS_PER_HOST } from '../../../../src/features/hypervisors/hosts/feed/host-feeds.ts';
 import { MAX_BACKLOG, Reader } from '../../../../src/features/hypervisors/hosts/feed/reader.ts';
 import { EVERY_TURN, until, untilLoopIdle } from '../../../support/until.ts';

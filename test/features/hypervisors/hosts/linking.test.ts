@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { TenantTable } from '../../../../src/core/access/tenant-table.ts';
-import { Visibility } from '../../../../src/core/engine/visibility.ts';
+import { Visibility } from '../../../../src/core/engine/scope/visibility.ts';
 import { allocationsToLink } from '../../../../src/features/hypervisors/hosts/linking.ts';
-import { Realms } from '../../../../src/core/engine/realms.ts';
+import { Realms } from '../../../../src/core/engine/scope/realms.ts';
 import { VmFinder } from '../../../../src/features/hypervisors/vms/vm.ts';
 import { MemoryStore } from '../../../../src/core/store/memory.ts';
 import { IP, ipsOf, OTHER, REFUSED, ROW, start, UUID } from './entered.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { parseCidr } from '../../../../src/base/net/cidr.ts';
-import { Transactions } from '../../../../src/core/engine/transactions.ts';
+import { Transactions } from '../../../../src/core/engine/commit/transactions.ts';
 import { MemoryStore } from '../../../../src/core/store/memory.ts';
 import { createTestApp } from '../../../support/app.ts';
 import { requestOf, SCOPE } from '../../../support/service.ts';

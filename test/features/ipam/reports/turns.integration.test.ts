@@ -5,7 +5,7 @@ import { RepeatedHashes } from '../../../../src/base/collections/repeated-hashes
 import { AddressSpace } from '../../../../src/core/pool/address-space.ts';
 import { exportOf } from '../../../../src/core/pool/snapshot/export.ts';
 import { snapshotOf } from '../../../../src/core/pool/snapshot/snapshot.ts';
-import { Visibility } from '../../../../src/core/engine/visibility.ts';
+import { Visibility } from '../../../../src/core/engine/scope/visibility.ts';
 import { Events } from '../../../../src/features/ipam/history/events.ts';
 import { Containers } from '../../../../src/features/ipam/networks/containers.ts';
 import { BlockIndex } from '../../../../src/core/store/history-index/block-index.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { PoolError } from '../../../../src/base/errors.ts';
 import { AddressSpace } from '../../../../src/core/pool/address-space.ts';
-import { Visibility } from '../../../../src/core/engine/visibility.ts';
+import { Visibility } from '../../../../src/core/engine/scope/visibility.ts';
 import { Verification } from '../../../../src/features/ipam/reports/verification.ts';
 import { MemoryStore } from '../../../../src/core/store/memory.ts';
 import { createTestApp, type TestApp } from '../../../support/app.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import request from 'supertest';
-import { Transactions } from '../../../../src/core/engine/transactions.ts';
+import { Transactions } from '../../../../src/core/engine/commit/transactions.ts';
 import { createTestApp, type TestApp } from '../../../support/app.ts';
 import { requestOf, SCOPE } from '../../../support/service.ts';
 

@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { CLUSTER_ENDPOINTS, type Endpoint, listEndpoints, NODE_ENDPOINTS } from '../../../../src/api/endpoints.ts';
 import { anonymous } from '../../../../src/server/http/access.ts';
 import { Cluster } from '../../../../src/features/cluster/members/cluster.ts';
-import type { Scope } from '../../../../src/core/engine/scope.ts';
+import type { Scope } from '../../../../src/core/engine/scope/scope.ts';
 import type { UseCases } from '../../../../src/server/use-cases.ts';
 import { FakeMembership, member, UNPROBED } from '../../../support/fake-membership.ts';
 import { seededRandom, startSite } from '../../../support/site.ts';

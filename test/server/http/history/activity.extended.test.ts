@@ -8,7 +8,7 @@ import { anonymous } from '../../../../src/server/http/access.ts';
 import { CallerIds } from '../../../../src/server/http/caller-ids.ts';
 import { ActivityStreams } from '../../../../src/server/http/streams/activity-streams.ts';
 import { OpenStreams } from '../../../../src/server/http/streams/open-streams.ts';
-import type { Scope } from '../../../../src/core/engine/scope.ts';
+import type { Scope } from '../../../../src/core/engine/scope/scope.ts';
 import { assertError } from '../../../support/error-response.ts';
 import { startSite } from '../../../support/site.ts';
 import { serve } from '../serve-handler.ts';

@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import type { ContainerBlock } from '../../../../src/api/schemas/carving.ts';
 import type { Network } from '../../../../src/api/schemas/networks.ts';
 import { anonymous } from '../../../../src/server/http/access.ts';
-import type { Scope } from '../../../../src/core/engine/scope.ts';
+import type { Scope } from '../../../../src/core/engine/scope/scope.ts';
 import { assertError } from '../../../support/error-response.ts';
 import { startSite } from '../../../support/site.ts';
 

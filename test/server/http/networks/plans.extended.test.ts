@@ -5,7 +5,7 @@ import { parse } from 'yaml';
 import type { Plan } from '../../../../src/api/schemas/plans.ts';
 import { anonymous } from '../../../../src/server/http/access.ts';
 import { Templates } from '../../../../src/server/http/requests/templates.ts';
-import type { Scope } from '../../../../src/core/engine/scope.ts';
+import type { Scope } from '../../../../src/core/engine/scope/scope.ts';
 import { assertError } from '../../../support/error-response.ts';
 import { startSite } from '../../../support/site.ts';
 

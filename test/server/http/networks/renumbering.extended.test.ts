@@ -4,7 +4,7 @@ import type { NetworkAllocation } from '../../../../src/api/schemas/allocations.
 import type { Network } from '../../../../src/api/schemas/networks.ts';
 import type { RenumberedAddress, Renumbering } from '../../../../src/api/schemas/renumberings.ts';
 import { anonymous } from '../../../../src/server/http/access.ts';
-import type { Scope } from '../../../../src/core/engine/scope.ts';
+import type { Scope } from '../../../../src/core/engine/scope/scope.ts';
 import { assertError } from '../../../support/error-response.ts';
 import { PATH, startRenumberable as start } from '../../../support/renumbering.ts';
 

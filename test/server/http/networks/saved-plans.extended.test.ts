@@ -6,7 +6,7 @@ import type { Network } from '../../../../src/api/schemas/networks.ts';
 import type { SavedPlan, ListedPlan } from '../../../../src/api/schemas/plans.ts';
 import { MAX_PLANS } from '../../../../src/features/ipam/plan/plan-table.ts';
 import { anonymous } from '../../../../src/server/http/access.ts';
-import type { Scope } from '../../../../src/core/engine/scope.ts';
+import type { Scope } from '../../../../src/core/engine/scope/scope.ts';
 import { MemoryStore } from '../../../../src/core/store/memory.ts';
 import { assertError } from '../../../support/error-response.ts';
 import { SCOPE } from '../../../support/service.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { DeclaredVm, Vm } from '../../../../src/api/schemas/vms.ts';
 import { anonymous } from '../../../../src/server/http/access.ts';
-import type { Scope } from '../../../../src/core/engine/scope.ts';
+import type { Scope } from '../../../../src/core/engine/scope/scope.ts';
 import type { AppOptions } from '../../../support/app.ts';
 import { startSite, type TypedResponse, V1 } from '../../../support/site.ts';
 

@@ -1,5 +1,5 @@
 import { PoolError } from '../../../../base/errors.ts';
-import { DESTRUCTIONS } from '../../../../core/engine/approvals.ts';
+import { DESTRUCTIONS } from '../../../../core/engine/ports/approvals.ts';
 import type { DriftOrigin } from '../../../observed/records/events.ts';
 import { canonicalJson } from './conflict.ts';
 import type { Policy, PolicyEvent, PolicySet, PolicyTerms, ProposalsTightened } from './policy-events.ts';

@@ -4,7 +4,7 @@ import { decidePropose, type ProposalDraft } from './decide-proposal.ts';
 import type { ProposalEvent } from './events.ts';
 import { isOverdue, type Proposal, proposalStatusOf } from './proposal.ts';
 import type { ProposalTable } from './table.ts';
-import type { Destruction } from '../../../../core/engine/approvals.ts';
+import type { Destruction } from '../../../../core/engine/ports/approvals.ts';
 
 /** Returns the open proposal for a destruction, regardless of how many allocations it covers. @param now milliseconds since 1970 */
 export function findOpen(

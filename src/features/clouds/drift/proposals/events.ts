@@ -1,5 +1,5 @@
 import type { ProviderAction } from '../action.ts';
-import type { Destruction } from '../../../../core/engine/approvals.ts';
+import type { Destruction } from '../../../../core/engine/ports/approvals.ts';
 import type { ControlEvent } from '../execution/control-events.ts';
 import type { DriftSeverity } from '../../../observed/kind.ts';
 import type { ProviderSpec } from '../../../observed/events.ts';

@@ -16,8 +16,8 @@ import type { Observation, Resource, ResourceKind } from '../../../observed/reso
 import { PoolError } from '../../../../base/errors.ts';
 import { type AddressFilter, isAnyPlaced } from '../../../../base/net/placement.ts';
 import { hasMetadata } from '../../../../core/pool/network/metadata.ts';
-import { regionMatcherOf } from '../../../../core/engine/network-filter.ts';
-import { requireWholeSite, type Scope } from '../../../../core/engine/scope.ts';
+import { regionMatcherOf } from '../../../../core/engine/queries/network-filter.ts';
+import { requireWholeSite, type Scope } from '../../../../core/engine/scope/scope.ts';
 import { nextSlice, TimeSlicer } from '../../../../base/timing/time-slicer.ts';
 import { Recorder, type RecorderOptions } from './recorder.ts';
 

@@ -10,7 +10,7 @@ import { inOrder } from '../../../observed/parts.ts';
 import { type ProviderSource, runningSync } from '../../../observed/source.ts';
 import { ProviderError } from '../../../../base/provider-error.ts';
 import type { Capability } from '../../provider/provider.ts';
-import { requireWholeSite, type Scope } from '../../../../core/engine/scope.ts';
+import { requireWholeSite, type Scope } from '../../../../core/engine/scope/scope.ts';
 import { requirePolled, type TypeFacts } from './connections.ts';
 import { syncProblemOf } from './sync-run.ts';
 import type { Syncs } from './syncs.ts';

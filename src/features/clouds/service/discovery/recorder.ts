@@ -13,7 +13,7 @@ import { type ProviderSource, runningSync } from '../../../observed/source.ts';
 import { PoolError } from '../../../../base/errors.ts';
 import type { ProviderAccount } from '../../provider/provider.ts';
 import { decideSetAccount } from '../../../../core/installation/decide-account.ts';
-import type { Scope } from '../../../../core/engine/scope.ts';
+import type { Scope } from '../../../../core/engine/scope/scope.ts';
 import type { VmReclaim } from './vm-reclaim.ts';
 import type { CloudOptions } from '../options.ts';
 

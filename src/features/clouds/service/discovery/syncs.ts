@@ -2,7 +2,7 @@ import { decideBeginSync, decideCancelSync } from '../../../observed/decide.ts';
 import { type ProviderSpec, PUSH } from '../../../observed/events.ts';
 import { nextSyncAt, type ProviderSource, runningSync } from '../../../observed/source.ts';
 import { sleep } from '../../../../base/timing/retry.ts';
-import type { Scope } from '../../../../core/engine/scope.ts';
+import type { Scope } from '../../../../core/engine/scope/scope.ts';
 import { Recorder, type RecorderOptions } from './recorder.ts';
 import { SyncRun, type SyncRunOptions } from './sync-run.ts';
 

@@ -1,7 +1,7 @@
 import type { Drift } from '../../drift/diff/drift.ts';
 import { describeDrift } from '../../drift/diff/problem.ts';
 import type { DriftEvent } from '../../../observed/records/events.ts';
-import type { Scope } from '../../../../core/engine/scope.ts';
+import type { Scope } from '../../../../core/engine/scope/scope.ts';
 import { pausedSlicesOf } from './drifts.ts';
 import type { DriftOptions } from './options.ts';
 

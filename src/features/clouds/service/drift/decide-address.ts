@@ -15,8 +15,8 @@ import type { Origin, Owner } from '../../../../core/pool/events/events.ts';
 import type { Network } from '../../../../core/pool/network/network.ts';
 import { isSameVm, storedOwner } from '../../../../core/pool/owner/normalize.ts';
 import { strategyNamed } from '../../../../core/pool/space/strategy.ts';
-import type { Affected } from '../../../../core/engine/decision.ts';
-import { ownerLockKey } from '../../../../core/engine/inflight.ts';
+import type { Affected } from '../../../../core/engine/commit/decision.ts';
+import { ownerLockKey } from '../../../../core/engine/commit/inflight.ts';
 import { exclusionsOf, type RemedyChange, toRange } from './decide-link.ts';
 import type { DriftOptions } from './options.ts';
 

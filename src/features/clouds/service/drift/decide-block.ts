@@ -18,7 +18,7 @@ import type { MetadataChange } from '../../../../core/pool/network/metadata.ts';
 import { AddressSpace } from '../../../../core/pool/address-space.ts';
 import type { Block } from '../../../../core/pool/tree/tree.ts';
 import { newId } from '../../../../core/engine/id.ts';
-import { requireWholeSite, type Scope } from '../../../../core/engine/scope.ts';
+import { requireWholeSite, type Scope } from '../../../../core/engine/scope/scope.ts';
 import {
   decideLink,
   exclusionsOf,

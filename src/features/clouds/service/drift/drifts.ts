@@ -7,8 +7,12 @@ import { PoolError } from '../../../../base/errors.ts';
 import { parseCidr } from '../../../../base/net/cidr.ts';
 import { type AddressFilter, isAnyPlaced } from '../../../../base/net/placement.ts';
 import { nextSlice, TimeSlicer } from '../../../../base/timing/time-slicer.ts';
-import { type MetadataFilter, metadataMatcherOf, regionMatcherOf } from '../../../../core/engine/network-filter.ts';
-import { isLimited, type Scope } from '../../../../core/engine/scope.ts';
+import {
+  type MetadataFilter,
+  metadataMatcherOf,
+  regionMatcherOf,
+} from '../../../../core/engine/queries/network-filter.ts';
+import { isLimited, type Scope } from '../../../../core/engine/scope/scope.ts';
 import type { DriftOptions } from './options.ts';
 import type { PositionedDrift } from './reports.ts';
 

@@ -5,7 +5,7 @@ import { PoolError } from '../../../../base/errors.ts';
 import { parseCidr } from '../../../../base/net/cidr.ts';
 import type { Block } from '../../../../core/pool/tree/tree.ts';
 import { TimeSlicer } from '../../../../base/timing/time-slicer.ts';
-import { requireWholeSite, type Scope } from '../../../../core/engine/scope.ts';
+import { requireWholeSite, type Scope } from '../../../../core/engine/scope/scope.ts';
 import { decideLink, findLinkable, type Linkable, unlink } from './decide-link.ts';
 import { pausedSlicesOf } from './drifts.ts';
 import type { DriftOptions } from './options.ts';

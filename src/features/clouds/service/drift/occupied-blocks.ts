@@ -8,7 +8,7 @@ import { BITS, type Family, parseAddress } from '../../../../base/net/address.ts
 import { type Cidr, contains, overlaps, parseCidr } from '../../../../base/net/cidr.ts';
 import { cidrRangeOf } from '../../../../base/net/placement.ts';
 import type { Range } from '../../../../base/net/range.ts';
-import type { FindOccupied, Occupancy } from '../../../../core/engine/occupied.ts';
+import type { FindOccupied, Occupancy } from '../../../../core/engine/ports/occupied.ts';
 import { nextSlice } from '../../../../base/timing/time-slicer.ts';
 
 /** An observed network, with the blocks that it uses. */

@@ -1,4 +1,4 @@
-import type { Approvals } from '../../../../core/engine/approvals.ts';
+import type { Approvals } from '../../../../core/engine/ports/approvals.ts';
 import type { DesiredPool } from './desired.ts';
 import type { DriftReports } from './reports.ts';
 import type { CloudOptions } from '../options.ts';

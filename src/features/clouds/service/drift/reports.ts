@@ -6,7 +6,7 @@ import { enclosingNetwork } from '../../../../base/net/cidr.ts';
 import { nextSlice, TimeSlicer } from '../../../../base/timing/time-slicer.ts';
 import { sleep } from '../../../../base/timing/retry.ts';
 import type { Core } from '../../../../core/engine/core.ts';
-import type { Scope } from '../../../../core/engine/scope.ts';
+import type { Scope } from '../../../../core/engine/scope/scope.ts';
 
 /** A drift with its sort key, which lets the next page continue the list even from a newer report. */
 export interface PositionedDrift {

@@ -1,6 +1,6 @@
 import type { DriftRuleMatch, Effects, StoredDriftRule } from '../../../observed/records/events.ts';
 import { PoolError } from '../../../../base/errors.ts';
-import { requireWholeSite, type Scope } from '../../../../core/engine/scope.ts';
+import { requireWholeSite, type Scope } from '../../../../core/engine/scope/scope.ts';
 import type { DriftOptions } from './options.ts';
 
 export interface RuleSpec extends DriftRuleMatch, Effects {

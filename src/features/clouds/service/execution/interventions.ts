@@ -7,7 +7,7 @@ import { PoolError } from '../../../../base/errors.ts';
 import { present } from '../../provider/present.ts';
 import type { ProposalResult, Proposals } from '../proposals/proposals.ts';
 import type { Reviews } from '../proposals/reviews.ts';
-import { requireWholeSite, type Scope } from '../../../../core/engine/scope.ts';
+import { requireWholeSite, type Scope } from '../../../../core/engine/scope/scope.ts';
 import type { CloudOptions } from '../options.ts';
 
 export interface InterventionOptions extends CloudOptions {

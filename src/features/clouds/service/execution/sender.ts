@@ -12,7 +12,7 @@ import { ProviderError } from '../../../../base/provider-error.ts';
 import { present } from '../../provider/present.ts';
 import type { ProviderCall } from '../../provider/writer.ts';
 import { newUuid, numbersFrom } from '../../../../core/engine/id.ts';
-import type { Scope } from '../../../../core/engine/scope.ts';
+import type { Scope } from '../../../../core/engine/scope/scope.ts';
 import type { ExecutionOptions } from './options.ts';
 
 /** The conditions under which a node must stop calling providers. */

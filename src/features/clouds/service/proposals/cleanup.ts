@@ -1,6 +1,6 @@
 import { decideCleanup } from '../../drift/proposals/decide-cleanup.ts';
 import { PROPOSAL_STATUSES, type ProposalStatus, statusAt } from '../../drift/proposals/proposal.ts';
-import type { Scope } from '../../../../core/engine/scope.ts';
+import type { Scope } from '../../../../core/engine/scope/scope.ts';
 import type { ProposalOptions } from './options.ts';
 
 const SELF: Scope = { actor: 'ippool', requestId: 'proposals' };

@@ -1,6 +1,6 @@
 import { decideRemovePolicy, decideSetPolicy, toPolicy } from '../../drift/proposals/decide-policy.ts';
 import type { Policy } from '../../drift/proposals/policy-events.ts';
-import { requireWholeSite, type Scope } from '../../../../core/engine/scope.ts';
+import { requireWholeSite, type Scope } from '../../../../core/engine/scope/scope.ts';
 import type { ProposalOptions } from './options.ts';
 
 /** Manages the policies that set the approvals that a proposal needs. Each method throws PoolError `forbidden` for a limited scope. */

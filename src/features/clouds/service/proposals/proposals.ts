@@ -6,7 +6,7 @@ import type { Action, ProposalMade } from '../../drift/proposals/events.ts';
 import type { Proposal } from '../../drift/proposals/proposal.ts';
 import { PoolError } from '../../../../base/errors.ts';
 import { newId, newUuid } from '../../../../core/engine/id.ts';
-import { peopleOf, requireWholeSite, type Scope } from '../../../../core/engine/scope.ts';
+import { peopleOf, requireWholeSite, type Scope } from '../../../../core/engine/scope/scope.ts';
 import type { ProposalOptions } from './options.ts';
 import { resolveAction, type SubnetChange } from './subnet-change.ts';
 

@@ -5,8 +5,12 @@ import { type Proposal, type ProposalStatus, statusAt } from '../../drift/propos
 import type { DriftOrigin } from '../../../observed/records/events.ts';
 import { PoolError } from '../../../../base/errors.ts';
 import { type AddressFilter, isAnyPlaced } from '../../../../base/net/placement.ts';
-import { type MetadataFilter, metadataMatcherOf, regionMatcherOf } from '../../../../core/engine/network-filter.ts';
-import { isLimited, requireWholeSite, type Scope } from '../../../../core/engine/scope.ts';
+import {
+  type MetadataFilter,
+  metadataMatcherOf,
+  regionMatcherOf,
+} from '../../../../core/engine/queries/network-filter.ts';
+import { isLimited, requireWholeSite, type Scope } from '../../../../core/engine/scope/scope.ts';
 import type { ProposalOptions } from './options.ts';
 
 export { proposalEndOf, proposalEventsOf } from '../../drift/proposals/proposal.ts';

@@ -9,7 +9,7 @@ import type { StoredRealization } from '../../drift/realizations/events.ts';
 import { PoolError } from '../../../../base/errors.ts';
 import type { ProviderWriter } from '../../provider/writer.ts';
 import type { ActionToPropose } from '../proposals/proposals.ts';
-import type { Scope } from '../../../../core/engine/scope.ts';
+import type { Scope } from '../../../../core/engine/scope/scope.ts';
 import { Destinations, missing } from './destinations.ts';
 import type { RealizationOptions } from './options.ts';
 

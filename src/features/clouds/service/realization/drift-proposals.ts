@@ -8,7 +8,7 @@ import type { SubnetId } from '../../drift/realizations/events.ts';
 import { type ErrorCode, PoolError, invalid } from '../../../../base/errors.ts';
 import { findLinkable } from '../drift/decide-link.ts';
 import type { DriftCriteria, Drifts } from '../drift/drifts.ts';
-import { isLimited, requireWholeSite, type Scope } from '../../../../core/engine/scope.ts';
+import { isLimited, requireWholeSite, type Scope } from '../../../../core/engine/scope/scope.ts';
 import { providerTagsOf, type RealizationSpec } from './decide-creation.ts';
 import type { RealizationOptions } from './options.ts';
 import type { Realizations } from './realizations.ts';

@@ -9,8 +9,8 @@ import { parseAddress } from '../../../../base/net/address.ts';
 import { parseRange } from '../../../../base/net/range.ts';
 import type { NetworkUpdated, PoolEvent } from '../../../../core/pool/events/events.ts';
 import type { Network } from '../../../../core/pool/network/network.ts';
-import type { Decision } from '../../../../core/engine/decision.ts';
-import { isLimited, type Scope } from '../../../../core/engine/scope.ts';
+import type { Decision } from '../../../../core/engine/commit/decision.ts';
+import { isLimited, type Scope } from '../../../../core/engine/scope/scope.ts';
 import type { CoreState } from '../../../../core/engine/state.ts';
 
 interface GuardOptions {

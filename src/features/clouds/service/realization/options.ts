@@ -1,7 +1,7 @@
 import type { RenumberingTable } from '../../../../core/renumbering/table.ts';
 import type { DriftOptions } from '../drift/options.ts';
 import type { Proposals } from '../proposals/proposals.ts';
-import type { Scope } from '../../../../core/engine/scope.ts';
+import type { Scope } from '../../../../core/engine/scope/scope.ts';
 import type { RealizationGuard } from './guard.ts';
 
 /** The service itself, which sees everything. */

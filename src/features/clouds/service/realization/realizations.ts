@@ -6,9 +6,9 @@ import type { NetworkAdded, Origin, PoolEvent } from '../../../../core/pool/even
 import type { Network } from '../../../../core/pool/network/network.ts';
 import { addressSpaceOf, networkAdded } from '../../../../core/pool/snapshot/snapshot.ts';
 import type { Block } from '../../../../core/pool/tree/tree.ts';
-import type { Decision } from '../../../../core/engine/decision.ts';
-import type { Precondition } from '../../../../core/engine/precondition.ts';
-import { isLimited, requireWholeSite, type Scope } from '../../../../core/engine/scope.ts';
+import type { Decision } from '../../../../core/engine/commit/decision.ts';
+import type { Precondition } from '../../../../core/engine/commit/precondition.ts';
+import { isLimited, requireWholeSite, type Scope } from '../../../../core/engine/scope/scope.ts';
 import type { ProposalTerms, ProposingResult, Realizer } from '../../../ipam/planning/realizer.ts';
 import { ProposalBatch, type Cause, loadProviders, type LoadedProviders, type Proposing } from './batch.ts';
 import { RealizationChange, type RealizationCommit } from './decide-change.ts';

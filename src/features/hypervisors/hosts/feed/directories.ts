@@ -3,7 +3,7 @@ import type { Steps } from '../../../../base/collections/steps.ts';
 import type { PoolEvent } from '../../../../core/pool/events/events.ts';
 import type { Network } from '../../../../core/pool/network/network.ts';
 import type { Lane } from '../../../../base/timing/time-slicer.ts';
-import type { Transactions } from '../../../../core/engine/transactions.ts';
+import type { Transactions } from '../../../../core/engine/commit/transactions.ts';
 import { Directory } from './directory.ts';
 import type { FeedMessage } from './message.ts';
 

@@ -12,7 +12,7 @@ import type { HostEvent } from '../../host-state/events.ts';
 import { isHostEvent } from '../../host-state/reducer.ts';
 import { Lane, TimeSlicer } from '../../../../base/timing/time-slicer.ts';
 import type { FeedSubscription } from '../../../../core/engine/feed.ts';
-import type { Scope } from '../../../../core/engine/scope.ts';
+import type { Scope } from '../../../../core/engine/scope/scope.ts';
 import { placedOn } from '../../holds/serving-hosts.ts';
 import { requireRegistered } from '../access.ts';
 import type { GuardedRanges } from '../filter/guarded-ranges.ts';

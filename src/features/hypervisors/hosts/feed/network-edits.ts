@@ -4,7 +4,7 @@ import { type NetworkSettings, networkSettingsOf } from '../../../../core/pool/n
 import type { Network } from '../../../../core/pool/network/network.ts';
 import { isPoolEvent } from '../../../../core/pool/reducer.ts';
 import type { DomainEvent } from '../../../../core/store/reducers.ts';
-import { networkIdsOf } from '../../../../core/engine/network-events.ts';
+import { networkIdsOf } from '../../../../core/engine/commit/network-events.ts';
 
 interface Followed {
   readonly essentials: string;

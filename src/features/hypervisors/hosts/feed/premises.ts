@@ -2,7 +2,7 @@ import { isForDhcp } from '../../../../core/pool/network/network-settings.ts';
 import type { Network } from '../../../../core/pool/network/network.ts';
 import type { HostEvent } from '../../host-state/events.ts';
 import type { Host } from '../../host-state/table.ts';
-import type { Scope } from '../../../../core/engine/scope.ts';
+import type { Scope } from '../../../../core/engine/scope/scope.ts';
 import { hostDisputesIn } from '../../holds/disputed-addresses.ts';
 import { keepsDhcp } from '../../holds/idle-addresses.ts';
 import type { LocalVms } from '../local-vm.ts';

@@ -4,7 +4,7 @@ import type { LocatedAllocation } from '../../../../core/pool/allocation/located
 import { foldVm, isUuid } from '../../../../base/uuid.ts';
 import type { ExemptionEvent } from '../../host-state/filter.ts';
 import type { HostTable } from '../../host-state/table.ts';
-import { requireWholeSite, type Scope } from '../../../../core/engine/scope.ts';
+import { requireWholeSite, type Scope } from '../../../../core/engine/scope/scope.ts';
 import type { HostOptions } from '../options.ts';
 
 interface Exemption {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import type { Summary } from '../../../../../src/api/schemas/summary.ts';
-import type { Scope } from '../../../../../src/core/engine/scope.ts';
+import type { Scope } from '../../../../../src/core/engine/scope/scope.ts';
 import { assertError } from '../../../../support/error-response.ts';
 import { address, keyOf, NORTH, startDriftSite, subnet } from './site.ts';
 

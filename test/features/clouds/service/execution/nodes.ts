@@ -6,7 +6,7 @@ import { PoolError } from '../../../../../src/base/errors.ts';
 import { AddressSpace } from '../../../../../src/core/pool/address-space.ts';
 import type { Provider } from '../../../../../src/features/clouds/provider/provider.ts';
 import type { ProviderCall, ProviderWriter } from '../../../../../src/features/clouds/provider/writer.ts';
-import { Clock } from '../../../../../src/core/engine/clock.ts';
+import { Clock } from '../../../../../src/core/engine/time/clock.ts';
 import { useCases } from '../../../../../src/server/use-cases.ts';
 import { type Deliver, Delivery } from '../../../../../src/core/store/delivered.ts';
 import type { DomainEvent } from '../../../../../src/core/store/reducers.ts';

@@ -6,7 +6,7 @@ import type { AuditEntry, ReconcileResponse } from '../../../../../src/api/schem
 import type { Proposal } from '../../../../../src/api/schemas/proposals.ts';
 import { decideAfterRestore } from '../../../../../src/features/clouds/drift/execution/decide-control.ts';
 import { proposalStatusOf } from '../../../../../src/features/clouds/drift/proposals/proposal.ts';
-import type { Scope } from '../../../../../src/core/engine/scope.ts';
+import type { Scope } from '../../../../../src/core/engine/scope/scope.ts';
 import { runAdvice } from '../../../../cli/remedies/advice.ts';
 import { assertError } from '../../../../support/error-response.ts';
 import { SCOPE } from '../../../../support/service.ts';

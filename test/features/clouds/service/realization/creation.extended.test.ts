@@ -4,7 +4,7 @@ import type { Network } from '../../../../../src/api/schemas/networks.ts';
 import type { SavedPlan } from '../../../../../src/api/schemas/plans.ts';
 import { MARK_TAG } from '../../../../../src/features/clouds/drift/action.ts';
 import { anonymous } from '../../../../../src/server/http/access.ts';
-import type { Scope } from '../../../../../src/core/engine/scope.ts';
+import type { Scope } from '../../../../../src/core/engine/scope/scope.ts';
 import { LAB, REALIZE, refused, startLab } from './site.ts';
 
 const WEB = { cidr: '10.0.1.0/24', name: 'web', labels: { team: 'shop' } };

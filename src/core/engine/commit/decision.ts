@@ -1,0 +1,69 @@
+import type { Origin, Owner, PoolEvent } from '../../pool/events/events.ts';
+import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
+import type { DomainEvent } from '../../store/reducers.ts';
+import { type Affected, ownerLockKey } from './inflight.ts';
+
+export type { Affected };
+
+/** The guarantees that the caller of a transaction gives to the quotas and to features/hypervisors/holds/agent-guard.ts. */
+export interface Assurances {
+  /**
+   * A host that gets no new hold, because it has already stopped serving any address that the transaction takes from it. If this is set,
+   * the guard also lets the transaction add and remove holds itself.
+   */
+  readonly withdrawnOn?: string;
+  /** The transaction restores allocations that the pool has lost, so their addresses are already in use. */
+  readonly isRecovery?: boolean;
+}
+
+/** The events of a transaction, and what its caller receives once they are durable. */
+export interface Decision<T> {
+  /** The events of the pool; empty if nothing has to change in the pool. */
+  readonly events: readonly PoolEvent[];
+  /** Events of other state than the pool, which are stored in the same commit. */
+  readonly also?: readonly DomainEvent[];
+  /** The IDs of networks that `commitExclusive` passes to `onCommit` even if the decision has no events in them. */
+  readonly concerns?: readonly string[] | undefined;
+  /** If true, the events pass the same checks as those of a real request, and are then dropped. */
+  readonly isDryRun?: boolean | undefined;
+  readonly assurances?: Assurances | undefined;
+  readonly result: T;
+}
+
+/** Whether a decision has anything to commit. */
+export function hasEvents({ events, also }: Decision<unknown>): boolean {
+  return events.length > 0 || (also !== undefined && also.length > 0);
+}
+
+/** Returns the events of the pool followed by the other events, which is the order in which they are stored. */
+export function allEventsOf({ events, also }: Decision<unknown>): readonly DomainEvent[] {
+  return also?.length ? [...events, ...also] : events;
+}
+
+/** Earmarks the addresses that these events allocate, so that later parts of the same decision do not choose them. */
+export type Earmark = (events: readonly PoolEvent[]) => void;
+
+/**
+ * Makes a decision. It may be called several times, and only its last decision is committed.
+ *
+ * @param affected the value that the transaction's `affected` callback returned for this attempt
+ */
+export type Decide<T, A = undefined> = (origin: Origin, earmark: Earmark, affected: A) => Decision<T>;
+
+/** As {@link Decide}, while a network or all networks are closed to other changes. */
+export type DecideExclusive<T> = (origin: Origin, earmark: Earmark) => Decision<T> | Promise<Decision<T>>;
+
+/** Returns the `affected` callback for a change of one allocation, which locks its network, its current owner, and its next owner. */
+export function affectedBy(
+  find: () => LocatedAllocation,
+  nextOwner: (found: LocatedAllocation) => Owner = ({ allocation }) => allocation,
+): () => Affected {
+  return () => {
+    const found = find();
+    const { network, allocation } = found;
+    const owners = [allocation, nextOwner(found)].flatMap((owner) => {
+      return ownerLockKey(network, owner, allocation.offset) ?? [];
+    });
+    return { networks: [network], owners: [...new Set(owners)] };
+  };
+}

@@ -1,0 +1,50 @@
+import { parseAddress } from '../../../base/net/address.ts';
+import { lastAddress, overlaps } from '../../../base/net/cidr.ts';
+import type { Allocation } from '../../pool/allocation/allocation.ts';
+import type { Metadata } from '../../pool/network/metadata.ts';
+import type { Block } from '../../pool/tree/tree.ts';
+import { isDescribedBy } from './network-filter.ts';
+import { readCidr, readPartOfAddress } from './search-text.ts';
+
+/** Returns a predicate that tells whether a network or container matches a search text. */
+export function blockTest(text: string): (block: Block) => boolean {
+  const address = parseAddress(text);
+  const cidr = address
+    ? { family: address.family, base: address.value, prefixLength: address.family === 4 ? 32 : 128 }
+    : readCidr(text)?.cidr;
+  if (cidr) return (block) => overlaps(block.cidr, cidr);
+  const folded = text.toLowerCase();
+  const ranges = readPartOfAddress(text);
+  return (block) => {
+    const { family, base } = block.cidr;
+    if (
+      ranges.some((range) => range.family === family && range.last >= base && range.first <= lastAddress(block.cidr))
+    ) {
+      return true;
+    }
+    const { meta } = block.settings;
+    if (block.id.toLowerCase().includes(folded) || isDescribedBy(block, folded)) return true;
+    return meta !== undefined && hasText(textsOfMetadata(meta), folded);
+  };
+}
+
+function hasText(texts: Iterable<string | undefined>, folded: string): boolean {
+  for (const text of texts) if (text?.toLowerCase().includes(folded)) return true;
+  return false;
+}
+
+/** Whether a search for a text finds an allocation. @param folded in lower case */
+export function mentions(allocation: Allocation, folded: string): boolean {
+  return hasText(textsOf(allocation), folded);
+}
+
+function textsOf({ vm_id, nic, attributes }: Allocation): (string | undefined)[] {
+  const { hostname, description, mac, host, linked_uuid, tags = [], meta } = attributes;
+  const plain = [vm_id, nic, hostname, description, mac, host, linked_uuid, ...tags];
+  return meta ? [...plain, ...textsOfMetadata(meta), ...(meta.aliases ?? [])] : plain;
+}
+
+function* textsOfMetadata(meta: Metadata): Generator<string> {
+  for (const value of Object.values(meta)) if (typeof value === 'string') yield value;
+  for (const [key, value] of Object.entries(meta.labels ?? {})) yield `${key}=${value}`;
+}

@@ -1,0 +1,74 @@
+import { formatCidr } from '../../../base/net/cidr.ts';
+import { type AddressFilter, cidrRangeOf, isPlaced } from '../../../base/net/placement.ts';
+import { hasMetadata, isNarrowing, type Metadata, type MetadataQuery } from '../../pool/network/metadata.ts';
+import { networkStatusOf } from '../../pool/network/network-status.ts';
+import type { Block } from '../../pool/tree/tree.ts';
+import { readCidr } from './search-text.ts';
+
+/** Selects by the metadata of a network. */
+export interface MetadataFilter extends MetadataQuery {
+  readonly platform?: string | undefined;
+  readonly tier?: string | undefined;
+  /** A comma-separated list of regions, any of which matches. */
+  readonly region?: string | undefined;
+  readonly owner?: string | undefined;
+  readonly vlan?: number | undefined;
+}
+
+/** Selects the networks and containers that match every field of the filter. */
+export interface NetworkFilter extends AddressFilter, MetadataFilter {
+  /** Search words. Each word must occur in the CIDR, the name, the VRF, the description, or a tag. */
+  readonly q?: string | undefined;
+  /** A comma-separated list of IDs, any of which matches. */
+  readonly ids?: string | undefined;
+  readonly kind?: Block['kind'] | undefined;
+  readonly status?: string | undefined;
+}
+
+const EXACT = ['platform', 'tier', 'owner', 'vlan'] as const;
+
+/** Returns a predicate for a filter. It reads only the fields that the filter uses, because it may run on 100,000 networks. */
+export function matcherOf(filter: NetworkFilter): (block: Block) => boolean {
+  const { kind, status, within, containing } = filter;
+  const tests: ((block: Block) => boolean)[] = [];
+  const ids = new Set(filter.ids?.split(','));
+  if (ids.size > 0) tests.push(({ id }) => ids.has(id));
+  if (kind !== undefined) tests.push((block) => block.kind === kind);
+  if (status !== undefined) tests.push(({ settings }) => networkStatusOf(settings) === status);
+  for (const word of filter.q?.toLowerCase().split(/\s+/) ?? []) {
+    const cidr = readCidr(word)?.cidr;
+    const cidrText = cidr && formatCidr(cidr);
+    tests.push((block) => block.cidrText === cidrText || hasWord(block, word));
+  }
+  if (isNarrowing(filter) || filter.region !== undefined || EXACT.some((name) => filter[name] !== undefined)) {
+    const hasWantedMetadata = metadataMatcherOf(filter);
+    tests.push(({ settings }) => hasWantedMetadata(settings.meta));
+  }
+  if (within ?? containing) tests.push(({ cidr }) => isPlaced(cidrRangeOf(cidr), filter));
+  return tests.length === 0 ? () => true : (block) => tests.every((test) => test(block));
+}
+
+/** Returns a predicate that tests only metadata, so that it also works for a network that is only planned. */
+export function metadataMatcherOf(filter: MetadataFilter): (meta: Metadata | undefined) => boolean {
+  const isInRegion = regionMatcherOf(filter.region);
+  const fields = EXACT.filter((name) => filter[name] !== undefined);
+  return (meta) =>
+    fields.every((name) => meta?.[name] === filter[name]) && isInRegion(meta?.region) && hasMetadata(meta, filter);
+}
+
+/** Returns a predicate that accepts the listed regions. @param list comma-separated; if undefined, the predicate accepts everything */
+export function regionMatcherOf(list: string | undefined): (region: string | undefined) => boolean {
+  const regions = list?.split(',').map((region) => region.trim());
+  return (region) => regions?.some((each) => each === region) ?? true;
+}
+
+function hasWord(block: Block, word: string): boolean {
+  return block.vrf.toLowerCase().includes(word) || isDescribedBy(block, word);
+}
+
+/** Whether the CIDR, the name, the description, or a tag contains a text. @param folded the text in lower case */
+export function isDescribedBy({ cidrText, settings: { name, description, tags } }: Block, folded: string): boolean {
+  if (name?.toLowerCase().includes(folded) === true || cidrText.includes(folded)) return true;
+  if (description?.toLowerCase().includes(folded) === true) return true;
+  return tags?.some((tag) => tag.toLowerCase().includes(folded)) ?? false;
+}

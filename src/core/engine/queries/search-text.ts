@@ -1,0 +1,70 @@
+import { type Address, BITS, parseAddress } from '../../../base/net/address.ts';
+import { type Cidr, enclosingNetwork } from '../../../base/net/cidr.ts';
+import { parseMac } from '../../../base/net/mac.ts';
+import type { Range } from '../../../base/net/range.ts';
+
+// Reads addresses as people type and paste them into a search. Requests that change something use the strict parsers of net/.
+
+/** An address with the network that its prefix length describes. */
+export interface Prefixed {
+  readonly address: Address;
+  readonly cidr: Cidr;
+}
+
+/** Reads `10.1.0.7/24`, `10.1.0.7/255.255.255.0`, `10.1.0.7 255.255.255.0`, and `10.1/16`. */
+export function readCidr(text: string): Prefixed | undefined {
+  const [, written = '', mask = ''] = /^([\da-f.:]+)(?: *\/ *| +(?=\d+\.))([\d.]+)$/i.exec(text) ?? [];
+  const isShort = /^\d+(?:\.\d+){1,2}$/.test(written) || (/^\d+$/.test(written) && mask === '8');
+  const ip = isShort ? [...written.split('.'), '0', '0', '0'].slice(0, 4).join('.') : written;
+  const address = parseAddress(ip);
+  const cidr = enclosingNetwork(`${ip}/${mask.includes('.') ? lengthOfMask(mask) : mask}`);
+  return address && cidr && { address, cidr };
+}
+
+/** Returns the prefix length of a netmask, or an empty string if the text is not a netmask. */
+function lengthOfMask(mask: string): string {
+  const bits = parseAddress(mask)?.value.toString(2) ?? '';
+  return bits.length === BITS[4] && /^1+0*$/.test(bits) ? String(bits.lastIndexOf('1') + 1) : '';
+}
+
+/** Reads a MAC with any separators, or without the leading zeros that BSD's `arp` omits. */
+export function readMac(text: string): string | undefined {
+  const octets = text.split(/[\s:._-]+/);
+  return parseMac((octets.length === 6 ? octets.map((octet) => octet.padStart(2, '0')) : octets).join(''));
+}
+
+/** Converts part of a MAC with hyphens to the form that ippool stores: `0a-bc` becomes `0a:bc`. */
+export function readPartOfMac(text: string): string | undefined {
+  return /^[\da-f]{2}(?:-[\da-f]{2}){1,4}$/i.test(text) ? text.replaceAll('-', ':') : undefined;
+}
+
+const NOTATIONS = [
+  { family: 4, pattern: /^(?:\d{1,3}\.){1,3}\d{0,3}$/, separator: '.', radix: 10, bits: 8n },
+  { family: 6, pattern: /^(?:[\da-f]{1,4}:){1,7}[\da-f]{0,4}$/i, separator: ':', radix: 16, bits: 16n },
+] as const;
+
+/** The addresses that begin with a text, in order: for `10.2`, those in 10.2.*, 10.20.* to 10.29.*, and 10.200.* to 10.255.*. */
+export function readPartOfAddress(text: string): Range[] {
+  const notation = NOTATIONS.find(({ pattern }) => pattern.test(text));
+  if (!notation) return [];
+  const { family, separator, radix, bits } = notation;
+  const parts = text.split(separator);
+  const values = parts.map((part) => BigInt(parseInt(part || '0', radix)));
+  const most = (1n << bits) - 1n;
+  if (values.some((value) => value > most)) return [];
+  const typed = values.pop() ?? 0n;
+  const head = values.reduce((all, value) => (all | value) << bits, 0n);
+  const shift = BigInt(BITS[family]) - bits * BigInt(parts.length);
+  const rangeOf = (low: bigint, high: bigint): Range => ({
+    family,
+    first: (head + low) << shift,
+    last: ((head + (high < most ? high : most) + 1n) << shift) - 1n,
+  });
+  if (parts.at(-1) === '') return [rangeOf(0n, most)];
+  if (typed === 0n) return [rangeOf(0n, 0n)];
+  const ranges: Range[] = [];
+  for (let scale = 1n; typed * scale <= most; scale *= BigInt(radix)) {
+    ranges.push(rangeOf(typed * scale, (typed + 1n) * scale - 1n));
+  }
+  return ranges;
+}
