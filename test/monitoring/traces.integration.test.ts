@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { Client } from '../../src/client/client.ts';
-import { copyProgram } from '../setup/copy-program.ts';
+import { copyProgram } from '../install/copy-program.ts';
 import { startServer } from '../support/server.ts';
 
 const TRACE = '4bf92f3577b34da6a3ce929d0e0e4736';

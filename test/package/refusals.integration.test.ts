@@ -4,7 +4,7 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { SOURCE } from '../setup/checkout.ts';
+import { SOURCE } from '../install/checkout.ts';
 import { cached } from '../support/programs/cache.ts';
 import { BUILD } from './build.ts';
 

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { filesBelow } from '../../scripts/package/files.ts';
-import { SOURCE } from '../setup/checkout.ts';
+import { SOURCE } from '../install/checkout.ts';
 import { cached } from '../support/programs/cache.ts';
 import { BUILD } from './build.ts';
 

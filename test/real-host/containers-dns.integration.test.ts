@@ -2,7 +2,7 @@
 // never be listed there. Each test continues from the one before.
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { SOURCE } from '../setup/checkout.ts';
+import { SOURCE } from '../install/checkout.ts';
 import { cached } from '../support/programs/cache.ts';
 import { makeDockerHost, makeImage, missingDockerHost, startDocker } from './docker/engine.ts';
 import type { RealHost } from './host.ts';

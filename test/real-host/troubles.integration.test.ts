@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { mac } from '../libvirt/checks.ts';
-import { SOURCE } from '../setup/checkout.ts';
+import { SOURCE } from '../install/checkout.ts';
 import { cached } from '../support/programs/cache.ts';
 import { missingRealHost, RealHost } from './host.ts';
 import { complaints, define, failure, lease, unitsInUse } from './libvirt.ts';

@@ -16,7 +16,7 @@ const ALSO_TESTED_IN: Readonly<Record<string, readonly string[]>> = {
   'config/': ['config-files', ...HYPERVISORS],
   'docs/': ['docs', ...HYPERVISORS],
   'examples/': ['docs', 'real-host/docker'],
-  'scripts/': ['setup', 'package', 'container', 'check'],
+  'scripts/': ['install', 'package', 'container', 'dev-tools'],
   'site/': ['docs'],
   'src/features/hypervisors/agent/': ['features/hypervisors/dnsmasq', ...HYPERVISORS],
   'src/cli/setup/': HYPERVISORS,

@@ -56,7 +56,7 @@ export const ESSENTIAL: readonly string[] = [
   'test/docs/guides.',
   'test/docs/production.',
   'test/real-host/cron.', // the cheapest test with real systemd and the package
-  'test/setup/tarball.',
+  'test/install/tarball.',
 
   // A sample of the other features
   'test/api/dry-run.',

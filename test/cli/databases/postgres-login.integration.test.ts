@@ -10,7 +10,7 @@ import { runCli } from '../../support/cli.ts';
 import { missingPostgres } from '../../support/programs/postgres-programs.ts';
 import { NOBODY, Postgres } from '../../support/programs/postgres.ts';
 import { startServer } from '../../support/server.ts';
-import { copyProgram } from '../../setup/copy-program.ts';
+import { copyProgram } from '../../install/copy-program.ts';
 
 /** The superuser of the tests may always log in; everybody else needs a password, and the role `secure` TLS, too. */
 const ACCESS = [

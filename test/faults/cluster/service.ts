@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { copyProgram } from '../../setup/copy-program.ts';
+import { copyProgram } from '../../install/copy-program.ts';
 import type { NodeProgram } from './node.ts';
 
 const NETWORK = '10.9.0.0/25'; // only a number; not on any interface
