@@ -87,7 +87,7 @@ import { type HostUseCases, hostUseCases } from '../features/hypervisors/hosts/u
 import { HostTable } from '../features/hypervisors/host-state/table.ts';
 import { Webhooks } from '../features/ipam/history/webhooks.ts';
 import { SerialChanges } from '../core/engine/commit/serial-changes.ts';
-import { SystemState } from '../core/installation/state.ts';
+import { InstallationState } from '../core/installation/state.ts';
 import { type Replicas, Verification } from '../features/ipam/reports/verification.ts';
 import { Visibility } from '../core/engine/scope/visibility.ts';
 import { AllocationWaitQueue } from '../core/allocations/wait-queue.ts';
@@ -158,7 +158,7 @@ export interface BackgroundTasks extends CloudTasks {
 export interface UseCasesOptions {
   readonly pool: AddressSpace;
   readonly tokens: TokenTable;
-  readonly system?: SystemState;
+  readonly installation?: InstallationState;
   readonly plans?: PlanTable;
   readonly observed?: Observed;
   readonly providerAccess?: ProviderAccess | undefined;
@@ -206,7 +206,7 @@ export interface UseCasesOptions {
 /** Wires the use cases to a pool and the store that makes its events durable. */
 export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks & { readonly ovn: OvnUseCases } {
   const { pool, tokens, store, reducers, feed, position, clock, random, applier, log } = options;
-  const { system = new SystemState(), plans = new PlanTable(), hosts = new HostTable() } = options;
+  const { installation = new InstallationState(), plans = new PlanTable(), hosts = new HostTable() } = options;
   const { observed = new Observed(), records = new DriftRecords() } = options;
   const { proposalTable: table = new ProposalTable(), providerAccess: access = {}, hasSignIn = true } = options;
   const { localDhcp, siteDns, warn, heapShare, onCommit, timeoutMs, atOnce, keepDeletedMs, defaultGateway } = options;
@@ -218,7 +218,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     pool,
     tokens,
     tenants,
-    system,
+    installation,
     store,
     history: store.history,
     feed,

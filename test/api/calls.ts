@@ -1,4 +1,4 @@
-import type { SystemEvent } from '../../src/core/installation/events.ts';
+import type { InstallationEvent } from '../../src/core/installation/events.ts';
 import { AllocationIds } from '../../src/core/pool/allocation/allocation-id.ts';
 import type { AccessEvent } from '../../src/core/access/events.ts';
 import type { PlanEvent } from '../../src/features/ipam/plan/events.ts';
@@ -77,7 +77,7 @@ const renumbered = {
 
 /** vm-1 has the only address of `default`, 10.0.0.2; `vms` has a few; `closed` is drained; `twin` is in two VRFs. */
 export const STATE: readonly (
-  PoolEvent | AccessEvent | SystemEvent | PlanEvent | ProviderEvent | DriftEvent | ProposalEvent | HostEvent
+  PoolEvent | AccessEvent | InstallationEvent | PlanEvent | ProviderEvent | DriftEvent | ProposalEvent | HostEvent
 )[] = [
   ...PROVIDER_STATE,
   { type: 'token_added', token: 'token-1', name: 'anna', role: 'admin', digest: 'a', ...origin },

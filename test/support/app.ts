@@ -20,7 +20,7 @@ import { ProposalTable } from '../../src/features/clouds/drift/proposals/table.t
 import { DriftRecords } from '../../src/features/observed/records/records.ts';
 import { PlanTable } from '../../src/features/ipam/plan/plan-table.ts';
 import { HostTable } from '../../src/features/hypervisors/host-state/table.ts';
-import { SystemState } from '../../src/core/installation/state.ts';
+import { InstallationState } from '../../src/core/installation/state.ts';
 import { AddressSpace } from '../../src/core/pool/address-space.ts';
 import type { WaitingKeys } from '../../src/server/auto-tls/waiting-keys.ts';
 import type { Cluster } from '../../src/features/cluster/members/cluster.ts';
@@ -64,7 +64,7 @@ export interface AppOptions extends Omit<NetworkSpec, 'cidr'> {
   /** For how long deleted networks can be restored; absent: they cannot. */
   readonly keepDeletedMs?: number;
   readonly checks?: UseCasesOptions['checks'];
-  readonly system?: SystemState;
+  readonly installation?: InstallationState;
   readonly siteDns?: UseCasesOptions['siteDns'];
   readonly localDhcp?: UseCasesOptions['localDhcp'];
   readonly schedules?: UseCasesOptions['schedules'];
@@ -110,7 +110,7 @@ export interface TestApp
   /** The state of all families, that of `pool` included. */
   readonly reducers: Reducers;
   readonly health: Health;
-  readonly system: SystemState;
+  readonly installation: InstallationState;
   readonly observed: Observed;
   readonly proposalTable: ProposalTable;
   readonly feed: Feed;
@@ -147,7 +147,7 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
     schedules,
     localDhcp,
     siteDns,
-    system = new SystemState(),
+    installation = new InstallationState(),
     providerAccess,
     webhookAllow = [],
     apis = [],
@@ -165,7 +165,7 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
   const records = new DriftRecords();
   const proposalTable = new ProposalTable();
   const hosts = new HostTable();
-  const reducers = reducersOf(pool, tokens, system, plans, observed, records, proposalTable, hosts);
+  const reducers = reducersOf(pool, tokens, installation, plans, observed, records, proposalTable, hosts);
   const store = storeOf?.(reducers) ?? givenStore ?? new MemoryStore();
   const feed = feedOf(store);
   const applier = new Applier(reducers, searchOrigin);
@@ -188,7 +188,7 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
     log: logger,
     pool,
     tokens,
-    system,
+    installation,
     plans,
     observed,
     records,
@@ -276,7 +276,7 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
     clock.now += ms;
     clock.elapsed += ms;
   };
-  const states = { pool, system, observed, proposalTable, reducers };
+  const states = { pool, installation, observed, proposalTable, reducers };
   return { handler, koa, ...states, health, feed, deliveries, invitations, ...cases, clock, pass, log };
 }
 

@@ -1,7 +1,7 @@
 import { HostReducer } from '../../src/features/hypervisors/host-state/reducer.ts';
 import { HostTable } from '../../src/features/hypervisors/host-state/table.ts';
-import { SystemReducer } from '../../src/core/installation/reducer.ts';
-import { SystemState } from '../../src/core/installation/state.ts';
+import { InstallationReducer } from '../../src/core/installation/reducer.ts';
+import { InstallationState } from '../../src/core/installation/state.ts';
 import { AccessReducer } from '../../src/core/access/reducer.ts';
 import { TokenTable } from '../../src/core/access/token-table.ts';
 import { ProviderReducer } from '../../src/features/observed/reducer.ts';
@@ -21,7 +21,7 @@ import { type DomainEvent, Reducers } from '../../src/core/store/reducers.ts';
 export function reducersOf(
   pool = new AddressSpace(),
   tokens = new TokenTable(),
-  system = new SystemState(),
+  installation = new InstallationState(),
   plans = new PlanTable(),
   observed = new Observed(),
   records = new DriftRecords(),
@@ -31,7 +31,7 @@ export function reducersOf(
   return new Reducers([
     new PoolReducer(pool),
     new AccessReducer(tokens),
-    new SystemReducer(system),
+    new InstallationReducer(installation),
     new PlanReducer(plans),
     new ProviderReducer(observed),
     new DriftReducer(records),

@@ -1,7 +1,7 @@
 import type { AddressSpace } from '../pool/address-space.ts';
 import type { TokenTable } from '../access/token-table.ts';
 import type { TenantTable } from '../access/tenant-table.ts';
-import type { SystemState } from '../installation/state.ts';
+import type { InstallationState } from '../installation/state.ts';
 import type { ReadOnlyStore } from '../store/store.ts';
 import type { History } from '../store/history.ts';
 import type { Feed } from './feed.ts';
@@ -18,7 +18,7 @@ export interface CoreState {
   readonly pool: AddressSpace;
   readonly tokens: TokenTable;
   readonly tenants: TenantTable;
-  readonly system: SystemState;
+  readonly installation: InstallationState;
   readonly store: ReadOnlyStore;
   readonly history: History;
   readonly feed: Feed;

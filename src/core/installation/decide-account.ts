@@ -1,6 +1,6 @@
 import { PoolError } from '../../base/errors.ts';
-import type { AccountFacts, AccountRemoved, AccountSet, SystemOrigin } from './events.ts';
-import type { SystemState } from './state.ts';
+import type { AccountFacts, AccountRemoved, AccountSet, InstallationOrigin } from './events.ts';
+import type { InstallationState } from './state.ts';
 
 /** The complete new contents of an account. Fields that are absent here are removed. */
 export interface AccountSpec extends AccountFacts {
@@ -11,9 +11,9 @@ export interface AccountSpec extends AccountFacts {
 
 /** Adds or replaces an account; no event if nothing is different. */
 export function decideSetAccount(
-  { accounts }: SystemState,
+  { accounts }: InstallationState,
   { key, created_at: imported, ...facts }: AccountSpec,
-  origin: SystemOrigin,
+  origin: InstallationOrigin,
 ): AccountSet[] {
   const known = accounts.get(key);
   const created_at = known ? (known.created_at ?? known.at) : imported;
@@ -28,7 +28,11 @@ export function decideSetAccount(
 }
 
 /** Removes an account. Networks that refer to its key keep that reference. @throws PoolError `account_not_found` */
-export function decideRemoveAccount({ accounts }: SystemState, key: string, origin: SystemOrigin): AccountRemoved[] {
+export function decideRemoveAccount(
+  { accounts }: InstallationState,
+  key: string,
+  origin: InstallationOrigin,
+): AccountRemoved[] {
   if (accounts.has(key)) return [{ type: 'account_removed', account: key, ...origin }];
   throw accountNotFound(key);
 }

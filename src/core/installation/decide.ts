@@ -1,6 +1,6 @@
 import { PoolError } from '../../base/errors.ts';
-import type { ClusterEvent, SystemOrigin, WebhookAdded, WebhookRemoved } from './events.ts';
-import type { SystemState } from './state.ts';
+import type { ClusterEvent, InstallationOrigin, WebhookAdded, WebhookRemoved } from './events.ts';
+import type { InstallationState } from './state.ts';
 
 export interface WebhookSpec {
   readonly url: string;
@@ -19,11 +19,11 @@ const MAX_WEBHOOKS = 50;
  * @throws PoolError `webhook_exists`, `quota_exceeded`
  */
 export function decideAddWebhook(
-  { webhooks }: SystemState,
+  { webhooks }: InstallationState,
   id: string,
   { url, secret, types }: WebhookSpec,
   after: string | undefined,
-  origin: SystemOrigin,
+  origin: InstallationOrigin,
 ): WebhookAdded[] {
   const known = [...webhooks.values()].find(({ added }) => added.url === url)?.added;
   if (known && known.secret === secret && String(known.types) === String(types)) return [];
@@ -43,7 +43,7 @@ export function decideAddWebhook(
 }
 
 /** @param text the webhook's ID or URL @throws PoolError `webhook_not_found` */
-export function requireWebhook({ webhooks }: SystemState, text: string): WebhookAdded {
+export function requireWebhook({ webhooks }: InstallationState, text: string): WebhookAdded {
   const found = webhooks.get(text) ?? [...webhooks.values()].find(({ added }) => added.url === text);
   if (found) return found.added;
   const shown = text.slice(0, 64);
@@ -51,8 +51,12 @@ export function requireWebhook({ webhooks }: SystemState, text: string): Webhook
 }
 
 /** @throws PoolError `webhook_not_found` */
-export function decideRemoveWebhook(system: SystemState, text: string, origin: SystemOrigin): WebhookRemoved[] {
-  const { webhook, url } = requireWebhook(system, text);
+export function decideRemoveWebhook(
+  installation: InstallationState,
+  text: string,
+  origin: InstallationOrigin,
+): WebhookRemoved[] {
+  const { webhook, url } = requireWebhook(installation, text);
   return [{ type: 'webhook_removed', webhook, url, ...origin }];
 }
 
@@ -67,25 +71,25 @@ export interface SeenCluster {
 
 /** Returns the events for the differences between the cluster as this node sees it and as any node last recorded it. */
 export function decideSeen(
-  system: SystemState,
+  installation: InstallationState,
   { nodes, members, leader }: SeenCluster,
-  origin: SystemOrigin,
+  origin: InstallationOrigin,
 ): ClusterEvent[] {
   const ids = new Set(members.map(({ id }) => id));
   return [
-    ...[...system.nodes.keys()]
+    ...[...installation.nodes.keys()]
       .filter((name) => !nodes.includes(name))
       .map((name) => ({ type: 'node_left', name, ...origin }) as const),
     ...nodes
-      .filter((name) => !system.nodes.has(name))
+      .filter((name) => !installation.nodes.has(name))
       .map((name) => ({ type: 'node_joined', name, ...origin }) as const),
-    ...[...system.members.values()]
+    ...[...installation.members.values()]
       .filter(({ member }) => !ids.has(member))
       .map(({ name, member, address }) => ({ type: 'member_removed', name, member, address, ...origin }) as const),
     ...members
-      .filter(({ id }) => !system.members.has(id))
+      .filter(({ id }) => !installation.members.has(id))
       .map(({ id, node, address }) => ({ type: 'member_added', name: node, member: id, address, ...origin }) as const),
-    ...(leader === undefined || leader === system.leader
+    ...(leader === undefined || leader === installation.leader
       ? []
       : [{ type: 'leader_changed', name: leader, ...origin } as const]),
   ];

@@ -1,5 +1,5 @@
 /** When a change was made, by whom, and by which request. */
-export interface SystemOrigin {
+export interface InstallationOrigin {
   /** Milliseconds since 1970. */
   readonly at: number;
   readonly actor: string;
@@ -7,7 +7,7 @@ export interface SystemOrigin {
 }
 
 /** Adds a webhook: a URL to which events are delivered. */
-export interface WebhookAdded extends SystemOrigin {
+export interface WebhookAdded extends InstallationOrigin {
   readonly type: 'webhook_added';
   /** The ID of the webhook. */
   readonly webhook: string;
@@ -20,7 +20,7 @@ export interface WebhookAdded extends SystemOrigin {
   readonly after?: string;
 }
 
-export interface WebhookRemoved extends SystemOrigin {
+export interface WebhookRemoved extends InstallationOrigin {
   readonly type: 'webhook_removed';
   readonly webhook: string;
   readonly url: string;
@@ -69,7 +69,7 @@ export interface AccountFacts {
 }
 
 /** Creates an account, or replaces all of its fields. */
-export interface AccountSet extends SystemOrigin, AccountFacts {
+export interface AccountSet extends InstallationOrigin, AccountFacts {
   readonly type: 'account_set';
   /** The account's key, such as `aws:123456789012`. Networks refer to it in their `account` field. */
   readonly account: string;
@@ -77,13 +77,13 @@ export interface AccountSet extends SystemOrigin, AccountFacts {
   readonly created_at?: number;
 }
 
-export interface AccountRemoved extends SystemOrigin {
+export interface AccountRemoved extends InstallationOrigin {
   readonly type: 'account_removed';
   readonly account: string;
 }
 
 /** A running node of ippool, or a server of the database that the nodes share. */
-interface OfNode extends SystemOrigin {
+interface OfNode extends InstallationOrigin {
   readonly name: string;
 }
 
@@ -113,7 +113,7 @@ export interface JobBegun {
 }
 
 /** Records the result of a background job. */
-export interface JobFinished extends SystemOrigin {
+export interface JobFinished extends InstallationOrigin {
   readonly type: 'job_finished';
   readonly job: string;
   /** Set if the run was a dry run, which changed nothing. */
@@ -124,7 +124,7 @@ export interface JobFinished extends SystemOrigin {
 }
 
 /** Hides a recommendation until the facts on which it is based change. */
-export interface DismissedRecommendation extends SystemOrigin {
+export interface DismissedRecommendation extends InstallationOrigin {
   readonly type: 'recommendation_dismissed';
   /** The ID of the recommendation. */
   readonly recommendation: string;
@@ -146,7 +146,7 @@ export interface Recovery extends Succession {
 }
 
 /** Records that this service has replaced another one, by a recovery or because it was reinstated. */
-export interface ServiceRecovered extends SystemOrigin, Recovery {
+export interface ServiceRecovered extends InstallationOrigin, Recovery {
   readonly type: 'service_recovered';
   /** Set if this event was restored from a backup. The restored service keeps the rank, but makes no other service step down. */
   readonly is_copy?: true;
@@ -156,6 +156,6 @@ export type WebhookEvent = WebhookAdded | WebhookRemoved | WebhookAdvanced | Web
 export type AccountEvent = AccountSet | AccountRemoved;
 export type JobEvent = JobBegun | JobFinished;
 export type ClusterEvent = NodeChanged | MemberChanged | LeaderChanged;
-/** The events of the system reducer. Every type that was ever written must stay readable. */
-export type SystemEvent =
+/** The events of the installation reducer. Every type that was ever written must stay readable. */
+export type InstallationEvent =
   WebhookEvent | AccountEvent | JobEvent | ClusterEvent | DismissedRecommendation | ServiceRecovered;

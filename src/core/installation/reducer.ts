@@ -1,9 +1,9 @@
 import { NOTHING_CLAIMED, type Requirements } from '../claim.ts';
-import type { AccountSet, SystemEvent } from './events.ts';
-import { SystemState } from './state.ts';
+import type { AccountSet, InstallationEvent } from './events.ts';
+import { InstallationState } from './state.ts';
 
 /** For each event type, the noun under which a snapshot summary counts it, if any. */
-const KINDS: Readonly<Record<SystemEvent['type'], string | undefined>> = {
+const KINDS: Readonly<Record<InstallationEvent['type'], string | undefined>> = {
   webhook_added: 'webhooks',
   webhook_removed: undefined,
   webhook_advanced: undefined,
@@ -40,11 +40,11 @@ const ADVICE = 'advice';
 const CLUSTER = 'cluster';
 
 /** Whether an event belongs to this family. */
-export function isSystemEvent(event: { readonly type: string }): event is SystemEvent {
+export function isInstallationEvent(event: { readonly type: string }): event is InstallationEvent {
   return Object.hasOwn(KINDS, event.type);
 }
 
-function aspectOf({ type }: SystemEvent): string {
+function aspectOf({ type }: InstallationEvent): string {
   if (type.startsWith('webhook')) return WEBHOOKS;
   if (type.startsWith('job')) return JOBS;
   if (type === 'recommendation_dismissed') return ADVICE;
@@ -65,21 +65,21 @@ function accountRecord({
 }
 
 /** The reducer for webhooks, accounts, jobs, dismissed recommendations, and cluster membership; see {@link ../store/reducers.ts}. */
-export class SystemReducer {
+export class InstallationReducer {
   readonly name = 'site';
-  readonly types = Object.keys(KINDS) as SystemEvent['type'][];
+  readonly types = Object.keys(KINDS) as InstallationEvent['type'][];
   readonly claimed = NOTHING_CLAIMED;
-  readonly system: SystemState;
+  readonly installation: InstallationState;
 
-  constructor(system = new SystemState()) {
-    this.system = system;
+  constructor(installation = new InstallationState()) {
+    this.installation = installation;
   }
 
   /**
    * If several nodes see the same change of the cluster, or begin the same job, these claims let only one of them record it. Other
    * housekeeping events, such as a webhook's progress, cannot conflict and claim nothing.
    */
-  requirementsOf(events: readonly SystemEvent[]): Requirements {
+  requirementsOf(events: readonly InstallationEvent[]): Requirements {
     const decided = events.filter((event) => event.type === 'job_begun' || !HOUSEKEEPING_TYPES.includes(event.type));
     const aspects = [...new Set(decided.map(aspectOf))];
     return { claims: aspects.map((aspect) => ['same', aspect] as const), changes: aspects };
@@ -90,39 +90,40 @@ export class SystemReducer {
     return undefined;
   }
 
-  apply(event: SystemEvent): void {
-    this.system.apply(event);
+  apply(event: InstallationEvent): void {
+    this.installation.apply(event);
   }
 
-  snapshot(): Iterable<SystemEvent> {
-    return [...this.system.snapshot()];
+  snapshot(): Iterable<InstallationEvent> {
+    return [...this.installation.snapshot()];
   }
 
   /**
    * Exports only the accounts. A user who may export networks must not learn the secrets of webhooks, so only a backup contains webhooks.
    */
   export({ isPartial = false }: { readonly isPartial?: boolean }): Readonly<Record<string, Iterable<object>>> {
-    const accounts = isPartial ? [] : [...this.system.accounts.values()];
+    const accounts = isPartial ? [] : [...this.installation.accounts.values()];
     if (accounts.length === 0) return {}; // earlier releases do not know this section
     return { accounts: accounts.sort((a, b) => (a.account < b.account ? -1 : 1)).map(accountRecord) };
   }
 
   get offline() {
-    const { system } = this;
+    const { installation } = this;
     return {
-      empty: () => new SystemReducer(),
-      isEmpty: () => system.webhooks.size + system.accounts.size === 0,
-      kindOf: ({ type }: SystemEvent) => KINDS[type],
-      afterReplay: (event: SystemEvent) => event,
+      empty: () => new InstallationReducer(),
+      isEmpty: () => installation.webhooks.size + installation.accounts.size === 0,
+      kindOf: ({ type }: InstallationEvent) => KINDS[type],
+      afterReplay: (event: InstallationEvent) => event,
       // In another store, event IDs are different, and so are the nodes.
-      afterMove: (event: SystemEvent) => {
+      afterMove: (event: InstallationEvent) => {
         if (event.type === 'account_set' || event.type === 'service_recovered') return event;
         if (event.type !== 'webhook_added') return undefined;
         const { after: _, ...rest } = event;
         return rest;
       },
-      afterRestore: (): SystemEvent[] => (system.recovery ? [{ ...system.recovery, is_copy: true }] : []),
-      notAfter: (event: SystemEvent, time: number) => (event.at <= time ? event : { ...event, at: time }),
+      afterRestore: (): InstallationEvent[] =>
+        installation.recovery ? [{ ...installation.recovery, is_copy: true }] : [],
+      notAfter: (event: InstallationEvent, time: number) => (event.at <= time ? event : { ...event, at: time }),
     };
   }
 }

@@ -1,5 +1,5 @@
 /*
- * This folder holds the stored state that is about the installation instead of addresses. `SystemState`, below, contains webhooks,
+ * This folder holds the stored state that is about the installation instead of addresses. `InstallationState`, below, contains webhooks,
  * accounts, background jobs, dismissed recommendations, the cluster's nodes and members, and the last recovery.
  * The `decide…` files produce the events of events.ts, and reducer.ts connects the state to the stores. Hypervisors have their own state
  * and reducer in hosts/.
@@ -17,7 +17,7 @@ import type {
   MemberChanged,
   NodeChanged,
   ServiceRecovered,
-  SystemEvent,
+  InstallationEvent,
   WebhookAdded,
   WebhookFailed,
 } from './events.ts';
@@ -42,7 +42,7 @@ export const MAX_FAILED = 1000;
 const MAX_DISMISSED = 1000;
 
 /** The state of an installation: its webhooks, accounts, jobs, dismissed recommendations, and cluster nodes and members. */
-export class SystemState {
+export class InstallationState {
   readonly #webhooks = new Map<
     string,
     { added: WebhookAdded; after: string | undefined; failed: Map<string, WebhookFailed> }
@@ -94,7 +94,7 @@ export class SystemState {
     return this.#recovery;
   }
 
-  apply(event: SystemEvent): void {
+  apply(event: InstallationEvent): void {
     switch (event.type) {
       case 'webhook_added':
         this.#webhooks.set(event.webhook, { added: event, after: event.after, failed: new Map() });
@@ -131,7 +131,7 @@ export class SystemState {
   }
 
   /** Yields the shortest list of events that rebuilds this state. */
-  *snapshot(): Generator<SystemEvent> {
+  *snapshot(): Generator<InstallationEvent> {
     for (const { added, after, failed } of [...this.#webhooks.values()]) {
       yield after === undefined ? added : { ...added, after };
       yield* failed.values();
@@ -147,7 +147,10 @@ export class SystemState {
   }
 
   #advance(
-    event: Exclude<SystemEvent, ClusterEvent | AccountEvent | JobEvent | DismissedRecommendation | WebhookAdded> & {
+    event: Exclude<
+      InstallationEvent,
+      ClusterEvent | AccountEvent | JobEvent | DismissedRecommendation | WebhookAdded
+    > & {
       readonly webhook: string;
     },
   ): void {

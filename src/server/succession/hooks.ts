@@ -12,7 +12,7 @@ import type { Reducers } from '../../core/store/reducers.ts';
 import type { Store } from '../../core/store/store.ts';
 import type { Recovery } from '../../core/installation/events.ts';
 import type { Host, HostTable } from '../../features/hypervisors/host-state/table.ts';
-import type { SystemState } from '../../core/installation/state.ts';
+import type { InstallationState } from '../../core/installation/state.ts';
 import { isLaterRecovery } from '../../core/installation/succession.ts';
 import { announcing, type RequestHandler } from './responses.ts';
 import { isRound } from './rounds.ts';
@@ -33,7 +33,7 @@ interface OpenService {
   readonly health: Health;
   readonly reducers: Reducers;
   readonly store: Store;
-  readonly system: SystemState;
+  readonly installation: InstallationState;
   readonly hosts: HostTable;
 }
 
@@ -91,14 +91,14 @@ export function successionOf(
 }
 
 function siteOf(
-  { cases, store, system, hosts }: OpenService,
+  { cases, store, installation, hosts }: OpenService,
   port: string,
   { config, now }: SuccessionOptions,
 ): WatchedSite {
   const remoteHosts = () => [...hosts.all.values()].filter(({ report }) => report.connection);
   // List the members only if ippool runs etcd itself, because the members of an external etcd are not ippool nodes.
   const otherNodes = () =>
-    (config.member ? [...system.members.values()] : []).filter(({ name }) => name !== config.nodeId);
+    (config.member ? [...installation.members.values()] : []).filter(({ name }) => name !== config.nodeId);
   const urlsOf = (nodes: readonly { readonly address: string }[], remote: readonly Host[]) => {
     const addresses = [
       ...nodes.map(({ address }) => address.replace(/:\d+$/, '')),
@@ -114,7 +114,7 @@ function siteOf(
   const silentNodes = () =>
     !store.health().writable || now() - startedAt < MINUTE_MS
       ? otherNodes()
-      : otherNodes().filter(({ name }) => !system.nodes.has(name));
+      : otherNodes().filter(({ name }) => !installation.nodes.has(name));
   const silentHosts = () =>
     remoteHosts().filter((host) => {
       const { status, lastSeen } = cases.hosts.presenceOf(host);
@@ -123,7 +123,7 @@ function siteOf(
 
   let cached: { readonly key: string; readonly urls: string[] } | undefined;
   return {
-    recovery: () => system.recovery,
+    recovery: () => installation.recovery,
     candidates: () => {
       const nodes = otherNodes();
       const key = `${hosts.revision} ${nodes.map(({ address }) => address).join()}`;
@@ -140,10 +140,10 @@ function siteOf(
 }
 
 /** Commits a recovery to the store, if so far it is recorded only in this machine's succession file. */
-async function record(recovery: Recovery, { cases, reducers, system }: OpenService): Promise<void> {
-  if (!isLaterRecovery(recovery, system.recovery)) return;
+async function record(recovery: Recovery, { cases, reducers, installation }: OpenService): Promise<void> {
+  if (!isLaterRecovery(recovery, installation.recovery)) return;
   await cases.changes.run(SELF, (origin) => {
-    if (!isLaterRecovery(recovery, system.recovery)) return [];
+    if (!isLaterRecovery(recovery, installation.recovery)) return [];
     // A reinstated service lacks the allocations that its successor has made, so it takes the same precautions as after a restore.
     const precautions = recovery.rank === recovery.recovered_at ? [] : reducers.afterRestore(origin.at);
     return [...precautions, { type: 'service_recovered', ...recovery, ...origin } as const];

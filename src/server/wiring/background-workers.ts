@@ -8,12 +8,12 @@ import { Targets } from '../webhooks/target.ts';
 import type { Cluster } from '../../features/cluster/members/cluster.ts';
 import { ClusterLog } from '../../features/cluster/members/cluster-log.ts';
 import type { BackgroundTasks, UseCases } from '../use-cases.ts';
-import type { SystemState } from '../../core/installation/state.ts';
+import type { InstallationState } from '../../core/installation/state.ts';
 import type { Store } from '../../core/store/store.ts';
 
 interface BackgroundWorkersOptions {
   readonly cases: UseCases & BackgroundTasks;
-  readonly system: SystemState;
+  readonly installation: InstallationState;
   readonly store: Pick<Store, 'health'>;
   /** Undefined on a single node. */
   readonly cluster: Cluster | undefined;
@@ -37,9 +37,9 @@ const DRIFT_MS = 2000;
 const FINISH_MS = 3000;
 
 /** Creates the workers that deliver webhooks, record changes of the cluster's members, and run background jobs and syncs. */
-export function backgroundWorkers({ cases, system, store, cluster, config, log, now }: BackgroundWorkersOptions) {
+export function backgroundWorkers({ cases, installation, store, cluster, config, log, now }: BackgroundWorkersOptions) {
   const { webhooks, events, changes, jobs, renumberingJob, follower, syncs, executor } = cases;
-  const clusterLog = cluster && new ClusterLog({ system, cluster, changes, node: config.nodeId });
+  const clusterLog = cluster && new ClusterLog({ installation, cluster, changes, node: config.nodeId });
   const targets = new Targets(config.webhookAllow);
   const sender = new WebhookSender({ targets, now, userAgent: `ippool/${packageVersion()}` });
   const isLeader = () => store.health().writable && (clusterLog?.isLeader ?? true);

@@ -34,8 +34,8 @@ export async function createParts(options: BuildOptions) {
   });
   const signIn = await loadSignIn(core, cases);
   const limited = await loadRateLimits(core);
-  const { system } = states;
-  const workers = backgroundWorkers({ cases, system, store, cluster: node?.cluster, config, log, now: time });
+  const { installation } = states;
+  const workers = backgroundWorkers({ cases, installation, store, cluster: node?.cluster, config, log, now: time });
   const siteDns = await loadSiteDns(core, workers.isLeader);
   const invitations = await loadInvitations(core, cases);
   return { ...core, spans, reach, dnsmasq, cases, signIn, limited, workers, siteDns, invitations, logLimit };

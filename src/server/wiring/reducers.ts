@@ -12,15 +12,15 @@ import { PoolReducer } from '../../core/pool/reducer.ts';
 import { AddressSpace } from '../../core/pool/address-space.ts';
 import { HostReducer } from '../../features/hypervisors/host-state/reducer.ts';
 import { HostTable } from '../../features/hypervisors/host-state/table.ts';
-import { SystemReducer } from '../../core/installation/reducer.ts';
-import { SystemState } from '../../core/installation/state.ts';
+import { InstallationReducer } from '../../core/installation/reducer.ts';
+import { InstallationState } from '../../core/installation/state.ts';
 import { Reducers } from '../../core/store/reducers.ts';
 
 /** Returns the reducers of all event families, which apply events to the given states. */
 export function allReducers(
   pool = new AddressSpace(),
   tokens = new TokenTable(),
-  system = new SystemState(),
+  installation = new InstallationState(),
   plans = new PlanTable(),
   observed = new Observed(),
   records = new DriftRecords(),
@@ -30,7 +30,7 @@ export function allReducers(
   return new Reducers([
     new PoolReducer(pool, limitsOf(tokens)),
     new AccessReducer(tokens),
-    new SystemReducer(system),
+    new InstallationReducer(installation),
     new PlanReducer(plans),
     new ProviderReducer(observed),
     new DriftReducer(records),
@@ -42,12 +42,12 @@ export function allReducers(
 /** Creates the reducers of a service, together with new states for everything except the given pool. */
 export function reducersWithStates(pool: AddressSpace) {
   const tokens = new TokenTable();
-  const system = new SystemState();
+  const installation = new InstallationState();
   const plans = new PlanTable();
   const observed = new Observed();
   const records = new DriftRecords();
   const proposalTable = new ProposalTable();
   const hosts = new HostTable();
-  const reducers = allReducers(pool, tokens, system, plans, observed, records, proposalTable, hosts);
-  return { reducers, tokens, system, plans, observed, records, proposalTable, hosts };
+  const reducers = allReducers(pool, tokens, installation, plans, observed, records, proposalTable, hosts);
+  return { reducers, tokens, installation, plans, observed, records, proposalTable, hosts };
 }

@@ -11,7 +11,7 @@ import type { PlanEvent } from '../../features/ipam/plan/events.ts';
 import type { PoolEvent } from '../../core/pool/events/events.ts';
 import { FORMATS, type StoredFormat } from '../../core/store/formats.ts';
 import type { DomainEvent } from '../../core/store/reducers.ts';
-import type { SystemEvent } from '../../core/installation/events.ts';
+import type { InstallationEvent } from '../../core/installation/events.ts';
 import type { HostEvent } from '../../features/hypervisors/host-state/events.ts';
 import type { FencedGroupEvent } from '../../features/hypervisors/host-state/fenced-groups.ts';
 import type { ExemptionEvent, FilterTriggered } from '../../features/hypervisors/host-state/filter.ts';
@@ -169,7 +169,7 @@ const ACCESS: Table<AccessEvent> = {
   signed_out: event('access', 'name session until'),
 };
 
-const SYSTEM: Table<SystemEvent> = {
+const SYSTEM: Table<InstallationEvent> = {
   webhook_added: event('system', 'webhook url secret types after'),
   webhook_removed: event('system', 'webhook url'),
   webhook_advanced: event('system', 'webhook after after_at'),

@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { formatAddress } from '../../../src/base/net/address.ts';
 import type { PoolEvent } from '../../../src/core/pool/events/events.ts';
 import { JournalLog } from '../../../src/core/store/journal/log.ts';
-import type { SystemEvent } from '../../../src/core/installation/events.ts';
+import type { InstallationEvent } from '../../../src/core/installation/events.ts';
 import { MAX_FAILED } from '../../../src/core/installation/state.ts';
 import { Door } from '../connection.ts';
 import type { OwnServer, Servers } from '../servers.ts';
@@ -86,7 +86,7 @@ export async function startSite(servers: Servers, site: Site): Promise<SiteServe
 async function writeJournal(folder: string, site: Site, receiver?: string): Promise<number> {
   const began = Date.now() - AGE_MS;
   const log = await JournalLog.create(folder, 0, 0, new Date(began).toISOString());
-  let batch: { events: (PoolEvent | SystemEvent)[] }[] = [];
+  let batch: { events: (PoolEvent | InstallationEvent)[] }[] = [];
   let count = 0;
   for (const event of eventsOf(site, began)) {
     count++;
@@ -101,7 +101,7 @@ async function writeJournal(folder: string, site: Site, receiver?: string): Prom
 }
 
 /** A webhook that is paused, because its receiver was gone. @param count of the earlier events, some of which it has missed */
-function failuresOf(url: string, count: number): SystemEvent[] {
+function failuresOf(url: string, count: number): InstallationEvent[] {
   const webhook = 'failing';
   const at = Date.now();
   const length = Math.min(MAX_FAILED, Math.ceil(count / 100));
@@ -109,7 +109,7 @@ function failuresOf(url: string, count: number): SystemEvent[] {
   const secret = `whsec_${btoa(randomUUID())}`;
   return [
     { type: 'webhook_added', webhook, url, secret, after: String(count), ...origin },
-    ...Array.from({ length }, (_, n): SystemEvent => {
+    ...Array.from({ length }, (_, n): InstallationEvent => {
       return { type: 'webhook_failed', at, webhook, event: String(1 + n * Math.floor(count / length)), gone: true };
     }),
   ];

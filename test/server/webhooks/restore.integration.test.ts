@@ -7,7 +7,7 @@ import type { FailedEvent } from '../../../src/api/schemas/webhooks.ts';
 import { backupFolder } from '../../../src/server/migration/backup.ts';
 import { loadBackup, restoreFolder } from '../../../src/server/migration/restore.ts';
 import { AddressSpace } from '../../../src/core/pool/address-space.ts';
-import { SystemState } from '../../../src/core/installation/state.ts';
+import { InstallationState } from '../../../src/core/installation/state.ts';
 import { Place } from '../../core/store/journal/place.ts';
 import { NOW } from '../../support/app.ts';
 import { reducersOf } from '../../support/reducers.ts';
@@ -16,9 +16,9 @@ import { SECRET, startReceiver } from './receiver.ts';
 
 async function serve(t: TestContext, place: Place) {
   const pool = new AddressSpace();
-  const system = new SystemState();
-  const store = place.journal({ reducers: reducersOf(pool, undefined, system) });
-  const site = await startSite({ store, pool, system, webhookAllow: ['127.0.0.1'] });
+  const installation = new InstallationState();
+  const store = place.journal({ reducers: reducersOf(pool, undefined, installation) });
+  const site = await startSite({ store, pool, installation, webhookAllow: ['127.0.0.1'] });
   t.after(() => site.deliveries.close());
   return { ...site, store };
 }

@@ -13,7 +13,14 @@ it("shutting down the server's background workers waits for a running job to fin
   const quiet = () => undefined;
   const log = { warn: quiet, info: quiet, debug: quiet };
   const config = { webhookAllow: [] };
-  const workers = backgroundWorkers({ cases, system: cases.system, store, config, log, now: () => 0 } as never);
+  const workers = backgroundWorkers({
+    cases,
+    installation: cases.installation,
+    store,
+    config,
+    log,
+    now: () => 0,
+  } as never);
   workers.start();
   const order: string[] = [];
   const closed = workers.close().then(() => order.push('closed'));

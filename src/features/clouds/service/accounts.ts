@@ -5,7 +5,7 @@ import {
   decideRemoveAccount,
   decideSetAccount,
 } from '../../../core/installation/decide-account.ts';
-import type { AccountSet, SystemOrigin } from '../../../core/installation/events.ts';
+import type { AccountSet, InstallationOrigin } from '../../../core/installation/events.ts';
 import { isLimited, requireWholeSite, type Scope } from '../../../core/engine/scope/scope.ts';
 import type { Core } from '../../../core/engine/core.ts';
 
@@ -21,8 +21,8 @@ export class Accounts {
 
   /** Returns the accounts, sorted by key. A limited scope sees only the accounts that its networks use. */
   list(scope: Scope): AccountSet[] {
-    const { system, visibility } = this.#core;
-    const all = [...system.accounts.values()].sort((a, b) => (a.account < b.account ? -1 : 1));
+    const { installation, visibility } = this.#core;
+    const all = [...installation.accounts.values()].sort((a, b) => (a.account < b.account ? -1 : 1));
     if (!isLimited(scope)) return all;
     const used = new Set(visibility.blocks(scope).map(({ settings }) => settings.meta?.account));
     return all.filter(({ account }) => used.has(account));
@@ -30,9 +30,9 @@ export class Accounts {
 
   /** Whether a scope can see a cloud account, or a network or container with one of the {@link CLOUD_FIELDS}. */
   hasCloudFields(scope: Scope): boolean {
-    const { system, visibility } = this.#core;
+    const { installation, visibility } = this.#core;
     // Even a lease file has an account, such as onprem:router.
-    if (!isLimited(scope) && [...system.accounts.keys()].some((key) => !key.startsWith('onprem:'))) return true;
+    if (!isLimited(scope) && [...installation.accounts.keys()].some((key) => !key.startsWith('onprem:'))) return true;
     return visibility
       .blocks(scope)
       .some(({ settings: { meta } }) => CLOUD_FIELDS.some((name) => meta?.[name] !== undefined));
@@ -48,17 +48,18 @@ export class Accounts {
   /** Adds an account, or replaces all of its fields. */
   async set(scope: Scope, spec: AccountSpec): Promise<AccountSet> {
     requireWholeSite(scope, 'accounts');
-    const { system, changes } = this.#core;
-    const [event] = await changes.run(scope, (origin) => decideSetAccount(system, spec, origin));
-    return event ?? (system.accounts.get(spec.key) as AccountSet);
+    const { installation, changes } = this.#core;
+    const [event] = await changes.run(scope, (origin) => decideSetAccount(installation, spec, origin));
+    return event ?? (installation.accounts.get(spec.key) as AccountSet);
   }
 
   /** Adds or replaces the accounts of an export in one commit. @returns the number of accounts that are new or changed */
   async restore(scope: Scope, specs: readonly AccountSpec[], dryRun: boolean): Promise<number> {
     if (specs.length === 0) return 0;
     requireWholeSite(scope, 'accounts');
-    const { system, changes } = this.#core;
-    const decide = (origin: SystemOrigin) => specs.flatMap((spec) => decideSetAccount(system, spec, origin));
+    const { installation, changes } = this.#core;
+    const decide = (origin: InstallationOrigin) =>
+      specs.flatMap((spec) => decideSetAccount(installation, spec, origin));
     if (dryRun) return decide({ at: 0, actor: scope.actor, request_id: scope.requestId }).length;
     return (await changes.run(scope, decide)).length;
   }
@@ -66,6 +67,6 @@ export class Accounts {
   /** Removes an account. Networks that refer to it keep its key. @throws PoolError `account_not_found` */
   async remove(scope: Scope, key: string): Promise<void> {
     requireWholeSite(scope, 'accounts');
-    await this.#core.changes.run(scope, (origin) => decideRemoveAccount(this.#core.system, key, origin));
+    await this.#core.changes.run(scope, (origin) => decideRemoveAccount(this.#core.installation, key, origin));
   }
 }

@@ -1,11 +1,11 @@
 import { decideSeen } from '../../../core/installation/decide.ts';
-import type { SystemState } from '../../../core/installation/state.ts';
+import type { InstallationState } from '../../../core/installation/state.ts';
 import type { Cluster } from './cluster.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
 import type { SerialChanges } from '../../../core/engine/commit/serial-changes.ts';
 
 export interface ClusterLogOptions {
-  readonly system: SystemState;
+  readonly installation: InstallationState;
   readonly cluster: Pick<Cluster, 'seen'>;
   readonly changes: SerialChanges;
   /** Name of this node. */
@@ -28,15 +28,15 @@ export class ClusterLog {
 
   /** Whether this node has been running longest. That node does the work that only one node should do. */
   get isLeader(): boolean {
-    const [first] = this.#options.system.nodes.keys();
+    const [first] = this.#options.installation.nodes.keys();
     return first === this.#options.node;
   }
 
   /** Records how the cluster differs from its last recorded state. @param scope the request that has changed the cluster, if any */
   async poll(scope = SELF): Promise<void> {
-    const { system, cluster, changes } = this.#options;
+    const { installation, cluster, changes } = this.#options;
     const seen = await cluster.seen();
-    if (decideSeen(system, seen, NOBODY).length === 0) return;
-    await changes.run(scope, (origin) => decideSeen(system, seen, origin));
+    if (decideSeen(installation, seen, NOBODY).length === 0) return;
+    await changes.run(scope, (origin) => decideSeen(installation, seen, origin));
   }
 }

@@ -8,7 +8,7 @@ import { isPoolEvent } from '../../../core/pool/reducer.ts';
 import { networkStatusOf } from '../../../core/pool/network/network-status.ts';
 import { spellingsOf } from '../../../core/pool/owner/normalize.ts';
 import { foldVm } from '../../../base/uuid.ts';
-import { isSystemEvent } from '../../../core/installation/reducer.ts';
+import { isInstallationEvent } from '../../../core/installation/reducer.ts';
 import type { DomainEvent } from '../../../core/store/reducers.ts';
 import type { CommitUnit } from '../log/record.ts';
 
@@ -41,7 +41,7 @@ export function rowsText(events: readonly DomainEvent[]): string {
 
 /** Returns the columns for an account event. Other events give an empty object, because they may contain secrets. */
 function accountOf(event: DomainEvent): object {
-  if (!isSystemEvent(event)) return {};
+  if (!isInstallationEvent(event)) return {};
   if (event.type === 'account_removed') return { key: event.account };
   if (event.type !== 'account_set') return {};
   const { account: key, at, created_at = at, type: _, actor: __, request_id: ___, ...facts } = event;

@@ -1,4 +1,4 @@
-import type { SystemOrigin } from '../../../core/installation/events.ts';
+import type { InstallationOrigin } from '../../../core/installation/events.ts';
 import type { StoredFilterFinding } from './filter.ts';
 import type { InventoryGuest } from './inventory.ts';
 
@@ -67,7 +67,7 @@ export interface HostConnection {
 }
 
 /** The state of a host's agent. Written when it changes, and every few minutes as a sign of life. */
-export interface HostReported extends SystemOrigin {
+export interface HostReported extends InstallationOrigin {
   readonly type: 'host_reported';
   readonly name: string;
   /** The IDs of the networks for which the agent feeds DHCP and DNS. */
@@ -114,12 +114,12 @@ export interface HostReported extends SystemOrigin {
 }
 
 /** An operator vouches that neither the host's guests nor its dnsmasq run. The next report revives the host. */
-export interface HostDeclaredDead extends SystemOrigin {
+export interface HostDeclaredDead extends InstallationOrigin {
   readonly type: 'host_declared_dead';
   readonly name: string;
 }
 
-export interface HostRemoved extends SystemOrigin {
+export interface HostRemoved extends InstallationOrigin {
   readonly type: 'host_removed';
   readonly name: string;
 }

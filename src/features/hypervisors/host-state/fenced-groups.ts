@@ -1,7 +1,7 @@
-import type { SystemOrigin } from '../../../core/installation/events.ts';
+import type { InstallationOrigin } from '../../../core/installation/events.ts';
 
 /** An operator vouches that a cluster manager starts these VMs on one of these hosts only after it has stopped or fenced the others. */
-export interface FencedGroupSet extends SystemOrigin {
+export interface FencedGroupSet extends InstallationOrigin {
   readonly type: 'fenced_group_set';
   readonly name: string;
   readonly hosts: readonly string[];
@@ -9,7 +9,7 @@ export interface FencedGroupSet extends SystemOrigin {
   readonly vms: readonly string[];
 }
 
-interface FencedGroupRemoved extends SystemOrigin {
+interface FencedGroupRemoved extends InstallationOrigin {
   readonly type: 'fenced_group_removed';
   readonly name: string;
 }

@@ -1,4 +1,4 @@
-import type { SystemOrigin } from '../../../core/installation/events.ts';
+import type { InstallationOrigin } from '../../../core/installation/events.ts';
 
 /** Traffic from a guest that violates the rules of its host's port filter. */
 export interface StoredFilterFinding {
@@ -14,7 +14,7 @@ export interface StoredFilterFinding {
 }
 
 /** A host has reported a new finding. The event changes no state: it is for the audit log. */
-export interface FilterTriggered extends SystemOrigin {
+export interface FilterTriggered extends InstallationOrigin {
   readonly type: 'filter_triggered';
   /** The host. */
   readonly name: string;
@@ -27,7 +27,7 @@ export interface FilterTriggered extends SystemOrigin {
   readonly text: string;
 }
 
-export interface ExemptionEvent extends SystemOrigin {
+export interface ExemptionEvent extends InstallationOrigin {
   readonly type: 'filter_exemption_added' | 'filter_exemption_removed';
   /** The UUID of a domain in lower case, or the ID under which a user has entered its VM. */
   readonly name: string;

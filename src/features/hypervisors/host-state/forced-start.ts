@@ -1,7 +1,7 @@
-import type { SystemOrigin } from '../../../core/installation/events.ts';
+import type { InstallationOrigin } from '../../../core/installation/events.ts';
 
 /** An operator has forced the start of a VM. The event changes no state: it is for the audit log. */
-export interface StartForced extends SystemOrigin {
+export interface StartForced extends InstallationOrigin {
   readonly type: 'start_forced';
   /** The host. */
   readonly name: string;

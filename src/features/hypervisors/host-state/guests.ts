@@ -1,4 +1,4 @@
-import type { SystemOrigin } from '../../../core/installation/events.ts';
+import type { InstallationOrigin } from '../../../core/installation/events.ts';
 
 /** For each host, the latest refused start is kept for at most this many VMs. */
 const MAX_REFUSALS = 100;
@@ -57,7 +57,7 @@ export interface ReportedRefusal {
  * Reports changes among the guests of a host. The data is used to explain faults, extend leases, and stop takeovers, but never frees an
  * address.
  */
-export interface GuestsReported extends SystemOrigin {
+export interface GuestsReported extends InstallationOrigin {
   readonly type: 'guests_reported';
   /** The name of the host. */
   readonly name: string;
@@ -139,7 +139,7 @@ export class HostGuests {
   }
 
   /** The events that recreate this state. */
-  snapshot({ name, at, actor, request_id }: SystemOrigin & { readonly name: string }): GuestsReported[] {
+  snapshot({ name, at, actor, request_id }: InstallationOrigin & { readonly name: string }): GuestsReported[] {
     const base = { type: 'guests_reported', name, at, actor, request_id } as const;
     const { addresses, faults } = this;
     const events: GuestsReported[] = [{ ...base, faults }];

@@ -34,28 +34,28 @@ export class Webhooks {
   }
 
   list(): Webhook[] {
-    return [...this.#core.system.webhooks.values()];
+    return [...this.#core.installation.webhooks.values()];
   }
 
   /** @param text its id or its URL. @throws PoolError `webhook_not_found` */
   get(text: string): Webhook {
-    const { system } = this.#core;
-    const { webhook } = requireWebhook(system, text);
-    return system.webhooks.get(webhook) as Webhook;
+    const { installation } = this.#core;
+    const { webhook } = requireWebhook(installation, text);
+    return installation.webhooks.get(webhook) as Webhook;
   }
 
   /** Adds a webhook, which receives the events from now on. @throws PoolError `webhook_exists`, `quota_exceeded` */
   async add(scope: Scope, spec: WebhookSpec): Promise<Webhook> {
-    const { system, changes, random } = this.#core;
+    const { installation, changes, random } = this.#core;
     await changes.run(scope, (origin) =>
-      decideAddWebhook(system, newId('hook', random), spec, this.#events.newest(), origin),
+      decideAddWebhook(installation, newId('hook', random), spec, this.#events.newest(), origin),
     );
     return this.get(spec.url);
   }
 
   /** @throws PoolError `webhook_not_found` */
   async remove(scope: Scope, text: string): Promise<void> {
-    await this.#core.changes.run(scope, (origin) => decideRemoveWebhook(this.#core.system, text, origin));
+    await this.#core.changes.run(scope, (origin) => decideRemoveWebhook(this.#core.installation, text, origin));
   }
 
   /** Records that a webhook has received all events up to this one. */

@@ -60,12 +60,12 @@ export class Jobs {
   /** @throws PoolError `forbidden` for a limited scope, because the counts cover the whole site */
   list(scope: Scope): JobStatus[] {
     requireWholeSite(scope, 'jobs');
-    const { system, transactions } = this.#core;
+    const { installation, transactions } = this.#core;
     const { schedules } = this.#options;
     return JOB_NAMES.map((name) => {
       const schedule = schedules?.get(name);
       const next = schedule?.next(transactions.now());
-      return { name, schedule: schedule?.text, next, last: system.jobs.get(name)?.finished };
+      return { name, schedule: schedule?.text, next, last: installation.jobs.get(name)?.finished };
     });
   }
 
@@ -92,14 +92,14 @@ export class Jobs {
 
   /** Runs the jobs that have become due since the last call, unless another node runs them. Runs missed during downtime are skipped. */
   async runDue(): Promise<void> {
-    const { transactions, changes, system } = this.#core;
+    const { transactions, changes, installation } = this.#core;
     const { schedules } = this.#options;
     const now = transactions.now();
     for (const job of JOB_NAMES) {
       const due = this.#due.get(job);
       if (due !== undefined && due > now) continue;
       const [begun] =
-        due === undefined ? [] : await changes.run(SELF, ({ at }) => decideBeginJob(system, job, due, at));
+        due === undefined ? [] : await changes.run(SELF, ({ at }) => decideBeginJob(installation, job, due, at));
       // Advance the schedule only after the commit, so that the job stays due if the store fails.
       this.#due.set(job, schedules?.get(job)?.next(now));
       if (begun) await this.run(SELF, job, false);

@@ -80,7 +80,7 @@ export class Recommendations {
   }
 
   #isDismissed({ id, facts }: ScoredRecommendation): boolean {
-    return this.#core.system.dismissals.get(id)?.facts === facts;
+    return this.#core.installation.dismissals.get(id)?.facts === facts;
   }
 
   /**

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { scheduleOf } from '../../../../src/config/schedule.ts';
 import { AddressSpace } from '../../../../src/core/pool/address-space.ts';
-import { SystemState } from '../../../../src/core/installation/state.ts';
+import { InstallationState } from '../../../../src/core/installation/state.ts';
 import { createTestApp } from '../../../support/app.ts';
 import { reducersOf } from '../../../support/reducers.ts';
 import { SCOPE } from '../../../support/service.ts';
@@ -14,10 +14,10 @@ it('a scheduled job runs only once if two nodes start it at the same time', asyn
   const schedules = new Map([['ip_conflicts', scheduleOf('0 * * * *')]]);
   const start = async (node: string) => {
     const pool = new AddressSpace();
-    const system = new SystemState();
+    const installation = new InstallationState();
     const engine = new MemoryEngine(shelf);
-    const store = logStore(t, engine, { node, reducers: reducersOf(pool, undefined, system) });
-    const app = await createTestApp({ store, pool, system, schedules, timeoutMs: 60_000 });
+    const store = logStore(t, engine, { node, reducers: reducersOf(pool, undefined, installation) });
+    const app = await createTestApp({ store, pool, installation, schedules, timeoutMs: 60_000 });
     await app.jobs.runDue(); // learns the next time
     app.pass(3_600_000);
     return { jobs: app.jobs, engine, runs: t.mock.method(app.jobs, 'run').mock };

@@ -6,7 +6,7 @@ import { PoolError } from '../../../../src/base/errors.ts';
 import type { PoolEvent } from '../../../../src/core/pool/events/events.ts';
 import { decideAddWebhook, decideRemoveWebhook, decideSeen } from '../../../../src/core/installation/decide.ts';
 import type { HostEvent } from '../../../../src/features/hypervisors/host-state/events.ts';
-import type { SystemState } from '../../../../src/core/installation/state.ts';
+import type { InstallationState } from '../../../../src/core/installation/state.ts';
 import type { DomainEvent } from '../../../../src/core/store/reducers.ts';
 import type { Document } from '../../../../src/features/cluster/log/engine.ts';
 import { segmentText } from '../../../../src/features/cluster/log/format.ts';
@@ -78,7 +78,7 @@ export class RandomLog {
     const at = EPOCH + ++this.#steps * 300;
     try {
       if (this.#format > 1 && this.#random.below(4) === 0) return this.#decideAccess(node.access.tokens, at);
-      if (this.#format > 2 && this.#random.below(6) === 0) return this.#decideSite(node.site.system, at);
+      if (this.#format > 2 && this.#random.below(6) === 0) return this.#decideSite(node.site.installation, at);
       if (this.#format > 3 && this.#random.below(6) === 0) return this.#decideProvider(at);
       if (this.#format > 5 && this.#random.below(4) === 0) return this.#decideHost(at);
       node.reducer.pool.advance(at);
@@ -106,22 +106,22 @@ export class RandomLog {
     return decideAddToken(tokens, `token-${this.#steps}`, { name, digest, role: 'admin' }, origin);
   }
 
-  #decideSite(system: SystemState, at: number): DomainEvent[] {
+  #decideSite(installation: InstallationState, at: number): DomainEvent[] {
     const random = this.#random;
     const origin = { at, actor: 'test', request_id: `q${this.#steps}` };
     const url = random.pick(['https://a.example/', 'https://b.example/']);
-    const [first] = system.webhooks.keys();
+    const [first] = installation.webhooks.keys();
     const choice = random.below(5);
-    if (choice === 0) return decideRemoveWebhook(system, url, origin);
+    if (choice === 0) return decideRemoveWebhook(installation, url, origin);
     if (choice === 1 && first !== undefined) {
       return [{ type: 'webhook_advanced', at, webhook: first, after: String(at) } as DomainEvent];
     }
     if (choice < 4) {
-      return decideAddWebhook(system, `hook-${this.#steps}`, { url, secret: 'whsec_' }, undefined, origin);
+      return decideAddWebhook(installation, `hook-${this.#steps}`, { url, secret: 'whsec_' }, undefined, origin);
     }
     const nodes = ['a', 'b', 'c'].filter(() => random.below(2) === 0);
     const members = nodes.map((node) => ({ id: `m-${node}`, node, address: `${node}:1` }));
-    return decideSeen(system, { nodes, members, leader: nodes[0] }, origin);
+    return decideSeen(installation, { nodes, members, leader: nodes[0] }, origin);
   }
 
   #decideProvider(at: number): ProviderEvent[] {

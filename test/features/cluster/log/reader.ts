@@ -3,7 +3,7 @@ import { AccessReducer } from '../../../../src/core/access/reducer.ts';
 import { ProviderReducer } from '../../../../src/features/observed/reducer.ts';
 import { PoolReducer } from '../../../../src/core/pool/reducer.ts';
 import { HostReducer } from '../../../../src/features/hypervisors/host-state/reducer.ts';
-import { SystemReducer } from '../../../../src/core/installation/reducer.ts';
+import { InstallationReducer } from '../../../../src/core/installation/reducer.ts';
 import { Reducers, type DomainEvent } from '../../../../src/core/store/reducers.ts';
 import type { Document } from '../../../../src/features/cluster/log/engine.ts';
 import { FORMAT } from '../../../../src/features/cluster/log/format.ts';
@@ -24,7 +24,7 @@ export interface State {
 export class Reader {
   readonly reducer = new PoolReducer();
   readonly access = new AccessReducer();
-  readonly site = new SystemReducer();
+  readonly site = new InstallationReducer();
   readonly reducers = new Reducers([this.reducer, this.access, this.site, new ProviderReducer(), new HostReducer()]);
   readonly replica: Replica;
   /** Positions of the units that took effect. */

@@ -5,7 +5,7 @@ import type { PoolError } from '../../../../src/base/errors.ts';
 import type { NetworkAdded, PoolEvent } from '../../../../src/core/pool/events/events.ts';
 import { decideRestoreDeleted } from '../../../../src/core/pool/decide/restore-deleted.ts';
 import { AddressSpace } from '../../../../src/core/pool/address-space.ts';
-import type { SystemEvent } from '../../../../src/core/installation/events.ts';
+import type { InstallationEvent } from '../../../../src/core/installation/events.ts';
 import { reducersOf } from '../../../support/reducers.ts';
 import { missingPostgres } from '../../../support/programs/postgres-programs.ts';
 import { assertOptionalFields, OPTIONAL_FIELDS } from '../../../core/store/optional-fields.ts';
@@ -107,7 +107,7 @@ describe('the tables in PostgreSQL', { skip: missingPostgres() }, () => {
     const meta = { account: 'aws:1', labels: { team: 'web' }, vlan: 7 };
     await store.commit([{ ...NETWORK, type: 'network_updated', meta, actor: 'anna' } as PoolEvent]);
     await store.commit([{ ...allocated('10.0.0.2', 'vm3'), meta: { role: 'vip' } } as PoolEvent]);
-    const account: SystemEvent = {
+    const account: InstallationEvent = {
       type: 'account_set',
       account: 'aws:1',
       name: 'shop',
@@ -132,12 +132,12 @@ describe('the tables in PostgreSQL', { skip: missingPostgres() }, () => {
     assert.deepEqual(await sql('SELECT metadata, created_by FROM v_network_usage'), [
       { metadata: meta, created_by: 'test' },
     ]);
-    const changed: SystemEvent = { ...account, regions: ['eu'], created_at: 1, at: 2000 };
+    const changed: InstallationEvent = { ...account, regions: ['eu'], created_at: 1, at: 2000 };
     await store.commit([changed]);
     assert.deepEqual(await sql('SELECT name, regions, created_at < updated_at AS changed FROM account'), [
       { name: 'shop', regions: ['eu'], changed: true },
     ]);
-    const removed: SystemEvent = { type: 'account_removed', account: 'aws:1', ...ORIGIN };
+    const removed: InstallationEvent = { type: 'account_removed', account: 'aws:1', ...ORIGIN };
     await store.commit([removed]);
     assert.deepEqual(await sql('SELECT FROM account'), []);
   });

@@ -4,7 +4,7 @@ import { scheduleOf } from '../../../../src/config/schedule.ts';
 import { PoolError } from '../../../../src/base/errors.ts';
 import { DEFAULT_SCHEDULES, JOB_NAMES, Jobs } from '../../../../src/features/ipam/reports/jobs.ts';
 import type { JobEvent } from '../../../../src/core/installation/events.ts';
-import { SystemReducer } from '../../../../src/core/installation/reducer.ts';
+import { InstallationReducer } from '../../../../src/core/installation/reducer.ts';
 import { MemoryStore } from '../../../../src/core/store/memory.ts';
 import { createTestApp } from '../../../support/app.ts';
 import { requestOf, SCOPE } from '../../../support/service.ts';
@@ -33,7 +33,7 @@ describe('jobs', () => {
 
   it('a scheduled job runs when it is due, on only one of the nodes', async () => {
     const app = await createTestApp();
-    const reducer = new SystemReducer();
+    const reducer = new InstallationReducer();
     const clock = { now: MIDNIGHT };
     const written: JobEvent[] = [];
     const origin = () => ({ at: clock.now, actor: 'ippool', request_id: 'job' });
@@ -49,7 +49,7 @@ describe('jobs', () => {
     const node = () =>
       new Jobs(
         {
-          system: reducer.system,
+          installation: reducer.installation,
           changes,
           transactions: { now: () => clock.now },
           visibility: { expiring: () => [] },
@@ -77,9 +77,9 @@ describe('jobs', () => {
     assert.ok(begun);
     // In a real log, the nodes decide at the same time, and these claims let the first one win.
     assert.deepEqual(reducer.requirementsOf([begun]), { claims: [['same', 'jobs']], changes: ['jobs'] });
-    const restored = new SystemReducer();
+    const restored = new InstallationReducer();
     for (const event of reducer.snapshot()) restored.apply(event);
-    assert.deepEqual([...restored.system.jobs], [...reducer.system.jobs]);
+    assert.deepEqual([...restored.installation.jobs], [...reducer.installation.jobs]);
   });
 
   it('the scheduled job ip_conflicts counts all 150 address conflicts, even if only some of them are listed', async () => {
@@ -101,12 +101,12 @@ describe('jobs', () => {
   });
 
   it('a scheduled job that throws unexpectedly is recorded as "internal error", and the error is passed on to be logged', async (t) => {
-    const { jobs, reports, system } = await createTestApp();
+    const { jobs, reports, installation } = await createTestApp();
     t.mock.method(reports, 'utilization', () => {
       throw new TypeError('a bug');
     });
     await assert.rejects(jobs.run(SCOPE, 'utilization_report', true), TypeError);
-    assert.equal(system.jobs.get('utilization_report')?.finished?.reason, 'internal error');
+    assert.equal(installation.jobs.get('utilization_report')?.finished?.reason, 'internal error');
   });
 
   it('a dry run of the job that cleans up expired leases counts them, but releases none', async () => {

@@ -50,11 +50,11 @@ describe('recommendations', () => {
   });
 
   it('a dismissed recommendation to resize a network stays hidden until the network runs out of addresses', async () => {
-    const { recommendations, fill, list, system } = await start();
+    const { recommendations, fill, list, installation } = await start();
     await recommendations.dismiss(SCOPE, 'resize:full', 'moves next month');
     assert.ok(!(await list()).includes('resize:full'));
     await rejects(recommendations.dismiss(SCOPE, 'resize:full', 'again'), 'recommendation_not_found');
-    assert.equal(system.dismissals.get('resize:full')?.reason, 'moves next month');
+    assert.equal(installation.dismissals.get('resize:full')?.reason, 'moves next month');
     await fill(14); // now it has no address left
     assert.ok((await list()).includes('resize:full'));
   });

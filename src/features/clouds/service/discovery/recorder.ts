@@ -65,11 +65,15 @@ export class Recorder {
 
   /** Remembers the listings that the sync must read, and adds the accounts that are new. Existing accounts are never changed. */
   async begin(accounts: readonly ProviderAccount[], listings: readonly ListingId[]): Promise<void> {
-    const { changes, system } = this.#options;
+    const { changes, installation } = this.#options;
     this.#listings = listings;
-    for (const some of splitForEvents(accounts.filter(({ key }) => !system.accounts.has(key)).flatMap(toAccountSpec))) {
+    for (const some of splitForEvents(
+      accounts.filter(({ key }) => !installation.accounts.has(key)).flatMap(toAccountSpec),
+    )) {
       await changes.run(this.#scope, (origin) =>
-        some.flatMap((spec) => (system.accounts.has(spec.key) ? [] : decideSetAccount(system, spec, origin))),
+        some.flatMap((spec) =>
+          installation.accounts.has(spec.key) ? [] : decideSetAccount(installation, spec, origin),
+        ),
       );
     }
   }
