@@ -90,7 +90,7 @@ export function bounded(handler: Handler, refuse: Refuse, bounds = LOAD_BOUNDS):
     refuse(waiting.request, waiting.response, overloaded());
   };
   const serveWaiting = () => {
-    for (const rank of [RELEASE, ALLOCATE, OTHER]) {
+    for (const rank of [RELEASE, ALLOCATE, OTHER] as const) {
       for (const waiting of queues[rank].heads()) {
         if (active >= bounds.active) return;
         if (!fits(waiting.caller, waiting.weight)) continue;
