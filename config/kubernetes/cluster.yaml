@@ -280,7 +280,7 @@ spec:
               topologyKey: kubernetes.io/hostname
       containers:
         - name: ippool
-          image: ippool:0.7.0
+          image: ippool:0.8.0
           imagePullPolicy: IfNotPresent
           args:
             - serve
