@@ -61,22 +61,27 @@ export class Policies implements DecisionChecks {
    */
   run<T>(scope: Scope, decided: Decision<T>, origin: Origin): Decision<T> {
     if (!hasEvents(decided)) return decided;
+
     const { pool, visibility, quotas } = this.#state;
     const { guard, mirror, agents, growth, heapShare } = this.#options;
+
     refuseForeignVms(this.#state, scope, decided);
     this.#joinLimits.check(scope, decided);
     refuseForeignDomains(this.#state, scope, decided.events);
     refuseExposedGateways(this.#state, scope, decided.events);
+
     const decision = guard.permit(scope, decided);
     let events = mirror.withMirroredEvents(scope, decision.events, origin);
     events = agents.protect(events, origin, decision.assurances);
     events = growth.protect(events, origin);
     events = visibility.requireAccounts(scope, events);
     events = quotas.charge(scope, events, decision.assurances);
+
     if (heapShare) {
       refuseGrowth(events, heapShare);
       refuseFirstUse(pool, events, heapShare);
     }
+
     this.#options.guestWarnings.note(scope, decision);
     if (decision.isDryRun) return { events: [], result: decision.result };
     return events === decision.events ? decision : { ...decision, events };

@@ -42,6 +42,7 @@ export class Bitset {
     const [words] = this.#levels;
     let count = 0;
     if (!words || start > end) return count;
+
     for (let index = start >>> 5; index <= end >>> 5; index++) {
       const word = words[index] ?? 0;
       if (word !== 0) count += bitCount(word & wordMask(index, start, end));
@@ -57,6 +58,7 @@ export class Bitset {
   /** Adds an offset; ignores one that is out of bounds. */
   add(offset: number): void {
     if (offset < 0 || offset >= this.#size || this.has(offset)) return;
+
     this.#count++;
     let index = offset;
     for (const words of this.#levels) {
@@ -70,6 +72,7 @@ export class Bitset {
   /** Deletes an offset if it is in the set. */
   delete(offset: number): void {
     if (!this.has(offset)) return;
+
     this.#count--;
     let index = offset;
     for (const words of this.#levels) {
@@ -129,6 +132,7 @@ export class Bitset {
    */
   nextAbsent(from: number, until = this.#size): number {
     if (from < 0 || from >= this.#size) return from;
+
     const words = this.#levels[0] ?? new Uint32Array();
     let index = from >>> 5;
     let absent = ~this.#word(0, index) & (-1 << (from & 31));
@@ -137,6 +141,7 @@ export class Bitset {
       if (word === undefined || index * 32 >= until) return Math.min(until, this.#size);
       absent = ~word;
     }
+
     return Math.min(until, index * 32 + lowestBit(absent)); // bits at or beyond the set's size are never set
   }
 
@@ -190,6 +195,7 @@ export class Bitset {
     const [words] = this.#levels;
     const before = this.#word(0, index);
     if (!words || (before ^ after) === 0) return;
+
     words[index] = after;
     this.#count += bitCount(after) - bitCount(before);
     if (before === 0) this.#raise(index);

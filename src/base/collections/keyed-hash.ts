@@ -28,6 +28,7 @@ export class KeyedHash {
     let v1 = this.#high;
     let v2 = this.#low ^ 0x6c796765;
     let v3 = this.#high ^ 0x74656462;
+
     const { length } = key;
     const words = (length >>> 1) + 1; // the last word holds the length, and the last character if the length is odd
     for (let index = 0; index < words + 3; index++) {
@@ -35,6 +36,7 @@ export class KeyedHash {
       if (index < words - 1) word = key.charCodeAt(2 * index) | (key.charCodeAt(2 * index + 1) << 16);
       else if (index === words - 1) word = (length << 24) | (length & 1 ? key.charCodeAt(length - 1) : 0);
       else if (index === words) v2 ^= 0xff;
+
       v3 ^= word;
       v0 = (v0 + v1) | 0;
       v1 = ((v1 << 5) | (v1 >>> 27)) ^ v0;
@@ -48,6 +50,7 @@ export class KeyedHash {
       v2 = (v2 << 16) | (v2 >>> 16);
       v0 ^= word;
     }
+
     return (v1 ^ v3) >>> 0 || 1;
   }
 }

@@ -92,6 +92,7 @@ function* findNew(added: readonly HashList[], removed: readonly HashList[]): Ste
     while (slots[slot] !== 0 && slots[slot] !== content) slot = (slot + 1) & mask;
     return slot;
   };
+
   const keys: number[] = [];
   yield* visit(removed, (list) => {
     for (let at = 0; at < list.length; at += 2) {
@@ -99,6 +100,7 @@ function* findNew(added: readonly HashList[], removed: readonly HashList[]): Ste
       slots[slotOf(list[at] as number, content)] = content;
     }
   });
+
   yield* visit(added, (list) => {
     for (let at = 0; at < list.length; at += 2) {
       const key = keyAt(list, at);
@@ -115,6 +117,7 @@ function* countSuspects(suspects: readonly number[], lists: readonly HashList[])
   const filter = makeFilter(2 * suspects.length);
   const mask = filter.length - 1;
   for (const key of suspects) (filter[key & mask] as number) |= bitsOf((key / 2 ** 32) << 12);
+
   const firstLists = new Map<number, HashList>();
   const repeated = { keys: new Set<number>(), lists: new Set<HashList>() };
   let counted = 0;
@@ -131,6 +134,7 @@ function* countSuspects(suspects: readonly number[], lists: readonly HashList[])
   const countIn = (list: HashList) => {
     for (let at = indexIn(filter, list, 0); at >= 0; at = indexIn(filter, list, at + 2)) count(keyAt(list, at), list);
   };
+
   for (const seen of visit(lists, countIn)) {
     yield seen + COUNTED * counted;
     counted = 0;

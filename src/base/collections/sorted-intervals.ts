@@ -119,10 +119,12 @@ export class SortedIntervals<V> implements Intervals<V> {
       if (chunk.length === 0) emptied++;
       if (!more) break;
     }
+
     const values = taken.length === 1 ? (taken[0] ?? []) : taken.flat();
     if (values.length === 0) return values;
     this.#size -= values.length;
     this.#moves++;
+
     // Only the first and the last chunk of the range can keep values, so the emptied chunks are adjacent and one splice removes them.
     if (emptied > 0) this.#splice(this.#chunks[start]?.length === 0 ? start : start + 1, emptied);
     this.#mergeNeighbor(start + 1);

@@ -21,10 +21,12 @@ export function syntaxErrorOf(text: string): string {
   const closers: ('}' | ']')[] = [];
   let state: State = 'value';
   let previous = '';
+
   for (const match of text.matchAll(new RegExp(`(${STRING.source}|${LITERAL.source})|[^ \\t\\r\\n]`, 'g'))) {
     const [token, scalar] = match;
     const closer = closers.at(-1);
     const isEmpty = previous === '{' || previous === '[';
+
     if (state === 'name' && scalar?.startsWith('"')) {
       state = 'colon';
     } else if (state === 'colon' && token === ':') {
@@ -44,6 +46,7 @@ export function syntaxErrorOf(text: string): string {
     }
     previous = token;
   }
+
   return previous === '' ? 'it is empty' : `it ends too early, before ${EXPECTED[state]}`;
 }
 

@@ -48,12 +48,14 @@ export function linesOfItems(text: string): ReadonlyMap<string, readonly number[
   let line = 1;
   let key = '';
   let item = false; // whether the next value begins an element
+
   for (const token of text.matchAll(/"[^"\\]*(?:\\.[^"\\]*)*"|\n|[[\]{},:]|[^\s[\]{},:"]+/g)) {
     const [word] = token;
     if (word === '\n') {
       line++;
       continue;
     }
+
     const inList = open.at(-1) === '[' && (open.length === 1 || (open.length === 2 && open[0] === '{'));
     if (inList && item && word !== ']') {
       const name = open.length === 1 ? '' : key;
@@ -62,6 +64,7 @@ export function linesOfItems(text: string): ReadonlyMap<string, readonly number[
       else lines.set(name, [line]);
       item = false;
     }
+
     if (word === '[' || word === '{') {
       open.push(word);
       item = word === '[';
@@ -74,5 +77,6 @@ export function linesOfItems(text: string): ReadonlyMap<string, readonly number[
       key = JSON.parse(word) as string;
     }
   }
+
   return lines;
 }

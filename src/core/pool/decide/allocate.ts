@@ -96,6 +96,7 @@ export function decideAllocate(
   if (network.subnets) refuseOtherThanSubnet(network, network.subnets, spec);
   const size = sizeOf(network, spec);
   if (spec.pool !== undefined) resolvePool(network, spec.pool); // a repeated request must name a real pool too
+
   const current = network.byOwner(spec.owner);
   const lease = leaseOf(spec, current, origin.at);
   if (current && !spec.isReplacement) {
@@ -107,9 +108,11 @@ export function decideAllocate(
     const lifetime = repeatedLifetime(current.attributes, spec.attributes.lifetime);
     return decideUpdate(network, current, { ...attributes, ...VM_EXISTS, mac: auto, lifetime }, origin);
   }
+
   if (!spec.isInUse) refuseInactive(network);
   const need = needOf(pool, network, spec, strangers, size);
   const place = findPlace(network, need, strategy, origin.at);
+
   const { owner, attributes, prefixLength } = spec;
   const { actor, request_id } = origin;
   const { vm_id, nic, key } = owner;
@@ -137,6 +140,7 @@ export function decideAllocate(
     place.requested ? REQUESTED : undefined,
     place.requested ? endedCooling(network, place) : undefined,
   );
+
   const allocated = withFixedMac(network, place, event);
   if (need.macChoice) refuseUnsuitable(network, need.macChoice, place);
   refuseSameMac(network, allocated);
@@ -158,6 +162,7 @@ export function needOf(
     const placed = { ...(mac !== undefined && { mac }), ...(spec.report && { host: spec.report.host }) };
     return standsForHost(host, owner.vm_id, { ...withoutNulls(spec.attributes), ...placed });
   };
+
   const { floating, mac } = spec.attributes;
   return {
     space: pool,
@@ -262,6 +267,7 @@ function sizeOf(network: Network, { count, prefixLength }: AllocationSpec): bigi
     refuseTooMany(network, count ?? 1);
     return BigInt(count ?? 1);
   }
+
   if (count !== undefined) {
     const text = `count cannot be combined with prefix_length, unless prefix_length is the network's own (/${cidr.prefixLength}): omit one of them`;
     throw new PoolError('invalid_request', text, { field: 'count' });
@@ -271,6 +277,7 @@ function sizeOf(network: Network, { count, prefixLength }: AllocationSpec): bigi
       field: 'prefix_length',
     });
   }
+
   if (prefixLength >= cidr.prefixLength && prefixLength <= BITS[cidr.family]) {
     return 1n << BigInt(BITS[cidr.family] - prefixLength);
   }
@@ -293,6 +300,7 @@ function refuseOther(
   const isSameKind = current.attributes.prefix_length === prefixLength;
   const isSameSize = isSameKind && (count === undefined || size === current.size);
   if (isSameIp && isSameSize) return;
+
   const who = owner.vm_id === '' ? 'The owner of this Idempotency-Key' : owner.vm_id;
   const what = current.size === 1n ? has : `${has} to ${network.ipAt(current.last)}`;
   const text =

@@ -156,16 +156,19 @@ export class AllocationTable {
     const records = this.#records;
     const mayHavePrefixes = this.#amount.prefixes > 0n;
     const hasOnlySingles = !mayHavePrefixes && this.#addresses === BigInt(this.count);
+
     const amount = new Amount();
     let singles = 0;
     let others = 0;
     let addresses = 0n;
+
     for (let from = first; from <= last;) {
       const batch = this.batch(from);
       const begin = batch[0];
       const end = batch.at(-1);
       if (begin === undefined || end === undefined) break;
       from = records.last(end) + 1n;
+
       const isInside = (record: number) => records.offset(record) >= first && records.offset(record) <= last;
       const inside = isInside(begin) && isInside(end) ? batch : batch.filter(isInside);
       if (hasOnlySingles) singles += inside.length;
@@ -181,6 +184,7 @@ export class AllocationTable {
         else amount.addresses += size;
       }
     }
+
     amount.addresses += BigInt(singles);
     return { count: singles + others, addresses: addresses + BigInt(singles), amount };
   }
@@ -264,11 +268,14 @@ export class AllocationTable {
     const record = this.#beginningAt(offset);
     const before = this.#read(record);
     if (this.#views.length > 0) this.#notifyViews(offset, before);
+
     const after = this.#records.add(allocation, this.#network);
     (this.#byAddress ??= this.#makeIndex()).set(after);
     if (record !== undefined && before) this.#unlink(record, before);
+
     if (attributes.expires_at !== undefined) this.#leases ??= this.#makeLeases();
     this.#leases?.change(offset, before?.attributes.expires_at, attributes.expires_at);
+
     const key = ownerKey(allocation);
     if (key !== undefined) (this.#byOwner ??= this.#makeByOwner()).add(key, after);
     if (attributes.mac !== undefined) {
@@ -277,6 +284,7 @@ export class AllocationTable {
     if (allocation.nic !== '') (this.#byVm ??= this.#makeByVm()).add(allocation.vm_id, after);
     this.#vms?.add(allocation.vm_id, attributes.mac, this.#network);
     if (attributes.linked_uuid !== undefined) this.#indexLink(attributes.linked_uuid, after);
+
     this.hasOddSpelling ||= isInBothCases(allocation.vm_id);
     this.#count(allocation, size);
     return !before;
@@ -382,11 +390,13 @@ export class AllocationTable {
     this.version++;
     if (this.#watchers) for (const watcher of this.#watchers) watcher(offset);
     if (this.#records.vmWatchers.length > 0) this.#notifyVmWatchers(allocation);
+
     this.pools?.count(allocation, size);
     this.#addresses += size;
     this.#amount.add(attributes, size);
     const { meta } = attributes;
     if (meta && (meta.aliases ?? meta.ptr)) this.#records.hasFurtherNames = true;
+
     if (!this.#total) return;
     this.#total.add(attributes, size);
     this.#records.tally.add(attributes, size);

@@ -109,9 +109,11 @@ export class Journal implements Store {
   async open(deliver: Deliver): Promise<void> {
     const { dir, requireExisting, lockWaitMs } = this.#options;
     this.#deliver = deliver;
+
     if (requireExisting) await refuseEmpty(dir);
     await makeFolder(dir);
     const lock = await lockDataFolder(dir, LOCKING, lockWaitMs);
+
     try {
       await this.#load(lock);
       this.#lock = lock;
@@ -131,8 +133,10 @@ export class Journal implements Store {
     if (this.#state === 'closed' || this.#state === 'dead') {
       return Promise.reject(journalUnavailable(REASONS[this.#state]));
     }
+
     const { reducers } = this.#options;
     for (const { type } of events) if (!reducers.hasType(type)) return Promise.reject(unregisteredError(type));
+
     return new Promise((resolve, reject) => {
       this.#pending.push({ events, encoded: this.#encoded.get(events), resolve, reject });
       this.#encoded.delete(events); // the feed keeps the events for a while
@@ -159,9 +163,11 @@ export class Journal implements Store {
     if (this.#state === 'closed') return;
     this.#state = 'closed';
     clearInterval(this.#probe);
+
     this.#run(() => this.#drain());
     while (this.#running) await this.#running;
     await this.backlog.pending;
+
     await this.#compaction?.abort();
     await this.#log?.close();
     await this.#lock?.close();
@@ -170,17 +176,22 @@ export class Journal implements Store {
   async #load(lock: FileHandle): Promise<void> {
     const { dir, reducers, accept, now, log } = this.#options;
     const started = now();
+
     const replay = new Replay(reducers, (event, seq = 0) => this.#deliver(new Delivery(seq, 'replay', [event])));
     this.#loading = new LoadProgress((facts, message) => log('info', { dir, ...facts }, message), now);
     const found = await replayFolder(dir, replay, this.#loading).finally(() => (this.#loading = undefined));
+
     if (!found.last && (await isSigned(lock))) throw lostJournalError(dir);
     accept();
+
     await deleteUnfinished(dir, found.contents);
     if (found.last && found.last.length > found.last.end) await endCrash(found.last, this.#options);
+
     const time = new Date(now()).toISOString();
     this.#log = found.last ? await JournalLog.resume(found.last) : await JournalLog.create(dir, 0, 0, time);
     await syncDataFolder(dir);
     await signLock(lock, process.pid);
+
     this.#compaction = new Compaction(this.#options, found, (error) => this.#die(error));
     if (found.last && found.last.v < FORMAT_VERSION) {
       // If the replay found contradictions, write no snapshot yet. Their corrections are stored only below, and after a crash in between,
@@ -191,8 +202,10 @@ export class Journal implements Store {
       log('info', { dir, from: found.last.v, to: FORMAT_VERSION }, 'converted the journal to a newer format');
     }
     await storeCorrections(replay, this.#log, this.#options);
+
     this.#committed = endOf(this.#log);
     this.#compaction.tidy();
+
     const message = found.last
       ? 'journal opened'
       : `created a new data folder at ${dir}. If you expected existing data, check --data`;
@@ -245,6 +258,7 @@ export class Journal implements Store {
       for (const { reject } of batch) reject(journalUnavailable(REASONS.displaced));
       return;
     }
+
     let { seq } = log;
     try {
       const written = log.append(batch, this.backlog);
@@ -259,12 +273,14 @@ export class Journal implements Store {
       for (const { reject } of batch) reject(error);
       return;
     }
+
     this.#hasRoom();
     for (const { events, resolve } of batch) {
       seq += events.length;
       this.#deliver(new Delivery(seq, 'own', events));
       resolve();
     }
+
     const { bytes } = log;
     this.backlog.after(() => {
       const before = this.#committed;

@@ -71,6 +71,7 @@ export async function writeSnapshot(
   try {
     const out = new SnapshotFile(handle, temporary);
     const encoder = new FastEncoder();
+
     const head = {
       v: FORMAT_VERSION,
       snapshot: 'ippool',
@@ -81,6 +82,7 @@ export async function writeSnapshot(
       families,
     };
     out.text = `${JSON.stringify(head).slice(0, -1)},"events":[`;
+
     let count = 0;
     let began = pace?.now();
     for (const event of events) {
@@ -91,10 +93,12 @@ export async function writeSnapshot(
       await pace?.turn();
       began = pace?.now();
     }
+
     out.text += `\n],"count":${count}`;
     await out.flush();
     out.text = `,"crc":"${hex32(out.crc)}"}\n`;
     await out.flush();
+
     await out.sync();
     await publish(dir, temporary, name);
     return out.size;
@@ -148,6 +152,7 @@ export async function readSnapshot(
   const file = basename(path);
   const { head, end, count, size } = await verifyChecksum(path, file);
   sink.requireKnown(head.families);
+
   const decoder = new FastDecoder();
   let events = 0;
   for await (const block of readLineBlocks(path)) {
@@ -162,6 +167,7 @@ export async function readSnapshot(
     }
     read?.(block.bytes.length);
   }
+
   if (events !== count) {
     throw corruptError(file, end, 'count', `the snapshot should have ${count} events, it has ${events}`);
   }
@@ -197,6 +203,7 @@ async function verifyChecksum(path: string, file: string) {
     crc = crc32(bytes.subarray(0, start), crc);
     last = { offset: offset + start, bytes: Buffer.from(bytes.subarray(start)) };
   }
+
   const seal = /^\],"count":(\d{1,15}),"crc":"([0-9a-f]{8})"\}\n$/.exec(last.bytes.toString('latin1'));
   if (!head || !seal) throw corruptError(file, last.offset, 'form', 'the snapshot is truncated');
   crc = crc32(last.bytes.subarray(0, last.bytes.lastIndexOf(',"crc"')), crc);
