@@ -13,6 +13,8 @@ import { formatIPv4, parseIPv4 } from './ipv4.ts';
 export function parseIPv6(text: string): bigint | undefined {
   const length = text.length;
   if (length < 2 || length > 45) return undefined;
+
+  // The address, as four words of 32 bits.
   let w0 = 0;
   let w1 = 0;
   let w2 = 0;
@@ -21,6 +23,7 @@ export function parseIPv6(text: string): bigint | undefined {
   let group = 0;
   let digits = 0;
   let shortened = false; // `::` was read
+
   for (let i = 0; i <= length; i++) {
     const c = i < length ? text.charCodeAt(i) : 58; // the end of the text ends a group, as a colon does
     const digit = hexDigit(c);
@@ -30,6 +33,8 @@ export function parseIPv6(text: string): bigint | undefined {
       continue;
     }
     if (digits > 4) return undefined;
+
+    // A dot: the rest of the text is a dotted quad.
     if (c === 46) {
       if (place !== 6) return undefined;
       const quad = parseIPv4(text.slice(i - digits));
@@ -38,6 +43,8 @@ export function parseIPv6(text: string): bigint | undefined {
       place = 8;
       break;
     }
+
+    // A colon ends the group.
     if (c !== 58) return undefined;
     if (digits > 0) {
       const shifted = (place & 1) === 0 ? group << 16 : group;
@@ -47,6 +54,8 @@ export function parseIPv6(text: string): bigint | undefined {
       else w3 |= shifted;
       place++; // a ninth group is rejected by the final check
     }
+
+    // A second colon: skip the zero groups that `::` stands for.
     if (i + 1 < length && text.charCodeAt(i + 1) === 58) {
       if (shortened) return undefined;
       shortened = true;
@@ -57,9 +66,11 @@ export function parseIPv6(text: string): bigint | undefined {
     } else if (digits === 0) {
       return undefined; // a single colon at the start, at the end, or after `::`
     }
+
     group = 0;
     digits = 0;
   }
+
   return place === 8 ? join(w0, w1, w2, w3) : undefined;
 }
 
@@ -70,6 +81,7 @@ export function parseIPv6(text: string): bigint | undefined {
 export function formatIPv6(address: bigint): string {
   const [w0, w1, w2, w3] = words(address);
   if (w0 === 0 && w1 === 0 && w2 === 0xffff) return `::ffff:${formatIPv4(w3)}`;
+
   const groups = [w0 >>> 16, w0 & 0xffff, w1 >>> 16, w1 & 0xffff, w2 >>> 16, w2 & 0xffff, w3 >>> 16, w3 & 0xffff];
   let end = 0; // the index after the longest run of zeros
   let longest = 1;
@@ -83,6 +95,7 @@ export function formatIPv6(address: bigint): string {
       end = i;
     }
   }
+
   let text = '';
   i = 0;
   for (const group of groups) {

@@ -77,6 +77,7 @@ export function decideClaim(
     if (joined_with === setupDigest) return [];
     throw joinSecretError('used');
   }
+
   const claimed: TokenEvent = {
     type: 'token_rotated',
     token,
@@ -90,8 +91,10 @@ export function decideClaim(
       field: 'setup_secret',
     });
   }
+
   const former = hostTokenOf(tokens, host);
   const events = former ? [claimed, revocationOf(former, origin)] : [claimed];
+
   const limits = {
     role: 'allocator',
     own: true,

@@ -19,6 +19,7 @@ export interface TenantSpec extends CallerQuota {
  */
 export function decideSetTenant({ tenants }: TokenTable, spec: TenantSpec, origin: AccessOrigin): TenantSet[] {
   const known = tenants.find(spec.name);
+
   for (const other of tenants) {
     if (other.name === spec.name) continue;
     for (const kind of ['vrfs', 'networks'] as const) {
@@ -33,13 +34,16 @@ export function decideSetTenant({ tenants }: TokenTable, spec: TenantSpec, origi
       );
     }
   }
+
   const since = (kind: 'vrfs' | 'networks'): Since[] =>
     [...new Set(spec[kind])].map((id) => known?.[kind].find(([each]) => each === id) ?? [id, origin.at]);
   const vrfs = since('vrfs');
   const networks = since('networks');
+
   const { name } = spec;
   const isSame = known && String([known.vrfs, known.networks]) === String([vrfs, networks]) && isSameQuota(known, spec);
   if (isSame) return [];
+
   const id_key = known?.id_key ?? spec.id_key;
   return [
     { type: 'tenant_set', name, vrfs, networks, ...quotaOf(spec), ...(id_key !== undefined && { id_key }), ...origin },

@@ -31,6 +31,7 @@ export function decideAddToken(tokens: TokenTable, id: string, spec: TokenSpec, 
   const { name, digest, networks, tenant, own, expires_at, id_key, people } = spec;
   const hasOwnIds = tenant === undefined && (networks !== undefined || own === true);
   const role = roleOf(spec.role);
+
   if (role === 'admin' && networks) {
     throw refused(
       'networks',
@@ -51,6 +52,7 @@ export function decideAddToken(tokens: TokenTable, id: string, spec: TokenSpec, 
     throw refused('own', 'only tokens with the role allocator or viewer can be limited to their own allocations');
   }
   if (expires_at !== undefined && expires_at <= origin.at) throw refused('expires_at', 'it must be in the future');
+
   const known = byName(tokens, name);
   if (known) {
     if (tokens.digestOf(known.id) === digest && isSame(known, role, spec)) return [];
@@ -62,6 +64,7 @@ export function decideAddToken(tokens: TokenTable, id: string, spec: TokenSpec, 
       },
     );
   }
+
   if (!hasLastingAdmin(tokens) && (role !== 'admin' || expires_at !== undefined)) {
     throw new PoolError(
       'last_admin',
@@ -69,6 +72,7 @@ export function decideAddToken(tokens: TokenTable, id: string, spec: TokenSpec, 
       { field: role === 'admin' ? 'expires_at' : 'role' },
     );
   }
+
   const added: TokenAdded = {
     type: 'token_added',
     token: id,

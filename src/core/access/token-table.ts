@@ -140,15 +140,18 @@ export class TokenTable {
       this.#put(event);
       return;
     }
+
     const entry = this.#byId.get(event.token);
     if (!entry) return;
     const { added } = entry;
     for (const digest of digestsOf(added)) this.#byDigest.delete(digest);
+
     if (event.type === 'token_revoked') {
       this.#byId.delete(event.token);
       this.#limited.delete(added.name);
       return;
     }
+
     const now = rotated(added, event);
     const token = event.people && now.people ? { ...entry.token, people: now.people } : entry.token;
     this.#put(now, event.join ? { ...token, join: event.join } : token);

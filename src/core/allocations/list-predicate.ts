@@ -45,17 +45,20 @@ export function predicateOf(scope: Scope, filter: ContentFilter, now: number): R
   const patterns = [text, vmId, vmIdPrefix, hostname?.replace(/\.$/, ''), tag, filter.host, ...metadata].flatMap(
     patternsOf,
   );
+
   const facts =
     (isMissing === true ? factMaskOf('missing_since') : 0) |
     (expiresWithin === undefined ? 0 : factMaskOf('expires_at')) |
     (tag === undefined ? 0 : factMaskOf('tags')) |
     (filter.lifetime === undefined ? 0 : factMaskOf('lifetime')) |
     (metadata.every((each) => each === undefined) ? 0 : factMaskOf('meta'));
+
   // For a limited caller, do not skip groups of records. Whether a group can be skipped depends on all of its records, including those that
   // the caller must learn nothing about.
   const nearby = isLimited(scope) ? 0 : facts;
   const indexed = isLimited(scope) ? undefined : patterns.find(({ bytes }) => bytes.length > 1);
   const until = expiresWithin === undefined ? undefined : now + expiresWithin * 1000;
+
   return (cursor) => {
     if (nearby !== 0 && (cursor.factsNearby & nearby) !== nearby) return cursor.skipNearby();
     if (indexed && !cursor.isNear(indexed)) return cursor.skipNearby();

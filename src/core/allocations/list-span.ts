@@ -17,6 +17,7 @@ export function listSpanOf(
   const { origin, assignable } = network;
   const { family } = network.cidr;
   let { first, last } = assignable.space;
+
   if (after) {
     const { address } = after;
     const order = compareVrfs(network.vrf, after.vrf);
@@ -24,6 +25,7 @@ export function listSpanOf(
     const isCut = order === 0 && address.family === family;
     if (isCut && address.value - origin + 1n > first) first = address.value - origin + 1n;
   }
+
   if (only) {
     if (only.family !== family) return undefined;
     const offset = only.value - origin;
@@ -31,12 +33,14 @@ export function listSpanOf(
     first = offset;
     last = offset;
   }
+
   for (const range of [cidr && cidrRangeOf(cidr), within, containing]) {
     if (!range) continue;
     if (range.family !== family) return undefined;
     if (range.first - origin > first) first = range.first - origin;
     if (range.last - origin < last) last = range.last - origin;
   }
+
   return first <= last ? { first, last } : undefined;
 }
 

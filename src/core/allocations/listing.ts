@@ -43,8 +43,9 @@ export interface ListFilter extends AddressFilter, ContentFilter {
   readonly networks?: NetworkFilter | undefined;
 }
 
-/** The costs, in steps of the time slicer, of reading and sending an allocation, and of visiting a network. */
+/** The cost of reading and sending an allocation, in steps of the time slicer. */
 const READ = 32;
+/** The cost of visiting a network, in the same steps. */
 const VISIT = 16;
 /**
  * The maximum number of expiring leases that a list takes from the lease index and sorts, which takes a few milliseconds. If more leases
@@ -134,20 +135,24 @@ export class AllocationListing {
     const isWanted = filter.networks ? matcherOf(filter.networks) : () => true;
     const now = this.now();
     const predicate = predicateOf(scope, filter, now);
+
     const pause = async function* () {
       yield slice;
       slice = [];
       await slicer.pause();
     };
+
     const open = networks.toReversed();
     let last: LocatedAllocation | undefined;
     for (let network = open.pop(); network; network = open.pop()) {
       if (slicer.isDue(VISIT)) yield* pause();
+
       const position = last ? listPositionOf(last) : after;
       // If the filter names one network, that network may have moved to another VRF since the cursor was made, so use its current VRF.
       const from = position && filter.network !== undefined ? { ...position, vrf: network.vrf } : position;
       const isSearched = !this.#isGone(scope, network) && isWanted(network) && this.#mayMatch(network, filter);
       const span = isSearched && listSpanOf(network, from, only, filter);
+
       if (span) {
         for (const step of indexed(network, span, filter, now) ?? network.scan(predicate, span)) {
           if (typeof step !== 'number') {
@@ -158,13 +163,16 @@ export class AllocationListing {
               if (allocation) slice.push((last = { network, allocation }));
             }
           }
+
           if (!slicer.isDue(typeof step === 'number' ? step / 2 : READ)) continue;
           yield* pause();
           if (this.#isGone(scope, network)) break;
         }
       }
+
       if (this.#isGone(scope, network)) open.push(...this.#successorsOf(scope, network, filter).reverse());
     }
+
     yield slice;
   }
 

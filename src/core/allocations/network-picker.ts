@@ -105,6 +105,7 @@ function decideFirst(
       return undefined;
     }
   };
+
   for (const keptFor of [reservedSpans, previousSpans]) {
     for (const part of parts) {
       const kept = keptFor(part);
@@ -112,10 +113,12 @@ function decideFirst(
       if (decision && spanAt(kept, decision.result.allocation.offset)) return decision;
     }
   }
+
   for (const part of parts) {
     const decision = attempt(part);
     if (decision) return decision;
   }
+
   // No network has worked, so choose the error to report. Prefer `pool_exhausted`, which may end by itself, and then the error of a network
   // that at least has the right size and family.
   const refusal =

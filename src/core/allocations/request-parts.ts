@@ -66,6 +66,7 @@ export function lockKeysOf(parts: readonly RequestPart[]): LockKey[] {
   const subjects = new Set<LockKey>();
   const named = new Set<string>();
   const vms = new Map<string, string>();
+
   for (const { subject, index, network, request } of parts) {
     const offset = request.ip === undefined ? undefined : network.offsetOf(request.ip);
     const address = offset === undefined ? undefined : `${network.id} ${offset}`;
@@ -74,6 +75,7 @@ export function lockKeysOf(parts: readonly RequestPart[]): LockKey[] {
     }
     if (address !== undefined && named.has(address)) throw duplicateError('ip', 'for the same address', index);
     if (subject !== undefined) subjects.add(subject);
+
     const { owner, attributes } = request;
     if (network.settings.unique_mac && attributes.mac && attributes.mac !== 'auto' && owner.vm_id !== '') {
       const mac = `${network.id} ${attributes.mac}`;
@@ -81,11 +83,13 @@ export function lockKeysOf(parts: readonly RequestPart[]): LockKey[] {
       if (!isSameVm(vm, owner.vm_id)) throw duplicateError('mac', 'for another VM with the same MAC', index);
       vms.set(mac, vm);
     }
+
     const claim = claimKeyOf(network, request);
     if (claim !== undefined) subjects.add(claim);
     if (address !== undefined) named.add(address);
     if (request.wishes?.mac !== undefined) for (const key of macKeysOf(network, request.wishes.mac)) subjects.add(key);
   }
+
   return [...subjects];
 }
 

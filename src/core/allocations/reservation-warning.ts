@@ -22,10 +22,12 @@ export function reservationWarningOf(
   const { owner, first, last } = reservation;
   if (isForNobody(reservation)) return surroundedVmWarningOf(network, reservation);
   if (!owner || network.within(reservation)) return undefined;
+
   const linked = ofVm.find((each) => each.network.vrf === network.vrf && !isSameVm(each.allocation.vm_id, owner.vm_id));
   if (linked) {
     return `The guest ${owner.vm_id} has the VM ID ${linked.allocation.vm_id}: delete this reservation, and make it for that ID`;
   }
+
   const open = network.requestable.including([{ first, last, reservation }]).nextAssignable(first);
   const isOpen = open !== undefined && open <= last;
   const offset = isOpen ? open : (network.subnets?.vmAt(first) ?? first);
@@ -34,6 +36,7 @@ export function reservationWarningOf(
   const isOutside = network.assignable.unassignableAt(offset) === 'outside the ranges' && recordsOutsideRanges(network);
   const isBarred = state.kind === 'cooling' ? !isReservedFor(reservation, state.released) : !isOpen && !isOutside;
   if (isBarred) return `${owner.vm_id} cannot get ${ip} now, because ${whyUnavailable(network, offset, state) ?? ''}`;
+
   const own = ofVm.filter(
     (each) => each.network === network && each.allocation.size === 1n && !each.allocation.attributes.floating,
   );
@@ -45,6 +48,7 @@ export function reservationWarningOf(
     const outside = isOpen ? '' : `, and ${ip} is outside the ranges, so it will not be chosen`;
     return `${owner.vm_id} keeps ${network.ipAt(current.offset)}${outside}. To change its address, run: ${command}`;
   }
+
   if (isOpen) return undefined;
   // A declaration releases the addresses that it omits, so a complete command is safe only for a VM that has none.
   const remedy =

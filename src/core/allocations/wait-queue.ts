@@ -79,6 +79,7 @@ export class AllocationWaitQueue {
   ): Promise<T> {
     const caller = scope.role && (scope.tenant ?? scope.actor);
     const networks = select ? undefined : this.#networksOf(scope, requests);
+
     // In a network with fixed MACs, requests with different MACs wait in separate queues, because a free address may suit a later request
     // although it does not suit the first.
     const macOf = ({ network, vrf, attributes }: RequestedAllocation) => {
@@ -93,12 +94,15 @@ export class AllocationWaitQueue {
       needs,
       networks ?? [select, requests[0]?.vrf, scope.tenant, scope.networks && caller],
     ]);
+
     await this.#queues.get(name)?.serve(); // earlier waiters get the first chance at an address that has just become free
     if (isGone()) throw new PoolError('invalid_request', 'The client has disconnected');
+
     try {
       return await allocate();
     } catch (error) {
       if (!isFull(error) || signal.aborted || !this.#makeRoom(caller)) throw error;
+
       begins();
       const queue = this.#queues.get(name) ?? new Queue(networks);
       this.#queues.set(name, queue);
@@ -204,6 +208,7 @@ function waitIn<T>(queue: Queue, { caller, signal, refusal }: Waited, allocate: 
   return new Promise<T>((resolve, reject) => {
     let latest = refusal;
     let isTrying = false;
+
     const giveUp = () => {
       leave();
       if (!isTrying) reject(latest); // a running attempt may still get an address, so its outcome decides
@@ -212,6 +217,7 @@ function waitIn<T>(queue: Queue, { caller, signal, refusal }: Waited, allocate: 
       queue.delete(waiter);
       signal.removeEventListener('abort', giveUp);
     };
+
     const attempt = async () => {
       const outcome = allocate();
       isTrying = true;
@@ -224,10 +230,12 @@ function waitIn<T>(queue: Queue, { caller, signal, refusal }: Waited, allocate: 
           return error.code;
         }
       }
+
       leave();
       resolve(outcome);
       return undefined;
     };
+
     const waiter: Waiter = { caller, attempt, giveUp };
     queue.add(waiter);
     signal.addEventListener('abort', giveUp);

@@ -32,7 +32,7 @@ export const HOUSEKEEPING_TYPES: readonly string[] = [
   'host_reported',
   'guests_reported',
 ];
-/** The aspects (see ../claim.ts) on which decisions depend. */
+// The aspects (see ../claim.ts) on which decisions depend.
 const WEBHOOKS = 'webhooks';
 const ACCOUNTS = 'accounts';
 const JOBS = 'jobs';

@@ -294,6 +294,7 @@ export class AddressSpace {
   apply(event: PoolEvent): void {
     if (event.at !== undefined && event.at > this.#time) this.#time = event.at;
     this.deleted.apply(event);
+
     if (event.type === 'network_added') {
       const { at, created_at = at, updated_at = created_at, vrf } = event;
       const added = this.#additions.get(event) ?? this.#make(event, vrf);
@@ -303,14 +304,17 @@ export class AddressSpace {
       return;
     }
     if (event.type === 'time_told') return;
+
     const network = this.#networks.get(event.network);
     if (!network) {
       if (isContainerEvent(event)) this.tree.apply(event);
       return;
     }
+
     this.#views.keep(network);
     if ('expires_at' in event) this.timed.add(network);
     if (event.type !== 'networks_reshaped') this.#prepared?.noteChange(network);
+
     switch (event.type) {
       case 'network_updated': {
         const cidr = (event.cidr === undefined ? undefined : parseCidr(event.cidr)) ?? network.cidr;
@@ -377,6 +381,7 @@ export class AddressSpace {
     const replacement = prepared ?? this.#replacementFor(event);
     if (!prepared) finish(replacement.fill());
     const { before, parts } = replacement;
+
     // Parts that were prepared in advance carry the time of the preparation in `settings.retired`. Replace their settings with the event's,
     // which has the time of the commit.
     for (const [index, stated] of event.parts.entries()) {
@@ -385,17 +390,20 @@ export class AddressSpace {
         part.reshape({ cidr: part.cidr, gateway: part.gateway, settings: networkSettingsOf(stated) }, event.at);
       }
     }
+
     for (const each of before) {
       copyCursors(each, parts);
       this.#prepared?.noteChange(each);
       this.#remove(each);
     }
+
     for (const part of parts) {
       const { created_at, created_by } =
         part.id === network.id ? network : { created_at: event.at, created_by: creatorOf(event) };
       this.#add(part, { created_at, updated_at: event.at, created_by });
       for (const set of [this.#cooling, this.timed]) set.add(part);
     }
+
     replacement.state = 'exchanged';
     if (!prepared) finish(replacement.discard());
   }

@@ -38,6 +38,7 @@ export async function* sortList<Entry>(
   const count = Math.min(limit, MOST) + 1; // one more shows that there is a next page
   const firstOf = async (entries: readonly Keyed<Entry>[]) =>
     (await slicer.sort(entries, (a, b) => compare(a.key, b.key))).slice(0, count);
+
   for (let last = after; ;) {
     let found: Keyed<Entry>[] = [];
     let bound: SortKey | undefined; // only keys before this bound can be among the first `count`
@@ -51,10 +52,12 @@ export async function* sortList<Entry>(
       bound = found.at(-1)?.key;
     }
     found = await firstOf(found);
+
     for (let start = 0; start < found.length; start += SLICE) {
       if (start > 0) await slicer.pause();
       yield found.slice(start, start + SLICE);
     }
+
     if (found.length < count) return;
     last = found.at(-1)?.key;
   }

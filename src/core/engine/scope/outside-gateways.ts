@@ -28,6 +28,7 @@ export function refuseExposedGateways(options: CoreState, scope: Scope, events: 
   const { pool, visibility } = options;
   const existing = [...pool.matching({ gateway_on_link: true })];
   if (existing.length === 0 && !events.some(setsOnLink)) return;
+
   const changes = changesOf(pool, events);
   const changed = [...changes.values()].filter((shape) => shape !== undefined);
   const checked = new Set<string>();
@@ -39,13 +40,16 @@ export function refuseExposedGateways(options: CoreState, scope: Scope, events: 
       gateway,
     } = routed;
     if (gateway === undefined || innerGateway(routed) !== undefined) continue;
+
     // Moving the gateway to an address outside the network requires access to the whole VRF. Otherwise a refusal would reveal networks that
     // the caller may not see, and a success would restrict those networks.
     const before = pool.find(id);
     if (before && before.gateway !== gateway) visibility.requireVrf(scope, vrf);
+
     const key = `${vrf} ${family} ${gateway}`;
     if (checked.has(key)) continue;
     checked.add(key);
+
     const place = { family, base: gateway, prefixLength: BITS[family] };
     const stored = changes.has(id) ? pool.overlapping(place, vrf) : undefined;
     const around =
@@ -53,6 +57,7 @@ export function refuseExposedGateways(options: CoreState, scope: Scope, events: 
         ? stored
         : changed.find((each) => each.vrf === vrf && contains(each.cidr, place));
     if (!around || withholds(around, gateway)) continue;
+
     const nameOf = (shape: Shape) =>
       changes.has(shape.id) || visibility.canSee(scope, shape) ? formatCidr(shape.cidr) : 'another network';
     const ip = formatGateway(routed) ?? '';

@@ -41,6 +41,7 @@ export function decideAdopt(
     const change = { ...attributes, ...VM_EXISTS, ...hostChange(allocation.attributes, report) };
     return decideUpdate(network, allocation, change, origin);
   }
+
   const ip = network.ipAt(allocation.offset);
   const { vm_id } = allocation;
   if (vm_id !== '' && vm_id !== owner.vm_id && !force) {
@@ -50,15 +51,18 @@ export function decideAdopt(
       vm_id,
     });
   }
+
   const other = network.byOwner(owner);
   if (other) {
     const has = network.ipAt(other.offset);
     const text = `${owner.vm_id} already has ${has} in network ${network.id}: release it first, or specify another nic`;
     throw new PoolError('address_mismatch', text, { field: 'vm_id', network: network.id, ip: has, vm_id: owner.vm_id });
   }
+
   // An operator's `force` overrides a reservation for another VM. A failover of a floating address must respect the reservation even with
   // `force`, because it happens automatically.
   if (!force || attributes.floating) refuseReserved(network, allocation, owner);
+
   // The declaration marks belong to the previous owner. Remove them, so that a declaration of the new owner does not release the address.
   const undeclared = merge(allocation.attributes, {
     meta: { marks: UNDECLARED, ...leftBehind(allocation, owner, attributes) },
@@ -67,6 +71,7 @@ export function decideAdopt(
   const detached = isSameVm(vm_id, owner.vm_id) ? {} : { epoch: null, linked_uuid: null, meta: { marks: DETACHED } };
   const change = { ...attributes, ...VM_EXISTS, host: report?.host ?? null, migrating_to: null, lifetime: null };
   const after = merge(merge(undeclared, detached), change);
+
   // If the previous VM still uses the MAC, a floating address drops it, so that `unique_mac` does not block the failover.
   const losesMac =
     attributes.floating === true &&

@@ -146,11 +146,13 @@ export function* decideCarve(
 ): Steps<PoolEvent[]> {
   refuseInactive(container);
   refuseMisplaced(container, spec);
+
   const free = pool.tree.free(container);
   const add = ({ id, name }: ChildName, cidr: Cidr): PoolEvent[] => {
     const decide = spec.kind === 'container' ? decideAddContainer : decideAddNetwork;
     return decide(pool, id, { ...spec.settings, cidr, name, vrf: container.vrf }, origin);
   };
+
   // Choose all blocks without pausing, because all earlier choices would have to be excluded again after a pause.
   const chosen = children.map((child, nth) => {
     pending.exclude();
@@ -163,6 +165,7 @@ export function* decideCarve(
     pending.earmark(free, cidr);
     return { child, cidr };
   });
+
   const events: PoolEvent[] = [];
   for (const { child, cidr } of chosen) {
     events.push(...add(child, cidr));

@@ -28,6 +28,7 @@ export function refuseOrphans(
 ): void {
   const { origin, cidr: before, settings } = network;
   const { ranges } = after;
+
   if (
     gateway !== undefined &&
     gateway !== network.gateway &&
@@ -36,19 +37,23 @@ export function refuseOrphans(
     const allocation = network.byOffset(gateway - origin);
     if (allocation) throw allocatedGatewayError(network, allocation);
   }
+
   const outside = reservationsOutside(network, cidr).filter((each) => each.kind !== 'host' && !isFromGrowth(each));
   if (outside.length > 0) {
     const reservations = outside.slice(0, NAMED).map(({ id }) => id);
     const text = `Network ${network.id} has reservations that would be outside the new CIDR: remove them first`;
     throw new PoolError('network_in_use', text, { network: network.id, reservations });
   }
+
   const isSame = cidr.base === before.base && cidr.prefixLength === before.prefixLength;
   if (isSame && String(ranges ?? []) === String(settings.ranges ?? [])) return;
+
   const orphansIn = (ranges: readonly string[] = []) =>
     orphansOf(network, { cidr, gateway, settings: { ...settings, ranges } }, NAMED);
   const canKeep = recordsOutsideRanges({ cidr, settings: after });
   const orphans = orphansIn(canKeep && keepsAllocations ? [] : ranges);
   if (orphans.length === 0) return;
+
   const or =
     canKeep && orphansIn().length === 0
       ? ', or keep them with keep_allocations (ippool network update NETWORK --keep-allocations)'

@@ -66,22 +66,27 @@ export function draftMerge(pool: AddressSpace, network: Network, spec: MergeSpec
   }
   const [largest] = PREFIX_LENGTHS[cidr.family];
   if (spec.prefixLength < largest) throw invalid('prefix_length', `A network cannot be larger than a /${largest}`);
+
   const block = blockAt(cidr, cidr.base, spec.prefixLength);
   const networks = neighborsIn(pool, block, vrf);
   const others = networks.filter((each) => each !== network);
   for (const other of others) refuseDifference(network, other);
+
   const kept = [network, ...others].find((each) => each.gateway !== undefined)?.gateway;
   const current = kept === undefined ? undefined : { family: cidr.family, value: kept };
   const gateway = gatewayIn(block, spec.gateway === undefined ? current : (spec.gateway ?? undefined), settings.meta);
   refuseSubnetConflict({ cidr: block, gateway, settings });
+
   for (const each of networks) {
     const misplaced = misplacedIn(each, [{ cidr: block, gateway }], NAMED);
     const what = `has allocations that would become the network, broadcast, or gateway address of ${formatCidr(block)}`;
     if (misplaced.length > 0) throw inUseError(each, misplaced, `${what}: release them, or choose another gateway`);
   }
+
   const meta = mergedMetadata(network, others);
   refuseInvalidFixedMacs(block, meta);
   refuseUnusable(block, meta, { cidr, meta: settings.meta });
+
   const part = {
     network: id,
     cidr: formatCidr(block),

@@ -26,12 +26,14 @@ export function assertValidNetwork(
   const { name } = settings;
   const { family, prefixLength } = cidr;
   const text = formatCidr(cidr);
+
   const [largest, smallest] = PREFIX_LENGTHS[family];
   if ((prefixLength < largest && !isScattered(cidr, settings)) || prefixLength > smallest) {
     const unless = family === 4 ? ', unless the network has point_to_point and ranges' : '';
     const error = `cidr ${text} must be from /${largest} to /${smallest}${unless}`;
     throw new PoolError('invalid_request', error, { field: 'cidr' });
   }
+
   const other = pool.overlapping(cidr, vrf, network);
   if (other) {
     const called = other.settings.name === undefined ? other.id : `${other.id} (${other.settings.name})`;
@@ -42,6 +44,7 @@ export function assertValidNetwork(
       cidr: other.cidrText,
     });
   }
+
   const inner = pool.tree.within(cidr, vrf);
   if (inner) {
     const error =
@@ -49,6 +52,7 @@ export function assertValidNetwork(
       'and a network cannot contain a container: choose another CIDR, or add a container instead';
     throw new PoolError('network_overlap', error, { field: 'cidr', network: inner.id, cidr: inner.cidrText });
   }
+
   assertUniqueName(pool, network, vrf, name);
 }
 

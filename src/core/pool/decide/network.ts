@@ -82,14 +82,17 @@ export function decideAddNetwork(
   }
   const { vrf = DEFAULT_VRF } = spec;
   if (!isVrfName(vrf)) throw invalid('vrf', `vrf is invalid: it must be ${VRF_RULE}`);
+
   const excluded = [...(spec.excluded ?? []), ...endsOf(spec.cidr, spec)];
   const gateway = gatewayIn(spec.cidr, spec.gateway ?? undefined, spec.meta);
   const settings = settingsOf({ ...spec, excluded }, spec.cidr, gateway, { excluded: [], strategy: 'round-robin' });
+
   refuseSubnetConflict({ cidr: spec.cidr, gateway, settings });
   refuseInvalidEnd(spec, settings, origin);
   if (!spec.special) refuseUnreachable(spec.cidr, settings);
   assertValidNetwork(pool, undefined, vrf, spec.cidr, settings);
   if (!spec.special) refuseUnusable(spec.cidr, settings.meta); // a restore sets `special`, to accept the network as it was
+
   return [
     {
       type: 'network_added',
@@ -115,16 +118,19 @@ export function decideUpdateNetwork(
   origin: Origin,
 ): PoolEvent[] {
   if (spec.vrf !== undefined && spec.vrf !== network.vrf) throw otherVrfError(network);
+
   const cidr = spec.cidr ?? network.cidr;
   const meta = changeMetadata(network.settings.meta, spec.meta);
   const gateway = spec.gateway === undefined ? network.gateway : gatewayIn(cidr, spec.gateway ?? undefined, meta);
   if (cidr.family !== network.cidr.family) {
     throw invalid('cidr', `cidr ${formatCidr(cidr)} is not in the same address family as ${network.cidrText}`);
   }
+
   const settings = settingsOf({ ...spec, vrf: network.vrf }, cidr, gateway, network.settings);
   refuseOtherSubnetLength(network, settings.subnet_length, origin.at);
   refuseSubnetConflict({ cidr, gateway, settings });
   refuseInvalidEnd(spec, settings, origin, network.settings.expires_at);
+
   const before = { cidr: network.cidrText, gateway: network.gatewayText ?? null, ...network.settings };
   const after = {
     cidr: formatCidr(cidr),
@@ -132,6 +138,7 @@ export function decideUpdateNetwork(
     ...settings,
   };
   if (canonical(before) === canonical(after)) return [];
+
   const hasOtherSpace =
     after.cidr !== before.cidr || (isScattered(cidr, settings) && String(after.ranges) !== String(before.ranges));
   if (hasOtherSpace && !spec.special) refuseUnreachable(cidr, settings);
@@ -142,6 +149,7 @@ export function decideUpdateNetwork(
   refuseOrphans(network, cidr, gateway, settings, spec.keep_allocations);
   refuseOtherMacs(network, settings.meta);
   refuseUnusable(cidr, settings.meta, { cidr: network.cidr, meta: network.settings.meta });
+
   // After `refuseOrphans`, the only reservations left outside are those that ippool made for hosts' own addresses or for a resize.
   const outside = after.cidr === before.cidr ? [] : reservationsOutside(network, cidr);
   const ended = outside.flatMap(({ id }) => decideUnreserve(network, id, 'removed', origin));
@@ -223,17 +231,21 @@ function settingsOf(
   gateway: bigint | undefined,
   before: NetworkSettings,
 ): NetworkSettings {
+  // In a request, undefined keeps a setting, and null removes it.
   const either = <T>(now: T | null | undefined, then: T | undefined) => (now === undefined ? then : (now ?? undefined));
+
   const stored = before.ranges?.flatMap((range) => parseRange(range) ?? []);
   const ranges = rangeTexts(cidr, spec.ranges ?? stored ?? [], 'ranges');
   const subnet_length = either(spec.subnet_length, before.subnet_length);
   const name = either(spec.name, before.name);
   const description = either(spec.description, before.description);
+
   const tags = changeTags(spec.vrf ?? DEFAULT_VRF, before, spec);
   if (tags && spec.tags && tags.length > Math.max(MAX_TAGS, spec.tags.length)) {
     const message = `A network has at most ${MAX_TAGS} tags, including one for each of its OVN clusters: set fewer tags`;
     throw new PoolError('invalid_request', message, { field: 'tags' });
   }
+
   const cooldown_seconds = spec.cooldown_seconds ?? before.cooldown_seconds;
   const sticky_seconds = spec.sticky_seconds ?? before.sticky_seconds;
   const cooldown_policy = spec.cooldown_policy ?? before.cooldown_policy;
@@ -242,15 +254,18 @@ function settingsOf(
   const lifecycle = lifecycleOf(spec, before);
   const expires_at = lifecycle.status === 'reserved' ? either(spec.expires_at, before.expires_at) : undefined;
   const flags = spec.flags ?? before.flags;
+
   const meta = changeMetadata(before.meta, spec.meta);
   refuseInvalidFixedMacs(cidr, meta);
   // A CIDR wider than /8 may include loopback or multicast addresses, so check that the gateway is not such an address.
   if (gateway !== undefined && meta?.point_to_point && cidr.prefixLength < 8) {
     routerAt({ family: cidr.family, value: gateway });
   }
+
   const excluded = spec.excluded ? rangeTexts(cidr, spec.excluded, 'excluded') : before.excluded;
   const assignable = () => new Assignable(cidr, gateway, { ranges, excluded, ...(meta && { meta }) }, [], 0n).spans;
   const pools = poolsFor(cidr, spec.pools, before.pools ?? [], assignable);
+
   return {
     excluded,
     strategy: spec.strategy ?? before.strategy,

@@ -35,6 +35,7 @@ export function poolsFor(
     for (const { name, range } of before) refuseOutside(cidr, name, parseRange(range));
     return before;
   }
+
   const taken: (Range & { readonly name: string })[] = [];
   const take = (name: string, range: Range) => {
     refuseOutside(cidr, name, range);
@@ -42,11 +43,13 @@ export function poolsFor(
     if (other) throw invalid(`${name} overlaps ${other.name} (${formatRange(other)})`);
     taken.push({ name, ...range });
   };
+
   for (const [index, { name, range, share }] of specs.entries()) {
     if (specs.findIndex((other) => other.name === name) !== index) throw invalid(`two pools have the name ${name}`);
     if ((range === undefined) === (share === undefined)) throw invalid(`${name} needs either a range or a share`);
     if (range) take(name, range);
   }
+
   const shares = specs.flatMap(({ name, share: percent }) => {
     const current = parseRange(before.find((pool) => pool.name === name)?.range ?? '');
     return percent === undefined ? [] : [{ name, percent, current }];
@@ -61,6 +64,7 @@ export function poolsFor(
     }
     for (const [name, { first, last }] of placed) take(name, { family: cidr.family, first, last });
   }
+
   return specs.map((spec) =>
     settingsOf(
       spec,

@@ -15,6 +15,7 @@ export function decideRelease(
   const at = Math.max(origin.at, allocation.allocated_at + 1);
   const until = (seconds: number) => at + seconds * 1000;
   const gone = reason === 'network_removed';
+
   return [
     {
       type: 'ip_released',

@@ -40,6 +40,7 @@ export function decideReserve(network: Network, id: string, spec: ReservationSpe
   if (range.family !== cidr.family || range.first < cidr.base || range.last > lastAddress(cidr)) {
     throw new PoolError('invalid_address', `range ${text} is not inside ${network.cidrText}`, { field: 'range' });
   }
+
   const { first, last } = network.assignable.around({
     first: range.first - network.origin,
     last: range.last - network.origin,
@@ -48,9 +49,11 @@ export function decideReserve(network: Network, id: string, spec: ReservationSpe
     const inner = network.assignable.around(used);
     return isForNobody({ kind, owner }) && (first < inner.first || last > inner.last);
   };
+
   for (const other of network.reservationIndex.overlapping({ first, last })) {
     if (other.kind === 'host' || (other.kind === 'hold' && surrounds(other))) continue;
     if (other.kind === 'hold' && other.owner && owner && isSameVm(other.owner.vm_id, owner.vm_id)) continue;
+
     const advice =
       other.first <= first && last <= other.last
         ? ', which already keeps VMs out of the whole range'
@@ -58,9 +61,11 @@ export function decideReserve(network: Network, id: string, spec: ReservationSpe
     const remedy = isForNobody(other) && isForNobody({ kind, owner }) ? advice : '';
     throw overlapError(text, other, remedy);
   }
+
   for (const allocation of network.allocations(first)) {
     if (allocation.offset > last || surrounds({ first: allocation.offset, last: allocation.last })) break;
     if (isReservedFor({ kind, owner }, allocation)) continue;
+
     const ip = formatAddress(cidr.family, network.origin + allocation.offset);
     const remedy = isForNobody({ kind, owner })
       ? 'reserve a wider range, which keeps the allocation, or release it first'
@@ -75,6 +80,7 @@ export function decideReserve(network: Network, id: string, spec: ReservationSpe
       },
     );
   }
+
   return [
     withKind<ReservationAdded>(kind, {
       type: 'reservation_added',

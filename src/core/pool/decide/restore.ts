@@ -111,6 +111,7 @@ export function restoreReservation(
   }
   const first = range.first - base;
   const last = range.last - base;
+
   const event: ReservationAdded = {
     type: 'reservation_added',
     network: network.id,
@@ -124,10 +125,12 @@ export function restoreReservation(
     created_at,
     ...origin,
   };
+
   const kind = stated ?? reservationKindOf(event);
   if (kind !== reservationKindOf(event) && kind !== 'user') {
     throw invalid('kind', `only ippool makes reservations of the kind ${kind}. Leave the kind out, or use user`);
   }
+
   const sameId = network.reservations.get(id);
   for (const other of sameId ? [sameId] : network.reservationIndex.overlapping({ first, last })) {
     if (other.id === id && other.first === first && other.last === last) return undefined;
@@ -136,6 +139,7 @@ export function restoreReservation(
     if (other.id !== id && mayOverlap) continue;
     throw overlapError(text, other);
   }
+
   return withKind(kind, event);
 }
 
@@ -151,12 +155,14 @@ export function restoreAllocation(
   const place = spanOf(network, spec.ip, spec.end_ip);
   if (!place) throw outsideError('ip', spec.ip, network);
   const span = { first: place.offset, last: place.last };
+
   const holder = network.within(span);
   if (holder && isSame(holder, { ...ownerOf(spec), ...place })) return undefined;
   if (holder) {
     const ip = network.ipAt(holder.offset);
     throw new PoolError('address_taken', `ip ${ip} belongs to ${nameOf(holder)}`, { field: 'ip', ip });
   }
+
   const other = network.byOwner(spec);
   if (other) {
     const ip = network.ipAt(other.offset);
@@ -166,12 +172,14 @@ export function restoreAllocation(
       vm_id: spec.vm_id,
     });
   }
+
   if (!network.assignable.isForHosts(span, spec.prefix_length !== undefined)) {
     const text = network.subnets
       ? `ip ${spec.ip} is not exactly the VM's address of a /${network.subnets.length} in ${network.cidrText}`
       : `ip ${spec.ip} is or includes the network, broadcast, or gateway address of ${network.cidrText}`;
     throw new PoolError('invalid_address', text, { field: 'ip', ip: spec.ip });
   }
+
   const { prefix_length, linked_uuid } = spec;
   if (linked_uuid !== undefined && (spec.vm_id === '' || isSameVm(spec.vm_id, linked_uuid))) {
     const text = `linked_uuid ${linked_uuid} requires a vm_id that differs from it: remove linked_uuid`;
@@ -184,6 +192,7 @@ export function restoreAllocation(
     const text = `prefix_length ${prefix_length} does not match the range from ${spec.ip} to ${spec.end_ip ?? spec.ip}`;
     throw new PoolError('invalid_request', text, { field: 'prefix_length' });
   }
+
   const at = { ...network.vrfField, ...ipFieldsOf(network, place) };
   const allocated_at = pastTime('allocated_at', spec.allocated_at, origin.at);
   return {

@@ -45,15 +45,18 @@ export function decideSplit(network: Network, spec: SplitSpec, idOf: () => strin
   const { family } = cidr;
   if (spec.prefixLength === cidr.prefixLength) return [];
   refuseLength(network, spec.prefixLength);
+
   const size = sizeOf({ ...cidr, prefixLength: spec.prefixLength });
   const cidrs = Array.from({ length: Number(sizeOf(cidr) / size) }, (_, index): Cidr => {
     return { family, base: cidr.base + BigInt(index) * size, prefixLength: spec.prefixLength };
   });
+
   for (const gateway of spec.gateways ?? []) {
     if (contains(cidr, gateway)) continue;
     throw invalid('gateways', `${formatAddress(gateway.family, gateway.value)} is not in ${cidrText}`);
   }
   refuseDivided(network, size);
+
   const parts = cidrs.map((part): ReshapePart => ({ cidr: part, gateway: gatewayOf(network, part, spec) }));
   for (const part of parts) refuseSubnetConflict({ ...part, settings });
   const misplaced = misplacedIn(network, parts, NAMED);
@@ -62,6 +65,7 @@ export function decideSplit(network: Network, spec: SplitSpec, idOf: () => strin
     throw inUseError(network, misplaced, `${what}: release them, or choose another length or gateway`);
   }
   for (const part of cidrs) refuseUnusable(part, settings.meta);
+
   const { name: _, flags: __, ...shared } = settings;
   const partOf = ({ cidr, gateway }: ReshapePart, index: number): NetworkPart => ({
     network: index === 0 ? id : idOf(),

@@ -16,6 +16,7 @@ interface RequestedPlace {
 export function findSubnetConflict({ cidr, gateway, settings }: NetworkShape): [string, string] | undefined {
   const { subnet_length: length, meta } = settings;
   if (length === undefined) return undefined;
+
   const { shortest, longest } = SUBNET_LENGTHS;
   const network = formatCidr(cidr);
   if (!Number.isInteger(length) || length < shortest || length > longest) {
@@ -33,16 +34,19 @@ export function findSubnetConflict({ cidr, gateway, settings }: NetworkShape): [
       `${network} is too small for a /${length} subnet: use a larger network, or smaller subnets`,
     ];
   }
+
   const reason = `because each VM in ${network} gets a /${length} subnet with its own gateway`;
   if (gateway !== undefined) {
     return ['gateway', `The network cannot have a gateway, ${reason}: omit it, or set it to none`];
   }
+
   const subnets = new Subnets(length, 0n);
   const stray = Object.keys(meta?.fixed_macs ?? {}).find((ip) => {
     const value = parseAddress(ip)?.value ?? 0n;
     return value !== subnets.vmAt(value);
   });
   if (stray) return ['fixed_macs', `No VM can get ${stray}, ${reason}: tie the MAC to the VM's address in that subnet`];
+
   const field = (['gateway_on_link', 'point_to_point'] as const).find((name) => meta?.[name]);
   return field && [field, `The network cannot have ${field}, ${reason}: turn ${field} off`];
 }

@@ -78,14 +78,17 @@ export function* copyContents(from: Network, parts: readonly Network[]): Steps {
   const ids = new AllocationIds();
   const coolingOnly = from.released?.coolingOnly() ?? [];
   const returnable = from.released?.returnable() ?? [];
+
   for (const to of parts) {
     const { first, last } = offsetSpanOf(from, to.cidr);
     const shift = from.origin - to.origin;
+
     for (const reservation of from.reservations.values()) {
       if (reservation.first < first || reservation.last > last) continue;
       to.reserve({ ...reservation, first: reservation.first + shift, last: reservation.last + shift });
       yield COPY;
     }
+
     // A released range that spans two new networks can no longer be returned to its owner.
     const cool = (cooling: CoolingSpan, isSuperseded: boolean): number => {
       const begin = max(cooling.offset, first);
@@ -97,6 +100,7 @@ export function* copyContents(from: Network, parts: readonly Network[]): Steps {
     };
     for (const cooling of coolingOnly) yield cool(cooling, true);
     for (const cooling of returnable) yield cool(cooling, false);
+
     for (const allocation of from.allocations(first)) {
       if (allocation.offset > last) break;
       // Skip an allocation that spans two parts, which another node may have made since the decision. This copy is then stale, and will be

@@ -30,12 +30,14 @@ export function* decideClockSet(network: Network, set: ClockSet, origin: Origin)
     const expires_at = set.now + Math.max(0, settings.expires_at - updated_at);
     yield [{ type: 'network_updated', network: id, ...vrfField, cidr, gateway, ...settings, expires_at, ...origin }];
   }
+
   const { reservations, allocations, cooling } = snapshotPartsOf(network);
   for (const event of network.leases.next === undefined ? [] : allocations) {
     const again = beginAgain(event, set, network.settings);
     const allocation = again === event ? undefined : allocationAt(network, event);
     if (allocation) yield [updateOf(network, allocation, attributesOf(again), origin)];
   }
+
   for (const event of reservations) {
     const again = beginAgain(event, set, network.settings);
     const { reservation, range, vrf } = event;
@@ -47,6 +49,7 @@ export function* decideClockSet(network: Network, set: ClockSet, origin: Origin)
       ];
     }
   }
+
   for (const event of cooling) {
     const again = beginAgain(event, set, coolingAt(network, network.offsetOf(event.ip) ?? 0n));
     if (again !== event) yield [{ ...again, ...origin }];

@@ -82,6 +82,7 @@ class Draft {
     if (event.type === 'ip_allocated' && this.#limitsOf) {
       for (const limit of this.#limitsOf({ id: network, vrf, actor: event.actor })) this.#change(limit);
     }
+
     if (event.type === 'network_added') {
       (this.#added ??= new Set()).add(network);
       this.#own(NETWORKS_KEY, network);
@@ -94,6 +95,7 @@ class Draft {
       if (event.type === 'ip_allocated') this.#own(IDS, event.id);
       return;
     }
+
     // Make concurrent declarations of one VM conflict. If they involve different networks, no other claim would.
     if (isDeclared(event)) this.#change(`vm/${foldVm(event.vm_id)}`);
     // Make concurrent links to one domain conflict, so that two VMs cannot both be linked to it.
@@ -101,6 +103,7 @@ class Draft {
     // Make concurrent adoptions under one VM ID conflict. Two domains could choose the same new ID, because it comes from the host names of
     // their addresses.
     if (event.type === 'ip_adopted' && 'linked_uuid' in event) this.#change(`vm/${foldVm(event.vm_id)}`);
+
     switch (event.type) {
       case 'ip_allocated':
         this.#allocate(event);
@@ -245,11 +248,13 @@ class Draft {
     if (!network) return;
     const { id, vrf, settings } = network;
     this.#change(shapeOf(id));
+
     for (const { first, mac } of fixedIn(network, event.meta)) {
       if (mac === fixedMacAt(network, first)) continue;
       this.#change(fixedMacsOf(id));
       this.#freeze(id, { first: network.origin + first, last: network.origin + first });
     }
+
     const cidr = (event.cidr === undefined ? undefined : parseCidr(event.cidr)) ?? network.cidr;
     const gateway = event.gateway === undefined ? network.gatewayText : (event.gateway ?? undefined);
     const isMoved = event.cidr !== undefined && event.cidr !== network.cidrText;
@@ -257,6 +262,7 @@ class Draft {
     // Removing an exclusion affects the whole VRF, because the exclusion may protect another network's on-link gateway.
     const losesExclusion = settings.excluded.some((range) => !event.excluded.includes(range));
     if (isReshaped || losesExclusion || event.name !== settings.name) this.#change(networksAspectOf(vrf));
+
     if (event.subnet_length !== settings.subnet_length) {
       this.#freeze(id, { first: network.cidr.base, last: lastAddress(network.cidr) });
     }

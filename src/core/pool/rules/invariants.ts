@@ -48,6 +48,7 @@ export function violationIn(pool: PoolView, event: Exclude<PoolEvent, NetworksRe
     return badShape(pool, event.network, vrf, event.cidr, event.gateway, event);
   }
   if (event.type === 'time_told') return undefined;
+
   const network = pool.find(event.network);
   if (!network) {
     // A snapshot or an import may record the deletion of a network that never existed here.
@@ -56,6 +57,7 @@ export function violationIn(pool: PoolView, event: Exclude<PoolEvent, NetworksRe
   }
   const { vrf = DEFAULT_VRF } = event;
   if (vrf !== network.vrf) return `network ${event.network} belongs to VRF ${network.vrf}, not ${vrf}`;
+
   switch (event.type) {
     case 'network_updated': {
       const { cidr = network.cidrText, gateway = network.gatewayText } = event;
@@ -104,6 +106,7 @@ function badPlace(
   if (last === undefined || last < offset) {
     return `${String(end_ip)} is not an address after ${ip} in network ${network.id}`;
   }
+
   switch (event.type) {
     case 'ip_remembered': {
       const allocated = event.cooling_until === undefined ? undefined : network.within({ first: offset, last });

@@ -29,6 +29,7 @@ export function exportOf(pool: AddressSpace, { now, includes, only }: PoolExport
   const containers = captureContainers(candidates.containers);
   const deleted = candidates.deleted.filter(({ network }) => includes(network));
   const ids = new AllocationIds();
+
   /** Opens a separate view for each section, so that a network's captured data can be freed once that section has passed it. */
   const view = <T>(read: (network: Network) => T) =>
     pool.view(networks, (network) => (includes(network.id, network.vrf) ? read(network) : undefined));
@@ -36,6 +37,7 @@ export function exportOf(pool: AddressSpace, { now, includes, only }: PoolExport
   function* listed(all: Iterable<CapturedContainer>) {
     for (const each of all) yield includes(each.id, each.vrf) ? [each] : undefined;
   }
+
   return {
     networks: (function* () {
       yield* records(listed(containers), containerRecord);

@@ -94,6 +94,7 @@ export class Assignable {
   ) {
     const { ranges, excluded, meta } = settings;
     const subnets = subnetsOf(settings.subnet_length, origin);
+
     const spansOf = (texts: readonly string[], areRanges = false) => {
       const spans = texts.flatMap((text) => {
         const range = parseRange(text); // checked when the event was decided
@@ -104,16 +105,19 @@ export class Assignable {
         : spans;
       return trimmed([...clipSpans(joinSpans(whole), this.space.first, this.space.last)]);
     };
+
     this.subnets = subnets;
     this.space = { first: cidr.base - origin, last: lastAddress(cidr) - origin };
     this.#hosts = subnets ? this.space : { first: firstHost(cidr) - origin, last: lastHost(cidr) - origin };
     this.#gateway = gateway === undefined ? undefined : gateway - origin;
+
     this.#ranges = ranges && ranges.length > 0 ? spansOf(ranges, true) : [this.space];
     this.#excluded = spansOf(excluded);
     this.#announced = meta ? spansOf(announcedBy(meta)) : NONE;
     this.retired = retired.length > 0 ? spansOf(retired) : NONE;
     this.#reservations = this.#reservedSpansOf(reservations);
     this.#isDisjoint = areDisjoint(this.#reservations);
+
     this.#cidr = cidr;
     this.#settings = settings;
     this.#origin = origin;
@@ -231,10 +235,12 @@ export class Assignable {
   /** Returns the assignable addresses plus the reserved spans `own`, which must be in address order. */
   including(own: readonly ReservedSpan[]): AssignableTo {
     if (own.length === 0) return this;
+
     const { first } = this.space;
     // Build a whole new object, which is slower, in two rare cases: reservations overlap, or one of the `own` spans includes the network
     // address, as the reservation of a prefix may.
     if (!this.#isDisjoint || own.some((one) => one.first <= first)) return this.#omitting(own);
+
     const gateway = this.#gateway === undefined ? [] : [{ first: this.#gateway, last: this.#gateway }];
     const opened = own.flatMap((one) => {
       const allowed = [...clipSpans(this.#ranges, one.first, one.last)].flatMap((span) => [
@@ -242,6 +248,7 @@ export class Assignable {
       ]);
       return subtractSpans(subtractSpans(allowed, [...clipSpans(this.#excluded, one.first, one.last)]), gateway);
     });
+
     const at = (offset: bigint) => spanAt(opened, offset) ?? spanAt(this.spans, offset);
     return {
       space: this.space,

@@ -149,6 +149,7 @@ export class FreeSpace {
     const isResized = first !== before.space.first || last !== before.space.last;
     this.#assignable = assignable;
     this.#revision++;
+
     if (assignable.subnets?.length !== before.subnets?.length) {
       // The subnet length has changed, so rebuild the free set. The network has no allocations or cool-downs now, but a decision that lost
       // a race with this change may still have an earmark.
@@ -156,6 +157,7 @@ export class FreeSpace {
       for (const earmark of this.#earmarks?.sorted().values() ?? []) this.take(earmark);
       return;
     }
+
     if (isResized) {
       this.#free &&=
         this.#free instanceof SubnetOffsets
@@ -163,6 +165,7 @@ export class FreeSpace {
           : resizeOffsets(this.#free, first, last - first + 1n);
       this.#released()?.sticky.reset();
     }
+
     for (const span of spans) {
       for (const inside of clipSpans([span], first, last)) {
         this.free.delete(inside.first, inside.last);

@@ -86,10 +86,12 @@ export class AllocationRecords implements Bounds<number> {
     const { offset, last, vm_id, nic, key, attributes, allocated_at, storedId } = allocation;
     const writer = this.#writer;
     const { wideTexts } = writer;
+
     this.#written = 0;
-    writer.at = 9;
+    writer.at = 9; // bytes 0 to 7 are for the time and byte 8 is for the head, which are written last
     const length = writer.whole(offset);
     writer.text(vm_id);
+
     let head = length;
     if (last !== offset) {
       head |= IS_RANGE;
@@ -105,10 +107,12 @@ export class AllocationRecords implements Bounds<number> {
       this.#write('id', storedId);
       this.#write('network', network);
     }
+
     for (const name in attributes) {
       const value = attributes[name as keyof Attributes]; // `attributesOf` has dropped all other fields
       this.#write(name as keyof Attributes, typeof value === 'object' ? JSON.stringify(value) : String(value));
     }
+
     writer.bytes[8] = head;
     const record = this.#slabs.put(writer.bytes, writer.at);
     this.#slabs.setDouble(record, allocated_at);

@@ -42,6 +42,7 @@ export function* scan(
     }
     batch = until(last, batch, records);
     if (batch.length === 0) break;
+
     let at = 0;
     while (table.version === version) {
       const found = cursor.find(batch, at, predicate);
@@ -52,10 +53,12 @@ export function* scan(
       at = found + 1;
       yield records.read(record);
     }
+
     if ((work += Math.max(BATCH, Math.ceil(batch.length / SKIPPED))) < STEP) continue;
     yield work;
     work = 0;
   }
+
   if (work > 0) yield work;
 }
 

@@ -112,6 +112,7 @@ class BackupReader {
     }
     if (!crcMatches(sealed, this.#crc)) throw this.#damaged('the line has a wrong checksum');
     this.#crc = sealed.crc;
+
     const { state, history, end, failed } = sealed.value as {
       readonly state?: DomainEvent[];
       readonly history?: BackupCommit[];

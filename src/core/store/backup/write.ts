@@ -27,6 +27,7 @@ export async function* backupLines({ snapshot, history, ...head }: BackupSource)
     chain = sealed.crc;
     return sealed.line;
   };
+
   yield line(open(headLine({ ...head, families: snapshot.families })));
   try {
     const encoder = new FastEncoder();
@@ -38,6 +39,7 @@ export async function* backupLines({ snapshot, history, ...head }: BackupSource)
       await nextSlice();
     }
     if (!state.isEmpty) yield line(state.take());
+
     const past = new List('history');
     for await (const { position, events } of history ?? []) {
       if (position > head.position) break;
@@ -48,6 +50,7 @@ export async function* backupLines({ snapshot, history, ...head }: BackupSource)
       await nextSlice();
     }
     if (!past.isEmpty) yield line(past.take());
+
     yield line(open({ end: { state: state.count, history: past.count } }));
   } catch (error) {
     // Send the reason in a last line, because breaking the connection would not tell the reader why the backup failed.

@@ -24,6 +24,7 @@ export async function lockDataFolder(
   } catch (cause) {
     throw ioError(`open ${path}`, cause);
   }
+
   try {
     let holder = await holderOf(handle);
     while (!(await tryLock(handle, path, waitMs))) {

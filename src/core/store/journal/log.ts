@@ -144,6 +144,7 @@ export class JournalLog {
       crc = piece.crc;
     }
     const bytes = pieces.length === 1 && pieces[0] ? pieces[0] : Buffer.concat(pieces);
+
     const began = this.#file.position;
     try {
       await this.#file.append(bytes);
@@ -157,9 +158,11 @@ export class JournalLog {
         { errno: code },
       );
     }
+
     const isLarge = seq - this.#seq > SLICE;
     this.#seq = seq;
     this.#crc = crc;
+
     const indexing = this.#addToIndex(commits, bytes, began);
     if (backlog && (isLarge || backlog.pending)) backlog.add(indexing);
     else finish(indexing);
@@ -225,6 +228,7 @@ export class JournalLog {
       lines = '';
       return { bytes, seq, crc };
     };
+
     for (const { events, encoded } of commits) {
       if (encoded) {
         if (lines !== '') yield take();
@@ -234,6 +238,7 @@ export class JournalLog {
         }
         continue;
       }
+
       let left = events.length;
       for (const event of events) {
         const sealed = encodeRecord(++seq, event, --left > 0, g, crc, this.#encoder);
@@ -242,6 +247,7 @@ export class JournalLog {
         if ((seq - this.#seq) % SLICE === 0) yield take();
       }
     }
+
     if (lines !== '') yield take();
   }
 }

@@ -21,15 +21,18 @@ const SEAL = /"g":\d+,"crc":"[0-9a-f]{8}"\}/;
 export async function* readableIn(path: string, end: number): AsyncGenerator<JournalRecord | Unreadable> {
   /** The candidate checksums that the next record may be chained to. Empty if the previous checksum is unknown. */
   let chains: number[] = [];
-  /** The expected number of the next record; `isInterrupted` says whether unreadable text has come since the last record. */
+  /** The expected number of the next record. */
   let next: number | undefined;
+  /** Whether unreadable text has come since the last record. */
   let isInterrupted = false;
   /** A record with a wrong checksum. If the next record chains to its recomputed checksum, only the checksum field was damaged. */
   let doubtful: { readonly part: Unreadable; readonly record: JournalRecord; readonly crc: number } | undefined;
+
   for await (const { offset, bytes } of partsOf(path, end)) {
     const sealed = unseal(bytes);
     if (doubtful) yield sealed && crcMatches(sealed, doubtful.crc) ? doubtful.record : doubtful.part;
     doubtful = undefined;
+
     const record = sealed && isRecord(sealed.value) ? sealed.value : undefined;
     const part = () => ({ offset, text: bytes.toString('utf8') });
     if (!sealed) {
@@ -37,10 +40,12 @@ export async function* readableIn(path: string, end: number): AsyncGenerator<Jou
       isInterrupted = true;
       continue;
     }
+
     // If the record numbers are consecutive, the unreadable text replaced no record, and the checksum chain can still be verified.
     if (isInterrupted && (!record || record.seq !== next)) chains = [];
     next = record && record.seq + 1;
     isInterrupted = false;
+
     if (offset === 0 && !record) {
       const crc = crc32(sealed.body, Number.parseInt(String(sealed.value.prev), 16) || 0);
       if (crc !== sealed.crc) yield part();
@@ -55,6 +60,7 @@ export async function* readableIn(path: string, end: number): AsyncGenerator<Jou
       chains = [sealed.crc, crc];
     }
   }
+
   if (doubtful) yield doubtful.part;
 }
 

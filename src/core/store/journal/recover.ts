@@ -64,6 +64,7 @@ export async function recover(
 ): Promise<Recovered> {
   const contents = await listFolder(dir);
   if (contents.isRepairing) throw interruptedRepairError(dir);
+
   const snapshot = contents.snapshots.findLast(({ seq }) => seq <= from);
   const base = snapshot?.seq ?? 0;
   const journals = contents.journals.filter(({ seq }) => seq >= base);
@@ -75,8 +76,10 @@ export async function recover(
     const name = first?.name ?? snapshot?.name ?? dir;
     throw corruptError(name, 0, 'generation', missing(base, first?.seq));
   }
+
   await loading?.begin([...(snapshot ? [snapshot] : []), ...journals].map(({ path }) => path));
   const read = (bytes: number) => loading?.read(bytes);
+
   let snapshotBytes = 0;
   let chain: number | undefined;
   if (snapshot) {
@@ -91,6 +94,7 @@ export async function recover(
     chain = head.chain;
     snapshotBytes = head.size;
   }
+
   let last: Tail | undefined;
   let journalBytes = 0;
   for (const { path, name, seq } of journals) {
@@ -102,6 +106,7 @@ export async function recover(
         `it ends at record ${last.seq}, but ${name} continues from ${seq}`,
       );
     }
+
     const expected = chain;
     let head = { v: FORMAT_VERSION, prev: 0 };
     const places = new BlockIndex();
@@ -122,11 +127,13 @@ export async function recover(
         throw corruptError(name, offset, rule, what);
       },
     };
+
     const end = await scanJournal(path, seq, records, read);
     last = { path, ...head, base: seq, ...end, places };
     chain = end.crc;
     journalBytes += end.end;
   }
+
   return { contents, last, journalBytes, snapshotBytes };
 }
 

@@ -114,6 +114,7 @@ async function prepare(
   const chain = Number.parseInt((oldest && (await headerOf(oldest))?.prev) ?? '', 16) || 0;
   const history = new HistoryWriter(stage, { seq: oldest?.seq ?? 0, chain }, time);
   const salvage = new Salvage(registry, (records) => history.add(records));
+
   try {
     await salvage.read(contents);
     refuseLoss(dir, salvage, acceptLoss);
@@ -121,6 +122,7 @@ async function prepare(
   } finally {
     await history.close();
   }
+
   const { lost, notes, replay } = salvage;
   const count = countsByKind(replay.reducers).get('allocations') ?? 0;
   const stamp = time.replaceAll(':', '-');
@@ -189,6 +191,7 @@ async function carryOut(dir: string): Promise<Repaired> {
   const path = join(dir, REPAIR_PLAN);
   const stage = join(dir, STAGE);
   const { done, lost, notes, time, replaced, indexes } = JSON.parse(await readFile(path, 'utf8')) as Plan;
+
   for (const name of indexes) await rm(join(dir, basename(name)), { force: true });
   for (const name of replaced.map((each) => basename(each))) {
     // If the old file was already moved, a new file may now have its name and must stay.
@@ -196,8 +199,10 @@ async function carryOut(dir: string): Promise<Repaired> {
     if (!existsSync(saved)) await rename(join(dir, name), saved);
   }
   await syncDataFolder(dir);
+
   for (const name of existsSync(stage) ? await readdir(stage) : []) await rename(join(stage, name), join(dir, name));
   await syncDataFolder(dir);
+
   await rm(stage, { recursive: true, force: true });
   await publish(dir, path, basename(`repair-${time}.json`));
   return { done, lost, notes };

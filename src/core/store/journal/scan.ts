@@ -110,6 +110,7 @@ class Scan {
       this.#readHeader(line);
       return;
     }
+
     const sealed = this.#unseal(line);
     const record = line.terminated ? sealed?.record : undefined;
     if (this.#suspect) {
@@ -117,11 +118,13 @@ class Scan {
       this.#sink.damage(this.#suspect);
       this.#resume(record);
     }
+
     if (!sealed || !record) {
       this.#suspect = { offset: line.offset, torn: looksTorn(line), rule: 'form', what: 'a record cannot be read' };
       this.#chain = undefined;
       return;
     }
+
     if (this.#chain !== undefined && !crcMatches(sealed, this.#chain)) {
       this.#suspect = {
         offset: line.offset,
@@ -132,6 +135,7 @@ class Scan {
       this.#chain = sealed.crc;
       return;
     }
+
     this.#chain = sealed.crc;
     this.#crc = sealed.crc;
     this.#record(record, line);

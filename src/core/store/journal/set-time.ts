@@ -47,6 +47,7 @@ export async function setFolderTime(
 ): Promise<Later & { readonly backup: string | undefined }> {
   const { later, last, contents, next, corrections } = await read(dir, registry, time);
   if (!later.isAny) return { ...later, backup: undefined };
+
   const text = new Date(time).toISOString();
   if (last.length > last.end) await truncateTornTail(last, text);
   if (corrections.length > 0) {
@@ -55,6 +56,7 @@ export async function setFolderTime(
     await log.append([{ events: corrections }]).finally(() => log.close());
     return setFolderTime(dir, registry, time);
   }
+
   const backup = join(dir, `before-set-time-${text.replaceAll(':', '-')}`);
   await keep(contents, last, backup);
 
@@ -64,6 +66,7 @@ export async function setFolderTime(
   const head = { seq: last.seq, chain: continues ? last.prev : last.crc };
   if (!continues) await (await JournalLog.create(dir, head.seq, head.chain, text)).close();
   await writeSnapshot(dir, head, next.snapshot(), text);
+
   for (const { path, seq } of contents.snapshots) if (seq < last.seq) await unlink(path);
   for (const { path, seq } of contents.journals) if (seq < last.seq) await rename(path, join(dir, segmentName(seq)));
   await syncDataFolder(dir);

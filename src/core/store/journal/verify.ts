@@ -157,6 +157,7 @@ class Verifier {
         `it continues from record ${seq}, but the previous file ends at ${this.#seq ?? 0}`,
       );
     }
+
     const expected = this.#seq === seq ? this.#chain : undefined;
     let end: ScanEnd | undefined;
     await this.#guard(name, async () => {
@@ -173,8 +174,10 @@ class Verifier {
       });
     });
     if (!end) return;
+
     this.#seq = end.seq;
     this.#chain = end.crc;
+
     if (end.length === end.end || this.findings.some((finding) => finding.damage && finding.file === name)) return;
     const what = `the last ${end.length - end.end} bytes are an unfinished write`;
     if (isLast) this.note(name, end.end, 'torn', `${what}, which was never acknowledged; the next start truncates it`);

@@ -21,11 +21,13 @@ export function exhaustedError(network: Network, need: Need, now: number): PoolE
   const { owner, size, isPrefix, pool } = need;
   const cooling = network.cooldown.cooling;
   const next = firstCooldownEnd(network, need);
+
   const obstacle = obstacleTo(network, need);
   const advice = obstacle
     ? describeObstacle(obstacle)
     : (addedRangeAdvice(network.reservationIndex.fromGrowth) ?? retiredAdvice(network, size, pool));
   const text = `No available IPs in pool${advice === undefined ? '' : `: ${advice}`}`;
+
   return new PoolError(
     'pool_exhausted',
     size === 1n ? text : `${text}: no ${isPrefix ? 'prefix' : 'range'} of ${size} addresses is free`,

@@ -44,6 +44,7 @@ function whyNotChosen(network: Network, offset: bigint, need: Need, isReserved: 
   const { strangers, macChoice, owner } = need;
   const span = { first: offset, last: offset };
   const mac = need.mac ?? undefined;
+
   if (demandIn(span, need) !== undefined) return 'is demanded by another NIC';
   if (macChoice?.findObstacle(span) !== undefined) {
     return `has the fixed MAC ${fixedMacAt(network, offset) ?? ''}: give the NIC that MAC, or choose another address`;
@@ -52,24 +53,29 @@ function whyNotChosen(network: Network, offset: bigint, need: Need, isReserved: 
   if ((strangers?.findWithheld(network, span, mac) ?? strangers?.configured?.find(network, span)) !== undefined) {
     return 'is used by another device';
   }
+
   if (isReserved) return undefined;
   if (strangers?.findSuspected(network, span) !== undefined && strangers.hasSeenOther(network, offset, mac)) {
     return 'may be used by another device';
   }
+
   const vrf = network.vrf === DEFAULT_VRF ? '' : ` --vrf ${shellWord(network.vrf)}`;
   const replace = `ippool vm set ${shellWord(owner.vm_id)} --ip ${network.ipAt(offset)} --replace${vrf}`;
   const howToDemand = `a new VM can demand it with POST /api/v1/allocations. For this one, run: ${replace}`;
+
   const state = addressStateAt(network, offset, need);
   if (state.kind === 'closed' && isOnRequest(state.cause)) {
     return `is or was a router or server of the network; ${howToDemand}`;
   }
   if (state.kind === 'closed' || state.kind === 'reserved') return `is reserved; ${howToDemand}`;
+
   if (!isInRegion(regionOf(network, need), span)) {
     const name = network.pools?.at(offset)?.settings.name;
     return name === undefined
       ? 'is outside the default pool'
       : `is in the pool ${name}, which the request does not name`;
   }
+
   const isKept = state.kind === 'sticky' && network.cooldown.of(owner)?.offset !== offset;
   return isKept ? `is kept for its previous owner; ${howToDemand}` : undefined;
 }

@@ -105,6 +105,7 @@ export class FastDecoder {
     if (vm_id === undefined || !this.#is(NIC)) return undefined;
     const nic = this.#repeated(this.#nic);
     if (nic === undefined) return undefined;
+
     let at;
     let actor;
     let request_id;
@@ -122,9 +123,11 @@ export class FastDecoder {
       else if (!requested && this.#is(REQUESTED)) value = requested = true as const;
       if (value === undefined) return undefined;
     }
+
     if (this.#bytes[this.#at] !== CLOSING_BRACE) return undefined;
     if (at === undefined || actor === undefined || request_id === undefined) return undefined;
     this.#at++;
+
     const event: Mutable<AllocationEvent> & { mac?: string } = {
       type: 'ip_allocated',
       network,

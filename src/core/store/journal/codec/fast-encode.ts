@@ -29,6 +29,8 @@ export class FastEncoder {
     if (!PLAIN.test(ip) || !PLAIN.test(vm_id) || (hostname !== undefined && !PLAIN.test(hostname))) {
       return JSON.stringify(event);
     }
+
+    // Consecutive events share most of their text, so rebuild only the parts whose fields have changed.
     if (network !== this.#network || this.#begin === '') {
       this.#network = network;
       this.#begin = `{"type":"ip_allocated","network":${encodeString(network)},"ip":"`;
@@ -49,6 +51,7 @@ export class FastEncoder {
       this.#requestId = request_id;
       this.#end = this.#beforeTime + this.#time + this.#afterTime + encodeString(request_id);
     }
+
     const text = `${this.#begin}${ip}","vm_id":"${vm_id}${this.#end}`;
     const named = hostname === undefined ? text : `${text},"hostname":"${hostname}"`;
     return requested ? `${named},"requested":true}` : `${named}}`;

@@ -54,12 +54,14 @@ export async function* recordsBackwards(
   let rest = 0; // the number of carried-over bytes at the start of the buffer: the end of a line that begins earlier in the file
   let parsed = 0;
   const decoder = new FastDecoder();
+
   for (let position = end; position > begin;) {
     const length = Math.min(chunk, position - begin);
     if (buffer.length < length + rest) buffer = Buffer.concat([buffer], 2 * (length + rest));
     buffer.copyWithin(length, 0, rest);
     position -= length;
     if (!(await readAll(handle, buffer.subarray(0, length), position))) return;
+
     const data = buffer.subarray(0, length + rest);
     const first = position === 0 ? 0 : data.indexOf(NEWLINE) + 1;
     for (const start of position > 0 && first === 0 ? [] : linesBackwards(data, first, needles)) {

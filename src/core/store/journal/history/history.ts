@@ -84,10 +84,12 @@ export class JournalHistory implements History {
   ): AsyncGenerator<Delivered> {
     const committed = await this.#committed();
     if (!committed) return;
+
     const bases = (await this.#bases(committed.base)).reverse();
     let seq = position === undefined ? (bases[0] ?? 0) : (parsePosition(position) ?? -1);
     const first = bases.findLastIndex((base) => base <= seq);
     if (first < 0) throw positionGoneError();
+
     for (const [index, base] of bases.entries()) {
       if (index < first) continue;
       if (base > seq) {
@@ -97,6 +99,7 @@ export class JournalHistory implements History {
         if (gaps === 'refuse' || (previous?.last_seq ?? seq) > seq) throw positionGoneError();
         seq = base;
       }
+
       const toRead = await this.#indexes.toRead(base, where, committed);
       const { stretches, last_seq = seq } = toRead;
       const commits = stretches?.length === 0 ? [] : this.#readAfter(seq, base, committed, toRead, where);

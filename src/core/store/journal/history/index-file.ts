@@ -177,20 +177,24 @@ export async function indexOf({ path, seq }: Numbered, signal?: AbortSignal): Pr
   let bytes = 0;
   let count = 0;
   let created = 0;
+
   for await (const line of readFileLines(path)) {
     if (++count % LINES_A_TURN === 0) await nextSlice();
     signal?.throwIfAborted();
     bytes = line.offset + line.size;
     if (line.offset === 0) created = Date.parse(String(unseal(line.bytes)?.value.created)) || 0;
+
     const record = parseJournalRecord(line, decoder);
     if (!record) continue;
     last_seq = record.seq;
     indexer.add(record.event);
+
     commit ??= { from: line.offset, events: [] };
     commit.events.push(record.event);
     if (record.more) continue;
     for (const event of commit.events) addEvent(places, event, commit.from, bytes);
     commit = undefined;
   }
+
   return { base: seq, last_seq, ...indexer.index(created), places, bytes };
 }

@@ -76,10 +76,12 @@ export class HistoryRetention {
   async #index(): Promise<void> {
     const { dir, log, now, auditRetentionMs = Infinity } = this.#options;
     const { journals, segments, indexes } = await listFolder(dir);
+
     // Delete the indexes that belong to no file. The current journal is not indexed yet, so an index with its number is also stale: it
     // comes from another folder, or from before a restore.
     const known = new Set([...journals.slice(0, -1), ...segments].map(({ seq }) => seq));
     for (const { path } of indexes.filter(({ seq }) => !known.has(seq))) await unlink(path);
+
     const oldest = Math.min(now(), await newestTime(dir)) - auditRetentionMs;
     for (const segment of segments) {
       try {
@@ -89,10 +91,12 @@ export class HistoryRetention {
           index = await makeIndex(dir, segment, this.#abort.signal);
           log('info', { file: segment.name, to: index.last_seq }, 'history indexed');
         }
+
         if (index.to >= oldest) {
           if (!index.names) await this.#renew(segment, index);
           continue;
         }
+
         await unlink(segment.path);
         await unlink(join(dir, indexName(segment.seq)));
         log('info', { file: segment.name }, 'deleted history older than the retention period');

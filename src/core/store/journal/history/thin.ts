@@ -74,6 +74,7 @@ async function findRepeats({ path, seq }: Numbered, reducers: ThinOptions['reduc
   const runs = new Map<string, Run>();
   const repeats = new Set<number>();
   let bytes = 0;
+
   const end = await scanJournal(path, seq, {
     header: () => undefined,
     commit: (records, from, to) => {
@@ -81,6 +82,7 @@ async function findRepeats({ path, seq }: Numbered, reducers: ThinOptions['reduc
       for (const record of records) {
         const sign = reducers.signOfLife(record.event);
         if (!sign) continue;
+
         const { subject, content } = sign;
         const run = runs.get(subject);
         const isRepeat = run?.content === content && records.length === 1;
@@ -95,6 +97,7 @@ async function findRepeats({ path, seq }: Numbered, reducers: ThinOptions['reduc
       throw new Error(`it is damaged at byte ${offset}: ${what}`);
     },
   });
+
   if (end.length !== end.end) throw new Error('its end cannot be read');
   return { repeats, bytes, end };
 }

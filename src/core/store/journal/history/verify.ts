@@ -21,6 +21,7 @@ export async function verifyHistory({ segments, journals }: FolderContents, note
     if (base > before.seq) note(file, 0, 'history', missingRecords(before.seq + 1, base, ' of the history'));
     else note(file, 0, 'history', 'it does not continue the history before it');
   };
+
   for (const { path, name, seq } of segments) {
     try {
       let original: JournalHeader['end'];
@@ -45,6 +46,7 @@ export async function verifyHistory({ segments, journals }: FolderContents, note
       before = undefined;
     }
   }
+
   const next = journals[0];
   const header = next && before && (await headerOf(next));
   if (header) continues(next.name, header);
