@@ -141,16 +141,19 @@ export function checkClusterFile(
     if (typeof value === 'boolean') return value;
     throw refuse(field, 'must be true or false');
   };
+
   const { node_id: given } = values;
   const node_id = typeof given === 'string' && NODE_NAME.test(given) ? given : whole('node_id', NODE_RULE);
   const raft_addr = address('raft_addr', 'node1.example.com:5001');
   const enable_single_node = flag('enable_single_node');
+
   const members = membersOf(values.initial_members ?? {}, (rule) => refuse('initial_members', rule));
   const isAlone = Object.keys(members).length === 0;
   if (isAlone && !enable_single_node) {
     const rule = `must list every member, such as 1:${raft_addr},2:host2:5002; or set ${nameOf('enable_single_node')}`;
     throw refuse('initial_members', rule);
   }
+
   const join = flag('join');
   const listed = members[String(node_id)];
   if (!isAlone && listed === undefined && !join) {
@@ -162,6 +165,7 @@ export function checkClusterFile(
       `has ${listed} for this node, ${node_id}, but ${nameOf('raft_addr')} is ${raft_addr}`,
     );
   }
+
   return {
     node_id,
     cluster_id: whole('cluster_id'),

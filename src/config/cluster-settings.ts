@@ -49,21 +49,25 @@ export function memberOf(path: string, written: ClusterFile, values: SettingValu
     const rule = `differs from the node ID in the cluster file, ${file.node_id}: omit the flag`;
     throw new PoolError('usage', `--node-id ${JSON.stringify(id)} ${rule}`, { field: 'node-id' });
   }
+
   const ca = values.written('etcd-ca');
   const cert = values.written('etcd-cert');
   const key = values.written('etcd-key');
   const binary = values.get('etcd-binary');
+
   if (file.tls_auto) {
     if ((ca ?? cert ?? key) !== undefined) {
       const rule = 'cannot be combined with "tls_auto" in the cluster file: omit them';
       throw new PoolError('usage', `--etcd-ca, --etcd-cert and --etcd-key ${rule}`, { field: 'etcd-ca' });
     }
+
     const authorityDir = resolve(values.written('tls-dir') ?? join(file.data_dir, CA_FOLDER));
     const own = join(file.data_dir, MEMBER_CERTIFICATE);
     const tls = { ca: join(authorityDir, CA_CERTIFICATE), cert: own, key: own };
     const isBesideSetup = existsSync(join(dirname(path), PUBLIC_CA));
     return { file, binary, tls, authorityDir, ...(isBesideSetup && { isBesideSetup }) };
   }
+
   const tls = ca !== undefined && cert !== undefined && key !== undefined ? { ca, cert, key } : undefined;
   if (!tls && (ca ?? cert ?? key) !== undefined) {
     const rule = 'must be set together: the etcd that this node runs requires certificates from all clients';

@@ -47,10 +47,12 @@ export function loadConfig(
     file: path === undefined ? undefined : { path, values: readSettingsFile(path) },
     cluster: cluster && { path: String(flags.cluster), values: settingsOfFile(cluster) },
   });
+
   if (values.get('memory') && values.get('require-existing')) {
     const message = '--require-existing needs a data folder and cannot be combined with --memory: omit one of them';
     throw new PoolError('usage', message, { field: 'memory' });
   }
+
   const member = cluster && memberOf(String(flags.cluster), cluster, values);
   const own = member ? [['etcd', 0] as const] : [];
   const place = backendSetting([...own, ...values.ranked(['memory', 'etcd', 'postgres', 'postgres-read'])]);
@@ -60,6 +62,7 @@ export function loadConfig(
   const platform = isOpen && values.given('postgres-schema') !== undefined ? platformUrl(env) : undefined;
   const url = place === 'postgres' || place === 'postgres-read' ? values.get(place) : platform;
   const postgres = url === undefined ? undefined : completedUrl(url, env);
+
   const fields = values.fields({ isCluster: (endpoints ?? postgres) !== undefined });
   const { host, socket } = fields;
   const isOnlyLocal = socket !== undefined || isLoopback(host);
@@ -70,6 +73,7 @@ export function loadConfig(
   const advertised = advertiseUrl === undefined ? [] : [new URL(advertiseUrl).hostname.replace(/^\[|\]$/g, '')];
   const autoTls = autoTlsSettings(values, member?.file.data_dir ?? data, [...advertised, ...allowed, host]);
   const oidc = oidcSettings(values);
+
   return {
     ...fields,
     initialNetwork: DEFAULT_NETWORK,

@@ -36,15 +36,18 @@ export function completedUrl(url: string, env: NodeJS.ProcessEnv): string {
     const inUrl = given.get(name);
     const value = inUrl ?? setIn(env, variable);
     if (value === undefined) continue;
+
     const source = inUrl === null ? variable : `--postgres: ${name}`;
     const refuse = (rule: string) =>
       new PoolError('usage', `${source} ${JSON.stringify(value)} ${rule}`, { field: 'postgres' });
     if (name !== 'sslmode' && readPem(value) === undefined) throw refuse('must be a readable file in PEM format');
     if (name === 'sslmode' && !MODES.includes(value)) throw refuse(`must be one of ${MODES.join(', ')}`);
+
     if (inUrl !== null) continue;
     given.set(name, value);
     added.set(name, value);
   }
+
   const mode = given.get('sslmode');
   if (mode === 'verify-ca' && !given.has('sslrootcert')) {
     const rule = "requires sslrootcert, a file with the CA that signed the server's certificate";
@@ -52,6 +55,7 @@ export function completedUrl(url: string, env: NodeJS.ProcessEnv): string {
   }
   // Without this parameter, the client treats these weaker modes as verify-full.
   if (mode === 'require' || mode === 'verify-ca') added.set('uselibpqcompat', 'true');
+
   return added.size === 0 ? url : `${url}${url.includes('?') ? '&' : '?'}${added.toString()}`;
 }
 

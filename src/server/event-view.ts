@@ -207,12 +207,14 @@ export class EventViews {
         data[name] = event.type === 'tenant_set' && Array.isArray(value) ? (value as Since[]).map(([id]) => id) : value;
       }
     }
+
     if (WITH_STATUS.has(event.type)) data.status = networkStatusOf(event as Parameters<typeof networkStatusOf>[0]);
     if (isReshape(event)) data.parts = event.parts.map(viewPart);
     if (isMove(event)) data.from_vrf = event.vrf ?? DEFAULT_VRF;
     if (isUpdate(event) && event.before) data.before = viewBefore(event);
     if (event.type === 'proposals_tightened') data.proposals = Object.keys(facts.terms as object);
     Object.assign(data, facts.meta); // metadata is flattened, like the other settings of networks and containers
+
     return {
       id,
       type: event.type,

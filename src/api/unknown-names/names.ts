@@ -66,9 +66,11 @@ const NONE: readonly Ignored[] = [];
 
 /** Work that its caller can interrupt. Each step yields about how much it has done, in quarters of a microsecond. */
 type Steps<T> = Generator<number, T, void>;
-/** The costs of visiting an entry of a list, of comparing an unknown name with the known ones, and of describing an invalid value. */
+/** The cost of visiting an entry of a list. */
 const VISIT = 2;
+/** The cost of comparing an unknown name with the known ones. */
 const COMPARISON = 30;
+/** The cost of describing an invalid value. */
 const DESCRIPTION = 400;
 
 type StepwiseRule = (value: unknown, handling?: Handling) => Steps<readonly Ignored[]>;
@@ -125,16 +127,20 @@ function ruleFor(id: string, all: Members | undefined, operation: Declared): Ste
   // Collect the field names of the responses, because a client may send a response back, for example after changing one field.
   const returned = new Set(Object.values(responses).flatMap((schema) => (schema ? [...resourceNames(schema)] : [])));
   const declared = { parameters, ...(body && { body }) };
+
   return function* (value, handling) {
     const members = membersFor?.(Object(value) as object);
     if (!members) return NONE;
+
     const found: FoundMember[] = [];
     yield* findUnestablished(value, members, '', found);
     if (found.length === 0) return NONE;
+
     // Members such as `id` and `created_at` show that the client is sending a response back. Without them, it wants a setting to take
     // effect.
     const isSentBack =
       isFrozen || found.some(({ name, problemOf }) => !problemOf && returned.has(name) && !isSetting(name));
+
     const ignored: Ignored[] = [];
     for (const { name, path, object, names, problemOf } of found) {
       yield COMPARISON;
@@ -143,6 +149,7 @@ function ruleFor(id: string, all: Members | undefined, operation: Declared): Ste
       if (problemOf) {
         const problem = isLenient && handling !== 'strict' ? problemOf(member) : undefined;
         if (problem === undefined) continue;
+
         yield DESCRIPTION;
         object[name] = unquoted(member);
         if (object[name] !== member && problemOf(object[name]) === undefined) continue;
@@ -153,6 +160,7 @@ function ruleFor(id: string, all: Members | undefined, operation: Declared): Ste
         // Any response may have `warnings`, so that name is dropped silently.
         refuseDryRun(name, member, declared, path);
         refuseMisnamed(id, { name, path, value: member }, value);
+
         const isDefault = isEmpty(member) || (name === 'status' && member === 'active');
         const isReturned = returned.has(name) && (isSentBack || isDefault || !refusedMembers.includes(name));
         if (!isReturned) refuseUnless(isLenient, path, name, names, object);
@@ -162,6 +170,7 @@ function ruleFor(id: string, all: Members | undefined, operation: Declared): Ste
       }
       Reflect.deleteProperty(object, name);
     }
+
     return ignored;
   };
 }
@@ -321,6 +330,7 @@ function* findUnestablished(value: unknown, members: Members, path: string, foun
     }
     return;
   }
+
   const object = value as Record<string, unknown>;
   for (const name in object) {
     const member = members.byName.get(name);

@@ -50,9 +50,11 @@ export class FaultFinder {
     tooLong: SchemaError[],
   ): unknown {
     if (typeof value !== 'object' || value === null) return value;
+
     const inner = (of: Described, step: string | number) =>
       this.#shorten(of, Reflect.get(value, step), `${path}/${step}`, indexes, tooLong);
     const options = schema.anyOf ?? [schema];
+
     if (!Array.isArray(value)) {
       const { properties = {} } = options.find((option) => option.properties) ?? {};
       const present = Object.entries(properties).filter(([name]) => Object.hasOwn(value, name));
@@ -60,6 +62,7 @@ export class FaultFinder {
         ? value
         : { ...value, ...Object.fromEntries(present.map(([name, of]) => [name, inner(of, name)])) };
     }
+
     const { items, maxItems = Infinity } = options.find((option) => option.items) ?? {};
     if (!items) return value;
     if (value.length <= LONG_LIST) return value.map((_, index) => inner(items, index));
@@ -67,6 +70,8 @@ export class FaultFinder {
       tooLong.push({ instancePath: path, params: {} });
       return [];
     }
+
+    // Of a long list, keep only the first invalid entry, or the first entry if all are valid.
     const check = this.#entryChecks.get(items) ?? Compile(items);
     this.#entryChecks.set(items, check);
     const index = Math.max(

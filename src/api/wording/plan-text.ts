@@ -31,11 +31,13 @@ function drawingOf(plan: Plan): string {
     if (parts) parts.push(block);
     else inside.set(block.parent_ref, [block]);
   }
+
   const [root, another] = inside.get(null) ?? [];
   const added = root && !root.existing && !another && root.cidr === plan.container ? root : undefined;
   const lines = [
     { text: plan.container ?? `VRF ${plan.vrf}`, note: added ? `${added.name || added.ref} (new container)` : '' },
   ];
+
   const draw = (parent: string | null, indent: string) => {
     const parts = inside.get(parent) ?? [];
     for (const [nth, { ref, cidr, name, existing }] of parts.entries()) {
@@ -48,6 +50,7 @@ function drawingOf(plan: Plan): string {
     }
   };
   draw(added?.ref ?? null, '');
+
   const width = lines.reduce((most, { text }) => Math.max(most, text.length), 0) + 2;
   const drawn = lines.map(({ text, note }) => (note === '' ? text : text.padEnd(width) + note));
   return [...drawn, ...problemsOf(plan), ''].join('\n');

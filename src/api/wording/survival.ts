@@ -26,6 +26,7 @@ function withOwnMembers({ members }: ClusterStatus): Survival {
   const down = voters.filter(({ healthy }) => !healthy).map(({ node_id }) => node_id);
   const working = voters.length - down.length;
   const needed = Math.floor(voters.length / 2) + 1;
+
   // Count from each node's point of view, so that no node promises what another denies.
   const isolated = voters.find(
     ({ cannot_reach = [] }) => voters.length - new Set([...down, ...cannot_reach]).size <= needed,
@@ -36,6 +37,7 @@ function withOwnMembers({ members }: ClusterStatus): Survival {
       text: `${isolated.node_id} cannot reach ${isolated.cannot_reach?.join(', ') ?? ''}; repair the network`,
     };
   }
+
   if (working > needed) {
     return { survives: true, text: `${working} of ${voters.length} nodes work, and ${needed} are needed` };
   }
@@ -43,6 +45,7 @@ function withOwnMembers({ members }: ClusterStatus): Survival {
     const text = `${down.join(', ')} ${inflect(down.length, 'is', 'are')} down, and ${needed} of the ${voters.length} nodes are needed`;
     return { survives: false, text };
   }
+
   const size = voters.length === 2 ? 'a cluster of two nodes fails if either does' : 'the cluster has only one node';
   const joining = members.filter(({ role }) => role === 'learner').map(({ node_id }) => node_id);
   if (joining.length > 0) return { survives: false, text: `${size}, and ${joining.join(', ')} has not joined yet` };

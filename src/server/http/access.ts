@@ -80,6 +80,7 @@ export interface TokenOptions {
 export function byToken({ tokens, now, authenticator, store }: TokenOptions): Identify {
   return (request, requestId, operation) => {
     if (tokens.isEmpty && !authenticator) return anonymous(request, requestId);
+
     const sent = bearerOf(request);
     const permitted = (caller: Omit<Scope, 'requestId'> & { readonly role: Role }): Scope => {
       const { actor, person, behind, role, isApprover, networks, tenant, host } = caller;
@@ -88,6 +89,7 @@ export function byToken({ tokens, now, authenticator, store }: TokenOptions): Id
       }
       throw new PoolError('forbidden', `The role ${role} of ${actor} does not permit ${operation}`, { role });
     };
+
     const secret = sent ?? sessionOf(request);
     // A secret with a dot is a JWT, because our own tokens have no dots.
     if (secret?.includes('.') && authenticator) {
@@ -96,6 +98,7 @@ export function byToken({ tokens, now, authenticator, store }: TokenOptions): Id
       );
     }
     if (secret === undefined) throw unauthorized('missing', 'The request has no token');
+
     const digest = secretDigestOf(secret);
     const ofToken = (token: Token | undefined) => {
       if (!token && operation === 'POST /api/v1/hosts/{host}/join') throw joinSecretError(tokens.fateOf(digest));
@@ -103,6 +106,7 @@ export function byToken({ tokens, now, authenticator, store }: TokenOptions): Id
         throw joinSecretError(tokens.fateOf(digest), 'node');
       }
       if (!token) throw unauthorized('invalid', 'The token is unknown, expired, or revoked');
+
       const { name: actor, role, networks, tenant, own, people: behind, join } = token;
       if (join) {
         requireJoining(join, request, operation);
@@ -110,6 +114,7 @@ export function byToken({ tokens, now, authenticator, store }: TokenOptions): Id
       }
       return permitted({ actor, behind, role, networks, tenant, host: own ? actor : undefined });
     };
+
     const token = tokens.find(digest, now());
     if (!store || !mayBeOutdated(token)) return ofToken(token);
     return store.barrier().then(() => ofToken(tokens.find(digest, now())));

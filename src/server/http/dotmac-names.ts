@@ -108,6 +108,7 @@ function ofAllocation(allocation: NetworkAllocation, now: number, ttlOf: TtlOf) 
   const ttl = ttlOf(id) ?? Math.round((end - Date.parse(allocated_at)) / 1000);
   const begin = end - ttl * 1000;
   const renewed_at = begin > Date.parse(allocated_at) ? new Date(begin).toISOString() : null;
+
   return {
     allocation_id: id,
     ip_address: ip,

@@ -64,6 +64,7 @@ export function createRouter<Table extends Operations>(
         return;
       }
       if (!hasIfMatch) refuseIfMatch(ctx);
+
       const caller = new Caller(rules, ctx.req, ctx.state.requestId as string, operationId);
       if (needsCaller) {
         const isStream = operation.isStream === true && acceptsStream(ctx);
@@ -71,6 +72,7 @@ export function createRouter<Table extends Operations>(
         ctx.state.scope = untilAbandoned(ctx, scope);
         if (rules.revisions) await awaitRevision(ctx, scope, rules.revisions);
       }
+
       const { parsePath, parseQuery, readBody } = (parsers ??= parsersOf(id, method, operation));
       const unknown: string[] = [];
       const params = parsePath(texts);
@@ -78,13 +80,16 @@ export function createRouter<Table extends Operations>(
       const ignored = unknown.map((name): Ignored => ({ path: name, isInUrl: true }));
       const read = await readBody(ctx, query, ignored);
       const input = { params, query: read.query, body: read.body };
+
       // While the body was on its way, a token may have been revoked, or the first one created.
       if (hasBody(ctx) && needsCaller) ctx.state.scope = untilAbandoned(ctx, await caller.identify());
       if (ignored.length > 0) ignoredNames.report(ctx, operationId, withRemedies(operationId, ignored));
       ctx.state.addNames = addNames?.(operationId, input, ctx);
+
       const recheck = () => caller.watch(ctx.res, scopeOf(ctx));
       if (needsCaller) ctx.res.once(WAITS, recheck);
       await handle(ctx, input);
+
       if (published && needsCaller && method !== 'get' && !isDryRun(input.query)) {
         const warning = await published(scopeOf(ctx));
         if (warning !== undefined) addWarnings(ctx, warning);
@@ -129,12 +134,14 @@ function bodyOf(id: string, operation: Operation): ReadBody {
       return { query, body: undefined };
     };
   }
+
   const read = bodyReader(bodyLimit, essentialNames(schema));
   const check = checker(schema);
   const ignoredIn = stepwiseMemberRule(id, operation);
   const acceptsVrf = acceptsVrfInBody(operation);
   return async (ctx, query, ignored) => {
     if (isBodyOptional && !hasBody(ctx)) return { query, body: undefined };
+
     let vrf = query.vrf as string | undefined;
     const body = await read(ctx, async (value) => {
       if (acceptsVrf) vrf = takeVrf(value, vrf);

@@ -70,12 +70,14 @@ export async function respondList<T>(
 ): Promise<void> {
   if (lines) return respondStream(ctx, LINES, limit === undefined ? slices : take(slices, limit), view);
   if (limit === undefined) return respondStream(ctx, ARRAY, slices, view);
+
   const page: Buffer[] = [];
   const { isAbandoned } = scopeOf(ctx);
   const slicer = new TimeSlicer(isAbandoned);
   let text = '[';
   let count = 0;
   let last: T | undefined;
+
   for await (const slice of slices) {
     stopIfAbandoned(isAbandoned);
     const fitting = slice.slice(0, limit - count);
@@ -86,11 +88,13 @@ export async function respondList<T>(
       text = '';
       await slicer.pause();
     }
+
     last = fitting.at(-1) ?? last;
     const hasMore = slice.length > fitting.length; // one more entry shows that there is a next page
     if (hasMore && last !== undefined && positionOf) linkNext(ctx, positionOf(last));
     if (hasMore || (count === limit && !positionOf)) break;
   }
+
   respondParts(ctx, 200, [...page, Buffer.from(`${text}]`)]);
 }
 

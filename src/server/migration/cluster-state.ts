@@ -121,11 +121,13 @@ export class ClusterState implements ClusterSource {
   /** Writes the state's history as the archive before the first segment. Call it after {@link write}. */
   async writeHistory({ count, read }: Past): Promise<void> {
     if (count === 0) return;
+
     const indexer = new ArchiveIndexer();
     let until = 0;
     let chunks = 0;
     let bytes = 0;
     let events: DomainEvent[] = [];
+
     const put = async (units: readonly ArchivedUnit[]) => {
       for await (const { items, value } of packed(units, this.#engine.maxDocumentBytes)) {
         bytes += value.length;
@@ -133,6 +135,7 @@ export class ClusterState implements ClusterSource {
         await this.#change({ when: [this.#isOwn], put: [[numbered(FIRST.archive, chunks++), value]] });
       }
     };
+
     await read(async (commits) => {
       const units: ArchivedUnit[] = [];
       const endUnitAt = (length: number) => {
@@ -140,6 +143,7 @@ export class ClusterState implements ClusterSource {
         units.push([++until, events]);
         events = [];
       };
+
       for (const commit of commits) {
         for (const event of commit.events) {
           events.push(event);
@@ -150,6 +154,7 @@ export class ClusterState implements ClusterSource {
       await put(units);
     });
     if (events.length > 0) await put([[++until, events]]);
+
     const { from, to, text } = await indexer.index(0, this.#engine.maxDocumentBytes);
     // The archive gets the same empty digest as the snapshot, because a snapshot is trusted only if the two digests match.
     const head: ArchiveHead = { since: 0, until, from, to, digest: '', chunks, bytes };

@@ -69,6 +69,7 @@ export class EtcdConversion {
     const { place } = this.#legacy;
     await this.#waitForLegacyNodes();
     log('info', {}, `converting the data of an older ippool in ${place}`);
+
     // Read the data before setting the mark, so that if it is unreadable, the older ippool can still start on it.
     let source = await this.#read();
     await this.#legacy.refuseLive();
@@ -78,6 +79,7 @@ export class EtcdConversion {
       remove: [LEGACY_FENCE],
     });
     if (await this.#legacy.hasChanged()) source = await this.#read();
+
     const { reducers, past } = source;
     const target = new ClusterState(this.#engine, place, word());
     try {

@@ -42,6 +42,7 @@ export function readSuccession(dir: string): SuccessionFile {
     const text = `Cannot read ${path}: ${reason}. Make sure that no recovered service has replaced this one, and then delete the file`;
     return new PoolError('data_corrupt', text, {}, cause);
   };
+
   let parsed: unknown;
   try {
     parsed = JSON.parse(readFileSync(path, 'utf8'));
@@ -56,10 +57,12 @@ export function readSuccession(dir: string): SuccessionFile {
       error,
     );
   }
+
   const { version, own, successor, ca, candidates } = (parsed ?? {}) as Record<string, unknown>;
   if (typeof version === 'number' && version > VERSION) {
     throw new PoolError('data_mismatch', `A newer ippool has written ${path}. Install that version`);
   }
+
   const isValid =
     (own === undefined || isRecovery(own)) &&
     (successor === undefined || isSuccessor(successor)) &&

@@ -67,6 +67,7 @@ export function successionOf(
       isSaved = false;
     }
   };
+
   return {
     wrap: (handler) => announcing(handler, () => watch.statement, key),
     beforeOpen: async () => {
@@ -99,6 +100,7 @@ function siteOf(
   // List the members only if ippool runs etcd itself, because the members of an external etcd are not ippool nodes.
   const otherNodes = () =>
     (config.member ? [...installation.members.values()] : []).filter(({ name }) => name !== config.nodeId);
+
   const urlsOf = (nodes: readonly { readonly address: string }[], remote: readonly Host[]) => {
     const addresses = [
       ...nodes.map(({ address }) => address.replace(/:\d+$/, '')),

@@ -32,10 +32,11 @@ interface Running {
 
 const POLL_INTERVAL_MS = 500;
 /**
- * All webhooks together send at most 500 messages a second, and fewer when this process is busy: 140 at 10% utilization, and 30 at 20%. A
- * message costs as much as three allocations. While many VMs start, the events wait in the history.
+ * Limits the messages of all webhooks together to 500 a second, and to fewer when this process is busy: 140 at 10% utilization, and 30 at
+ * 20%. A message costs as much as three allocations. While many VMs start, the events wait in the history.
  */
 const MAX_PER_TURN = 50;
+/** The length of the turn to which {@link MAX_PER_TURN} applies. */
 const TURN_MS = 100;
 /** Progress is saved once in this many polls, if it has changed. After a crash, the events since the last save are sent again. */
 const SAVE_TURNS = 20;
@@ -145,6 +146,7 @@ export class Deliveries {
     const receiver = resourceOf(webhook.added);
     const wanted = types && new Set(types);
     const from = await this.#positionOf(webhook);
+
     const delivery = new WebhookDelivery({
       wants: ({ event }) => wanted?.has(event.type) ?? true,
       send: async (event) => {
@@ -161,6 +163,7 @@ export class Deliveries {
       now,
       random,
     });
+
     // Subscribes to all types, so that the position of a webhook that wants only rare events still advances and stays in the history.
     const subscription = events.subscribe(
       published(() => true),
@@ -175,6 +178,7 @@ export class Deliveries {
         },
       },
     );
+
     this.#running.set(id, { delivery, subscription, saved: webhook.after });
   }
 

@@ -54,6 +54,7 @@ export class WebhookSender {
     const host = target.hostname.replace(/^\[(.*)\]$/, '$1');
     const refused = parseAddress(host) && targets.refusal(host, host);
     if (refused !== undefined) throw new Error(refused);
+
     const timestamp = String(Math.floor(now() / 1000));
     const headers = {
       'Content-Type': 'application/json',
@@ -63,6 +64,7 @@ export class WebhookSender {
       'webhook-timestamp': timestamp,
       'webhook-signature': signatureOf(secret, `${id}.${timestamp}.${body}`),
     };
+
     // Loaded only here, because most servers never need TLS.
     const http =
       target.protocol === 'https:' ? process.getBuiltinModule('node:https') : process.getBuiltinModule('node:http');
@@ -77,6 +79,7 @@ export class WebhookSender {
       });
       request.once('response', resolve).once('error', reject).end(body);
     });
+
     // The body is discarded, but it must be read so that the connection can be reused.
     let length = 0;
     response
@@ -85,6 +88,7 @@ export class WebhookSender {
         length += chunk.length;
         if (length > MAX_RESPONSE) response.destroy();
       });
+
     const { statusCode = 0 } = response;
     if (statusCode >= 200 && statusCode < 300) return;
     throw new WebhookRefusal(statusCode, delayOf(response.headers['retry-after'], now()));

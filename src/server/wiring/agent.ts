@@ -40,6 +40,7 @@ export async function startAgent(settings: AgentSettings, environment: AgentEnvi
     table: await openTable(settings, environment.PATH, log),
     nft: nftIn(environment.PATH),
   });
+
   if (hasHook) listDhcpServers(settings, log);
   const startHooks = settings.hypervisor === 'proxmox' ? startProxmox : startLibvirt;
   const hooks: Hooks | undefined = hasHook
@@ -48,8 +49,10 @@ export async function startAgent(settings: AgentSettings, environment: AgentEnvi
         throw error;
       })
     : undefined;
+
   const stopped = new AbortController();
   void nodes.follow(stopped.signal);
+
   return {
     announce: async () => {
       await hooks?.started;

@@ -44,6 +44,7 @@ export function backgroundWorkers({ cases, installation, store, cluster, config,
   const sender = new WebhookSender({ targets, now, userAgent: `ippool/${packageVersion()}` });
   const isLeader = () => store.health().writable && (clusterLog?.isLeader ?? true);
   const deliveries = new Deliveries({ webhooks, events, sender, isLeader, log, now, random: Math.random });
+
   const running = new Set<Promise<void>>();
   /** Lets a task run in the background, logs its failure, and makes `close` wait for it. */
   const watch = (task: Promise<unknown>, level: 'warn' | 'debug', failure: string) => {
@@ -58,6 +59,7 @@ export function backgroundWorkers({ cases, installation, store, cluster, config,
     await sleep(FINISH_MS, finished.signal);
     if (running.size > 0) log.warn('stopping while a background job is still running');
   };
+
   const poll = () =>
     void clusterLog?.poll().catch((err: unknown) => log.debug({ err }, 'could not read the cluster status'));
   const work = () => {
@@ -71,18 +73,21 @@ export function backgroundWorkers({ cases, installation, store, cluster, config,
     watch(renumberingJob.run(), 'warn', 'could not advance a renumbering; will retry');
     watch(follower.run(), 'warn', 'could not update a network from the state of its subnet; will retry');
   };
+
   // This is outside `start`, because a command that works on a data folder starts no timers but may still request a sync.
   syncs.start({ isLeader, log });
   const reachProviders = () => {
     void syncs.poll();
     executor.poll();
   };
+
   let syncTimer: NodeJS.Timeout | undefined;
   const announce = () => watch(cases.announcer.run(isLeader), 'debug', 'could not announce drift; will retry');
   let driftTimer: NodeJS.Timeout | undefined;
   let renumberTimer: NodeJS.Timeout | undefined;
   let timer: NodeJS.Timeout | undefined;
   let jobTimer: NodeJS.Timeout | undefined;
+
   return {
     clusterLog,
     deliveries,
@@ -107,6 +112,7 @@ export function backgroundWorkers({ cases, installation, store, cluster, config,
       cases.announcer.close();
       clearInterval(renumberTimer);
       clearInterval(syncTimer);
+
       await Promise.all([syncs.close(), executor.close()]);
       await renumberingJob.close();
       await follower.close();

@@ -36,6 +36,7 @@ export function siteFactsOf(reducers: Reducers, now: number): SiteFacts {
     else if (event.type === 'service_recovered') ({ rank } = event as ServiceRecovered);
     else if (isHostEvent(event)) hosts.apply(event);
   }
+
   return {
     hosts: [...hosts.all.values()].flatMap(({ report, death }) => (death ? [] : [report])),
     machines: [

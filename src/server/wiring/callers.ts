@@ -33,18 +33,21 @@ export async function openToCallers(config: Config, { log, tokens, useCase, isNe
         );
       });
   }
+
   if (tokens.isEmpty && oidc) {
     log.warn(
       'no token exists, so only signed-in users can use this service; set --admin-token-file to create a token for hooks',
     );
   }
   if (!tokens.isEmpty || isLocal || oidc) return;
+
   if (requireToken) {
     const remedy = 'run ippool setup server, or set --admin-token-file';
     throw new PoolError('usage', `no token exists, so --require-token forbids listening on ${host}: ${remedy}`, {
       field: '--require-token',
     });
   }
+
   const danger = `no token exists, so anyone who can connect to ${host} can change everything`;
   if (isNew && !insecureNoAuth) {
     const remedy =

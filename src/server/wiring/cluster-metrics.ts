@@ -21,6 +21,7 @@ export function clusterMetrics({ store, cluster, conflicts, waitMs, clock }: Clu
   const nothing = () => undefined;
   /** Resolves with the response, or with undefined if the request fails or times out. */
   const inTime = <T>(response: Promise<T>) => within(waitMs, () => response.catch(nothing), nothing);
+
   let pending: Promise<ClusterOverview | undefined> | undefined;
   /** Reads the cluster's status. All metrics of a scrape share one request. */
   const state = () => {
@@ -34,6 +35,7 @@ export function clusterMetrics({ store, cluster, conflicts, waitMs, clock }: Clu
       const value = read(member);
       return value === undefined ? [] : [{ labels: { member: member.node }, value }];
     });
+
   return [
     {
       name: 'ippool_cluster_lag_seconds',

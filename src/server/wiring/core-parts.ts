@@ -40,10 +40,12 @@ export async function coreParts({ config, log, fatal, origin, heap, now = () => 
     : undefined;
   const { reducers, ...states } = reducersWithStates(pool);
   const applier = new Applier(reducers, searchOrigin);
+
   const defaultNetwork = new DefaultNetwork(config, pool);
   const accept = () => {
     if (origin) defaultNetwork.accept(origin, applier.isEmpty);
   };
+
   const changes = new ChangeCounts();
   const batches = new Batches(() => performance.now());
   const { store, cluster, node } = await openableStore({
@@ -56,14 +58,17 @@ export async function coreParts({ config, log, fatal, origin, heap, now = () => 
     log,
     now,
   });
+
   const feed = new Feed({ history: store.history, barrier: () => store.barrier(), log });
   const health = new Health(store, now, cluster !== undefined, node);
+
   // In a cluster, every node checks the expiry of leases against the time that most nodes agree on.
   const clock = new Clock(
     () => cluster?.time ?? now(),
     () => performance.now(),
   );
   const time = () => clock.now();
+
   return {
     config,
     log,

@@ -20,6 +20,7 @@ export function lifeCycleOf(parts: ServiceParts) {
   const { spans, dnsmasq, cases, limited, workers, siteDns, invitations, logLimit } = parts;
   const changeLog = log.isLevelEnabled('info') ? new ChangeLog(log, logLimit, time) : undefined;
   let levels: FillLevels | undefined;
+
   /** Opens the store, and replays its events. */
   const open = async () => {
     await node?.open();
@@ -34,10 +35,12 @@ export function lifeCycleOf(parts: ServiceParts) {
       publish: (delivered) => feed.publish(delivered),
     };
     await store.open(applier.deliverTo(receivers, store.backlog));
+
     searchOrigin?.moveAll();
     clock.restart(pool.time);
     if (cluster) clock.follow(); // a cluster corrects no leases, so a record from 1970 must not hold its clock back
     logClock(log, clock, pool.time, config);
+
     if (origin) {
       await openToCallers(config, { log, tokens: states.tokens, useCase: cases.tokens, isNew: applier.isEmpty });
     }
@@ -48,14 +51,17 @@ export function lifeCycleOf(parts: ServiceParts) {
         () => applier.isEmpty,
       );
     }
+
     if (!origin) return;
     await dnsmasq?.start(config.readsOnly ? undefined : cases.hosts);
     levels = new FillLevels(pool, log);
     levels.start();
     feed.keepRecent();
   };
+
   const sweep = () => sweepExpired({ config, cases, clock, log, isShared: cluster !== undefined });
   let sweeper: NodeJS.Timeout | undefined;
+
   /**
    * Starts accepting requests, and starts the background work.
    *
@@ -66,22 +72,26 @@ export function lifeCycleOf(parts: ServiceParts) {
       sweep().catch((error: unknown) => log.debug({ err: error }, 'could not release expired leases; will retry'));
       invitations?.sweep().catch((error: unknown) => log.warn({ err: error }, 'could not delete an old invitation'));
     }, SWEEP_MS).unref();
+
     health.phase = 'ready';
     await node?.serve(url);
     const advertised = config.advertiseUrl ?? url;
     const registering =
       node && cluster?.register(() => ({ ...node.facts(advertised), ...joinFacts(config, advertised) }));
+
     if (!config.readsOnly) workers.start();
     siteDns?.start();
     // Startup continues even if this attempt fails. /readyz then returns 503 until a retry succeeds.
     await registering;
   };
+
   /** Ends the event streams, so that all current requests can finish. */
   const drain = () => {
     health.phase = 'draining';
     clearInterval(sweeper);
     feed.close();
   };
+
   const close = async () => {
     drain();
     heap?.close();
@@ -94,5 +104,6 @@ export function lifeCycleOf(parts: ServiceParts) {
     await node?.close();
     logLimit.flush();
   };
+
   return { open, sweep, run, drain, close };
 }

@@ -27,6 +27,7 @@ export async function readProvider(
     provider_type: type,
     settings,
   });
+
   const { signal } = new AbortController();
   const listings: PushedListing[] = [];
   const problems: string[] = [];
@@ -47,5 +48,6 @@ export async function readProvider(
       listings.push({ account, region, kind, isComplete, resources: [...byId.values()] });
     }
   }
+
   return { listings, problems };
 }

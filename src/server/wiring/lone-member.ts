@@ -103,19 +103,23 @@ async function run<T>(settings: MemberSettings, tls: Tls | undefined, work: (url
   let fatal: (error: PoolError) => void = () => undefined;
   const ended = new Promise<never>((_, reject) => (fatal = reject));
   const member = new MemberProcess({ ...settings, fatal, log: () => undefined, clock: () => performance.now() });
+
   const url = memberEndpointOf(settings);
   const now = () => Date.now();
   const client = new EtcdClient({ endpoints: [url], tls, now });
   const membership = new EtcdMembership({ client, engine: new EtcdEngine(client, ''), tls, now });
+
   const done = new AbortController();
   const lateText = `The etcd member has not become ready within ${START_MINUTES} minutes`;
   const late = setTimeout(() => fatal(new PoolError('member_ended', lateText)), START_MINUTES * MINUTE_MS);
+
   const served = async () => {
     await member.start();
     await membership.takesPart(url, () => undefined, done.signal);
     clearTimeout(late);
     return work(url);
   };
+
   try {
     return await Promise.race([served(), ended]);
   } finally {

@@ -14,10 +14,12 @@ export type ServiceParts = Awaited<ReturnType<typeof createParts>>;
 export async function createParts(options: BuildOptions) {
   const core = await coreParts(options);
   const { config, log, states, store, node, time } = core;
+
   const spans = await spansTo(config, log);
   const reach = providerAccess(config, states.observed, spans, time);
   const dnsmasq = await loadLocalDhcp(core);
   const logLimit = new LogLimit(log);
+
   const cases = useCases({
     ...coreOptionsOf(core),
     providerAccess: reach.access,
@@ -32,12 +34,14 @@ export async function createParts(options: BuildOptions) {
     },
     ...serviceOptions(config, core.cluster),
   });
+
   const signIn = await loadSignIn(core, cases);
   const limited = await loadRateLimits(core);
   const { installation } = states;
   const workers = backgroundWorkers({ cases, installation, store, cluster: node?.cluster, config, log, now: time });
   const siteDns = await loadSiteDns(core, workers.isLeader);
   const invitations = await loadInvitations(core, cases);
+
   return { ...core, spans, reach, dnsmasq, cases, signIn, limited, workers, siteDns, invitations, logLimit };
 }
 

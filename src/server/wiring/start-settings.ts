@@ -25,6 +25,7 @@ export class StartSettings {
   constructor(config: Config, network?: Network) {
     const { network: cidr, gateway, subnetLength, exclude, strategy, sticky, cooldown } = config;
     this.#isClusterRestart = network !== undefined && clusterBackend(config) !== undefined;
+
     this.#current = {
       ...(cidr && { network: formatCidr(cidr) }),
       ...(gateway && { gateway: formatAddress(gateway.family, gateway.value) }),
@@ -34,6 +35,7 @@ export class StartSettings {
       ...(sticky !== undefined && { sticky: String(sticky) }),
       ...(cooldown !== undefined && { cooldown: String(cooldown) }),
     };
+
     this.#before = network?.settings.flags ?? {};
     this.#stored = network
       ? {

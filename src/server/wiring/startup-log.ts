@@ -84,6 +84,7 @@ export function logReady(
     );
   }
   if (config.memory) log.warn('--memory: nothing is stored, all allocations are lost when this process ends');
+
   const facts = network && {
     network: network.cidrText,
     gateway: network.gatewayText ?? null,
@@ -96,6 +97,7 @@ export function logReady(
   const what = network
     ? `${describeNetwork(network)}, ${network.allocated} of ${network.allocated + network.available} ${network.subnets ? 'subnets' : 'addresses'} allocated${count > 1 ? `, and ${plural(count - 1, 'more network')}` : ''}`
     : `no default network, ${plural(count, 'other')}`;
+
   const shared = clusterBackend(config);
   const data = config.memory || shared ? null : resolve(config.data);
   if (data !== null && (statSync(data).mode & WORLD_WRITABLE) !== 0) {
@@ -103,6 +105,7 @@ export function logReady(
       `every user on this machine can modify the data in ${data}, including tokens. Run: chmod o-w ${shellWord(data)}`,
     );
   }
+
   const elsewhere = shared ? `stored in ${shared.place} by node ${config.nodeId}` : 'stored in memory only';
   const place = data === null ? elsewhere : `stored in ${data}`;
   log.info({ url, ...facts, networks: count, data, version: packageVersion() }, `ready on ${url}: ${what}, ${place}`);

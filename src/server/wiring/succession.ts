@@ -37,6 +37,7 @@ export async function startReplaceable(
     const file = readSuccession(dir);
     if (file.successor) return stepDown(file.successor);
     if (!authority) return startService(undefined);
+
     const ended = new AbortController();
     const signal = AbortSignal.any([ended.signal, stopped.signal]);
     watch = new SuccessorWatch({
@@ -47,6 +48,7 @@ export async function startReplaceable(
       clock: () => performance.now(),
       signal,
     });
+
     try {
       return await startService(successionOf(watch, authority.key, options, signal));
     } catch (error) {
@@ -66,6 +68,7 @@ export async function startReplaceable(
         return first;
       }
     };
+
     const statementOf = () => ({ recovered_at, rank, successor: successorOf() });
     const handler = refuseAll(successorOf);
     const handle = authority ? announcing(handler, statementOf, authority.key) : handler;

@@ -25,6 +25,7 @@ export function argumentsOf(settings: MemberSettings, { state, members }: Initia
   const peer = memberUrlOf(settings, file.raft_addr);
   // With `tls_auto`, listen on all addresses: at boot, the machine may not have its address yet, and etcd would exit if it cannot bind.
   const listened = file.tls_auto ? onEveryAddress(file.raft_addr) : file.raft_addr;
+
   return [
     `--name=${file.node_id}`,
     `--data-dir=${folderOf(settings)}`,

@@ -86,8 +86,10 @@ export class MemberProcess {
         cause,
       );
     });
+
     const beginning = await beginningOf(this.#options, log);
     if (this.#isStopping) return;
+
     const words = [this.#options.binary, ...argumentsOf(this.#options, beginning)];
     // Use a separate process group, so that Ctrl-C reaches only ippool, which finishes its requests before it stops etcd.
     const child = spawn('/bin/sh', ['-c', WATCHED, 'ippool-member', ...words], {
@@ -96,6 +98,7 @@ export class MemberProcess {
       detached: true,
     });
     this.#child = child;
+
     child.stdin.on('error', () => undefined); // the process has ended, which `close` reports
     createInterface(child.stderr).on('line', (line) => this.#onLine(line));
     this.#ended = new Promise((resolve) => {
@@ -109,6 +112,7 @@ export class MemberProcess {
         this.#died(code);
       });
     });
+
     log('info', { binary: this.#options.binary, ...beginning }, 'started the etcd member of this node');
   }
 
@@ -147,12 +151,14 @@ export class MemberProcess {
   #died(code: number | null): void {
     if (this.#isStopping) return;
     this.#isStopping = true;
+
     const { binary, fatal, file } = this.#options;
     if (code !== null && EXIT_NO_COMMAND.includes(code)) {
       const remedy = 'install etcd (Debian: etcd-server), or set --etcd-binary to its path';
       fatal(new PoolError('usage', `--etcd-binary ${binary} cannot be run: ${remedy}`, { field: 'etcd-binary' }));
       return;
     }
+
     if (this.#isRemoved) {
       const remedy = file.tls_auto
         ? 'run ippool setup server --undo, or join again with the line from ippool cluster invite'
@@ -161,10 +167,12 @@ export class MemberProcess {
       fatal(new PoolError('node_removed', `this node was removed from the cluster: ${remedy}`, facts));
       return;
     }
+
     if (this.#hasLostData) {
       fatal(lostDataError(this.#options));
       return;
     }
+
     const why = this.#lastMessage === '' ? '' : `: ${this.#lastMessage}`;
     const what = `The etcd member of this node (node ${file.node_id}) exited with ${code ?? 'no code'}${why}`;
     fatal(new PoolError('member_ended', what, { node_id: file.node_id, exit_code: code }));

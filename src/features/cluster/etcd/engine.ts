@@ -136,6 +136,7 @@ export class EtcdEngine implements Engine {
       end(error.failure !== 'compacted');
       ended(error);
     };
+
     stream.on('error', (error: Error) => fail(etcdFailureOf(error, 'watch')));
     stream.on('end', () => fail(new EngineError('unknown', 'etcd has ended the watch')));
     stream.on('data', ({ events, canceled, compact_revision, cancel_reason }: WatchResponse) => {
@@ -146,6 +147,7 @@ export class EtcdEngine implements Engine {
       }
       for (const { kv } of events) if (isOpen) put(this.#documentOf(kv));
     });
+
     const range = this.#below(WATCHED);
     stream.write({ create_request: { ...range, start_revision: after + 1, filters: ['NODELETE'], fragment: true } });
     return end;

@@ -37,15 +37,18 @@ export async function* packed<T extends object>(all: Iterable<T>, maxBytes = Inf
     bytes = 0;
     return chunk;
   };
+
   let count = 0;
   for (const item of all) {
     const text = JSON.stringify(item);
     const size = Buffer.byteLength(text) + 1;
     if (texts.length > 0 && bytes + size > maxBytes) yield await endChunk();
+
     items.push(item);
     texts.push(text);
     length += text.length;
     bytes += size;
+
     if (++count % TURN === 0) await nextSlice();
     if (length >= CHUNK) yield await endChunk();
   }

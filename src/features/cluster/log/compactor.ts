@@ -138,11 +138,13 @@ export class Compactor {
     const view = await engine.view();
     const snapshots = await snapshotsIn(view);
     const needed = snapshots.at(-2)?.number ?? 0;
+
     // Loop over all numbers, because `snapshots` lists only the trusted ones. This also deletes the snapshots that were interrupted, or
     // written by a node with a wrong state.
     for (let number = snapshots[0]?.number ?? 0; number < needed; number++) {
       await this.#change({ remove: [numbered(SNAPSHOT, number), `${numbered(STATE, number)}/`] });
     }
+
     const archives = await view.list(INDEX);
     let left = archives.reduce((sum, document) => sum + archiveHeadOf(document).bytes, 0);
     for (const document of archives) {
@@ -150,6 +152,7 @@ export class Compactor {
       const { to, bytes } = archiveHeadOf(document);
       if (number > needed || (to >= slowest() - retentionMs && left <= historyBytes)) return;
       left -= bytes;
+
       // Delete the segment's start document only now, together with its archive. While the document exists, a delayed write can neither
       // begin this segment again nor append to the previous one. Once it is gone, the `isStored` condition stops a delayed write from
       // refilling the archive.

@@ -68,6 +68,7 @@ export class LogHistory implements History {
     const before = place === undefined ? Number.POSITIVE_INFINITY : Number(position);
     const segments = [...this.#replica.segments].reverse();
     if (segments.length === 0) return; // the store is not open yet
+
     const found = function* (units: readonly Admitted[]): Generator<Recorded> {
       for (const unit of units) {
         if (unit.position > before) continue;
@@ -77,10 +78,12 @@ export class LogHistory implements History {
         }
       }
     };
+
     for (const segment of segments) {
       if (segment.since > before) continue;
       for (const units of segment.backwards(query)) yield* found(units);
     }
+
     const view = await this.#engine.view();
     for (const { number, head } of (await archives(view)).reverse()) {
       if (number >= (segments.at(-1)?.number ?? Number.POSITIVE_INFINITY) || head.since > before) continue;
@@ -96,17 +99,20 @@ export class LogHistory implements History {
     const segments = [...this.#replica.segments];
     const first = segments[0];
     if (from === undefined || !first) throw positionGoneError();
+
     if (from < first.since) {
       const view = await this.#engine.view();
       const older = (await archives(view)).filter(({ number }) => number < first.number);
       const goesBackTo = older[0]?.head.since ?? Number.POSITIVE_INFINITY;
       if (position !== undefined && !(from >= goesBackTo)) throw positionGoneError();
+
       for (const { number, head } of older) {
         for (const chunk of head.until > from ? await this.#chunks(view, number, head, where) : []) {
           yield* delivered(await chunkOf(view, number, chunk), from);
         }
       }
     }
+
     for (const segment of segments) for (const units of segment.admitted(where)) yield* delivered(units, from);
   }
 

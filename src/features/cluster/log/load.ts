@@ -114,6 +114,7 @@ export async function readParts(view: DocumentView, from: number): Promise<Part[
     view.list(SEGMENT, numbered(SEGMENT, from)),
     view.list(INDEX, numbered(INDEX, from)),
   ]);
+
   const last = begins.at(-1);
   const parts: Part[] = [];
   for (let number = from; last && number <= numberAfterPrefix(SEGMENT, last.name); number++) {

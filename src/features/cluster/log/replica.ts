@@ -112,6 +112,7 @@ export class Replica {
       for (const pending of own ?? []) pending.reject();
       return own !== undefined;
     }
+
     const refused: number[] = [];
     const units = unitsOf(document);
     for (const [place, unit] of units.entries()) {
@@ -123,6 +124,7 @@ export class Replica {
         for (const commit of own ?? []) commit.reject(error);
         throw error;
       }
+
       if (isAdmitted) {
         this.#admit(unit, unitPosition(document.position, place), source ?? sourceOf(pending));
         pending?.resolve();
@@ -132,6 +134,7 @@ export class Replica {
         pending?.reject();
       }
     }
+
     this.#position = Math.max(this.#position, unitPosition(document.position));
     this.#digest = hash(`${this.#digest} ${document.position} ${refused.join()}`);
     this.#segments.at(-1)?.add(document, units, refused);

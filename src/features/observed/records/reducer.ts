@@ -17,8 +17,9 @@ const KINDS: Readonly<Record<DriftEvent['type'], string | undefined>> = {
   drift_found: undefined,
   drift_resolved: undefined,
 };
-/** The aspects that commits claim; see claim.ts. Announcements have their own, so that they do not delay an operator's decisions. */
+/** The aspect that an operator's decisions claim; see claim.ts. */
 const DECISIONS = 'drift';
+/** Announcements claim an aspect of their own, so that they do not delay those decisions. */
 const ANNOUNCEMENTS = 'drift_announcements';
 
 /** The event family of links, VRF mappings, rules, and what is ignored, declined, or announced; see {@link ../../store/reducers.ts}. */

@@ -7,10 +7,7 @@ const REPORT = /^\/api\/v1\/hosts\/[^/]+$/;
 const FEED_OR_DETAILS = /^\/api\/v1\/hosts\/[^/]+\/(?:feed|sightings|guests)$/;
 /** Maximum number of waiting requests. Further requests skip the pacing, and are subject only to the general load limits. */
 export const MAX_WAITING = 4096;
-/**
- * A time slice admits one extra request for every 10 ms since the previous slice, because slices are rare on a busy node. It admits at most
- * 32 requests.
- */
+/** A time slice admits one extra request for every 10 ms since the previous slice, because slices are rare on a busy node. */
 const ADMIT_EVERY_MS = 10;
 const MAX_PER_SLICE = 32;
 /** How long newly arriving requests may postpone the next time slice of long-running work, in milliseconds. */
@@ -30,6 +27,7 @@ export function paceAgents(handler: Handler, now = (): number => performance.now
     while (waiting.size > 0) {
       lastSliceAt = now();
       await nextSlice();
+
       let room = Math.min(MAX_PER_SLICE, 1 + Math.floor((now() - lastSliceAt) / ADMIT_EVERY_MS));
       for (const [response, admit] of waiting) {
         waiting.delete(response);
@@ -42,8 +40,10 @@ export function paceAgents(handler: Handler, now = (): number => performance.now
   return (request, response) => {
     const isPaced = (request.method === 'PUT' ? REPORT : FEED_OR_DETAILS).test(request.url ?? '');
     if (!isPaced || waiting.size >= MAX_WAITING) return handler(request, response);
+
     const admitted = new Promise<void>((resolve) => waiting.set(response, resolve));
     if (waiting.size === 1) void admitAll();
+
     // Postpone long-running work, because Node accepts only one connection in each turn of the event loop, and more connections may be
     // waiting.
     if (now() - lastSliceAt < MAX_DEFERRAL_MS) deferSlices();

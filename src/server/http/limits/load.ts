@@ -29,7 +29,7 @@ export const ENDLESS = 'endless';
 export const BODY_UNIT = 64 * 1024;
 const MAX_UNITS = 128;
 
-/** The priorities of requests. A request with a higher rank is served first, and is shed last. */
+// The priorities of requests. A request with a higher rank is served first, and is shed last.
 const OTHER = 0;
 const ALLOCATE = 1;
 const RELEASE = 2;
@@ -64,11 +64,13 @@ export function bounded(handler: Handler, refuse: Refuse, bounds = LOAD_BOUNDS):
     if (own === 0) activeOf.delete(caller);
     else activeOf.set(caller, own);
   };
+
   const fits = (caller: string, weight: number): boolean => {
     const free = bounds.active - active - weight;
     const own = bounds.callerOf && activeOf.get(caller);
     return free >= (own === undefined ? 0 : own + weight);
   };
+
   const serve = (request: IncomingMessage, response: ServerResponse, caller: string, weight: number) => {
     count(caller, weight);
     let counted = weight;
@@ -80,15 +82,18 @@ export function bounded(handler: Handler, refuse: Refuse, bounds = LOAD_BOUNDS):
     response.once('close', leave).once(ENDLESS, leave);
     return handler(request, response);
   };
+
   const remove = (rank: Rank, waiting: Waiting) => {
     if (!queues[rank].delete(waiting)) return;
     queued--;
     clearTimeout(waiting.timeout);
   };
+
   const shed = (rank: Rank, waiting: Waiting) => {
     remove(rank, waiting);
     refuse(waiting.request, waiting.response, overloaded());
   };
+
   const serveWaiting = () => {
     for (const rank of [RELEASE, ALLOCATE, OTHER] as const) {
       for (const waiting of queues[rank].heads()) {
@@ -99,6 +104,7 @@ export function bounded(handler: Handler, refuse: Refuse, bounds = LOAD_BOUNDS):
       }
     }
   };
+
   /** Whether the queue has room for a request. If the queue is full, this sheds a request of the lowest rank below `rank`, if any. */
   const hasRoom = (rank: Rank): boolean => {
     if (queued < bounds.queued) return true;
@@ -113,15 +119,18 @@ export function bounded(handler: Handler, refuse: Refuse, bounds = LOAD_BOUNDS):
 
   return (request, response) => {
     if (PROBE.test(request.url ?? '')) return handler(request, response);
+
     const weight = Math.min(weightOf(request), bounds.active);
     const caller = bounds.callerOf?.(request) ?? '';
     const isNext = queued === 0 || !queues.slice(rankOf(request)).some((queue) => queue.has(caller));
     if (isNext && fits(caller, weight)) return serve(request, response, caller, weight);
+
     const rank = rankOf(request);
     if (!hasRoom(rank)) {
       refuse(request, response, overloaded());
       return undefined;
     }
+
     const timeout = setTimeout(() => {
       shed(rank, waiting);
       serveWaiting(); // smaller requests may have waited behind it

@@ -45,10 +45,12 @@ function networksOf({ network_id, network, cidr, networks }: AllocationRequest):
 export function allocationRequestsOf(body: AllocationRequest, key: string | undefined): RequestedAllocation[] {
   const networks = networksOf(body);
   checkEnd(body);
+
   const claim = body.claim ?? false;
   if (claim && (typeof body.ip !== 'string' || typeof body.vm_id !== 'string' || body.networks)) {
     throw new PoolError('invalid_request', 'claim requires ip, vm_id, and a single network', { field: 'claim' });
   }
+
   const block = blockOf(body);
   const outsideRanges = body.outside_ranges ?? false;
   const inReservation = body.in_reservation ?? false;
@@ -57,6 +59,7 @@ export function allocationRequestsOf(body: AllocationRequest, key: string | unde
     const text = `${field} requires ip: ippool never chooses an address that is set aside`;
     throw new PoolError('invalid_request', text, { field });
   }
+
   const { count = 1 } = block;
   const isList = body.contiguous === false && count > 1;
   if (!isList) {
@@ -70,6 +73,7 @@ export function allocationRequestsOf(body: AllocationRequest, key: string | unde
       }),
     );
   }
+
   if (block.ip !== undefined || block.prefixLength !== undefined) {
     throw new PoolError('invalid_request', 'contiguous is invalid: it cannot be false with ip or prefix_length', {
       field: 'contiguous',
@@ -79,6 +83,7 @@ export function allocationRequestsOf(body: AllocationRequest, key: string | unde
     const text = `count is invalid: a list can have at most ${BULK_LIMIT} addresses across all networks`;
     throw new PoolError('invalid_request', text, { field: 'count' });
   }
+
   return networks.flatMap((network) => {
     const first = requestOf(body, network, ONE, ownerOf(body, key, 0));
     return Array.from({ length: count }, (_, index) => ({ ...first, owner: ownerOf(body, key, index) }));
@@ -152,6 +157,7 @@ function requestOf(
     const text = 'floating requires ip, vm_id, and nic: the address moves between VMs that have the same nic';
     throw new PoolError('invalid_request', text, { field: 'floating' });
   }
+
   return {
     network,
     vrf: vrf ?? undefined,

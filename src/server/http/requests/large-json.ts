@@ -12,8 +12,9 @@ import { type Body, hasDuplicateName, parseSafeJson } from './json.ts';
 
 /** Bytes after which a piece ends at the next comma. */
 const PIECE = 16 * 1024;
-/** How many bytes are scanned, and how many are parsed, in one unit of {@link Steps}. */
+/** How many bytes are scanned in one unit of {@link Steps}. */
 const SCANNED = 32;
+/** How many bytes are parsed in one such unit. */
 const PARSED = 8;
 const QUOTE = 0x22;
 const COMMA = 0x2c;
@@ -165,15 +166,19 @@ function* parse(bytes: Buffer, container: Container, parsing: Parsing): Steps<ob
   const list: unknown[] = [];
   const object: Record<string, unknown> = {};
   let names = 0;
+
   for (const { from, to, inner } of pieces) {
+    // An empty list stands in for an inner container, which is parsed separately below.
     const content = inner
       ? `${bytes.toString('utf8', from, inner.from)}[]${bytes.toString('utf8', inner.to, to)}`
       : bytes.toString('utf8', from, to);
     if (pieces.length > 1 && content.trim() === '') throw new SyntaxError('a comma is next to no entry');
+
     const text = isObject ? `{${content}}` : `[${content}]`;
     const entries = parseSafeJson(text) as Record<string, unknown>;
     parsing.isAmbiguous ||= hasDuplicateName(text, entries);
     yield Math.ceil(text.length / PARSED);
+
     const value = inner && (yield* parse(bytes, inner, parsing));
     if (Array.isArray(entries)) {
       for (const entry of entries) list.push(value ?? entry);
@@ -185,6 +190,7 @@ function* parse(bytes: Buffer, container: Container, parsing: Parsing): Steps<ob
       }
     }
   }
+
   return isObject ? object : list;
 }
 

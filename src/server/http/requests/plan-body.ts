@@ -24,6 +24,7 @@ import type { Templates } from './templates.ts';
 export function planSpecOf(body: PlanRequest, templates: Templates): PlanSpec & { description?: string } {
   const requirements = body.requirements ?? body.pools ?? [];
   if (requirements.length === 0) throw invalid('requirements', 'it is empty; add at least one requirement');
+
   const levels = (body.blueprint ?? []).map(levelOf);
   const count = requirements.reduce((sum, requirement) => sum + (requirement.count ?? 1), 0);
   if (levels.reduceRight((sum, { values }) => values.length * (sum + 1), count) > PLAN_LIMIT) {
@@ -32,6 +33,7 @@ export function planSpecOf(body: PlanRequest, templates: Templates): PlanSpec & 
       `count and blueprint expand it to more than ${PLAN_LIMIT} entries; split it into several plans`,
     );
   }
+
   const refs = new Refs();
   let bytes = 0;
   const wanted = requirements.flatMap((requirement) => {
@@ -44,6 +46,7 @@ export function planSpecOf(body: PlanRequest, templates: Templates): PlanSpec & 
     const size = `${BULK_BODY_LIMIT / 2 ** 20} MiB`;
     throw invalid('requirements', `count and blueprint expand it to more than ${size}; split it into several plans`);
   }
+
   return {
     name: body.name ?? undefined,
     ...(body.description ? { description: body.description } : {}),
@@ -70,10 +73,12 @@ function wantedOf(
   const { parent_ref, name, cidr, prefix_length, preferred_size, min_hosts, max_hosts, growth_factor, ...more } =
     requirement;
   const { ref: _, count: __, priority, ...requested } = more;
+
   const { realizing, rest } = takeRealizing(requested);
   if (kind === 'container') refuseRealizing(realizing);
   const { name: ___, vrf: ____, ...settings } = specOf({ ...templates.complete(rest), tenant_id });
   if (kind === 'container') containerSpecOf(settings);
+
   return {
     ref,
     kind,

@@ -10,16 +10,20 @@ export function reservationRequestOf(body: ReservationRequest): NewReservation {
   const field = (['range', 'ip_address', 'cidr_or_ip'] as const).find((name) => body[name] !== undefined) ?? 'range';
   const { [field]: range, nic, expires_at, reservation_time, ttl, ttl_hours, priority = 0 } = body;
   if (range === undefined) throw missing('range', 'specify an address, a range a-b, or a CIDR');
+
   const reason = body.reason ?? body.description ?? (body.ip_address === undefined ? undefined : '');
   if (reason === undefined) throw missing('reason', 'say why the addresses are reserved');
+
   const vm_id = body.vm_id ?? body.reserved_for;
   if (nic && !vm_id) throw missing('vm_id', 'nic requires it');
+
   const seconds = ttlOf({
     ...(ttl === undefined ? {} : { ttl }),
     ...(ttl_hours === undefined ? {} : { ttl_hours }),
     ...(reservation_time === undefined ? {} : { lease_time: reservation_time }),
   });
   if (seconds !== undefined && expires_at) throw invalid('expires_at', 'it cannot be combined with a duration');
+
   return {
     kind: isFromSetup(body) ? 'preexisting' : 'user',
     range: rangeField(field, range),

@@ -12,6 +12,7 @@ export function declarationOf(reference: VmReference, body: VmRequest): Declarat
       throw invalid(`nics[${position}].name`, `another NIC is also named ${name}`);
     }
   }
+
   const [first, second] = nics.filter(({ primary }) => primary);
   if (first && second) {
     throw invalid(
@@ -19,7 +20,9 @@ export function declarationOf(reference: VmReference, body: VmRequest): Declarat
       `${first.name} is primary too, and a VM has one default route`,
     );
   }
+
   if (body.force && !body.host) throw invalid('force', 'it requires host: name the host that takes over the VM');
+
   return {
     ...reference,
     nics,

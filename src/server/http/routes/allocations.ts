@@ -115,11 +115,13 @@ export function allocationHandlers(
       const vmid = scope.join ? undefined : services.vmDirectory.vmidOf(located);
       return vmid === undefined ? allocation(located) : { ...allocation(located), proxmox_vmid: vmid };
     };
+
     if (statuses.has('allocated') && cursor?.record === undefined) {
       for await (const slice of listing.list(scope, { ...filter, after: cursor?.allocation })) {
         yield slice.map((located) => ({ body: bodyOf(located), position: formatListPosition(located) }));
       }
     }
+
     if (!statuses.has('released') && !statuses.has('expired')) return;
     for await (const past of history.ended(scope, filter, cursor?.record)) {
       const body = view.past(past);
@@ -132,6 +134,7 @@ export function allocationHandlers(
       const scope = scopeOf(ctx);
       const { select } = body;
       const wait = waitOf(ctx.res, body.wait);
+
       if (select) {
         refuseJoinSecret(scope, 'select a network');
         const request = selectedRequestOf(body, requestKeyOf(ctx));
@@ -142,10 +145,12 @@ export function allocationHandlers(
         respondJson(ctx, statusOf([result]), view.allocation(result));
         return;
       }
+
       const requests = allocationRequestsOf(body, requestKeyOf(ctx));
       if (requests.length > 1) refuseJoinSecret(scope, 'ask for several addresses');
       const allocate = () => allocateTogether(scope, requests);
       const results = await waitQueue.allocate(scope, requests, undefined, wait, allocate);
+
       new SameMacs(log).add(results).report(ctx);
       warnOfStrangers(ctx, strangers, results);
       const isList = body.contiguous === false || Array.isArray(body.networks);
@@ -158,6 +163,7 @@ export function allocationHandlers(
       const scope = scopeOf(ctx);
       const keyAt = (index: number) => (key === undefined ? undefined : `${key} /${index}`);
       const requests = convertAll(items, (item, index) => bulkRequestOf(item, keyAt(index)));
+
       const response = new BulkBody(view, scope.requestId);
       const sameMacs = new SameMacs(log);
       const add = (outcomes: readonly AllocationOutcome[]) => {
@@ -168,6 +174,7 @@ export function allocationHandlers(
       for await (const outcomes of atomic ? allocateAll(scope, requests) : bulk.allocate(scope, requests)) {
         add(outcomes);
       }
+
       ctx.state.refusals = response.refusals;
       sameMacs.report(ctx);
       respondParts(ctx, 200, response.parts(ignoredOf(ctx)));
@@ -203,6 +210,7 @@ export function allocationHandlers(
       if (body.ip || body.network || body.network_id || body.vrf) {
         refuseMove(await listing.byId(scopeOf(ctx), params.id), body);
       }
+
       const attributes = {
         tags: tagsAndLabels(tags).tags,
         meta: body.label_changes ? { ...metadataOf(body), labelChanges: body.label_changes } : metadataOf(body),
@@ -210,11 +218,13 @@ export function allocationHandlers(
         description: description === '' ? null : description,
         mac: mac === undefined ? undefined : mac === null || mac === '' ? null : parseMacField(mac),
       };
+
       const isAdopted = vm_id !== undefined || (nic !== undefined && nic !== null);
       const adoption = { vm_id, nic: nic ?? undefined, attributes, force: force ?? false };
       const changed = isAdopted
         ? await allocationsFor(query).adopt(scopeOf(ctx), params.id, adoption)
         : await allocationsFor(query).update(scopeOf(ctx), params.id, attributes);
+
       if (!query.dry_run) new SameMacs(log).add([changed]).report(ctx);
       respondJson(ctx, 200, view.allocation(changed));
     },

@@ -57,6 +57,7 @@ export function viewCluster({
   const roleOf = (member: ClusterOverview['members'][number]) =>
     member.isLearner ? 'learner' : member === leader ? 'leader' : 'follower';
   const names = members.map(({ id, isLearner }) => `${id}${isLearner ? '?' : ''}`).sort();
+
   return {
     cluster_id: idOf(cluster),
     node_id: idOf(node),

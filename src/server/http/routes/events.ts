@@ -50,12 +50,14 @@ export function eventHandlers(
       const after = last === '' ? id && parseId(scope, 'after', id) : parseId(scope, LAST_ID, last);
       const wanted = await events.resolve(scope, { ...filter, types });
       const where = events.where(scope, wanted);
+
       ctx.vary('Accept');
       if (acceptsStream(ctx)) {
         const start = after === undefined && since === undefined ? undefined : { after, since, where };
         respondStream(ctx, await streams.open(scope, wanted, start, limits?.callerOf(ctx.req, scope)));
         return;
       }
+
       const page = parseCursor(cursor, (text) => callerIds.read(scope, text));
       const selects = published(events.selects(scope, wanted));
       const found = toSlices(events.list(selects, { after: page ?? after, since, where }, scope.isAbandoned));

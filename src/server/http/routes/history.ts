@@ -147,10 +147,12 @@ function viewEntry({ id, event }: Recorded): AuditEntry {
     request_id = '',
     ...details
   } = facts as typeof facts & Partial<Record<'actor' | 'request_id', string>> & { at?: number };
+
   if (isMove(event)) Object.assign(details, { vrf: event.vrf ?? DEFAULT_VRF });
   if (type === 'plan_set') for (const name of OF_PLANS) Reflect.deleteProperty(details, name);
   // The settings in `target` are already in the `provider_set` entry, and the idempotency token would look like a credential.
   if (type === 'proposal_made') for (const name of ['target', 'token']) Reflect.deleteProperty(details, name);
+
   return {
     id,
     timestamp: time(at),

@@ -91,6 +91,7 @@ export function hostHandlers(
         connection: remoteConnectionOf(ctx.req.socket),
         epoch: requestEpochOf(ctx),
       };
+
       const pins = (body.pins ?? []).map(({ binding, addresses }, list) => ({
         binding,
         addresses: addresses.map(({ ip, mac }, index) => ({
@@ -98,6 +99,7 @@ export function hostHandlers(
           mac: mac === undefined ? undefined : macField(`pins[${list}].addresses[${index}].mac`, mac),
         })),
       }));
+
       const { host, bindings, resolversOf, guardedOf, peers, disputed } = await hosts.report(
         scopeOf(ctx),
         agentOf(ctx, params.host),
@@ -108,6 +110,7 @@ export function hostHandlers(
         addresses,
       }));
       await sightingReports.recordPins(scopeOf(ctx), host.name, resolved);
+
       const dnsGroups = dnsGroupsOf(bindings);
       const views = bindings.map((binding) => viewBinding(binding, resolversOf, guardedOf, dnsGroups));
       const optional = { ...(peers && { peers }), ...(disputed && { disputed: [...disputed] }) };

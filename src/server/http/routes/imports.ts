@@ -54,10 +54,12 @@ export function importHandlers(
       const dryRun = query.dry_run ?? false;
       const scope = untilAbandoned(ctx, scopeOf(ctx), dryRun);
       ctx.state.scope = scope; // Warnings about names are keyed by this scope object.
+
       const ignored = new Map<string, Ignored>();
       requireList(body);
       const accountSpecs = (body.accounts ?? []).map(accountSpecOf);
       let accountCount = await accounts.restore(scope, accountSpecs, true);
+
       const { withMac, ...summary } = isExport(body)
         ? await imports.restore(scope, restoreRowsOf(body), dryRun)
         : await imports.import(
@@ -65,12 +67,14 @@ export function importHandlers(
             await new TimeSlicer(scope.isAbandoned).run(importRowsOf(body, ignored, handlingOf(ctx.req))),
             dryRun,
           );
+
       const { leftOut: left_out, refused, ...counts } = viewSummary(summary);
       if (refused.length > 0 && !dryRun) {
         const rows = plural(refused.length, 'row is', 'rows are');
         throw new PoolError('import_refused', `Nothing was imported: ${rows} refused`, { refused });
       }
       if (!dryRun) accountCount = await accounts.restore(scope, accountSpecs, false);
+
       if (ignored.size > 0) ignoredNames.report(ctx, 'POST /api/v1/import', [...ignored.values()]);
       warnOfUse(ctx, cidrsOf(body));
       new SameMacs(log).add(withMac).report(ctx);

@@ -57,6 +57,7 @@ export function networkHandlers(
     const body = realizedViews(view, realizations, scopeOf(ctx), realized)(realized.result);
     respondTagged(ctx, realized.isDryRun ? 200 : status, body);
   };
+
   /**
    * Finds the network that a request changes. If its name exists in several VRFs, the body's `vrf` selects one, because that field must be
    * the network's current VRF.
@@ -85,9 +86,11 @@ export function networkHandlers(
       if (free_ranges && (!tree || query.deleted || sort !== undefined)) {
         throw invalid('free_ranges', 'it works only with tree=true, and without deleted and sort');
       }
+
       const matches = matcherOf(query);
       const isFull = (block: Block) => block.kind === 'network' && networks.isFull(block);
       const isWanted = (block: Block) => matches(block) && !(has_room && isFull(block));
+
       if (query.deleted) {
         const found = deleted.list(scope, vrf).filter(({ block }) => isWanted(block));
         const start = parseCursor(cursor, parseIndex) ?? 0;
@@ -95,10 +98,12 @@ export function networkHandlers(
         await respondList(ctx, pageRequestOf(ctx, limit), toSlices(found.slice(start)), view.deleted, next);
         return;
       }
+
       const count = stats ? await networks.counter(scope, vrf) : undefined;
       const statsIn = (block: Block) =>
         count && block.kind === 'network' ? { stats: viewStats(count(block)) } : undefined;
       const after = () => parseCursor(cursor, (text) => (parseTreePosition(text) ? text : undefined));
+
       if (!tree && (limit ?? cursor) !== undefined) {
         // Pages are ordered by address, so that a cursor stays valid when networks are added or removed.
         const listed = filterSlices(
@@ -109,12 +114,14 @@ export function networkHandlers(
         await respondList(ctx, pageRequestOf(ctx, limit), listed, toBody, ({ block }) => formatTreePosition(block));
         return;
       }
+
       if (!tree) {
         const found = await new TimeSlicer(scope.isAbandoned).filter(await networks.list(scope, vrf), isWanted);
         const toBody = (block: Block) => Object.assign(shown(ctx, block), statsIn(block));
         await respondList(ctx, pageRequestOf(ctx, undefined), toSlices(found), toBody);
         return;
       }
+
       const isExpanded = outsideOf(collapsed?.split(',') ?? []);
       const entries = (after?: string, isNeeded?: (block: Block) => boolean) =>
         filterSlices(
@@ -124,12 +131,14 @@ export function networkHandlers(
       const toEntry = (entry: SpacedEntry) =>
         Object.assign(view.entry(entry), statsIn(entry.block), entry.free, realization(ctx, entry.block));
       const selection = pageRequestOf(ctx, limit);
+
       if (sort === undefined) {
         const page = entries(after(), query.ids === undefined ? undefined : matches);
         const listed = free_ranges ? withFreeRanges({ carving, containers }, scope, page) : page;
         await respondList(ctx, selection, listed, toEntry, ({ block }) => formatTreePosition(block));
         return;
       }
+
       const start = parseCursor(cursor, parseIndex) ?? 0;
       const end = start + (limit ?? Infinity);
       const sorted = await sortTree((isNeeded) => entries(undefined, isNeeded), sort, end + 1, networks.countsIn);
@@ -139,6 +148,7 @@ export function networkHandlers(
     'POST /api/v1/networks': async (ctx, { body }) => {
       const { realizing, rest } = takeRealizing(body);
       const spec = newNetworkOf(templates.complete(rest));
+
       if (spec.kind === 'container') {
         refuseRealizing(realizing);
         const container = await containers.add(scopeOf(ctx), containerSpecOf(spec));
@@ -146,6 +156,7 @@ export function networkHandlers(
         respondTagged(ctx, 201, shown(ctx, container));
         return;
       }
+
       if (realizing.realize) {
         const { terms, request } = realizing;
         const added = await realizations.add(scopeOf(ctx), terms, [request], networks.addition(scopeOf(ctx), spec));
@@ -153,6 +164,7 @@ export function networkHandlers(
         respondRealized(ctx, 201, added);
         return;
       }
+
       refuseRealizing(realizing);
       const network = await networks.add(scopeOf(ctx), spec);
       ctx.set('Location', `${pathPrefixOf(ctx)}/api/v1/networks/${network.id}`);
@@ -173,6 +185,7 @@ export function networkHandlers(
       if ((requestedKind ?? kind) !== kind) {
         throw invalid('kind', `a ${kind} cannot become a ${String(requestedKind)}; delete it, and add it again`);
       }
+
       if (kind === 'container') {
         refuseRealizing(realizing);
         if ((body.vrf ?? vrf) !== vrf) throw invalid('vrf', `the container belongs to VRF ${vrf}, and cannot be moved`);
@@ -185,8 +198,10 @@ export function networkHandlers(
         respondTagged(ctx, 200, shown(ctx, changed));
         return;
       }
+
       const change = { ...(cidr === undefined ? {} : { cidr: cidrField('cidr', cidr) }), ...specOf(rest) };
       const precondition = parseIfMatch(ctx, view.network);
+
       if (realizing.realize !== undefined) {
         const { realize, request, terms } = realizing;
         const choice = { network: params.network, vrf, precondition };
@@ -196,6 +211,7 @@ export function networkHandlers(
         respondRealized(ctx, 200, await changed);
         return;
       }
+
       const wasScattered = isScattered(block.cidr, block.settings);
       const network = await networks.update(scopeOf(ctx), params.network, change, vrf, precondition);
       if (wasScattered) warnOfClearedRanges(ctx, network);
@@ -231,6 +247,7 @@ export function networkHandlers(
         respondJson(ctx, 200, stats);
         return;
       }
+
       const free = await networks.freeRanges(scope, params.network, MAX_RANGES, query.vrf);
       const cooling = await networks.coolingRanges(scope, params.network, MAX_RANGES, query.vrf);
       const ranges = { free_ranges: free.map(formatRange), cooling_ranges: cooling.map(formatRange) };

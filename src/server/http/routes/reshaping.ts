@@ -21,6 +21,7 @@ export function reshapingHandlers({ reshaping }: Services): Handlers<typeof RESH
   const views = new Views();
   const viewOf = (networks: ReshapedNetworks['after']) =>
     networks.map(({ network, ...counts }) => ({ ...views.network(network), ...counts }));
+
   /** @param reshape the use case that splits, merges, moves, or resizes the network */
   const respond = async (
     ctx: Context,

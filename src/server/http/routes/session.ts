@@ -51,6 +51,7 @@ export function sessionRouter(identify: Identify, options: AppOptions): Router {
       if (error instanceof PoolError && error.code === 'unauthorized') return undefined;
       throw error;
     });
+
     const session = caller && sessionOf(ctx.req);
     ctx.set('Cache-Control', 'no-store');
     respondJson(ctx, 200, {
@@ -70,6 +71,7 @@ export function sessionRouter(identify: Identify, options: AppOptions): Router {
     if (secret === undefined) {
       throw new PoolError('unauthorized', 'Malformed token: expected 32 to 256 letters, digits, and _ ~ + / = -');
     }
+
     await callerOf(ctx);
     ctx.set('Set-Cookie', sessionCookie(secret, TOKEN_SESSION_S));
     respondEmpty(ctx);
@@ -78,12 +80,14 @@ export function sessionRouter(identify: Identify, options: AppOptions): Router {
   router.post('/logout', async (ctx) => {
     const cookie = sessionOf(ctx.req);
     ctx.set('Set-Cookie', sessionCookie('', 0)); // deletes the cookie first, so that it is gone even if the rest fails
+
     const session =
       cookie === undefined ? undefined : await provider?.authenticator.session(cookie).catch(() => undefined); // fails for an ended session or an API token
     if (provider && session) {
       const { person, digest, expires } = session;
       await provider.tokens.signOut({ ...person, requestId: ctx.state.requestId as string }, digest, expires);
     }
+
     const location = session && (await provider?.login.end().catch(() => undefined));
     respondJson(ctx, 200, { location: location ?? `${pathPrefixOf(ctx)}/` });
   });

@@ -93,6 +93,7 @@ export function summaryHandlers(
         respondJson(ctx, 200, { network } satisfies NetworkSummary);
         return;
       }
+
       const [stats, map, reserved] = await Promise.all([
         services.networks.stats(scope, block.id),
         search.map(scope, block.id, { cells, ...rest }),
@@ -118,6 +119,7 @@ export function summaryHandlers(
       );
       const shortages = await viewShortages(services.checks.shortages, scope, selected);
       const vmCount = vms ? await services.vmCounts.of(scope, selection) : undefined;
+
       const hosts = isLimited(scope) ? undefined : services.hosts.list(scope);
       const refused_hosts = hosts ? refusedAgents.names : [];
       const replaced_services = hosts ? [...health.replacedServices] : [];
@@ -126,6 +128,7 @@ export function summaryHandlers(
       const listed = (await services.hostLists.conflicts(scope)).map(problemOfList);
       const where = { vrf: selection.vrf, account: selection.account };
       const { open, conflicts, accepted } = await drifts.lastCritical(scope, where);
+
       respondJson(ctx, 200, {
         ...health.summary,
         ...(health.lostQuorum && { lost_quorum: lostQuorumFor(scope, health.lostQuorum) }),
@@ -213,6 +216,7 @@ function viewVms(count: VmCount, agents: readonly HostStatus[] | undefined): Non
   const known = new Map(agents?.map(({ name, status }) => [name, status]));
   const byCount = (a: string, b: string) => (byHost.get(b) ?? 0) - (byHost.get(a) ?? 0) || (a < b ? -1 : 1);
   const others = [...byHost.keys()].filter((name) => !known.has(name)).sort(byCount);
+
   const living = agents?.filter(({ status }) => status !== 'dead');
   const served = new Set(living?.flatMap(({ networks }) => networks.map(({ id }) => id)));
   const stateOf = (name: string) => {
@@ -228,6 +232,7 @@ function viewVms(count: VmCount, agents: readonly HostStatus[] | undefined): Non
       ...(runs_scripts && { runs_scripts }),
     };
   };
+
   const hosts = [...known.keys(), ...others.slice(0, MAX_HOSTS_WITHOUT_AGENT)]
     .sort(byCount)
     .map((name) => ({ name, vms: byHost.get(name) ?? 0, ...(agents && stateOf(name)) }));

@@ -36,11 +36,13 @@ export function webhookHandlers(
       problem: deliveries.problemOf(webhook) ?? null,
     };
   };
+
   const problemOf = (sending: Promise<void>) =>
     sending.then(
       () => null,
       (error: unknown) => (error instanceof Error ? error.message : String(error)),
     );
+
   /** Finds the event whose delivery failed. After a migration, its ID may refer to another record, such as a later or unpublished one. */
   const failedEvent = async (id: string, failedAt: number) => {
     const found = await events.byId(id);

@@ -44,6 +44,7 @@ export function secureServer(options: ServerOptions, { certificate, log, checkMs
     requestCert: certificate.current.ca !== undefined,
     rejectUnauthorized: false, // see requireCertificate
   });
+
   const check = async () => {
     try {
       const next = await certificate.changed();
@@ -59,6 +60,7 @@ export function secureServer(options: ServerOptions, { certificate, log, checkMs
       );
     }
   };
+
   const timer = setInterval(() => void check(), checkMs).unref();
   server.on('close', () => clearInterval(timer));
   return server;

@@ -122,18 +122,21 @@ function refuseUnreadable(cause: ParseError, socket: Socket, ids: RequestIds): v
     refuse(plain, ids.next(), 400, 'Bad Request', noTlsError());
     return;
   }
+
   // Keeps a connection that has sent nothing until the stall timeout. That is cheaper than having the client reconnect.
   if (cause.code === 'ERR_HTTP_REQUEST_TIMEOUT' && socket.bytesRead === 0) return;
   if (cause.code === 'ECONNRESET' || !socket.writable) {
     socket.destroy();
     return;
   }
+
   // The response to an earlier request on this connection must be sent first, or the client would mistake this error for that response.
   const earlier = pendingResponse(socket);
   if (earlier?.req.complete) {
     earlier.once('finish', () => refuseUnreadable(cause, socket, ids));
     return;
   }
+
   const [status, reason] = UNREADABLE[cause.code ?? ''] ?? [400, 'Bad Request'];
   refuse(
     socket,

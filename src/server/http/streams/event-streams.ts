@@ -63,11 +63,13 @@ export class EventStreams {
     const selects = published(this.#events.selects(scope, filter));
     const from = start && (await this.#events.begin(start));
     const stream = this.#add(caller);
+
     // Sends the current position first, so that a client that is disconnected before its first event knows where to resume.
     const newest = from ? undefined : this.#events.newest();
     stream.send(
       `retry: ${RETRY_MS}\n${newest === undefined ? '' : `id: ${this.#callerIds.showPosition(scope, newest)}\n`}\n`,
     );
+
     await new Promise<void>((resolve, reject) => {
       const own = this.#events.subscribe(selects, from, {
         name: 'event stream',

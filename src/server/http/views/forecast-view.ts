@@ -14,6 +14,7 @@ export function viewForecast({ network, capacity, levels, now, forecast }: Usage
   const days = levels.length;
   const dateIn = (later: number) => new Date(now + later * DAY_MS).toISOString().slice(0, 10);
   const dayIn = (later: number) => (Number.isFinite(later) ? dateIn(later) : null);
+
   const known = {
     network_id: network.id,
     cidr: network.cidrText,
@@ -25,6 +26,7 @@ export function viewForecast({ network, capacity, levels, now, forecast }: Usage
     const reason = `not enough history: ${days} of ${MIN_DAYS} days`;
     return { ...known, reason, growth_per_day: null, reached: [], expected: [] };
   }
+
   const reached = PERCENTS.map((percent) => {
     const { earliest, expected, latest } = forecast.reaches((Number(capacity) * percent) / 100);
     return { percent, earliest: dayIn(earliest), expected: dayIn(expected), latest: dayIn(latest) };

@@ -37,6 +37,7 @@ export async function* withFreeRanges(
     }
     return ranges;
   };
+
   /** Computes the gaps between the children that a limited caller may see, so that it reveals nothing about hidden networks. */
   const findGaps = async ({ id, cidr }: Block) => {
     const ranges: Range[] = [];
@@ -50,11 +51,13 @@ export async function* withFreeRanges(
     }
     return rest.first > rest.last ? ranges : [...ranges, rest];
   };
+
   const spaced = async (entry: TreeEntry): Promise<SpacedEntry> => {
     if (entry.block.kind !== 'container') return entry;
     const ranges = await (isLimited(scope) ? findGaps : joinFreeBlocks)(entry.block).catch(unlessRemoved);
     return { ...entry, free: ranges && { free_ranges: ranges.map(formatRange) } };
   };
+
   // The containers of a slice are read concurrently, so that they share one barrier in a cluster.
   for await (const slice of slices) yield await Promise.all(slice.map(spaced));
 }

@@ -14,6 +14,7 @@ export async function viewShortages(
   networks: readonly Network[],
 ): Promise<NonNullable<Summary['shortages']>> {
   const all = await shortages.find(scope, networks, NEARLY_FULL);
+
   const viewFull = async (full: readonly AddressShortage[]) => {
     const findings = await shortages.describe(scope, full.slice(0, MAX_FULL));
     const first = findings.map(({ objects, problem, remedy, command }) => ({
@@ -24,6 +25,7 @@ export async function viewShortages(
     }));
     return { count: full.length, first };
   };
+
   const nearlyFull = all.filter(({ exhaustion }) => !exhaustion);
   return {
     full_networks: await viewFull(all.filter(({ exhaustion, pool }) => exhaustion && !pool)),

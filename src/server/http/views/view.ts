@@ -112,6 +112,7 @@ export class Views {
       meta,
     } = attributes;
     const ip = network.ipAt(offset);
+
     // The metadata is added afterwards, because V8 adds the members that follow a spread one by one, which is much slower.
     const view: Serializable<NetworkAllocation> = {
       id: this.#ids.of(located),
@@ -156,6 +157,7 @@ export class Views {
     const first = parseAddress(ip);
     const last = parseAddress(end_ip ?? ip);
     const offset = network?.offsetOf(ip);
+
     return {
       id: this.#ids.ofEvent(event),
       network_id: event.network,

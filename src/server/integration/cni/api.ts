@@ -30,6 +30,7 @@ export const CNI_BODY_LIMIT = 1024 * 1024;
  */
 export function cniApi(attachments: Attachments, server: Server) {
   const router = new Router({ sensitive: true });
+
   /** Registers a CNI command. @param operation the operation of our own API whose permission and rate limit apply */
   const command = (
     name: string,
@@ -41,6 +42,7 @@ export function cniApi(attachments: Attachments, server: Server) {
       if (scope.host !== undefined) {
         throw new PoolError('forbidden', 'CNI needs a token that was created without --own');
       }
+
       const config = await server.readBody<CniConfig>(ctx, name === 'DEL' ? checkConfigOfDel : checkConfig);
       const result = await run(scope, callOf(ctx, config), ctx);
       if (result === undefined) ctx.status = 204;
@@ -52,13 +54,17 @@ export function cniApi(attachments: Attachments, server: Server) {
     const { vm, addresses } = await attachments.attach(scope, call.attachment(), call.nic());
     return resultView(call.config, guestNicOf({ addresses }), vm.nics.map(guestNicOf));
   });
+
   command('DEL', 'DELETE /api/v1/vms/{vm_id}', (scope, call) => attachments.detach(scope, call.reference()));
+
   command('CHECK', 'GET /api/v1/vms/{vm_id}', async (scope, call) => {
     requireSameResult(call.config, await attachments.addresses(scope, call.reference()));
   });
+
   command('STATUS', 'GET /api/v1/vms', async (scope, { config }) => {
     await attachments.requireRoom(scope, attachedNetworksOf(config));
   });
+
   command('GC', 'DELETE /api/v1/vms/{vm_id}', async (scope, call, ctx) => {
     const isStale = call.staleness();
     // Stop if the plugin has disconnected: its runtime then goes on to start containers that are not in the list.
@@ -66,9 +72,11 @@ export function cniApi(attachments: Attachments, server: Server) {
       await attachments.collect(scope, attachedNetworksOf(call.config), (key) => isStale(key) && ctx.writable);
     }
   });
+
   router.all(`${PREFIX}/{*rest}`, ({ method, path }) => {
     throw new PoolError('route_not_found', `No route ${method} ${path.slice(0, 128)}`);
   });
+
   return { prefix: PREFIX, errorHandler: errors(server), routes: router.routes() as Middleware };
 }
 

@@ -36,18 +36,21 @@ export function resultView(config: CniConfig, nic: GuestNic, nics: readonly Gues
   const settings = interfaceSettingsOf(nic);
   const { dnsServers, domains, ntpServers, mtu } = settings;
   const domain = addresses.find((address) => address.domain !== undefined)?.domain;
+
   const warnings = [...conflictsOf(nic), ...foreignRoutesOf(nic, 'the interface')];
   const warn: WarnAboutGuest = (text) => warnings.push(text);
   if (mtu !== undefined && mtu !== config.mtu) {
     warn(`An IPAM plugin cannot set the MTU: set mtu to ${mtu} in the CNI configuration`);
   }
   if (ntpServers.length > 0) warn('CNI cannot pass on NTP servers: set them in the guest');
+
   const wanted = routesOf(config.ipam.routes ?? [], nic, settings, warn).filter(
     (route) => !yieldsToPrimary(route, nic, nics),
   );
   const { routes, linked } = withLinkRoutes(wanted, nic, config, warn);
   // A plugin sends a route without `gw` to the gateway, and Linux refuses `::`. So a direct IPv6 route needs a result without a gateway.
   const hidesGateway6 = linked.some((hop) => familyOf(hop) === 6);
+
   return {
     cniVersion: config.cniVersion,
     ips: addresses.map((address) => ({
@@ -78,6 +81,7 @@ function routesOf(
   for (const { dst } of announced.filter((route) => own.includes(route.dst))) {
     warn(`The route to ${dst} is left out, because CNI reaches the interface's own prefix directly`);
   }
+
   const listed: CniRoute[] = [...configured, ...announced];
   const routes: CniRoute[] = [];
   for (const route of listed) {
@@ -87,6 +91,7 @@ function routesOf(
     const { table, priority } = route;
     // The plugin adds the route to the interface's own network itself.
     if (table === undefined && own.includes(dst)) continue;
+
     const isRepeated = routes.some(
       (each) => each.dst === dst && each.table === table && (priority === undefined || each.priority === priority),
     );

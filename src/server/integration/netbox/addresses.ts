@@ -18,8 +18,9 @@ import { type AddressBody, hasLengthOf, hostField, type NetboxHostAddress, vrfId
 
 /** The prefix of the VM IDs that this API generates. */
 const VM_PREFIX = 'netbox:';
-/** The cost of visiting a network, and of reading an allocation; see {@link TimeSlicer.isDue}. */
+/** The cost of visiting a network; see {@link TimeSlicer.isDue}. */
 const VISIT = 16;
+/** The cost of reading an allocation. */
 const READ = 32;
 
 /** Where addresses are allocated from: a range, or the part of a prefix outside its ranges. */
@@ -177,11 +178,13 @@ function requestOf({ network, pool, body, host }: Placed): RequestedAllocation {
   if (!host && body.address !== undefined) {
     throw invalid('address', 'ippool chooses it: omit it, or post it to ip-addresses');
   }
+
   // A network that is being renumbered would forward the request, and the client would get an address of another prefix.
   const status = networkStatusOf(network.settings);
   if (!host && status !== 'active') {
     throw new PoolError('network_draining', `The prefix ${network.cidrText} is ${status}: use another one`);
   }
+
   const region = pool ?? (host ? network.pools?.at(host.value - network.origin) : network.pools?.usual);
   const { ttl, max_ttl, name } = network.pools?.all.find((each) => each === region)?.settings ?? {};
   if ((ttl ?? max_ttl) !== undefined) {
@@ -190,6 +193,7 @@ function requestOf({ network, pool, body, host }: Placed): RequestedAllocation {
       `addresses of the pool ${String(name)} expire, and NetBox clients cannot renew them: use another range`,
     );
   }
+
   const mac = macInDescription(body);
   return {
     network: network.id,

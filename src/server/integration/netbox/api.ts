@@ -90,6 +90,7 @@ export function netboxApi({ cases, tenants, store }: NetboxOptions, server: Serv
   const prefixes = new Prefixes(cases, tenants);
   const addresses = new NetboxAddresses(cases, prefixes);
   const router = new Router({ sensitive: true });
+
   /** Registers a route. @param run returns the response body, if any; a string must already be JSON */
   const route = (method: string, path: string, operation: OperationId, run: (call: Call) => unknown) =>
     router.register(PREFIX + path, [method], async (ctx) => {
@@ -97,14 +98,17 @@ export function netboxApi({ cases, tenants, store }: NetboxOptions, server: Serv
       if (scope.host !== undefined) {
         throw new PoolError('forbidden', 'The NetBox API needs a token that was created without --own');
       }
+
       const { url, root } = urlsOf(ctx, server);
       const isList = method === 'GET' && !path.endsWith(':id');
       if (!isList) refuseFilters(url.searchParams);
       const id = wholeField('id', ctx.params.id ?? '0');
       const select = selectionOf(method, url.searchParams);
+
       // No answer may be stale, because a client forgets an address that is not found.
       await (scope.catchUp?.barrier ?? store.barrier());
       const body = await run({ ctx, scope, url, id, root, select, slicer: new TimeSlicer(scope.isAbandoned) });
+
       ctx.status = body === undefined ? 204 : method === 'POST' ? 201 : 200;
       ctx.type = 'json';
       ctx.body = typeof body === 'object' && body ? JSON.stringify('id' in body ? select(body) : body) : body;
@@ -243,6 +247,7 @@ export function netboxApi({ cases, tenants, store }: NetboxOptions, server: Serv
     if (isList || first?.body.description !== GATEWAY || !isPosted(first.network)) {
       return addedView(call, await addresses.add(call.scope, wanted), isList);
     }
+
     const { network, host } = first;
     await prefixes.addGateway(await server.admit(call.ctx, AS.changeNetwork), network, host);
     return addressView(call.root, gatewayAddress(network, host.value - network.origin));

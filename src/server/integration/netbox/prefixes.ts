@@ -129,6 +129,7 @@ export class Prefixes {
     const text = formatCidr(cidr);
     const id = vrfIdOf(body);
     const isContainer = body.status === 'container';
+
     const found = isContainer ? [] : await this.#inVrf(scope, id, ({ cidrText }) => cidrText === text);
     if (found.length > 0) {
       const existing = found.find(isGlobal) ?? impliedOf(found);
@@ -141,10 +142,12 @@ export class Prefixes {
         return { description: body.description || undefined, status, meta: { marks: { netboxPosted: 'adopted' } } };
       });
     }
+
     const own = this.#ownVrfs(scope);
     const usual = own.length === 1 ? own[0] : DEFAULT_VRF;
     const vrf = id === undefined ? usual : (await this.vrfs(scope)).find((name) => vrfId(name) === id);
     if (vrf === undefined) throw invalid('vrf', 'there is no such VRF');
+
     const spec = { ...createdSettings(body), cidr, vrf };
     const { containers, networks } = this.#cases;
     return isContainer ? containers.add(scope, spec) : networks.add(scope, { ...spec, gateway: null });
@@ -247,6 +250,7 @@ export class Prefixes {
           expires_at: undefined,
         })
       : undefined;
+
     try {
       await this.#update(scope, network, () => {
         const netboxOwnGateway = markOf(network.settings.meta, 'netboxOwnGateway') ?? network.gatewayText ?? 'none';

@@ -43,6 +43,7 @@ export function ovnApi({ registrations, workloads }: OvnUseCases, server: Server
     }
     return { scope, membership };
   };
+
   const router = new Router({ sensitive: true });
   router.put(MEMBERSHIP, async (ctx) => {
     const { scope, membership } = await admit(ctx, 'POST /api/v1/networks');
@@ -50,11 +51,13 @@ export function ovnApi({ registrations, workloads }: OvnUseCases, server: Server
     await registrations.register(scope, membership, parseOvnSubnets(await server.readBody(ctx, checkRegistration)));
     ctx.status = 204;
   });
+
   router.delete(MEMBERSHIP, async (ctx) => {
     const { scope, membership } = await admit(ctx, 'DELETE /api/v1/networks/{network}');
     await registrations.deregister(scope, membership);
     ctx.status = 204;
   });
+
   router.post(`${MEMBERSHIP}/allocations`, async (ctx) => {
     const { scope, membership } = await admit(ctx, 'POST /api/v1/allocations');
     const request = toWorkload(membership, await server.readBody(ctx, checkAllocation));
@@ -62,22 +65,27 @@ export function ovnApi({ registrations, workloads }: OvnUseCases, server: Server
     ctx.status = results.some(({ created }) => created) ? 201 : 200;
     setJson(ctx, allocationView(request.fullName, request.workload, results));
   });
+
   router.get(`${MEMBERSHIP}/allocations`, async (ctx) => {
     const { scope, membership } = await admit(ctx, 'GET /api/v1/allocations');
     setJson(ctx, pageView(membership, await workloads.list(scope, membership), new URLSearchParams(ctx.querystring)));
   });
+
   router.delete(`${MEMBERSHIP}/allocations/:workload`, async (ctx) => {
     const { scope, membership } = await admit(ctx, 'POST /api/v1/allocations/{id}/release');
     await workloads.release(scope, { ...membership, workload: ctx.params.workload ?? '' });
     ctx.status = 204;
   });
+
   router.get(OVN_STATUS_PATH, async (ctx) => {
     const scope = await server.admit(ctx, 'GET /api/v1/summary', { isProbe: true });
     setJson(ctx, statusView(server.health.ready, registrations.list(scope)));
   });
+
   router.all(`${PREFIX}/{*rest}`, ({ method, path }) => {
     throw new PoolError('route_not_found', `No route ${method} ${path.slice(0, 128)}`);
   });
+
   return { prefix: PREFIX, errorHandler: problems(server), routes: router.routes() as Middleware };
 }
 
