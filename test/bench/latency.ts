@@ -11,7 +11,7 @@ export interface Latency {
 
 export type LatencySpread = Readonly<Record<keyof Latency, Spread>>;
 
-/** In the order of tables and plots. */
+/** In the order of tables. */
 export const PERCENTILES = [
   { key: 'p50', name: 'p50' },
   { key: 'p90', name: 'p90' },

@@ -43,7 +43,7 @@ async function bench(options: Options): Promise<void> {
       progress(`${name}: ${text}`);
     });
     clearTimeout(limit);
-    const report = { suite: name, machine, result, tables: suite.tables(result), plots: suite.plots(result) };
+    const report = { suite: name, machine, result, tables: suite.tables(result) };
     if (options.out !== undefined) writeReport(options.out, report);
     reports.push(report);
   }

@@ -51,7 +51,7 @@ export interface Options {
   readonly kills: number;
   /** Parent of the temporary data folder; its disk is measured. */
   readonly folder: string;
-  /** Where results, tables and plots are written. */
+  /** Where results and tables are written. */
   readonly out: string | undefined;
   readonly quick: boolean;
   readonly format: 'text' | 'markdown' | 'json';
@@ -114,7 +114,7 @@ Without a name: ${USUAL.join(', ')}.
   --against DIR           another built checkout, which compare, instructions, guard, cluster, postgres, and fleet measure too
   --folder DIR            where the journal is written: choose the disk that is to be measured (default: the system's
                           temporary folder)
-  --out DIR               writes SUITE.json, SUITE.md and the plots there
+  --out DIR               writes SUITE.json and SUITE.md there
   --quick                 one short round that shows that everything runs; its figures mean little
   --markdown, --json      instead of text
 `;

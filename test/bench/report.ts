@@ -2,8 +2,6 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Machine } from './machine.ts';
 import type { Options } from './options.ts';
-import { draw } from './plot/draw.ts';
-import type { Plot } from './plot/plot.ts';
 import { formatNumber, formatSpread } from './spread.ts';
 import type { SuiteName } from './suites.ts';
 import { asMarkdown, asText, type Table } from './table.ts';
@@ -14,7 +12,6 @@ export interface Report {
   readonly machine: Machine;
   readonly result: unknown;
   readonly tables: readonly Table[];
-  readonly plots: readonly Plot[];
 }
 
 /** All tables, for stdout. */
@@ -30,15 +27,12 @@ export function printed(reports: readonly Report[], format: Options['format']): 
   return [`${sentence(machine)}\n`, ...reports.flatMap(({ tables }) => tables.map(print))].join('\n');
 }
 
-/** `SUITE.json`, `SUITE.md` with its tables and plots, and `SUITE-PLOT.svg`. */
-export function writeReport(folder: string, { suite, machine, result, tables, plots }: Report): void {
+/** Writes `SUITE.json`, and the tables as `SUITE.md`. */
+export function writeReport(folder: string, { suite, machine, result, tables }: Report): void {
   mkdirSync(folder, { recursive: true });
   const write = (name: string, text: string) => writeFileSync(join(folder, name), text);
-  const fileOf = ({ name }: Plot) => `${suite}-${name}.svg`;
-  for (const plot of plots) write(fileOf(plot), draw(plot));
   write(`${suite}.json`, `${JSON.stringify({ machine, [suite]: result }, null, 2)}\n`);
-  const pictures = plots.map((plot) => `![${plot.title}](${fileOf(plot)})\n`);
-  write(`${suite}.md`, [`${sentence(machine)}\n`, ...tables.map(asMarkdown), ...pictures].join('\n'));
+  write(`${suite}.md`, [`${sentence(machine)}\n`, ...tables.map(asMarkdown)].join('\n'));
 }
 
 function sentence({ cpu, cores, memoryGiB, node, kernel, syncMs }: Machine): string {

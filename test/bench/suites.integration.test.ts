@@ -192,8 +192,6 @@ describe('bench', { concurrency: 2 }, () => {
         unknown
       >;
       assert.ok(machine && result, suite);
-      const [, picture = ''] = /!\[.+\]\((.+\.svg)\)/.exec(written) ?? [];
-      assert.match(readFileSync(join(out, picture), 'utf8'), /^<svg /, picture);
     }
     assert.deepEqual(readdirSync(folder), []);
   });
@@ -290,15 +288,14 @@ describe('bench', { concurrency: 2 }, () => {
   if (sized(true, false)) return;
 
   it(
-    'the cluster benchmark runs against etcd, prints its tables, and saves the results and plots',
+    'the cluster benchmark runs against etcd, prints its tables, and saves the results',
     { skip: missingEtcd() },
     async () => {
       const results = mkdtempSync(join(tmpdir(), 'bench-out-'));
       const { code, stdout, stderr } = await bench('cluster', '--quick', '--markdown', '--out', results);
       assert.equal(code, 0, stderr);
       for (const table of CLUSTER) assertTable(stdout, table);
-      const names = ['contention-anew', 'contention-rate', 'duplicates', 'rates', 'recovery'];
-      const files = ['cluster.json', 'cluster.md', ...names.map((name) => `cluster-${name}.svg`)];
+      const files = ['cluster.json', 'cluster.md'];
       assert.deepEqual(readdirSync(results).sort(), files.sort());
       rmSync(results, { recursive: true });
     },

@@ -119,7 +119,6 @@ export const boot: Suite<Boot> = {
       ],
     },
   ],
-  plots: () => [],
 };
 
 /** The VMs of the pool run on other hosts of the same segment, so this host's dnsmasq serves their names. */

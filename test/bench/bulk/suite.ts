@@ -1,6 +1,5 @@
 import { Door } from '../connection.ts';
 import type { Options } from '../options.ts';
-import type { Plot } from '../plot/plot.ts';
 import { NETWORK, pinning } from '../sample.ts';
 import { Servers } from '../servers.ts';
 import { formatNumber, formatSpread, type Spread, spreadOf } from '../spread.ts';
@@ -125,21 +124,4 @@ function tables({ rounds, pinned, sizes }: Result): Table[] {
   ];
 }
 
-function plots({ rounds, sizes }: Result): Plot[] {
-  return [
-    {
-      name: 'size',
-      title: 'CPU of an address by how many are asked for in one request',
-      note: `Points: median, whiskers: lowest and highest of ${rounds} rounds`,
-      kind: 'lines',
-      x: { label: 'addresses in a request', scale: 'log' },
-      y: { label: 'CPU an address, µs', scale: 'log' },
-      series: [
-        { name: 'ippool, durable', points: sizes.map(({ size, cpu }) => ({ x: size, y: cpu })) },
-        { name: 'JSON alone', points: sizes.map(({ size, floor }) => ({ x: size, y: floor })) },
-      ],
-    },
-  ];
-}
-
-export const bulk: Suite<Result> = { measure, tables, plots };
+export const bulk: Suite<Result> = { measure, tables };

@@ -3,9 +3,8 @@ import { databaseSize, type DatabaseSize } from '../cluster/database.ts';
 import { fill } from '../cluster/fill.ts';
 import { startNodes, stopNodes } from '../cluster/nodes.ts';
 import type { Options } from '../options.ts';
-import type { Plot } from '../plot/plot.ts';
 import { HELD_NETWORK } from '../restart/full-start.ts';
-import { formatNumber, spreadOf } from '../spread.ts';
+import { formatNumber } from '../spread.ts';
 import type { Progress, Suite } from '../suite.ts';
 import type { Table } from '../table.ts';
 import { Turnover } from './turnover.ts';
@@ -64,22 +63,4 @@ function tables({ allocations, failed, samples }: Result): Table[] {
   ];
 }
 
-function plots({ allocations, samples }: Result): Plot[] {
-  const of = (key: keyof DatabaseSize) => samples.map((sample) => ({ x: sample.minute, y: spreadOf([sample[key]]) }));
-  return [
-    {
-      name: 'database',
-      title: `The database of etcd with ${formatNumber(allocations, 0)} allocations`,
-      note: 'A tenth of the VMs is replaced. The file keeps its largest size until it is defragmented.',
-      kind: 'lines',
-      x: { label: 'minute', scale: 'linear' },
-      y: { label: 'MB', scale: 'linear' },
-      series: [
-        { name: 'file', points: of('file') },
-        { name: 'in use', points: of('used') },
-      ],
-    },
-  ];
-}
-
-export const churn: Suite<Result> = { measure, tables, plots };
+export const churn: Suite<Result> = { measure, tables };

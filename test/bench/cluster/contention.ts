@@ -1,6 +1,5 @@
 import type { Etcd } from '../../support/programs/etcd.ts';
 import type { Options } from '../options.ts';
-import type { Plot } from '../plot/plot.ts';
 import { formatNumber, formatSpread, type Spread, spreadOf } from '../spread.ts';
 import type { Progress } from '../suite.ts';
 import type { Table } from '../table.ts';
@@ -85,32 +84,4 @@ export function contentionTable({ rounds, seconds, cases }: Contention): Table {
       `Median (lowest–highest) of ${rounds} rounds in turn, each in a new network, after a warm-up.`,
     ],
   };
-}
-
-/** The plots of {@link measureContention}. */
-export function contentionPlots({ rounds, cases }: Contention): Plot[] {
-  const common = {
-    note: `Bars: median, whiskers: lowest and highest of ${rounds} rounds`,
-    kind: 'bars',
-    x: { label: `network and nodes, ${CALLERS} callers a node` },
-  } as const;
-  const series = (name: string, key: 'rate' | 'conflicts') => [
-    { name, points: cases.map((of) => ({ x: of.name, y: of[key] })) },
-  ];
-  return [
-    {
-      ...common,
-      name: 'contention-rate',
-      title: 'Allocations in one network',
-      y: { label: 'allocations a second', scale: 'linear' },
-      series: series('allocations', 'rate'),
-    },
-    {
-      ...common,
-      name: 'contention-anew',
-      title: 'Allocations in one network that had to be decided anew',
-      y: { label: 'decided anew, % of the allocations', scale: 'linear' },
-      series: series('decided anew', 'conflicts'),
-    },
-  ];
 }

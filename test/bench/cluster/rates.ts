@@ -1,7 +1,6 @@
 import type { Server } from '../../support/server.ts';
 import { cpuMicroseconds } from '../machine.ts';
 import type { Options } from '../options.ts';
-import type { Plot } from '../plot/plot.ts';
 import { formatNumber, formatSpread, type Spread, spreadOf } from '../spread.ts';
 import type { Progress } from '../suite.ts';
 import type { Table } from '../table.ts';
@@ -166,24 +165,4 @@ export function ratesTable({ database, note, rounds, seconds, steps }: Rates): T
 
 function failedIn(steps: Rates['steps']): number {
   return Math.max(0, ...steps.flatMap(({ sides }) => sides.map(({ failed }) => failed.max)));
-}
-
-/** The plot of {@link measureRates}. */
-export function ratesPlot({ database, rounds, steps }: Rates): Plot {
-  const names = steps[0]?.sides.map(({ name }) => name) ?? [];
-  return {
-    name: 'rates',
-    title: `Durable allocations of three nodes together, ${database}`,
-    note: `Bars: median, whiskers: lowest and highest of ${rounds} rounds`,
-    kind: 'bars',
-    x: { label: 'callers at each node' },
-    y: { label: 'allocations a second', scale: 'linear' },
-    series: names.map((name, n) => ({
-      name,
-      points: steps.flatMap(({ callers, sides }) => {
-        const rate = sides[n]?.rate;
-        return rate ? [{ x: formatNumber(callers, 0), y: rate }] : [];
-      }),
-    })),
-  };
 }

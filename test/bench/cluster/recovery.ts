@@ -5,8 +5,7 @@ import type { Etcd } from '../../support/programs/etcd.ts';
 import type { EtcdMember } from '../../support/programs/etcd-member.ts';
 import { eventually, until } from '../../support/until.ts';
 import type { Options } from '../options.ts';
-import type { Plot } from '../plot/plot.ts';
-import { formatNumber, formatSpread, type Spread, spreadOf } from '../spread.ts';
+import { formatNumber, formatSpread, spreadOf } from '../spread.ts';
 import type { Progress } from '../suite.ts';
 import type { Table } from '../table.ts';
 import { Answers } from './responses.ts';
@@ -136,41 +135,4 @@ export function recoveryTable({ beforeMs, kills }: Recovery): Table {
       'Duplicates: answers with an address that another VM had been told. Moved: answers with another address than the VM had been told. Lost: acknowledged, but not held at the end.',
     ],
   };
-}
-
-/** The plots of {@link measureRecovery}. */
-export function recoveryPlots({ beforeMs, kills }: Recovery): Plot[] {
-  const longest = Math.max(...kills.map(({ rates }) => rates.length));
-  const places = Array.from({ length: longest }, (_, i) => i);
-  const atPlace = (i: number): Spread => spreadOf(kills.map(({ rates }) => rates[i] ?? Number.NaN));
-  const single = (value: number): Spread => ({ median: value, min: value, max: value });
-  const series = (name: string, key: 'acknowledged' | 'duplicates' | 'lost') => ({
-    name,
-    points: kills.map((kill, n) => ({ x: `kill ${n + 1}`, y: single(kill[key]) })),
-  });
-  return [
-    {
-      name: 'recovery',
-      title: 'Acknowledged allocations around kill -9 of the leader of etcd',
-      note: `Line: median, whiskers: lowest and highest of ${kills.length} kills at 0 s`,
-      kind: 'lines',
-      x: { label: 'time since the kill, s', scale: 'linear' },
-      y: { label: 'allocations a second', scale: 'linear' },
-      series: [
-        {
-          name: 'three nodes together',
-          points: places.map((i) => ({ x: ((i + 0.5) * STEP_MS - beforeMs) / 1000, y: atPlace(i) })),
-        },
-      ],
-    },
-    {
-      name: 'duplicates',
-      title: 'Addresses told to clients around each kill of the leader',
-      note: 'Duplicates: told to two owners. Lost: acknowledged, but not held at the end',
-      kind: 'bars',
-      x: { label: '' },
-      y: { label: 'addresses', scale: 'linear' },
-      series: [series('acknowledged', 'acknowledged'), series('duplicates', 'duplicates'), series('lost', 'lost')],
-    },
-  ];
 }

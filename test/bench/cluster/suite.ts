@@ -1,14 +1,13 @@
 import { startEtcd } from '../../support/programs/etcd.ts';
 import type { Options } from '../options.ts';
-import type { Plot } from '../plot/plot.ts';
 import type { Progress, Suite } from '../suite.ts';
 import type { Table } from '../table.ts';
-import { type Contention, contentionPlots, contentionTable, measureContention } from './contention.ts';
+import { type Contention, contentionTable, measureContention } from './contention.ts';
 import { type HeldByCluster, heldByClusterTable, measureHeldByCluster } from './full-start.ts';
 import { measureEtcdRates } from './etcd-rates.ts';
-import { type Rates, ratesPlot, ratesTable } from './rates.ts';
+import { type Rates, ratesTable } from './rates.ts';
 import { NODES } from './nodes.ts';
-import { measureRecovery, type Recovery, recoveryPlots, recoveryTable } from './recovery.ts';
+import { measureRecovery, type Recovery, recoveryTable } from './recovery.ts';
 import { Workers } from './workers.ts';
 
 interface Result {
@@ -39,8 +38,4 @@ function tables({ rates, contention, recovery, held: allocation }: Result): Tabl
   return [ratesTable(rates), contentionTable(contention), recoveryTable(recovery), heldByClusterTable(allocation)];
 }
 
-function plots({ rates, contention, recovery }: Result): Plot[] {
-  return [ratesPlot(rates), ...contentionPlots(contention), ...recoveryPlots(recovery)];
-}
-
-export const cluster: Suite<Result> = { measure, tables, plots };
+export const cluster: Suite<Result> = { measure, tables };

@@ -51,7 +51,6 @@ export const compare: Suite<Result> = {
       ],
     },
   ],
-  plots: () => [],
 };
 
 /** Starts a server of each build, and returns the mean costs of the slices after the warm-up. */

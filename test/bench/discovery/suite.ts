@@ -94,4 +94,4 @@ function tables({ accounts, pinned, syncs, without, during, diffs }: Result): Ta
   ];
 }
 
-export const discovery: Suite<Result> = { measure, tables, plots: () => [] };
+export const discovery: Suite<Result> = { measure, tables };

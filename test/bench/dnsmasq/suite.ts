@@ -49,8 +49,6 @@ export const dnsmasq: Suite<Result> = {
   },
 
   tables: (result) => [costsTable(result), stormTable(result)],
-
-  plots: () => [],
 };
 
 function costsTable({ plan, setups }: Result): Table {

@@ -2,7 +2,6 @@ import { Door } from '../connection.ts';
 import { Latencies, type Latency, type LatencySpread, latencySpread, PERCENTILES } from '../latency.ts';
 import { cpuMicroseconds } from '../machine.ts';
 import type { Options } from '../options.ts';
-import type { Plot } from '../plot/plot.ts';
 import { pinning } from '../sample.ts';
 import type { BenchServer, Servers } from '../servers.ts';
 import { formatNumber, formatSpread, type Spread, spreadOf } from '../spread.ts';
@@ -134,24 +133,5 @@ export function fillTable({ rounds, seconds, pinned, levels }: Fill): Table {
       `Filled with real allocations (of ${formatNumber(HOSTS, 0)}), a network for each level in the same server, measured in turn: ${BATCH} new VMs, which are released before the next ${BATCH}; the releases are not timed. A refusal waits for no disk.`,
       `Median (lowest–highest) of ${rounds} rounds of about ${seconds} s a level, after a warm-up. ${pinning(pinned)}`,
     ],
-  };
-}
-
-/** The plot of {@link measureFill}. */
-export function fillPlot({ rounds, levels }: Fill): Plot {
-  return {
-    name: 'fill',
-    title: 'Latency of a durable allocation against how full a /20 is',
-    note: `One connection. Points: median, whiskers: lowest and highest of ${rounds} rounds`,
-    kind: 'steps',
-    x: { label: 'addresses of the network that are given' },
-    y: { label: 'latency, ms', scale: 'log' },
-    series: PERCENTILES.filter(({ key }) => key !== 'max').map(({ key, name }) => ({
-      name,
-      points: levels.map(({ percent, latency }) => ({
-        x: percent === 100 ? '100 %: refused' : `${percent} %`,
-        y: latency[key],
-      })),
-    })),
   };
 }

@@ -1,6 +1,5 @@
 import type { Options } from '../options.ts';
 import { PERCENTILES } from '../latency.ts';
-import type { Plot } from '../plot/plot.ts';
 import {
   MAX_REQUESTS,
   measureLoad,
@@ -67,21 +66,5 @@ export function percentilesTable({ rounds, seconds, warmUp, pinned, steps }: Per
       'A new VM each time, one request under way on each keep-alive connection. Every answer is on the disk.',
       `Median (lowest–highest) of ${rounds} rounds of ${seconds} s each, after a warm-up of ${formatNumber(warmUp.requests, 0)} requests (${warmUp.seconds} s at most); a fresh server every round. ${pinning(pinned)}`,
     ],
-  };
-}
-
-/** The plot of {@link measurePercentiles}. */
-export function percentilesPlot({ rounds, steps }: Percentiles): Plot {
-  return {
-    name: 'percentiles',
-    title: 'Latency of a durable allocation over HTTP',
-    note: `Points: median, whiskers: lowest and highest of ${rounds} rounds`,
-    kind: 'steps',
-    x: { label: 'share of the requests answered within' },
-    y: { label: 'latency, ms', scale: 'log' },
-    series: steps.map(({ connections, sample }) => ({
-      name: `${connections} ${connections === 1 ? 'connection' : 'connections'}`,
-      points: PERCENTILES.map(({ key, name }) => ({ x: name, y: sample[key] })),
-    })),
   };
 }

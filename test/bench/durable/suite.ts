@@ -1,10 +1,9 @@
 import type { Options } from '../options.ts';
-import type { Plot } from '../plot/plot.ts';
 import { Servers } from '../servers.ts';
 import type { Progress, Suite } from '../suite.ts';
 import type { Table } from '../table.ts';
-import { type Fill, fillPlot, fillTable, measureFill } from './fill.ts';
-import { measurePercentiles, type Percentiles, percentilesPlot, percentilesTable } from './percentiles.ts';
+import { type Fill, fillTable, measureFill } from './fill.ts';
+import { measurePercentiles, type Percentiles, percentilesTable } from './percentiles.ts';
 
 interface Result {
   readonly percentiles: Percentiles;
@@ -27,8 +26,4 @@ function tables({ percentiles, fill }: Result): Table[] {
   return [percentilesTable(percentiles), fillTable(fill)];
 }
 
-function plots({ percentiles, fill }: Result): Plot[] {
-  return [percentilesPlot(percentiles), fillPlot(fill)];
-}
-
-export const durable: Suite<Result> = { measure, tables, plots };
+export const durable: Suite<Result> = { measure, tables };

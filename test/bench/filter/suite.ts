@@ -31,6 +31,4 @@ export const filter: Suite<Result> = {
       ],
     },
   ],
-
-  plots: () => [],
 };

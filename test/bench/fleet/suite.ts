@@ -45,7 +45,6 @@ export const fleet: Suite<readonly Part[]> = {
         'Ten more VMs start each second. A start is one request to the service, on a new connection and without TLS.',
       ],
     })),
-  plots: () => [],
 };
 
 function measureConnecting(options: Options, progress: Progress): Promise<Part> {

@@ -34,7 +34,6 @@ export const footprint: Suite<readonly Footprint[]> = {
         "The baselines are a node:http server, a node:http GET, and a server of only Koa's three packages. The goals are for Node.js 24.",
       ],
     })),
-  plots: () => [],
 };
 
 async function measureOn(

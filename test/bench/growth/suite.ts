@@ -48,5 +48,4 @@ export const growth: Suite<readonly Row[]> = {
       notes: ['A service without a disk and its client, in one process. The first round is not counted.'],
     },
   ],
-  plots: () => [],
 };

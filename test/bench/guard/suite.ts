@@ -44,7 +44,6 @@ export const guard: Suite<readonly Figure[]> = {
       notes: [],
     },
   ],
-  plots: () => [],
 };
 
 /** The code that a server without optional features loads, relative to {@link START}. */

@@ -62,5 +62,4 @@ export const history: Suite<Result> = {
       notes: ['Journals, history, and indexes. Each VM has one address, a UUID, a host name, and a MAC.'],
     },
   ],
-  plots: () => [],
 };

@@ -44,7 +44,6 @@ export const holds: Suite<readonly [Row, Row]> = {
       notes: ["One host has all VMs. Fixed costs, such as starting Node, keep a linear step's ratio below 10."],
     },
   ],
-  plots: () => [],
 };
 
 async function measure(servers: Servers, count: number): Promise<Row> {

@@ -1,5 +1,4 @@
 import type { Options } from '../options.ts';
-import type { Plot } from '../plot/plot.ts';
 import {
   MAX_REQUESTS,
   measureLoad,
@@ -17,13 +16,6 @@ import type { Progress, Suite } from '../suite.ts';
 import type { Table } from '../table.ts';
 
 type Kind = 'raw' | 'ippool' | 'token' | 'uncounted' | 'events';
-const MEANINGS: Readonly<Record<Kind, string>> = {
-  raw: 'raw node:http, keeps nothing',
-  ippool: 'ippool, durable',
-  token: 'the same with a token on each request',
-  uncounted: 'the same without metrics',
-  events: 'the same with ten event streams and a webhook',
-};
 const CONNECTIONS = [1, 8, 64, 256];
 /** This number of callers is also measured with a new connection for each request. */
 const RECONNECTING = 64;
@@ -212,24 +204,4 @@ function tables({ rounds, seconds, slices, warmUp, pinned, steps }: Result): Tab
   ];
 }
 
-function plots({ steps, rounds }: Result): Plot[] {
-  return [
-    {
-      name: 'cpu',
-      title: 'CPU of the server for one allocation over HTTP',
-      note: `Bars: median, whiskers: lowest and highest of ${rounds} rounds`,
-      kind: 'bars',
-      x: { label: 'connections' },
-      y: { label: 'CPU a request, µs', scale: 'linear' },
-      series: Object.entries(MEANINGS).flatMap(([kind, name]) => {
-        const points = steps.flatMap(({ connections, reconnect, servers }) => {
-          const cpu = servers[kind as Kind]?.cpu;
-          return cpu ? [{ x: labelOf(connections, reconnect), y: cpu }] : [];
-        });
-        return points.length === 0 ? [] : [{ name, points }];
-      }),
-    },
-  ];
-}
-
-export const http: Suite<Result> = { measure, tables, plots };
+export const http: Suite<Result> = { measure, tables };

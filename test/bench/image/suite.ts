@@ -32,5 +32,4 @@ export const image: Suite<ImageSize> = {
       notes: [],
     },
   ],
-  plots: () => [],
 };

@@ -79,4 +79,4 @@ function tables({ sizes, files }: Result): Table[] {
   ];
 }
 
-export const importSuite: Suite<Result> = { measure, tables, plots: () => [] };
+export const importSuite: Suite<Result> = { measure, tables };

@@ -50,7 +50,6 @@ export const instructions: Suite<Result> = {
       ],
     },
   ],
-  plots: () => [],
 };
 
 export function referenceOf({ against }: Options): string {

@@ -157,4 +157,4 @@ function tables(result: Result): Table[] {
 }
 
 /** How long other requests hold up a hook, and what many networks and large requests cost. */
-export const isolation: Suite<Result> = { measure, tables, plots: () => [] };
+export const isolation: Suite<Result> = { measure, tables };

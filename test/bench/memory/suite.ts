@@ -57,7 +57,6 @@ export const memory: Suite<readonly Figures[]> = {
       ],
     },
   ],
-  plots: () => [],
 };
 
 /** One server grows through all sizes, and is then restarted on its data. */

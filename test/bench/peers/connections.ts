@@ -1,5 +1,4 @@
 import type { Options } from '../options.ts';
-import type { Plot } from '../plot/plot.ts';
 import type { Progress } from '../suite.ts';
 import { startPlainEtcd } from './etcd.ts';
 import { startIppool } from './ippool.ts';
@@ -70,22 +69,6 @@ export async function compareConnections(
 }
 
 /** Only peers with the same kind of callers; the table has the others. */
-export function ratesPlot({ figures }: ConnectionFigures): Plot {
-  const loads = new Set(figures[0]?.cases.map(({ load }) => load));
-  const series = figures.map(({ name, cases }) => ({
-    name: name.replace(/ \d[\d.]*/, ''), // the legend has no room for versions
-    points: cases.flatMap(({ load, rate }) => (loads.has(load) ? [{ x: load, y: rate }] : [])),
-  }));
-  return {
-    kind: 'bars',
-    name: 'rates',
-    title: 'Durable, side by side on one machine and disk',
-    note: 'Bars: median, whiskers: lowest and highest of the rounds',
-    x: { label: '' },
-    y: { label: 'operations a second', scale: 'linear' },
-    series: series.filter(({ points }) => points.length > 0),
-  };
-}
 
 function running(peer: Peer): Running {
   return { peer, cases: peer.cases.map(({ load, callers }) => ({ load, callers, samples: [] })) };

@@ -1,7 +1,7 @@
 import type { Options } from '../options.ts';
 import type { Progress, Suite } from '../suite.ts';
 import { type CallFigures, callsTable, compareCalls } from './calls/comparison.ts';
-import { compareConnections, type ConnectionFigures, ratesPlot } from './connections.ts';
+import { compareConnections, type ConnectionFigures } from './connections.ts';
 import { Place } from './place.ts';
 import { peersTable } from './report.ts';
 
@@ -39,5 +39,4 @@ export const peers: Suite<Result> = {
     ...(calls ? [callsTable(calls)] : []),
     ...(connections ? [peersTable(connections.figures, connections.missing, connections)] : []),
   ],
-  plots: ({ connections }) => (connections ? [ratesPlot(connections)] : []),
 };

@@ -1,9 +1,8 @@
 import { Postgres } from '../../support/programs/postgres.ts';
 import { NODES, startNodeOn } from '../cluster/nodes.ts';
-import { measureRates, type Rates, ratesPlot, ratesTable } from '../cluster/rates.ts';
+import { measureRates, type Rates, ratesTable } from '../cluster/rates.ts';
 import type { Options } from '../options.ts';
 import { cpuOfFamily } from '../peers/family.ts';
-import type { Plot } from '../plot/plot.ts';
 import type { Progress, Suite } from '../suite.ts';
 import type { Table } from '../table.ts';
 import { Workers } from '../cluster/workers.ts';
@@ -56,8 +55,4 @@ function tables({ rates, few, statements, held }: Result): Table[] {
   return [ratesTable(rates), fewCallersTable(few), statementsTable(statements), heldByPostgresTable(held)];
 }
 
-function plots({ rates }: Result): Plot[] {
-  return [ratesPlot(rates)];
-}
-
-export const postgres: Suite<Result> = { measure, tables, plots };
+export const postgres: Suite<Result> = { measure, tables };

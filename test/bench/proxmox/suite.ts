@@ -56,7 +56,6 @@ export const proxmox: Suite<Result> = {
       notes: ['Half of the guests are containers. /etc/pve is a plain folder.'],
     },
   ],
-  plots: () => [],
 };
 
 /** Adds running guests up to a total, and waits until DHCP has them. One process stands for the QEMU of all VMs. */

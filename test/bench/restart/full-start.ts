@@ -5,7 +5,6 @@ import type { IpAllocated, PoolEvent } from '../../../src/core/pool/events/event
 import { createDataFolder } from '../../../src/core/store/journal/create.ts';
 import { cpuMicroseconds, peakMiB, residentMiB } from '../machine.ts';
 import type { Options } from '../options.ts';
-import type { Plot } from '../plot/plot.ts';
 import type { Servers } from '../servers.ts';
 import { formatNumber, formatSpread, type Spread, spreadOf } from '../spread.ts';
 import type { Progress } from '../suite.ts';
@@ -126,21 +125,5 @@ export function heldTable({ rounds, sizes }: Held): Table {
       'JSON.parse: a Node process that reads the same files, parses every line and keeps the objects. Both with the start of Node.',
       `Median (lowest–highest) of ${rounds} starts in turn, after one that is not counted; the files are in the memory of the kernel.`,
     ],
-  };
-}
-
-/** The plot of {@link measureHeld}. */
-export function heldPlot({ rounds, sizes }: Held): Plot {
-  return {
-    name: 'ready',
-    title: 'From spawn to ready on a data folder with allocations',
-    note: `Points: median, whiskers: lowest and highest of ${rounds} starts`,
-    kind: 'lines',
-    x: { label: 'allocations in the folder', scale: 'log' },
-    y: { label: 'time, ms', scale: 'log' },
-    series: KINDS.map((kind) => ({
-      name: NAMES[kind],
-      points: sizes.map(({ allocations, servers }) => ({ x: allocations, y: servers[kind].readyMs })),
-    })),
   };
 }

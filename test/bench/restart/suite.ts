@@ -1,10 +1,9 @@
 import type { Options } from '../options.ts';
-import type { Plot } from '../plot/plot.ts';
 import { Servers } from '../servers.ts';
 import type { Progress, Suite } from '../suite.ts';
 import type { Table } from '../table.ts';
 import { type Compacted, compactionTable, measureCompaction } from './compaction.ts';
-import { type Held, heldPlot, heldTable, measureHeld } from './full-start.ts';
+import { type Held, heldTable, measureHeld } from './full-start.ts';
 import { measureStart, type StartFigures, startTable } from './start.ts';
 
 interface Result {
@@ -32,8 +31,4 @@ function tables({ starts, empty, held: allocation, compacted }: Result): Table[]
   return [startTable(empty, starts), heldTable(allocation), compactionTable(compacted)];
 }
 
-function plots({ held: allocation }: Result): Plot[] {
-  return [heldPlot(allocation)];
-}
-
-export const restart: Suite<Result> = { measure, tables, plots };
+export const restart: Suite<Result> = { measure, tables };

@@ -1,5 +1,4 @@
 import type { Options } from '../options.ts';
-import type { Plot } from '../plot/plot.ts';
 import { Servers } from '../servers.ts';
 import type { Progress, Suite } from '../suite.ts';
 import type { Table } from '../table.ts';
@@ -35,18 +34,4 @@ function tables({ search, pool, subnets, realInLarge, large }: Result): Table[] 
   return [searchTable(search), poolTable(pool, realInLarge), subnetsTable(subnets), largeTable(large)];
 }
 
-function plots({ pool }: Result): Plot[] {
-  return [
-    {
-      name: 'last',
-      title: 'One allocation in the pool alone, without HTTP and disk',
-      note: 'Bars: median, whiskers: lowest and highest of all batches',
-      kind: 'bars',
-      x: { label: 'network' },
-      y: { label: 'ns an allocation', scale: 'linear' },
-      series: [{ name: 'decide and apply', points: pool.map(({ name, allocate }) => ({ x: name, y: allocate })) }],
-    },
-  ];
-}
-
-export const scale: Suite<Result> = { measure, tables, plots };
+export const scale: Suite<Result> = { measure, tables };

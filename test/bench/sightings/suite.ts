@@ -90,7 +90,6 @@ export const sightings: Suite<{ readonly addresses: number; readonly rows: reado
       notes: ['There is a stranger for every 100 addresses. Every 30 s, one leaves and another arrives.'],
     },
   ],
-  plots: () => [],
 };
 
 function deviceOf(number: number): Device {

@@ -28,5 +28,4 @@ export const soak: Suite<readonly (Life & { readonly trends: readonly Trend[] })
       ]),
       notes,
     })),
-  plots: () => [],
 };
