@@ -56,6 +56,19 @@ describe('service.feed', () => {
     assert.deepEqual(seen, [3, 4, 5]);
   });
 
+  it('the feed keeps no events in memory once its last subscriber has left', async (t) => {
+    const { store, feed, commit } = await site();
+    feed.subscribe(noting().listener).close();
+    await commit(2);
+
+    const historyReads = t.mock.method(store.history, 'after');
+    const { seen, listener } = noting();
+    feed.subscribe(listener, formatPosition(0));
+    await untilLoopIdle();
+    assert.deepEqual(seen, [1, 2]);
+    assert.equal(historyReads.mock.callCount(), 1);
+  });
+
   it('event subscribers are notified asynchronously, not during the commit of a change', async () => {
     const { feed, commit } = await site();
     const { seen, listener } = noting();

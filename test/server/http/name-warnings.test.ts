@@ -102,6 +102,12 @@ describe('warnings about names', () => {
     assert.match(await warningFor({ aliases: ['www'] }), /on a host is too old/);
   });
 
+  it("changing only a VM's PTR name warns if no DNS zone is configured for it", async () => {
+    const { declare, patch } = await start();
+    await declare('a', [nic('eth0')], { hostname: 'a' });
+    assert.match(warningIn(await patch('/vms/a', { ptr: 'mx.example.org' })), /--dns-zones/);
+  });
+
   it("allocating another address for a VM warns if the new address lacks the DNS aliases and PTR name of the VM's first address", async () => {
     const { declare, post, patch, get, warningFor } = await start();
     await declare('a', [nic('eth0')], { hostname: 'a', aliases: ['www'], ptr: 'mx.example.org' });

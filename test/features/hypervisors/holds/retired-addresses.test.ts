@@ -57,6 +57,14 @@ describe('a former gateway', () => {
     assert.deepEqual(await fill(), [1, 2, 3, 4, 5]);
   });
 
+  it('a VM that is created right after the gateway of an empty network has changed does not block the former gateway', async (t) => {
+    const { app, admin, networks, fill, moveGateway } = await setUp(t);
+    await moveGateway();
+    await admin.allocations.create({ network: 'lan', vm_id: 'a', ip: '10.9.0.5' });
+    assert.deepEqual(app.pool.network((await networks.get('lan')).id).settings.retired ?? [], []);
+    assert.deepEqual(await fill(), [1, 2, 3, 4]);
+  });
+
   it('a former gateway address is still withheld from new VMs after a snapshot, an import, a split, and a merge', async (t) => {
     const source = await setUp(t);
     const target = await setUp(t);

@@ -67,6 +67,20 @@ async function resume({ hv1 }, known) {
 
 const namesIn = (messages) => messages.flatMap(({ names }) => names.map(({ ip, name }) => `${ip} ${name}`));
 
+describe('an event that names no host', () => {
+  it('an agent is told when one of its VMs gets a floating address', async (t) => {
+    const { admin, follow } = await start(t);
+    const feed = await follow('hv1');
+
+    await admin.allocations.create({ network: 'big', vm_id: 'own', nic: 'vip', hostname: 'vip', floating: true });
+    await untilLoopIdle();
+    assert.deepEqual(
+      feed.messages.flatMap(({ vms }) => vms.map(({ vm }) => vm.id)),
+      ['own'],
+    );
+  });
+});
+
 describe('an agent that connects again', () => {
   it('a reconnecting agent that has missed no change is sent its own VMs, but no DNS names', async (t) => {
     const site = await start(t);

@@ -58,6 +58,20 @@ describe('replacing an address that an agent serves', () => {
   });
 });
 
+describe('renaming a VM on a host with an agent', () => {
+  it('a VM that a user has entered can be renamed, before and after its guest has started', async (t) => {
+    const { vms, startDomain } = await start(t);
+    assert.equal((await vms.update('web', { hostname: 'shop' })).hostname, 'shop');
+    await startDomain(1);
+    assert.equal((await vms.update('web', { hostname: 'store' })).hostname, 'store');
+  });
+
+  it('a VM that its hypervisor has named cannot be renamed', async (t) => {
+    const { vms } = await start(t);
+    await assert.rejects(vms.update('vm1', { hostname: 'shop' }), { code: 'invalid_request', message: /domrename/ });
+  });
+});
+
 describe('a VM of a dead host', () => {
   it("a dead host's VM can be assigned to another host and started there without force", async (t) => {
     const { vms, startDomain, kill } = await start(t);
