@@ -23,6 +23,7 @@ const FIXTURES = {
   b32a0571: 'fixture-v0.4.0-b32a0571',
   '14017d7e': 'fixture-v0.5.0-14017d7e',
   '159e2ed3': 'fixture-v0.6.0-159e2ed3',
+  '752e8ec9': 'fixture-v0.7.0-752e8ec9',
 };
 const CURRENT = fileURLToPath(new URL('../..', import.meta.url));
 

@@ -278,7 +278,7 @@ describe('config/cni/ippool', { skip: missingTools(TOOLS) }, () => {
   });
 });
 
-for (const commit of ['568267cc', '8ca1b2e1', '82748a21', 'b32a0571', '14017d7e', '159e2ed3']) {
+for (const commit of ['568267cc', '8ca1b2e1', '82748a21', 'b32a0571', '14017d7e', '159e2ed3', '752e8ec9']) {
   const earlier = (path = '') => join(cached(`release-${commit}`), path);
 
   describe(

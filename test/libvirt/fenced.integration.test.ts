@@ -41,7 +41,7 @@ describe('a VM of a fenced group', { skip }, () => {
     await site.hv2.run('virsh autostart --disable vm1');
   });
 
-  for (const release of ['0.6.0', '0.5.0', '0.4.0', '0.3.0', '0.2.0'] as const) {
+  for (const release of ['0.7.0', '0.6.0', '0.5.0', '0.4.0', '0.3.0', '0.2.0'] as const) {
     it(`a running VM under a cluster manager cannot be started a second time on another host, even if its own host runs agent version ${EARLIER[release]}`, async () => {
       await switchTo(site.hv1, { agent: release, hook: 'new' });
       assert.match(await refusal(site.hv2, virtualDomain('start')), /host hv1, where it is still running/);

@@ -12,6 +12,7 @@ export const EARLIER = {
   '0.4.0': 'b32a0571',
   '0.5.0': '14017d7e',
   '0.6.0': '159e2ed3',
+  '0.7.0': '752e8ec9',
 };
 
 export type Earlier = keyof typeof EARLIER;

@@ -21,7 +21,7 @@ import { asRecorded } from './answers.ts';
 import { answersOf, call, fill as fillScenario, questionsFor } from './scenario.ts';
 
 /** Once there is a newer format, these releases must refuse it. */
-const WITH_CURRENT_FORMATS = ['b32a0571', '14017d7e', '159e2ed3'];
+const WITH_CURRENT_FORMATS = ['b32a0571', '14017d7e', '159e2ed3', '752e8ec9'];
 const WITH_FENCED_GROUPS = ['82748a21', ...WITH_CURRENT_FORMATS];
 
 const mainOf = (commit: string) => join(cached(`release-${commit}`), 'dist/main.js');

@@ -13,7 +13,7 @@ import { missingProgram } from '../../support/programs/tools.ts';
 import { sized } from '../../support/size.ts';
 import { LAN, type Sheet, sheetOf } from './sheets.ts';
 
-const RELEASES = ['8ca1b2e1', '82748a21', 'b32a0571', '14017d7e', '159e2ed3'];
+const RELEASES = ['8ca1b2e1', '82748a21', 'b32a0571', '14017d7e', '159e2ed3', '752e8ec9'];
 const SHEETS = Number(process.env.IPPOOL_ROUNDS ?? sized(60, 2000));
 const roots = () => RELEASES.map((commit) => cached(`release-${commit}`));
 
