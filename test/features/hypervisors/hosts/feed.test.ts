@@ -72,7 +72,7 @@ describe('an event that names no host', () => {
     const { admin, follow } = await start(t);
     const feed = await follow('hv1');
 
-    await admin.allocations.create({ network: 'big', vm_id: 'own', nic: 'vip', hostname: 'vip', floating: true });
+    await admin.allocations.create({ network: 'big', vm_id: 'own', nic: 'vip', ip: '10.20.0.9', floating: true });
     await untilLoopIdle();
     assert.deepEqual(
       feed.messages.flatMap(({ vms }) => vms.map(({ vm }) => vm.id)),
