@@ -70,6 +70,7 @@ export function successionOf(
 
   return {
     wrap: (handler) => announcing(handler, () => watch.statement, key),
+
     beforeOpen: async () => {
       await watch.check();
       // Start the periodic checks for a successor now, because a node without a quorum never opens its store.
@@ -82,6 +83,7 @@ export function successionOf(
       // This has its own ticks, because a machine that is off delays each of them.
       everyTick(signal, fatal, (tick) => watch.pollSilent(tick));
     },
+
     afterOpen: async (parts, url) => {
       health = parts.health;
       watch.follow(siteOf(parts, new URL(url).port || '443', options));

@@ -104,6 +104,7 @@ export function backgroundWorkers({ cases, installation, store, cluster, config,
       poll();
       timer = setInterval(poll, POLL_INTERVAL_MS).unref();
     },
+
     /** Call this while the store is still open: it waits briefly for running jobs, and saves each webhook's delivery position. */
     close: async () => {
       clearInterval(timer);

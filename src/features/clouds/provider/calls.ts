@@ -72,12 +72,14 @@ export class CallLimiter {
   async #attempt<T>(operation: string, signal: AbortSignal, send: (signal: AbortSignal) => Promise<T>): Promise<T> {
     signal.throwIfAborted();
     const { timeoutMs, observe } = this.#options;
+
     const attempt = new AbortController();
     const abort = () => attempt.abort(signal.reason);
     const timer = setTimeout(() => {
       attempt.abort(new ProviderError('transient', `${operation} got no response within ${timeoutMs / 1000} s`));
     }, timeoutMs);
     signal.addEventListener('abort', abort);
+
     const end = observe?.(operation);
     try {
       // The attempt ends when its signal is aborted, even if the request ignores the signal.

@@ -55,6 +55,7 @@ export async function requestJson(url: string | URL, request: JsonRequest): Prom
   if (target?.protocol !== 'http:' && target?.protocol !== 'https:') {
     throw new ProviderError('denied', 'The API address must be a URL that begins with http:// or https://');
   }
+
   const place = target.origin + target.pathname;
   try {
     const response = await send(target, request);
@@ -69,6 +70,7 @@ export async function requestJson(url: string | URL, request: JsonRequest): Prom
   } catch (error) {
     request.signal.throwIfAborted();
     if (error instanceof ProviderError) throw error;
+
     const { code = 'unknown error' } = error as NodeJS.ErrnoException;
     if (DISTRUST.test(code)) {
       throw new ProviderError(

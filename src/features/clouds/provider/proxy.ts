@@ -61,6 +61,7 @@ class TunnelAgent extends HttpsProxyAgent<string> {
       );
     });
     if (status === 200) return socket;
+
     // The proxy has refused the tunnel. The library would present that as the target's response, where 404 means that a resource is gone.
     socket.destroy();
     const failure = failureOfStatus(status);

@@ -160,6 +160,7 @@ export class HistoryService {
   async *#walk(scope: Scope, walk: TenureWalk, ip?: string, vmId?: string): AsyncGenerator<Tenure> {
     const isOfVm = ({ vm_id }: Owner) => vmId === undefined || isSameVm(vm_id, vmId);
     const query = { ...defined({ ip, vm_id: vmId }), types: BOUNDARY_EVENTS, withMoves: true };
+
     for await (const { id, event } of this.#search(scope, query)) {
       if (isMove(event)) yield* walk.moved(event);
       const { began, end } = boundsOf(event);
@@ -171,6 +172,7 @@ export class HistoryService {
       }
       if (end && isOfVm(end)) walk.released(end);
     }
+
     yield* walk.rest();
   }
 

@@ -99,9 +99,11 @@ function* decideBatch(batch: readonly Waiting[], origin: Origin): Steps<Decision
   const draft = new CarveDraft();
   const events: PoolEvent[] = [];
   const result: Outcome[] = [];
+
   try {
     for (const [nth, { scope, decide }] of batch.entries()) {
       if (events.length >= MAX_BATCH) break;
+
       const pending = draft.pending.count;
       try {
         const steps = decide({ ...origin, actor: scope.actor, request_id: scope.requestId }, draft);

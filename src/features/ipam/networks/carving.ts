@@ -61,8 +61,9 @@ export interface Carved {
 }
 
 const NAME_LENGTH = 64;
-/** The cost of looking up a block, and of making one for the response; see {@link Steps}. */
+/** The cost of looking up a block; see {@link Steps}. */
 const FIND = 10;
+/** The cost of making a block for the response. */
 const MAKE = 120;
 /** How many blocks a list visits before it yields to the event loop: about a millisecond of work. */
 const SLICE = 100;
@@ -121,6 +122,7 @@ export class Carving {
   ): Steps<Decision<Carved>> {
     const { pool, visibility, random, defaultGateway } = this.#core;
     visibility.requireVrf(scope, container.vrf);
+
     const provider = request.subnet && this.#options.endsKeptBy(request.subnet.provider);
     const overhead = request.kind === 'network' ? { ...request.settings, defaultGateway, provider } : {};
     const prefixLength = prefixLengthOf(request, container, overhead);
@@ -128,9 +130,11 @@ export class Carving {
     const size = sizeOf({ ...container.cidr, prefixLength });
     const gateway = gatewayOrDefault(request.settings, size, defaultGateway);
     const spec = { ...request, prefixLength, settings: { ...request.settings, gateway } };
+
     const children = childrenOf(request, random);
     const known = yield* mapStepwise(children, FIND, (child) => this.#existing(scope, container, spec, child));
     const missing = children.filter((_, nth) => !known[nth]);
+
     const isChosen = missing.length > 0 && !spec.cidr;
     const occupied = isChosen ? findOccupied(container.vrf, container.cidr) : [];
     const carve = decideCarve(pool, container, spec, missing, draft.pending, random, origin);
@@ -140,6 +144,7 @@ export class Carving {
       container.vrf,
       missing.flatMap(({ id, name }) => (name === undefined ? [id] : [id, name])),
     );
+
     // Build the response from a private copy, because another node may remove the new blocks from the shared state before it is sent.
     const fresh = new AddressSpace();
     yield* mapStepwise(events, MAKE, (event) => fresh.apply(event));
@@ -161,11 +166,13 @@ export class Carving {
     const { occupancy } = this.#options;
     await transactions.latest(scope);
     const findOccupied = await occupancy.load();
+
     const container = visibility.resolveContainer(scope, text, filter.vrf);
     if (filter.prefixLength !== undefined) refuseLength(container, filter.prefixLength);
     const starts = startsIn(container.cidr, filter, filter.prefixLength);
     if (!starts) return;
     await findFree(pool.tree, container);
+
     const { from = starts.first } = filter;
     let slice: BlockState[] = [];
     let visited = 0;
@@ -179,6 +186,7 @@ export class Carving {
       if (block && isPlaced(cidrRangeOf(block.cidr), filter)) {
         slice.push({ ...block, holders: block.holders.filter((holder) => visibility.canSee(scope, holder)) });
       }
+
       if (++visited % SLICE !== 0) continue;
       yield slice;
       slice = [];

@@ -132,6 +132,7 @@ export class DeletedNetworks {
   async #complete(scope: Scope, id: string, missing: readonly ReleasedEvent[]): Promise<IpReleased[]> {
     const { pool, transactions, visibility, batch } = this.#core;
     const lost: IpReleased[] = [];
+
     for (let at = 0; at < missing.length; at += batch) {
       const some = missing.slice(at, at + batch);
       const left = await transactions.commitExclusive(
@@ -143,6 +144,7 @@ export class DeletedNetworks {
           // A new deletion would have released them anyway.
           if (!network) return { events: [], result: this.#find(scope, id) ? [] : due };
           visibility.requireVrf(scope, network.vrf);
+
           const state = addressSpaceOf([networkAdded(network)]); // a scratch copy, so that no address is restored twice
           const isMissing = (event: ReleasedEvent) =>
             event.type === 'ip_released' ||
@@ -150,12 +152,14 @@ export class DeletedNetworks {
           const events = [...state.networks]
             .flatMap((each) => fitting(state, each, some.filter(isMissing), origin))
             .filter((event) => violation(pool, event) === undefined);
+
           const restored = new Set(events.flatMap(({ type, ip }) => (type === 'ip_allocated' ? ip : [])));
           return { events, result: due.filter((event) => !restored.has(event.ip) && !isBack(network, event)) };
         },
       );
       lost.push(...left);
     }
+
     return lost;
   }
 

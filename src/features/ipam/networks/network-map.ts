@@ -64,6 +64,7 @@ export function mapOf(network: Network, view: MapView, now: number): NetworkCell
   const cellLength = Math.min(longest, prefix.prefixLength + Math.floor(Math.log2(cells)));
   const size = 1n << BigInt(total - cellLength);
   const start = prefix.base - network.origin;
+
   const valueOf = by === 'use' ? undefined : reader(by, now);
   const found = new Array<Found>(2 ** (cellLength - prefix.prefixLength)).fill('.');
   const end = start + sizeOf(prefix);
@@ -78,6 +79,7 @@ export function mapOf(network: Network, view: MapView, now: number): NetworkCell
       valueOf && lowest ? { value: commonest(network, cell, lowest, valueOf) } : markOf(network, cell, !!lowest);
     at = nextTaken(network, cell.last + 1n);
   }
+
   const values = by === 'age' ? AGES.map(([name]) => name) : commonValues(found);
   const marks = found.map((each) => (typeof each === 'string' ? each : letterOf(values, each.value)));
   return { prefix, cellLength, marks: marks.join(''), values: valueOf ? values : [] };

@@ -237,10 +237,12 @@ export class Networks {
       if (!(error instanceof PoolError) || error.code !== 'conflict') throw error;
       conflicts.push(error);
     };
+
     const now = this.#transactions.now();
     for (const network of this.#visibility.expiring(scope, now)) {
       network.advance(now);
       if (network.leases.hasExpired(now)) await this.#transactions.sweep(network).catch(goOn);
+
       for (const { id, expires_at } of network.reservationIndex.expiring) {
         if (expires_at === undefined || expires_at > now) continue;
         const ended = this.#transactions.commitExclusive(
@@ -253,8 +255,10 @@ export class Networks {
         );
         await ended.catch(goOn);
       }
+
       if (isExpired(network, now)) await this.#expire(scope, network).catch(goOn);
     }
+
     if (conflicts[0]) throw conflicts[0];
   }
 

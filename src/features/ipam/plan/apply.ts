@@ -24,6 +24,7 @@ const BLOCK = 30;
 export function* decideApply(around: PlanSurroundings, plan: PlanSet, origin: Origin): Steps<PoolEvent[]> {
   const { pool } = around;
   const { vrf, blocks, inside } = plan;
+
   const containerOf = (id: string | undefined) => {
     const found = id === undefined ? undefined : pool.tree.find(id);
     if (id !== undefined && !found) throw outdatedError(plan, `the container ${id} no longer exists`);
@@ -31,11 +32,13 @@ export function* decideApply(around: PlanSurroundings, plan: PlanSet, origin: Or
     return found;
   };
   const outer = containerOf(plan.container);
+
   const isFreeIn = (container: Container | undefined, cidr: Cidr) =>
     container
       ? pool.tree.free(container).has(cidr)
       : !(pool.tree.at(cidr, vrf) ?? pool.tree.within(cidr, vrf) ?? pool.overlapping(cidr, vrf)) &&
         !pool.tree.parent({ kind: 'container', vrf, cidr })?.settings.drain;
+
   /** The plan's new outermost container and its free space, if that container encloses existing blocks. */
   let enclosing: { readonly ref: string; readonly free: FreeBlocks } | undefined;
   const hasRoom = function* ({ ref, parent, within, added }: DraftBlock, cidr: Cidr): Steps<boolean> {
@@ -46,6 +49,7 @@ export function* decideApply(around: PlanSurroundings, plan: PlanSet, origin: Or
     enclosing = { ref, free: yield* vacantIn(pool, vrf, cidr) };
     return true;
   };
+
   const isOccupied = occupancyTest(around, plan);
   const events: PoolEvent[] = [];
   for (const block of blocks) {
@@ -59,6 +63,7 @@ export function* decideApply(around: PlanSurroundings, plan: PlanSet, origin: Or
     const same = pool.find(added.network) ?? pool.tree.find(added.network); // an import may have added it
     if (same) throw outdatedError(plan, `${same.kind} ${same.id} already exists`);
     assertUniqueName(pool, undefined, vrf, added.name);
+
     events.push({ ...added, ...origin });
     yield BLOCK;
   }

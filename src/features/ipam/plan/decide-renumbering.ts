@@ -40,8 +40,10 @@ export function decideStart(
     const text = `to is invalid: it must be an IPv${source.cidr.family} network other than ${source.cidrText}`;
     throw new PoolError('invalid_request', text, { field: 'to' });
   }
+
   const known = table.all.get(source.id);
   if (known?.target === target.id && known.release_at === release_at && canChange(known)) return NO_STEP;
+
   refusePast(release_at, origin);
   refuseRenumbering(table, [source.id, target.id]);
   if (known && known.target !== target.id) {
@@ -50,6 +52,7 @@ export function decideStart(
   }
   refuseInactive(target);
   refuseTwins(source, target);
+
   const was_active = !source.settings.drain;
   const facts = {
     source: source.id,

@@ -67,6 +67,7 @@ export interface DraftOptions extends LayoutOptions {
 export function* draft(options: DraftOptions): Steps<PlanDraft> {
   const { pool, vrf, newId, defaultGateway } = options;
   const { placed, unplaced, shortages, existing } = yield* layOutPlan(options);
+
   const names = new Set<string>();
   const sorted = placed.toSorted((a, b) => byAddress(a.cidr, b.cidr));
   const blocks = yield* mapStepwise(sorted, BLOCK, ({ requirement, cidr, within }): DraftBlock => {
@@ -74,10 +75,12 @@ export function* draft(options: DraftOptions): Steps<PlanDraft> {
     const isSized = minHosts !== undefined && (requirement.cidr ?? requirement.prefixLength) === undefined;
     if (name !== undefined && names.has(name)) throw duplicateError(ref, name);
     if (name !== undefined) names.add(name);
+
     const gateway = gatewayOrDefault(settings, sizeOf(cidr), defaultGateway);
     const spec = { ...settings, ...(kind === 'network' && { gateway }), cidr, name, vrf };
     const [event] = (kind === 'container' ? decideAddContainer : decideAddNetwork)(pool, newId(), spec, NOBODY);
     const { at: _, actor: __, request_id: ___, ...added } = event as NetworkAdded | ContainerChanged;
+
     return {
       ref,
       ...(parent !== undefined && (within === undefined ? { parent } : { within: { ref: parent, id: within } })),
@@ -88,6 +91,7 @@ export function* draft(options: DraftOptions): Steps<PlanDraft> {
       ...(subnet && { subnet }),
     };
   });
+
   const lost = unplaced.map(({ requirement: { ref }, ...rest }) => ({ ref, ...rest }));
   return { blocks, unplaced: lost, shortages, ...(existing.length > 0 && { existing }) };
 }

@@ -76,6 +76,7 @@ export class ExistingBlocks {
         return;
       }
     };
+
     const anonymous: Wanted[] = [];
     for (const part of parts) {
       const { name, cidr } = part.requirement;
@@ -85,6 +86,7 @@ export class ExistingBlocks {
       else take(part, [...this.#pool.labelled(label, this.#vrf), ...this.#pool.tree.labelled(label, this.#vrf)]);
     }
     for (const part of anonymous) take(part, this.#byRef.get(part.requirement.ref));
+
     // Inserting a line into the plan's file renumbers the refs after it, so also try a match without the numbers.
     const searches = new Map<string, Iterable<Block> | undefined>();
     for (const part of anonymous.filter((each) => !found.has(each))) {
@@ -94,6 +96,7 @@ export class ExistingBlocks {
       if (!searches.has(key)) searches.set(key, this.#byStem.get(stemOf(ref))?.values());
       take(part, searches.get(key));
     }
+
     return found;
   }
 }

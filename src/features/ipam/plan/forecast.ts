@@ -51,16 +51,19 @@ const JUMP = { ratio: 5, addresses: 10 } as const;
  */
 export function forecast(levels: readonly number[]): Forecast | undefined {
   if (levels.length < MIN_DAYS) return undefined;
+
   const steady = withoutJump(levels);
   const weeks = weeksOf(steady);
   const window = bestWindow(weeks);
   const slope = slopeOf(weeks, window);
   const growth = slope / WEEK;
   const today = levels.at(-1) ?? 0;
+
   const drift = driftOf(weeks, slope);
   const daily = dailyDeviation(steady, weeks);
   // A jump is not a trend, but another jump may come, so it widens the interval.
   const walk = walkOf(weeksOf(levels), slope, daily);
+
   const allocatedAt = (days: number) => Math.max(0, today + growth * days);
   const at = (days: number): Expected => {
     const allocated = allocatedAt(days);
@@ -69,6 +72,7 @@ export function forecast(levels: readonly number[]): Forecast | undefined {
     const error = WIDTH * Math.hypot(daily, daily, walk * Math.sqrt(ahead), drift * ahead);
     return { allocated, low: Math.max(0, allocated - error), high: allocated + error };
   };
+
   const firstDay = (isReached: (day: number) => boolean): number => {
     for (let day = 0; day <= HORIZON_DAYS; day++) if (isReached(day)) return day;
     return Infinity;
@@ -86,6 +90,7 @@ export function forecast(levels: readonly number[]): Forecast | undefined {
       },
     };
   };
+
   return { growth, at, reaches };
 }
 

@@ -80,11 +80,13 @@ export function* layOutPlan(options: LayoutOptions): Steps<PlanLayout> {
     const free = site.container
       ? pool.tree.free(site.container)
       : yield* vacantIn(pool, vrf, site.cidr ?? everything(family));
+
     const { placed, unplaced, shortages } = yield* place(
       missing,
       { free, cidr: site.cidr, family, findOccupied },
       strategy,
     );
+
     for (const each of placed) {
       const isTop = each.requirement.parent === undefined && site.ref !== undefined;
       const requirement = { ...each.requirement, parent: site.ref };

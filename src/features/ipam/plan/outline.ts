@@ -34,12 +34,14 @@ export function* outline<R extends BlockRequirement>(
     if (cidr && cidr.family !== family) {
       throw invalidRequirement(requirement, 'cidr', 'its address family differs from that of the plan');
     }
+
     byRef.set(ref, requirement);
     const siblings = inside.get(parent);
     if (siblings) siblings.push(requirement);
     else inside.set(parent, [requirement]);
     yield VISIT;
   }
+
   let placed = 0;
   const partsIn = function* (ref: string | undefined, depth: number): Steps<OutlineNode<R>[]> {
     const parts: OutlineNode<R>[] = [];
@@ -52,6 +54,7 @@ export function* outline<R extends BlockRequirement>(
     if (depth > BITS[family]) {
       throw invalidRequirement(requirement, 'parent_ref', 'the containers are nested too deeply');
     }
+
     const parts = yield* partsIn(requirement.ref, depth + 1);
     const priority = requirement.priority ?? parts.reduce((most, part) => Math.max(most, part.priority), 1);
     const lengthOf = requirement.kind === 'network' ? lengthOfNetwork : lengthOfContainer;
@@ -61,6 +64,7 @@ export function* outline<R extends BlockRequirement>(
     }
     return { requirement, prefixLength, priority, parts };
   };
+
   for (const requirement of requirements) {
     const parent = requirement.parent === undefined ? undefined : byRef.get(requirement.parent);
     if (requirement.parent !== undefined && parent?.kind !== 'container') {
@@ -70,6 +74,7 @@ export function* outline<R extends BlockRequirement>(
       throw invalidRequirement(parent, 'cidr', `it is required, because its child ${requirement.ref} has a cidr`);
     }
   }
+
   const roots = yield* partsIn(undefined, 0);
   if (placed === requirements.length) return roots;
   const [lost] = requirements.filter((each) => leadsInCircle(each, byRef));

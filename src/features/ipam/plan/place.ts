@@ -103,11 +103,13 @@ interface Step<R extends BlockRequirement> extends Omit<PlanningSpace, 'family'>
 /** Places the children of one container, recursively, and removes their blocks from `step.free`. */
 function* placeIn<R extends BlockRequirement>(step: Step<R>): Steps {
   const { free, cidr, findOccupied, parts, parent, strategy, placement } = step;
+
   const put = function* (part: OutlineNode<R>, block: Cidr): Steps {
     free.delete(block);
     yield PLACE;
     placement.placed.push({ requirement: part.requirement, cidr: block });
     if (part.parts.length === 0) return;
+
     const whole = new FreeBlocks(block);
     whole.learn(undefined);
     const { parts: inner, requirement } = part;
@@ -115,6 +117,8 @@ function* placeIn<R extends BlockRequirement>(step: Step<R>): Steps {
     const space = { free: whole, cidr: block, findOccupied: requirement.cidr ? findOccupied : undefined };
     yield* placeIn({ ...space, parts: inner, parent: requirement.ref, strategy, placement });
   };
+
+  // Requirements with a CIDR are placed first. The others then share the space that is left.
   const isWhole = ({ requirement, prefixLength }: OutlineNode<R>) =>
     requirement.kind === 'container' && prefixLength <= (cidr?.prefixLength ?? -1);
   for (const part of parts) {
@@ -123,11 +127,13 @@ function* placeIn<R extends BlockRequirement>(step: Step<R>): Steps {
     if (!isWhole(part) && free.has(wanted)) yield* put(part, wanted);
     else refuse(placement, part, 'not_free');
   }
+
   const flexible = parts.filter(({ requirement }) => !requirement.cidr).sort(ORDERS[strategy]);
   for (const occupied of (cidr && flexible.length > 0 ? findOccupied?.(cidr) : undefined) ?? []) {
     for (const block of free.within(occupied)) free.delete(block);
     yield PLACE;
   }
+
   const sizes = free.counts();
   const lost: OutlineNode<R>[] = [];
   for (const part of flexible) {
@@ -136,8 +142,10 @@ function* placeIn<R extends BlockRequirement>(step: Step<R>): Steps {
     else lost.push(part);
   }
   if (lost.length === 0) return;
+
   const fits = free.largest(1)[0]?.prefixLength;
   for (const part of lost) refuse(placement, part, 'no_room', fits);
+
   const length = cidr?.prefixLength ?? 0;
   const isTaken = ({ requirement, prefixLength }: OutlineNode<R>) =>
     requirement.kind === 'network' && prefixLength === length;

@@ -59,6 +59,7 @@ export function useInSteps(
     const at = (number * STEPS[step] - TO_MONDAY[step]) * HOUR_MS;
     steps.push({ at, allocated: 0, cooling: 0, added: 0, released: 0 });
   }
+
   // Sum up the net change within each step (`later`) and after the last step (`end`).
   const later = steps.map(() => ({ allocated: 0, cooling: 0 }));
   const end = { allocated: 0, cooling: 0 };
@@ -73,6 +74,8 @@ export function useInSteps(
     found.added += change.allocated;
     found.released += change.released;
   }
+
+  // Walk back from the present, and undo the net change of each step.
   let level = allocated - end.allocated;
   let cool = -end.cooling;
   const current = stepOf(step, now);
@@ -85,6 +88,7 @@ export function useInSteps(
     level -= change.allocated;
     cool -= change.cooling;
   }
+
   return steps;
 }
 

@@ -38,6 +38,7 @@ interface Resize {
 export function growthOf(options: DhcpServersOptions, scope: Scope, resize: Resize): RemainingGrowth | undefined {
   const reserved = rangesWith('added_range', resize);
   if (reserved.length === 0) return undefined;
+
   const heldBack = rangesWith('former_end', resize);
   const { id, cidr, gatewayText, settings } = resize.after;
   const waiting = dhcpServersOf(options, resize.after).filter((server) => !isDhcpReady(server));
@@ -45,6 +46,7 @@ export function growthOf(options: DhcpServersOptions, scope: Scope, resize: Resi
     const servers = waiting.filter(({ needs }) => needs?.includes(need) ?? true);
     return servers.length > 0 && `On ${isLimited(scope) ? 'each host' : listOf(servers)}, ${text}`;
   };
+
   const length = `/${cidr.prefixLength}`;
   const mask = cidr.family === 4 ? `${length} (netmask ${netmaskOf(cidr.prefixLength)})` : length;
   const router = gatewayText === undefined ? 'any router' : `the router (${gatewayText})`;
@@ -56,6 +58,7 @@ export function growthOf(options: DhcpServersOptions, scope: Scope, resize: Resi
       `change the prefix length of the bridge's address to ${length}. For a libvirt network, use virsh net-edit.`,
     ),
   ];
+
   const steps = [
     ...(isRouted(resize.after) ? ['Route the new addresses to the bridge of the guests.'] : masks),
     on(
@@ -66,6 +69,7 @@ export function growthOf(options: DhcpServersOptions, scope: Scope, resize: Resi
     settings.ranges !== undefined &&
       `The network allocates only from its ranges. Add the new addresses that VMs may get: ippool network update ${id} --range ${[...settings.ranges, 'FIRST-LAST'].join()}`,
   ];
+
   const waitingFor = isLimited(scope) ? [] : waiting.map(({ name }) => name);
   return { reserved, heldBack, waitingFor, steps: steps.filter((step) => step !== false) };
 }

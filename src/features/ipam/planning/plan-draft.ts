@@ -49,6 +49,7 @@ export function* draftPlan(
     return each.minHosts === undefined ? each : { ...each, overhead: { ...each.settings, defaultGateway, provider } };
   });
   visibility.requireVrf(scope, vrf);
+
   const { strategy } = spec;
   try {
     const newOne = () => newId('net', random);
@@ -56,8 +57,10 @@ export function* draftPlan(
     const declared = spec.isDeclarative ? declaredBy(options, scope, vrf, spec.name) : undefined;
     const where = { pool, vrf, container, enclosing, declared, findOccupied };
     const found = yield* draft({ ...where, strategy, wanted, newId: newOne, defaultGateway });
+
     const origin = { at: 0, actor: scope.actor, request_id: scope.requestId };
     visibility.requireAccounts(scope, yield* mapStepwise(found.blocks, COPY, ({ added }) => ({ ...added, ...origin })));
+
     return {
       ...found,
       vrf,

@@ -136,6 +136,7 @@ export class Plans<P> {
     const { terms = {}, meta } = application;
     await transactions.latest();
     const findOccupied = await occupancy.load();
+
     const find = () => this.#require(scope, id);
     const decide = function* (origin: Origin): Steps<Decision<undefined>> {
       const { set, applied } = find();
@@ -145,6 +146,7 @@ export class Plans<P> {
       const applying: PlanApplied = { type: 'plan_applied', plan: id, ...origin };
       return { events, also: [applying], result: undefined };
     };
+
     const realized = await this.#mutex.runExclusive(async () => {
       const { set, applied } = this.#require(scope, id);
       const requests = requestsOf(applied ? [] : set.blocks, application);
@@ -157,6 +159,7 @@ export class Plans<P> {
           (network) => requests.get(network),
         );
       }
+
       await transactions.commitExclusive(
         scope,
         () => '',
@@ -164,6 +167,7 @@ export class Plans<P> {
       );
       return { isDryRun: false, networks: new Map<string, never>(), proposing: [] };
     });
+
     return { ...realized, result: this.#require(scope, id) };
   }
 

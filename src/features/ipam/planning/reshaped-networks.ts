@@ -25,6 +25,7 @@ export function reshapedBy(pool: AddressSpace, network: Network, events: readonl
   const event = events.find(({ type }) => type === 'networks_reshaped' || type === 'network_updated');
   const countOf = (wanted: PoolEvent['type']) => events.filter(({ type }) => type === wanted).length;
   const isReshaped = event?.type === 'networks_reshaped';
+
   const networks = [network, ...((isReshaped && event.merged) || []).flatMap((id) => pool.find(id) ?? [])];
   const before = networks.map((each) => ({
     network: addressSpaceOf([networkAdded(each)]).network(each.id), // a copy, because the network changes
@@ -32,6 +33,7 @@ export function reshapedBy(pool: AddressSpace, network: Network, events: readonl
     reservations: each.reservations.size,
   }));
   if (!isReshaped && event?.type !== 'network_updated') return { before: [], after: before };
+
   const { at: updated_at, actor, request_id } = event;
   const after = (isReshaped ? event.parts : [event]).map(({ gateway, cidr = network.cidrText, ...settings }) => {
     const { network: id } = settings;

@@ -116,6 +116,7 @@ export class Reshaping {
   ): Promise<ReshapedNetworks> {
     const { transactions, visibility, renumberings, checks, growth } = this.#options;
     const find = () => visibility.resolveNetwork(scope, text, vrf);
+
     const permitted = (by: typeof decide, origin: Origin) => {
       const network = find();
       const events = decideIf(precondition?.(network), () => by(network, origin));
@@ -127,6 +128,7 @@ export class Reshaping {
       }
       return events;
     };
+
     return transactions.commitExclusive(
       scope,
       () => alone ?? find().id,

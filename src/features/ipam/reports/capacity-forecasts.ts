@@ -53,6 +53,7 @@ export class CapacityForecasts {
     const { tenants, now } = this.#core;
     const { filling, recent } = await (isLimited(scope) ? this.#rank(scope) : this.#rankShared(scope));
     const isWanted = (network: Network) => isSelected(network, tenants.nameOf(network), filter);
+
     const first = Math.floor(now() / DAY_MS) - DAYS + 1;
     const days = Array.from({ length: DAYS }, (_, index) => ({ at: (first + index) * DAY_MS, added: 0 }));
     const slicer = new TimeSlicer(scope.isAbandoned);
@@ -63,6 +64,7 @@ export class CapacityForecasts {
       }
       if (slicer.isDue(GLANCE + steps.length)) await slicer.pause();
     }
+
     const networks = await slicer.filter(filling, ({ network }) => isWanted(network));
     return { networks: networks.slice(0, MAX_NETWORKS), days };
   }

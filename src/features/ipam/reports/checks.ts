@@ -54,8 +54,9 @@ interface CheckReport {
 const UNDERSIZED = 90;
 /** The maximum number of findings listed for each rule. */
 const MAX_FINDINGS = 1000;
-/** The cost of reading and checking one allocation, and one network, in steps of the time slicer. */
+/** The cost of reading and checking one allocation, in steps of the time slicer. */
 const READ = 8;
+/** The cost of checking one network. */
 const BLOCK = 40;
 
 /** Runs health checks on networks and allocations, in slices so that other requests are not delayed. */
@@ -80,12 +81,14 @@ export class Checks {
     const { transactions, visibility, tenants } = this.#core;
     const slicer = new TimeSlicer(scope.isAbandoned);
     await slicer.pause();
+
     const networks: Network[] = [];
     const counts = transactions.local().view(networks, ({ count }) => count);
     const blocks =
       network === undefined
         ? await slicer.run(visibility.listBlocks(scope, vrf))
         : await this.#blocksAt(scope, network, vrf, slicer);
+
     const found = new Findings(this.#settings.switches, severity);
     const byId = new Map<string, string | undefined>();
     const groups = new Map<string | undefined, Network[]>();
@@ -95,6 +98,7 @@ export class Checks {
       if (tenant !== undefined) byId.set(block.id, tenant);
       found.add(checkBlock(block, this.#settings.names, transactions.now()), tenant);
       if (block.kind !== 'network') continue;
+
       found.add(checkGuestSettings(block), tenant);
       found.add(
         checkFormerAddresses(block, (vmId) => this.#hasAddress(scope, tenant, vmId)),
@@ -105,10 +109,12 @@ export class Checks {
       if (group) group.push(block);
       else groups.set(tenant, [block]);
     }
+
     const shortages = (await this.shortages.find(scope, networks, UNDERSIZED)).filter(({ pool }) => !pool);
     for (const finding of await this.shortages.describe(scope, shortages)) {
       found.add([finding], byId.get(finding.objects[0]?.id ?? ''));
     }
+
     const steps = [checkContainers(await slicer.sort(blocks, byPosition))];
     for (const group of groups.values()) {
       const spansVrfs = (await slicer.filter(group, ({ vrf }) => vrf !== group[0]?.vrf)).length > 0;
@@ -120,6 +126,7 @@ export class Checks {
         if (slicer.isDue(BLOCK)) await slicer.pause();
       }
     }
+
     const view = JSON.stringify([scope.tenant, [...(scope.networks ?? [])], network, vrf]);
     await this.#checkAllocations(networks, view, found, byId, slicer);
     if (this.#hasUnknownHosts(scope)) {
@@ -127,6 +134,7 @@ export class Checks {
         found.add([finding], undefined);
       }
     }
+
     let allocations = 0;
     await slicer.each(counts, (count) => (allocations += count));
     return { findings: found.sorted(), counts: found.counts, networks: networks.length, allocations };
@@ -171,11 +179,13 @@ export class Checks {
     const { transactions, random } = this.#core;
     const hashes = (this.#hashes ??= new NameHashes(Math.floor(random() * 2 ** 32)));
     const surveys = (this.#surveys ??= new Surveys(hashes));
+
     const all: SurveyPart[] = [];
     let passing = 0;
     for (const network of networks) {
       if (slicer.isDue(GLANCE)) await slicer.pause();
       if (network.count === 0 && !surveys.has(network)) continue; // an emptied network still has cached parts to drop
+
       const check = new AllocationCheck(network);
       const tenant = tenants.get(network.id);
       const parts = await slicer.run(surveys.partsOf(network));
@@ -183,6 +193,7 @@ export class Checks {
       if (transactions.local().find(network.id) !== network) continue;
       for (const part of parts) all.push(part);
       if (!surveys.has(network)) passing += parts.length;
+
       const canShrink = !this.#options.realized.has(network.id);
       const findings = check.findings(parts, transactions.now());
       found.add(
@@ -195,6 +206,7 @@ export class Checks {
       }
       if (slicer.isDue(BLOCK)) await slicer.pause();
     }
+
     const names = new DuplicateNameCheck();
     for (const step of hashes.repeated(all, view, passing)) {
       if (typeof step !== 'number') names.compare(...step, (each) => new AllocationCheck(step[0]).subjectOf(each));

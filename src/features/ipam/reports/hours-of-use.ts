@@ -67,6 +67,7 @@ export class HoursOfUse {
         if (slicer.isDue(GLANCE + (hours?.[1].length ?? 0))) await slicer.pause();
       }
     };
+
     let first = Infinity;
     let after = '';
     for await (const { from, until, use } of history.use()) {
@@ -74,12 +75,14 @@ export class HoursOfUse {
       after = until;
       await merge(use, (hours) => (networks.has(hours[0]) ? hours : undefined));
     }
+
     if (after !== this.#after || this.#recent.size > MAX_SELECTIONS) this.#recent.clear();
     this.#after = after;
     const key = within
       ? JSON.stringify([within.networks, within.vrfs].map((map) => [[...map.keys()], [...map.values()]]))
       : '';
     let recent = this.#recent.get(key) ?? { use: new UseByHour(), until: after };
+
     await transactions.applied();
     const end = position();
     const state = stateOf();
@@ -90,6 +93,7 @@ export class HoursOfUse {
       return this.#continue(recent, end, within);
     });
     this.#recent.set(key, recent);
+
     await merge(networks, (id) => recent.use.stored(id));
     first = Math.min(first, recent.use.first);
     return { first: Number.isFinite(first) ? first : undefined, changes, state };

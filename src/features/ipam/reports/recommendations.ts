@@ -30,8 +30,9 @@ export interface RecommendationsOptions {
   readonly checks: Checks;
 }
 
-/** The cost of comparing two networks, and of planning one recommendation, in steps of the time slicer. */
+/** The cost of comparing two networks, in steps of the time slicer. */
 const COMPARE = 8;
+/** The cost of planning one recommendation. */
 const PLAN = 500;
 
 /** Recommends how to make better use of the addresses. */

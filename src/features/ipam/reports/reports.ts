@@ -25,8 +25,9 @@ export interface NetworkReport extends NetworkCounts {
   readonly expiring: number;
 }
 
-/** The cost of reading one allocation, and of counting one network, in steps of the time slicer. */
+/** The cost of reading one allocation, in steps of the time slicer. */
 const READ = 4;
+/** The cost of counting one network. */
 const COUNT = 20;
 
 /** Reports on the use of networks at one moment, in slices between which other requests are served. */

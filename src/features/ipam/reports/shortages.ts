@@ -80,12 +80,14 @@ export class Shortages {
         [id, settings.name].includes(DEFAULT_NETWORK_ID) || this.#options.hosts.isServed(id),
       tenantAtQuota: quotas.tenantsAtQuota(),
     };
+
     const verdicts = this.#verdictsFor(percent);
     const found: AddressShortage[] = [];
     for (const [index, network] of networks.entries()) {
       const { settings, freeSpace, pools } = network;
       const revision = freeSpace.revision;
       const tenantAtQuota = context.tenantAtQuota(network);
+
       let verdict = verdicts.get(network);
       if (verdict?.revision !== revision || verdict.settings !== settings || verdict.tenantAtQuota !== tenantAtQuota) {
         const whole = yield* shortageOf(network, context, percent);
@@ -97,6 +99,7 @@ export class Shortages {
       } else if (index % 100 === 0) {
         yield 100 * GLANCE;
       }
+
       for (const shortage of verdict.shortages) found.push(shortage);
     }
     return found;

@@ -96,6 +96,7 @@ export class Summaries {
     const errors: CheckFinding[] = [];
     const selected: Network[] = [];
     const marked: Network[] = [];
+
     for await (const entries of this.#containers.tree(scope, {})) {
       for (const { block, parent } of entries) {
         if (block.kind === 'container') continue;
@@ -106,6 +107,7 @@ export class Summaries {
         groups.account.add(settings.meta?.account, allocated);
         const labels = settings.meta?.labels;
         if (labels) for (const label of Object.entries(labels)) groups.label.add(label.join('='), allocated);
+
         if (!isSelected(block, tenant, filter)) continue;
         selected.push(block);
         count.add(block, parent);
@@ -113,9 +115,11 @@ export class Summaries {
         if (block.amount.missing > 0n) marked.push(block);
       }
     }
+
     const slicer = new TimeSlicer(scope.isAbandoned);
     let missingSince = Infinity;
     for (const network of marked) missingSince = Math.min(missingSince, await slicer.run(this.#marks.of(network)));
+
     const { vrf, tenant, account, label } = groups;
     return {
       ...count.result(),

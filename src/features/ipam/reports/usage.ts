@@ -73,8 +73,9 @@ const DAYS_OF_FORECAST = 182;
  * can ask for less.
  */
 const MAX_STEPS = 100_000;
-/** The cost of listing one network, and of computing one step of its usage, in units of the time slicer. */
+/** The cost of listing one network, in units of the time slicer. */
 const LIST = 20;
+/** The cost of computing one step of its usage. */
 const STEP = 4;
 
 /** Returns the units to count in a network: the network as a whole, or its pools. */
@@ -163,6 +164,7 @@ export class Usage {
     const sourcesOf = grouping === 'pool' ? poolSourcesOf : networkSourcesOf;
     const nameOf = this.#nameIn(grouping);
     const span = this.#spanOf(period);
+
     const names = new Set<string | undefined>();
     await slicer.each(select(), (network) => sourcesOf(network).map((source) => names.add(nameOf(source))), LIST);
     const count = names.size * (stepOf(span.step, span.last) - stepOf(span.step, span.first) + 1);
@@ -172,6 +174,7 @@ export class Usage {
         `but the limit is ${MAX_STEPS}; use a later from or a larger step`;
       throw new PoolError('invalid_request', text, { field: 'from' });
     }
+
     const groups = new Map<string | undefined, GroupOfUse>();
     const oldest = new Map<string | undefined, number>();
     for await (const { capacity, steps, createdIn, ...source } of this.#read(scope, select, sourcesOf, span)) {
@@ -191,6 +194,7 @@ export class Usage {
       addUse(group.steps, steps);
       if (createdIn !== undefined) group.created.set(createdIn, (group.created.get(createdIn) ?? 0) + 1);
     }
+
     const sizeOf = ({ steps }: UseSeries) => steps.at(-1)?.allocated ?? 0;
     const orderOf = ({ name }: GroupOfUse) => oldest.get(name) ?? 0;
     return slicer.sort([...groups.values()], (a, b) => sizeOf(b) - sizeOf(a) || orderOf(a) - orderOf(b));
@@ -204,6 +208,7 @@ export class Usage {
   async *#read(scope: Scope, select: () => readonly Network[], sourcesOf: SourcesOf, span: Span) {
     const { transactions, visibility } = this.#core;
     const slicer = new TimeSlicer(scope.isAbandoned);
+
     const keys = new Set<string>();
     const ids = new Map<string, number>();
     const own = visibility.within(scope);
@@ -213,11 +218,13 @@ export class Usage {
       for (const { key } of sourcesOf(network)) keys.add(key);
       if (own) ids.set(network.id, 0);
     };
+
     const capture = (network: Network) =>
       sourcesOf(network).map(({ key, present }) => {
         const now = present();
         return { key, network, now, reachable: network.pools ? reachableCapacity(network) : now.capacity };
       });
+
     const { added } = transactions.local();
     await slicer.each(select(), include, LIST);
     const open = () => {
@@ -229,6 +236,7 @@ export class Usage {
     };
     const read = await this.#hours.read(keys, open, slicer, within);
     const { first: oldest = span.now, changes, state } = read;
+
     for (const sources of state) {
       for (const { key, network, now, reachable } of sources) {
         const since = visibility.seesSince(scope, network);

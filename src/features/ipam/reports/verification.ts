@@ -79,6 +79,7 @@ export class Verification {
     await slicer.pause();
     transactions.local();
     const view = await slicer.run(visibility.view(scope, (network) => ({ network, count: network.count })));
+
     const found = new Map<ConflictKind, FoundConflict[]>();
     const bySeverity = { high: 0, medium: 0, low: 0 };
     const add: Add = (kind, object, problem, remedy) => {
@@ -95,12 +96,14 @@ export class Verification {
         });
       }
     };
+
     let networks = 0;
     let allocations = 0;
     let compared = 0;
     for (const { network, count } of view) {
       networks++;
       allocations += count;
+
       // Release expired leases before reporting them as overdue, because a server that has just started may not have done so yet.
       if (this.#hasOverdueLease(network)) await transactions.settle(network);
       this.#checkNetwork(network, add);
@@ -110,13 +113,16 @@ export class Verification {
         }
         if (slicer.isDue(STEP)) await slicer.pause();
       }
+
       if (compared < MAX_SAMPLES) compared += await this.#compare(network, add, slicer);
       if (slicer.isDue(STEP)) await slicer.pause();
     }
+
     const replicas = isLimited(scope) ? undefined : this.#replicas?.();
     if (replicas && replicas.different > 0) {
       add('replica_mismatch', undefined, `has another checksum than ${replicas.different} of the other nodes`);
     }
+
     const conflicts = [...found.values()].flat();
     const count = bySeverity.high + bySeverity.medium + bySeverity.low;
     return { conflicts, count, bySeverity, networks, allocations, compared, replicas };

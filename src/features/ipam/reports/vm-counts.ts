@@ -88,8 +88,10 @@ export class VmCounts {
       withLifetimes: new Set<string>(),
       at: now(),
     };
+
     const isCounted = ({ network, allocation }: LocatedAllocation) =>
       networks.has(network) && (allocation.attributes.expires_at ?? Infinity) > count.at;
+    // A VM with many addresses is counted at its first visit and remembered, so that they are not looked up again for each of them.
     const large = new Set<string>();
     const visit = ({ network, allocation: { vm_id, offset } }: LocatedAllocation) => {
       if (vm_id === '' || large.has(vm_id)) return;
@@ -98,6 +100,7 @@ export class VmCounts {
       const [first] = own;
       if (all.length > FEW_ADDRESSES) for (const { allocation } of all) large.add(allocation.vm_id);
       else if (first?.network !== network || first.allocation.offset !== offset) return;
+
       if (first) count.total++;
       for (const host of new Set(own.map(({ allocation }) => allocation.attributes.host))) {
         if (host !== undefined) count.byHost.set(host, (count.byHost.get(host) ?? 0) + 1);
@@ -110,6 +113,7 @@ export class VmCounts {
         if (lifetime !== undefined) count.withLifetimes.add(host);
       }
     };
+
     for (const network of networks) {
       await slicer.each(network.allocations(), (allocation) => visit({ network, allocation }), LOOKUP);
     }

@@ -49,6 +49,7 @@ export function reportAddress(
 ): AddressDetails {
   const now = addressStateAt(network, offset);
   const withheld = whyWithheld(network, { first: offset, last: offset }, strangers, isTenantAtQuota);
+
   const reasons = {
     pin: `it is ${describePin(seesHosts(scope) ? strangers?.pins?.at(network, offset)[0] : undefined)}`,
     device: 'an unknown device uses it, so it is allocated only if requested explicitly',
@@ -57,6 +58,7 @@ export function reportAddress(
     quota: `${isTenantAtQuota ? "the network's tenant" : 'the network or its pool'} has reached its quota`,
   };
   const reason = whyUnavailable(network, offset, now) ?? (withheld && reasons[withheld]);
+
   return {
     network,
     offset,

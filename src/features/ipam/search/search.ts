@@ -38,7 +38,7 @@ export interface Found {
 const PART = 1000;
 /** The cost, in steps, of reading an allocation. */
 const READ = 4;
-/** The cost of scanning a network, measured in lookups of one record: `TRIES` lookups, plus one for every `GLANCES` allocations. */
+// Scanning a network costs as much as `TRIES` lookups of one record, plus one lookup for every `GLANCES` allocations.
 const TRIES = 2;
 const GLANCES = 64;
 

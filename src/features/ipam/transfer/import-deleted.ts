@@ -21,9 +21,11 @@ export function importDeleted(
 ): Deletion | undefined {
   const { id, vrf, cidr, kept_until: until, deleted_at: since = origin.at, reservations = [] } = spec;
   visibility.requireVrf(scope, vrf);
+
   const isSame = (other: Deletion) =>
     other.network === id || (other.cidr === cidr && (other.vrf ?? DEFAULT_VRF) === vrf && other.kept.until === until);
   if (pool.find(id) ?? pool.tree.find(id) ?? pool.deleted.at(origin.at).find(isSame)) return undefined;
+
   const vrfField = vrf === DEFAULT_VRF ? {} : { vrf };
   const state = new AddressSpace();
   const events: Restorable['events'][number][] = [];
@@ -33,6 +35,7 @@ export function importDeleted(
     state.apply(event);
     events.push(event);
   };
+
   const parsed = parseCidr(cidr);
   if (spec.kind === 'container' && parsed) {
     const { created_at, updated_at } = spec;
@@ -42,11 +45,13 @@ export function importDeleted(
   } else {
     add(restoreNetwork(spec, vrfField, origin));
   }
+
   const network = state.find(id);
   for (const reservation of network ? reservations : []) {
     const event = network && restoreReservation(network, reservation, origin);
     if (event) add(event);
   }
+
   const type = spec.kind === 'container' ? 'container_removed' : 'network_removed';
   return { type, network: id, ...vrfField, cidr, kept: { since, until, events }, ...origin };
 }

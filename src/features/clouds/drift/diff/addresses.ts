@@ -50,6 +50,7 @@ export class AddressDiff {
   /** Collects the addresses of a domain. @param isContested whether the domain overlaps another domain in its VRF */
   *collect(domain: MappedDomain, isContested: boolean): DiffSteps {
     if (domain.addresses.length === 0) return;
+
     const { desired, records } = this.#input;
     const links = new Map<string, ResourceLink>();
     const reserved = new Set<string | undefined>();
@@ -60,16 +61,19 @@ export class AddressDiff {
       }
       yield;
     }
+
     const vrfs = domain.linkedVrfs.length > 1 ? domain.linkedVrfs : [];
     for (const observation of domain.addresses) {
       yield;
       const address = parseAddress(observation.resource.ip);
       if (!address) continue;
       if (domain.id === '') this.#noteLoose(observation);
+
       const moved = vrfs.map((vrf) => desired.findNetworkAt(address, vrf)).find((each) => each && links.has(each.id));
       const block = moved ?? (isUntouched(domain) ? undefined : desired.findNetworkAt(address, domain.vrf));
       const link = block && links.get(block.id);
       if (isContested && !link) continue;
+
       if (link && observation.account !== link.account) this.#noteListing(link, observation);
       const isReserved = reserved.has(observation.resource.ip);
       if (block) {
@@ -84,11 +88,13 @@ export class AddressDiff {
   *compare(): DiffSteps {
     const { desired, records } = this.#input;
     yield* this.#collectWire();
+
     const shown = new Set<Use | undefined>();
     for (const declined of records.declined) {
       const block = desired.find(declined.block);
       const address = parseAddress(declined.address);
       if (!block || !address || !desired.isExcluded(block, address)) continue;
+
       const use = this.#uses.get(block.id)?.get(declined.address);
       const allocation = desired.findAllocation(block, address);
       const observation = use?.difference?.observation;
@@ -108,10 +114,12 @@ export class AddressDiff {
         declined,
       };
     }
+
     const vms = this.#uses.size + records.links.size === 0 ? new Set<string>() : yield* this.#findVms();
     for (const uses of this.#uses.values()) {
       for (const use of uses.values()) yield shown.has(use) ? undefined : this.#finish(use, vms);
     }
+
     yield* this.#findUnseen(vms);
   }
 
@@ -206,6 +214,7 @@ export class AddressDiff {
       yield;
       const watch = block.count === 0 ? undefined : this.#findWatch(block);
       if (!watch || watch.link.at > watch.latest) continue;
+
       const { link, latest } = watch;
       const uses = this.#uses.get(block.id);
       for (const allocation of desired.allocations(block)) {

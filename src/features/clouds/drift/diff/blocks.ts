@@ -44,25 +44,30 @@ export class BlockDiff {
     const vrfs = new Set<string>();
     const unlinked = [] as ObservedPrefix[];
     this.#noteListing(domain);
+
     for (const observation of network ? [network, ...subnets] : subnets) {
       const cidrs = cidrsOf(observation);
       const links = this.#input.records.linksOf(observation.key);
       const linked = resolveLinks(this.#input, links);
       const pairs = pairCidrs(cidrs, linked);
+
       this.#reached += links.length;
       for (const each of linked) {
         vrfs.add(each.block.vrf);
         if (!pairs.includes(each)) this.#suspects.add(each.block.id);
       }
+
       let index = 0;
       for (const text of cidrs) {
         const pair = pairs[index++];
         if (pair) for (const difference of compareLinked(this.#input, observation, text, pair)) yield difference;
         else if (observation !== network || !isAllOfSubnet(domain, text)) unlinked.push({ observation, text });
       }
+
       if (observation.region !== domain.region) this.#noteListing(observation);
       yield;
     }
+
     return { vrfs, unlinked };
   }
 
@@ -108,6 +113,7 @@ export class BlockDiff {
         yield { kind: 'missing', vrf: block.vrf, subject: block.cidrText, remedies, observation, block, link };
       }
     }
+
     if (this.#listed.size === 0) return;
     for (const block of desired.networks()) {
       const { meta, drain } = block.settings;

@@ -63,6 +63,7 @@ export function compareLinked(
   const { block, link } = linked;
   // A listing from the time of creation may show the subnet half finished, for example without its tags.
   if (link.is_new && isAwaited(input.observed, link)) return [];
+
   const kinds: Difference['kind'][] = subject === block.cidrText ? [] : ['cidr_mismatch'];
   const details: Difference['kind'][] = [];
   if (isElsewhere(block, observation)) details.push('moved');
@@ -73,6 +74,7 @@ export function compareLinked(
     const remedies = kind === 'cidr_mismatch' ? (['correct', 'unlink'] as const) : CORRECT;
     return { kind, vrf: block.vrf, subject, remedies, observation, block, link };
   });
+
   const reserved = subject === block.cidrText ? findFreeReserved(input, observation, block) : undefined;
   if (reserved !== undefined) {
     differences.push({
@@ -85,6 +87,7 @@ export function compareLinked(
       link,
     });
   }
+
   return differences;
 }
 

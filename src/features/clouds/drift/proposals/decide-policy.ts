@@ -63,10 +63,12 @@ function tighten(table: ProposalTable, policies: readonly Policy[], origin: Drif
 function refuseMistake(policy: Policy): void {
   const { approvals, expires_seconds, may_delete, min_size = 0, max_size = Infinity } = policy;
   const refuse = (field: keyof Policy, text: string) => new PoolError('invalid_request', text, { field });
+
   if ((approvals ?? expires_seconds ?? may_delete) === undefined) {
     throw refuse('approvals', 'The policy sets nothing: add approvals, expires_seconds, or may_delete');
   }
   if (min_size > max_size) throw refuse('max_size', `max_size is invalid: it must be at least min_size, ${min_size}`);
+
   const idle = (['provider', 'severity'] as const).find((field) => policy[field] !== undefined);
   if (idle && DESTRUCTIONS.some((kind) => kind === policy.kind)) {
     throw refuse(idle, `${idle} is invalid: it does not apply to a policy of kind ${policy.kind}; omit it`);
@@ -74,6 +76,7 @@ function refuseMistake(policy: Policy): void {
   if (policy.kind === 'release_addresses' && policy.account !== undefined) {
     throw refuse('account', 'account is invalid: a release_addresses proposal can span several accounts; omit it');
   }
+
   if (may_delete === undefined) return;
   if (policy.provider === undefined) {
     throw refuse(

@@ -32,17 +32,20 @@ export function decidePropose(
 ): ProposalDecision {
   const open = [...table.open.values()].filter((proposal) => !isOverdue(proposal, origin.at));
   const events: ProposalMade[] = [];
+
   const proposals = drafts.map((draft) => {
     const find = (test: typeof isSameAction) =>
       open.find((proposal) => test(proposal.made.action, draft.action) && !isOutdated(proposal, draft));
     const equal = find(isSameAction);
     if (equal) return equal;
+
     const rival = find(isContradiction);
     if (rival) throw contradiction(rival.made);
     if (open.length >= MAX_OPEN) {
       const text = `The limit of ${MAX_OPEN} open proposals is reached: approve, reject, or withdraw some first (ippool proposal list)`;
       throw new PoolError('quota_exceeded', text);
     }
+
     const made = {
       type: 'proposal_made',
       ...draft,
@@ -54,6 +57,7 @@ export function decidePropose(
     open.push(proposal);
     return proposal;
   });
+
   return { proposals, events };
 }
 

@@ -15,20 +15,24 @@ const MAX_VALUE_LENGTH = 256;
 /** See `ProviderWriter.callsOf`. */
 export function awsCallsOf(action: ProviderAction, settings: AwsSettings): PlannedCall[] {
   checkLocation(action, settings);
+
   if (action.kind === 'create_subnet') {
     checkCreation(action);
     const { TagSpecifications: [{ Tags = [] } = {}] = [], ...members } = subnetCreationOf(action);
     const words = Object.entries(members).map(([name, value]) => `${name}=${String(value)}`);
     return [{ operation: 'CreateSubnet', detail: `${words.join(' ')} ${formatTags(Tags)}` }];
   }
+
   // The ID is used in an EC2 filter, where the wildcard `*` would match every subnet.
   requireThat(/^subnet-\w+$/.test(action.subnet), 'subnet', 'the id of a subnet, such as subnet-0a1b2c3d');
   if (action.kind === 'delete_subnet') return [{ operation: 'DeleteSubnet', detail: `SubnetId=${action.subnet}` }];
+
   if (action.kind === 'tag_subnet') {
     const { subnet, tags = {}, untags = [] } = action;
     checkTags('tags', tags, MAX_TAGS);
     checkTags('untags', Object.fromEntries(untags.map((key) => [key, ''])), MAX_TAGS);
     requireThat(!untags.some((key) => Object.hasOwn(tags, key)), 'untags', 'disjoint from the names in tags');
+
     const call = (operation: string, list: Tag[]) =>
       list.length > 0 ? [{ operation, detail: `Resources=${subnet} ${formatTags(list)}` }] : [];
     return [
@@ -39,6 +43,7 @@ export function awsCallsOf(action: ProviderAction, settings: AwsSettings): Plann
       ...call('CreateTags', toTags(tags)),
     ];
   }
+
   requireThat(
     actionCidrOf(action).family === 6,
     'cidr',

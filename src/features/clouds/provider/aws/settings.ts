@@ -44,12 +44,14 @@ export function parseAwsSettings(settings: ProviderSettings): AwsSettings {
   if (accounts === undefined && (role ?? externalId) !== undefined) {
     throw invalidSetting('accounts', 'set together with a role: list the accounts in which ippool assumes it');
   }
+
   const url = textSetting(
     settings,
     'queue',
     QUEUE,
     'a URL such as https://sqs.eu-west-1.amazonaws.com/123456789012/ippool',
   );
+
   return {
     regions: listSetting(settings, 'regions', AWS_REGION, 'comma-separated regions, such as eu-west-1,us-east-1'),
     accounts,

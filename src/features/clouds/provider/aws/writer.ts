@@ -86,6 +86,7 @@ async function inspectRange(
   );
   const state = block?.Ipv6CidrBlockState?.State;
   if (state === 'associating' || state === 'disassociating') return { isPending: true };
+
   if (action.kind === 'add_range') {
     if (block) return {};
     return {
@@ -94,6 +95,7 @@ async function inspectRange(
       ),
     };
   }
+
   if (!block) return {};
   // A subnet has at most one IPv6 block, so every IPv6 address in it is from this one.
   const hasIpv6 = ({ Ipv6Addresses = [], Ipv6Prefixes = [] }: NetworkInterface) =>

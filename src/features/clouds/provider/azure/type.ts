@@ -54,6 +54,7 @@ function azureProvider(settings: AzureSettings, context: ProviderContext): Provi
   ) {
     const id = subscriptions.find((each) => account === `azure:${each}`);
     if (id === undefined) throw new ProviderError('gone', `${account} is not a subscription of this provider`);
+
     const read = async (link: string | undefined) => {
       const { items, next } = await api.list(operation, link ?? pathOf(id, name), item, signal);
       const here = items.filter(({ location }) => location === region) as Static<Collection['item']>[];

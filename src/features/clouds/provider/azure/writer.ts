@@ -58,6 +58,7 @@ export function azureWriter(api: AzureApi, settings: AzureSettings): ProviderWri
 
 function callsOf(action: ProviderAction, { subscriptions, regions, hasOutboundAccess }: AzureSettings): PlannedCall[] {
   const { kind, account, region } = action;
+
   // Refuse an action in an account or region that the provider does not read.
   const accounts = subscriptions.map((id) => `azure:${id}`);
   requireThat(
@@ -66,10 +67,12 @@ function callsOf(action: ProviderAction, { subscriptions, regions, hasOutboundAc
     `an account that the provider reads, such as ${accounts[0] ?? ''}`,
   );
   requireThat(regions.includes(region), 'region', `a region that the provider reads, such as ${regions[0] ?? ''}`);
+
   if (kind === 'delete_subnet') {
     requireThat(isId(action.subnet, 3), 'subnet', 'GROUP/NETWORK/NAME in lowercase, such as shop/main/web');
     return [{ operation: DELETE, detail: `subnet=${action.subnet}` }];
   }
+
   requireThat(kind === 'create_subnet', 'kind', 'create_subnet or delete_subnet in Azure');
   requireThat(isId(action.parent ?? '', 2), 'parent', 'GROUP/NETWORK in lowercase, such as shop/main');
   requireThat(
@@ -82,11 +85,13 @@ function callsOf(action: ProviderAction, { subscriptions, regions, hasOutboundAc
     'name',
     `other than ${action.name}: Azure needs exactly that name, and ippool would append its mark; create this subnet in Azure, and import it`,
   );
+
   const { family, prefixLength: length } = actionCidrOf(action);
   requireThat(family === 4, 'cidr', 'IPv4: every Azure subnet needs an IPv4 prefix');
   requireThat(length >= 2 && length <= 29, 'cidr', `a /2 to a /29 in Azure, not a /${length}`);
   requireRouter(action, 'Azure');
   requireThat(action.zone === undefined, 'zone', 'omitted: an Azure subnet spans all zones of its region');
+
   return [
     {
       operation: CREATE,

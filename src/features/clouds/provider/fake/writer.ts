@@ -97,6 +97,7 @@ function process(
     const other = subnets.find((each) => each.network === network && each.cidrs.some(overlapsWith(action.cidr)));
     if (other) throw refusal('denied', `${action.cidr} conflicts with ${other.id}`);
   };
+
   if (operation === 'CreateSubnet' && action.kind === 'create_subnet') {
     const { parent: network = `net-${requestId}`, name, cidr, zone, mark } = action;
     requireFree(network);
@@ -104,8 +105,10 @@ function process(
     const after = { kind: 'subnet', id: `subnet-${requestId}`, ...facts, tags: { [MARK_TAG]: mark } } as const;
     return { before: undefined, after };
   }
+
   const before = subnets.find((each) => each.id === id);
   if (!before) throw refusal('gone', `The subnet ${id} does not exist`);
+
   if (operation === 'AddTags') return { before, after: { ...before, tags: { ...before.tags, ...tagsOf(action) } } };
   if (operation === 'RemoveTags') {
     const tags = Object.entries(before.tags ?? {}).filter(([name]) => !untagsOf(action).includes(name));
@@ -115,6 +118,7 @@ function process(
     requireFree(before.network);
     return { before, after: { ...before, cidrs: [...before.cidrs, action.cidr].sort() } };
   }
+
   if (usersOf(site, action, before)) throw refusal('denied', `${action.cidr} is in use`);
   const cidrs = before.cidrs.filter((cidr) => cidr !== action.cidr);
   return { before, after: operation === 'DeleteSubnet' ? undefined : { ...before, cidrs } };

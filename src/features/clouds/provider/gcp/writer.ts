@@ -59,21 +59,26 @@ class Inspector {
 
   async inspect(action: ProviderAction): Promise<Progress> {
     if (action.kind === 'create_subnet') return this.#creation(action);
+
     const { subnet: subnetwork, cidr } = action;
     const found = await this.#find(action, subnetwork);
     if (!found) return {};
     const subnet = translateGcpSubnet(found);
+
     if (action.kind === 'delete_subnet') {
       return { subnet, usedBy: await this.#usersOf(action), change: { operation: 'subnetworks.delete', subnetwork } };
     }
+
     const { fingerprint, secondaryIpRanges: ranges = [] } = found;
     // A patch replaces all ranges. With the fingerprint, Google refuses it if they have changed since this reading.
     const patch = (secondaryIpRanges: typeof ranges) =>
       ({ operation: 'subnetworks.patch', subnetwork, body: { fingerprint, secondaryIpRanges } }) as const;
     const range = ranges.find(({ ipCidrRange }) => canonicalCidrs([ipCidrRange]).includes(cidr));
+
     if (action.kind === 'add_range' && !range) {
       return { subnet, change: patch([...ranges, { rangeName: action.name, ipCidrRange: cidr }]) };
     }
+
     if (action.kind !== 'remove_range') return { subnet };
     if (found.ipCidrRange === cidr) {
       throw new ProviderError('denied', `${cidr} is the primary range of ${subnetwork}: delete the subnetwork instead`);

@@ -56,6 +56,7 @@ export function translateLibvirtAddresses(
       }
     }
   }
+
   for (const network of networks) {
     const add = (source: 'lease' | 'static', { ip, mac, hostname }: LibvirtDhcpHost) => {
       const id = `${network.uuid}/${ip}`;
@@ -65,6 +66,7 @@ export function translateLibvirtAddresses(
     for (const lease of leases.get(network.uuid) ?? []) add('lease', lease);
     for (const host of network.hosts) add('static', host);
   }
+
   return [...addresses.values()];
 }
 

@@ -41,6 +41,7 @@ export function libvirtWriter(virsh: Virsh, forward: string): ProviderWriter {
       if (!(await isIn(''))) return { subnet, next: command('net-start', uuid) };
       return { subnet, next: (await isIn('--autostart')) ? undefined : command('net-autostart', uuid) };
     }
+
     const subnet = networks.flatMap(translateLibvirtSubnets).find(({ cidrs }) => cidrs.includes(action.cidr));
     const rival = networks.find((each) => each.uuid === uuid || (!subnet && each.name === name));
     if (rival) {
@@ -49,6 +50,7 @@ export function libvirtWriter(virsh: Virsh, forward: string): ProviderWriter {
         `libvirt already has a network ${rival.name} that ippool did not define for ${action.cidr}: use another name`,
       );
     }
+
     const tags = { ...action.tags, [MARK_TAG]: uuid };
     const xml = formatNetwork({
       uuid,
@@ -87,9 +89,11 @@ export function libvirtWriter(virsh: Virsh, forward: string): ProviderWriter {
     reservedIn: (action) => ({ gateway: newSubnetGatewayOf(action) }),
     async inspect(action, signal) {
       recheck(() => callsOf(action, forward));
+
       const { networks, isPartial } = await readTaggedNetworks(virsh, signal);
       if (isPartial) throw new ProviderError('transient', 'The libvirt networks changed while they were being read');
       if (action.kind === 'create_subnet') return inspectCreation(action, networks, signal);
+
       const subnet = networks.flatMap(translateLibvirtSubnets).find(({ id }) => id === action.subnet);
       const network = networks.find(({ uuid }) => uuid === subnet?.network);
       if (!network) return {};
@@ -108,8 +112,10 @@ function callsOf(action: ProviderAction, forward: string): PlannedCall[] {
   );
   const uuid = action.kind === 'create_subnet' ? action.mark : action.subnet.replace(/\/.*/, '');
   requireThat(UUID.test(uuid), action.kind === 'create_subnet' ? 'mark' : 'subnet', 'based on a lowercase UUID');
+
   const commands = (...operations: string[]) => operations.map((operation) => ({ operation, detail: uuid }));
   if (action.kind === 'delete_subnet') return commands('net-destroy', 'net-undefine');
+
   requireTags(action, /^[^\p{Cc}\p{Cs}\p{NChar}]+$/u, 'text that XML can hold, without control characters');
   const tags = formatTagging(action);
   if (action.kind === 'tag_subnet') {
@@ -120,8 +126,10 @@ function callsOf(action: ProviderAction, forward: string): PlannedCall[] {
     );
     return [{ operation: 'net-define', detail: `uuid=${uuid} ${tags}` }];
   }
+
   requireThat(NAME.test(action.name), 'name', 'at most 64 letters, digits, and . _ -, with a letter or digit first');
   requireThat(action.parent === undefined, 'parent', 'omitted: in libvirt, each subnet gets its own network');
+
   const ip = `${newSubnetGatewayOf(action)}/${actionCidrOf(action).prefixLength}`;
   const detail = `name=${action.name} uuid=${uuid} forward=${forward} ip=${ip} ${tags}`.trimEnd();
   return [{ operation: 'net-define', detail }, ...commands('net-start', 'net-autostart')];

@@ -30,6 +30,7 @@ export async function readCredentials(
   context: ProviderContext,
 ): Promise<NeutronCredentials> {
   const variables = secret === undefined ? context.environment : parseOpenrc(await context.readSecret(secret));
+
   const find = (name: string) => variables[`OS_${name}`] || undefined;
   const need = (name: string) => {
     const value = find(name);
@@ -44,17 +45,20 @@ export async function readCredentials(
       ? { id }
       : { name: need(name), domain: domain && !domainId ? { name: domain } : { id: domainId ?? 'default' } };
   };
+
   const common = {
     url: `${need('AUTH_URL').replace(/(?:\/v3)?\/*$/, '')}/v3`,
     interface: (find('INTERFACE') ?? 'public').replace(/URL$/, ''),
     region: find('REGION_NAME'),
     ca: await readCa(find('CACERT')),
   };
+
   if (!Object.keys(variables).some((name) => name.startsWith('OS_APPLICATION_CREDENTIAL_') && variables[name])) {
     const user = { ...reference('USER', 'USERNAME'), password: need('PASSWORD') };
     const scope = { project: reference('PROJECT', 'PROJECT_NAME') };
     return { ...common, identity: { methods: ['password'], password: { user } }, scope };
   }
+
   const name = find('APPLICATION_CREDENTIAL_NAME');
   const which = name ? { name, user: reference('USER', 'USERNAME') } : { id: need('APPLICATION_CREDENTIAL_ID') };
   const application_credential = { ...which, secret: need('APPLICATION_CREDENTIAL_SECRET') };

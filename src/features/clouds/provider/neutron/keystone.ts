@@ -174,6 +174,7 @@ export class Keystone {
       response.body,
       'Keystone',
     ).token;
+
     const endpoints = catalog.flatMap((each) => (each.type === 'network' ? each.endpoints : []));
     const neutronUrls = new Map(
       endpoints.flatMap((each) => (each.interface === wanted ? [[each.region_id ?? '', each.url]] : [])),
@@ -184,6 +185,7 @@ export class Keystone {
         `The catalog has no ${wanted} endpoint of the type network: check OS_INTERFACE`,
       );
     }
+
     const isAdmin = roles.some(({ name }) => name.toLowerCase() === 'admin');
     return {
       session: {

@@ -35,12 +35,14 @@ export function neutronProvider(keystone: Keystone, selection: NeutronSelection,
     const readable = await keystone.projects(signal);
     const projects = new Map<string, { id: string; name?: string }>(readable.map((each) => [each.id, each]));
     const find = (wanted: string) => [...projects.values()].filter(({ id, name }) => id === wanted || name === wanted);
+
     if (selection.projects?.some((wanted) => find(wanted).length === 0) ?? true) {
       for (const region of await readRegions(signal)) {
         const networks = await (await Neutron.in(region, keystone, undefined, signal)).all('networks', {});
         for (const { project_id: id } of networks) if (id && !projects.has(id)) projects.set(id, { id });
       }
     }
+
     const absent = selection.projects?.find((wanted) => find(wanted).length === 0);
     if (absent !== undefined) {
       throw new ProviderError(
@@ -48,6 +50,7 @@ export function neutronProvider(keystone: Keystone, selection: NeutronSelection,
         `The project ${absent} is not visible to the credentials: add a role, or correct settings.projects`,
       );
     }
+
     return [...new Set(selection.projects?.flatMap(find) ?? projects.values())].sort((a, b) => (a.id < b.id ? -1 : 1));
   }
 
@@ -88,6 +91,7 @@ export function neutronProvider(keystone: Keystone, selection: NeutronSelection,
       (await readRegions(signal)).includes(at.region) &&
       (!selection.projects || (await readProjects(signal)).some(({ id }) => id === project));
     if (hasRole && isSelected) return { neutron, project };
+
     const remedy = isSelected
       ? 'give the credentials the member role in that project'
       : 'correct settings.projects or settings.regions';

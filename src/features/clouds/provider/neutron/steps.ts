@@ -54,27 +54,33 @@ export function addressSteps(
       return owner && owner !== project ? { ...address, network_account: ACCOUNT_PREFIX + owner } : address;
     });
   };
+
   const ports = async (marker: string | undefined) => {
     const { items, next } = await neutron.page('ports', own, marker);
     return { resources: await withAccounts(items.filter((port) => !isFloating(port)).flatMap(portAddresses)), next };
   };
+
   const floatingIps = async (marker: string | undefined) => {
     if (marker === undefined && !(await neutron.hasRouters())) return { resources: [] };
     const { items, next } = await neutron.page('floatingips', own, marker);
     return { resources: await withAccounts(items.flatMap(floatingAddresses)), next };
   };
+
   const others = async (marker: string | undefined) => {
     const { items, next } = await neutron.page('networks', own, marker);
     const networks = items.map(({ id }) => id);
     const all = await neutron.all('ports', { network_id: networks });
+
     // The owner of a network sees all of its ports, but only an administrator sees the floating IPs of others.
     const floating = all.some(isFloating) ? await neutron.all('floatingips', { floating_network_id: networks }) : [];
     const owners = new Map(floating.map(({ id, project_id }) => [id, project_id]));
     const ownerOf = (port: Item<'ports'>) => (isFloating(port) ? owners.get(port.device_id ?? '') : port.project_id);
+
     const foreign = all.filter((port) => ownerOf(port) !== project);
     const listed = foreign.some(ownerOf) ? await readListed() : [];
     return { resources: foreign.filter((port) => !listed.includes(ownerOf(port) ?? '')).flatMap(portAddresses), next };
   };
+
   return [
     { name: 'ports', read: ports },
     { name: 'floatingips', read: floatingIps },

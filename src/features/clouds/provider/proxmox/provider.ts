@@ -61,6 +61,7 @@ async function* listAddresses(
   const vnets = new Set((await cluster.vnets(signal)).map(({ vnet }) => vnet));
   // Skip templates: they never run, so their addresses are not in use.
   const rest = guests.filter(({ vmid, template }) => vmid > Number(checkpoint ?? 0) && Number(template) !== 1);
+
   // A failed node still counts as online for a while. Skip its other guests, because each would wait through all retries.
   const unreachable = new Set<string>();
   const readConfig = async (guest: ProxmoxGuestEntry): Promise<ProxmoxGuestConfig | undefined> => {
@@ -72,6 +73,7 @@ async function* listAddresses(
       return undefined;
     }
   };
+
   do {
     const batch = rest.splice(0, GUESTS_PER_PAGE);
     const page = { resources: [] as ObservedAddress[], isPartial };
@@ -80,6 +82,7 @@ async function* listAddresses(
       if (config) page.resources.push(...translateProxmoxAddresses(guest, config, vnets));
       else page.isPartial = true;
     }
+
     if (rest.length === 0) {
       page.resources = page.resources.concat((await cluster.ipamEntries(signal)).flatMap(toLeases));
       page.isPartial ||= !(await cluster.canSeeAll('/sdn', signal));

@@ -67,6 +67,7 @@ function changesOf(action: ProviderAction): ProxmoxChange[] {
     'a subnet action: Proxmox VE has no additional ranges',
   );
   requireThat(mark === undefined || UUID.test(mark), 'mark', 'a UUID in lower case');
+
   if (action.kind === 'delete_subnet') {
     requireThat(
       /^\w+-[0-9a-f.:]+-\d+$/i.test(action.subnet),
@@ -76,6 +77,7 @@ function changesOf(action: ProviderAction): ProxmoxChange[] {
     if (mark === undefined) return [deleteSubnet('VNET', action.subnet), APPLY];
     return [deleteSubnet(vnetOf(mark), action.subnet), deleteVnet(vnetOf(mark)), APPLY];
   }
+
   requireTags(action, /^[\w.:/=@-]+$/, 'letters, digits, and . _ : / = @ - in Proxmox VE');
   if (action.kind === 'tag_subnet') {
     requireThat(
@@ -87,6 +89,7 @@ function changesOf(action: ProviderAction): ProxmoxChange[] {
     requireThat(!namesVlan, 'tags.vlan', 'left unchanged: a different VLAN would disconnect the guests');
     return [updateVnet(vnetOf(mark), `(${formatTagging(action)})`), APPLY];
   }
+
   requireThat(ZONE.test(action.zone ?? ''), 'zone', 'the ID of the SDN zone in which to create the vnet');
   requireThat(action.parent === undefined, 'parent', 'omitted: in Proxmox VE, each subnet gets its own vnet');
   requireThat(/^\w[\w.-]*$/.test(action.name), 'name', 'letters, digits, and . _ - in Proxmox VE');
@@ -97,6 +100,7 @@ function changesOf(action: ProviderAction): ProxmoxChange[] {
     'tags',
     `shorter: the tags, the name, and ippool's ownership mark must fit in an alias of ${MAX_ALIAS} characters`,
   );
+
   return [createVnet(action), createSubnet(action), APPLY];
 }
 

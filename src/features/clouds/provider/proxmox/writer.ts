@@ -66,22 +66,26 @@ class StagedSdn {
     const { zone = '', cidr, mark } = action;
     const own = { vnet: vnetOf(mark), subnet: subnetIdOf(action), state: 'new' } as const;
     const vnet = this.#vnets.find((each) => each.vnet === own.vnet);
+
     if (!vnet) {
       await refuseAllocatingZone(this.#cluster, zone, ownIpam, this.#signal);
       const all = this.#vnets.flatMap((each) => each.subnets.flatMap((subnet) => translateProxmoxSubnet(each, subnet)));
       const subnet = all.find((each) => each.zone === zone && each.cidrs.includes(cidr));
       return { subnet, ...(await this.#unlessBlocked(createVnet(action), own)) };
     }
+
     if (!hasMark(vnet, mark)) {
       throw new ProviderError(
         'denied',
         `The vnet ${own.vnet} does not have the ownership mark of this subnet: propose the subnet again`,
       );
     }
+
     const staged = vnet.subnets.find((each) => each.subnet === own.subnet);
     const [subnet] = translateProxmoxSubnet(vnet, staged ?? { subnet: own.subnet, cidr, zone });
     if (!staged) return { subnet, next: this.#call(createSubnet(action)) };
     if (vnet.state ?? staged.state) return { subnet, ...(await this.#unlessBlocked(APPLY, own)) };
+
     const applying = await this.#whileApplying();
     if (applying) return { subnet, ...applying };
     const nodes = await readLaggingNodes(this.#cluster, zone, own.vnet, this.#signal);

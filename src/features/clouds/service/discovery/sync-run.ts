@@ -70,16 +70,19 @@ export class SyncRun {
   async #readAll(provider: Provider): Promise<void> {
     const recorder = this.#recorder;
     const { source, sync } = recorder;
+
     const isWanted = (account: string) => sync.accounts?.includes(account) ?? true;
     const accounts: ProviderAccount[] = [];
     for await (const account of provider.accounts(this.#controller.signal)) {
       if (isWanted(account.key)) accounts.push(account);
     }
+
     const kinds = kindsOf(provider);
     const listings = accounts.flatMap(({ key: account, regions }) =>
       regions.flatMap((region) => kinds.map((kind): ListingId => ({ account, region, kind }))),
     );
     await recorder.begin(accounts, listings);
+
     const open = listings.filter((each) => source.listings.get(listingKey(each))?.completed?.sync !== sync.sync);
     const failed = await this.#readEach(provider, readingsOf(source, open));
     // Retry once, because the provider may have recovered. The order is reversed, so that listings that were skipped come first.
@@ -87,6 +90,7 @@ export class SyncRun {
     for (const { reading, error } of await this.#readEach(provider, again.values())) {
       await this.#abandon(reading, syncProblemOf(error));
     }
+
     const present = new Set(listings.map(listingKey));
     for (const [key, listing] of [...source.listings]) {
       if (present.has(key) || !isWanted(listing.account)) continue;
@@ -114,6 +118,7 @@ export class SyncRun {
         await this.#recorder.keepUp();
       }
     };
+
     const errors: unknown[] = [];
     const end = (error: unknown) => {
       if (errors.push(error) === 1) this.#controller.abort(new Error('Another listing has ended the sync'));
@@ -137,6 +142,7 @@ export class SyncRun {
       reading.checkpoint = undefined; // the checkpoint has expired, so start over
       return this.#read(provider, reading, outages);
     }
+
     if (isSample) {
       this.#recorder.add(await this.#slicer.run(reading.endSample(this.#options.now())));
     } else if (reading.isPartial) {
@@ -158,8 +164,10 @@ export class SyncRun {
     const { kind, account, region } = reading.listing;
     let advancedAt = now();
     let isSample = false;
+
     signal.throwIfAborted();
     for await (const page of listPages(provider, kind, { account, region, checkpoint: reading.checkpoint, signal })) {
+      // An empty page counts as one slice, so it is throttled too.
       for (let at = 0; at === 0 || at < page.resources.length; at += SLICE) {
         const resources = page.resources.slice(at, at + SLICE);
         await throttle.before(resources.length, signal);
@@ -167,9 +175,11 @@ export class SyncRun {
         this.#recorder.add(reading.add(resources, now()));
         await this.#recorder.keepUp();
       }
+
       reading.isPartial ||= page.isPartial === true;
       isSample ||= page.isSample === true;
       reading.checkpoint = page.checkpoint;
+
       if (now() - advancedAt < PROGRESS_MS) continue;
       advancedAt = now();
       this.#recorder.add(reading.advance(advancedAt));

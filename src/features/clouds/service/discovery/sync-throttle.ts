@@ -2,10 +2,11 @@ import { sleep } from '../../../../base/timing/retry.ts';
 import { nextSlice } from '../../../../base/timing/time-slicer.ts';
 
 /**
- * How long a sync pauses for each page and for each resource while addresses are being allocated, in milliseconds. The pauses are about
- * 60 times as long as the work of a first sync, so that hooks are slowed by less than 2 %.
+ * How long a sync pauses for each page while addresses are being allocated. The pauses are about 60 times as long as the work of a first
+ * sync, so that hooks are slowed by less than 2 %.
  */
 const PAGE_REST_MS = 8;
+/** How much longer it pauses for each resource on the page. */
 const RESOURCE_REST_MS = 1.2;
 /** Pauses are split into steps of this many milliseconds, so that a pause ends soon after the last allocation. */
 const STEP_MS = 50;

@@ -69,12 +69,14 @@ export class Syncs {
   follow(): void {
     const { observed, now } = this.#options;
     const isLeader = this.#place?.isLeader() ?? false;
+
     for (const { run } of this.#runs.values()) if (!isLeader || !run.isRunning) run.stop();
     for (const [spec, { controller }] of this.#watches) {
       if (isLeader && observed.sources.get(spec.provider)?.spec === spec) continue;
       controller.abort();
       this.#watches.delete(spec);
     }
+
     for (const source of isLeader ? observed.sources.values() : []) {
       const { spec } = source;
       if (spec.provider_type === PUSH) continue;

@@ -36,10 +36,12 @@ export class VmReclaim {
   async run(source: ProviderSource, sync: SyncEvent, listings: readonly ListingId[]): Promise<Reclaimed> {
     const { reclaim: rule, provider } = source.spec;
     if (!rule || sync.accounts !== undefined) return {};
+
     const known = [...source.listings.values()].filter((listing) => vmsIn(listing).length > 0);
     const needed = [...listings.filter(({ kind }) => kind === 'vm'), ...known];
     const isComplete = (listing: ListingId) => source.listings.get(listingKey(listing))?.completed?.sync === sync.sync;
     if (needed.length === 0 || !needed.every(isComplete)) return {};
+
     try {
       // If this provider lists no VMs, pass an empty list. Adding the VMs of other providers would make that list look plausible.
       const sources = vmsOf(source).length === 0 ? [] : [...this.#observed.sources.values()];
@@ -62,6 +64,7 @@ export class VmReclaim {
     } catch (error) {
       if (error instanceof PoolError && error.code === 'approval_required') return { refusal: error.message };
       if (!(error instanceof PoolError) || error.code !== 'unsafe_reconcile') throw error;
+
       const { checked, missing } = error.details as { checked: number; missing: number };
       if (missing === 0) return {};
       return {

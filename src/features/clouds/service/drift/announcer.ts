@@ -66,6 +66,7 @@ export class DriftAnnouncer {
 
   async #announce(drifts: readonly Drift[]): Promise<void> {
     const { records, changes, transactions } = this.#options;
+
     const gone = new Set(records.announced.keys());
     const found = { critical: [] as Drift[], warning: [] as Drift[] };
     for await (const slice of pausedSlicesOf(drifts)) {
@@ -75,6 +76,7 @@ export class DriftAnnouncer {
         found[drift.severity].push(drift);
       }
     }
+
     const all = [...gone, ...found.critical.concat(found.warning).slice(0, MAX_FOUND)];
     for (let first = 0; first < all.length && !this.#isClosed; first += BATCH) {
       // Another node may already have announced these drifts.

@@ -56,11 +56,13 @@ export class BlockRemedies {
     if (remedy === 'import') {
       return this.#import(drift.prefixes ?? (seen ? [{ observation: seen, text: subject }] : []), drift.vrf);
     }
+
     const block = drift.block && desired.find(drift.block.id);
     if (!block) return undefined;
     const links = records.links.get(block.id) ?? [];
     const own = links.filter((each) => each.observation === link?.observation);
     if (link && own.length === 0) return undefined;
+
     if (remedy === 'unlink') {
       return {
         events: [],
@@ -68,6 +70,7 @@ export class BlockRemedies {
         result: `Unlink ${nameOf(block)} from ${link?.resource_id ?? ''}`,
       };
     }
+
     if (drift.kind === 'missing') {
       const isBack = links.some((each) =>
         findLinkable(this.#options, each.observation)?.resource.cidrs.includes(subject),
@@ -76,6 +79,7 @@ export class BlockRemedies {
         ? undefined
         : { events: this.#remove(block), also: unlink(links, this.#origin), result: `Delete ${nameOf(block)}` };
     }
+
     const observation = findLinkable(this.#options, seen?.key);
     const cidr = drift.kind === 'in_use_but_free' ? block.cidrText : subject; // that kind's subject is not a CIDR
     if (!observation?.resource.cidrs.includes(cidr)) return undefined;
@@ -88,14 +92,17 @@ export class BlockRemedies {
   #import(prefixes: readonly ObservedPrefix[], vrf: string): RemedyChange {
     const { desired, pool, random, visibility } = this.#options;
     visibility.requireVrf(this.#scope, vrf);
+
     const names = new Set<string | undefined>();
     const changes = prefixes.flatMap(({ observation: { key }, text }): RemedyChange[] => {
       const observation = findLinkable(this.#options, key);
       const cidr = parseCidr(text);
       if (!cidr || !observation?.resource.cidrs.includes(text)) return [];
+
       const kind = blockKindOf(observation);
       const known = desired.findExact(kind, cidr, vrf);
       if (known) return [decideLink(this.#options, observation, known, this.#origin)];
+
       const id = newId('net', random);
       const name = this.#freeNames(observation, text, vrf).find((each) => !names.has(each));
       names.add(name);
@@ -110,9 +117,11 @@ export class BlockRemedies {
               { cidr, vrf, name, meta, gateway, excluded, status: statusFor(observation) },
               this.#origin,
             );
+
       const result = `Add ${kind} ${text}${name === undefined ? '' : ` as ${name}`} to the VRF ${vrf}`;
       return [{ events, also: relink(this.#options, observation, id, this.#origin), result }];
     });
+
     const events = changes.flatMap((change) => change.events);
     if (changes.length > 1) refuseClash(events);
     return {
@@ -159,6 +168,7 @@ export class BlockRemedies {
     const origin = this.#origin;
     if (block.kind === 'container' || !contains(block.cidr, cidr)) visibility.requireVrf(this.#scope, block.vrf);
     const result = `Change ${nameOf(block)} to ${text}`;
+
     if (block.kind === 'network') {
       const { gateway: observed, reserved } = subnetReservationsOf(observation, cidr);
       const inside = exclusionsOf(block).flatMap(({ family, first, last }) => {
@@ -174,6 +184,7 @@ export class BlockRemedies {
           : { cidr, gateway: observed ?? (isInside ? undefined : null), excluded: [...inside, ...reserved] };
       return { events: decideUpdateNetwork(pool, block, change, origin), result };
     }
+
     // A container's CIDR cannot be changed, so replace the container with a new one that has the same settings.
     const id = newId('net', random);
     const added = decideAddContainer(pool, id, { cidr, vrf: block.vrf }, origin);

@@ -47,6 +47,7 @@ export class DriftLinks {
     requireWholeSite(scope, 'links and mappings');
     const { transactions, visibility, records, desired } = this.#options;
     await transactions.latest();
+
     const find = () =>
       blockKindOf(this.#resolve(key)) === 'network'
         ? visibility.resolveNetwork(scope, text, vrf)
@@ -57,6 +58,7 @@ export class DriftLinks {
       (origin) => {
         const observation = this.#resolve(key);
         const found = find();
+
         const isAlike = (family: number | undefined) => family === found.cidr.family;
         const cidrs = observation.resource.cidrs.filter((cidr) => isAlike(parseCidr(cidr)?.family));
         const others = records
@@ -66,9 +68,11 @@ export class DriftLinks {
           const text = `observation is invalid: ${key} has no unlinked IPv${found.cidr.family} CIDR; see ippool link list`;
           throw new PoolError('invalid_request', text, { field: 'observation' });
         }
+
         return { ...decideLink(this.#options, observation, found, origin), result: found };
       },
     );
+
     const link = records.linksOf(key).find((each) => each.block === block.id);
     if (!link) throw new PoolError('conflict', 'The link was removed by a concurrent request: try again');
     return { block, link };

@@ -88,6 +88,7 @@ function* findOccupants(input: DiffInput): Generator<unknown, Occupant[], void> 
   for (const domain of yield* findDomains(input)) {
     const { network, subnets, addresses } = domain;
     if (network?.resource.is_pool) continue;
+
     const inner: Cidr[] = [];
     for (const subnet of subnets) {
       inner.push(...parse(cidrsOf(subnet)));
@@ -98,6 +99,7 @@ function* findOccupants(input: DiffInput): Generator<unknown, Occupant[], void> 
       if (ip) inner.push({ family: ip.family, base: ip.value, prefixLength: BITS[ip.family] });
       yield;
     }
+
     const outer = parse(cidrsOf(network));
     occupants.push({ domain, outer, inner, bounds: yield* boundsOf(outer.concat(inner)) });
   }

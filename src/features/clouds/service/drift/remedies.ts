@@ -81,16 +81,20 @@ export class Remedies {
     const report = new RemedyTally(limit);
     const tried = new Set<string>();
     let deadline: number | undefined;
+
+    // An import without IDs selects drifts again, for as long as the previous round has applied any.
     for (let applied = -1; applied < report.applied && report.remaining === 0;) {
       applied = report.applied;
       const drifts = (await this.#select(scope, request, report)).filter(({ id }) => !tried.has(id));
       if (remedy === 'release') permitRelease(permit, drifts);
+
       deadline ??= transactions.now() + BUDGET_MS;
       for (let next = 0; next < drifts.length;) {
         if (report.applied >= limit || (report.applied > 0 && transactions.now() > deadline)) {
           report.remaining = drifts.length - next;
           break;
         }
+
         const size =
           drifts[next]?.kind === 'in_use_but_free' && remedy === 'import' ? Math.min(BATCH, limit - report.applied) : 1;
         const batch = drifts.slice(next, (next += size));
@@ -100,8 +104,10 @@ export class Remedies {
         for (const { id } of batch) tried.add(id);
         await nextSlice();
       }
+
       if (remedy !== 'import' || ids) break;
     }
+
     // The summary reads the last comparison, which must not keep an alarm that this request has ended.
     if (report.applied > 0 && report.remaining === 0 && reports.lastCritical.length > 0) await reports.latest();
     return report;

@@ -96,6 +96,7 @@ export class Run {
     const { table, connections, clock, veto } = this.#options;
     const { writer } = await connections.of(spec);
     if (!writer) throw new ProviderError('denied', `The provider ${spec.provider} can only be read`);
+
     const { action } = proposal.made;
     const aftermath = aftermathOf(table, action, clock.now());
     const decide = async (goal: ProviderAction, attempts: readonly CallAttempt[], more = {}) => {
@@ -104,6 +105,7 @@ export class Run {
       const situation = { action: goal, attempts, ageMs, policies: table.policies, ...aftermath, ...more };
       return { step: decideStep(situation, reading), call: reading.next };
     };
+
     const attempts = attemptsOf(proposal);
     let undoes = attempts.at(-1)?.undoes;
     if (undoes === undefined) {
@@ -115,6 +117,7 @@ export class Run {
       if (step.to !== 'undo') return { step, call };
       undoes = step.subnet;
     }
+
     if (action.kind !== 'create_subnet') throw new Error(`${this.#id} undoes what is no creation`);
     // Decide the undo with an empty list of policies, so that no policy can permit it to delete a subnet that is in use.
     const undoing = attempts.filter((each) => each.undoes !== undefined);

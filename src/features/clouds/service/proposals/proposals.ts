@@ -88,10 +88,12 @@ export class Proposals {
     requireWholeSite(scope, 'proposals');
     const { observed, connections, transactions, random } = this.#options;
     await transactions.latest();
+
     const { spec } = resolveSource(observed, provider);
     const { writer } = await connections.of(spec);
     const { provider_type, settings } = spec;
     const people = peopleOf(scope);
+
     return (request) => {
       const { action } = request;
       if (action.provider !== provider) throw new Error(`A draft for ${action.provider} was requested of ${provider}`);
@@ -100,6 +102,7 @@ export class Proposals {
         throw new PoolError('provider_conflict', text, { provider });
       }
       refuseMark(action);
+
       return {
         ...request,
         proposal: newId('prop', random),

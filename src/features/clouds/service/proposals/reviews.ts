@@ -54,6 +54,7 @@ export class Reviews {
   async list(scope: Scope, filter: ProposalCriteria, after?: string): Promise<Proposal[]> {
     requireWholeSite(scope, 'proposals');
     await this.#options.transactions.latest(scope);
+
     const { status, kind, provider, account, region, drift, plan, ...others } = filter;
     const isInRegion = regionMatcherOf(region);
     const hasMetadata = metadataMatcherOf(others);
@@ -75,6 +76,7 @@ export class Reviews {
         (after === undefined || proposalPositionOf(proposal) < after)
       );
     };
+
     return [...this.#options.table.all.values()]
       .filter(isSelected)
       .sort((a, b) => (proposalPositionOf(a) < proposalPositionOf(b) ? 1 : -1));

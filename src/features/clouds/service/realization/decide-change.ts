@@ -51,12 +51,14 @@ export class RealizationChange {
     const network = this.#network;
     const known = this.#known;
     const own = decideUpdateNetwork(pool, network, spec, this.#origin);
+
     const exists = known !== undefined && mayExist(observed, known, network.cidrText);
     if (exists) this.#refuseElsewhere(known, request);
     const isCreating = known?.phase === 'creating';
     if (exists && (isCreating ? isRealizationUnderWay(known) : known.phase === 'realized')) {
       return { events: own, also: [] };
     }
+
     const withdrawn = this.#withdraw('The network is to keep its subnet');
     const changed = addressSpaceOf([networkAdded(network), ...own]).network(network.id);
     const kept = known ? exists && !isCreating && !hasLeftovers(known) && intentOf(known) : this.#adopt(changed);
@@ -66,6 +68,7 @@ export class RealizationChange {
       const events = this.#update(isDrained ? { ...spec, status: 'active' } : spec);
       return { events, also: [...withdrawn, { type: 'realization_set', ...kept, phase: 'realized', ...this.#origin }] };
     }
+
     const more = decideCreation(this.#options, batch, changed, request);
     const gateway = more.gateway ?? spec.gateway;
     const meta = { ...spec.meta, ...Object.fromEntries(Object.entries(more.meta ?? {}).filter(([, value]) => value)) };
@@ -101,17 +104,20 @@ export class RealizationChange {
       throw new PoolError('network_in_use', text, { network: id });
     }
     refuseRenumbering(renumberings, [id]);
+
     const withdrawn = this.#withdraw('The network is deleted');
     const after: StoredRealization = withdrawn.length > 0 ? { ...known, outcome: { status: 'withdrawn' } } : known;
     if (!mayExist(observed, after, cidr)) {
       const { events, also } = this.remove();
       return { events, also: [...withdrawn, ...also] };
     }
+
     const subnet = subnetOf(known);
     if (!subnet) {
       throw this.#refusal('may have a subnet whose ID is unknown: realize it again first, or stop managing the subnet');
     }
     if (known.range_of === undefined) this.#refuseShared(subnet);
+
     const mark = table.realizations.findMark(subnet);
     const kind = known.range_of === undefined ? 'delete_subnet' : 'remove_range';
     const action = { kind, ...subnet, ...(mark !== undefined && { mark }), block: id, cidr } as const;
@@ -169,6 +175,7 @@ export class RealizationChange {
     const id = findSubnet(this.#options, block);
     const resource = id && findLinkable(this.#options, subnetKey(id))?.resource;
     if (!id || (resource && (resource.kind !== 'subnet' || !resource.cidrs.includes(cidrText)))) return undefined;
+
     const mark = this.#options.table.realizations.findMark(id);
     if (mark === undefined) {
       throw invalid('realize', `network ${block} already has the subnet ${id.subnet}, which ippool did not create`);
@@ -180,6 +187,7 @@ export class RealizationChange {
       throw invalid('realize', `the subnet ${id.subnet} already exists with several CIDRs`);
     }
     if (changed.cidrText !== cidrText) throw this.#refusal(`has the subnet ${id.subnet}, and cannot change its CIDR`);
+
     const { zone } = resource;
     const reserved = [resource.gateway ?? [], resource.reserved ?? []].flat();
     const settings = { ...changed.settings, gateway: changed.gatewayText };
@@ -187,6 +195,7 @@ export class RealizationChange {
     if (free.length > 0) {
       throw this.#refusal(`would allocate addresses that the provider reserves: exclude ${free.join(', ')}`);
     }
+
     return { block, ...id, mark, phase: 'realized', reserved, ...(zone !== undefined && { zone }) };
   }
 

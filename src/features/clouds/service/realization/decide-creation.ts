@@ -99,6 +99,7 @@ function decideSubnet(
       "a provider's subnet has one gateway for all VMs, but this network has subnet_length: omit one of them",
     );
   }
+
   const { writer, destinations } = batch.provider(request.provider);
   const destination = destinations.resolve(network, request, !writer.isParentless);
   const tags = writer.actions.includes('tag_subnet') ? providerTagsOf(network) : [];
@@ -113,6 +114,7 @@ function decideSubnet(
     mark: left?.mark ?? newUuid(random),
     ...(tags.length > 0 && { tags: Object.fromEntries(tags) }),
   };
+
   const { gateway, reserved = [] } = writer.reservedIn(action);
   const own = [...new Set([gateway ?? [], reserved].flat())].filter((ip) => hostAddressIn(network, ip));
   const taken = own.find((ip) => pool.find(block)?.byOffset((parseAddress(ip)?.value ?? 0n) - network.origin));
@@ -120,12 +122,14 @@ function decideSubnet(
     const text = `${request.provider} reserves ${taken} for itself, but that address is allocated: release it first`;
     throw new PoolError('network_in_use', text, { network: block });
   }
+
   const facts = {
     ...(left && { has_leftovers: true as const }),
     ...(left?.subnet !== undefined && { subnet: left.subnet }),
     ...(tags.length > 0 && { tag_names: tags.map(([name]) => name) }),
   };
   batch.add({ block, ...destination, phase: 'creating', reserved: own, ...facts }, action);
+
   const inside = exclusionsOf(network).filter(({ first, last }) => first >= cidr.base && last <= lastAddress(cidr));
   const excluded = own.flatMap((ip) => (ip === gateway ? [] : (hostAddressIn(network, ip) ?? []))).map(toRange);
   return { gateway: hostAddressIn(network, gateway), excluded: [...inside, ...excluded], meta: metaOf(destination) };

@@ -143,10 +143,12 @@ export class DriftProposals {
   #creationOf({ block, link, observation }: Drift): RealizationSpec {
     const { observed, records, table, pool } = this.#options;
     if (table.realizations.all.has(block?.id ?? '')) return {};
+
     if (link) {
       const { provider } = link;
       const others = records.linksOf(link.observation).filter((each) => each !== link && pool.find(each.block));
       if (findLinkable(this.#options, link.observation) && others[0]) return { rangeOf: others[0].block };
+
       const resource = observation?.resource.kind === 'subnet' ? observation.resource : undefined;
       const parent = this.#options.reports.last?.domains.find((domain) => {
         return (
@@ -155,6 +157,7 @@ export class DriftProposals {
       });
       return { provider, parent: parent?.network?.resource.id, zone: resource?.zone };
     }
+
     const { account = '', region = '' } = block?.settings.meta ?? {};
     const providers = [...observed.sources].filter(([name, { spec }]) => {
       return spec.provider_type !== PUSH && observed.listedAt(name, { account, region }, 'subnet') !== undefined;

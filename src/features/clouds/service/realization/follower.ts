@@ -78,6 +78,7 @@ export class RealizationFollower {
     const { has_leftovers: _, ...intent } = intentOf(realization);
     const { block, range_of, tag_names } = realization;
     const { subnet: resource_id, ...place } = id;
+
     const link: ResourceLink = {
       type: 'link_set',
       block,
@@ -90,6 +91,7 @@ export class RealizationFollower {
       ...(tag_names && { tag_names }),
       ...origin,
     };
+
     const replaced = (records.links.get(block) ?? []).filter(
       (each) => each.observation !== link.observation && !findLinkable(this.#options, each.observation),
     );

@@ -97,16 +97,19 @@ export class RealizationGuard {
           : `realize it again ("realize":true, or ippool network update ${id} --realize), or ${letGo(id)}`;
       return ['be made active yet', remedy];
     }
+
     if (!mayExist(this.#options.observed, realization, cidrText)) return undefined;
     const { cidr = cidrText } = event;
     if (cidr !== cidrText) {
       if (this.#hasCidr(realization, cidr)) return undefined;
       return ['change its CIDR', `change the subnet first, and then the plan (ippool drift correct), or ${letGo(id)}`];
     }
+
     const moved = (['account', 'region'] as const).find(
       (name) => event.meta?.[name] !== settings.meta?.[name] && ![event.meta?.[name], ''].includes(realization[name]),
     );
     if (moved) return [`change its ${moved}`, `first ${letGo(id)}`];
+
     const now = { ...settings, gateway: network.gatewayText };
     const next = { ...event, gateway: event.gateway === undefined ? now.gateway : event.gateway };
     const freed = realization.reserved.filter((ip) => isWithheld(ip, now) && !isWithheld(ip, next));

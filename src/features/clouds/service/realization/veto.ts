@@ -11,12 +11,15 @@ export function findVeto(
   const { action, proposal } = made;
   const { realizations } = table;
   const { block, cidr } = action;
+
   const network = block === undefined ? undefined : pool.find(block);
   if (block !== undefined && !network) return `The network ${block} is deleted`;
   if (network && network.cidrText !== cidr) return `The network ${network.id} no longer has ${cidr}`;
+
   const owner = realizations.byProposal.get(proposal)?.block;
   if (action.kind !== 'delete_subnet' && action.kind !== 'remove_range') return undefined;
   if (network && network.count > 0) return `The network ${network.id} has allocations again`;
+
   const key = subnetKey(action);
   const realized = [...realizations.all.values()].filter((each) => {
     const id = each.subnet === action.subnet ? subnetOf(each) : undefined;
@@ -25,6 +28,7 @@ export function findVeto(
   const users = [...realized, ...records.linksOf(key)].flatMap((each) =>
     each.block === owner ? [] : (pool.find(each.block) ?? []),
   );
+
   // A network that was added after the proposal has no link yet, so match it by its CIDR. The match may be in another VRF, but it is safer
   // to withdraw the proposal by mistake than to carry it out by mistake.
   const newer = visibility.named(SELF, cidr).filter(({ updated_at }) => owner === undefined && updated_at >= made.at);
