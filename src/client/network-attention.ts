@@ -50,6 +50,7 @@ function shortageProblems({ full_networks, full_pools, nearly_full_networks }: S
     })),
     ...counted(kind, more, count - first.length, command),
   ];
+
   const { count, first } = nearly_full_networks;
   const subjects = first.map(({ network_id }) => network_id);
   const names = [...first.map(({ title }) => title), ...(count > first.length ? ['and others'] : [])].join(', ');
@@ -59,6 +60,7 @@ function shortageProblems({ full_networks, full_pools, nearly_full_networks }: S
     count,
     count === 1 ? `ippool stats ${subjects.join()}` : FULLEST,
   );
+
   return [
     ...each('networks_full', full_networks, 'More full networks', 'ippool check'),
     ...each('pools_full', full_pools, 'More full pools', 'ippool pool list'),

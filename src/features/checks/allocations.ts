@@ -43,6 +43,7 @@ export class AllocationCheck {
     const withoutOwner = sumOf('withoutOwner');
     const withoutLease = sumOf('withoutLease');
     const leases = sumOf('count') - withoutLease;
+
     const [nobody, ...unowned] = this.#firstWith('withoutOwner', parts);
     if (nobody) {
       const problem = `${cidrText} has ${plural(withoutOwner, 'allocation')} without a VM, a host name, or a description`;
@@ -52,6 +53,7 @@ export class AllocationCheck {
       ] as const;
       found.push(findingOf('no_owner', [nobody, ...unowned], problem, remedy, { key: id }));
     }
+
     const [endless, ...unleased] = leases > withoutLease ? this.#firstWith('withoutLease', parts) : [];
     if (endless) {
       const problem = `${cidrText} has ${plural(withoutLease, 'allocation')} without a lease, and ${leases} with one`;
@@ -61,6 +63,7 @@ export class AllocationCheck {
       ] as const;
       found.push(findingOf('no_lease', [endless, ...unleased], problem, remedy, { key: id }));
     }
+
     return found.flatMap((finding) => finding ?? []);
   }
 
@@ -106,6 +109,7 @@ export class AllocationCheck {
     if (cidr.family === 6 || now - created_at < GROWN_DAYS * DAY_MS) return undefined;
     const lowest = network.within(network.assignable.space);
     if (!lowest) return undefined;
+
     const inUse = [lowest.offset, ...[...reservations.values()].flatMap(({ first, last }) => [first, last])];
     const addresses = [...inUse.map((offset) => origin + offset), ...(gateway === undefined ? [] : [gateway])];
     const needed = subnets ? allocated * ROOM * subnets.size : allocated * ROOM + 2n;
@@ -118,6 +122,7 @@ export class AllocationCheck {
     };
     while (prefixLength < 29 && isEnough(prefixLength + 1)) prefixLength++;
     if (prefixLength === cidr.prefixLength) return undefined;
+
     const host = BigInt(BITS[cidr.family] - prefixLength);
     const smaller = formatCidr({ ...cidr, prefixLength, base: ((addresses[0] ?? cidr.base) >> host) << host });
     const problem = `${cidrText} has ${allocated} of ${capacityOf(network)} addresses allocated, all of them in ${smaller}`;

@@ -69,6 +69,7 @@ export function* fullPoolsOf(network: Network, context: FillContext): Steps<Addr
     if (isExistingPool(pool.settings) || pool.settings.max_addresses === 0) continue;
     const exhaustion = yield* exhaustionIn(context.space, network, context.strangers, pool.settings.name);
     if (!exhaustion || isTiny(network, context)) continue;
+
     const { allocated: all, available, cooling } = statsOfPool(network, pool);
     const allocated = all - network.allocatedAsideIn(pool.spans);
     const capacity = allocated + available + cooling;

@@ -59,6 +59,7 @@ function causeOf(
   const update = `ippool network update ${id}`;
   const ofSite = (remedy: string, command: string): CheckRemedy =>
     seesSite ? [remedy, command] : ['Release unused addresses, or ask an operator', `ippool list -n ${id}`];
+
   switch (exhaustion?.cause) {
     case undefined:
       return [];

@@ -131,6 +131,7 @@ class Survey {
     const read: Entry[] = [];
     let work = 0;
     const note = this.#hashes.noter(network);
+
     let count = 0;
     let withoutOwner = 0;
     let withoutLease = 0;
@@ -142,6 +143,7 @@ class Survey {
       withoutOwner = 0;
       withoutLease = 0;
     };
+
     const isStepOver = (cursor: RecordCursor) => {
       const { facts, hasVm } = cursor;
       if (LACKS.withoutOwner(facts, hasVm)) withoutOwner++;
@@ -150,6 +152,7 @@ class Survey {
       if (++count === PART && cursor.last < last) endAt(cursor.last);
       return count === 0 && work >= STEP;
     };
+
     for (const step of network.scan(isStepOver, ownSpanOf(network, { first, last }))) {
       if (typeof step !== 'number') return { read: [...read, entryOf({ first, last })], work };
       work += step;

@@ -27,6 +27,7 @@ export function* checkHosts(networks: readonly Network[], agents: Agents): Gener
       yield typeof step === 'number' ? step : DECODE;
       const host = typeof step === 'number' ? undefined : step.attributes.host;
       if (typeof step === 'number' || host === undefined || agents.all.has(host)) continue;
+
       if (isStartedByScript({ network, allocation: step })) withScripts.add(host);
       if (step.attributes.lifetime !== undefined) withLifetimes.add(host);
       const subjects = found.get(host);
@@ -34,7 +35,9 @@ export function* checkHosts(networks: readonly Network[], agents: Agents): Gener
       else if (subjects.length < MAX_SUBJECTS) subjects.push(check.subjectOf(step));
     }
   }
+
   for (const host of withScripts) if (!resemblesAgent(host, agents.all.keys())) found.delete(host);
+
   return [...found].map(([host, subjects]) => {
     const meant = hostMeantBy(host, [...agents.all.keys()]);
     const problem = `VMs are assigned to the host ${host}, but no agent has registered under that name`;

@@ -32,29 +32,35 @@ export function findMoves(
     container.cidr,
     occupied.flatMap((block) => free.within(block)),
   );
+
   const movesFor = (block: Cidr): Move[] => {
     const half = { ...block, base: block.base ^ sizeOf(block) };
     if (foreign.hasAnyOf(half)) return [];
+
     const networks: Network[] = [];
     for (const child of tree.children(container, half.base)) {
       if (child.cidr.base > lastAddress(half)) break;
       if (child.kind !== 'network' || child.settings.drain || networks.push(child) > MAX_MOVES) return [];
       if (pinned.has(child.id) || child.pools) return []; // the new network would lack the pools that requests name
     }
+
     const cleared = [block];
     for (const gap of free.from(half.base)) {
       if (gap.base > lastAddress(half)) break;
       cleared.push(gap);
     }
     for (const each of cleared) free.delete(each);
+
     const moves = networks.flatMap((network) => {
       const to = free.choose(network.cidr.prefixLength, 'best', () => 0);
       if (to) free.delete(to);
       return to ? [{ network, to }] : [];
     });
+
     for (const each of [...cleared, ...moves.map(({ to }) => to)]) free.add(each); // restore the pool's free blocks
     return moves.length === networks.length ? moves : [];
   };
+
   const possible = free.without(occupied, () => {
     const blocks = free.largest(MAX_MOVES);
     const largest = blocks.filter(

@@ -47,6 +47,7 @@ function decideSteps(
 ): PlanStep[] {
   const [first, second] = objects;
   if (!first) return [];
+
   const { id, at } = first;
   switch (kind) {
     case 'resize':

@@ -114,6 +114,7 @@ export class Agent {
     const keepsDhcp = nft && settings.bindings.some(({ keep_dhcp }) => keep_dhcp);
     const replies = keepsDhcp ? new ReplyFilter({ ...options, nft, book, records: () => this.records }) : undefined;
     const records = new Records({ ...options, ...parts, host: settings.host, filter, replies });
+
     const hosts = options.client.hosts.as({ version: packageVersion(), machine: options.machine ?? [] });
     const shared = {
       ...options,
@@ -125,6 +126,7 @@ export class Agent {
       state: () => this.#status.forService(),
       peers: () => this.#peers,
     };
+
     const reporter = new Reporter({
       ...shared,
       settings,
@@ -138,6 +140,7 @@ export class Agent {
     });
     const reconciler = new ServiceReconciler({ ...shared, reporter });
     const follower = new FeedFollower({ ...shared, reporter, reconciler });
+
     const guests = new GuestReporter(shared);
     const unservedNics = new UnservedNics(records, book.segments);
     this.gate = new StartGate({ ...shared, guests });
@@ -145,6 +148,7 @@ export class Agent {
     const claims = new Claims({ ...shared, starts: this.starts });
     const forced = new ForcedReporter({ ...shared, reconciler, unservedNics, claims });
     const all = { ...shared, reporter, reconciler, follower, guests, unservedNics, claims, forced };
+
     this.settings = settings;
     this.vms = new KnownVms(all);
     this.records = records;
@@ -157,6 +161,7 @@ export class Agent {
     this.#follower = follower;
     this.filter = filter;
     this.#replies = replies;
+
     this.#monitor = filter && new FilterMonitor(filter, all);
     this.#status = new StatusCollector({ ...all, settings, monitor: this.#monitor, replies, vms: this.vms });
     this.#upkeep = new Upkeep({ ...all, gate: this.gate });

@@ -10,8 +10,9 @@ import { CONFLICT } from './refusals.ts';
 
 /** How long one node may take to respond: twice as long as a node waits for its store. Milliseconds. */
 const ATTEMPT_MS = 5000;
-/** How many rounds of attempts a request gets while etcd may be electing a new leader, and the pause between them in milliseconds. */
+/** How many rounds of attempts a request gets while etcd may be electing a new leader. */
 const ELECTION_ROUNDS = 6;
+/** The pause between two of these rounds. */
 const ELECTION_PAUSE_MS = 1000;
 /**
  * How often an agent checks whether a preferred node is ready again, in milliseconds. Each host waits one to two times this long, depending
@@ -91,6 +92,7 @@ export class Failover {
   async fetch(path: string, init: FetchInit): Promise<FetchResponse> {
     if (this.#ranked.length === 1) return this.#sendToOnlyServer(path, init);
     void this.#review();
+
     const failures = new Map<string, Failure>();
     for (let round = 1; ; round++) {
       for (const server of this.#candidates()) {
@@ -98,6 +100,7 @@ export class Failover {
         if (!this.#ranked.includes(server)) continue; // it has been dropped during an earlier attempt
         // Retry only the nodes that have answered, because a silent node would use up the time that the others need for their election.
         if ((round > 1 || failures.has(server)) && !failures.get(server)?.refusal) continue;
+
         const outcome = await this.#attempt(server, path, init);
         if (!('reason' in outcome)) return outcome;
         failures.set(server, outcome);
@@ -105,12 +108,14 @@ export class Failover {
         this.#demote(server, outcome);
         if (outcome.refusal?.lacksQuorum) await this.#skipSilentNodes(failures);
       }
+
       const mayBeElecting = [...failures.values()].some(
         ({ refusal }) => refusal?.code === 'store_unavailable' && !refusal.lacksQuorum,
       );
       if (!mayBeElecting || round === ELECTION_ROUNDS || init.signal?.aborted) break;
       await sleep(ELECTION_PAUSE_MS, init.signal);
     }
+
     // Sort the failures, so that the error text stays the same between attempts. The agent logs a problem again whenever its text changes.
     const all = rankNodes([...failures.keys()], this.#options.host).flatMap((server) => failures.get(server) ?? []);
     const refusal = all.find((failure) => failure.refusal)?.refusal;
@@ -159,12 +164,14 @@ export class Failover {
     const connection = new AbortController();
     const signal = AbortSignal.any([connection.signal, ...(init.signal ? [init.signal] : [])]);
     const timer = setTimeout(() => connection.abort(new Error(`no response in ${ATTEMPT_MS} ms`)), ATTEMPT_MS);
+
     try {
       const head = await this.#options.fetch(`${server}${path}`, { ...init, signal });
       if (head.ok && init.headers.Accept !== 'application/json') {
         this.#use(server);
         return { ...head, body: until(this.#moved.signal, head.body as AsyncIterable<Uint8Array>, connection) };
       }
+
       const text = await head.text(); // a node may also fail in the middle of its response
       const response = { ...head, text: () => Promise.resolve(text) };
       const error = head.ok || head.status === CONFLICT ? undefined : apiErrorOf(head, text);
@@ -180,6 +187,7 @@ export class Failover {
       if (error && ABOUT_THE_NODE.has(error.code)) {
         return { reason: `${server}: ${error.message}`, refusal: { code: error.code, response } };
       }
+
       // Switch only if the current node has failed. A late response from a former node is no reason to switch back.
       if (this.#failed.has(this.#server)) this.#use(server);
       return response;

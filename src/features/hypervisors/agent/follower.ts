@@ -12,7 +12,7 @@ import type { ServiceReconciler } from './reconciler.ts';
 import type { Records } from './records.ts';
 import type { Reporter } from './reporter.ts';
 
-/** The first and the longest pause before reconnecting, in milliseconds. */
+// The pause before reconnecting grows with each failure, from the first value to the second.
 const FIRST_PAUSE_MS = 100;
 const MAX_PAUSE_MS = 3000;
 
@@ -107,9 +107,11 @@ export class FeedFollower {
     const { client, host, book, reporter, reconciler } = this.#options;
     const { disputed = [] } = await reporter.report();
     const { restoredAt } = reporter;
+
     this.#connection = new AbortController();
     const signal = AbortSignal.any([this.#connection.signal, this.#stopped.signal]);
     const known = book.digests.slice(0, MAX_KNOWN);
+    // The feed begins with the whole state. Its messages are collected here until they are complete; later ones are changes.
     let first: HostFeedMessage[] | undefined = [];
     try {
       for await (const message of client.hosts.resumeFeed(host, known, signal)) {
@@ -118,6 +120,7 @@ export class FeedFollower {
           for (const view of message.vms) void reconciler.reconcile(view.vm.vm_id, view);
           continue;
         }
+
         first.push(message);
         if (!message.complete) continue;
         book.replaceNames(

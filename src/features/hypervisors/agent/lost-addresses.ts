@@ -83,6 +83,7 @@ export class LostAddresses {
     for (const entry of before && before.state !== 'unknown' ? before.dhcp : []) {
       if (isReplaced(entry, record) && !includes(before?.view.held ?? [], entry)) this.add(record, entry);
     }
+
     for (const loss of this.#all.filter(({ id }) => id === record.id)) {
       const { isInUse, replacement = loss.replacement } = outcomeOf(loss, record);
       if (record.state === 'deleted' || includes(record.view.dhcp, loss)) {

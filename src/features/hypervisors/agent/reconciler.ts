@@ -173,6 +173,7 @@ export class ServiceReconciler {
     const restoredAt = view.awaited === 'this_host' ? reporter.restoredAt : undefined;
     // After a restore, the host that runs the guest gets the VM. Wait until the hypervisor has confirmed whether this guest still runs.
     if (view.awaited === 'this_host' && before.state === 'running' && !records.areChecked) return {};
+
     const isNewGuest = running.isUnregistered(before, restoredAt);
     const ranked = isNewGuest ? withEpochOfRunningGuest(before, view) : before;
     const told = await this.#tell(withCauseOfUnseenRun(ranked, view, { host, isCacheLost: !book.isComplete }), view);
@@ -180,6 +181,7 @@ export class ServiceReconciler {
     let record = await records.put(recovery.record);
     if (isNewGuest) running.registered(record.id, restoredAt);
     if (isHome(view, host)) running.endClaim(record.id);
+
     let { problem } = recovery;
     const refused: Remembered[] = [];
     for (const place of lostHoldsOf(record)) {
@@ -191,6 +193,7 @@ export class ServiceReconciler {
       refused.push(place);
       problem ??= `VM ${record.id}: ${place.ip} cannot be held for it: ${causeOf(refusal, place, records.all)}`;
     }
+
     const holds = records.mayGiveUp(record.id) ? needlessHolds(record) : [];
     const lost = record.view.held.filter((held) => holds.includes(held.id) && !includes(record.view.dhcp, held));
     if (holds.length > 0 && !(await this.#isServedUnderFormerId(record, lost))) {
@@ -199,6 +202,7 @@ export class ServiceReconciler {
       await reporter.confirm(holds);
       await records.put(withHoldsConfirmed(record, holds));
     }
+
     return problem === undefined ? undefined : { problem, disputed: [...lostOf(record), ...refused] };
   }
 
@@ -245,14 +249,17 @@ export class ServiceReconciler {
     const { id, state, hostname, news } = before;
     let record = withView(before, newest);
     const update = async (change: HostVmChange) => (record = withView(record, await this.#update(record, change)));
+
     const migration = this.outcomeOf(record);
     if (migration) await update({ migration });
     if (news.isRenamed && hostname !== undefined) await update({ hostname });
     if (isRenewalDue(record, now())) await update({ renew: true });
+
     const { removedMacs } = news;
     if (!records.areChecked || (state !== 'deleted' && record.view.vm.migrating_to !== null)) {
       return withNewsTold(record, removedMacs);
     }
+
     // A deleted VM is released twice: the first release hands a migrating VM over, and the second frees any addresses that remain.
     for (const mac of state === 'deleted' ? [undefined, undefined] : (removedMacs ?? [])) {
       if (record.view.vm.nics.length === 0) break;
@@ -304,6 +311,7 @@ export class ServiceReconciler {
       }
     }
     if (refusals.size > 0) await reporter.report();
+
     const isOff = told.state === 'stopped' || (told.state === 'unknown' && records.areChecked);
     const isGivenUp = (entry: DhcpEntry) => {
       const refusal = refusals.get(entry.ip);
@@ -314,6 +322,7 @@ export class ServiceReconciler {
       const isElsewhere = refusal.code === 'host_mismatch' && refusal.details.host !== undefined;
       return reporter.restoredAt === undefined || (isOff && (isElsewhere || this.#domainOf(told, entry) !== undefined));
     };
+
     for (const entry of lostOf(record)) {
       if (!refusals.has(entry.ip) || !isGivenUp(entry)) continue;
       if (record.view.awaited !== 'this_host') {
@@ -324,11 +333,13 @@ export class ServiceReconciler {
       // The VM's guest on another host may have leased the address from this dnsmasq. The service passes the hold on to that host.
       record = withView(record, (await this.#requestHold(record, entry)).view);
     }
+
     const forfeited = lostOf(record).filter(
       (entry) => isGivenUp(entry) && isForfeited(record, entry, refusals.get(entry.ip)),
     );
     record = withEntries(record, this.#options.now(), isGivenUp);
     for (const entry of forfeited) records.lost.add(record, entry);
+
     const [lost] = lostOf(record);
     if (!lost) return { record, problem: undefined };
     return { record, problem: problemOfLoss(record, lost, refusals.get(lost.ip), this.#options) };

@@ -15,7 +15,7 @@ import type { Peers } from './peers.ts';
 import { refusesMachine } from './refusals.ts';
 import { type AgentSettings, hypervisorOf, isHooked } from './settings.ts';
 
-/** The limits of a report. */
+// The limits of a report.
 const MAX_CONFIRMED = 100;
 const MAX_PROBLEM_LENGTH = 1000;
 export const MAX_REPORTED_PROBLEMS = 20;
@@ -154,6 +154,8 @@ export class Reporter {
     const { problems, addresses, subnets, kept, missing, unserved, reports_guests, peers, filter } = state();
     const confirmed = [...this.#confirmed].slice(0, MAX_CONFIRMED);
     const { recovered_from, disputed } = this.#recovery();
+
+    // Build each version of the report from the previous one, because an older service refuses fields that it does not know.
     const report = {
       bindings: book.segments.map(({ vrf, binding: { networks } }) => ({ vrf, ...(networks && { networks }) })),
       problems: withinLimits([...this.#problemsWithoutInventory(), ...problems]),
@@ -186,6 +188,7 @@ export class Reporter {
       ...(filter && { filter }),
       settings: reportedSettings(this.#options.settings),
     };
+
     const pins = this.#pins();
     const versions = [
       { ...withSettings, ...(pins.length > 0 && { pins }) },
@@ -197,17 +200,20 @@ export class Reporter {
       { ...report, ...details },
       report,
     ] as const;
+
     const response = await this.#put(versions).catch(async (error: unknown) => {
       await this.#noteRefusal(error);
       throw error;
     });
     await ownership.decide({ isRefused: false });
+
     this.#addresses = addresses;
     this.#reportedInventory = inventory;
     this.#reportedPins = JSON.stringify(pins);
     this.#options.peers()?.onReport(response.peers, response.restored_at ?? undefined);
     this.#hasDeadPeer = Object.values(response.peers ?? {}).includes('dead');
     for (const id of confirmed) this.#confirmed.delete(id);
+
     const isRestored = response.restored_at !== null && response.restored_at !== this.#restoredAt;
     this.#restoredAt = response.restored_at ?? undefined;
     if ((await book.setNetworks(response.bindings)) || isRestored) onChange();

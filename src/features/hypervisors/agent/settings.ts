@@ -181,6 +181,7 @@ export function checkSettings(value: unknown): SettingsFile {
   if ('problem' in checked) throw new Error(checked.problem.message.replace(/^the body/, 'the file'));
   const file = checked.value;
   refuseUnknown(file, SettingsFile.properties, '');
+
   for (const [index, binding] of file.bindings.entries()) {
     refuseUnknown(binding, Binding.properties, `bindings[${index}].`);
     const earlier = file.bindings.slice(0, index);
@@ -190,6 +191,7 @@ export function checkSettings(value: unknown): SettingsFile {
           earlier.some((other) => other[name] !== undefined && other[name] === binding[name]),
         );
     if (repeated) throw new Error(`bindings[${index}].${repeated} is the same in another binding: merge the two`);
+
     if (isFiltered(binding) && !isHooked(binding)) {
       throw new Error(`bindings[${index}].filter needs to know the guests: add libvirt_network or bridge`);
     }
@@ -203,9 +205,11 @@ export function checkSettings(value: unknown): SettingsFile {
       throw new Error(`bindings[${index}].networks is missing: list the networks in which its NICs get addresses`);
     }
   }
+
   if ((file.cert_file === undefined) !== (file.key_file === undefined)) {
     throw new Error('cert_file and key_file must be set together');
   }
+
   const servers = [file.server ?? []].flat().flatMap(splitServers);
   if (servers.length <= 1 && !Array.isArray(file.server)) return file;
   const problem = problemOfNodes(servers);

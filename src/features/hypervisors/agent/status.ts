@@ -77,6 +77,7 @@ export class StatusCollector {
     const { settings, client, records, book, follower, reconciler, forced, monitor, replies } = this.#options;
     const { isConnected, problem } = follower;
     const { server } = settings;
+
     return {
       host: settings.host,
       version: packageVersion(),

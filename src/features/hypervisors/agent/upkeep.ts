@@ -54,21 +54,25 @@ export class Upkeep {
     const { host, book, records, reporter, reconciler, follower, state } = this.#options;
     const pause = () => sleep(UPKEEP_MS, signal).then(() => !signal.aborted);
     const idle = new IdleRounds(records);
+
     for (let rounds = 1, reported = ''; await pause(); rounds++) {
       await takeForcedNotes(this.#options).catch(() => undefined);
       await records.saveAgain().catch(() => undefined);
       for (const id of records.attempts.countRound(follower.isConnected)) {
         await records.endAttempt(id).catch(() => undefined);
       }
+
       if (idle.skip() && rounds < ROUNDS_PER_REPORT && reporter.restoredAt === undefined) continue;
       await this.#dropEnded().catch(() => undefined);
       if (!follower.isConnected) continue;
+
       // Also reconcile a VM whose stop the hypervisor could not explain, because the service knows whether the VM has migrated away.
       const isDue = (record: VmRecord) =>
         reconciler.hasWork(record) || (record.isStopUnexplained === true && isHome(record.view, host));
       await reconciler.catchUp(records.all.filter(isDue).map(({ id }) => id));
       await this.#options.claims.afterRestore();
       await this.#options.forced.report().catch(() => undefined);
+
       const current = JSON.stringify(state());
       const isReported = current === reported && !reporter.hasNewPins;
       if (isReported && rounds < ROUNDS_PER_REPORT && reporter.restoredAt === undefined) continue;

@@ -29,6 +29,7 @@ export function findLocalVms({ records, book, guests, settings, ownership }: Age
   const known = records.all.filter(({ id, hostname, view, definition, dhcp }) =>
     isNamed(id, hostname, view.vm.hostname, definition?.vmid, ...dhcp.flatMap(({ ip, mac }) => [ip, mac])),
   );
+
   return [...new Set([...known.map(({ id }) => id), ...refused.map(({ vm_id }) => vm_id)])].map((id) => {
     const record: VmRecord = records.find(id) ?? { ...newRecord(id), state: 'stopped' };
     const refusal = guests.unsentRefusals.find(({ vm_id }) => vm_id === id);

@@ -61,6 +61,7 @@ export function parseConfiguration(args: readonly string[]): Configuration {
     return name === undefined ? [] : [[name, arg.length > 2 ? arg.slice(2) : (args[index + 1] ?? '')]];
   });
   if (!options.some(([name]) => name === 'conf-file')) options.push(['conf-file', DEFAULT_FILE]);
+
   const found: Configuration = {
     args,
     files: [],
@@ -83,6 +84,7 @@ export function parseConfiguration(args: readonly string[]): Configuration {
     if (name === 'servers-file') found.serverFiles.push(value);
     if (name === 'resolv-file') found.resolvFiles?.push(value);
     if (name === 'no-resolv') found.resolvFiles = undefined;
+
     for (const file of name === 'conf-dir' ? filesIn(value) : name === 'conf-file' ? [value] : []) {
       if (found.files.includes(file)) continue;
       found.files.push(file);

@@ -290,6 +290,7 @@ export class Files {
       this.#writeSubnets(onChange);
       for (const block of this.#hosts.keys) blocks.set(block, []);
     }
+
     const addToBlock = (ip: string) => {
       const block = blockOf(ip);
       if (blocks.has(block)) blocks.get(block)?.push(ip);
@@ -303,6 +304,7 @@ export class Files {
       addToBlock(ip);
       if (index % FILES_PER_TURN === FILES_PER_TURN - 1) await nextTurn();
     }
+
     const rivals = await this.#macs.settle(
       ({ ip, mac }) => macInDhcpLine(this.#dhcp.get(ip)) === mac,
       this.#surroundings,
@@ -311,6 +313,7 @@ export class Files {
       namesInHostsLine(this.#hostsLines(blockOf(ip)).get(ip)).includes(name),
     );
     [...rivals, ...renamed].forEach(addToBlock);
+
     // The names come first, because a DHCP line must not have a label before the file of names has it.
     for (const [index, [block, ips]] of [...blocks].entries()) {
       edits.push(...this.#hostsEdit(block, ips, onChange));

@@ -88,6 +88,7 @@ export class MacClaims {
    */
   async settle(hasLine: (entry: DnsmasqEntry) => boolean, surroundings: MacSurroundings): Promise<string[]> {
     if (this.#contests.size === 0) return [];
+
     const own = surroundings.ownAddresses();
     const affected: string[] = [];
     let leaseEndOf: ((entry: DnsmasqEntry) => number) | undefined;
@@ -96,12 +97,14 @@ export class MacClaims {
       const claims = entries.map((entry) => ({ ...entry, devices: devicesOf(entry.subnet, own) }));
       const devices = JSON.stringify(claims.map((claim) => claim.devices));
       if (devices === contest.devices) continue;
+
       // If the files have several lines or none, only a lease shows which address a running guest has.
       if (claims.length > 1 && claims.filter(hasLine).length !== 1) leaseEndOf ??= await surroundings.leaseEnds();
       const byLease = (a: DnsmasqEntry, b: DnsmasqEntry) => (leaseEndOf ? leaseEndOf(b) - leaseEndOf(a) : 0);
       claims.sort((a, b) => Number(hasLine(b)) - Number(hasLine(a)) || byLease(a, b) || byRank(a, b));
       const chosen = claims.findIndex(({ vm, defaultRoute }) => vm === claims[0]?.vm && defaultRoute === 'chosen');
       if (chosen > 0) claims.unshift(...claims.splice(chosen, 1));
+
       const served: Claim[] = [];
       for (const claim of claims) {
         // dnsmasq cannot offer an address whose subnet is on no bridge, so it gets no DHCP line while the MAC has another served address.
@@ -111,6 +114,7 @@ export class MacClaims {
         if (!isRefused) served.push(claim);
         affected.push(claim.ip);
       }
+
       if (claims.length > 1) this.#contests.set(key, { devices, conflicts: conflictsOf(claims, served) });
       else this.#contests.delete(key);
     }

@@ -81,6 +81,7 @@ export function dhcpObstacleOf({ cidr: { family, prefixLength }, gateway_on_link
 export function dhcp4SettingsOf(network: GuestNetwork, warn = ignore): Dhcp4Settings {
   const obstacle = dhcpObstacleOf(network);
   if (obstacle !== undefined) warn(obstacle);
+
   const settings = interfaceSettingsOf(nicIn(network));
   const { gateway4: router, onLink, mtu } = settings;
   const listed = ofFamily(network, 'routes', network.routes?.map(({ to }) => to) ?? [], warn);
@@ -93,9 +94,11 @@ export function dhcp4SettingsOf(network: GuestNetwork, warn = ignore): Dhcp4Sett
       `DHCP leaves out all routes but the default route, because ${cause}: combine routes, or use a static configuration`,
     );
   }
+
   if (mtu !== undefined && mtu < MIN_MESSAGE_BYTES) {
     warn(`DHCP clients may ignore the MTU ${mtu}: set mtu to at least ${MIN_MESSAGE_BYTES}`);
   }
+
   const essential = [...onLink.filter((hop) => hop === router).map(linkRouteTo), ...all.filter(isDefault)];
   const routes = listed.length + onLink.length === 0 ? [] : fits ? all : essential;
   const result = { ...commonSettingsOf(network, warn), router, routes, mtu };

@@ -96,8 +96,10 @@ export function guestOf(vm: GuestVm, { nic, family }: Selection, warn: WarnAbout
     const text = `VM ${vm.vm_id} has no ${what} to configure; floating addresses, ranges, and delegated prefixes do not count`;
     throw formatError(text, nic === undefined ? 'vm_id' : 'nic');
   }
+
   const interfaces = [first, ...others] as const;
   refuseAmbiguous(interfaces);
+
   const lease = interfaces.flatMap(({ addresses }) => addresses).find(({ expires_at }) => expires_at !== null);
   if (lease) {
     warn(`${lease.ip} expires at ${String(lease.expires_at)}, but the guest will keep using it: renew the VM's leases`);
@@ -106,6 +108,7 @@ export function guestOf(vm: GuestVm, { nic, family }: Selection, warn: WarnAbout
     conflictsOf(each).forEach(warn);
     if (family === undefined) foreignRoutesOf(each, describeNic(each)).forEach(warn);
   }
+
   const nicCount = Math.max(...nics.map(({ position }) => position)) + 1;
   return {
     id: vm.vm_id,

@@ -17,9 +17,11 @@ export function renderKernelIp(guest: GuestNetworking, warn: WarnAboutGuest): st
   if (!address || nic.addresses.length > 1) {
     throw formatError('The format kernel-ip has no IPv6: set family to 4, or use cloud-init', 'family');
   }
+
   const device = deviceOf(guest, nic, warn);
   const servers = nic.dnsServers.filter((server) => familyOf(server) === 4).slice(0, 2);
   const ntp = nic.ntpServers.filter((server) => familyOf(server) === 4).slice(0, 1);
+
   const omitted = [
     ...(nic.routes.length > 0 ? ['the routes'] : []),
     ...(nic.mtu === undefined ? [] : ['the MTU']),
@@ -36,6 +38,7 @@ export function renderKernelIp(guest: GuestNetworking, warn: WarnAboutGuest): st
   if (address.prefix_length === 32) {
     warn('The format kernel-ip has no /32, because a guest reads that netmask as unset: use another format');
   }
+
   const { ip, prefix_length } = address;
   const fields = [
     ip,

@@ -10,6 +10,7 @@ export function renderNetworkd(guest: GuestNetworking): string[] {
   const isOnLink = ({ via }: GuestRoute) => onLink.includes(via);
   // `Type=ether` excludes a VLAN or a bridge that has inherited the same MAC.
   const match = mac === undefined ? [`Name=${interfaceNameOf(guest, nic)}`] : [`MACAddress=${mac}`, 'Type=ether'];
+
   return [
     '[Match]',
     ...match,

@@ -13,8 +13,10 @@ export function renderProxmox(guest: GuestNetworking, warn: WarnAboutGuest): str
     const pairs = Object.entries(values).flatMap(([key, value]) => (value === undefined ? [] : `${key}=${value}`));
     return `ipconfig${hasDeviceNames ? nic.name.slice('net'.length) : deviceNumberOf(guest, nic, warn)}: ${pairs.join(',')}`;
   });
+
   const servers = [...new Set(interfaces.flatMap(({ dnsServers }) => dnsServers))];
   const domains = searchDomainsOf(guest, warn);
+
   if (interfaces.some(({ routes, mtu }) => routes.length > 0 || mtu !== undefined)) {
     warn('The format proxmox leaves out the routes and the MTU');
   }
@@ -24,6 +26,7 @@ export function renderProxmox(guest: GuestNetworking, warn: WarnAboutGuest): str
       'The format proxmox cannot mark a gateway as on the link, which some guests need: pass the format cloud-init to qm set --cicustom',
     );
   }
+
   return [
     ...lines,
     ...(servers.length === 0 ? [] : [`nameserver: ${servers.join(' ')}`]),

@@ -109,11 +109,14 @@ export class AgentGuard {
         'A VM cannot be linked to a guest while the cluster has a node of an earlier release: upgrade all nodes, and wait a minute';
       throw new PoolError('store_unavailable', text);
     }
+
     const events = withInheritedLinks({ pool: this.#pool, realms: this.#realms }, decided);
     if (this.#hosts.all.size === 0) return events;
+
     // Deleting a large network releases its addresses in several commits. If an agent serves the network, refuse the first of them.
     const emptying = events.find((event) => event.type === 'ip_released' && event.reason === 'network_removed');
     if (emptying?.type === 'ip_released') this.#refuseServed(this.#pool.network(emptying.network), 'cannot be deleted');
+
     const { withdrawnOn, isRecovery } = assurances;
     const holds = new CommitHolds({
       serving: this.#serving,
@@ -125,6 +128,7 @@ export class AgentGuard {
     for (const event of events) {
       const network = 'network' in event ? this.#pool.find(event.network) : undefined;
       if (!network) continue;
+
       if (event.type === 'ip_allocated' && !isRecovery) this.#refuseAwaited(network);
       if ((event.type === 'ip_allocated' || event.type === 'ip_adopted') && !isRecovery) {
         refuseDisputed(this.#hosts, network, event);
@@ -142,6 +146,7 @@ export class AgentGuard {
       // The releases of a network that is being removed need no holds, because the holds would be removed with the network.
       if (event.type !== 'ip_released' || event.reason !== 'network_removed') holds.add(network, event);
     }
+
     const held = holds.complete(events, origin);
     return updates.size === 0 ? held : [...held, ...[...updates].flatMap((each) => this.#exposedBy(...each, origin))];
   }

@@ -100,6 +100,7 @@ export function hostAddressProblems(network: Network, host: HostAddresses, shows
     const reserved = assignable.reservedAt(offset);
     return isExposed(assignable, offset) && (!reserved || reserved.reservation.owner !== undefined);
   });
+
   const problems: string[] = [];
   if (taken.length > 0) {
     problems.push(

@@ -28,6 +28,7 @@ export async function hasKeptAllAddresses(
     ...held.map(({ network, offset }) => `${network.id} ${network.ipAt(offset)}`),
   ]);
   if (kept.size === 0) return false;
+
   const gained = new Set<string>();
   let hasStarted = false;
   for (const subject of [{ vm_id: vm.id }, { linked_uuid: foldVm(vm.id) }]) {
@@ -35,18 +36,21 @@ export async function hasKeptAllAddresses(
       const event = recorded.event as AddressEvent;
       const ip = servedAddressOf(event);
       if (ip === undefined) continue;
+
       // The network may have been split, merged, or moved to another VRF since.
       const network = guarded.find(
         (each) =>
           (each.id === event.network || each.vrf === (event.vrf ?? DEFAULT_VRF)) && each.offsetOf(ip) !== undefined,
       );
       if (!network) continue;
+
       const key = `${network.id} ${ip}`;
       if (!kept.has(key)) return false;
       if (isGain(event)) gained.add(key);
       hasStarted ||= 'epoch' in event && latestStartOf(event.epoch) !== undefined;
     }
   }
+
   return hasStarted && gained.size === kept.size;
 }
 

@@ -54,6 +54,7 @@ export function resolveBinding(
     if (network) wanted.add(network);
     else problems.push(`Network ${text} not found in the VRF ${vrf}: add it, or correct the settings of the agent`);
   }
+
   // The loop also visits the networks that it adds. An aborted renumbering counts too, because some VMs may already have moved.
   for (const { id, cidrText } of wanted) {
     const renumbering = renumberings.all.get(id);
@@ -65,8 +66,10 @@ export function resolveBinding(
       );
     }
   }
+
   for (const network of wanted) if (!isForDhcp(network)) problems.push(notForDhcpError(network).message);
   const networks = [...wanted].filter(isForDhcp);
+
   const tenants = networks.map((network) => realms.tenantOf(network));
   const zones = networks.map(({ settings }, index) => {
     const domain = dnsName(settings.meta?.domain);

@@ -74,6 +74,7 @@ export class GuestReports {
     const { hosts, agents } = this.#options;
     const { name } = requireRegistered(hosts, scope, agent).report;
     const known = hosts.guests.get(name);
+
     const isServed = (address: GuestAddressState) => this.#isServed(scope, name, address);
     const addresses = (report.addresses ?? [])
       .map((each) => (agents.storesReportDetails ? each : forOlderNodes(each)))
@@ -81,11 +82,13 @@ export class GuestReports {
     const gone = windowOf(known?.addresses ?? [], origin.at)
       .filter((each) => !isServed(each))
       .map(({ vrf, ip }) => ({ vrf, ip }));
+
     const refusals = (report.refusals ?? []).map(({ age, vm_id, ...refusal }) => ({
       vm_id: foldVm(vm_id),
       ...refusal,
       at: Math.max(0, origin.at - Math.round(age * 1000)),
     }));
+
     const { faults } = report;
     const news = {
       ...(addresses.length > 0 && { addresses }),

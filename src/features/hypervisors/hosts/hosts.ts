@@ -55,6 +55,7 @@ export class Hosts {
    */
   report(scope: Scope, agent: CallingAgent, report: AgentReport) {
     const { agents, hosts, changes, transactions, visibility } = this.#options;
+
     // Ignore the host's own addresses while a node runs an earlier release. Such a node makes no hold for an address that lies in a
     // reservation, and expects that reservations never overlap.
     const addresses = agents.hasEarlierNode ? [] : report.addresses;
@@ -68,9 +69,11 @@ export class Hosts {
         'Static addresses of guests are not protected unless they are allocated. Upgrade all nodes of the ippool cluster',
       );
     }
+
     return recordingConflicts(this.#options, scope, agent, async () => {
       requireAccess(scope, agent.host);
       await this.#holdAfterDisputes(scope, agent, { ...report, disputed });
+
       let bindings: ResolvedBinding[] = [];
       let former: readonly string[] = [];
       await changes.run(scope, (origin) => {
@@ -89,10 +92,12 @@ export class Hosts {
           origin,
         );
       });
+
       this.#seen.set(agent.host, transactions.now());
       await this.#followAddresses(scope, { name: agent.host, addresses }, former);
       await this.#openAddedRanges(scope, agent.host, former);
       await this.#confirm(scope, agent, report.confirmed);
+
       const host = requireHost(hosts, scope, agent.host);
       const resolversOf = (network: Network) => otherResolversOf(hosts, agent.host, network);
       // Unlike the status for users, the response keeps `restoredAt` until the host's last dispute has ended, because the agent is still
@@ -152,10 +157,12 @@ export class Hosts {
   async declareDead(scope: Scope, name: string, { force }: { readonly force: boolean }): Promise<HostStatus> {
     const { hosts, changes, transactions, visibility } = this.#options;
     requireWholeSite(scope, 'hosts');
+
     const decide = (origin: Origin) => {
       const host = requireHost(hosts, scope, name);
       if (host.death) return { events: [], result: undefined };
       if (!force) this.#refuseOnline(scope, host);
+
       const held = visibility
         .networks(scope)
         .filter(({ reservations }) => reservations.size > 0)
@@ -168,10 +175,12 @@ export class Hosts {
           ...decideInheritance(hosts, name, network, origin),
         ]),
       ];
+
       const death: HostEvent = { type: 'host_declared_dead', name, ...origin };
       const awaited = decideAwaitedHeirs(hosts, name, boundNetworksOf(visibility, scope, host), origin);
       return { events, also: [...awaited, death], assurances: { withdrawnOn: name }, result: undefined };
     };
+
     await changes.exclusively(() => transactions.commitExclusive(scope, () => ALL, decide));
     await this.#openAddedRanges(scope, name);
     return this.get(scope, name);

@@ -61,12 +61,14 @@ export function allocationsToLink(
   const { finder, realms } = options;
   const [match] = matches;
   if (!match) return [];
+
   const vmId = match.allocation.vm_id;
   const tenants = new Set(matches.flatMap(({ network }) => realms.tenantOf(network) ?? []));
   const isOtherVm = ({ allocation }: MacMatch) =>
     !isSameVm(allocation.vm_id, vmId) && !isOfGuest(allocation, guestIdOf(match.allocation));
   const second = tenants.size > 1 ? matches.at(-1) : matches.find(isOtherVm);
   if (second) throw linkRefusal(match, `but ${describe(second)}: correct the MACs, or enter both addresses for one VM`);
+
   const hasOtherId = own.length > 0 && !own.some(({ allocation }) => isSameVm(allocation.vm_id, vmId));
   // After a restore, an agent registers one address at a time, and may have begun with one that the pool lacked.
   const isRelinked = domain.isRestored && !matches.some(hasDomain);
@@ -82,6 +84,7 @@ export function allocationsToLink(
   // again.
   const joining =
     own.length === 0 ? others : others.filter((each) => matches.some((one) => isSameAllocation(one, each)));
+
   if (!isPredecessorGone(options, domain, joining)) refuseOtherDomain(match, domain, own, joining);
   // Check the VM's host whenever the domain is linked in a realm for the first time, because the same ID in another VRF may be another VM.
   const isFirst = matched.some((realm) => !realms.of(own).includes(realm));

@@ -103,6 +103,7 @@ export class LocalVms {
     const { agents, finder, hosts } = this.#options;
     const all = finder.ofGuest(this.#scope, vmId);
     const allocations = this.#localAmong(vmId, all);
+
     const dhcp = allocations.flatMap(({ network, allocation }) => {
       const address = this.served.all.includes(network) ? this.served.addressOf(network, allocation) : undefined;
       if (address?.mac === undefined) return [];
@@ -113,10 +114,12 @@ export class LocalVms {
       const renewAt = renewalTimeOf({ network, allocation });
       return [{ network, allocation, ...address, mac: address.mac, isTemporary, isGuarded, renewAt }];
     });
+
     // Look for any address that is migrating, because the VM's addresses in a host-local network do not migrate with it.
     const moving = allocations.find(({ allocation }) => allocation.attributes.migrating_to !== undefined);
     const vm = finder.assemble(vmId, allocations);
     const { host = this.#rivalOf(vmId, allocations) ?? vm.host, migrating_to } = moving?.allocation.attributes ?? {};
+
     const held = this.#heldOf(vmId);
     const isFiltered = this.hasFilter && allocations.length + held.length > 0;
     return {

@@ -30,6 +30,7 @@ export function nameNics(
   const isComplete = domain.listsAllNics;
   const nics = domain.nics.map((nic) => ({ ...nic, name: nic.name ?? heldNameOf(nic, domain.id) }));
   const stillUsed = reason === 'attach' ? heldNamesOf(domain) : [];
+
   const fixed = all.filter(({ allocation: { nic, size, attributes } }) => {
     return (nic !== '' || entered.length > 0) && !nic.includes('#') && size === 1n && !attributes.floating;
   });
@@ -39,6 +40,7 @@ export function nameNics(
     if (found) used.add(found.nic);
     return found;
   };
+
   const kept = nics.map((nic) => enteredAs(nic, entered));
   for (const allocation of kept) if (allocation) used.add(allocation.nic);
   const isRequested = ({ ips }: ResolvedNic, located: LocatedAllocation) =>
@@ -49,6 +51,7 @@ export function nameNics(
       take(({ allocation }) => allocation.attributes.mac === nic.mac) ??
       take((located) => isRequested(nic, located)),
   );
+
   const isFree = (name: string) =>
     !used.has(name) && ![...all, ...entered].some(({ allocation }) => allocation.nic === name);
   const wished: (string | undefined)[] = nics.map(({ name }) => name);
@@ -57,6 +60,7 @@ export function nameNics(
     const isOpen = (name: string) => isFree(name) && !wished.includes(name) && !stillUsed.includes(name);
     wished[index] ??= USUAL_NAMES.find((name) => hasSticky(nic, { vm_id: domain.id, nic: name }) && isOpen(name));
   }
+
   return nics.map(({ resolved, ...nic }, index) => {
     const wish = wished[index];
     const claimed = claims.filter(({ mac }) => mac === nic.mac);
@@ -67,10 +71,12 @@ export function nameNics(
           claimed.length === 0 && resolved.includes(network) && (isComplete || allocation.attributes.mac === undefined)
         );
       });
+
     const wishes = wished.slice(index + 1);
     const spare = newNicName((name) => !isFree(name) || wishes.includes(name) || stillUsed.includes(name));
     const name = known?.nic ?? (wish !== undefined && isFree(wish) ? wish : spare);
     used.add(name);
+
     const former = known ? declaredPosition(known.attributes) : nicNumberOf(name);
     const position = isComplete ? index : (former ?? nicNumberOf(spare));
     return { ...nic, name, position, claims: claimed };

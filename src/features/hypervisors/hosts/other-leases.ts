@@ -100,29 +100,34 @@ export function wrongLeaseAdvice(
   const { network, allocation } = located;
   const { vm_id, offset, attributes } = allocation;
   const own = network.ipAt(offset);
+
   // The server of a relay may be outside too, but it leases addresses of this network.
   if ([lease.server, lease.ip].every((ip) => network.offsetOf(ip) === undefined)) {
     return {
       remedy: `That server is outside ${network.cidrText}, so it is probably a stray router. Find and unplug it, and then restart the guest`,
     };
   }
+
   if (!network.assignable.isInRanges({ first: offset, last: offset })) {
     const reserve = `Reserve ${own} for ${attributes.mac ?? 'the guest'} in that server, and restart the guest`;
     return isUnused(network, lease.ip)
       ? { remedy: `${reserve}. Or record the new address`, command: replaceCommand(located, lease.ip) }
       : { remedy: reserve };
   }
+
   if (exemptIdsOf(hosts, vm_id, [located]).length > 0) {
     return {
       remedy: `--keep-dhcp leaves exempt VMs alone, so configure ${own} in the guest, or make that server ignore its MAC`,
     };
   }
+
   const settings = hosts.all.get(host)?.report.settings?.find((each) => each.network === network.id);
   if (settings?.keep_dhcp) {
     return {
       remedy: `${host} has --keep-dhcp, which leaves a running guest alone: stop and start the VM. If it happens again, run ippool doctor on ${host}`,
     };
   }
+
   return { remedy: `${keepDhcpAdvice(hosts, host)}. Then stop and start the VM` };
 }
 

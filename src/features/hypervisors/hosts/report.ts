@@ -97,6 +97,7 @@ export function decideReport(
   const { hosts, pool } = options;
   const known = hosts.all.get(name);
   const before = known?.death ? undefined : known?.report;
+
   const unresolved = bindings.flatMap((binding) => binding.problems);
   // If a network in the agent's settings cannot be resolved, for example after a rename, keep the previous networks, because the agent
   // still serves them.
@@ -108,9 +109,11 @@ export function decideReport(
   const refused = known && refusedMachineOf(known, origin.at);
   const networks = [...new Set([...current, ...former])].sort();
   const former_networks = before ? formerNetworksOf(options, before, networks, recovery !== undefined) : [];
+
   const isServed = (ip: string) => networks.some((id) => pool.find(id)?.offsetOf(ip) !== undefined);
   const addresses = [...new Set(sent ?? before?.addresses)].filter(isServed);
   const subnets = networks.flatMap((id) => grownSubnetOf(pool.find(id), coverage) ?? []);
+
   const idsOf = (binding: number) => bindings[binding]?.networks.map(({ id }) => id) ?? [];
   const unserved =
     report.unserved?.map(({ vm_id, mac, binding }) => ({ vm_id, mac, networks: idsOf(binding) })) ??
@@ -122,6 +125,7 @@ export function decideReport(
     const { filter, keep_dhcp, all_guests } = found;
     return { network, filter, keep_dhcp, ...(all_guests !== undefined && { all_guests }) };
   });
+
   const peers = report.peers?.length === 0 ? known?.report.peers : report.peers;
   const guests = options.agents.storesReportDetails
     ? report.inventory
@@ -131,6 +135,7 @@ export function decideReport(
     ?.filter((finding) => isCredible(finding, pool, name, networks))
     .map(({ past, ...finding }) => ({ ...finding, ...(past && options.agents.storesReportDetails && { past }) }));
   const connection = options.agents.storesReportDetails ? (report.connection ?? known?.report.connection) : undefined;
+
   const event: HostReported = {
     type: 'host_reported',
     name,
@@ -155,6 +160,7 @@ export function decideReport(
     ...(connection && { connection }),
     ...origin,
   };
+
   const isRecent = before !== undefined && origin.at - (before.seen_at ?? before.at) < STORE_MS;
   if (isRecent && !inventory && contentOf(before) === contentOf(event)) return [];
   return [

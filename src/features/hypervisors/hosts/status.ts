@@ -76,6 +76,7 @@ export function hostStatusOf(
   const now = transactions.now();
   const isOnline = status === 'online';
   const networks = boundNetworksOf(visibility, scope, host);
+
   // After a restore, a network allocates nothing and reserves nothing until its hosts have registered their VMs.
   const active = death || !report.addresses ? [] : networks.filter((network) => !hosts.awaitsAnyIn([network]));
   const guestProblems = scope.host === undefined ? guestProblemsOf(hosts, name, networks) : [];
@@ -89,11 +90,13 @@ export function hostStatusOf(
     ...report.problems,
     ...guestProblems,
   ];
+
   const reasons = new Map(kept.map((each) => [each.id, each]));
   const holdsIn = (network: Network) =>
     heldFor(name, network)
       .sort((a, b) => Number(a.offset - b.offset))
       .map((each) => ({ ...each, kept: reasons.get(each.id) }));
+
   // Hide the findings of an offline host, because only a later report could clear them.
   const findings = report.filter && (isOnline ? report.filter : []);
   return {

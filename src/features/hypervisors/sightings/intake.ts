@@ -63,11 +63,13 @@ export class Intake {
     const spot = findSpot(pool, vrf, ip);
     // The owner of a range or prefix may use any number of addresses in it.
     if (!spot || !networks.has(spot.network) || (spot.allocation && spot.allocation.offset !== spot.offset)) return;
+
     const { tenure } = spot;
     const expected = isExpected(pool, spot, mac) ? 'yes' : 'no';
     const stored = observed.sightedAt(vrf, ip);
     const peers = stored.filter(({ resource: { tags } }) => tags.tenure === tenure && tags.expected === expected);
     const known = peers.find(({ resource }) => resource.mac === mac);
+
     const isBack = spot.allocation?.attributes.floating && known !== peers.at(-1);
     const isConflict =
       spot.allocation && expected === 'no' && !isLeftToRouter(this.#options.hosts, spot.network, spot.allocation);
@@ -77,6 +79,7 @@ export class Intake {
       return;
     }
     if (!known && !this.#admit(seen, expected === 'no' ? peers : undefined)) return;
+
     const resource: SightedAddress = {
       kind: 'address',
       id: `${ip}/${mac}`,
@@ -85,6 +88,7 @@ export class Intake {
       mac,
       tags: { host, tenure, expected },
     };
+
     // Drop only the expected sightings of an earlier owner. An unexpected device that was seen before the address changed its owner is kept
     // until the reporting host has checked for it again.
     const isObsolete = ({ resource: { id, tags } }: AgentSighting) =>

@@ -62,6 +62,7 @@ export class OwnerChanges {
     if (type !== 'ip_released' && type !== 'ip_adopted' && type !== 'ip_updated' && type !== 'reservation_removed') {
       return;
     }
+
     if (this.#recent.size >= GENERATION) {
       this.#older = this.#recent;
       this.#recent = new Map<string, number>();
@@ -69,6 +70,7 @@ export class OwnerChanges {
     const vrf = event.vrf ?? DEFAULT_VRF;
     const ip = type === 'reservation_removed' ? event.range : event.ip;
     this.#recent.set(`${vrf} ${ip}`, event.at);
+
     for (const sighting of type === 'ip_updated' ? [] : this.#observed.sightedAt(vrf, ip)) {
       const { host } = sighting.resource.tags;
       this.#evicted.set(host, [...(this.#evicted.get(host) ?? []).slice(1 - MAX_EVICTED), sighting]);

@@ -72,6 +72,7 @@ export function decodeResponse(message: Buffer): Response {
   const count = others.reduce((sum, each) => sum + each, answers);
   const number = message.readUInt16BE(2) & 0xf;
   const code = CODES.split(' ')[number] ?? `code ${number}`;
+
   const records: DnsRecord[] = [];
   let at = HEADER_BYTES;
   const readName = () => {
@@ -80,9 +81,11 @@ export function decodeResponse(message: Buffer): Response {
     return name.toLowerCase();
   };
   for (let index = 0; index < questions; index++, at += 4) readName();
+
   for (let index = 0; index < count; index++) {
     const offset = at;
     const name = readName();
+    // The name is followed by the type (2 bytes), the class (2), the TTL (4), the length of the data (2), and the data.
     const type = TYPE_NAMES.get(message.readUInt16BE(at));
     const bytes = message.subarray(at + 10, at + 10 + message.readUInt16BE(at + 8));
     if (type === 'TSIG' && index === count - 1) return { code, records, signature: { data: bytes, offset } };

@@ -18,8 +18,9 @@ import type { SyncedZone } from './zone.ts';
 type AddressEvent = IpAllocated | IpUpdated | IpAdopted | IpReleased;
 
 const ADDRESS_EVENTS: ReadonlySet<string> = new Set(['ip_allocated', 'ip_updated', 'ip_adopted', 'ip_released']);
-/** The costs for the time slicer: of processing an address, and of skipping one. */
+/** The cost of processing an address, in steps of the time slicer. */
 const STEPS = 100;
+/** The cost of skipping one. */
 const SKIP_STEPS = 10;
 
 /** The names of an address, and the target of its PTR record. */

@@ -58,6 +58,7 @@ export function planName(
     ...own.filter((record) => !kept.includes(record)),
     ...markers.filter(({ data }) => !kept.some((record) => markerOf(record) === data)),
   ];
+
   const missing: DnsRecord[] = [];
   const holders = wanted.size > 1 ? holdersOf(wanted, own, tenantAt) : undefined;
   let excluded: string | undefined;
@@ -67,6 +68,7 @@ export function planName(
     else missing.push({ name, type, ttl: TTL, data });
     if (missing.length > MAX_ADDRESSES) break;
   }
+
   const isOfZone = ({ type }: DnsRecord) => isApex && (type === 'NS' || type === 'SOA');
   const foreign = existing.filter((record) => !own.includes(record) && !markers.includes(record) && !isOfZone(record));
   const conflict = missing.length > 0 ? conflictOf(name, foreign, hiddenBy) : undefined;
@@ -74,6 +76,7 @@ export function planName(
   // All TXT records of a name share one TTL, so a marker must use the existing TTL.
   const ttl = texts[0]?.ttl ?? TTL;
   const added = fitting.flatMap((record): DnsRecord[] => [record, { name, type: 'TXT', ttl, data: markerOf(record) }]);
+
   const crowded = `${name} has more than ${MAX_ADDRESSES} addresses, and the others are left out. Give the VMs different host names`;
   const decisive = isApex ? DECISIVE.filter((type) => type !== 'NS') : DECISIVE;
   return {

@@ -50,6 +50,7 @@ export class Signer {
       this.#covered.push(message);
       return undefined;
     }
+
     const { data, offset } = signature;
     packet.name.decode(data, 0);
     const fields = data.subarray(packet.name.decode.bytes);
@@ -57,10 +58,12 @@ export class Signer {
     const mac = fields.subarray(10, 10 + fields.readUInt16BE(8));
     const id = fields.subarray(10 + mac.length, 12 + mac.length);
     const rest = fields.subarray(12 + mac.length);
+
     const error = rest.readUInt16BE(0);
     const remedy = 'Give ippool and the server the same key file, and restart ippool';
     if (error === BADKEY) return `does not know the key ${name} with ${this.#key.algorithm} (BADKEY). ${remedy}`;
     if (error === BADSIG) return `has another secret for the key ${name} (BADSIG). ${remedy}`;
+
     const unsigned = [id, message.subarray(2, 10), uint(message.readUInt16BE(10) - 1, 2), message.subarray(12, offset)];
     const variables = this.#hasVerified ? [timers] : [...this.#identity(), timers, rest];
     const expected = this.#mac([...this.#covered, ...unsigned, ...variables]);
@@ -70,6 +73,7 @@ export class Signer {
     if (error === BADTIME || Math.abs(this.#now() / 1000 - timers.readUIntBE(0, 6)) > FUDGE) {
       return `has a clock that differs from this host's by more than ${FUDGE} s (BADTIME). Set both clocks`;
     }
+
     this.#covered = [sized(mac)];
     this.#hasVerified = true;
     return undefined;

@@ -5,9 +5,11 @@ import type { DnsRecord } from './message.ts';
 import { type DnsSite, isMarker, planName, withoutDisplaced, type ZoneUpdatePlan } from './ownership.ts';
 import type { DnsServer } from './server.ts';
 
-/** The longest time until the zone is compared again, in milliseconds: after an error, while a name has a problem, and normally. */
+/** The longest time until the zone is compared again after an error. */
 const ERROR_MS = 15_000;
+/** The same while a name has a problem. */
 const PROBLEM_MS = 60_000;
+/** The same while all is well. */
 const ROUTINE_MS = 300_000;
 const NAMES_PER_UPDATE = 50;
 /** How many problems of a zone are listed and logged. */
@@ -165,6 +167,7 @@ export class SyncedZone {
   async #compare(): Promise<void> {
     const { server, slicer, signal, barrier, settle, owner } = this.#options;
     await server.probe(this.name, signal);
+
     const copy = new Map<string, DnsRecord[]>();
     let hasMarkers = false;
     for await (const records of server.transfer(this.name, signal)) {
@@ -174,6 +177,7 @@ export class SyncedZone {
         if (slicer.isDue(STEPS)) await slicer.pause();
       }
     }
+
     // The pool must be at least as new as the copy. Otherwise a node that lags would undo the updates of its successor.
     await barrier();
     await settle();
@@ -181,9 +185,11 @@ export class SyncedZone {
       const cause = `It has records of the owner ${owner}, but no network with a DNS domain belongs to it, so they are kept`;
       throw new Error(`${cause}. Check --data and --dns-vrf. If the records are obsolete, delete them`);
     }
+
     this.#copy = copy;
     this.#rejectedBefore = this.#rejected;
     this.#rejected = new Set();
+
     for (const names of [this.#wanted, copy, this.#problems]) {
       for (const name of names.keys()) {
         if (names === copy && this.#wanted.has(name)) continue;

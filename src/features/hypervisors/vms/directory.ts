@@ -162,6 +162,7 @@ export class VmDirectory {
       const first = allocations.find((located) => isAt(located, named, host));
       return first?.allocation.vm_id === vmId ? { first, allocations } : undefined;
     };
+
     // Include the visible networks in the query that identifies a window, because a VM's name or host may come from any of them.
     const visible = this.#visibility.ordered(scope, vrf).map(({ sequence }) => sequence);
     const sorting: VmSorting = {
@@ -176,6 +177,7 @@ export class VmDirectory {
         });
       },
     };
+
     const slicer = new TimeSlicer(scope.isAbandoned);
     let last = after;
     do {
@@ -215,6 +217,7 @@ export class VmDirectory {
     const otherName = text !== undefined && mayBeOtherName(text) ? text : undefined;
     const sought = name ?? otherName;
     const mentioned = sought === undefined ? text : stemOf(sought);
+
     const matches = ({ network, allocation }: LocatedAllocation) =>
       isAt({ network, allocation }, named, host) &&
       (hostname === undefined || isSameHost(allocation.attributes.hostname, hostname)) &&
@@ -223,6 +226,7 @@ export class VmDirectory {
         mentions(allocation, text) ||
         (otherName !== undefined && isKnownAs({ network, allocation }, otherName))) &&
       (!containing || isPlacedIn(network, allocation, { containing }));
+
     const large = new Set<string>(); // VMs with many addresses that were already listed, on this page or an earlier one
     for await (const slice of this.#listing.list(scope, { ...filter, text: mentioned, containing })) {
       yield slice.filter(matches).flatMap((located) => {

@@ -122,6 +122,7 @@ export class DeclarationDraft {
     const { pool, random } = this.#core;
     const { origin, declaration, before, placement } = this.#options;
     const { link, ttl } = declaration;
+
     const { hostname = before.hostname } = link && before.hostname !== undefined ? before : declaration;
     const linked_uuid = link ? this.#storedLink(link.uuid) : before.linkedUuid;
     const meta: MetadataChange = link
@@ -148,14 +149,17 @@ export class DeclarationDraft {
       ttl,
     };
     const strategy = strategyNamed(strategyIn(network, spec.pool), random);
+
     // Refuse a NIC name that is still taken: a NIC that a linked domain has lost keeps its address and its name, although it has no slot.
     const lost = link && network.byOwner(spec.owner);
     if (lost) {
       const text = `Another NIC of this VM has the name "${nic.name}" in ${network.cidrText}: release its address, or give it the MAC ${mac}`;
       throw new PoolError('address_mismatch', text, { field: `nics[${position}]`, network: network.id });
     }
+
     const claimed = claimIn(network, nic);
     if (claimed) return this.#claim({ network, allocation: claimed }, spec.owner, spec.attributes);
+
     const attributes = this.#withInheritance(slot, spec.attributes);
     const [event] = this.#add(
       decideAllocate(pool, network, { ...spec, attributes }, strategy, origin, this.#core.strangers),

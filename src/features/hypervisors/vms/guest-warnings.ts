@@ -215,6 +215,7 @@ function problemsOf({ addresses, mac }: VmNic): string[] {
   const fixed = addresses.filter(isFixed);
   const nic = guestNicOf({ addresses: fixed });
   const texts = conflictsOf(nic);
+
   for (const family of mac === undefined ? [] : [4, 6]) {
     if (fixed.filter(({ network }) => isForDhcp(network) && network.cidr.family === family).length > 1) {
       texts.push(`DHCP gives it only one of its IPv${family} addresses: configure the others in the guest`);
@@ -224,6 +225,7 @@ function problemsOf({ addresses, mac }: VmNic): string[] {
     const obstacle = obstacleOf(network);
     if (obstacle !== undefined) texts.push(obstacle);
   }
+
   if (isPrimary(nic) && !offersDefault(nic, 4) && !offersDefault(nic, 6)) {
     texts.push('It is primary, but gets no default route: give its network a gateway');
   }

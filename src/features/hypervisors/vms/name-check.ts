@@ -111,6 +111,7 @@ export class DnsNameCheck {
         networks.add(network);
       }
     }
+
     for (const [alias, network] of best.values()) {
       this.#checkName('alias', alias, network);
       yield CHECK;
@@ -119,6 +120,7 @@ export class DnsNameCheck {
       this.#checkAgents(network);
       yield this.#options.hosts.all.size;
     }
+
     yield* this.#checkDisplaced(vmsByAlias, new Set([...networks].map((network) => this.#spaceOf(network).domain)));
   }
 

@@ -64,6 +64,7 @@ export class Replacer {
   decide(scope: Scope, replacement: ReplacementAddress, origin: Origin): Replaced {
     const { old, network, ip, pool, nic = old.allocation.nic } = replacement;
     refuseIrreplaceable(this.#options.finder, old, replacement.field);
+
     const owner = { vm_id: old.allocation.vm_id, nic };
     const attributes = merge(old.allocation.attributes, { ...replacement.change, ...leaseChange(replacement, origin) });
     refuseOtherFixedMac(replacement, attributes.mac);
@@ -71,6 +72,7 @@ export class Replacer {
     const event = decideReallocation(this.#options, request, origin);
     const allocation = allocationOf(network, event);
     const returnedTo = userReservationAt(network, allocation.offset);
+
     const isHeld = this.#isWatched(scope, old);
     const existing = isHeld ? undefined : userReservationAt(old.network, old.allocation.offset);
     if (existing?.expires_at !== undefined) {
@@ -78,6 +80,7 @@ export class Replacer {
       throw new PoolError('reservation_overlap', text, { reservation: existing.id, network: old.network.id });
     }
     const added = isHeld || existing ? undefined : this.#reserve(scope, old, owner, origin);
+
     return {
       events: [
         ...decideRelease(old.network, old.allocation, 'released', origin),

@@ -129,9 +129,11 @@ export class VmRestores {
     if (wanted.every(isBack)) {
       return { events: [], result: { vm: finder.assemble(vm_id, existing), deletedAt, allocated: [], skipped } };
     }
+
     if (existing.length > 0) throw existsError(vm_id, existing);
     refuseTaken(vm_id, wanted);
     refuseSameNic(vm_id, wanted);
+
     const networks = [...new Set(wanted.map(({ network }) => network))];
     const allocated = wanted.map(({ release, network, first, last }) => {
       const attributes = restoredAttributes(release, networks);
@@ -148,6 +150,7 @@ export class VmRestores {
       const event = decideReallocation(this.#options, request, origin);
       return { event, network, allocation: allocationOf(network, event), created: true };
     });
+
     const vm = finder.assemble(vm_id, allocated);
     return { events: allocated.map(({ event }) => event), result: { vm, deletedAt, allocated, skipped } };
   }

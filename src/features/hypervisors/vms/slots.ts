@@ -78,11 +78,13 @@ export class SlotMatcher {
     if (vrf !== undefined && (nic.vrf ?? vrf) !== vrf) {
       throw invalid(`${field}.vrf`, `the request is limited to the VRF ${vrf}`);
     }
+
     const networks = nic.networks.map((text) => this.#visibility.resolveNetwork(scope, text, nic.vrf ?? vrf));
     if (new Set(networks).size < networks.length) throw invalid(`${field}.networks`, 'it lists a network twice');
     if (new Set(networks.map((network) => network.vrf)).size > 1) {
       throw invalid(`${field}.networks`, 'the networks of one NIC must be in the same VRF');
     }
+
     const { ips = [], pool, primaryNetworks = [] } = nic;
     const preferred = primaryNetworks.map((text) => {
       const network = this.#visibility.resolveNetwork(scope, text, networks[0]?.vrf);
@@ -94,6 +96,7 @@ export class SlotMatcher {
       }
       return network;
     });
+
     if (pool !== undefined && !networks.some(({ pools }) => pools?.named(pool))) {
       throw invalid(`${field}.pool`, `none of the NIC's networks has a pool named ${pool}`);
     }
@@ -103,6 +106,7 @@ export class SlotMatcher {
       const text = `${field}.ips is invalid: ${reason}`;
       throw new PoolError('invalid_address', text, { field: `${field}.ips`, ip: stray });
     }
+
     return networks.map((network) => {
       const claimed = claimIn(network, nic);
       const [ip = claimed && network.ipAt(claimed.offset), second] = ips.filter(

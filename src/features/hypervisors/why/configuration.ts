@@ -26,12 +26,14 @@ const LEFT_OUT = {
 /** Explains why a guest is not served as configured. A guest without an address is also looked up by its VMID or name. */
 export function configurationLink({ hosts, visibility }: Sources, scope: Scope, vm: Vm): LinkFinding | undefined {
   if (isLimited(scope)) return undefined;
+
   const id = vm.linkedUuid ?? vm.id;
   const isEmpty = vm.nics.length === 0;
   const guests = findGuests(
     hosts,
     ({ vm_id, vmid, name }) => isSameVm(vm_id, id) || (isEmpty && (vmid === id || isSameHost(name, id))),
   );
+
   const findings = guests.flatMap((guest) => {
     const networks = (guest.addresses ?? []).flatMap(({ ip, vrf }) => visibility.containing(scope, ip, vrf));
     const problem = guestProblemOf(hosts, guest, networks);
@@ -40,6 +42,7 @@ export function configurationLink({ hosts, visibility }: Sources, scope: Scope, 
     return brokenBy(kind, scope, problem, 'The guest cannot be served');
   });
   if (findings.length > 0) return findings.find(({ kind }) => kind !== 'stopped_copy') ?? findings[0];
+
   if (!isEmpty) return undefined;
   // Prefer guests that are not templates, because a clone can have the name of its template.
   const others = guests.filter((guest) => guest.skipped !== 'template');

@@ -102,6 +102,7 @@ function followAgent({ hosts, statuses }: Sources, subject: WhySubject, host: Ho
     const remedy = isLimited(scope) ? ASK_OPERATOR : lacking.remedy;
     return { host: brokenLink('missing_from_hypervisor', `The hypervisor on ${name} no longer has this VM`, remedy) };
   }
+
   const agent = agentLink(statuses.statusOf(scope, host, false), now);
   if (agent.status !== 'ok') return { agent };
   if (!reports_guests) {
@@ -110,16 +111,19 @@ function followAgent({ hosts, statuses }: Sources, subject: WhySubject, host: Ho
     const start = unknownLink('The agent does not report whether the VM runs');
     return { agent, dnsmasq: fromProblems(subject, host), start, lease };
   }
+
   const guests = hosts.guests.get(name);
   const faults = guests?.faults.filter(({ vrf }) => vrf === network.vrf);
   const fault = faultOf('dnsmasq_of_host', subject, faults);
   if (fault) return { agent, dnsmasq: fault };
+
   const address = guests?.at({ vrf: network.vrf, ip });
   if (!address || address.mac !== allocation.attributes.mac) {
     const pending = unknownLink('The agent has not reported this yet');
     const remedy = `Try again in a few seconds, and then see ${command('host show', name)}`;
     return { agent, dnsmasq: { ...pending, remedy }, start: pending, lease: pending };
   }
+
   const dnsmasq = okLink(
     address.external ? `Leaves ${ip} to the other DHCP server, because of --keep-dhcp` : `Offers ${ip}`,
   );

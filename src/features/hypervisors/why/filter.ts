@@ -31,6 +31,7 @@ export async function filterLinks(sources: Sources & DeletionSource, scope: Scop
   const addresses = vm.nics.flatMap((nic) => nic.addresses);
   // A limited token must not learn about another tenant's VM with the same ID.
   if (isLimited(scope) && addresses.length === 0) return [];
+
   const isSender = ({ vm_id, vrf }: StoredFilterFinding) =>
     vm_id === foldVm(vm.linkedUuid ?? vm.id) &&
     (!isLimited(scope) || addresses.some(({ network }) => network.vrf === vrf));
@@ -48,6 +49,7 @@ export async function filterLinks(sources: Sources & DeletionSource, scope: Scop
     const findings =
       host.report.filter?.filter((finding) => isSender(finding) || isOwner(finding, host.report.name)) ?? [];
     if (findings.length === 0 || statuses.statusOf(scope, host, false).status !== 'online') continue;
+
     for (const finding of findings) {
       const hasSent = isSender(finding);
       const networks = boundNetworksOf(visibility, scope, host);
@@ -58,6 +60,7 @@ export async function filterLinks(sources: Sources & DeletionSource, scope: Scop
         ? `${hasSent ? 'The' : 'Another'} guest ${deedOf(finding)}. ${filterOutcomeOf(finding)}`
         : explain(finding, host.report, networks).text;
       const text = lease ? `${deed}. The DHCP server ${lease.server} gave it ${ip}` : deed;
+
       const guest = senderOf(finding, host.report);
       const fault = (remedy: string): LinkFinding => ({
         ...(past
@@ -67,6 +70,7 @@ export async function filterLinks(sources: Sources & DeletionSource, scope: Scop
         cause: lease ? `${mac} ${ip}` : finding.vm_id,
         isEffect: !hasSent || lease !== undefined,
       });
+
       if (hasSent) {
         links.push(fault(lease?.remedy ?? (await remedyOf(sources, scope, vm, finding, network))));
       }

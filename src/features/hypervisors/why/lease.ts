@@ -21,6 +21,7 @@ export function leaseLink(subject: WhySubject, state: Omit<GuestAddressState, 'v
   const { mac = '' } = allocation.attributes;
   if (guest === 'stopped') return skippedLink('A stopped VM needs no lease');
   if (guest === 'booting') return unknownLink(`The guest has just started or migrated, and has not leased ${ip} yet`);
+
   // An answer from another NIC of the same VM is no conflict, because Linux answers for all of its addresses on each of its NICs.
   if (typeof answer === 'string' && answer !== mac && !vm.nics.some((nic) => nic.mac === answer)) {
     const device = describeDevice(subject, answer);
@@ -38,6 +39,7 @@ export function leaseLink(subject: WhySubject, state: Omit<GuestAddressState, 'v
         );
     return { ...finding, cause: conflictCauseOf(subject.network, ip), isEffect: true, ip };
   }
+
   if (other_lease?.ip === ip) return okLink(`The DHCP server ${other_lease.server} has leased ${ip} to the guest`);
   if (external) return externalLink(ip, answer);
   if (lease === 'current' && answer !== null) return okLink(`dnsmasq has leased ${ip} to the guest`);
@@ -47,6 +49,7 @@ export function leaseLink(subject: WhySubject, state: Omit<GuestAddressState, 'v
   if (guest === 'unknown') {
     return unknownLink(`${ip} is not leased, and the VM may be stopped`, `If it runs, check ${clientCheckOf(subject)}`);
   }
+
   const remedy = silenceRemedyOf(subject, state);
   if (lease === 'current' || lease === 'earlier') {
     return answer === null
@@ -56,6 +59,7 @@ export function leaseLink(subject: WhySubject, state: Omit<GuestAddressState, 'v
   if (answer === null) {
     return brokenLink('silent_guest', `The guest has no lease of ${ip}, and does not answer there`, remedy);
   }
+
   const unprobed = `${remedy}. With "observe" on its binding, the agent also recognizes a static configuration`;
   return lease === 'never'
     ? brokenLink('silent_guest', `The guest has not leased ${ip} since it started`, unprobed)

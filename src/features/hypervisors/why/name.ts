@@ -78,6 +78,7 @@ function servedNameLink(sources: Sources, subject: WhySubject, delivery: LinkFin
   const site = space.domain === undefined ? undefined : sources.siteDns?.();
   const hasDnsmasq = delivery.lease !== undefined;
   if ((!site && !hasDnsmasq) || allocation.size > 1n) return undefined;
+
   const { name, aliases } = new DnsDomains([space]).qualifyAll({ name: hostname, aliases: meta?.aliases }, space);
   if (hostname !== undefined && name === undefined) {
     return brokenLink(
@@ -86,6 +87,7 @@ function servedNameLink(sources: Sources, subject: WhySubject, delivery: LinkFin
       `Use letters, digits, and hyphens, and dots only in a network with a DNS domain: ${renaming(subject, false)}`,
     );
   }
+
   const names = name === undefined ? aliases : [name, ...aliases];
   if (names.length === 0) return skippedLink(`${ip} has no host name`);
   const findings = names.flatMap((each) => {
@@ -97,6 +99,7 @@ function servedNameLink(sources: Sources, subject: WhySubject, delivery: LinkFin
         : unknownLink(`dnsmasq may not serve ${each}`);
     return local.status === 'broken' ? local : (inSite ?? local);
   });
+
   if (findings.length === 0) return undefined;
   const first = (wanted: LinkFinding['status']) => findings.find(({ status }) => status === wanted);
   return first('broken') ?? first('unknown') ?? okLink(findings.map(({ text }) => text).join(', '));

@@ -29,13 +29,16 @@ export async function withNamesake(
   const link = lacksMac(vm) ? 'mac' : 'dns';
   const finding = findings[link];
   if (finding?.status !== 'broken') return findings;
+
   for await (const slice of directory.list(scope, { network: network.id, name: vm.hostname ?? vm.id })) {
     const other = slice.find((each) => each.vm.id !== vm.id)?.vm;
     if (!other) continue;
+
     const [entered, started] = link === 'mac' ? [vm, other] : [other, vm];
     const where = other.host === undefined ? '' : ` on ${other.host}`;
     const text = `${finding.text}. VM ${other.id}${where} has the same name`;
     if (!lacksMac(entered) || !hasStarted(addressesOf(started))) return { ...findings, [link]: { ...finding, text } };
+
     const ips = addressesOf(entered).map((each) => each.network.ipAt(each.allocation.offset));
     const vrf = vrfFlagOf(network.vrf);
     const merge = `${command('vm delete', entered.id, ...vrf)} && ${command('vm set', started.id, '--ip', ips.join(), '--replace', ...vrf)}`;

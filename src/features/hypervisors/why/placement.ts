@@ -31,6 +31,7 @@ export function macLink(
       `Give each its own with ${setMac}`,
     );
   }
+
   const partner = visibility.find(scope, renumberings.partners.get(network.id) ?? '');
   const served = new ServedNetworks(partner ? [network, partner] : [network], renumberings);
   const address = served.addressOf(network, allocation);
@@ -46,6 +47,7 @@ export function hostLink({ hosts }: Sources, { scope, vm, network, allocation, h
   // With --from, the command spares a VM that has moved since, and any VM with the same ID on another host.
   const source = name === undefined ? vrfFlagOf(network.vrf) : ['--from', name];
   const move = (target = 'HOST', ...flags: string[]) => command('vm move', vm.id, '--to', target, ...flags, ...source);
+
   if (name === undefined) {
     return brokenLink(
       'no_host',
@@ -56,6 +58,7 @@ export function hostLink({ hosts }: Sources, { scope, vm, network, allocation, h
   if (hosts.serves(name, id)) {
     return okLink(vm.migratingTo === undefined ? name : `${name}, migrating to ${vm.migratingTo}`);
   }
+
   const host = hosts.all.get(name);
   if (host?.report.networks.includes(id)) {
     return {
@@ -71,6 +74,7 @@ export function hostLink({ hosts }: Sources, { scope, vm, network, allocation, h
       `Add the network to a binding of the agent on ${name}, or stop the VM and run ${move('HOST', '--force')}`,
     );
   }
+
   const similar = [...hosts.all.keys()].filter((each) => hosts.serves(each, id) && isSimilar(each, name));
   const hint = similar.length > 0 ? `Did you mean ${similar.slice(0, 3).join(' or ')}?` : 'See ippool host list.';
   const meant = similar.length === 1 ? similar[0] : similar.find((each) => resemblesAgent(name, [each]));

@@ -28,8 +28,9 @@ interface Examiner {
 const MAX_EXAMINED = 1000;
 /** The maximum number of problems with one code and severity, and of VMs that one problem names. */
 const MAX_LISTED = 20;
-/** The cost of finding one suspect, and of following its chain, in steps of the time slicer. */
+/** The cost of finding one suspect, in steps of the time slicer. */
 const FIND = 10;
+/** The cost of following its chain. */
 const FOLLOW = 2000;
 
 export interface VmProblem {
@@ -101,12 +102,14 @@ class ProblemList {
   add(vm: Vm, { vrf }: VmReference, finding: LinkFinding): void {
     const [code, severity] = ratingOf(finding) ?? [];
     if (code === undefined || severity === undefined || this.#omitted.has(code)) return;
+
     const [first] = vm.nics.flatMap(({ addresses }) => addresses);
     const { text, headline = first ? `${describeVm(first.allocation)}: ${text}` : text, isEffect = false } = finding;
     const key = [code, severity, finding.cause ?? headline].join(' ');
     const known = this.#byCause.get(key);
     const isBetter = !known || (known.isEffect && !isEffect);
     const ids = isBetter ? [vm.id, ...(known?.vmIds ?? [])] : [...known.vmIds, vm.id];
+
     // A limited token is not told who else is involved in a conflict.
     const isSecret = isLimited(this.#scope) && (code === 'address_conflict' || code === 'port_filter');
     const own = {

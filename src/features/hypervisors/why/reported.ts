@@ -18,6 +18,7 @@ export function reportedLinks(hosts: HostTable, scope: Scope, vm: Vm): LinkFindi
     if (isSameVm(id, vm.linkedUuid ?? vm.id) || isSameVm(id, vm.id)) return true;
     return !isInPool && isSameHost(vmWithLossIn(problem)?.hostname, nearestHostName(vm.id) ?? vm.id);
   };
+
   const links: LinkFinding[] = [];
   for (const [name, { report, death }] of hosts.all) {
     // Another tenant may have a VM with the same ID.

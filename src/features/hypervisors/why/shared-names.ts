@@ -10,8 +10,9 @@ import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { RecentResults } from './recent.ts';
 import type { Sources } from './subject.ts';
 
-/** The maximum number of addresses that are remembered, in all and for one name. */
+/** The maximum number of addresses that are remembered in all. */
 const MAX_ADDRESSES = 100_000;
+/** The maximum for one name. */
 const MAX_FOR_NAME = 100;
 /** The cost of reading one allocation, in steps of the time slicer. */
 const READ = 8;
@@ -67,6 +68,7 @@ export class SharedNames {
     const { visibility, random } = this.#sources;
     const { hashes, surveys } = (this.#parts ??= surveyorOf(Math.floor(random() * 2 ** 32)));
     const slicer = new TimeSlicer(scope.isAbandoned);
+
     const all: SurveyPart[] = [];
     let passing = 0;
     for (const network of visibility.ordered(scope)) {
@@ -76,6 +78,7 @@ export class SharedNames {
       for (const part of parts) all.push(part);
       if (!surveys.has(network)) passing += parts.length;
     }
+
     const places: Places = new SetMap();
     let room: number = MAX_ADDRESSES;
     for (const step of hashes.repeated(all, JSON.stringify([scope.tenant, [...(scope.networks ?? [])]]), passing)) {

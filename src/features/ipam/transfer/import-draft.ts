@@ -118,6 +118,7 @@ export class ImportDraft {
   #allocate(row: ImportedAllocation): RowOutcome {
     const { origin, random, earmark } = this.#options;
     if (row.expires_at !== undefined && row.expires_at <= origin.at) return { leftOut: 'its lease has expired' };
+
     const { pool, network } = this.#networkOf(row);
     const strangers = pool === this.#fresh ? undefined : this.#options.strangers;
     const owner = row.keepsSpelling ? row.owner : (claimantOf(network, row) ?? storedOwner(network, row.owner));
@@ -125,6 +126,7 @@ export class ImportDraft {
     const isNew = current === undefined;
     const host = isNew ? hypervisorListedBy(row, strangers, network) : undefined;
     if (host !== undefined) return { leftOut: `${row.ip ?? ''} is the address of the hypervisor ${host}` };
+
     const isInUse = row.ip !== undefined;
     // The import does not change the lease of an allocation that already exists.
     const lease = isNew || row.expires_at === undefined ? {} : { expires_at: undefined, ttl: undefined };
@@ -132,12 +134,14 @@ export class ImportDraft {
     const report = this.#isLinked(network, owner) ? undefined : row.report;
     const terms = { owner, isInUse, outsideRanges: row.outsideRanges ?? true, report, ...lease };
     const spec = withoutOwnLength(network, { ...asEntered(row, current), ...terms });
+
     const existing = isNew ? anonymousAt(network, spec) : undefined;
     const own = row.keepsSpelling ? spelledKey(network, owner) : ownerLockKey(network, owner, existing?.offset);
     // Also track the unowned allocation that this row adopts, so that a second row for the same allocation is refused as a duplicate.
     const adopted = existing && ownerLockKey(network, existing, existing.offset);
     const subjects = [own, adopted].filter((subject) => subject !== undefined);
     if (subjects.some((subject) => this.#subjects.has(subject))) throw duplicateError(network, spec, existing);
+
     const attributes = { ...spec.attributes, mac: macIn(spec) };
     const decide = (strategy: SearchStrategy) => {
       if (!existing) return decideAllocate(pool, network, spec, strategy, origin, strangers);
@@ -149,10 +153,12 @@ export class ImportDraft {
     const events = this.#decide(spec, () =>
       earmark || pool === this.#fresh ? decide(strategy) : this.#rehearsal.decide(network, spec, strategy, decide),
     );
+
     const [event] = events;
     const made = ownerLockKey(network, owner, event?.type === 'ip_allocated' ? network.offsetOf(event.ip) : undefined);
     if (made !== undefined) this.#subjects.add(made);
     for (const subject of subjects) this.#subjects.add(subject);
+
     if (pool === this.#fresh) for (const event of events) pool.apply(event);
     else earmark?.(events);
     this.events.push(...events);

@@ -109,6 +109,7 @@ export class Imports {
       if (slicer.isDue(costOf(row))) await slicer.pause();
     }
     const rows = early.concat(late);
+
     const { atOnce } = this.#options;
     const isWhole = atOnce === undefined;
     // A cluster only checks the whole import here, and then commits it part by part.
@@ -124,6 +125,7 @@ export class Imports {
     };
     const summary = await (isDryRun ? this.#rehearse(run, decideAll) : this.#commit(run, decideAll));
     if (dryRun || isWhole || summary.refused.length > 0) return { ...summary, withMac: run.withMac };
+
     for (let next = 0; next < rows.length;) {
       const first = next;
       try {
@@ -132,6 +134,7 @@ export class Imports {
           while (end < rows.length && draft.size < atOnce && draft.removed.length === 0) draft.add(rows[end++] as R);
           const [refused] = draft.summary.refused;
           if (refused) throw new PoolError('import_refused', refused.error.message, refused.error.details);
+
           // A network that a row replaces is removed in a commit of its own. The rows are then decided again.
           const [removal] = draft.removed;
           return removal ? { events: [removal], result: first } : { events: draft.events, result: end };
@@ -142,6 +145,7 @@ export class Imports {
         throw asIncomplete(error, progress, { imported: first });
       }
     }
+
     return { ...summary, withMac: run.withMac };
   }
 

@@ -101,6 +101,7 @@ export class RestoreNetworks {
       return this.#addDeleted({ ...given, kept_until: given.kept_until, id: this.#idOf(row.id) });
     }
     if (given.kind === 'container') return this.#addContainer({ ...given, id: this.#idOf(row.id) });
+
     const [twin] = visibility.named(scope, given.cidr, given.vrf).filter((each) => !this.#removed.has(each));
     const spec = { ...given, id: this.#idOf(row.id, twin) };
     if (twin && (!this.#isUnused(twin) || isEqual(twin, spec))) {
@@ -109,6 +110,7 @@ export class RestoreNetworks {
       if (hasSameSettings(twin, spec)) return UNCHANGED;
       return { ...UNCHANGED, outcome: { leftOut: `network ${twin.id} is in use, so its settings stay as they are` } };
     }
+
     visibility.requireVrf(scope, spec.vrf); // checked first, because the refusals below could reveal the networks of others
     const found = pool.find(spec.id);
     const namesake = found && this.#removed.has(found) ? undefined : found;
@@ -116,9 +118,11 @@ export class RestoreNetworks {
       const text = `Network ${spec.id} already exists, with ${namesake.cidrText} in VRF ${namesake.vrf}: import into another ippool instance`;
       throw new PoolError('network_exists', text, { field: 'id', network: spec.id });
     }
+
     const replaced = [...new Set([twin, namesake])].flatMap((each) => (each && !this.#kept.has(each) ? [each] : []));
     this.#refuseMisfit(spec, [...replaced, ...this.#removed]);
     this.#refusePurge(spec.id, replaced);
+
     // Apply the rules for new networks, against the other networks of this import. Exclusions are not checked, because a running service
     // may have exclusions that lie outside their network.
     const cidr = parseCidr(spec.cidr);
@@ -133,9 +137,11 @@ export class RestoreNetworks {
         origin,
       );
     }
+
     const added = restoreNetwork(spec, spec.vrf === DEFAULT_VRF ? {} : { vrf: spec.vrf }, origin);
     const problem = violation(this.#added, added);
     if (problem !== undefined) throw new PoolError('invalid_request', problem, { field: 'networks' });
+
     const removed = replaced.flatMap((each) => decideRemoveNetwork(each, false, origin));
     for (const each of replaced) this.#removed.add(each);
     this.#added.apply(added);
@@ -198,6 +204,7 @@ export class RestoreNetworks {
     const cidr = parseCidr(text);
     const { pool } = this.#options;
     if (cidr) refuseContainers(pool, { id, vrf, name, cidr });
+
     // eslint-disable-next-line ippool/no-unfiltered-lookup -- a name must not conflict with that of any tenant's network
     const named = (space: AddressSpace, label: string) => space.labelled(label);
     for (const other of [...named(pool, id), ...named(this.#added, id)]) {
@@ -205,6 +212,7 @@ export class RestoreNetworks {
       const error = `id ${id} is already the name of network ${other.id}: rename that network first`;
       throw new PoolError('network_exists', error, { field: 'id', network: other.id });
     }
+
     const namesakes = name === undefined ? [] : [pool.find(name) ?? [], named(pool, name)].flat();
     for (const other of [...(cidr ? pool.allOverlapping(cidr, vrf) : []), ...namesakes]) {
       if (replaced.includes(other)) continue;

@@ -134,19 +134,23 @@ export function hasForeignMac({ mac }: FilteredPort, zone: FilterZone | undefine
 export function rulesOf(port: FilteredPort, zone: FilterZone, record: VmRecord): PortRules | undefined {
   const { view, dhcp } = record;
   if (view.filter?.exempt === true || record.forcedStarts || view.awaited) return undefined;
+
   // The agent is about to confirm the holds that it no longer needs, so the port must stop using their addresses now.
   const needless = needlessHolds(record);
   const held = view.held.filter(({ id }) => !needless.includes(id));
+
   const macs = macsOf(record);
   if (hasForeignMac(port, zone, record)) {
     // The port has another VM's MAC, so none of the guarded addresses or MACs is allowed on it. After a forced start it is not filtered
     // while that other VM is stopped, because the user has accepted the shared MAC, and it harms nobody.
     return record.isForced && !zone.liveMacs.has(port.mac) ? undefined : { ...port, ips: [], macs: [] };
   }
+
   // A clone with the static address of its original gets no allocation, so the service sends no filter data for it. Recognize it here, and
   // allow it none of the guarded addresses.
   const isClone = !view.filter && macs.length === 0 && port.staticIps?.some((ip) => zone.runningIps.has(ip));
   if (isClone) return { ...port, ips: [], macs: [] };
+
   if (doubtOf(record) !== undefined) return undefined;
   const ips = [...(view.filter?.addresses ?? []), ...dhcp, ...held].flatMap(({ vrf, ip }) =>
     vrf === zone.vrf ? ip : [],

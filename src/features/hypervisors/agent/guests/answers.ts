@@ -12,8 +12,9 @@ import { attachmentTo, probe } from '../wire/probe.ts';
  * 3 s.
  */
 const ANSWER_MS = 10_000;
-/** How often an address is probed while its guest answers, and otherwise; milliseconds. */
+/** How often an address is probed while its guest answers. */
 const ROUTINE_MS = 300_000;
+/** How often it is probed otherwise. */
 const RETRY_MS = 30_000;
 const PROBES_PER_ROUND = 100;
 

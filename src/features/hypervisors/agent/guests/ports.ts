@@ -58,6 +58,7 @@ export function checkPorts(
   // libvirt gives a tap the MAC of its guest, except for the first byte.
   const byGuest = new SetMap<string, AttachedPort>();
   for (const port of ports) byGuest.add(PROXMOX_PORT.exec(port.name)?.[1] ?? port.mac.slice(2), port);
+
   const checked = new Set<AttachedPort>();
   const faults = segments.flatMap((segment) => {
     const byState = new Map<string, { names: Set<string>; ips: Set<string> }>();
@@ -72,6 +73,7 @@ export function checkPorts(
         byState.set(state, { names: names.add(name), ips: ips.add(ip) });
       }
     }
+
     return [...byState].map(([state, { names, ips }]) => ({
       vrf: segment.vrf,
       subjects: [...ips],

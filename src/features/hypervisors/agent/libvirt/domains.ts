@@ -96,6 +96,7 @@ export function virshDomains(uri: string, PATH: string | undefined, signal: Abor
       }
     },
   });
+
   const each = async (command: string, uuids: readonly string[]) => (await virsh.each(command, uuids, signal)).outputs;
   // A failure prints nothing, just like a domain without snapshots, so bisect the list to find the domain that has failed.
   const snapshots = async (uuids: readonly string[]): Promise<Map<string, Snapshot[]>> => {
@@ -105,6 +106,7 @@ export function virshDomains(uri: string, PATH: string | undefined, signal: Abor
     const half = uuids.length >> 1;
     return new Map([...(await snapshots(uuids.slice(0, half))), ...(await snapshots(uuids.slice(half)))]);
   };
+
   return {
     list: async () => parseDomainList((await virsh.run('list', 'list --all --uuid --id --name', signal)).stdout),
 

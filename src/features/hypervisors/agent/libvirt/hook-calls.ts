@@ -30,7 +30,7 @@ import { domainPortsOf, localVmOf } from './nics.ts';
  */
 const ANNOUNCEMENT_MS = 30_000;
 const PLUG_MS = 60_000;
-/** How long a start after an offline migration waits for the source host to hand the VM over, and the polling interval; milliseconds. */
+/** How long a start after an offline migration waits for the source host to hand the VM over. */
 const HANDOVER_MS = 5000;
 const POLL_MS = 50;
 export const HOOK = '/etc/libvirt/hooks/qemu.d/ippool';

@@ -55,6 +55,7 @@ export async function startLibvirt({
   PATH,
 }: LibvirtOptions): Promise<{ readonly started: Promise<void>; close(): Promise<void> }> {
   const stop = new AbortController();
+
   let isFirst = true;
   // The first connection may start a libvirt that has only exited for being idle. If libvirt is down later, an operator has stopped it, so
   // it must not be started again.
@@ -63,6 +64,7 @@ export async function startLibvirt({
     isFirst = false;
     return followEvents(URI, PATH, listener, stop.signal);
   };
+
   const { routes, watch, started } = connectLibvirt(agent, log, {
     domains: virshDomains(URI, PATH, stop.signal),
     bootId: readBootId(),
@@ -72,6 +74,7 @@ export async function startLibvirt({
     storedTicket,
     storedVersion,
   });
+
   const socket = await serveSocket(agent.settings.socket, routes);
   const watching = watch(stop.signal);
   return {
@@ -99,6 +102,7 @@ export function connectLibvirt(
   const stops = new Stops(agent, deletions, missedStops);
   stops.noteBoot(libvirt.bootId, libvirt.lastBoot);
   const reconciler = new LibvirtReconciler(agent, hooks, domains, deletions, libvirt.bootId);
+
   const watcher = new Watcher({
     reconciler,
     stops,
@@ -111,11 +115,13 @@ export function connectLibvirt(
   });
   // libvirt calls no hook and sends no event when a NIC moves to a plain bridge.
   if (agent.filter) agent.filter.recheckPorts = () => watcher.requestFull();
+
   const beforeStart = async (domain: DomainDefinition) => {
     reconciler.names.add(domain);
     if (!agent.vms.get(domain.uuid)) await deletions.settled();
     await stops.beforeStart(domain.uuid);
   };
+
   /**
    * Returns the migration ticket in the XML. A ticket that an offline migration has left in the persistent definition is ignored, because
    * it appears in every later start.
@@ -124,6 +130,7 @@ export function connectLibvirt(
     const ticket = ticketIn(xml);
     return ticket !== undefined && ticket !== libvirt.storedTicket?.(name) ? ticket : undefined;
   };
+
   const hook =
     (
       parse: (xml: string) => DomainDefinition,
@@ -198,6 +205,7 @@ export function connectLibvirt(
     'POST /find': (text) => `${JSON.stringify(findLocalVms(agent, text))}\n`,
     'GET /status': async () => `${JSON.stringify({ agent: await agent.reportedStatus(), libvirt: watcher.status })}\n`,
   };
+
   return {
     routes,
     watch: (signal) => watcher.run(signal).then(() => deletions.settled()),

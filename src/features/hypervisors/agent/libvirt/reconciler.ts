@@ -91,6 +91,7 @@ export class LibvirtReconciler {
     const useUpEvidence = this.#deletions.beginPass();
     const observed = await this.#observe(hasChanged);
     if (agent.filter) await this.#reportPorts(observed, touched);
+
     const skipped = new Set<string>();
     const problems: string[] = [];
     const take = async (uuid: string, steps: Iterable<() => Promise<unknown>>) => {
@@ -106,6 +107,7 @@ export class LibvirtReconciler {
       }
       if (touched.has(uuid)) skipped.add(uuid);
     };
+
     const defined = [...observed.values()].flatMap(({ definitions }) =>
       definitions ? localVmOf(definitions.live, agent) : [],
     );
@@ -116,14 +118,17 @@ export class LibvirtReconciler {
     for (const vm of linkable(agent, defined)) {
       if (!this.#active.has(vm.id)) await take(vm.id, [() => agent.starts.link(vm)]);
     }
+
     for (const uuid of new Set([...agent.vms.list().map(({ id }) => id), ...observed.keys()])) {
       const domain = observed.get(uuid);
       await take(uuid, domain ? this.#steps(uuid, domain, inspection) : this.#absenceSteps(uuid, inspection));
     }
+
     const known = agent.vms.list().filter(({ state }) => state !== 'unknown' && state !== 'deleted');
     const missing = known.filter(({ id, state }) => state === 'stopped' && !observed.has(id) && !touched.has(id));
     const { due, kept } = this.#missing.judge(missing, known.length);
     for (const uuid of due) await take(uuid, [() => agent.vms.release(uuid)]);
+
     useUpEvidence(skipped);
     inspection.complete(kept);
     return { skipped: [...skipped].map((uuid) => observed.get(uuid)?.listed.name), problems };
@@ -145,6 +150,7 @@ export class LibvirtReconciler {
     const listed = await domains.list();
     this.names.replace(listed);
     this.#active = new Set([...listed].flatMap(([uuid, { isActive }]) => (isActive ? [uuid] : [])));
+
     const select = (test: (domain: ListedDomain, known: KnownVm | undefined, uuid: string) => boolean) =>
       [...listed].flatMap(([uuid, domain]) => (test(domain, this.#agent.vms.get(uuid), uuid) ? [uuid] : []));
     const mayLink =
@@ -155,15 +161,18 @@ export class LibvirtReconciler {
         return hasChanged(name) || known.needsCheck || known.state !== (isActive ? 'running' : 'stopped');
       }),
     );
+
     const endings = await domains.endings([...definitions.keys()]);
     const snapshots = await domains.snapshots([...definitions.keys()]);
     const active = select(({ isActive }, _, uuid) => isActive && definitions.has(uuid));
     const up = await domains.arrived(active);
     const transient = await domains.transient(active);
+
     const { settings, guests } = this.#agent;
     if (settings.bindings.some(({ observe }) => observe)) guests.setPaused(await domains.paused([...this.#active]));
     const needsNetworks = [...definitions.values()].some(({ persistent }) => this.#mayHaveMoved(persistent));
     const networks = needsNetworks ? await domains.networks().catch(() => []) : [];
+
     const observedOf = (uuid: string, domain: ListedDomain): Observed => ({
       listed: domain,
       definitions: definitions.get(uuid),
@@ -224,6 +233,7 @@ export class LibvirtReconciler {
       }
       if (definitions) yield () => agent.vms.rename(id, listed.name);
     }
+
     if (!definitions || !snapshots || (!listed.isActive && ending === undefined)) return;
     // Add new NICs before reporting the images, because the agent may confirm holds after that report, and a NIC that was plugged in again
     // may have leased its old, held address.
@@ -231,11 +241,13 @@ export class LibvirtReconciler {
     const nics = listed.isActive ? vm.nics.filter((nic) => !hasNic(agent.vms.get(id)?.nics ?? [], nic)) : [];
     if (nics.length > 0) yield () => agent.starts.addNic({ ...vm, nics });
     for (const { mac } of vm.nics) this.#hooks.plugged(id, mac);
+
     const known = agent.vms.get(id);
     const isStarting = listed.isActive && !observed.isUp;
     if (known) yield () => inspection.images(id, imagesOf(known, ending, snapshots, isStarting), isStarting);
     const bootId = observed.isTransient ? this.#bootId : undefined;
     if (known && known.transientInBoot !== bootId) yield () => agent.vms.setTransient(id, bootId);
+
     yield* this.#removalSteps(id, definitions, observed);
   }
 

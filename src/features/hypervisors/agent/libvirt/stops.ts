@@ -6,7 +6,7 @@ import type { LibvirtEvent } from './events.ts';
 import type { LastBoot } from './last-boot.ts';
 import type { MissedStops } from './missed-stops.ts';
 
-/** How long a start waits for the event that explains the previous stop, and the polling interval, in milliseconds. */
+/** How long a start waits for the event that explains the previous stop. */
 const MAX_WAIT_MS = 1000;
 const POLL_MS = 20;
 

@@ -90,6 +90,7 @@ export class Watcher {
         this.#request(event.name);
       },
     };
+
     do {
       const error = `Not connected to libvirt, so deleted VMs keep their addresses for now: ${await follow(listener)}`;
       if (error !== this.#connectionError && !signal.aborted) warn(error);
@@ -97,6 +98,7 @@ export class Watcher {
       this.#connectionError = error;
       stops.setWatching(false);
       this.#endFirstAttempt();
+
       await sleep(backoffMs(++attempt, PAUSE_MS, MAX_RETRY_MS), signal);
     } while (!signal.aborted);
   }

@@ -49,6 +49,7 @@ export class Admissions {
       await hooks.preStart(guest, cluster);
       return hooks.settle(guest);
     }
+
     hooks.refuseCopy(guest, cluster);
     // Fail at once while the service is unreachable, because waiting for it would delay the guests that can be served without it.
     if (
@@ -57,6 +58,7 @@ export class Admissions {
     ) {
       throw new Error('It gets its addresses when the agent reaches the service again');
     }
+
     // If a NIC is switching to a static address, and another guest is configured with its current one, release the current one first.
     // Clones get addresses before their creator configures static ones, so two clones could otherwise each wait for the other's address.
     for (const nic of guest.nics) {
@@ -64,6 +66,7 @@ export class Admissions {
         await this.#agent.vms.removeNic(guest.id, nic.mac);
       }
     }
+
     const start = (wanted: ProxmoxGuest) => hooks.start(wanted, cluster, { isUnseen: true });
     const attach = (wanted: ProxmoxGuest) =>
       this.#agent.starts.addNic(wanted).catch((error: unknown) => {

@@ -198,6 +198,7 @@ export class ProxmoxFiles {
     const { starttime } = JSON.parse(await read('.version')) as { starttime: number };
     const list = await read('.vmlist');
     const { version: changes, ids = {} } = JSON.parse(list) as VmList;
+
     const sdn = await this.#readSdn();
     // A change of the vnets affects NICs even if their guests' files have not changed, so the cache is cleared.
     if (sdn !== this.#sdn) {
@@ -205,6 +206,7 @@ export class ProxmoxFiles {
       this.#vlans = this.#vlansIn(sdn);
       this.#cache = new Map<string, VmConfig>();
     }
+
     const vms = new Map<string, VmConfig>();
     for (const [vmid, { node, type, version }] of Object.entries(ids)) {
       if (type !== 'qemu' && type !== 'lxc') continue;
@@ -215,6 +217,7 @@ export class ProxmoxFiles {
       this.#cache.set(key, vm);
       vms.set(key, vm);
     }
+
     const membership = await this.membership();
     // Read the list again: a VM that moves to another node is briefly missing from it, and the first read can be a second old.
     if ((await read('.vmlist')) !== list) throw new Error('they keep changing');

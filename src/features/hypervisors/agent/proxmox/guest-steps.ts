@@ -78,6 +78,7 @@ export class GuestSteps {
     const agent = this.#agent;
     const known = agent.vms.get(id);
     if (!known || this.#hooks.isStarting(id)) return;
+
     // Prefer files with a bound NIC, because a copy that was restored to another bridge says nothing about the original.
     const bound = configs.filter(({ options }) => this.#hooks.guests.nicsOf(options).length > 0);
     const relevant = bound.length > 0 ? bound : configs;
@@ -90,6 +91,7 @@ export class GuestSteps {
     if (active && known.state !== 'running') yield () => agent.vms.running(id);
     if (!active && known.state !== 'stopped') yield () => agent.vms.stopped(id);
     if (!active && relevant.some(({ node }) => node !== cluster.node)) yield () => agent.vms.explain(id, 'migrated');
+
     // Include the images of files on other nodes. Snapshots move with a VM, so this node must keep its holds for them after the VM has
     // left.
     const images = configs.flatMap((config) => config.images);

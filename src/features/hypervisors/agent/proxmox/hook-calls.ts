@@ -161,6 +161,7 @@ export class ProxmoxHookCalls {
     const { node, nodes, isQuorate } = cluster;
     const agent = this.#agent;
     if (agent.vms.get(guest.id)?.state === 'incoming') await agent.vms.stopped(guest.id);
+
     const start = (takesOver: boolean) =>
       asAttempt(agent.records, guest.id, () => agent.starts.start(guest, { takesOver, ...options }));
     try {
@@ -170,6 +171,7 @@ export class ProxmoxHookCalls {
       if (!isQuorate || !nodes.some((each) => nodeHostName(each, cluster, agent.settings) === error.details.host)) {
         throw error;
       }
+
       // Only twins on other nodes matter here, because `#asStart` has already checked that no twin runs on this node.
       const twin = guest.twins.find((each) => each.node !== node);
       if (twin && !(await this.takeovers.hasClaimed(guest.id, guest.config.vmid, cluster))) {
@@ -179,6 +181,7 @@ export class ProxmoxHookCalls {
         if (!loan || loan.lender !== error.details.host) throw copyError(guest.config, twin);
         await agent.records.lock(guest.id, () => loan.claim());
       }
+
       return start(true);
     }
   }

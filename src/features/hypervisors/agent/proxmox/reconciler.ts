@@ -119,6 +119,7 @@ export class ProxmoxReconciler {
     const before = new Map(changed.map(([id]) => [id, this.#agent.records.find(id)]));
     const unsettled = new Set<string>();
     if (this.#agent.filter) await this.#reportPorts(all, touched);
+
     const byVmid = new Map<string, string>();
     const run: Run = async (id, config, steps) => {
       try {
@@ -136,15 +137,18 @@ export class ProxmoxReconciler {
         if (config?.node === cluster.node) byVmid.set(config.vmid, message);
       }
     };
+
     for (const [id, observed] of changed) {
       const [config] = observed.configs;
       await run(id, config, this.#steps.forLoan(id, observed));
       await run(id, config, config ? this.#steps.forExisting(id, observed) : this.#steps.forDeleted(id, observed));
     }
+
     // New guests come last, because they may need the address or the MAC of a destroyed one.
     const candidates = changed.flatMap(([id, observed]) => this.#candidateOf(id, observed) ?? []);
     await this.#admit(candidates, run);
     for (const [id, observed] of all) await run(id, observed.configs[0], this.#steps.final(id, observed));
+
     for (const { guest } of candidates) unsettled.add(guest.id);
     for (const [id, observed] of changed) {
       if (!unsettled.has(id) && !touched.has(id)) this.#noteSettled(before.get(id), observed);
@@ -155,11 +159,13 @@ export class ProxmoxReconciler {
         .filter(({ isMissing }) => isMissing)
         .map(missingVmOf),
     );
+
     for (const { config, problem, isRunning } of this.#copyProblems(cluster, all)) {
       if (isRunning && !byVmid.has(config.vmid)) problems.push(`${guestLabelOf(config)}: ${problem}`);
       byVmid.set(config.vmid, isRunning ? problem : ofStoppedCopy(problem));
     }
     inventory.setProblems(byVmid);
+
     this.#schedule.passed(cluster.vms.length, new Set(candidates.map(({ guest }) => guest.config.vmid)));
     if (touched.size > 0 || [...all.keys()].some((id) => this.#hooks.isStarting(id))) this.wake();
     return [...problems, ...inventory.problems];
@@ -254,6 +260,7 @@ export class ProxmoxReconciler {
     const cluster = await this.#hooks.guests.read();
     if (!cluster.isQuorate) throw new Error(NO_QUORUM);
     this.#destructions.update(cluster);
+
     const running = this.#hooks.guests.identify(processes, cluster);
     const runningByUuid = new SetMap<string | undefined, Process>();
     for (const each of running) runningByUuid.add(each.uuid, each);
@@ -272,6 +279,7 @@ export class ProxmoxReconciler {
       problems.push((error as Error).message);
       return [];
     });
+
     const ids = [
       ...this.#agent.records.all.map(({ id }) => id),
       ...running.flatMap(({ uuid }) => uuid ?? []),

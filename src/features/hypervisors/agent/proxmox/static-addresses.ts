@@ -46,15 +46,18 @@ export async function withStaticAddresses<T>(
       }
     }
   }
+
   try {
     const served = await serve({ ...guest, nics });
     guests.refusedIps.delete(guest.id);
     return served;
   } catch (error) {
     if (!(error instanceof ApiError) || !UNAVAILABLE.has(error.code)) throw error;
+
     const requested = nics.flatMap((nic) => nic.ips.map((ip) => ({ nic, ip })));
     const refused = requested.find(({ ip }) => ip === error.details.ip) ?? requested[0];
     if (!refused) throw error;
+
     refuseRival(refused.nic, refused.ip);
     guests.refusedIps.set(guest.id, refused.ip);
     const link =

@@ -69,11 +69,13 @@ export class TagWriter {
     const wanted = this.#wantedBy(config, cluster);
     // The end of a lock changes the file, which causes another attempt.
     if (options.lock !== undefined || this.#done.get(options) === wanted.join()) return true;
+
     const failure = this.#failures.get(vmid);
     // During a start, `qm set` would wait for the lock of that start.
     if (hooks.isStarting(id) || this.#polls < (failure?.due ?? 0)) return false;
     const lacksTag = wanted.some((tag) => !tagsOf(config).includes(tag));
     if (lacksTag && this.#written.get(id)?.tags === wanted.join()) return false;
+
     try {
       await this.#write(config, wanted);
       if (lacksTag) this.#written.set(id, { tags: wanted.join(), due: this.#polls + REWRITE_PAUSE });

@@ -29,6 +29,7 @@ export async function sweepServed(
     const text = `${host} serves no IPv4 network ${unknown}: choose from ${served.map(({ cidr }) => cidr).join(', ')}`;
     throw new PoolError('usage', text);
   }
+
   const own = readOwnAddresses();
   const targets = served.flatMap(({ vrf, cidr: text }) => {
     const cidr = cidrs.length === 0 || cidrs.includes(text) ? parseCidr(text) : undefined;
@@ -38,9 +39,12 @@ export async function sweepServed(
     requireSweepable(cidr, device);
     return [{ vrf, cidr, device }];
   });
+
+  // An empty report shows whether the service accepts sightings, before any probe is sent.
   await hosts.reportSightings(host, {}).catch((error: unknown) => {
     throw isUnsupported(error) ? new PoolError('usage', UNSUPPORTED) : error;
   });
+
   const found: Device[] = [];
   for (const { vrf, cidr, device } of targets) {
     const onAnswers = async (answers: readonly SweepAnswer[]) => {

@@ -59,6 +59,7 @@ export class Ledger {
     for (const [key, { goneAt }] of this.#departed) {
       if (now - goneAt >= WATCH_MS || this.#departed.size > MAX_DEPARTED) this.#departed.delete(key);
     }
+
     const seen = new Map<string, Seen>();
     for (const { isTrusted, ...each } of evidence) {
       const key = keyOf(each);
@@ -70,6 +71,7 @@ export class Ledger {
       const isNews = check ? now - each.age * 1000 > check.askedAt : !this.#reportedAt.has(key);
       if (isNews && each.age <= (seen.get(key)?.age ?? MAX_AGE)) seen.set(key, each);
     }
+
     const gone = [...this.#checks].filter(
       ([key, { misses, silentSince }]) => misses >= MAX_MISSES && now - silentSince >= SILENCE_MS && !seen.has(key),
     );

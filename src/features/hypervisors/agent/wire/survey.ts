@@ -50,6 +50,7 @@ export class Surveyor {
     const ports = await readGuestPorts(SYSTEM_IPROUTE, links);
     const neighbors = await readNeighbors();
     const own = readOwnAddresses();
+
     const evidence: WireEvidence[] = [];
     const guests: Guest[] = [];
     const attachments: Attachment[] = [];
@@ -61,6 +62,7 @@ export class Surveyor {
         if (!from) continue;
         attachments.push({ vrf, cidr, from });
         for (const device of from.devices) bridges.add(device);
+
         for (const { ip, mac, device, age, state } of neighbors) {
           if (mac === undefined || !from.devices.includes(device) || !isIn(cidr, ip)) continue;
           evidence.push({ vrf, ip, mac, source: 'neighbor', age, isTrusted: state === 'REACHABLE' });
@@ -70,11 +72,13 @@ export class Surveyor {
           if (mac !== undefined) evidence.push({ vrf, ip, mac, source: 'interface', age: 0 });
         }
       }
+
       for (const { ip, mac, expiry } of segment.leases()) {
         evidence.push({ vrf, ip, mac, source: 'lease', age: this.#ageOfLease(`${vrf} ${ip}`, expiry, now) });
       }
       for (const { mac, bridge } of ports) if (bridges.has(bridge)) guests.push({ vrf, mac });
     }
+
     this.#surveyedAt = now;
     return { evidence, guests, attachments };
   }

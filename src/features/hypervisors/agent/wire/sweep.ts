@@ -39,6 +39,7 @@ export async function sweepSubnet(cidr: Cidr, { device, onAnswers }: SweepOption
   const from = requireSweepable(cidr, device);
   const waiting = new Set<string>();
   for (let value = firstHost(cidr); value <= lastHost(cidr); value++) waiting.add(formatAddress(4, value));
+
   const found: SweepAnswer[] = [];
   for (let polls = 0; waiting.size > 0;) {
     const before = await readNeighbors();
@@ -47,8 +48,10 @@ export async function sweepSubnet(cidr: Cidr, { device, onAnswers }: SweepOption
     if (polls > ROOM_POLLS) {
       throw refusal(cidr, 'the neighbor table stays half full. Raise the sysctl net.ipv4.neigh.default.gc_thresh3');
     }
+
     const entries = await settled(from, probed);
     for (const ip of probed) waiting.delete(ip);
+
     // For a cached address, the kernel asks only the cached MAC. If that MAC has not answered, probe the address again, which sends a
     // broadcast.
     const remembered = new Set(
@@ -57,9 +60,11 @@ export async function sweepSubnet(cidr: Cidr, { device, onAnswers }: SweepOption
     const answers = entries.filter((each): each is SweepAnswer => each.mac !== undefined);
     for (const { ip } of answers) remembered.delete(ip);
     for (const ip of remembered) if (probed.has(ip)) waiting.add(ip);
+
     found.push(...answers);
     if (answers.length > 0) await onAnswers?.(answers);
   }
+
   return found.sort((a, b) => (parseIPv4(a.ip) ?? 0) - (parseIPv4(b.ip) ?? 0));
 }
 

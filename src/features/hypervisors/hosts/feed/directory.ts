@@ -11,8 +11,9 @@ import { servedNamesOf } from '../served.ts';
 import type { FeedMessage } from './message.ts';
 
 const NAMES_PER_MESSAGE = 1000;
-/** The cost of reading an allocation, and of hashing or encoding a name; see {@link Steps}. */
+/** The cost of reading an allocation; see {@link Steps}. */
 const READ = 20;
+/** The cost of hashing or encoding a name. */
 const ENCODE = 4;
 
 /** Records that one address of a VM is on a host, or is migrating to it. */

@@ -101,16 +101,19 @@ export class HostFeeds {
     await transactions.latest();
     const host = requireRegistered(hosts, scope, { host: name });
     if (signal.aborted) return;
+
     for (const oldest of this.#byHost.get(name).slice(0, 1 - MAX_FEEDS_PER_HOST)) this.#end(oldest);
     if (this.#readers.size >= MAX_FEEDS) {
       const text = `This node has reached its limit of ${MAX_FEEDS} agents: spread them over more nodes of a cluster`;
       throw new PoolError('overloaded', text);
     }
+
     if (this.#readers.size === 0) this.#listen();
     const local = new LocalVms(this.#options, scope, host);
     const reader = new Reader(this.#shared, local, known, sink);
     this.#readers.set(reader, new Premises(this.#options, scope, host, local));
     this.#byHost.add(name, reader);
+
     for (const network of local.served.all) this.#edits.follow(network, renumberings.all.get(network.id));
     for (const network of local.hasFilter ? local.served.all : []) {
       if (!this.#knownRanges.has(network.id)) this.#knownRanges.set(network.id, this.#guarded.of(network));
@@ -118,6 +121,7 @@ export class HostFeeds {
         this.#knownIdle.set(network.id, this.#guarded.idleIn(network).join());
       }
     }
+
     signal.addEventListener('abort', () => this.#end(reader), { once: true });
   }
 

@@ -10,8 +10,9 @@ import type { VmWatches } from './vm-watches.ts';
 /** A feed ends if more than this many names or VMs are queued for its agent. The limit exceeds the size of the largest import. */
 export const MAX_BACKLOG = 65_536;
 const VMS_PER_MESSAGE = 50;
-/** The cost of sending a message, and of looking up and encoding a VM; see {@link Steps}. */
+/** The cost of sending a message; see {@link Steps}. */
 const SEND = 100;
+/** The cost of looking up and encoding a VM. */
 const VIEW = 80;
 /** Sent at once when a feed opens, so that an agent that is waiting for its turn does not assume that the node is dead. */
 const OPENING: FeedMessage = { names: [], vms: [], isComplete: false };
