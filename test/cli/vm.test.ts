@@ -95,6 +95,14 @@ describe('ippool vm', () => {
     assert.match((await run('vm', 'config', 'new', '--seed', 'seed/user-data')).stderr, /Cannot write the seed/);
   });
 
+  it('"vm config --seed --format cloud-init-routes" writes a default route in place of gateway4', async () => {
+    await output('vm', 'set', 'new', '-n', 'default', '--mac', 'auto');
+    await output('vm', 'config', 'new', '--seed', 'routed', '--format', 'cloud-init-routes');
+    const config = readFileSync(join(dir, 'routed', 'network-config'), 'utf8');
+    assert.match(config, /to: "0\.0\.0\.0\/0", via: /);
+    assert.doesNotMatch(config, /gateway4/);
+  });
+
   it('vm set refuses a missing or malformed --nic, and says what is wrong', async () => {
     const cases: [string[], RegExp][] = [
       [[], /Specify the NICs/],

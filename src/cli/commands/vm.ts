@@ -338,7 +338,7 @@ const vmConfig: Command = {
   run: async ({ input, out, client }) => {
     const format = input.oneOf('format', CONFIG_FORMATS) ?? 'cloud-init';
     const folder = input.text('seed');
-    if (folder !== undefined && format !== 'cloud-init') {
+    if (folder !== undefined && !format.startsWith('cloud-init')) {
       throw flagError('seed', `cannot be combined with --format ${format}`);
     }
     const family = input.oneOf('family', ['4', '6']);

@@ -10,6 +10,7 @@ import { changeQuery } from '../table/filter-bar.tsx';
 
 const FORMATS = {
   'cloud-init': 'cloud-init network-config',
+  'cloud-init-routes': 'cloud-init with default routes',
   'meta-data': 'cloud-init meta-data',
   netplan: 'Netplan',
   networkd: 'systemd-networkd',

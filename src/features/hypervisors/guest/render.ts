@@ -12,11 +12,12 @@ import { renderKernelIp } from './kernel-ip.ts';
 import { renderNetworkd } from './networkd.ts';
 import { renderProxmox } from './proxmox.ts';
 import type { WarnAboutGuest } from './settings.ts';
-import { renderCloudInit, renderMetaData, renderNetplan } from './yaml.ts';
+import { renderCloudInit, renderCloudInitRoutes, renderMetaData, renderNetplan } from './yaml.ts';
 
 /** The renderer of each format, which returns the lines of the output. */
 const RENDERERS = {
   'cloud-init': renderCloudInit,
+  'cloud-init-routes': renderCloudInitRoutes,
   'meta-data': renderMetaData,
   netplan: renderNetplan,
   networkd: renderNetworkd,

@@ -6,18 +6,19 @@ import { defaultRoutesOf, type GuestRoute, linkRouteTo, type WarnAboutGuest, wit
 
 /**
  * Renders cloud-init's `network-config`, version 2. The output uses the deprecated `gateway4` and `gateway6`, because cloud-init 22.4 fails
- * on `to: default` and turns `::/0` into `::/64`. cloud-init also drops `on-link` unless the guest has netplan, so an on-link next hop gets
- * a direct route of its own.
+ * on `to: default` and turns `::/0` into `::/64`.
  */
 export function renderCloudInit(guest: GuestNetworking, warn: WarnAboutGuest): string[] {
   return ethernets(guest, warn, ({ gateway4, gateway6, routes, onLink }) => [
     ...(gateway4 === undefined ? [] : [`gateway4: ${quote(gateway4)}`]),
     ...(gateway6 === undefined ? [] : [`gateway6: ${quote(gateway6)}`]),
-    ...section('routes', [
-      ...onLink.map((hop) => routeLine(linkRouteTo(hop), ['scope: link'])),
-      ...routeLines(routes, onLink),
-    ]),
+    ...cloudInitRoutes(routes, onLink),
   ]);
+}
+
+/** The same with default routes, for a current cloud-init, which reports the deprecated keys as a degraded state. */
+export function renderCloudInitRoutes(guest: GuestNetworking, warn: WarnAboutGuest): string[] {
+  return ethernets(guest, warn, (nic) => cloudInitRoutes([...defaultRoutesOf(nic), ...nic.routes], nic.onLink));
 }
 
 /** A file for /etc/netplan/. */
@@ -49,6 +50,12 @@ function ethernets(guest: GuestNetworking, warn: WarnAboutGuest, routing: (nic: 
     ]);
   });
   return ['version: 2', ...section('ethernets', entries)];
+}
+
+/** cloud-init drops `on-link` unless the guest has netplan, so an on-link next hop gets a direct route of its own. */
+function cloudInitRoutes(routes: readonly GuestRoute[], onLink: readonly string[]): string[] {
+  const direct = onLink.map((hop) => routeLine(linkRouteTo(hop), ['scope: link']));
+  return section('routes', [...direct, ...routeLines(routes, onLink)]);
 }
 
 function routeLines(routes: readonly GuestRoute[], onLink: readonly string[]): string[] {

@@ -41,6 +41,17 @@ describe('the consumers of a guest configuration', { skip: missingChroot('guest'
     assertLines(eni, ['iface no inet static', 'address 10.1.0.2/24', 'gateway 10.1.0.1', 'gateway fd00:1::1']);
   });
 
+  it('cloud-init takes the gateways of the format cloud-init-routes from its default routes', async () => {
+    chroot.write('routes', renderConfig(FULL_VM, 'cloud-init-routes').text);
+    const convert = 'cloud-init devel net-convert --network-data routes --kind yaml --distro debian';
+    await chroot.run(`${convert} --directory routed --output-kind networkd`);
+
+    const read = (name: string) => chroot.run(`cat routed/etc/systemd/network/*-${name}.network`);
+    const first = await read('eth0');
+    assertNetworkd(first, await read('no'));
+    assertLines(first, ['Destination=0.0.0.0/0']);
+  });
+
   it('cloud-init reads host names such as "no" and "4711" from the generated meta-data as strings', async () => {
     const names = ['ignore', '4711', '12h', 'no', '1.5', '0x10', '2026-01-01'];
     for (const name of names) {

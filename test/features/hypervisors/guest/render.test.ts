@@ -110,6 +110,7 @@ describe('a guest configuration', () => {
     assert.match(textOf(vm, 'networkd'), /Destination=0.0.0.0\/0\nGateway=198.51.100.254\nGatewayOnLink=yes/);
     assert.match(textOf(vm, 'netplan'), /via: "198.51.100.254", on-link: true/);
     assert.match(textOf(vm, 'cloud-init'), /to: "198.51.100.254\/32", via: "0.0.0.0", scope: link/);
+    assert.match(textOf(vm, 'cloud-init-routes'), /scope: link }\n.*to: "0.0.0.0\/0", via: "198.51.100.254", on-link/);
     assert.match(textOf(vm, 'firecracker'), /"on-link": "198.51.100.254"/);
     assert.match(textOf(vm, 'env'), /VM_NIC0_ON_LINK='198.51.100.254'/);
     for (const format of ['proxmox', 'kernel-ip'] as const) {
