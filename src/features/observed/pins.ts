@@ -32,10 +32,10 @@ export class PinIndex {
   readonly #byIp = new SetMap<string, StoredPin>();
   readonly #byMac = new SetMap<string, StoredPin>();
   readonly #byHost = new SetMap<string, StoredPin>();
-  #size = 0;
+  readonly all = new Set<StoredPin>();
 
   get isEmpty(): boolean {
-    return this.#size === 0;
+    return this.all.size === 0;
   }
 
   at(ip: string): readonly StoredPin[] {
@@ -55,6 +55,6 @@ export class PinIndex {
     this.#byIp[method](ip, pin);
     if (mac !== undefined) this.#byMac[method](mac, pin);
     this.#byHost[method](tags.host, pin);
-    this.#size += method === 'add' ? 1 : -1;
+    this.all[method](pin);
   }
 }

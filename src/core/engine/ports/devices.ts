@@ -1,4 +1,3 @@
-import type { Steps } from '../../../base/collections/steps.ts';
 import type { Network } from '../../pool/network/network.ts';
 import type { Scope } from '../scope/scope.ts';
 
@@ -10,8 +9,6 @@ export interface UnrecordedDevice {
 
 /** Tells people which device uses an unallocated address. `Strangers` decides whether ippool withholds that address. */
 export interface DeviceDirectory {
-  /** Returns, in order, every offset at which there may be a device. An offset may be repeated. */
-  candidatesIn(network: Network): Steps<readonly bigint[]>;
   /** Returns as much about the device at an offset as the scope may see. */
   at(scope: Scope, network: Network, offset: bigint): UnrecordedDevice | undefined;
   /** Yields the candidates for a search in all networks. They may be outdated or hidden from the scope, so check them with `at`. */

@@ -3,6 +3,10 @@ import type { Network } from './network.ts';
 import type { Pins } from './pins.ts';
 import { skipping } from '../space/skipping.ts';
 import type { Searchable } from '../space/strategy.ts';
+import type { Steps } from '../../../base/collections/steps.ts';
+
+/** Returns every offset at which a stranger may be suspected, and possibly more. They are in no order, and may be repeated. */
+export type FindCandidates = (network: Network) => bigint[];
 
 /**
  * Tracks "sightings": unallocated addresses at which an unknown device (a "stranger") was seen. Sightings only influence which address is
@@ -11,6 +15,10 @@ import type { Searchable } from '../space/strategy.ts';
 export interface Strangers {
   /** Whether there are no sightings at all. Every allocation reads this property. */
   readonly isEmpty: boolean;
+  /** Grows whenever the sightings change, so that results can be cached. A sighting can also lapse without a change of the version. */
+  readonly version: number;
+  /** Prepares a lookup of the offsets to check in each network, so that nobody has to check all addresses. */
+  candidates(): Steps<FindCandidates>;
   /**
    * Checks a span for sightings, including doubtful ones. Returns undefined if there are none, or else the last offset that a search for
    * free addresses should skip.

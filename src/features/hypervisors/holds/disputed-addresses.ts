@@ -112,6 +112,13 @@ export function avoidingDisputes(strangers: Strangers, hosts: HostTable): Strang
     get isEmpty() {
       return strangers.isEmpty && !hosts.hasDisputes;
     },
+    get version() {
+      return strangers.version + hosts.revision;
+    },
+    *candidates() {
+      const othersIn = yield* strangers.candidates();
+      return (network) => othersIn(network).concat(hostDisputesIn(hosts, network).map(({ offset }) => offset));
+    },
     findSuspected: (network, span) => findDisputed(network, span) ?? strangers.findSuspected(network, span),
     findWithheld: (network, span, mac) => findDisputed(network, span) ?? strangers.findWithheld(network, span, mac),
     hasOtherMac: (network, offset, mac) =>

@@ -77,9 +77,19 @@ export function avoidingStatic(strangers: Strangers, hosts: HostTable): Stranger
     const [use] = staticUsesIn(hosts, network, span);
     return use && use.value - network.origin;
   };
+  const all = (network: Network) =>
+    staticUsesIn(hosts, network, network.assignable.space).map(({ value }) => value - network.origin);
+
   return {
     get isEmpty() {
       return strangers.isEmpty && hosts.inventories.size === 0;
+    },
+    get version() {
+      return strangers.version + hosts.revision;
+    },
+    *candidates() {
+      const othersIn = yield* strangers.candidates();
+      return (network) => othersIn(network).concat(all(network));
     },
     findSuspected: (network, span) => findStatic(network, span) ?? strangers.findSuspected(network, span),
     findWithheld: (network, span, mac) => findStatic(network, span) ?? strangers.findWithheld(network, span, mac),
@@ -95,8 +105,7 @@ export function avoidingStatic(strangers: Strangers, hosts: HostTable): Stranger
       ),
     configured: {
       find: findStatic,
-      all: (network) =>
-        staticUsesIn(hosts, network, network.assignable.space).map(({ value }) => value - network.origin),
+      all,
       isFor: (network, offset, mac) => isConfiguredFor(hosts, network, offset, mac),
     },
   };

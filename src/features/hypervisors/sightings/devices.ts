@@ -1,4 +1,3 @@
-import type { Steps } from '../../../base/collections/steps.ts';
 import { isLimited, type Scope } from '../../../core/engine/scope/scope.ts';
 import { isSighted } from '../../observed/agents.ts';
 import { isObservedIn } from '../../observed/routing-domain.ts';
@@ -24,10 +23,6 @@ export class ObservedDevices implements DeviceDirectory {
     this.#options = options;
     this.#sightings = sightings;
     this.#pins = pins;
-  }
-
-  candidatesIn(network: Network): Steps<bigint[]> {
-    return this.#sightings.strangersIn(network);
   }
 
   at(scope: Scope, network: Network, offset: bigint): UnrecordedDevice | undefined {

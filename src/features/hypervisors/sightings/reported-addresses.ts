@@ -1,38 +1,73 @@
 import { bisect } from '../../../base/collections/bisect.ts';
 import type { Steps } from '../../../base/collections/steps.ts';
 import { sortStepwise } from '../../../base/collections/stepwise-sort.ts';
-import type { Observed } from '../../observed/observed.ts';
 import { type Address, parseAddress } from '../../../base/net/address.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
+import { AGENTS } from '../../observed/agents.ts';
+import type { Observation, ObservedAddress } from '../../observed/resource.ts';
+import { isObservedIn } from '../../observed/routing-domain.ts';
+import type { SightingOptions } from './options.ts';
 
-/** The cost of parsing one address, in the units of {@link Steps}. */
-const PARSE = 2;
+/** The cost of indexing one address, in the units of {@link Steps}. */
+const INDEX = 4;
 
-/** Sorts the addresses that providers report on first use, so that listing many networks reads them only once. */
-export class ReportedAddresses {
-  readonly #observed: Observed;
-  #index: { readonly version: number; readonly sorted: readonly Address[] } | undefined;
+type Report = Observation<ObservedAddress>;
 
-  constructor(observed: Observed) {
-    this.#observed = observed;
+interface Entry<T> extends Address {
+  readonly observation: T;
+  /** The first report from the same subnet of the same provider. Either both belong to a network's VRF, or neither does. */
+  readonly peer: T;
+}
+
+/** Sorts reported addresses on first use, so that a pass over many networks reads the reports only once. */
+export class ReportedAddresses<T extends Report = Report> {
+  readonly #options: SightingOptions;
+  readonly #list: () => Iterable<T>;
+  #index: { readonly version: number; readonly sorted: readonly Entry<T>[] } | undefined;
+
+  constructor(options: SightingOptions, list: () => Iterable<T>) {
+    this.#options = options;
+    this.#list = list;
   }
 
-  /** Returns the offsets of the reported addresses that lie in a network's CIDR, whichever VRF they belong to. */
-  *within({ cidr: { family }, origin, assignable: { space } }: Network): Steps<bigint[]> {
+  /** Returns a lookup of the reports about a network's addresses. It does not follow later changes. */
+  *lookup(): Steps<(network: Network) => Entry<T>[]> {
     const sorted = yield* this.#sorted();
-    const from = (offset: bigint) => bisect(sorted, (each) => compare(each, { family, value: origin + offset }) >= 0);
-    return sorted.slice(from(space.first), from(space.last + 1n)).map(({ value }) => value - origin);
+
+    return (network) => {
+      const { cidr, origin, assignable } = network;
+      const from = (offset: bigint) =>
+        bisect(sorted, (each) => compare(each, { family: cidr.family, value: origin + offset }) >= 0);
+      const inCidr = sorted.slice(from(assignable.space.first), from(assignable.space.last + 1n));
+
+      // Hundreds of VRFs may have the same CIDR, as the default networks of a cloud do.
+      const peers = new Set(inCidr.map(({ peer }) => peer));
+      for (const peer of peers) {
+        const isHere =
+          peer.provider === AGENTS ? peer.region === network.vrf : isObservedIn(this.#options, peer, network);
+        if (!isHere) peers.delete(peer);
+      }
+      return inCidr.filter(({ peer }) => peers.has(peer));
+    };
   }
 
-  *#sorted(): Steps<readonly Address[]> {
-    const { version } = this.#observed;
+  *#sorted(): Steps<readonly Entry<T>[]> {
+    const { version } = this.#options.observed;
     if (this.#index?.version === version) return this.#index.sorted;
-    const all: Address[] = [];
-    for (const { resource, stale_since } of this.#observed.all()) {
-      const address = resource.kind === 'address' && stale_since === undefined ? parseAddress(resource.ip) : undefined;
-      if (address) all.push(address);
-      yield PARSE;
+
+    const all: Entry<T>[] = [];
+    const peers = new Map<string, T>();
+    for (const observation of this.#list()) {
+      const { provider, account, region, resource } = observation;
+      const key = [provider, account, region, resource.network_account, resource.network, resource.subnet].join('\0');
+      const peer = peers.get(key) ?? observation;
+      peers.set(key, peer);
+
+      const address = parseAddress(resource.ip);
+      if (address) all.push({ family: address.family, value: address.value, observation, peer });
+      yield INDEX;
     }
+
     this.#index = { version, sorted: yield* sortStepwise(all, compare) };
     return this.#index.sorted;
   }

@@ -1,4 +1,4 @@
-import type { Steps } from '../../../base/collections/steps.ts';
+import { finish } from '../../../base/collections/steps.ts';
 import type { DesiredBlock } from '../../observed/desired.ts';
 import { driftIdOf } from '../../observed/drift-id.ts';
 import type { WireFinding, WireState } from '../../observed/wire.ts';
@@ -7,9 +7,7 @@ import type { AgentSighting } from '../../observed/observed.ts';
 import type { DriftIgnored } from '../../observed/records/events.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
 import { describeVm, vmWithMac } from '../../../core/engine/wording/vm-words.ts';
-import { hostDisputesIn } from '../holds/disputed-addresses.ts';
 import { isLeftToRouter } from '../holds/idle-addresses.ts';
-import { staticUsesIn } from '../holds/static-addresses.ts';
 import { type Contradiction, findDoubted } from './doubt.ts';
 import type { SightingOptions } from './options.ts';
 import { ReportedAddresses } from './reported-addresses.ts';
@@ -32,11 +30,11 @@ export interface SeenConflict {
  */
 export class Sightings implements WireState {
   readonly #options: SightingOptions;
-  readonly #reported: ReportedAddresses;
+  readonly #unexpected: ReportedAddresses<AgentSighting>;
 
   constructor(options: SightingOptions) {
     this.#options = options;
-    this.#reported = new ReportedAddresses(options.observed);
+    this.#unexpected = new ReportedAddresses(options, () => options.observed.unexpected);
   }
 
   /** The last sighting of an address since it changed its owner. */
@@ -103,32 +101,17 @@ export class Sightings implements WireState {
   contradictions(network?: Network): Contradiction[] {
     const { pool, hosts, observed, now } = this.#options;
     const lapsed = now() - LAPSE_MS;
-    return [...observed.unexpected].flatMap((observation) => {
+    const unexpected = network
+      ? finish(this.#unexpected.lookup())(network).map(({ observation }) => observation)
+      : [...observed.unexpected];
+
+    return unexpected.flatMap((observation) => {
       const { region, resource, seen_at } = observation;
       const spot = seen_at > lapsed ? findSpot(pool, region, resource.ip) : undefined;
       if (spot?.tenure !== resource.tags.tenure || spot.network !== (network ?? spot.network)) return [];
       if (spot.allocation && isLeftToRouter(hosts, spot.network, spot.allocation)) return [];
       return isManaged(spot) ? [{ observation, spot }] : [];
     });
-  }
-
-  /** Returns, in order, every offset at which the allocator may suspect a device, and some more. An offset may be repeated. */
-  *strangersIn(network: Network): Steps<bigint[]> {
-    const { hosts, observed } = this.#options;
-    const offsets = yield* this.#reported.within(network);
-    const pins = hosts.namesServing(network.id).map((host) => observed.pins.ofHost(host));
-    for (const all of [observed.unexpected, ...pins]) {
-      for (const { region, resource } of all) {
-        const offset = region === network.vrf ? network.offsetOf(resource.ip) : undefined;
-        if (offset !== undefined) offsets.push(offset);
-        yield 2;
-      }
-    }
-    for (const { value } of staticUsesIn(hosts, network, network.assignable.space)) {
-      offsets.push(value - network.origin);
-    }
-    for (const { offset } of hostDisputesIn(hosts, network)) offsets.push(offset);
-    return offsets.sort((a, b) => Number(a > b) - Number(a < b));
   }
 
   *findings(): Iterable<WireFinding> {

@@ -7,13 +7,15 @@ import type { Observation, ObservedAddress } from '../../observed/resource.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
 import { describePin, type Pins, rivalPinAt } from '../../../core/pool/network/pins.ts';
-import type { Strangers } from '../../../core/pool/network/strangers.ts';
+import type { FindCandidates, Strangers } from '../../../core/pool/network/strangers.ts';
 import { type Contradiction, findDoubted } from './doubt.ts';
 import type { SightingOptions } from './options.ts';
 import { type Scope, seesHosts } from '../../../core/engine/scope/scope.ts';
 import { observedPins } from './pins.ts';
 import type { Sightings } from './sightings.ts';
 import { isManaged, KEPT_FOR_HOST, spotAt, UNOWNED } from './spot.ts';
+import { finish, type Steps } from '../../../base/collections/steps.ts';
+import { ReportedAddresses } from './reported-addresses.ts';
 
 /** How long a {@link Memo} is valid, in milliseconds. It must expire, because links, rules, and pools change without a new sighting. */
 const MEMO_MS = 30_000;
@@ -34,6 +36,8 @@ export class ObservedStrangers implements Strangers {
   readonly pins: Pins;
   readonly #options: SightingOptions;
   readonly #sightings: Sightings;
+  readonly #reported: ReportedAddresses;
+  readonly #neighbors: ReportedAddresses;
   /** Keyed by the network's CIDR object, so that a resize, which replaces that object, discards the memo. */
   readonly #memos = new WeakMap<Network['cidr'], Memo>();
 
@@ -41,11 +45,22 @@ export class ObservedStrangers implements Strangers {
     this.pins = observedPins(options);
     this.#options = options;
     this.#sightings = sightings;
+    this.#reported = new ReportedAddresses(options, () => allReports(options));
+    this.#neighbors = new ReportedAddresses(options, () => reportsOfProviders(options, 'neighbor'));
   }
 
   get isEmpty(): boolean {
     const { observed } = this.#options;
     return !observed.hasAddresses && observed.pins.isEmpty;
+  }
+
+  get version(): number {
+    return this.#options.observed.version;
+  }
+
+  *candidates(): Steps<FindCandidates> {
+    const reportedIn = yield* this.#reported.lookup();
+    return (network) => reportedIn(network).map(({ value }) => value - network.origin);
   }
 
   findSuspected(network: Network, span: Span): bigint | undefined {
@@ -134,13 +149,9 @@ export class ObservedStrangers implements Strangers {
 
   /** Yields the entries of providers' neighbor tables that contradict ippool's records for this network. */
   *#neighborsIn(network: Network): Iterable<Contradiction> {
-    for (const each of this.#options.observed.all()) {
-      const { resource, stale_since } = each;
-      if (resource.kind !== 'address' || resource.source !== 'neighbor' || stale_since !== undefined) continue;
-      const observation = each as Observation<ObservedAddress>;
-      const offset = network.offsetOf(resource.ip);
-      if (offset === undefined || !isObservedIn(this.#options, observation, network)) continue;
-      const spot = spotAt(network, offset);
+    for (const { observation, value } of finish(this.#neighbors.lookup())(network)) {
+      const { resource } = observation;
+      const spot = spotAt(network, value - network.origin);
       const isOwner = spot.allocation && (spot.allocation.attributes.mac ?? resource.mac) === resource.mac;
       if (isManaged(spot) && !isOwner) yield { observation, spot };
     }
@@ -156,6 +167,25 @@ export class ObservedStrangers implements Strangers {
     const memo = { version: observed.version, until: now + MEMO_MS, suspected };
     this.#memos.set(cidr, memo);
     return memo;
+  }
+}
+
+function* allReports(options: SightingOptions): Iterable<Observation<ObservedAddress>> {
+  const { observed } = options;
+  yield* reportsOfProviders(options);
+  yield* observed.unexpected;
+  yield* observed.pins.all;
+}
+
+/** Yields the addresses that providers currently report, from one source or from all. */
+function* reportsOfProviders(
+  { observed }: SightingOptions,
+  source?: 'neighbor',
+): Iterable<Observation<ObservedAddress>> {
+  for (const each of observed.all()) {
+    const { resource, stale_since } = each;
+    if (resource.kind !== 'address' || stale_since !== undefined) continue;
+    if (source === undefined || resource.source === source) yield each as Observation<ObservedAddress>;
   }
 }
 

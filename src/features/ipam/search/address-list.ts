@@ -177,8 +177,8 @@ export class AddressLister {
   }
 
   async #candidatesIn(network: Network, slicer: TimeSlicer): Promise<bigint[]> {
-    const all = this.#strangers.isEmpty ? [] : await slicer.run(this.#devices.candidatesIn(network));
-    return all.filter((at, index) => at !== all[index - 1]);
+    const candidatesIn = await slicer.run(this.#strangers.candidates());
+    return [...new Set(candidatesIn(network))].sort((a, b) => Number(a - b));
   }
 
   /** Yields the runs that match a search text, starting at an offset. */

@@ -20,6 +20,11 @@ export function strangersIn(network: Network, all: readonly Stranger[]): Strange
   hosts.apply({ type: 'host_reported', name: 'hv1', networks: [network.id], problems: [], inventory, at: 0 });
   const seen: Strangers = {
     isEmpty: ofKind('pin', 'device', 'doubtful').length === 0,
+    version: 0,
+    *candidates() {
+      yield 0;
+      return () => placed.map(({ offset }) => offset);
+    },
     findSuspected: (_, span) => find(ofKind('pin', 'device', 'doubtful'), span),
     findWithheld: (_, span, mac) => find(ofKind('pin', 'device'), span, mac),
     hasOtherMac: (_, offset, mac) => hasOther(ofKind('device'), offset, mac),
