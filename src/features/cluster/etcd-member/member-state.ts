@@ -6,7 +6,8 @@ export function memberStateOf(status: StatusResponse, quota: number | undefined)
   const { header, leader, version, raftTerm, raftIndex, raftAppliedIndex, dbSize, dbSizeInUse, errors } = status;
   // Take the alarms from the status errors, because etcd's call for listing alarms needs a leader, and there may be none.
   const alarms = errors.flatMap((error) => {
-    const [, member, alarm] = /^memberID:(\d+) alarm:(\w+)/.exec(error) ?? [];
+    // etcd 3.7 prints one or two spaces between the fields.
+    const [, member, alarm] = /^memberID:(\d+) +alarm:(\w+)/.exec(error) ?? [];
     return alarm !== undefined && member === header.member_id ? [alarm] : [];
   });
   return {
