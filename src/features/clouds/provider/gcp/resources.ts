@@ -54,6 +54,7 @@ export interface Instance {
     readonly ipv6Address?: string;
     readonly ipv6AccessConfigs?: readonly { readonly externalIpv6?: string }[];
     readonly aliasIpRanges?: readonly { readonly subnetworkRangeName?: string; readonly ipCidrRange?: string }[];
+    readonly aliasIpv6Ranges?: readonly { readonly ipCidrRange?: string }[];
   }[];
 }
 
@@ -170,7 +171,7 @@ export function toStaticAddresses(address: GcpAddress, project: string): Observe
 }
 
 /**
- * Returns, for each interface, its IPv4 address, the first address of its IPv6 range, and its aliases. Alias ranges in a secondary range
+ * Returns, for each interface, its IPv4 address, the first address of each IPv6 range, and its aliases. Alias ranges in a secondary range
  * are omitted unless they are a single address, because every Kubernetes node has 256 addresses there.
  */
 export function addressesOfInstance(instance: Instance, project: string): ObservedAddress[] {
@@ -183,6 +184,7 @@ export function addressesOfInstance(instance: Instance, project: string): Observ
       ...(nic.aliasIpRanges ?? []).map(({ ipCidrRange, subnetworkRangeName }) =>
         !subnetworkRangeName || ipCidrRange?.endsWith('/32') ? ipCidrRange : undefined,
       ),
+      ...(nic.aliasIpv6Ranges ?? []).map(({ ipCidrRange }) => ipCidrRange),
     ];
     return texts
       .flatMap((text) => canonicalAddresses(text))

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
+import { addressesOfInstance } from '../../../../../src/features/clouds/provider/gcp/resources.ts';
 import { parse } from 'yaml';
 import type { Resource } from '../../../../../src/features/observed/resource.ts';
 import { GCP } from '../../../../../src/features/clouds/provider/gcp/type.ts';
@@ -106,6 +107,15 @@ describe('resources of Google Cloud', () => {
     const nic = { name: 'nic0', network, subnetwork, aliasIpRanges: [{ ipCidrRange: '10.0.1.32/30' }] };
     fake.set('host-net/zones/europe-west1-b/instances', [{ id: '3', name: 'alias', networkInterfaces: [nic] }]);
     assert.equal(resourcesOf(await pagesOf(provider, 'address', HOST)).length, 4);
+  });
+
+  it("Google Cloud discovery lists the first address of a VM's IPv6 alias range", () => {
+    const nic = { name: 'nic0', network, subnetwork, aliasIpv6Ranges: [{ ipCidrRange: 'fd20:0:0:1:0:5:0:0/96' }] };
+    const found = addressesOfInstance({ id: '3', name: 'alias', networkInterfaces: [nic] }, 'host-net');
+    assert.deepEqual(
+      found.map(({ ip }) => ip),
+      ['fd20::1:0:5:0:0'],
+    );
   });
 
   it('Google Cloud subnetworks that cannot contain VMs are marked as reserved', async (t) => {
