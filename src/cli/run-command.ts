@@ -11,6 +11,10 @@ import { viewOf } from './output/view.ts';
 import type { Input } from './parse/input.ts';
 import { checkProviders } from './flags/provider-flag.ts';
 import { NetworkNamer } from './output/network-names.ts';
+import { requireLinux } from '../base/process/platform.ts';
+
+/** The commands that work on this machine's hypervisor or its systemd units. */
+const LINUX_COMMANDS = /^(?:setup|agent|sweep|force)\b/;
 
 /** Runs a command and closes its connection. Returns the exit code, and throws what the command throws. */
 export async function runCommand(
@@ -19,6 +23,8 @@ export async function runCommand(
   commands: Context['commands'],
   io: Io,
 ): Promise<number> {
+  if (LINUX_COMMANDS.test(command.words)) requireLinux(`ippool ${command.words}`);
+
   const view = viewOf(input, command.flags);
   let connection: ClientConnection | undefined;
   const typed = [...input.operands, ...Object.values(input.flags).flat()];

@@ -4,7 +4,9 @@
  * usage, and finding the server inside a container.
  */
 
+import { randomUUID } from 'node:crypto';
 import { readFileSync, readlinkSync } from 'node:fs';
+import { isLinux } from './platform.ts';
 
 /** Identifies this process, so that another one on the same machine can check whether it has ended. */
 export interface ThisProcess {
@@ -20,7 +22,8 @@ export function readBootId(): string {
 }
 
 export function thisProcess(): ThisProcess {
-  const place = `${readBootId()}/${readlinkSync('/proc/self/ns/pid')}/`;
+  // Without /proc, nothing proves that another process ran on this machine. A random place matches none of them.
+  const place = isLinux() ? `${readBootId()}/${readlinkSync('/proc/self/ns/pid')}/` : `${randomUUID()}/`;
   const own = `${place}${process.pid}`;
   const hasEnded = (name: string) => {
     const pid = Number(name.slice(place.length));

@@ -3,6 +3,7 @@ import { lstat, readdir, readFile, realpath, stat, statfs } from 'node:fs/promis
 import { dirname, join } from 'node:path';
 import { shellWord } from '../../base/shell-quote.ts';
 import { type Diagnosis, ok, problem, unknown, warning } from './diagnosis.ts';
+import { isLinux } from '../../base/process/platform.ts';
 
 const ABOUT = 'Data folder';
 const OTHERS_WRITE = 0o022n;
@@ -104,11 +105,11 @@ async function checkFileSystem(path: string): Promise<Diagnosis[]> {
   return [warning(ABOUT, `${path} is in memory (tmpfs): a restart of the machine deletes it`, 'move it to a disk')];
 }
 
-/** Returns the PID of the process that has locked a data folder: 0 if the PID cannot be read, and undefined if there is no lock. */
+/** Returns the PID of the process that has locked a data folder: 0 if the PID cannot be read, and undefined if no lock is visible. */
 export async function processUsing(dir: string): Promise<number | undefined> {
   const path = join(dir, 'LOCK');
   const lock = await stat(path).catch(() => undefined);
-  if (!lock) return undefined;
+  if (!lock || !isLinux()) return undefined;
   // A line of /proc/locks looks like `1: FLOCK  ADVISORY  WRITE 4711 fe:01:393221 0 EOF`. Its PID belongs to flock(1), which has exited, so
   // the server's PID is read from the LOCK file instead.
   const locks = readFileSync('/proc/locks', 'utf8').split('\n');

@@ -1,5 +1,6 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { type Diagnosis, ok, problem, unknown, warning } from './diagnosis.ts';
+import { isLinux } from '../../base/process/platform.ts';
 
 /** The oldest kernel that Node 20 and later support. */
 const KERNEL = '4.18';
@@ -58,6 +59,7 @@ export function checkClock(now: number): Diagnosis {
 }
 
 function processes(): string[] {
+  if (!isLinux()) return [];
   return readdirSync('/proc').flatMap((pid) => {
     if (!/^\d+$/.test(pid)) return [];
     return readName(`/proc/${pid}/comm`);

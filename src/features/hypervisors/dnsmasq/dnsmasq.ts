@@ -43,6 +43,7 @@ import type { MacConflict } from './mac-claims.ts';
 import { bootsByHttp } from './options.ts';
 import { defaultPidFile, findDnsmasq, reload } from './process.ts';
 import { type DnsmasqPin, pinsOf } from './static-hosts.ts';
+import { requireLinux } from '../../../base/process/platform.ts';
 
 /** How long a pass waits for dnsmasq between two files, in milliseconds. It is short, because a VM's start may wait for the next pass. */
 const CATCH_UP_MS = 500;
@@ -130,6 +131,8 @@ export class Dnsmasq {
    * @throws PoolError `usage`, `data_locked`
    */
   static async open(path: string, own: OwnSettings = {}, restartCommand?: string): Promise<Dnsmasq> {
+    requireLinux('--dnsmasq');
+
     const dir = resolve(path);
     const lock = await lockFolder(dir, {
       create: () => {
