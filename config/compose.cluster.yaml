@@ -33,7 +33,7 @@ x-ippool-environment: &ippool-environment
   IPPOOL_TRUSTED_PROXY: &nginx-address 172.30.77.250
 
 x-etcd: &etcd
-  image: quay.io/coreos/etcd:v3.5.17
+  image: quay.io/coreos/etcd:v3.5.33
   read_only: true
   cap_drop:
     - ALL
@@ -121,7 +121,7 @@ services:
       - etcd-3:/var/lib/etcd
 
   nginx:
-    image: nginx:1.27-alpine
+    image: nginx:1.30-alpine
     # Starts nginx with config/nginx.conf, after replacing its loopback addresses with those of the nodes.
     command:
       - sh

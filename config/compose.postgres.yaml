@@ -112,7 +112,7 @@ services:
     stop_grace_period: 30s
 
   nginx:
-    image: nginx:1.27-alpine
+    image: nginx:1.30-alpine
     # Starts nginx with config/nginx.conf, after replacing its loopback addresses with those of the nodes.
     command:
       - sh

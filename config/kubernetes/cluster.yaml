@@ -165,7 +165,7 @@ spec:
               topologyKey: kubernetes.io/hostname
       containers:
         - name: etcd
-          image: quay.io/coreos/etcd:v3.5.17
+          image: quay.io/coreos/etcd:v3.5.33
           command: [etcd]
           args:
             - --name=$(POD_NAME)

@@ -27,6 +27,26 @@ describe('an installation', () => {
     assert.deepEqual(bundleDependencies, Object.keys(dependencies));
   });
 
+  it('the manual installs the client from the tarball, because npm 12 refuses a git URL', () => {
+    assert.match(read('docs/start/install.md'), /^npm install \.\/ippool-\*\.tgz$/m);
+    assert.doesNotMatch(read('docs/guides/client.md'), /git\+/);
+  });
+
+  it('Compose and Helm pin one maintained version each of etcd and nginx', () => {
+    const files = [
+      'compose.cluster.yaml',
+      'compose.postgres.yaml',
+      'kubernetes/cluster.yaml',
+      'kubernetes/ippool/values.yaml',
+    ];
+    const text = files.map((name) => read(`config/${name}`)).join('\n');
+    for (const [image, oldest] of Object.entries({ etcd: '3.5.30', nginx: '1.30' })) {
+      const [version = '', ...others] = new Set(text.match(new RegExp(`(?<=image: .*${image}:v?)[\\d.]+`, 'g')));
+      assert.deepEqual(others, []);
+      assert.ok(version.localeCompare(oldest, 'en', { numeric: true }) >= 0, `${image} ${version}`);
+    }
+  });
+
   it('the setup script and the Dockerfile install npm dependencies with --ignore-scripts', () => {
     assert.match(read('scripts/setup.mjs'), /const flags = [^;]*'--ignore-scripts'/);
     assert.match(read('Dockerfile'), /npm ci .*--ignore-scripts/);

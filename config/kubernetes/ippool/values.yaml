@@ -28,7 +28,7 @@ etcd:
   included: false # three members beside the nodes
   endpoints: [] # or an etcd that you run
   tls: '' # Secret with ca.crt, tls.crt, and tls.key for these endpoints
-  image: quay.io/coreos/etcd:v3.5.17
+  image: quay.io/coreos/etcd:v3.5.33
   initialState: new # `existing` while a member is replaced
   volume:
     size: 10Gi
