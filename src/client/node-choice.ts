@@ -84,6 +84,7 @@ export async function probeUrls(urls: readonly string[], fetch: Fetch): Promise<
   const done = new AbortController();
   const firstFailed = new AbortController();
   const timer = setTimeout(() => done.abort(), PROBE_MS);
+
   const answering = new Set<string>();
   const probe = async (url: string, index: number) => {
     if (index > 0) await sleep(HEAD_START_MS, AbortSignal.any([done.signal, firstFailed.signal]));
@@ -100,6 +101,7 @@ export async function probeUrls(urls: readonly string[], fetch: Fetch): Promise<
       throw error;
     }
   };
+
   try {
     return { ready: await Promise.any(urls.map(probe)) };
   } catch {

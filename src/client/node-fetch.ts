@@ -21,6 +21,7 @@ export function nodeFetch(socketPath?: string, tls: ClientTls = {}): Fetch {
     const { pathname, search, protocol } = target;
     const isSecure = protocol === 'https:';
     const send = isSecure ? (await import('node:https')).request : request;
+
     return new Promise<FetchResponse>((resolve, reject) => {
       const call =
         socketPath === undefined

@@ -212,6 +212,7 @@ export class Transport {
     const cancel = () => abort.abort(signal?.reason);
     if (signal?.aborted) cancel();
     signal?.addEventListener('abort', cancel);
+
     const startTimeout = () => setTimeout(() => abort.abort(new Error(`no data for ${ms} ms`)), ms);
     let timeout = startTimeout();
     try {
@@ -221,6 +222,7 @@ export class Transport {
       if (!type.startsWith(mediaType)) {
         throw new Error(`the server responded with ${type}; it is too old, or behind a proxy that uses HTTP/1.0`);
       }
+
       const decoder = new TextDecoder();
       for await (const bytes of (response.body ?? []) as AsyncIterable<Uint8Array>) {
         clearTimeout(timeout); // the caller may take any time between two pieces
@@ -269,6 +271,7 @@ export class Transport {
 
   async #send({ method, path }: Route, call: Call, accept: string, signal: AbortSignal): Promise<FetchResponse> {
     refuseDotSegment(path);
+
     const { query = {}, body, headers } = call;
     const init: FetchInit = {
       method,
@@ -282,6 +285,7 @@ export class Transport {
       ...(body === undefined ? {} : { body: JSON.stringify(body).replaceAll('\ufffd', '\\ufffd') }),
       signal,
     };
+
     let response: FetchResponse;
     try {
       const fetch = this.#fetch; // browsers refuse to call it as a method of another object
@@ -294,6 +298,7 @@ export class Transport {
     } catch (error) {
       throw new Unreachable(this.server, error);
     }
+
     const hasData = response.status !== 503 && path !== '/api/v1/health';
     if (this.#onWarning) for (const text of warningsOf(response, hasData)) this.#onWarning(text);
     return response;

@@ -266,6 +266,7 @@ export class Dnsmasq {
     const running = findDnsmasq(this.#pidFile);
     if (running !== undefined) this.#adaptFilesTo(this.#configurationOf(running));
     const noSpace = await this.#files.write(this.#note, () => this.#readLeases().leases);
+
     const pid = findDnsmasq(this.#pidFile);
     if (pid === undefined) {
       this.#unreached = [];
@@ -273,6 +274,7 @@ export class Dnsmasq {
       this.#isServing = false;
       return `dnsmasq is not running: ${this.#pidFile} does not name a dnsmasq process. ${this.#howToStart()}`;
     }
+
     const configuration = this.#configurationOf(pid);
     this.#staticConflicts = this.#files.conflictsWith(staticHostsOf(configuration));
     if (pid === this.#pid && this.#changes === changes) {
@@ -281,12 +283,14 @@ export class Dnsmasq {
     // A process that we have not reloaded yet may still know files that were removed before a crash.
     if (pid !== this.#pid || this.#needsReload) this.#reload(pid);
     if (!this.#isSettled && !(await this.#settle(pid))) return this.#pass();
+
     this.#isServing = true;
     const { ranges } = configuration;
     const source = this.#sourceOf(configuration);
     const isLoaded = ({ cidr }: DnsmasqSubnet) =>
       source === 'foreign' ? ranges.some((range) => isStaticFor(cidr, range)) : source === 'current';
     this.#loaded = new Set(written.filter(isLoaded).map(({ cidr }) => formatCidr(cidr)));
+
     const fault = this.#misconfiguration(configuration, source);
     return noSpace ?? (fault && `${fault}${this.#howToRestart()}`);
   }
@@ -384,16 +388,19 @@ export class Dnsmasq {
       if (hasEnded()) return [];
       throw error;
     });
+
     const unanswered = cidrs.filter((cidr) => !servers.some((server) => server.cidr === cidr));
     if (unanswered.length > 0 && hasEnded()) return false;
     this.#unreached = unanswered.filter((cidr) => !idle.includes(cidr));
     this.#answeredIn = subnets.find(({ cidr }) => servers.some((server) => server.cidr === cidr));
+
     const [first] = servers;
     if (first) {
       this.#version = versionIn(first.answer);
       this.#localNames.distrust();
       if (this.#hasDroppedName && keepsOldNames(first.answer)) this.#reload(pid);
       await drainDhcp(first.ip);
+
       const stale = await this.#staleLeases(first.ip);
       for (const lease of stale) {
         const server = servers.find(({ cidr }) => isIn(cidr, lease.ip));
@@ -404,6 +411,7 @@ export class Dnsmasq {
       // dnsmasq answers a query before it handles a release that has arrived at the same time.
       if (stale.length > 0) await roundTrip(first.ip);
     }
+
     for (const ip of this.#changed.keys()) if (!unanswered.some((cidr) => isIn(cidr, ip))) this.#changed.delete(ip);
     this.#formerSubnets = subnets;
     this.#isSettled = unanswered.length === 0;
