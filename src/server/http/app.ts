@@ -185,7 +185,7 @@ function nodeHandlers(
     ...sightingHandlers(useCases),
     ...whyHandlers(useCases),
     ...historyHandlers(useCases, callerIds),
-    ...summaryHandlers(useCases, health, cluster, refusedAgents),
+    ...summaryHandlers({ useCases, health, cluster, refusedAgents }),
     ...usageHandlers(useCases),
     ...checkHandlers(useCases),
     ...driftHandlers(useCases),
