@@ -338,6 +338,8 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
       finder,
       vmDirectory,
       statuses: serving.hosts,
+      hostLists,
+      drifts: cloud.drifts,
       switches: options.checks?.switches,
       sightings,
       observed,

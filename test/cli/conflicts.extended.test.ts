@@ -2,8 +2,9 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { DAY_MS } from '../../src/base/time-units.ts';
-import { macOf } from '../features/hypervisors/hosts/site.ts';
+import { macOf, startSite } from '../features/hypervisors/hosts/site.ts';
 import { seen, startObservedSite } from '../features/hypervisors/sightings/site.ts';
+import { observeLease } from '../support/observe-lease.ts';
 import { ippool } from './in-process.ts';
 
 const LAPTOP = 7;
@@ -75,6 +76,60 @@ describe('an address conflict', () => {
     assert.equal((await run(`allocation edit 10.9.0.2 --mac ${macOf(LAPTOP)}`)).code, 0);
     const { critical_drift, address_conflicts } = await admin.summary({});
     assert.deepEqual([critical_drift, address_conflicts], [0, undefined]);
+  });
+});
+
+describe('a conflict that no agent has seen', () => {
+  /** vm1, vm2, and vm3 run on hv1, at 10.9.0.2 and the next addresses. */
+  async function startWithoutAgents(t: TestContext) {
+    const site = await startSite(t);
+    const { admin } = site;
+    for (const n of [1, 2, 3]) await admin.ip.allocate({ vm_id: `vm${n}`, host: 'hv1', mac: macOf(n) });
+    const { secret } = await admin.tokens.create({ name: 'u', role: 'admin' });
+    const run = (line: string) =>
+      ippool(line.split(' '), { env: { IPPOOL_SERVER: site.url, IPPOOL_TOKEN: secret }, columns: 300 });
+    const list = (ip: string) =>
+      admin.reconcile({ host: 'hv2', complete: true, dry_run: false, live: [{ vm_id: 'birch', ip }] });
+    return { ...site, run, list };
+  }
+
+  it('why names a conflict in a list for both VMs, until it ends', async (t) => {
+    const { run, list, admin } = await startWithoutAgents(t);
+    await list('10.9.0.2');
+    for (const vm of ['vm1', 'birch']) {
+      const { code, stdout } = await run(`why ${vm}`);
+      assert.equal(code, 1);
+      assert.match(stdout, /broken .*hv2 .*birch .*10\.9\.0\.2.*vm1/);
+      assert.doesNotMatch(stdout, /no such VM/);
+    }
+    assert.equal((await run('why vm2')).code, 0);
+
+    await list((await admin.ip.allocate({ vm_id: 'birch', host: 'hv2' })).ip);
+    assert.equal((await run('why vm1')).code, 0);
+  });
+
+  it("why tells a host's token of its own VM's conflict, but nothing about the other host", async (t) => {
+    const { list, clientWith, tokenOf } = await startWithoutAgents(t);
+    await list('10.9.0.2');
+    const { vms } = clientWith(await tokenOf('hv1'));
+    const own = JSON.stringify(await vms.why('vm1'));
+    assert.match(own, /address_conflict/);
+    assert.doesNotMatch(own, /birch|hv2/);
+    assert.doesNotMatch(JSON.stringify(await vms.why('birch')), /conflict|hv2/);
+  });
+
+  it('why names a conflict in a lease file for both VMs, and still mentions it once it is accepted', async (t) => {
+    const { run, admin } = await startWithoutAgents(t);
+    await observeLease(run, '10.9.0.2', macOf(2));
+    for (const vm of ['vm1', 'vm2'])
+      assert.match((await run(`why ${vm}`)).stdout, /broken .*10\.9\.0\.2 is used by laptop/);
+    assert.match((await run('why vm3')).stdout, /No problem found/);
+
+    const [{ drift }] = (await admin.summary()).address_conflicts;
+    await run(`drift ignore ${drift} --reason failover --until 7d`);
+    const { code, stdout } = await run('why vm1');
+    assert.equal(code, 0);
+    assert.match(stdout, /Accepted.*No link is broken, but see Last seen/s);
   });
 });
 

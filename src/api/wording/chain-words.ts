@@ -30,8 +30,14 @@ export function isGuestRunning({ links }: Chain): boolean {
   return links.some(({ link, status }) => link === 'start' && status === 'ok');
 }
 
-export function verdictOf({ broken, links }: Chain, allClear = 'No problem found'): string {
+export function verdictOf({ broken, links }: Chain, allClear = allClearOf(links)): string {
   if (broken !== null) return `First broken link: ${LINK_TITLES[broken]}.`;
   const unknown = new Set(links.flatMap(({ link, status }) => (status === 'unknown' ? LINK_TITLES[link] : [])));
   return unknown.size === 0 ? `${allClear}.` : `${allClear}. Unknown: ${[...unknown].join(', ')}.`;
+}
+
+/** A link that is not broken has a code if `ippool status` lists it as a note, such as a past conflict. */
+function allClearOf(links: Chain['links']): string {
+  const noted = links.find(({ code }) => code !== undefined);
+  return noted ? `No link is broken, but see ${LINK_TITLES[noted.link]}` : 'No problem found';
 }

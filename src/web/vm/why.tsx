@@ -32,7 +32,7 @@ export function useChain({ client, live, id, vrf }: WhyProps): Loaded<Chain> {
   );
 }
 
-/** Shows the chain of checks from a VM's allocation to its DHCP lease. Only the failed checks are expanded. */
+/** Shows the chain of checks from a VM's allocation to its DHCP lease. Only the checks that have found a problem are expanded. */
 export function Why({ value: chain, error }: Loaded<Chain>) {
   return (
     <Panel title="Diagnosis" look="why">
@@ -44,16 +44,17 @@ export function Why({ value: chain, error }: Loaded<Chain>) {
 
 function Links({ chain }: { readonly chain: Chain }) {
   const { broken, links, refused_start: refused } = chain;
-  const others = links.filter(({ status }) => status !== 'broken');
+  const problems = links.filter(({ status, code }) => status === 'broken' || code !== undefined);
+  const others = links.filter((link) => !problems.includes(link));
   return (
     <>
       <p class="why-verdict" data-status={broken === null ? undefined : 'broken'} aria-live="polite">
         {verdictOf(chain)}
       </p>
-      {broken !== null && <Rows links={links.filter(({ status }) => status === 'broken')} />}
+      {problems.length > 0 && <Rows links={problems} />}
       {others.length > 0 && (
         <details>
-          <summary>{counted(others.length, broken === null ? 'check' : 'other check')}</summary>
+          <summary>{counted(others.length, problems.length === 0 ? 'check' : 'other check')}</summary>
           <Rows links={others} />
           {broken === null && isGuestRunning(chain) && (
             <p class="hint">

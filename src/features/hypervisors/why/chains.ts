@@ -24,6 +24,7 @@ import { nameLink } from './name.ts';
 import { withNamesake } from './namesakes.ts';
 import type { ChainsOptions } from './options.ts';
 import { withOtherAddress } from './other-address.ts';
+import { otherConflictLinks } from './other-conflicts.ts';
 import { hostLink, macLink } from './placement.ts';
 import { type VmProblem, ProblemFinder } from './problems.ts';
 import {
@@ -49,7 +50,7 @@ import { subjectsOf, type WhySubject } from './subject.ts';
  * explain special causes, such as a refused start.
  *
  * `ippool status` lists the same findings: problems.ts follows the chains of the VMs that suspects.ts singles out, and ratings.ts says which
- * findings are problems.
+ * findings are problems. It takes the conflicts of other-conflicts.ts directly from their sources.
  */
 
 /** The maximum number of addresses that are checked, which is as many as a declaration can have. */
@@ -80,7 +81,18 @@ export class Chains {
   /** Checks the links of the chain for a VM. A VM that the scope may not see is reported as if it did not exist. */
   async follow(scope: Scope, reference: VmReference): Promise<Chain> {
     await this.#options.transactions.latest(scope);
-    return this.examine(scope, reference);
+    const chain = await this.examine(scope, reference);
+
+    // If an agent has seen a conflict too, its reports decide whether that still lasts, as in `ippool status`.
+    const isNew = ({ ip }: LinkFinding) => ip === undefined || !chain.links.some((link) => link.ip === ip);
+    const conflicts = (await otherConflictLinks(this.#options, scope, chain.vm, reference.vrf)).filter(isNew);
+    if (conflicts.length === 0) return chain;
+
+    // A listed VM may lack an address because of its conflict, so the usual advice for such a VM would mislead.
+    const link = chain.vm.nics.length === 0 ? 'allocation' : 'seen';
+    const others = chain.links.filter(({ kind }) => kind !== 'no_address');
+    const all = [...others.map((each) => ({ [each.link]: each })), ...conflicts.map((each) => ({ [link]: each }))];
+    return { ...chain, links: linksOf(all) };
   }
 
   /** See {@link ProblemFinder.of}. */
@@ -88,7 +100,7 @@ export class Chains {
     return this.#problems.of(scope);
   }
 
-  /** As {@link follow}, from what this node knows now. */
+  /** As {@link follow}, from what this node knows now, and without other-conflicts.ts. */
   async examine(scope: Scope, reference: VmReference): Promise<Chain> {
     const { finder, hosts, transactions } = this.#options;
     const now = transactions.now();

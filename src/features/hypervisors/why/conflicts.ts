@@ -176,7 +176,7 @@ export function conflictCauseOf({ vrf }: Network, ip: string): string {
   return `${vrf} ${ip}`;
 }
 
-function acceptedLink(text: string): LinkFinding {
+export function acceptedLink(text: string): LinkFinding {
   return { ...skippedLink(`Accepted with ippool drift ignore: ${text}`), kind: 'accepted_conflict' };
 }
 

@@ -10,14 +10,18 @@ export function errorLinks(
 ): LinkFindings {
   const { mac } = allocation.attributes;
   const isOn = (rule: RuleName) => switches?.isOn(rule, tenants.nameOf(network)) ?? true;
+
   const links: LinkFindings = {};
   for (const { rule, objects, problem, remedy, command } of errorsIn(network, isOn, mac === undefined ? [] : [mac])) {
     const isOfMac = rule === 'duplicate_mac';
-    if (!isOfMac && objects[0]?.at !== ip) continue;
+    const { id = '', at = ip } = objects[0] ?? {};
+    const isPromised = network.reservations.get(id)?.owner?.vm_id === allocation.vm_id;
+    if (!isOfMac && at !== ip && !isPromised) continue;
+
     links[isOfMac ? 'mac' : 'allocation'] =
       scope.host === undefined
         ? { ...brokenLink(rule, problem, remedy), command }
-        : brokenLink(rule, `Another VM also claims ${isOfMac ? `the MAC ${mac ?? ''}` : ip}`, ASK_OPERATOR);
+        : brokenLink(rule, `Another VM also claims ${isOfMac ? `the MAC ${mac ?? ''}` : at}`, ASK_OPERATOR);
   }
   return links;
 }

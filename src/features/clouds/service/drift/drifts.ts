@@ -13,6 +13,9 @@ import {
   regionMatcherOf,
 } from '../../../../core/engine/queries/network-filter.ts';
 import { isLimited, type Scope } from '../../../../core/engine/scope/scope.ts';
+import { isSighted } from '../../../observed/agents.ts';
+import type { ProviderConflict } from '../../../hypervisors/why/other-conflicts.ts';
+import { describeDrift } from '../../drift/diff/problem.ts';
 import type { DriftOptions } from './options.ts';
 import type { PositionedDrift } from './reports.ts';
 
@@ -57,6 +60,8 @@ interface CriticalDrifts {
   readonly conflicts: Drift[];
   /** The conflicts that an operator has accepted by ignoring them. */
   readonly accepted: Drift[];
+  /** The first open drift that is not a conflict. */
+  firstOther?: Drift;
 }
 
 /** The cost of checking whether a drift still applies, in steps of the time slicer. */
@@ -110,10 +115,24 @@ export class Drifts {
         const isOpen = !this.findIgnored(drift);
         if (isOpen) found.open++;
         if (drift.kind === 'mac_mismatch') found[isOpen ? 'conflicts' : 'accepted'].push(drift);
+        else if (isOpen) found.firstOther ??= drift;
       },
       RECHECK,
     );
     return found;
+  }
+
+  /** The conflicts of {@link lastCritical} that a provider or a lease file has reported, rather than an agent. */
+  async providerConflicts(scope: Scope): Promise<ProviderConflict[]> {
+    const { conflicts, accepted } = await this.lastCritical(scope, {});
+    return [...conflicts, ...accepted].flatMap((drift, index) => {
+      const { vrf, subject: ip, allocation, observation } = drift;
+      const resource = observation?.resource;
+      if (!observation || resource?.kind !== 'address' || isSighted(observation)) return [];
+
+      const isAccepted = index >= conflicts.length;
+      return { vrf, ip, owner: allocation?.vm_id, mac: resource.mac, problem: describeDrift(drift), isAccepted };
+    });
   }
 
   /** Whether a change in ippool has ended a drift since the diff: its network or link has changed, or its address has been recorded or given up. */
