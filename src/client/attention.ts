@@ -1,4 +1,4 @@
-// Finds the problems of a site. `ippool status` and the console's overview both list them.
+// Finds the problems of a site. `ippool status` and the console's overview list them, and the metrics count them.
 import {
   type ProblemSeverity,
   PROBLEM_SEVERITIES,
@@ -39,6 +39,7 @@ export const ATTENTION_SEVERITIES = {
   networks_nearly_full: 'warning',
   vms_missing: 'warning',
   proposals_pending: 'note',
+  sync_failed: 'note',
 } as const satisfies Record<RatedCode, ProblemSeverity> & Record<string, ProblemSeverity>;
 export type AttentionKind = keyof typeof ATTENTION_SEVERITIES;
 
@@ -78,6 +79,20 @@ export interface SiteState {
   readonly stranded: readonly StrandedHost[];
 }
 
+/** Finds the stranded hosts in a summary that has the counts of VMs. */
+export function strandedHostsIn(summary: Summary): StrandedHost[] {
+  return (summary.vms?.hosts ?? [])
+    .filter(({ status, vms, in_served_network, runs_scripts }) =>
+      status === 'dead' ? vms > 0 : in_served_network === true && !runs_scripts,
+    )
+    .map(({ name, status, vms, has_script_vms }) => ({
+      name,
+      isDead: status === 'dead',
+      vms,
+      hasScripts: has_script_vms,
+    }));
+}
+
 /** Lists everything that needs attention. */
 export function attentionOf({ health, summary, hosts, stranded }: SiteState): Attention[] {
   // A timer normally releases a leak, or a VM's next start clears its mark.
@@ -95,6 +110,7 @@ export function attentionOf({ health, summary, hosts, stranded }: SiteState): At
     ...(summary.vm_problems ? hosts.flatMap(furtherLossAttention) : olderVmAttention(hosts)),
     ...stranded.map((host) => strandedAttention(host, hosts)),
     ...networkAttention(summary),
+    ...syncAttention(summary),
   ];
   return all.map((item) => ({ ...item, severity: item.severity ?? severityOf(item.kind) }));
 }
@@ -129,6 +145,10 @@ export function causesOf(site: SiteState, ignored: readonly string[] = []): Atte
   const causes = all.flatMap((item): Attention[] => {
     const { kind, subjects = [], count } = item;
     if (count === undefined && kind !== 'member_unhealthy') return [item];
+    if (kind === 'critical_drift' && summary.drift_example) {
+      return [{ ...item, problem: `${item.problem}. For example, ${summary.drift_example}` }];
+    }
+
     const rest = subjects.filter((name) => !explained[kind]?.includes(name));
     if (kind !== 'hosts_offline' && kind !== 'hosts_not_in_step') return rest.length === subjects.length ? [item] : [];
     // The list of hosts does not say why one is out of step.
@@ -217,6 +237,14 @@ function errorAttention({ errors = [] }: Summary): Unrated[] {
   return errors.flatMap(({ rule: kind, problem, remedy, command }) =>
     kind === 'disputed_address' || kind === 'duplicate_mac' ? { kind, problem, remedy, command } : [],
   );
+}
+
+function syncAttention({ failed_syncs = [] }: Summary): Unrated[] {
+  return failed_syncs.map((name) => ({
+    kind: 'sync_failed',
+    problem: `The last sync of the provider ${name} had errors`,
+    command: `ippool provider syncs ${shellWord(name)}`,
+  }));
 }
 
 function refusedHostAttention({ refused_hosts = [] }: Summary, hosts: readonly Host[]): Unrated[] {

@@ -110,6 +110,11 @@ const markLeak = async ({ admin }: Site) => {
   await admin.allocations.create({ network: 'plain', vm_id: 'gone', host: 'hv8' });
   await admin.reconcile({ live: [], host: 'hv8', dry_run: true, force: true });
 };
+const syncLab = async ({ admin, app }: Site) => {
+  await admin.providers.set({ name: 'lab', type: 'fake', interval_seconds: 0 });
+  await app.providers.sync(SCOPE, 'lab');
+  await app.syncs.idle();
+};
 
 const PROBLEMS: Record<string, Problem> = {
   replaced_service: {
@@ -263,12 +268,10 @@ const PROBLEMS: Record<string, Problem> = {
   networks_nearly_full: { cause: ({ run }) => run('allocate -n plain -k 12'), shows: /10\.8\.0\.0\/28[^]*85/ },
   vms_missing: { cause: markLeak, shows: /gone.*hv8/ },
   proposals_pending: {
-    cause: async ({ cloud, admin, app }) => {
-      cloud.put(AMS, { kind: 'network', id: 'n', cidrs: [] }, subnet(1));
-      await admin.providers.set({ name: 'lab', type: 'fake', interval_seconds: 0 });
-      await app.providers.sync(SCOPE, 'lab');
-      await app.syncs.idle();
-      await admin.proposals.propose({
+    cause: async (site) => {
+      site.cloud.put(AMS, { kind: 'network', id: 'n', cidrs: [] }, subnet(1));
+      await syncLab(site);
+      await site.admin.proposals.propose({
         kind: 'tag_subnet',
         observation: keyOf('s1'),
         tags: { team: 'web' },
@@ -276,6 +279,14 @@ const PROBLEMS: Record<string, Problem> = {
       });
     },
     shows: /pending/,
+  },
+  sync_failed: {
+    cause: async (site) => {
+      site.cloud.put(AMS, { kind: 'network', id: 'n', cidrs: [] });
+      site.cloud.faults.intercept = () => 'denied';
+      await syncLab(site);
+    },
+    shows: /failed.*denied/s,
   },
 };
 
@@ -410,6 +421,23 @@ describe('the problems of ippool status', () => {
     await hv2.report({ addresses: [GUEST.ip] });
     assert.match((await run('status --check')).stdout, /^error hosts_not_in_step: .*hv2/);
     assert.match((await run('why vm1')).stdout, /broken +Last seen +The host hv2 has 10\.9\.0\.2 too/);
+  });
+
+  it('why fails for the VM that a disputed address was promised to, although it has another address', async (t) => {
+    const site = await start(t);
+    await site.admin.allocations.create({ network: 'lan', vm_id: 'loser' });
+    await PROBLEMS.disputed_address.cause(site);
+    assert.match((await site.run('why loser')).stdout, /broken .*also promised it to loser/);
+  });
+
+  it('the note about a failed sync ends with the next sync that succeeds', async (t) => {
+    const site = await start(t);
+    await PROBLEMS.sync_failed.cause(site);
+    assert.deepEqual((await site.admin.summary()).failed_syncs, ['lab']);
+
+    site.cloud.faults.intercept = undefined;
+    await syncLab(site);
+    assert.deepEqual(await site.problems(), []);
   });
 
   const HARMLESS: Record<string, (site: Site) => unknown> = {

@@ -154,6 +154,7 @@ export const Summary = Type.Object({
   critical_drift: Type.Integer({
     description: 'critical drift that is not ignored, as of the last comparison; filtered by VRF and account only',
   }),
+  drift_example: Type.Optional(Type.String({ description: 'one such drift that is not in address_conflicts' })),
   address_conflicts: Type.Optional(
     Type.Array(AddressConflict, {
       description:
@@ -172,6 +173,7 @@ export const Summary = Type.Object({
         'up to 20 unverified names under which agents have reported to this node without a valid token in the last 90 seconds; absent if there is none, and for a limited token',
     }),
   ),
+  failed_syncs: Type.Optional(Type.Array(Type.String(), { description: 'the providers whose last sync had errors' })),
   pending_proposals: Type.Integer({
     description: "proposals that await approval, regardless of the request's filters",
   }),

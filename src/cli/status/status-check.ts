@@ -1,8 +1,7 @@
 // `ippool status --check`, which is silent unless a person must act, so that cron can mail its output.
-import { DRIFT_KIND_WORDS } from '../../api/wording/drift-words.ts';
 import { type Attention, ATTENTION_SEVERITIES } from '../../client/attention.ts';
 import { remedyText } from '../../base/remedy.ts';
-import { ApiError, type Client, type Host } from '../../client/client.ts';
+import { ApiError, type Host } from '../../client/client.ts';
 import { sleep } from '../../base/timing/retry.ts';
 import type { Context } from '../command.ts';
 import { localAgent } from '../connect/agent-target.ts';
@@ -102,21 +101,12 @@ async function askService(
     const alarms = own.filter(({ kind }) => !hidden.includes(kind));
     return hostsFirst([...(alarms.some(({ kind }) => kind === 'hosts_offline') ? await whyOffline() : []), ...alarms]);
   }
-  const rows = await Promise.all(alarmsOf(reading, ignored).map((row) => withFirstDrift(row, service)));
+  const rows = alarmsOf(reading, ignored);
   const isOffline = rows.some(
     ({ kind, subjects }) => kind === 'hosts_offline' && subjects?.includes(agent?.host ?? ''),
   );
   const others = reading.site?.hosts.filter(({ name }) => name !== explained) ?? [];
   return hostsFirst([...(isOffline ? await whyOffline() : []), ...rows.flatMap((row) => alarmsFor(row, others))]);
-}
-
-/** Adds an example to the row that only counts drifts. Conflicts have rows of their own. */
-async function withFirstDrift(row: Attention, { drift }: Client): Promise<Attention> {
-  if (row.kind !== 'critical_drift' || row.count === undefined) return row;
-  const kind = DRIFT_KIND_WORDS.filter((each) => each !== 'mac_mismatch').join(',');
-  const page = await drift.page({ severity: 'critical', kind, limit: 1 }).catch(() => undefined);
-  const [first] = page?.rows ?? [];
-  return first ? { ...row, problem: `${row.problem}. For example, ${first.problem}` } : row;
 }
 
 /** Names the hosts that a row counts. Those that are not in step say why. */

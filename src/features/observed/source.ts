@@ -52,6 +52,12 @@ export function lastSuccess({ syncs }: Pick<ProviderSource, 'syncs'>): SyncEvent
   return syncs.findLast(({ accounts, status }) => accounts === undefined && status === 'succeeded');
 }
 
+/** Whether the last sync that ran to its end has failed, wholly or in part. */
+export function hasSyncFailed({ syncs }: ProviderSource): boolean {
+  const last = syncs.findLast(({ status }) => status !== 'running' && status !== 'cancelled');
+  return last !== undefined && last.status !== 'succeeded';
+}
+
 /** Returns when the next sync is due, in milliseconds since 1970, or undefined if it runs only on request. A new spec is due at once. */
 export function nextSyncAt(source: ProviderSource): number | undefined {
   const { interval_seconds, at } = source.spec;

@@ -1,4 +1,4 @@
-// The summary of the whole site, from which `ippool status` and the console's overview take their problems.
+// The summary of the whole site, from which `ippool status`, the console's overview, and the metrics take their problems.
 import { MAX_HOSTS_WITHOUT_AGENT } from '../../api/values/limits.ts';
 import type { Summary } from '../../api/schemas/summary.ts';
 import { PoolError } from '../../base/errors.ts';
@@ -21,6 +21,7 @@ import { viewStats } from './views/stats-view.ts';
 import { viewFinding } from './routes/checks.ts';
 import { viewCluster } from './routes/cluster.ts';
 import { viewVmProblems } from './routes/why.ts';
+import { hasSyncFailed } from '../../features/observed/source.ts';
 import type { UseCases } from '../use-cases.ts';
 
 const MAX_CONFLICTS = 3;
@@ -56,12 +57,14 @@ export async function summarizeSite(
   const hosts = isLimited(scope) ? undefined : useCases.hosts.list(scope);
   const refused_hosts = hosts ? refusedAgents.names : [];
   const replaced_services = hosts ? [...health.replacedServices] : [];
+  const failing = hosts ? useCases.providers.list(scope).filter(hasSyncFailed) : [];
 
   // Without a quorum, the service refuses all reports, so what it knows about guests is outdated.
   const problems = health.lostQuorum ? [] : await useCases.chains.problems(scope);
   const listed = (await useCases.hostLists.conflicts(scope)).map(problemOfList);
   const where = { vrf: selection.vrf, account: selection.account };
-  const { open, conflicts, accepted } = await drifts.lastCritical(scope, where);
+  const { open, conflicts, accepted, firstOther } = await drifts.lastCritical(scope, where);
+  const example = firstOther ?? conflicts[MAX_CONFLICTS];
 
   return {
     ...health.summary,
@@ -74,8 +77,10 @@ export async function summarizeSite(
     ...(errors.length > 0 && { errors: errors.map(viewFinding) }),
     vm_problems: viewVmProblems([...listed, ...problems], selection.vrf),
     critical_drift: open,
+    ...(example && { drift_example: describeDrift(example) }),
     ...(conflicts.length > 0 && { address_conflicts: viewConflicts(conflicts), conflict_count: conflicts.length }),
     ...(accepted.length > 0 && { accepted_conflicts: viewConflicts(accepted) }),
+    ...(failing.length > 0 && { failed_syncs: failing.map(({ spec }) => spec.provider) }),
     pending_proposals: reviews.countPending(scope),
     hosts: countHosts(hosts ?? []),
     ...(refused_hosts.length > 0 && { refused_hosts }),

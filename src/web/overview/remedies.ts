@@ -147,12 +147,13 @@ function rowOf(item: Attention, selection: FacetSelection): ProblemRow | undefin
     critical_drift: {
       ...(subject === ''
         ? {
-            problem: counted(count, 'critical drift'),
+            problem,
             advice: 'The real network differs from ippool. Remedy each difference, or ignore it.',
           }
         : { problem, advice: `${item.remedy ?? ''}:`, command }),
       link: drift,
     },
+    sync_failed: { problem, command },
     proposals_pending: {
       problem: `${counted(count, 'proposal waits', 'proposals wait')} for approval`,
       advice: 'Nothing changes until an approver has decided.',

@@ -1,4 +1,4 @@
-import { type Attention, causesOf } from '../../client/attention.ts';
+import { type Attention, causesOf, strandedHostsIn } from '../../client/attention.ts';
 import type { Summary } from '../../client/client.ts';
 import { type Loaded, useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
@@ -20,18 +20,8 @@ export function useAttention(
     () => (hasAgents ? POLL_MS : undefined),
   );
   const { value: hosts = [], error } = loaded;
-  const stranded = (summary.vms?.hosts ?? [])
-    .filter(({ status, vms, in_served_network, runs_scripts }) =>
-      status === 'dead' ? vms > 0 : in_served_network === true && !runs_scripts,
-    )
-    .map(({ name, status, vms, has_script_vms }) => ({
-      name,
-      isDead: status === 'dead',
-      vms,
-      hasScripts: has_script_vms,
-    }));
   return {
-    value: causesOf({ health: summary, summary, hosts, stranded }),
+    value: causesOf({ health: summary, summary, hosts, stranded: strandedHostsIn(summary) }),
     error,
     isPending: error !== undefined || (hasAgents && (hosts.length === 0 || !summary.vms)),
   };
