@@ -47,6 +47,10 @@ const DETAILS: Readonly<Record<string, { readonly labels?: readonly string[]; re
     labels: ['network', 'vrf', 'cidr'],
     note: 'The [forecast](reports.md#forecast) is computed hourly, and is absent from the first scrape.',
   },
+  ippool_problems: {
+    labels: ['code', 'severity'],
+    note: 'A [code](health-checks.md#is-anything-wrong) without a problem is absent. Counted at most every 30 seconds.',
+  },
   ippool_proposals: { labels: ['status'] },
   ippool_provider_call_duration_seconds: { labels: ['provider', 'operation'] },
   ippool_provider_calls_total: { labels: ['provider', 'operation', 'outcome'] },

@@ -73,6 +73,13 @@ tests:
       - { series: 'ippool_drift{kind="mac_mismatch"}', values: '1x600' }
       - { series: 'ippool_dns_lag_seconds{zone="vm.test"}', values: '300x600' }
       - { series: 'ippool_dns_failed_names{zone="vm.test"}', values: '2x600' }
+      - { series: 'ippool_problems{code="duplicate_mac", severity="error"}', values: '1x600' }
+      # Other alerts cover these.
+      - { series: 'ippool_problems{code="address_conflict", severity="error"}', values: '1x600' }
+      - { series: 'ippool_problems{code="dns_fault", severity="warning"}', values: '1x600' }
+      - { series: 'ippool_problems{code="member_unhealthy", severity="error"}', values: '1x600' }
+      - { series: 'ippool_problems{code="hosts_offline", severity="error"}', values: '1x600' }
+      - { series: 'ippool_problems{code="networks_full", severity="error"}', values: '1x600' }
     promql_expr_test:
       - expr: sort(count by (alertname) (ALERTS{alertstate="firing"}))
         eval_time: 10h
@@ -99,6 +106,7 @@ tests:
           - { labels: '{alertname="IppoolAddressConflict"}', value: 1 }
           - { labels: '{alertname="IppoolDnsBehind"}', value: 1 }
           - { labels: '{alertname="IppoolDnsNamesFail"}', value: 1 }
+          - { labels: '{alertname="IppoolProblem"}', value: 1 }
     alert_rule_test:
       - alertname: IppoolNetworkNearlyExhausted
         eval_time: 10h
@@ -168,3 +176,24 @@ tests:
       - { alertname: IppoolContradiction, eval_time: 65m, exp_alerts: *contradiction }
       - { alertname: IppoolContradiction, eval_time: 75m, exp_alerts: [] }
       - { alertname: IppoolContradiction, eval_time: 100m, exp_alerts: [] }
+
+  - name: a problem raises one alert for all nodes after five minutes, and a note raises none
+    interval: 1m
+    input_series:
+      - { series: 'ippool_problems{instance="a", pod="a", code="runs_twice", severity="error"}', values: '1x9' }
+      - { series: 'ippool_problems{instance="b", pod="b", code="runs_twice", severity="error"}', values: '1x9' }
+      - { series: 'ippool_problems{instance="b", code="dns_fault", severity="warning"}', values: '1x9' }
+      - { series: 'ippool_problems{instance="a", code="address_conflict", severity="note"}', values: '1x9' }
+    alert_rule_test:
+      - { alertname: IppoolProblem, eval_time: 4m, exp_alerts: [] }
+      - alertname: IppoolProblem
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: { severity: critical, code: runs_twice }
+            exp_annotations:
+              summary: 'ippool status lists the problem runs_twice'
+              runbook_url: file:///usr/local/lib/node_modules/ippool/docs/operate/runbooks.md#ippoolproblem
+          - exp_labels: { severity: warning, code: dns_fault }
+            exp_annotations:
+              summary: 'ippool status lists the problem dns_fault'
+              runbook_url: file:///usr/local/lib/node_modules/ippool/docs/operate/runbooks.md#ippoolproblem

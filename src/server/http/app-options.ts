@@ -15,6 +15,7 @@ import type { LoadBounds } from './limits/load.ts';
 import type { RateLimits } from './limits/rate-limits.ts';
 import type { Metrics } from './metrics/metrics.ts';
 import type { Requests } from './metrics/requests.ts';
+import type { RefusedAgents } from './refused-agents.ts';
 import type { Revisions } from './revision.ts';
 import type { Templates } from './requests/templates.ts';
 import type { Scope } from '../../core/engine/scope/scope.ts';
@@ -82,6 +83,8 @@ export interface AppOptions {
   readonly load?: LoadBounds | undefined;
   /** Counts and traces requests. If absent, requests are neither counted nor traced. */
   readonly requests?: Requests | undefined;
+  /** The application records the agents without a valid token here, so that the metrics know them too. */
+  readonly refusedAgents?: RefusedAgents;
   /** If absent, GET /metrics responds with 404. */
   readonly metrics?: Metrics | undefined;
   /** APIs with their own error format, each below its own prefix. */

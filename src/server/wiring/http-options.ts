@@ -5,6 +5,7 @@ import { LOAD_BOUNDS } from '../http/limits/load.ts';
 import { IgnoredNames } from '../http/ignored-names.ts';
 import { sharedServicesOf } from '../http/mount.ts';
 import { Requests } from '../http/metrics/requests.ts';
+import { RefusedAgents } from '../http/refused-agents.ts';
 import { Templates } from '../http/requests/templates.ts';
 import { CNI_BODY_LIMIT, cniApi } from '../integration/cni/api.ts';
 import { ovnApi } from '../integration/ovn/api.ts';
@@ -18,6 +19,8 @@ export function httpOptionsOf(parts: ServiceParts): AppOptions {
   const { tokens } = parts.states;
   const requests = spans || config.metrics !== 'off' ? new Requests(spans) : undefined;
   const dns = siteDns && (() => siteDns.status);
+  const refusedAgents = new RefusedAgents();
+
   return {
     useCases: cases,
     deliveries: workers.deliveries,
@@ -44,7 +47,8 @@ export function httpOptionsOf(parts: ServiceParts): AppOptions {
     login: signIn?.login,
     consoleFiles: config.hasConsole ? async () => (await import('../../web/files.ts')).FILES : undefined,
     requests,
-    metrics: metricsOf({ ...parts, requests, dns }),
+    refusedAgents,
+    metrics: metricsOf({ ...parts, requests, dns, refusedAgents }),
   };
 }
 

@@ -11,6 +11,7 @@ import { createMetricsHandler } from '../http/metrics/app.ts';
 import { Metrics } from '../http/metrics/metrics.ts';
 import type { Requests } from '../http/metrics/requests.ts';
 import type { Metric } from '../http/metrics/sample.ts';
+import type { SummarySources } from '../http/site-summary.ts';
 import { listen, type RunningServer } from '../http/server/server.ts';
 import type { AddressSpace } from '../../core/pool/address-space.ts';
 import { ExhaustionDates } from '../../features/ipam/reports/exhaustion-dates.ts';
@@ -21,10 +22,11 @@ import type { Batches } from '../../core/store/batches.ts';
 import type { OpenableStore } from './stores.ts';
 import { clusterMetrics } from './cluster-metrics.ts';
 import { hostMetrics } from './host-metrics.ts';
+import { problemMetric } from './problem-metric.ts';
 import { siteDnsMetrics } from './site-dns-metrics.ts';
 import { folderMetrics, storeMetrics } from './store-metrics.ts';
 
-interface Parts extends Pick<OpenableStore, 'store'> {
+interface Parts extends Pick<OpenableStore, 'store'>, Pick<SummarySources, 'health' | 'refusedAgents'> {
   readonly cluster: OpenableStore['cluster'] | undefined;
   readonly node: OpenableStore['node'] | undefined;
   readonly config: Config;
@@ -64,6 +66,9 @@ export function metricsOf(parts: Parts): Metrics | undefined {
           })
         : []),
       ...parts.reach.metrics,
+      problemMetric({ ...parts, useCases: cases, cluster: node?.cluster }, config.timeLimits.scrapeMs, () =>
+        performance.now(),
+      ),
       driftMetric(cases),
       proposalMetric(cases),
       unattendedMetric(cases),
