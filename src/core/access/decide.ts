@@ -32,26 +32,7 @@ export function decideAddToken(tokens: TokenTable, id: string, spec: TokenSpec, 
   const hasOwnIds = tenant === undefined && (networks !== undefined || own === true);
   const role = roleOf(spec.role);
 
-  if (role === 'admin' && networks) {
-    throw refused(
-      'networks',
-      'an admin token cannot be limited to networks, because it could create an unlimited token',
-    );
-  }
-  if (role === 'admin' && tenant !== undefined) {
-    throw refused(
-      'tenant',
-      'an admin token cannot belong to a tenant, because it could create a token outside that tenant',
-    );
-  }
-  if (role === 'backup' && (networks || tenant !== undefined)) {
-    throw refused(networks ? 'networks' : 'tenant', 'omit it for a backup token, because a backup contains everything');
-  }
-  if (tenant !== undefined) requireTenant(tokens, tenant);
-  if (own && role !== 'allocator' && role !== 'viewer') {
-    throw refused('own', 'only tokens with the role allocator or viewer can be limited to their own allocations');
-  }
-  if (expires_at !== undefined && expires_at <= origin.at) throw refused('expires_at', 'it must be in the future');
+  refuseInvalidLimits(tokens, role, spec, origin);
 
   const known = byName(tokens, name);
   if (known) {
@@ -89,6 +70,32 @@ export function decideAddToken(tokens: TokenTable, id: string, spec: TokenSpec, 
     ...origin,
   };
   return [checked(tokens, added)];
+}
+
+/** Refuses limits that do not suit the role, an unknown tenant, and an expiry in the past. */
+function refuseInvalidLimits(tokens: TokenTable, role: Role, spec: TokenSpec, origin: AccessOrigin): void {
+  const { networks, tenant, own, expires_at } = spec;
+  if (role === 'admin' && networks) {
+    throw refused(
+      'networks',
+      'an admin token cannot be limited to networks, because it could create an unlimited token',
+    );
+  }
+  if (role === 'admin' && tenant !== undefined) {
+    throw refused(
+      'tenant',
+      'an admin token cannot belong to a tenant, because it could create a token outside that tenant',
+    );
+  }
+  if (role === 'backup' && (networks || tenant !== undefined)) {
+    throw refused(networks ? 'networks' : 'tenant', 'omit it for a backup token, because a backup contains everything');
+  }
+
+  if (tenant !== undefined) requireTenant(tokens, tenant);
+  if (own && role !== 'allocator' && role !== 'viewer') {
+    throw refused('own', 'only tokens with the role allocator or viewer can be limited to their own allocations');
+  }
+  if (expires_at !== undefined && expires_at <= origin.at) throw refused('expires_at', 'it must be in the future');
 }
 
 /**

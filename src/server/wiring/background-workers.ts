@@ -81,12 +81,10 @@ export function backgroundWorkers({ cases, installation, store, cluster, config,
     executor.poll();
   };
 
-  let syncTimer: NodeJS.Timeout | undefined;
   const announce = () => watch(cases.announcer.run(isLeader), 'debug', 'could not announce drift; will retry');
-  let driftTimer: NodeJS.Timeout | undefined;
-  let renumberTimer: NodeJS.Timeout | undefined;
-  let timer: NodeJS.Timeout | undefined;
-  let jobTimer: NodeJS.Timeout | undefined;
+
+  const timers: NodeJS.Timeout[] = [];
+  const repeat = (task: () => void, intervalMs: number) => timers.push(setInterval(task, intervalMs).unref());
 
   return {
     clusterLog,
@@ -95,24 +93,20 @@ export function backgroundWorkers({ cases, installation, store, cluster, config,
     start: () => {
       deliveries.start();
       work();
-      jobTimer = setInterval(work, JOB_MS).unref();
-      renumberTimer = setInterval(renumber, RENUMBER_MS).unref();
+      repeat(work, JOB_MS);
+      repeat(renumber, RENUMBER_MS);
       executor.start({ isLeader, log });
-      syncTimer = setInterval(reachProviders, SYNC_MS).unref();
-      driftTimer = setInterval(announce, DRIFT_MS).unref();
+      repeat(reachProviders, SYNC_MS);
+      repeat(announce, DRIFT_MS);
       if (!clusterLog) return;
       poll();
-      timer = setInterval(poll, POLL_INTERVAL_MS).unref();
+      repeat(poll, POLL_INTERVAL_MS);
     },
 
     /** Call this while the store is still open: it waits briefly for running jobs, and saves each webhook's delivery position. */
     close: async () => {
-      clearInterval(timer);
-      clearInterval(jobTimer);
-      clearInterval(driftTimer);
+      for (const timer of timers) clearInterval(timer);
       cases.announcer.close();
-      clearInterval(renumberTimer);
-      clearInterval(syncTimer);
 
       await Promise.all([syncs.close(), executor.close()]);
       await renumberingJob.close();

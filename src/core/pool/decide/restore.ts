@@ -180,18 +180,7 @@ export function restoreAllocation(
     throw new PoolError('invalid_address', text, { field: 'ip', ip: spec.ip });
   }
 
-  const { prefix_length, linked_uuid } = spec;
-  if (linked_uuid !== undefined && (spec.vm_id === '' || isSameVm(spec.vm_id, linked_uuid))) {
-    const text = `linked_uuid ${linked_uuid} requires a vm_id that differs from it: remove linked_uuid`;
-    throw new PoolError('invalid_request', text, { field: 'linked_uuid' });
-  }
-  if (
-    prefix_length !== undefined &&
-    1n << BigInt(BITS[network.cidr.family] - prefix_length) !== span.last - span.first + 1n
-  ) {
-    const text = `prefix_length ${prefix_length} does not match the range from ${spec.ip} to ${spec.end_ip ?? spec.ip}`;
-    throw new PoolError('invalid_request', text, { field: 'prefix_length' });
-  }
+  refuseContradictoryFields(network, spec, span.last - span.first + 1n);
 
   const at = { ...network.vrfField, ...ipFieldsOf(network, place) };
   const allocated_at = pastTime('allocated_at', spec.allocated_at, origin.at);
@@ -206,6 +195,19 @@ export function restoreAllocation(
     requested: true,
     ...origin,
   };
+}
+
+/** @param size the number of addresses from `ip` to `end_ip` */
+function refuseContradictoryFields(network: Network, spec: AllocationToRestore, size: bigint): void {
+  const { prefix_length, linked_uuid } = spec;
+  if (linked_uuid !== undefined && (spec.vm_id === '' || isSameVm(spec.vm_id, linked_uuid))) {
+    const text = `linked_uuid ${linked_uuid} requires a vm_id that differs from it: remove linked_uuid`;
+    throw new PoolError('invalid_request', text, { field: 'linked_uuid' });
+  }
+  if (prefix_length !== undefined && 1n << BigInt(BITS[network.cidr.family] - prefix_length) !== size) {
+    const text = `prefix_length ${prefix_length} does not match the range from ${spec.ip} to ${spec.end_ip ?? spec.ip}`;
+    throw new PoolError('invalid_request', text, { field: 'prefix_length' });
+  }
 }
 
 /** Returns the event's `id` field, or undefined if the exported ID equals the derived ID. @throws PoolError `invalid_request` */

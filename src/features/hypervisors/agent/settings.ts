@@ -183,27 +183,7 @@ export function checkSettings(value: unknown): SettingsFile {
   refuseUnknown(file, SettingsFile.properties, '');
 
   for (const [index, binding] of file.bindings.entries()) {
-    refuseUnknown(binding, Binding.properties, `bindings[${index}].`);
-    const earlier = file.bindings.slice(0, index);
-    const repeated = earlier.some(({ dnsmasq }) => resolve(dnsmasq) === resolve(binding.dnsmasq))
-      ? 'dnsmasq'
-      : (['libvirt_network', 'bridge'] as const).find((name) =>
-          earlier.some((other) => other[name] !== undefined && other[name] === binding[name]),
-        );
-    if (repeated) throw new Error(`bindings[${index}].${repeated} is the same in another binding: merge the two`);
-
-    if (isFiltered(binding) && !isHooked(binding)) {
-      throw new Error(`bindings[${index}].filter needs to know the guests: add libvirt_network or bridge`);
-    }
-    if (binding.keep_dhcp && binding.bridge === undefined) {
-      throw new Error(`bindings[${index}].keep_dhcp needs to know the guests: add bridge`);
-    }
-    if (binding.dedicated_domain !== undefined && !isHostName(binding.dedicated_domain)) {
-      throw new Error(`bindings[${index}].dedicated_domain must be a DNS name such as vm.internal`);
-    }
-    if (!binding.networks && isHooked(binding)) {
-      throw new Error(`bindings[${index}].networks is missing: list the networks in which its NICs get addresses`);
-    }
+    checkBinding(binding, `bindings[${index}]`, file.bindings.slice(0, index));
   }
 
   if ((file.cert_file === undefined) !== (file.key_file === undefined)) {
@@ -215,6 +195,31 @@ export function checkSettings(value: unknown): SettingsFile {
   const problem = problemOfNodes(servers);
   if (problem !== undefined) throw new Error(`server ${problem}`);
   return { ...file, server: servers };
+}
+
+/** @param earlier the bindings that come before this one in the file */
+function checkBinding(binding: Binding, field: string, earlier: readonly Binding[]): void {
+  refuseUnknown(binding, Binding.properties, `${field}.`);
+
+  const repeated = earlier.some(({ dnsmasq }) => resolve(dnsmasq) === resolve(binding.dnsmasq))
+    ? 'dnsmasq'
+    : (['libvirt_network', 'bridge'] as const).find((name) =>
+        earlier.some((other) => other[name] !== undefined && other[name] === binding[name]),
+      );
+  if (repeated) throw new Error(`${field}.${repeated} is the same in another binding: merge the two`);
+
+  if (isFiltered(binding) && !isHooked(binding)) {
+    throw new Error(`${field}.filter needs to know the guests: add libvirt_network or bridge`);
+  }
+  if (binding.keep_dhcp && binding.bridge === undefined) {
+    throw new Error(`${field}.keep_dhcp needs to know the guests: add bridge`);
+  }
+  if (binding.dedicated_domain !== undefined && !isHostName(binding.dedicated_domain)) {
+    throw new Error(`${field}.dedicated_domain must be a DNS name such as vm.internal`);
+  }
+  if (!binding.networks && isHooked(binding)) {
+    throw new Error(`${field}.networks is missing: list the networks in which its NICs get addresses`);
+  }
 }
 
 function refuseUnknown(value: object, known: object, prefix: string): void {

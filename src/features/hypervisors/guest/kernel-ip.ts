@@ -22,19 +22,7 @@ export function renderKernelIp(guest: GuestNetworking, warn: WarnAboutGuest): st
   const servers = nic.dnsServers.filter((server) => familyOf(server) === 4).slice(0, 2);
   const ntp = nic.ntpServers.filter((server) => familyOf(server) === 4).slice(0, 1);
 
-  const omitted = [
-    ...(nic.routes.length > 0 ? ['the routes'] : []),
-    ...(nic.mtu === undefined ? [] : ['the MTU']),
-    ...(nic.domains.length > 0 ? ['the search domain'] : []),
-    ...(servers.length < nic.dnsServers.length ? ['some DNS servers'] : []),
-    ...(ntp.length < nic.ntpServers.length ? ['some NTP servers'] : []),
-  ];
-  if (omitted.length > 0) warn(`The format kernel-ip leaves out ${omitted.join(', ')}`);
-  if (nic.onLink.some((hop) => hop === nic.gateway4)) {
-    warn(
-      'The format kernel-ip cannot mark a gateway as on the link, so the guest may get no default route: use another format',
-    );
-  }
+  warnOfOmissions(nic, servers, ntp, warn);
   if (address.prefix_length === 32) {
     warn('The format kernel-ip has no /32, because a guest reads that netmask as unset: use another format');
   }
@@ -51,6 +39,29 @@ export function renderKernelIp(guest: GuestNetworking, warn: WarnAboutGuest): st
   ];
   const optional = ntp.length === 0 ? servers : [servers[0] ?? '', servers[1] ?? '', ...ntp];
   return [`ip=${[...fields, ...optional].join(':')}`];
+}
+
+/** Warns about the settings that the parameter cannot express. `servers` and `ntp` are the DNS and NTP servers that fit into it. */
+function warnOfOmissions(
+  nic: GuestNetworking['interfaces'][number],
+  servers: readonly string[],
+  ntp: readonly string[],
+  warn: WarnAboutGuest,
+): void {
+  const omitted = [
+    ...(nic.routes.length > 0 ? ['the routes'] : []),
+    ...(nic.mtu === undefined ? [] : ['the MTU']),
+    ...(nic.domains.length > 0 ? ['the search domain'] : []),
+    ...(servers.length < nic.dnsServers.length ? ['some DNS servers'] : []),
+    ...(ntp.length < nic.ntpServers.length ? ['some NTP servers'] : []),
+  ];
+  if (omitted.length > 0) warn(`The format kernel-ip leaves out ${omitted.join(', ')}`);
+
+  if (nic.onLink.some((hop) => hop === nic.gateway4)) {
+    warn(
+      'The format kernel-ip cannot mark a gateway as on the link, so the guest may get no default route: use another format',
+    );
+  }
 }
 
 /** Returns the `device` field. It is usually empty for a VM with one NIC, and the guest then uses its only interface, whatever its name. */

@@ -62,7 +62,6 @@ function tighten(table: ProposalTable, policies: readonly Policy[], origin: Drif
 /** Refuses a policy that could never take effect, or that would apply more widely than it appears to. */
 function refuseMistake(policy: Policy): void {
   const { approvals, expires_seconds, may_delete, min_size = 0, max_size = Infinity } = policy;
-  const refuse = (field: keyof Policy, text: string) => new PoolError('invalid_request', text, { field });
 
   if ((approvals ?? expires_seconds ?? may_delete) === undefined) {
     throw refuse('approvals', 'The policy sets nothing: add approvals, expires_seconds, or may_delete');
@@ -77,7 +76,11 @@ function refuseMistake(policy: Policy): void {
     throw refuse('account', 'account is invalid: a release_addresses proposal can span several accounts; omit it');
   }
 
-  if (may_delete === undefined) return;
+  if (may_delete !== undefined) refuseInvalidDeletion(policy);
+}
+
+/** Refuses a policy with `may_delete` whose other fields do not suit that permission. */
+function refuseInvalidDeletion(policy: Policy): void {
   if (policy.provider === undefined) {
     throw refuse(
       'provider',
@@ -96,4 +99,8 @@ function refuseMistake(policy: Policy): void {
       'kind is invalid: may_delete applies only to delete_subnet; omit kind, or create two policies',
     );
   }
+}
+
+function refuse(field: keyof Policy, text: string): PoolError {
+  return new PoolError('invalid_request', text, { field });
 }
