@@ -19,7 +19,8 @@ let isDeferred = false;
 /** Pauses long work. Only one job continues in each turn of the event loop, so many jobs delay other requests no longer than one does. */
 export function nextSlice(): Promise<void> {
   return new Promise((resolve) => {
-    if (waiting.push(resolve) === 1) setImmediate(continueNext);
+    waiting.push(resolve);
+    if (waiting.length === 1) setImmediate(continueNext);
   });
 }
 

@@ -160,7 +160,10 @@ export class AllocationListing {
               step.offset <= span.last && step.last >= span.first && !isAlreadyListed(network, step, from);
             if (isInSpan && isPlacedIn(network, step, filter) && this.#matches(scope, step, filter)) {
               const allocation = this.#visibility.hidesOwner(scope, step) ? listedWithoutOwner(step, filter) : step;
-              if (allocation) slice.push((last = { network, allocation }));
+              if (allocation) {
+                last = { network, allocation };
+                slice.push(last);
+              }
             }
           }
 

@@ -111,7 +111,9 @@ function neighborsIn(pool: AddressSpace, block: Cidr, vrf: string): Network[] {
   const networks: Network[] = [];
   let next = block.base;
   for (const network of pool.allOverlapping(block, vrf)) {
-    if (network.cidr.base !== next || networks.push(network) > MAX_PARTS) break;
+    if (network.cidr.base !== next) break;
+    networks.push(network);
+    if (networks.length > MAX_PARTS) break;
     next += sizeOf(network.cidr);
   }
   if (next > lastAddress(block)) return networks;

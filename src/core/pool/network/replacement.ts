@@ -34,7 +34,9 @@ export class NetworkReplacement {
   }
 
   *fill(): Steps {
-    for (const network of this.sharedOwner ? [] : this.before) yield* copyContents(network, this.parts);
+    if (!this.sharedOwner) {
+      for (const network of this.before) yield* copyContents(network, this.parts);
+    }
     if (this.state === 'filling') this.state = 'filled';
   }
 

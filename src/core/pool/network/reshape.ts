@@ -60,8 +60,10 @@ export function offsetSpanOf({ origin }: Network, block: Cidr): Span {
 /** Finds an allocation whose owner also has an allocation in another of these networks. */
 export function* findSharedOwner(networks: readonly Network[]): Steps<LocatedAllocation | undefined> {
   const used = networks.filter(({ count }) => count > 0);
+  if (used.length < 2) return undefined;
+
   const owners = new Map<string, Network>();
-  for (const network of used.length > 1 ? used : []) {
+  for (const network of used) {
     for (const allocation of network.allocations()) {
       yield READ;
       const key = ownerKey({ ...ownerOf(allocation), vm_id: foldVm(allocation.vm_id) });

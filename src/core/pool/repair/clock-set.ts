@@ -32,10 +32,12 @@ export function* decideClockSet(network: Network, set: ClockSet, origin: Origin)
   }
 
   const { reservations, allocations, cooling } = snapshotPartsOf(network);
-  for (const event of network.leases.next === undefined ? [] : allocations) {
-    const again = beginAgain(event, set, network.settings);
-    const allocation = again === event ? undefined : allocationAt(network, event);
-    if (allocation) yield [updateOf(network, allocation, attributesOf(again), origin)];
+  if (network.leases.next !== undefined) {
+    for (const event of allocations) {
+      const again = beginAgain(event, set, network.settings);
+      const allocation = again === event ? undefined : allocationAt(network, event);
+      if (allocation) yield [updateOf(network, allocation, attributesOf(again), origin)];
+    }
   }
 
   for (const event of reservations) {

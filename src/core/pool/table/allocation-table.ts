@@ -171,8 +171,12 @@ export class AllocationTable {
 
       const isInside = (record: number) => records.offset(record) >= first && records.offset(record) <= last;
       const inside = isInside(begin) && isInside(end) ? batch : batch.filter(isInside);
-      if (hasOnlySingles) singles += inside.length;
-      for (const record of hasOnlySingles ? NONE : inside) {
+      if (hasOnlySingles) {
+        singles += inside.length;
+        continue;
+      }
+
+      for (const record of inside) {
         if (!records.isRange(record) && !(mayHavePrefixes && records.isPrefix(record))) {
           singles++;
           continue;

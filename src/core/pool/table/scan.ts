@@ -54,7 +54,8 @@ export function* scan(
       yield records.read(record);
     }
 
-    if ((work += Math.max(BATCH, Math.ceil(batch.length / SKIPPED))) < STEP) continue;
+    work += Math.max(BATCH, Math.ceil(batch.length / SKIPPED));
+    if (work < STEP) continue;
     yield work;
     work = 0;
   }

@@ -200,7 +200,9 @@ async function carryOut(dir: string): Promise<Repaired> {
   }
   await syncDataFolder(dir);
 
-  for (const name of existsSync(stage) ? await readdir(stage) : []) await rename(join(stage, name), join(dir, name));
+  if (existsSync(stage)) {
+    for (const name of await readdir(stage)) await rename(join(stage, name), join(dir, name));
+  }
   await syncDataFolder(dir);
 
   await rm(stage, { recursive: true, force: true });

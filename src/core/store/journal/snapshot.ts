@@ -88,7 +88,9 @@ export async function writeSnapshot(
     for (const event of events) {
       out.text += `${count++ === 0 ? '\n' : ',\n'}${encoder.encode(event)}`;
       const isFull = out.text.length >= WRITE_CHARACTERS;
-      if (!isFull && (count % CLOCK_INTERVAL > 0 || pace?.now() === began)) continue;
+      const isSliceOver = isFull || (count % CLOCK_INTERVAL === 0 && pace?.now() !== began);
+      if (!isSliceOver) continue;
+
       if (isFull) await out.flush();
       await pace?.turn();
       began = pace?.now();

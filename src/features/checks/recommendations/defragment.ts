@@ -40,8 +40,9 @@ export function findMoves(
     const networks: Network[] = [];
     for (const child of tree.children(container, half.base)) {
       if (child.cidr.base > lastAddress(half)) break;
-      if (child.kind !== 'network' || child.settings.drain || networks.push(child) > MAX_MOVES) return [];
+      if (child.kind !== 'network' || child.settings.drain || networks.length >= MAX_MOVES) return [];
       if (pinned.has(child.id) || child.pools) return []; // the new network would lack the pools that requests name
+      networks.push(child);
     }
 
     const cleared = [block];

@@ -66,7 +66,8 @@ export async function* unpackedEach<T>(chunks: Iterable<{ readonly value: Buffer
   for (const { value } of chunks) {
     const text = inflate(value);
     text.catch(() => undefined); // the error is thrown where the promise is awaited below, unless an earlier chunk fails first
-    const first = texts.push(text) > AHEAD ? texts.shift() : undefined;
+    texts.push(text);
+    const first = texts.length > AHEAD ? texts.shift() : undefined;
     if (first) yield itemsIn(await first);
   }
   for (const text of texts) yield itemsIn(await text);

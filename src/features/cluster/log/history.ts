@@ -107,7 +107,8 @@ export class LogHistory implements History {
       if (position !== undefined && !(from >= goesBackTo)) throw positionGoneError();
 
       for (const { number, head } of older) {
-        for (const chunk of head.until > from ? await this.#chunks(view, number, head, where) : []) {
+        if (head.until <= from) continue;
+        for (const chunk of await this.#chunks(view, number, head, where)) {
           yield* delivered(await chunkOf(view, number, chunk), from);
         }
       }

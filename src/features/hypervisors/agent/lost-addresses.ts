@@ -80,8 +80,10 @@ export class LostAddresses {
   /** Follows a change of a record. */
   update(before: VmRecord | undefined, record: VmRecord): void {
     // A start can replace an address before the reconciler has tried to register it again.
-    for (const entry of before && before.state !== 'unknown' ? before.dhcp : []) {
-      if (isReplaced(entry, record) && !includes(before?.view.held ?? [], entry)) this.add(record, entry);
+    if (before && before.state !== 'unknown') {
+      for (const entry of before.dhcp) {
+        if (isReplaced(entry, record) && !includes(before.view.held, entry)) this.add(record, entry);
+      }
     }
 
     for (const loss of this.#all.filter(({ id }) => id === record.id)) {

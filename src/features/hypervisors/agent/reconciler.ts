@@ -261,7 +261,9 @@ export class ServiceReconciler {
     }
 
     // A deleted VM is released twice: the first release hands a migrating VM over, and the second frees any addresses that remain.
-    for (const mac of state === 'deleted' ? [undefined, undefined] : (removedMacs ?? [])) {
+    const releases = state === 'deleted' ? 2 : (removedMacs?.length ?? 0);
+    for (let nth = 0; nth < releases; nth++) {
+      const mac = state === 'deleted' ? undefined : removedMacs?.[nth];
       if (record.view.vm.nics.length === 0) break;
       // The release request may reach the service arbitrarily late. Mark the VM as departed, so that if it is defined again, it must get a
       // new epoch from the service, which protects it from the late release.
@@ -300,14 +302,16 @@ export class ServiceReconciler {
     let record = told;
     const refusals = new Map<string, ApiError>();
     // Only one host registers a migrating VM: the source until the guest has arrived, and the target afterwards.
-    for (const entry of record.state === 'incoming' || record.hasDeparted ? [] : lostOf(record)) {
-      try {
-        const view = await hosts.declareVm(host, record.id, recoveryOf(entry, record), { epoch: record.epoch });
-        record = withView(record, view);
-        this.#options.log.info(`Registered ${entry.ip} of VM ${record.id} again`);
-      } catch (error) {
-        if (!refusesAddress(error)) throw error;
-        refusals.set(entry.ip, error);
+    if (record.state !== 'incoming' && !record.hasDeparted) {
+      for (const entry of lostOf(record)) {
+        try {
+          const view = await hosts.declareVm(host, record.id, recoveryOf(entry, record), { epoch: record.epoch });
+          record = withView(record, view);
+          this.#options.log.info(`Registered ${entry.ip} of VM ${record.id} again`);
+        } catch (error) {
+          if (!refusesAddress(error)) throw error;
+          refusals.set(entry.ip, error);
+        }
       }
     }
     if (refusals.size > 0) await reporter.report();

@@ -85,7 +85,8 @@ export function parseConfiguration(args: readonly string[]): Configuration {
     if (name === 'resolv-file') found.resolvFiles?.push(value);
     if (name === 'no-resolv') found.resolvFiles = undefined;
 
-    for (const file of name === 'conf-dir' ? filesIn(value) : name === 'conf-file' ? [value] : []) {
+    if (name !== 'conf-dir' && name !== 'conf-file') continue;
+    for (const file of name === 'conf-dir' ? filesIn(value) : [value]) {
       if (found.files.includes(file)) continue;
       found.files.push(file);
       for (const [, key = '', text = ''] of readOrEmpty(file).matchAll(

@@ -80,7 +80,9 @@ export class NameClaims {
       this.#changed.add(claim.name);
     }
     for (const claim of claims) {
-      if (this.#byName.get(claim.name)?.push(claim) === undefined) this.#byName.set(claim.name, [claim]);
+      const ofName = this.#byName.get(claim.name);
+      if (ofName) ofName.push(claim);
+      else this.#byName.set(claim.name, [claim]);
       this.#changed.add(claim.name);
     }
     if (claims.length > 0) this.#byAddress.set(ip, claims);

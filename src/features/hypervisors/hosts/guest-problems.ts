@@ -14,7 +14,8 @@ type FindConflict = (network: Network, offset: bigint) => string | undefined;
 export function guestProblemsOf(hosts: HostTable, name: string, networks: readonly Network[]): string[] {
   const problems = new Set<string>();
   for (const { problem } of troubledGuestsOf(hosts, name, networks)) {
-    if (problems.add(problem).size === MAX_PROBLEMS) break;
+    problems.add(problem);
+    if (problems.size === MAX_PROBLEMS) break;
   }
   return [...problems];
 }
@@ -42,7 +43,8 @@ export function guestProblemOf(
   findConflict = conflictFinder(hosts),
 ): string | undefined {
   for (const { vrf, ip, dormant } of guest.addresses ?? []) {
-    for (const network of dormant ? [] : networks) {
+    if (dormant) continue;
+    for (const network of networks) {
       const offset = network.vrf === vrf ? network.offsetOf(ip) : undefined;
       const conflict = offset === undefined ? undefined : findConflict(network, offset);
       if (conflict !== undefined) return conflict;

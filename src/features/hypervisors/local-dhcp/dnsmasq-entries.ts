@@ -130,7 +130,8 @@ export class DnsmasqEntries {
   #followDefaultRoutes(): void {
     const owners = this.#pending.flatMap((event) => (event.type === 'ip_adopted' ? [event, event.from] : [event]));
     for (const vmId of new Set(owners.map(({ vm_id }) => vm_id))) {
-      for (const { network, allocation } of vmId === '' ? [] : this.#options.pool.ofVm(vmId)) {
+      if (vmId === '') continue;
+      for (const { network, allocation } of this.#options.pool.ofVm(vmId)) {
         const entry = this.#subnets.has(network) ? this.#files.get(network.ipAt(allocation.offset)) : undefined;
         if (entry && entry.defaultRoute !== this.#defaultRouteOf(network, allocation)) {
           this.#refresh(network, allocation.offset);

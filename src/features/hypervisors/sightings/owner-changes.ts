@@ -71,7 +71,8 @@ export class OwnerChanges {
     const ip = type === 'reservation_removed' ? event.range : event.ip;
     this.#recent.set(`${vrf} ${ip}`, event.at);
 
-    for (const sighting of type === 'ip_updated' ? [] : this.#observed.sightedAt(vrf, ip)) {
+    if (type === 'ip_updated') return;
+    for (const sighting of this.#observed.sightedAt(vrf, ip)) {
       const { host } = sighting.resource.tags;
       this.#evicted.set(host, [...(this.#evicted.get(host) ?? []).slice(1 - MAX_EVICTED), sighting]);
     }

@@ -21,7 +21,8 @@ export class Room {
   constructor(observed: Observed, host: string) {
     for (const { resource } of observed.unexpected) if (resource.tags.host === host) this.takeAddress(resource);
     for (const { kind, sightings } of observed.sources.get(AGENTS)?.listings.values() ?? []) {
-      for (const { resource } of kind === 'vm' ? sightings.values() : []) {
+      if (kind !== 'vm') continue;
+      for (const { resource } of sightings.values()) {
         if (resource.tags?.host === host) this.takeGuest();
       }
     }

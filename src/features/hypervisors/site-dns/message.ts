@@ -80,7 +80,10 @@ export function decodeResponse(message: Buffer): Response {
     at += packet.name.decode.bytes;
     return name.toLowerCase();
   };
-  for (let index = 0; index < questions; index++, at += 4) readName();
+  for (let index = 0; index < questions; index++) {
+    readName();
+    at += 4; // the question's type and class
+  }
 
   for (let index = 0; index < count; index++) {
     const offset = at;

@@ -74,7 +74,11 @@ export class SyncedZone {
 
   get status(): DnsZone {
     const problems: string[] = [];
-    for (const text of this.#problems.values()) if (problems.push(text) === MAX_LISTED) break;
+    for (const text of this.#problems.values()) {
+      problems.push(text);
+      if (problems.length === MAX_LISTED) break;
+    }
+
     const now = this.#options.clock();
     return {
       zone: this.name,
@@ -172,7 +176,9 @@ export class SyncedZone {
     let hasMarkers = false;
     for await (const records of server.transfer(this.name, signal)) {
       for (const record of records) {
-        if (copy.get(record.name)?.push(record) === undefined) copy.set(record.name, [record]);
+        const ofName = copy.get(record.name);
+        if (ofName) ofName.push(record);
+        else copy.set(record.name, [record]);
         hasMarkers ||= isMarker(record, owner);
         if (slicer.isDue(STEPS)) await slicer.pause();
       }

@@ -216,14 +216,16 @@ function problemsOf({ addresses, mac }: VmNic): string[] {
   const nic = guestNicOf({ addresses: fixed });
   const texts = conflictsOf(nic);
 
-  for (const family of mac === undefined ? [] : [4, 6]) {
-    if (fixed.filter(({ network }) => isForDhcp(network) && network.cidr.family === family).length > 1) {
-      texts.push(`DHCP gives it only one of its IPv${family} addresses: configure the others in the guest`);
+  if (mac !== undefined) {
+    for (const family of [4, 6]) {
+      if (fixed.filter(({ network }) => isForDhcp(network) && network.cidr.family === family).length > 1) {
+        texts.push(`DHCP gives it only one of its IPv${family} addresses: configure the others in the guest`);
+      }
     }
-  }
-  for (const { network } of mac === undefined ? [] : fixed) {
-    const obstacle = obstacleOf(network);
-    if (obstacle !== undefined) texts.push(obstacle);
+    for (const { network } of fixed) {
+      const obstacle = obstacleOf(network);
+      if (obstacle !== undefined) texts.push(obstacle);
+    }
   }
 
   if (isPrimary(nic) && !offersDefault(nic, 4) && !offersDefault(nic, 6)) {

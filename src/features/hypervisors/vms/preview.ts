@@ -48,9 +48,12 @@ export class DryRunState implements GuestState {
         return;
       case 'ip_allocated':
       case 'ip_updated':
-      case 'ip_adopted':
+      case 'ip_adopted': {
         this.#latest.set(keyOf(event.network, event.ip), event);
-        if (this.#byVm.get(event.vm_id)?.push(event) === undefined) this.#byVm.set(event.vm_id, [event]);
+        const ofVm = this.#byVm.get(event.vm_id);
+        if (ofVm) ofVm.push(event);
+        else this.#byVm.set(event.vm_id, [event]);
+      }
     }
   }
 

@@ -93,7 +93,8 @@ class Window {
     this.#compare = comparerFor(direction);
     this.#start = start;
     this.#unwatch = pool.watchVms((vmId) => {
-      if (this.#changed.add(vmId).size > MAX_CHANGED) this.close();
+      this.#changed.add(vmId);
+      if (this.#changed.size > MAX_CHANGED) this.close();
     });
   }
 

@@ -77,7 +77,8 @@ export class ProblemFinder {
       if (!isNew) continue;
       const { vm, links } = await this.#chains.examine(scope, suspect);
       for (const finding of links) list.add(vm, suspect, finding);
-      if (examined.add(key).size === MAX_EXAMINED) break;
+      examined.add(key);
+      if (examined.size === MAX_EXAMINED) break;
     }
     return list.sorted();
   }

@@ -164,11 +164,13 @@ export class HistoryService {
     for await (const { id, event } of this.#search(scope, query)) {
       if (isMove(event)) yield* walk.moved(event);
       const { began, end } = boundsOf(event);
-      for (const tenure of began && isOfVm(began) ? walk.allocated(began) : []) {
-        const first = event.type === 'ip_allocated' ? began?.allocated_at : undefined;
-        const isBackdated =
-          first !== undefined && first < tenure.from && (await this.#wasUnused(scope, tenure, first, id));
-        yield isBackdated ? { ...tenure, from: first } : tenure;
+      if (began && isOfVm(began)) {
+        for (const tenure of walk.allocated(began)) {
+          const first = event.type === 'ip_allocated' ? began.allocated_at : undefined;
+          const isBackdated =
+            first !== undefined && first < tenure.from && (await this.#wasUnused(scope, tenure, first, id));
+          yield isBackdated ? { ...tenure, from: first } : tenure;
+        }
       }
       if (end && isOfVm(end)) walk.released(end);
     }

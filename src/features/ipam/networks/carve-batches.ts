@@ -131,7 +131,8 @@ function* withPauses<T>(steps: Steps<T>, pending: PendingBlocks): Steps<T> {
   for (let cost = 0; ;) {
     const step = steps.next();
     if (step.done) return step.value;
-    if ((cost += step.value) < PAUSE) continue;
+    cost += step.value;
+    if (cost < PAUSE) continue;
     pending.suspend();
     yield cost;
     cost = 0;

@@ -129,9 +129,11 @@ function* placeIn<R extends BlockRequirement>(step: Step<R>): Steps {
   }
 
   const flexible = parts.filter(({ requirement }) => !requirement.cidr).sort(ORDERS[strategy]);
-  for (const occupied of (cidr && flexible.length > 0 ? findOccupied?.(cidr) : undefined) ?? []) {
-    for (const block of free.within(occupied)) free.delete(block);
-    yield PLACE;
+  if (cidr && findOccupied && flexible.length > 0) {
+    for (const occupied of findOccupied(cidr)) {
+      for (const block of free.within(occupied)) free.delete(block);
+      yield PLACE;
+    }
   }
 
   const sizes = free.counts();

@@ -214,14 +214,18 @@ function confirmable({ source, target }: Found, vm_id: string): Allocation[] {
 
 async function progressOf(found: Found): Promise<RenumberingProgress> {
   const stages = { waiting: 0, both: 0, manual: 0 };
-  for await (const slice of isRenumberingUnderWay(found.renumbering) ? allocationSlicesOf(found.source) : []) {
+  if (!isRenumberingUnderWay(found.renumbering)) return { ...found, stages };
+
+  for await (const slice of allocationSlicesOf(found.source)) {
     for (const allocation of slice) stages[stageOf(found.target, { network: found.source, allocation })]++;
   }
   return { ...found, stages };
 }
 
 async function* pairsOf({ renumbering, source, target }: Found): AsyncGenerator<AddressPair[]> {
-  for await (const slice of isRenumberingUnderWay(renumbering) ? allocationSlicesOf(source) : []) {
+  if (!isRenumberingUnderWay(renumbering)) return;
+
+  for await (const slice of allocationSlicesOf(source)) {
     yield slice.map((old) => {
       const located = { network: source, allocation: old };
       const twin = findTwin(target, located);

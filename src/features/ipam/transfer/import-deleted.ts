@@ -47,9 +47,11 @@ export function importDeleted(
   }
 
   const network = state.find(id);
-  for (const reservation of network ? reservations : []) {
-    const event = network && restoreReservation(network, reservation, origin);
-    if (event) add(event);
+  if (network) {
+    for (const reservation of reservations) {
+      const event = restoreReservation(network, reservation, origin);
+      if (event) add(event);
+    }
   }
 
   const type = spec.kind === 'container' ? 'container_removed' : 'network_removed';

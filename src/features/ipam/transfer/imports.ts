@@ -105,7 +105,8 @@ export class Imports {
     const late: R[] = [];
     const slicer = new TimeSlicer(run.scope.isAbandoned);
     for (const row of all) {
-      (run.mustWait?.(row) ? late : early).push(row); // the iterator validates each row as it yields it
+      const list = run.mustWait?.(row) ? late : early;
+      list.push(row); // the iterator validates each row as it yields it
       if (slicer.isDue(costOf(row))) await slicer.pause();
     }
     const rows = early.concat(late);

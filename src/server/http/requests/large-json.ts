@@ -139,7 +139,8 @@ class Divider {
   }
 
   #open(at: number, isObject: boolean): void {
-    if (this.#outer.push(this.#current) > MAX_LEVELS) {
+    this.#outer.push(this.#current);
+    if (this.#outer.length > MAX_LEVELS) {
       throw invalid(`The body is nested more than ${MAX_LEVELS} levels deep`);
     }
     if (++this.#containers > MAX_CONTAINERS) {

@@ -92,7 +92,8 @@ async function* breakOff(slices: AsyncIterable<BlockState[]>): AsyncGenerator<Bl
   let count = 0;
   for await (const slice of slices) {
     yield slice;
-    if ((count += slice.length) >= FIRST_BLOCKS) throw new PoolError('invalid_request', TOO_MANY, { field: 'limit' });
+    count += slice.length;
+    if (count >= FIRST_BLOCKS) throw new PoolError('invalid_request', TOO_MANY, { field: 'limit' });
   }
 }
 

@@ -27,7 +27,9 @@ export async function* withFreeRanges(
     const ranges: Range[] = [];
     let count = 0;
     for await (const blocks of carving.blocks(scope, id, { status: 'free' })) {
-      if ((count += blocks.length) > MAX_FREE_BLOCKS) return undefined;
+      count += blocks.length;
+      if (count > MAX_FREE_BLOCKS) return undefined;
+
       for (const { cidr } of blocks) {
         const range = cidrRangeOf(cidr);
         const before = ranges.at(-1);

@@ -38,7 +38,8 @@ export function* encodeCommit(events: readonly DomainEvent[]): Steps<EncodedComm
     let end = 0;
     for (const event of events.slice(first, first + PIECE)) {
       const json = encoder.encode(event);
-      ends.push((end += Buffer.byteLength(json)));
+      end += Buffer.byteLength(json);
+      ends.push(end);
       text += json;
       yield ENCODE;
     }

@@ -64,13 +64,16 @@ export async function* recordsBackwards(
 
     const data = buffer.subarray(0, length + rest);
     const first = position === 0 ? 0 : data.indexOf(NEWLINE) + 1;
-    for (const start of position > 0 && first === 0 ? [] : linesBackwards(data, first, needles)) {
+    const hasLineStart = position === 0 || first > 0;
+    rest = hasLineStart ? first : data.length;
+    if (!hasLineStart) continue;
+
+    for (const start of linesBackwards(data, first, needles)) {
       const lineEnd = data.indexOf(NEWLINE, start);
       const record = lineEnd < 0 ? undefined : recordIn(data.subarray(start, lineEnd), decoder);
       if (++parsed % RECORDS_A_TURN === 0) await nextSlice();
       if (record) yield record;
     }
-    rest = first === 0 && position > 0 ? data.length : first;
   }
 }
 

@@ -131,7 +131,10 @@ function* storedLinesOf({ use, places }: SegmentIndex): Generator<StoredLine> {
 
 function take<T>(items: Iterator<T>): T[] {
   const taken: T[] = [];
-  for (let next = items.next(); !next.done; next = items.next()) if (taken.push(next.value) === NETWORKS_A_LINE) break;
+  for (let next = items.next(); !next.done; next = items.next()) {
+    taken.push(next.value);
+    if (taken.length === NETWORKS_A_LINE) break;
+  }
   return taken;
 }
 

@@ -210,7 +210,9 @@ export class AddressDiff {
    */
   *#findUnseen(vms: ReadonlySet<string>): DiffSteps {
     const { desired, records } = this.#input;
-    for (const block of records.links.size === 0 ? [] : desired.networks()) {
+    if (records.links.size === 0) return;
+
+    for (const block of desired.networks()) {
       yield;
       const watch = block.count === 0 ? undefined : this.#findWatch(block);
       if (!watch || watch.link.at > watch.latest) continue;

@@ -90,7 +90,9 @@ export class ControlPlane {
   ): Promise<Receipt> {
     const requestId = `request-${++this.#requests}`;
     const call: FakeCall = { ...request, requestId };
-    if (this.calls.push(call) > MAX_CALLS) this.calls.shift();
+    this.calls.push(call);
+    if (this.calls.length > MAX_CALLS) this.calls.shift();
+
     const fate = await this.faults.fate?.(call);
     this.deliver();
     if (fate === 'throttled' || fate === 'denied') {

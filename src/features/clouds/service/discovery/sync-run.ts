@@ -121,7 +121,8 @@ export class SyncRun {
 
     const errors: unknown[] = [];
     const end = (error: unknown) => {
-      if (errors.push(error) === 1) this.#controller.abort(new Error('Another listing has ended the sync'));
+      errors.push(error);
+      if (errors.length === 1) this.#controller.abort(new Error('Another listing has ended the sync'));
     };
     await Promise.all(Array.from({ length: WORKERS }, () => work().catch(end)));
     if (errors.length > 0) throw errors[0];

@@ -77,7 +77,8 @@ export class Syncs {
       this.#watches.delete(spec);
     }
 
-    for (const source of isLeader ? observed.sources.values() : []) {
+    if (!isLeader) return;
+    for (const source of observed.sources.values()) {
       const { spec } = source;
       if (spec.provider_type === PUSH) continue;
       if (spec.interval_seconds !== undefined && !this.#watches.has(spec)) void this.#watch(spec);

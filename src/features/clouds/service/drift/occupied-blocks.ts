@@ -94,10 +94,12 @@ function* findOccupants(input: DiffInput): Generator<unknown, Occupant[], void> 
       inner.push(...parse(cidrsOf(subnet)));
       yield;
     }
-    for (const { resource, stale_since } of inner.length === 0 ? addresses : []) {
-      const ip = stale_since === undefined ? parseAddress(resource.ip) : undefined;
-      if (ip) inner.push({ family: ip.family, base: ip.value, prefixLength: BITS[ip.family] });
-      yield;
+    if (inner.length === 0) {
+      for (const { resource, stale_since } of addresses) {
+        const ip = stale_since === undefined ? parseAddress(resource.ip) : undefined;
+        if (ip) inner.push({ family: ip.family, base: ip.value, prefixLength: BITS[ip.family] });
+        yield;
+      }
     }
 
     const outer = parse(cidrsOf(network));

@@ -97,7 +97,8 @@ export class Remedies {
 
         const size =
           drifts[next]?.kind === 'in_use_but_free' && remedy === 'import' ? Math.min(BATCH, limit - report.applied) : 1;
-        const batch = drifts.slice(next, (next += size));
+        const batch = drifts.slice(next, next + size);
+        next += size;
         for (const result of await Promise.all(batch.map((drift) => this.#commit(scope, remedy, drift)))) {
           report.add(result);
         }

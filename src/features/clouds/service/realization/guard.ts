@@ -129,7 +129,9 @@ export class RealizationGuard {
   #refuseDoomed(scope: Scope, id: string): void {
     const { records, table } = this.#options;
     const keys = records.links.get(id)?.map(({ observation }) => observation) ?? [];
-    for (const { made } of keys.length === 0 ? [] : table.open.values()) {
+    if (keys.length === 0) return;
+
+    for (const { made } of table.open.values()) {
       if (made.action.kind !== 'delete_subnet' || !keys.includes(subnetKey(made.action))) continue;
       const remedy = `first withdraw the proposal ${made.proposal}`;
       throw refused(scope, id, 'has a subnet that is about to be deleted', ['be restored', remedy]);

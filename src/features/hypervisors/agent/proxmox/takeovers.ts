@@ -261,9 +261,11 @@ export class ProxmoxTakeovers implements Peers {
   }
 
   async #find(nodes: readonly string[], kind: SharedFileKind, id: string): Promise<Found[]> {
-    const found: Found[] = [];
     // An edited configuration can have any text as its UUID, which must not become a path.
-    for (const node of isUuid(id) ? nodes : []) {
+    if (!isUuid(id)) return [];
+
+    const found: Found[] = [];
+    for (const node of nodes) {
       const text = await this.#files.shared.read(node, kind, id);
       if (text !== undefined) found.push({ node, content: parseOffer(text) });
     }

@@ -115,10 +115,12 @@ export class HostFeeds {
     this.#byHost.add(name, reader);
 
     for (const network of local.served.all) this.#edits.follow(network, renumberings.all.get(network.id));
-    for (const network of local.hasFilter ? local.served.all : []) {
-      if (!this.#knownRanges.has(network.id)) this.#knownRanges.set(network.id, this.#guarded.of(network));
-      if (keepsDhcp(hosts, name, network) && !this.#knownIdle.has(network.id)) {
-        this.#knownIdle.set(network.id, this.#guarded.idleIn(network).join());
+    if (local.hasFilter) {
+      for (const network of local.served.all) {
+        if (!this.#knownRanges.has(network.id)) this.#knownRanges.set(network.id, this.#guarded.of(network));
+        if (keepsDhcp(hosts, name, network) && !this.#knownIdle.has(network.id)) {
+          this.#knownIdle.set(network.id, this.#guarded.idleIn(network).join());
+        }
       }
     }
 

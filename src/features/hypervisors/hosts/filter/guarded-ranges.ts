@@ -82,7 +82,8 @@ export class GuardedRanges {
     const changed = new Set<bigint>();
     for (const found of network.scan(mayBeGap)) if (typeof found !== 'number') changed.add(found.offset);
     const stop = network.watch((offset) => {
-      if (changed.add(offset).size <= MAX_CHANGED) return;
+      changed.add(offset);
+      if (changed.size <= MAX_CHANGED) return;
       stop();
       this.#followed.delete(network);
     });
