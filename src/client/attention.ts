@@ -127,6 +127,7 @@ export function causesOf(site: SiteState, ignored: readonly string[] = []): Atte
   const all = attentionOf({ ...site, summary: { ...summary, critical_drift } }).filter(
     ({ kind }) => !ignored.includes(kind),
   );
+
   const subjectsOf = (...kinds: AttentionKind[]) =>
     all.flatMap(({ kind, subjects = [] }) => (kinds.includes(kind) ? subjects : []));
   const isListed = (id: string | undefined) =>
@@ -142,6 +143,7 @@ export function causesOf(site: SiteState, ignored: readonly string[] = []): Atte
     hosts_offline: subjectsOf('hosts_awaited'),
     hosts_not_in_step: [...subjectsOf('hosts_awaited'), ...withOnlyGuestProblems.map(({ name }) => name)],
   };
+
   const causes = all.flatMap((item): Attention[] => {
     const { kind, subjects = [], count } = item;
     if (count === undefined && kind !== 'member_unhealthy') return [item];
@@ -151,6 +153,7 @@ export function causesOf(site: SiteState, ignored: readonly string[] = []): Atte
 
     const rest = subjects.filter((name) => !explained[kind]?.includes(name));
     if (kind !== 'hosts_offline' && kind !== 'hosts_not_in_step') return rest.length === subjects.length ? [item] : [];
+
     // The list of hosts does not say why one is out of step.
     const command = kind === 'hosts_offline' ? item.command : `ippool host show ${shellWord(rest[0] ?? '')}`;
     const members =
@@ -161,6 +164,7 @@ export function causesOf(site: SiteState, ignored: readonly string[] = []): Atte
         : undefined;
     return hostGroupOf(kind, rest).map((group) => ({ ...item, ...group, remedy, command }));
   });
+
   return PROBLEM_SEVERITIES.flatMap((level) => causes.filter(({ severity }) => severity === level));
 }
 

@@ -45,6 +45,7 @@ interface Parts extends Pick<OpenableStore, 'store'>, Pick<SummarySources, 'heal
 export function metricsOf(parts: Parts): Metrics | undefined {
   const { config, requests, cases, pool, changes, batches, store, cluster, node, searchOrigin } = parts;
   if (config.metrics === 'off' || !requests) return undefined;
+
   const kind = kindOf(config);
   return new Metrics({
     requests,

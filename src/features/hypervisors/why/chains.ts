@@ -108,6 +108,7 @@ export class Chains {
       .visible(scope, reference)
       .filter(({ allocation }) => (allocation.attributes.expires_at ?? Infinity) > now);
     const vm = finder.assemble(reference.vmId, allocations);
+
     const refusal = latestRefusal(hosts, scope, vm);
     const configuration = configurationLink(this.#options, scope, vm);
     const filtered = (await filterLinks(this.#options, scope, vm)).map((seen): LinkFindings => ({ seen }));
@@ -120,12 +121,14 @@ export class Chains {
         (await withoutAddress(this.#options, scope, { ...reference, vmId: vm.id }, latest));
       return { vm, links: linksOf([{ allocation }, ...reported, ...filtered]), refusal: latest };
     }
+
     const subjects = subjectsOf(scope, vm, now);
     const all = [...(await this.#followAll(subjects)), ...reported, ...filtered];
     if (subjects[0] && all[0]) all[0] = await withNamesake(this.#options.vmDirectory, subjects[0], all[0]);
     if (configuration) all.push({ allocation: configuration });
     const isRunning = all.some(({ start }) => start?.status === 'ok');
     if (!isRunning) all.push(...leakLinks(subjects.slice(0, MAX_ADDRESSES)));
+
     // The refusal is past if the VM has started or moved since. The epoch is the time of the last start or move. A start from the agent's
     // cache has no epoch yet, so a guest that runs on the refusing host counts too.
     // The refused domain may have started as a VM of its own, without being linked to this one.
@@ -158,6 +161,7 @@ export class Chains {
   async #followAll(subjects: readonly WhySubject[]): Promise<LinkFindings[]> {
     const options = this.#options;
     const leased = options.localDhcp?.leasedAddresses();
+
     const follow = async (subject: WhySubject): Promise<LinkFindings> => {
       const { ip, network } = subject;
       const delivery = followDelivery(options, subject, leased);
@@ -177,6 +181,7 @@ export class Chains {
         ...staticLinks(options, subject, delivery),
       });
     };
+
     const all = await Promise.all(subjects.slice(0, MAX_ADDRESSES).map(follow));
     const rest = subjects.length - all.length;
     return rest > 0 ? [...all, { allocation: unknownLink(`Further addresses that were not checked: ${rest}`) }] : all;
@@ -201,6 +206,7 @@ async function withoutAddress(
   const now = options.transactions.now();
   const text = `${id} has no address`;
   if (refusal && now - refusal.at < REFUSAL_MS) return refusedFirstStart(text, refusal, now);
+
   const releases = await findLastDeletion(options, scope, reference);
   const [release] = releases;
   if (!release && scope.host !== undefined) {
@@ -217,6 +223,7 @@ async function withoutAddress(
       'See ippool vm list. If the VM has started without asking ippool, check that ippool serves its network, and run ippool doctor on its host',
     );
   }
+
   const restore = command('vm restore', id, ...vrfFlagOf(vrf));
   return (
     strayGuestLink(options, scope, releases) ??

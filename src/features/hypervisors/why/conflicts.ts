@@ -143,6 +143,7 @@ function conflictLink(
   const cause = conflictCauseOf(network, resource.ip);
   const offset = network.offsetOf(resource.ip);
   if (offset !== undefined && sightings.acceptanceAt(network, offset)) return acceptedLink(text);
+
   const isStopped = network
     .byMac(resource.mac)
     .some(
@@ -156,6 +157,7 @@ function conflictLink(
   );
   // Only a later report of the same host can show that the conflict has ended.
   const { status, lastSeen } = witness ? statuses.statusOf(scope, witness, false) : { status: 'dead', lastSeen: now };
+
   if (!isStopped && (isCaught || lastSeen - seen_at < conflictRenewalMs(sighting) + REPORT_MS)) {
     return {
       ...brokenLink(
@@ -166,6 +168,7 @@ function conflictLink(
       cause,
     };
   }
+
   const since = isStopped ? 'That guest has stopped since' : 'It has not been seen there since';
   const past = unknownLink(`Past (${ago(seen_at, now)}): ${text}. ${since}`, ifUnrepaired(remedy));
   return { ...past, kind: 'past_conflict', cause };
