@@ -45,6 +45,8 @@ export interface DomainDefinition {
      * only while the NIC is plugged in.
      */
     readonly isTagged?: true;
+    /** Set if the link is down, as after `virsh domif-setlink`. */
+    readonly isDown?: true;
     /** The addresses that libvirt itself configures, as it does for containers. */
     readonly ips: readonly string[];
   }[];
@@ -135,6 +137,7 @@ export function parseDomain(xml: string): DomainDefinition {
       ...(tap !== undefined && { tap }),
       ...(portgroup !== undefined && { portGroup: portgroup }),
       ...taggingOf(below(element, 'vlan')),
+      ...(below(element, 'link')[0]?.attributes.state === 'down' && { isDown: true as const }),
     };
   });
   return { ...identityOf(root), interfaces };

@@ -9,6 +9,8 @@ export interface LocalNic {
   readonly networks?: readonly string[];
   /** The addresses that it asks for. */
   readonly ips?: readonly string[];
+  /** Set if an operator has set its link down in libvirt. */
+  readonly isDown?: true;
 }
 
 /** A VM as its hypervisor knows it, with the NICs that belong to a binding. */

@@ -99,10 +99,10 @@ export class GuestReporter {
     return checkPorts(running.length > 0 ? ports() : [], running, book.segments);
   }
 
-  /** Leaves out the libvirt NICs that a user has moved to another network. They may keep their addresses, for example for a snapshot. */
+  /** Leaves out the libvirt NICs that a user has set down, or moved to another network. They may keep their addresses, for example for a snapshot. */
   #plugged(record: VmRecord): VmRecord {
     const { running, book } = this.#options;
-    const nics = running.confirmed(record)?.nics;
+    const nics = running.confirmed(record)?.nics.filter(({ isDown }) => !isDown);
     if (!nics || record.definition) return record;
     const isPlugged = (entry: ServedEntry) =>
       book.segments.some((each) => each.includes(entry) && hasNic(nics, { mac: entry.mac, binding: each.binding }));
@@ -118,10 +118,14 @@ export class GuestReporter {
     this.#paused = ids;
   }
 
-  /** Omits the silence of a paused guest, which the service would take for a failure; see features/hypervisors/why/silences.ts. */
-  #excusingPause(address: GuestAddress): GuestAddress {
+  /** Omits the silence of a paused guest or a disconnected NIC, which the service would take for a failure; see ../../why/silences.ts. */
+  #excusingSilence(address: GuestAddress): GuestAddress {
     const { answer, ...unprobed } = address;
-    return answer === null && this.#paused.has(this.#options.book.userOf(address)?.id ?? '') ? unprobed : address;
+    const record = answer === null && this.#options.book.userOf(address);
+    if (!record) return address;
+
+    const isPlugged = this.#plugged(record).dhcp.some(({ mac }) => mac === address.mac);
+    return isPlugged && !this.#paused.has(record.id) ? address : unprobed;
   }
 
   refused({ id, hostname: name = '', nics }: LocalVm, text: string): void {
@@ -184,7 +188,7 @@ export class GuestReporter {
         .read(records.all, expiries, now(), (mac) => this.#acks?.of(mac) ?? [])
         .map((each) => withServedFacts(book, each));
       const probed = isConnected && (await this.#answers.complete(addresses, now()));
-      if (probed) await this.#report(probed.map((each) => this.#excusingPause(each)));
+      if (probed) await this.#report(probed.map((each) => this.#excusingSilence(each)));
       else this.#sent = undefined;
     } catch (error) {
       const { message } = error as Error;

@@ -13,11 +13,12 @@ type Interface = DomainDefinition['interfaces'][number];
  * already has an address, which its guest may be using.
  */
 export function localVmOf({ uuid, name, interfaces }: DomainDefinition, agent: Agent): LocalVm {
-  const nics = interfaces.flatMap(({ mac, ...source }): LocalNic[] => {
+  const nics = interfaces.flatMap(({ mac, isDown, ...source }): LocalNic[] => {
     const binding = bindingOf(source, agent.settings.bindings);
     if (mac === undefined || !binding) return [];
     const isElsewhere = source.isTagged && binding.libvirt_network === undefined;
-    return isElsewhere && !hasNic(agent.vms.get(uuid)?.nics ?? [], { mac, binding }) ? [] : [{ mac, binding }];
+    const nic = { mac, binding, ...(isDown && { isDown }) };
+    return isElsewhere && !hasNic(agent.vms.get(uuid)?.nics ?? [], nic) ? [] : [nic];
   });
   return { id: uuid, hostname: name, nics };
 }

@@ -4,6 +4,7 @@ import { Agent } from '../../../../../src/features/hypervisors/agent/agent.ts';
 import { BOOT_MS } from '../../../../../src/features/hypervisors/agent/guests/states.ts';
 import { serveSocket } from '../../../../../src/features/hypervisors/agent/hooks/socket.ts';
 import { LibvirtHookCalls } from '../../../../../src/features/hypervisors/agent/libvirt/hook-calls.ts';
+import { localVmOf } from '../../../../../src/features/hypervisors/agent/libvirt/nics.ts';
 import { withDefaults } from '../../../../../src/features/hypervisors/agent/settings.ts';
 import { Client } from '../../../../../src/client/client.ts';
 import { parseDomain } from '../../../../../src/base/linux/libvirt/definition.ts';
@@ -23,6 +24,7 @@ await serveSocket('/run/hv1.sock', {
   'POST /prepare': async (xml) => (await hooks.prepare(parseDomain(xml), { ticket: undefined }))?.failure ?? '',
   'POST /release': (xml) => hooks.release(parseDomain(xml), false).then(() => ''),
   'POST /pause': (xml) => (agent.guests.setPaused(new Set([parseDomain(xml).uuid])), ''),
+  'POST /inspect': (xml) => (agent.vms.inspect().nics([localVmOf(parseDomain(xml), agent)], () => true), ''),
   'POST /report': () => agent.reporter.report().then(() => ''),
   'POST /skip-boot': () => String((skipped += BOOT_MS)),
 });

@@ -34,8 +34,8 @@ const declare = (n: number, more = {}, id = idOf(n)) => {
   const nics = [{ name: 'eth0', networks: ['lan', 'six'], mac: macOf(n), ips: [`10.88.0.${n}`, `fd88::${n}`] }];
   return api('PUT', `vms/${id}`, { hostname: `web${n}`, host: 'hv1', nics, ...more });
 };
-const hook = (call: string, n = 0) => {
-  const nic = `<interface type="bridge"><mac address="${macOf(n)}"/><source bridge="br0"/></interface>`;
+const hook = (call: string, n = 0, link = 'up') => {
+  const nic = `<interface type="bridge"><mac address="${macOf(n)}"/><source bridge="br0"/><link state="${link}"/></interface>`;
   const xml = `<domain><name>web${n}</name><uuid>${idOf(n)}</uuid><devices>${nic}</devices></domain>`;
   return host.run(`curl -sS --unix-socket /run/hv1.sock -d '${xml}' http://localhost/${call}`);
 };
@@ -183,13 +183,14 @@ describe('ippool why, with agents', { skip: missingHost() }, () => {
   });
 
   it("ippool why reports a VM's refused start as the problem until the VM starts successfully", async () => {
-    assert.match(await hook('prepare', SILENT), /not running/);
-    await hook('release', SILENT);
-    await host.run(`grep 'Refused the start of VM ${idOf(SILENT)}' hv1.log; ${DNSMASQ}`);
-    await until(idOf(SILENT), '"broken":"start"');
-    await assertWhy('web12', 'Start', /refused on hv1.*\n.*dnsmasq is not running/);
-    await hook('prepare', SILENT);
-    await assertWhy('web12', undefined, /Latest refused start/);
+    const NEW = 18;
+    assert.match(await hook('prepare', NEW), /not running/);
+    await hook('release', NEW);
+    await host.run(`grep 'Refused the start of VM ${idOf(NEW)}' hv1.log; ${DNSMASQ}`);
+    await until(idOf(NEW), '"broken":"start"');
+    await assertWhy('web18', 'Start', /refused on hv1.*\n.*dnsmasq is not running/);
+    await hook('prepare', NEW);
+    await assertWhy('web18', undefined, /Latest refused start/);
   });
 
   it("if a static dhcp-host entry in dnsmasq takes a VM's address, ippool why reports the conflict for that VM and no other", async () => {
@@ -219,7 +220,8 @@ describe('status --check, with guests that do not answer', { skip: missingHost()
   const REBOOTING = 33;
   const FIREWALLED = 34;
   const EMPTY = 35;
-  const GUESTS = [BROKEN, PAUSED, REBOOTING, FIREWALLED, EMPTY];
+  const UNPLUGGED = 36;
+  const GUESTS = [BROKEN, PAUSED, UNPLUGGED, REBOOTING, FIREWALLED, EMPTY];
   const check = () => host.machine.run('ippool status --check');
   const vanish = (n: number) => host.run(`ip -n g${n} address flush dev eth0; ip neighbor flush to 10.88.0.${n}`);
   before(async () => {
@@ -238,7 +240,7 @@ describe('status --check, with guests that do not answer', { skip: missingHost()
   });
   after(() => host.machine.stop());
 
-  it('status --check warns of a guest that restarts without its address, but not of one that is paused, reboots, drops pings, or never answered', async () => {
+  it('status --check warns of a guest that restarts without its address, but not of one that is paused, has its link set down, reboots, drops pings, or never answered', async () => {
     for (const n of GUESTS) await hook('prepare', n);
     for (const n of GUESTS.filter((each) => each !== EMPTY)) {
       await lease(n);
@@ -249,16 +251,17 @@ describe('status --check, with guests that do not answer', { skip: missingHost()
     await host.run(`! ping -c 1 -W 1 10.88.0.${FIREWALLED}`);
     // After a start without a new lease, the agent probes each address.
     for (const n of GUESTS) await hook('prepare', n);
-    for (const n of [BROKEN, PAUSED, REBOOTING]) await vanish(n);
+    for (const n of [BROKEN, PAUSED, UNPLUGGED, REBOOTING]) await vanish(n);
     await hook('skip-boot');
-    for (const n of [BROKEN, PAUSED, REBOOTING]) await until(idOf(n), `10.88.0.${n} is still leased`);
+    for (const n of [BROKEN, PAUSED, UNPLUGGED, REBOOTING]) await until(idOf(n), `10.88.0.${n} is still leased`);
     await until(idOf(EMPTY), `no lease of 10.88.0.${EMPTY}`);
     await until(idOf(FIREWALLED), `answers at 10.88.0.${FIREWALLED}`);
     assert.equal((await check()).code, 0);
 
     await hook('pause', PAUSED);
+    await hook('inspect', UNPLUGGED, 'down');
     await lease(REBOOTING);
-    await until(idOf(PAUSED), `has not renewed the lease of 10.88.0.${PAUSED}`);
+    for (const n of [PAUSED, UNPLUGGED]) await until(idOf(n), `has not renewed the lease of 10.88.0.${n}`);
     await until(idOf(REBOOTING), `has leased 10.88.0.${REBOOTING}`);
     await host.run('kill -USR2 $(cat ippool.pid)');
     await host.machine.until('test -s skips');
@@ -268,6 +271,23 @@ describe('status --check, with guests that do not answer', { skip: missingHost()
 
     await lease(BROKEN);
     await host.machine.until('ippool status --check');
+  });
+
+  it('the silence of a guest that hangs begins to count when its lease ends', async () => {
+    // This guest has just taken a lease, but does not answer.
+    const ip = `10.88.0.${BROKEN}`;
+    await hook('skip-boot');
+    await until(idOf(BROKEN), `has leased ${ip}`);
+
+    await stopDnsmasq();
+    await host.run(`sed -i '/ ${ip} /s/^[0-9]*/1/' /var/lib/hv1/leases; ${DNSMASQ}`);
+    await until(idOf(BROKEN), `no lease of ${ip}, and does not answer`);
+    assert.doesNotMatch((await check()).stdout, /guest_silent/);
+
+    await host.run('rm skips; kill -USR2 $(cat ippool.pid)');
+    await host.machine.until('test -s skips');
+    await hook('report');
+    assert.match((await check()).stdout, /^warning guest_silent: VM web31/m);
   });
 });
 
