@@ -34,6 +34,14 @@ export type ServedContent = Omit<DnsmasqEntry, 'ip' | 'subnet'>;
 
 type ServedSubnet = DnsmasqSubnet & Pick<ServedNetwork, 'ranges'>;
 
+/** Why DHCP will not give a NIC its address. */
+export interface DhcpFailure {
+  /** The cause and the remedy. */
+  readonly text: string;
+  /** Whether the NIC's files are current, and only the dnsmasq process or the bridge's address is missing, as during a boot. */
+  readonly isTransient: boolean;
+}
+
 /** What the agent needs of a dnsmasq. */
 export type SegmentDnsmasq = Omit<Pick<Dnsmasq, keyof Dnsmasq>, 'files'> & {
   readonly files: Pick<Dnsmasq['files'], 'set' | 'replace' | 'nameFaultAt'>;
@@ -115,23 +123,30 @@ export class Segment {
     return this.problems.length === conflicts.length ? conflicts[0]?.remedy : undefined;
   }
 
-  /** Waits until dnsmasq serves a NIC's entries. @returns why DHCP will not give the NIC its address, or undefined on success */
-  async confirm(entries: readonly DhcpEntry[]): Promise<string | undefined> {
+  /** Waits until dnsmasq serves a NIC's entries. @returns undefined on success */
+  async confirm(entries: readonly DhcpEntry[]): Promise<DhcpFailure | undefined> {
     if (entries.length > 0 && entries.every((entry) => this.isLeftToRouter(entries, entry))) return undefined;
+
     const problem = await within(
       START_WAIT_MS,
       (isLate) => this.#answered(isLate),
       () => SLOW,
     );
-    if (problem === SLOW || !this.#dnsmasq.isServing) return problem ?? this.keeper.problem;
-    if (entries.some(({ ip }) => this.#dnsmasq.unwritten.includes(ip))) return problem ?? this.keeper.problem;
-    const conflict = this.#dnsmasq.conflicts.find(({ displaced }) => entries.some(({ ip }) => displaced.includes(ip)));
-    if (conflict) return conflict.text;
-    const cidrs = entries.map(({ network }) => network);
-    const isUnreached = () => cidrs.length > 0 && cidrs.every((cidr) => this.#dnsmasq.unreached.includes(cidr));
-    if (!isUnreached()) return undefined;
+
+    const { isServing, isBehind, unwritten, conflicts } = this.#dnsmasq;
+    const isStale = problem === SLOW || isBehind || entries.some(({ ip }) => unwritten.includes(ip));
+    const conflict = conflicts.find(({ displaced }) => entries.some(({ ip }) => displaced.includes(ip)));
+    if (isStale || !isServing) {
+      const text = problem ?? this.keeper.problem;
+      return text === undefined ? undefined : { text, isTransient: !isStale && !conflict };
+    }
+    if (conflict) return { text: conflict.text, isTransient: false };
+
+    const [first] = entries;
+    const isUnreached = () => entries.every(({ network }) => this.#dnsmasq.unreached.includes(network));
+    if (!first || !isUnreached()) return undefined;
     await waitWhile(isUnreached, ADDRESS_WAIT_MS, POLL_MS);
-    return isUnreached() ? cidrs.map(unreachedText)[0] : this.confirm(entries);
+    return isUnreached() ? { text: unreachedText(first.network), isTransient: true } : this.confirm(entries);
   }
 
   /** Waits until dnsmasq has forgotten the entries that were removed. @throws Error if it may still serve one */

@@ -23,7 +23,7 @@ import { refusesStart } from './refusals.ts';
 import type { Reporter } from './reporter.ts';
 import { refuseLostAddress, refuseUnknownMemory } from './resumes.ts';
 import type { RunningGuests } from './running-guests.ts';
-import type { Segment } from './segment.ts';
+import type { DhcpFailure, Segment } from './segment.ts';
 import {
   asAdmitted,
   asForced,
@@ -61,8 +61,8 @@ export interface Served {
   readonly isCached: boolean;
   /** Why the guest's first DHCP request will fail, with the remedy. Its addresses stay allocated. */
   readonly failure?: string | undefined;
-  /** That failure, and any other reason why DHCP or DNS may not work. */
-  readonly warnings: readonly string[];
+  /** Replaces `failure` if the VM may start anyway, because DHCP is only late. */
+  readonly warning?: string;
 }
 
 interface StartOptions {
@@ -162,13 +162,22 @@ export class Starts {
     const { book, records, reconciler } = this.#options;
     // If the cache was lost, only the service knows which addresses a saved guest may have.
     if (intent.resumes && !records.find(vm.id)) await reconciler.reconcile(vm.id);
+    const isKnown = vm.nics.every(({ mac }) => records.find(vm.id)?.dhcp.some((entry) => entry.mac === mac));
+
     const { record, isCached } = await records.lock(vm.id, (before) => this.#admit(before, vm, intent));
     if (!isCached && reconciler.hasWork(record)) void reconciler.reconcile(vm.id);
+    const served = { vm: record.view.vm, isCached };
+
     await within(CATCH_UP_MS, () => book.completed, refuseIncomplete);
     const failures = await Promise.all(vm.nics.map((nic) => this.#confirm(record, nic)));
-    const failure = failures.find((each) => each !== undefined);
-    const warnings = new Set([...vm.nics.flatMap((nic) => this.#segmentOf(nic).problems), ...failures]);
-    return { vm: record.view.vm, isCached, failure, warnings: [...warnings].filter((each) => each !== undefined) };
+    const failure = failures.find((each) => each?.isTransient === false) ?? failures.find(Boolean);
+    if (!failure) return served;
+    if (!failure.isTransient || !isKnown || intent.reason === 'migrate') return { ...served, failure: failure.text };
+
+    // A hypervisor tries an autostart only once, whereas a guest repeats its DHCP request.
+    const hasRouter = vm.nics.some(({ binding }, index) => binding.keep_dhcp && failures[index]);
+    const effect = hasRouter ? 'may get another address from the router' : 'gets its lease only when dnsmasq answers';
+    return { ...served, warning: `The guest starts without DHCP, and ${effect}: ${failure.text}` };
   }
 
   async #admit(stored: VmRecord, vm: LocalVm, intent: Intent): Promise<{ record: VmRecord; isCached: boolean }> {
@@ -263,13 +272,14 @@ export class Starts {
   }
 
   /** Waits for dnsmasq. @returns why it will not answer a NIC */
-  async #confirm({ dhcp }: VmRecord, nic: LocalNic): Promise<string | undefined> {
+  async #confirm({ dhcp }: VmRecord, nic: LocalNic): Promise<DhcpFailure | undefined> {
     const segment = this.#segmentOf(nic);
     const entries = dhcp.filter((entry) => entry.mac === nic.mac && segment.includes(entry));
     // Wait even if the NIC has no entries, as after a forced start, because dnsmasq must have forgotten its former entries.
     const failure = await segment.confirm(entries);
     if (entries.length > 0) return failure;
-    return `DHCP does not serve ${nic.mac}: check with ippool search ${nic.mac} that only one VM has this MAC`;
+    const text = `DHCP does not serve ${nic.mac}: check with ippool search ${nic.mac} that only one VM has this MAC`;
+    return { text, isTransient: false };
   }
 
   async #obtain(before: VmRecord, vm: LocalVm, intent: Intent): Promise<{ record: VmRecord; isCached: boolean }> {
@@ -424,8 +434,12 @@ export class Starts {
     }
   }
 
+  /** Whether the entries serve each NIC, with all the addresses that it asks for. */
   #covers(entries: readonly DhcpEntry[], { nics }: LocalVm): boolean {
-    return nics.every((nic) => entries.some((entry) => entry.mac === nic.mac && this.#segmentOf(nic).includes(entry)));
+    return nics.every((nic) => {
+      const own = entries.filter((entry) => entry.mac === nic.mac && this.#segmentOf(nic).includes(entry));
+      return own.length > 0 && (nic.ips ?? []).every((ip) => own.some((entry) => entry.ip === ip));
+    });
   }
 
   #nicsOf({ nics }: LocalVm): HostVmRequest['nics'] {

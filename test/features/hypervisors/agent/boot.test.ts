@@ -4,6 +4,8 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { Segment, type SegmentDnsmasq } from '../../../../src/features/hypervisors/agent/segment.ts';
 import type { DhcpEntry } from '../../../../src/api/schemas/hosts.ts';
 import { isStarting } from '../../../../src/api/values/starting-host.ts';
+import { startLan } from './service.ts';
+import { Hypervisor } from './site.ts';
 
 const ENTRY = { ip: '10.1.0.2', network: '10.1.0.0/24' } as DhcpEntry;
 
@@ -30,8 +32,39 @@ describe('a segment after a boot', () => {
     await pass(6);
     dnsmasq.unreached = [];
     await pass(1);
-    assert.match((await early) ?? '', /does not listen on an address in 10\.1\.0\.0\/24/);
+    assert.match((await early).text, /does not listen on an address in 10\.1\.0\.0\/24/);
+    assert.equal((await early).isTransient, true);
     assert.equal(await late, undefined);
+  });
+
+  for (const [fault, state] of Object.entries({
+    'the files are stale': { isBehind: true },
+    "the NIC's file could not be written": { unwritten: [ENTRY.ip] },
+    "the NIC's MAC has a conflict": { conflicts: [{ displaced: [ENTRY.ip], text: 'conflict' }] },
+  })) {
+    it(`a missing dnsmasq is more than a delay if ${fault}`, async (t) => {
+      const { segment, dnsmasq } = booting(t, 'not running');
+      dnsmasq.isServing = false;
+      assert.equal((await segment.confirm([ENTRY])).isTransient, true);
+      Object.assign(dnsmasq, state);
+      assert.equal((await segment.confirm([ENTRY])).isTransient, false);
+    });
+  }
+
+  it('while dnsmasq is not running, a known VM starts with a warning, but a new or incoming one does not', async (t) => {
+    const { url, tokenOf } = await startLan(t);
+    const hv1 = await new Hypervisor(t, 'hv1', url, { token: await tokenOf('hv1') }).start();
+    const hv2 = await new Hypervisor(t, 'hv2', url, { token: await tokenOf('hv2') }).start();
+    assert.match((await hv1.agent.starts.start(hv1.vm(1))).failure, /dnsmasq is not running/);
+
+    await hv1.cutOff();
+    const { failure, warning } = await hv1.agent.starts.start(hv1.vm(1));
+    assert.equal(failure, undefined);
+    assert.match(warning, /gets its lease only when dnsmasq answers: dnsmasq is not running/);
+
+    // libvirt asks twice, and the target has the VM's addresses after the first call.
+    await hv2.agent.starts.receive(hv2.vm(1));
+    assert.match((await hv2.agent.starts.receive(hv2.vm(1))).failure, /dnsmasq is not running/);
   });
 
   it('after a host has booted, the agent waits two minutes before it warns that dnsmasq is not running', async (t) => {

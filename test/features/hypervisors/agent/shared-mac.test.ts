@@ -31,6 +31,9 @@ describe('a MAC in two networks', () => {
     } as unknown as SegmentDnsmasq;
     const segment = new Segment({ dnsmasq: '/dnsmasq' }, dnsmasq, { info: () => undefined, warn: () => undefined });
     t.after(() => segment.keeper.close());
-    assert.deepEqual([await segment.confirm([A]), await segment.confirm([B])], [undefined, 'shared']);
+    assert.deepEqual(
+      [await segment.confirm([A]), await segment.confirm([B])],
+      [undefined, { text: 'shared', isTransient: false }],
+    );
   });
 });

@@ -97,6 +97,7 @@ export class StartGate {
     const judge = (error: unknown) => (force ? this.#override(vm, error) : this.#refuse(vm, terms, error));
     try {
       const served = await serve(force);
+      if (served?.warning !== undefined) this.#options.log.warn(`VM ${vm.hostname ?? vm.id}: ${served.warning}`);
       return served?.failure === undefined ? served : { ...served, failure: judge(new Error(served.failure))?.message };
     } catch (error) {
       const refusal = judge(error);

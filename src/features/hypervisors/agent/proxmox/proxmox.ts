@@ -79,9 +79,11 @@ export async function startProxmox({ agent, log, PATH }: ProxmoxOptions): Promis
         await reconcile(reconciler.pass());
       }
       if (isForced) hooks.force(guest);
-      const nics = (await hooks.preStart(guest, cluster))?.vm.nics ?? [];
-      const ips = nics.flatMap(({ addresses }) => addresses.map(({ ip }) => ip));
-      return `ippool: ${guestLabelOf(guest.config)} has ${ips.join(', ') || 'no address'}\n`;
+      const served = await hooks.preStart(guest, cluster);
+
+      const ips = served?.vm.nics.flatMap(({ addresses }) => addresses.map(({ ip }) => ip)) ?? [];
+      const warning = served?.warning === undefined ? '' : `ippool: warning: ${served.warning}\n`;
+      return `ippool: ${guestLabelOf(guest.config)} has ${ips.join(', ') || 'no address'}\n${warning}`;
     },
     'POST /proxmox/post-start': settle,
     'POST /proxmox/post-stop': settle,

@@ -149,7 +149,7 @@ describe('libvirt with the hook', { skip: missingHypervisor() }, () => {
     for (const index of names.keys()) await remove(hv1, 11 + index);
   });
 
-  it('the libvirt hook refuses a VM start while dnsmasq is not running, but the VM keeps the allocated address for the next attempt', async () => {
+  it('the libvirt hook refuses a new VM while dnsmasq is not running, but the VM keeps the allocated address for the next attempt', async () => {
     await crash(hv2, '/var/lib/br0/pid');
     await define(hv2, 16);
     assert.match(await refused(hv2, 'virsh start vm16'), /ippool: dnsmasq is not running/);

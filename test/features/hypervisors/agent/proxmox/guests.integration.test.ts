@@ -491,6 +491,46 @@ describe('a change of ipconfig0 while the VM runs', () => {
     }
   }
 
+  /** VM 100 has run with the old address, and is now configured with the new one. */
+  async function reconfigured(t: TestContext, more = '') {
+    const site = await start(t, { all_guests: false });
+    site.pve1.root.define(100, vm(1, `name: web\n${HOOK}${OLD}`));
+    await site.pve1.preStart(100);
+    site.pve1.root.define(100, vm(1, `name: web\n${HOOK}${NEW}${more}`));
+    await site.pve1.pass();
+    return site;
+  }
+
+  it('a Proxmox VM with a new ipconfig0 waits for a slow service instead of using the cache', async (t) => {
+    const { pve1, ips } = await reconfigured(t);
+    t.mock.timers.enable({ apis: ['setTimeout'] });
+    const slow = t.mock.method(HostsClient.prototype, 'declareVm', function (...args) {
+      t.mock.timers.tick(5000);
+      t.mock.timers.reset();
+      slow.mock.restore();
+      return this.declareVm(...args);
+    });
+    await pve1.preStart(100);
+    assert.equal(await ips(100), '10.9.0.3');
+  });
+
+  it('the refusal of a Proxmox VM with a new ipconfig0 names the service if that is down', async (t) => {
+    const { pve1 } = await reconfigured(t);
+    await pve1.restart('cutOff');
+    await assert.rejects(pve1.preStart(100), /Cannot reach .* Without the service/);
+  });
+
+  it('a resume from hibernation moves the name to the new ipconfig0, and the address that the guest still uses stays held', async (t) => {
+    const { pve1, holds } = await reconfigured(t, 'vmstate: local:100/state.raw\nlock: suspended\n');
+    await pve1.preStart(100);
+    pve1.root.define(100, vm(1, `name: web\n${HOOK}${NEW}`));
+    pve1.root.run(100, `uuid=${uuidOf(1)}`);
+    await pve1.pass();
+    await pve1.host.caughtUp();
+    assert.deepEqual(pve1.host.lines('hosts'), ['10.9.0.3 web']);
+    assert.match(await holds('pve1'), /^10\.9\.0\.2 /);
+  });
+
   it('a Proxmox VM that migrates before its new ipconfig0 takes effect keeps its address', async (t) => {
     const { pve1, pve2, roots, get, ips } = await start(t);
     pve1.root.define(100, vm(1, OLD));
