@@ -32,6 +32,13 @@ describe('the units of a hypervisor', { skip: missingTools({ 'systemd-analyze': 
     }
   });
 
+  it('systemd restarts the units without a limit, except after an exit that needs an operator', () => {
+    for (const unit of ['ippool', 'ippool-agent', 'ippool-dnsmasq@']) {
+      assert.deepEqual([words(unit, 'Restart'), words(unit, 'StartLimitIntervalSec')], [['on-failure'], ['0']]);
+    }
+    assert.deepEqual(words('ippool-agent', 'RestartPreventExitStatus'), words('ippool', 'RestartPreventExitStatus'));
+  });
+
   it("only the agent's systemd unit may signal dnsmasq, so that the service's unit needs no privileges", () => {
     assert.deepEqual(words('ippool', 'DynamicUser'), ['yes']);
     assert.deepEqual(words('ippool', 'CapabilityBoundingSet'), []);

@@ -6,6 +6,7 @@ const CHECKSUMS: readonly string[] = [
   '119a3ee90c7e245423dd50119be797ce21fc091d61662789c44e10b263836e25',
   '4fd9aa5f4fd4859c3531e6656d2ab6f1b74dd3a76e736b930cd5ad74a577e3f5',
   '3b209a59b383a5c86a515cecce2ef2651d4a2b7d36f8d52b78ea71fb30dc43bc',
+  'ce55a2208e3a763a2e5d2b8e5476303040346c3201224aadd8cd082d5ae89408',
 ];
 
 /** Whether a unit is exactly what an earlier `ippool install --systemd` has printed, so that replacing it loses nothing. */
