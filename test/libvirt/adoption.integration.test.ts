@@ -61,7 +61,8 @@ describe('ippool setup libvirt --adopt', { skip }, () => {
   });
 
   it("when setup libvirt puts an existing network under ippool's control, every VM keeps its address, and running VMs stay connected", async () => {
-    await host.run('ippool setup libvirt --adopt default');
+    const output = await host.run('virsh net-autostart --disable default; ippool setup libvirt --adopt default');
+    await host.run(/does not start at boot.* run: (.*)/.exec(output)?.[1] ?? assert.fail(output));
     assert.match(await host.run('ip -o link show master virbr0'), /vnet/);
     await host.run('virsh start stopped; virsh start fresh');
     assert.equal(await host.lease('virbr0', mac(1)), SEEN);

@@ -64,6 +64,28 @@ describe('ippool status --check on a hypervisor', { skip: missingHypervisor() },
     await assertSilent();
   });
 
+  it('reports a bridge that has lost its uplink, and a dead resolver on the loopback address', async () => {
+    const setUplinks = (master: string) => `ip link set lan-router ${master}; ip link set lan-laptop ${master}`;
+    await host.run(`${setUplinks('nomaster')}; echo nameserver 127.0.0.1 > /etc/resolv.conf`);
+    const { stdout } = await host.machine.run(CHECK);
+    assert.match(stdout, /^warning gateway: .* 10\.1\.0\.254, which does not answer, and the bridge has no uplink/m);
+    assert.match(stdout, /^warning dns_fault: .* forwards to 127\.0\.0\.1, which does not answer/m);
+
+    await host.run(
+      `${setUplinks('master br0')}; ${RESOLVER.replace('resolver', 'local')} --listen-address=127.0.0.1 --bind-interfaces`,
+    );
+    await assertSilent();
+    await host.run(`kill $(cat /run/local.pid); echo nameserver ${lan.laptopIp} > /etc/resolv.conf`);
+  });
+
+  it("gives up on a service whose packets are dropped, without waiting for a request's usual time limit", async () => {
+    await host.run(`nft 'table inet own { chain in { type filter hook input priority 0; tcp dport 8080 drop; }; }'`);
+    const { code, stderr } = await host.machine.run(CHECK);
+    await host.run('nft delete table inet own');
+    assert.match(`${code} ${stderr}`, /^3 ippool: Cannot reach .*: no answer within 15 s/);
+    await host.machine.until(CHECK);
+  });
+
   it('is silent about a resolver that is rebooting', async () => {
     await lan.run('laptop', 'ip link set eth0 down');
     await Promise.all([assertSilent(), lan.run('laptop', 'sleep 20; ip link set eth0 up')]);
@@ -75,6 +97,8 @@ describe('ippool status --check on a hypervisor', { skip: missingHypervisor() },
     await host.run('ippool network update br0 --gateway 10.1.0.254 --dns-servers 10.1.0.54');
     await host.machine.until('grep -r dns-server,10.1.0.54 /var/lib/ippool-dnsmasq');
     const remedy = await remedyFor(/^warning dns_fault: .* get the DNS server 10\.1\.0\.54,/);
+    assert.match(remedy, /macvlan.* --ignore resolver/);
+    await host.run(`${CHECK},resolver`);
     await host.run(commandIn(remedy).replace('ADDRESS', lan.laptopIp));
     await host.machine.until(CHECK);
   });
@@ -82,7 +106,9 @@ describe('ippool status --check on a hypervisor', { skip: missingHypervisor() },
   it('names the program that has taken port 53', async () => {
     await host.run(`systemctl stop ippool-dnsmasq@br0; ${RESOLVER.replace('resolver', 'rival')}`);
     const pid = (await host.run('cat /run/rival.pid')).trim();
-    const remedy = await remedyFor(new RegExp(`^error hosts_not_in_step: .*dnsmasq \\(PID ${pid}\\b.* port 53 `));
+    const remedy = await remedyFor(
+      new RegExp(`^error hosts_not_in_step: .*dnsmasq \\(PID ${pid}\\b.* port 53 .* from the router$`),
+    );
     await host.run(`kill ${pid}; while ss -Hltn sport = 53 | grep -q .; do sleep 0.1; done; ${commandIn(remedy)}`);
     await host.machine.until(CHECK);
   });

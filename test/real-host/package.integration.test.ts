@@ -186,6 +186,7 @@ describe('the package over an npm installation of release 568267cc', { skip }, (
     host = await RealHost.make({ 'ippool.deb': deb, old: cached('npm-568267cc'), node: process.execPath });
     await host.run(`cp -a /srv/old/{bin,lib} /usr/local; ln -s /srv/node /usr/local/bin/node
       ip link add br0 up address 02:00:00:00:00:05 type bridge; ip address add 10.1.0.5/24 dev br0
+      ip link add uplink up master br0 type veth peer name switch
       ippool setup libvirt --cidr 10.20.0.0/24,fd00:20::/64
       ippool setup libvirt --bridge br0 --range 10.1.0.100-10.1.0.199 --gateway 10.1.0.1
       cp /usr/local/lib/node_modules/ippool/config/ippool-backup.* /etc/systemd/system

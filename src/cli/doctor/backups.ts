@@ -9,6 +9,8 @@ import { type Diagnosis, ok, problem, unknown, warning } from './diagnosis.ts';
 
 /** The age above which the newest backup causes a warning: one day, plus a margin. */
 const OLD_MS = 26 * HOUR_MS;
+/** After a boot, the timer makes up for a missed backup within 30 minutes. This adds time for the backup itself. */
+const CATCH_UP_MS = HOUR_MS;
 
 /** Setup writes the timer's unit or, if the package has one, only the link that enables it. */
 const TIMER = [
@@ -25,12 +27,16 @@ export async function checkNightlyBackups(now: number, env: NodeJS.ProcessEnv): 
   try {
     const remedy = 'find the cause with journalctl -u ippool-backup, and then run systemctl start ippool-backup';
     const found = await checkBackups(BACKUP_FOLDER, now);
-    const { service } = (await import('../setup/server/backups.ts')).backupUnits(new Programs(env));
+    const { service, timer } = (await import('../setup/server/backups.ts')).backupUnits(new Programs(env));
     if (hasSystemd() && (await service.state()) === 'failed') {
       const level = found.level === 'problem' ? found.level : 'warning';
       const logged = await service.lastMessage();
       const what = `the last backup has failed; ${found.what}${logged && `. It has logged: ${logged}`}`;
       return [{ ...found, level, what, remedy }];
+    }
+
+    if (found.level === 'warning' && hasSystemd() && (await timer.activeForMs()) < CATCH_UP_MS) {
+      return [ok(found.about, `${found.what}; the timer has just started`)];
     }
     return [found.level === 'ok' ? found : { ...found, remedy }];
   } catch (error) {

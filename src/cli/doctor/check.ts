@@ -15,6 +15,7 @@ export const MACHINE_CODES = [
   'libvirt_network',
   'firewall',
   'gateway',
+  'resolver',
 ] as const;
 
 type Run = () => readonly Diagnosis[] | Promise<readonly Diagnosis[]>;
@@ -23,10 +24,14 @@ export interface AlarmingCheck {
   readonly run: Run;
   /** The code under which `status --check` reports the warnings and problems. */
   readonly code: (typeof MACHINE_CODES)[number] | AttentionKind;
+  /** A further code for `--ignore`, which switches off this check but not the others with its `code`. */
+  readonly ownCode?: (typeof MACHINE_CODES)[number];
   /** Replaces `run` in `status --check`, if a part of `run` must stay out. */
   readonly unattended?: Run;
   /** `status --check` reports a fault only if it is still there after this time. */
   readonly graceMs?: number;
+  /** Returns a sentence that `status --check` adds to each fault, or an empty text. */
+  readonly effect?: () => string;
   /** Whether `status --check` warns if this check cannot tell. By default, it stays silent. */
   readonly mustTell?: true;
 }
@@ -70,7 +75,7 @@ export async function findFaults(list: () => Promise<CheckList>, ignored: readon
   const first = await list();
   const results = await Promise.all(
     Object.entries(first).map(async ([name, check]) => {
-      if (!('code' in check) || ignored.includes(check.code)) return [];
+      if (!('code' in check) || ignored.some((code) => code === check.code || code === check.ownCode)) return [];
       let faults = await faultsOf(check);
       const end = Date.now() + (check.graceMs ?? 0);
       while (faults.length > 0 && Date.now() < end) {
@@ -91,11 +96,11 @@ export async function findFaults(list: () => Promise<CheckList>, ignored: readon
   return causes;
 }
 
-async function faultsOf({ code, run, unattended = run, mustTell }: AlarmingCheck): Promise<MachineFault[]> {
+async function faultsOf({ code, run, unattended = run, effect, mustTell }: AlarmingCheck): Promise<MachineFault[]> {
   try {
     return (await unattended())
       .filter(({ level, doctorOnly }) => level !== 'ok' && !doctorOnly && (level !== 'unknown' || mustTell))
-      .map((finding) => ({ ...finding, code }));
+      .map((finding) => ({ ...finding, what: finding.what + (effect?.() ?? ''), code }));
   } catch (error) {
     return mustTell ? [{ ...warning('Not checked', (error as Error).message, 'run ippool doctor as root'), code }] : [];
   }

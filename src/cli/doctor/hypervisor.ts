@@ -28,7 +28,7 @@ import { checkFilter, checkLeftoverFilter } from './filter.ts';
 import { checkFirewallOf } from './firewall/binding.ts';
 import { checkGateway } from './gateway.ts';
 import { checkBlockedOffer, checkChecksums, checkConfinement, checkOffer, diagnosePorts } from './guests.ts';
-import { checkKeepDhcp } from './keep-dhcp.ts';
+import { checkKeepDhcp, routerRiskOn } from './keep-dhcp.ts';
 import { libvirtChecks } from './libvirt.ts';
 import { agentLogAdvice, checkWatch, silentAgentProblem } from './local-agent.ts';
 import { checkOtherServers } from './other-dhcp.ts';
@@ -89,7 +89,7 @@ function checksFor(settings: AgentSettings, segments: readonly SetupSegment[], p
     ({ libvirt_network, bridge }) => libvirt_network === undefined && bridge !== undefined,
   );
   const links = lazily(() => readHostInterfaces(programs));
-  const dhcp = { code: 'hosts_not_in_step', graceMs: RESTART_MS } as const;
+  const dhcp = { code: 'hosts_not_in_step', graceMs: RESTART_MS, effect: () => routerRiskOn(bindings) } as const;
   const [platform, hooks] =
     settings.hypervisor === 'proxmox' ? proxmoxChecks(settings, programs) : libvirtChecks(settings, programs, isSetUp);
 
@@ -117,7 +117,10 @@ function checksFor(settings: AgentSettings, segments: readonly SetupSegment[], p
     nodes: { doctorOnly: 'reported', run: service },
     confinement: { doctorOnly: 'advice', run: () => checkConfinement(programs, repair) },
     dnsmasqPorts: { ...dhcp, run: each(segments, (segment) => checkPortConflict(segment, programs, repair)) },
-    dnsmasqUnits: unitCheck(dhcp.code, () => bridges.map(({ bridge = '' }) => dnsmasqUnit(bridge, programs)), programs),
+    dnsmasqUnits: {
+      ...dhcp,
+      ...unitCheck(dhcp.code, () => bridges.map(({ bridge = '' }) => dnsmasqUnit(bridge, programs)), programs),
+    },
     dnsmasq: { ...dhcp, run: each(bindings, async (binding) => [checkDnsmasq(binding, await status(), repair)]) },
     offers: {
       code: 'firewall',
@@ -147,7 +150,7 @@ function checksFor(settings: AgentSettings, segments: readonly SetupSegment[], p
         each(await networksOf(binding), (network) => checkGateway(binding, network, programs))(),
       ),
     },
-    upstreams: { code: 'dns_fault', graceMs: REBOOT_MS, run: each(bindings, checkUpstreams) },
+    upstreams: { code: 'dns_fault', ownCode: 'resolver', graceMs: REBOOT_MS, run: each(bindings, checkUpstreams) },
     otherServers: {
       doctorOnly: 'broadcasts',
       run: async () => (await Promise.all(bindings.map((binding) => checkOtherServers(binding, settings)))).flat(),

@@ -9,6 +9,7 @@ import { contains, enclosingNetwork } from '../../base/net/cidr.ts';
 import { DEFAULT_VRF } from '../../base/net/vrf.ts';
 import { networkWordsOf } from '../../base/remedy.ts';
 import { waitWhile } from '../../base/timing/retry.ts';
+import { isLoopback } from '../../config/setting-parsers.ts';
 import { type Diagnosis, warning } from './diagnosis.ts';
 import { servedLines } from './served-lines.ts';
 
@@ -35,7 +36,9 @@ export async function checkUpstreams(binding: Binding): Promise<Diagnosis[]> {
   const own = readOwnAddresses();
   const isOwn = (ip: string) => own.some((each) => each.ip === ip);
   // A more distant server is also silent at a site without the internet.
-  const isNear = (ip: string) => {
+  const isNear = (server: string) => {
+    const [ip = ''] = server.split('#');
+    if (isLoopback(ip)) return true;
     const address = parseAddress(ip);
     const subnets = own.flatMap((each) => enclosingNetwork(`${each.ip}/${each.prefixLength}`) ?? []);
     return address !== undefined && subnets.some((cidr) => contains(cidr, address));
@@ -50,7 +53,7 @@ export async function checkUpstreams(binding: Binding): Promise<Diagnosis[]> {
     const servers = [...new Set(named)];
     const what = `${name}: guests get the DNS server ${servers.join(' or ')}, which does not answer`;
     const [network = 'NETWORK'] = networks.length === 1 ? networks : [];
-    const remedy = `start it, or run this where you are logged in: ippool network update ${networkWordsOf(network, vrf === DEFAULT_VRF ? undefined : vrf)} --dns-servers ADDRESS`;
+    const remedy = `if only this host cannot reach it, as with macvlan, use status --check --ignore resolver. Otherwise, start it, or run this where you are logged in: ippool network update ${networkWordsOf(network, vrf === DEFAULT_VRF ? undefined : vrf)} --dns-servers ADDRESS`;
     return (await areGone(servers)) ? [warning(ABOUT, what, remedy)] : [];
   }
   const configuration = configurationOf(pid);

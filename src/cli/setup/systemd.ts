@@ -73,6 +73,13 @@ export class SystemdUnit {
     return state === 'active' || state === 'activating' || (state === 'failed' && (await this.isEnabled()));
   }
 
+  /** Returns the milliseconds since the unit last became active, or NaN if systemd does not answer. */
+  async activeForMs(): Promise<number> {
+    const property = '--property=ActiveEnterTimestampMonotonic';
+    const { stdout } = await this.#programs.attempt('systemctl', 'show', '--value', property, this.name);
+    return Number(process.hrtime.bigint()) / 1e6 - Number.parseInt(stdout) / 1000;
+  }
+
   async isEnabled(): Promise<boolean> {
     return (await this.#programs.attempt('systemctl', 'is-enabled', '--quiet', this.name)).isSuccess;
   }
@@ -94,8 +101,8 @@ export class SystemdUnit {
     const messages = entries.flatMap(({ _PID, MESSAGE }) =>
       _PID !== '1' && typeof MESSAGE === 'string' ? MESSAGE : [],
     );
-    // Skip indented lines, which belong to a stack trace.
-    return messages.findLast((message) => /^\S/.test(message)) ?? '';
+    // Skip indented lines, which belong to a stack trace, and the line that dnsmasq adds after the cause of its failure.
+    return messages.findLast((message) => /^\S/.test(message) && message !== 'FAILED to start up') ?? '';
   }
 
   installSteps(): SetupStep[] {

@@ -21,6 +21,15 @@ describe('the list of checks', () => {
     );
   });
 
+  it('a check with a code of its own can be ignored alone, or with the others of its kind', async () => {
+    const list: CheckList = {
+      first: { code: 'dns_fault', ownCode: 'resolver', run: () => [fault('silent', warning)] },
+      second: { code: 'dns_fault', run: () => [fault('taken')] },
+    };
+    assert.deepEqual(await alarms(list, ['resolver']), ['dns_fault: taken']);
+    assert.deepEqual(await alarms(list, ['dns_fault']), []);
+  });
+
   it('a check that cannot tell stays silent, unless it must tell', async () => {
     for (const run of [() => [unknown('Test', 'no access')], () => Promise.reject(new Error('no access'))]) {
       assert.deepEqual(await alarms({ only: { code: 'gateway', run } }), []);

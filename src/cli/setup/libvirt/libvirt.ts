@@ -148,7 +148,11 @@ export class LibvirtSetup implements Hypervisor {
       domains: await this.#libvirtd.domains(),
       now: Date.now() / 1000,
     };
-    return { steps, ...usedAddresses(segment, evidence) };
+    const { used, notes } = usedAddresses(segment, evidence);
+    if (isAutostarted || !former_dhcp) return { steps, used, notes };
+
+    const note = `${name} does not start at boot, so ippool status --check will warn. To change that, run: virsh net-autostart ${shellWord(name)}`;
+    return { steps, used, notes: [...notes, note] };
   }
 
   async planRemoval(segment: SetupSegment): Promise<StepPlan> {
