@@ -1,18 +1,105 @@
+// How the units start under real systemd. Each test continues from the one before.
 import assert from 'node:assert/strict';
-import { describe, it } from 'node:test';
+import { after, before, describe, it } from 'node:test';
+import { mac } from '../libvirt/checks.ts';
 import { sharedPackage } from '../package/shared.ts';
+import { LIMIT_MS } from '../support/limit.ts';
+import { CHEAPER_STARTS } from '../support/programs/hypervisor.ts';
 import { missingRealHost, RealHost } from './host.ts';
+import { lanFiles, startGuest } from './lan.ts';
+import { failure } from './libvirt.ts';
 
-describe("systemd's limit on starts", { skip: missingRealHost() }, () => {
-  it('setup restarts the service however often it has been started recently', async (t) => {
-    const host = await RealHost.make({ 'ippool.deb': await sharedPackage() }, 'hv1');
-    t.after(() => host.stop());
-    // Only a fast machine reaches the default limit of five starts in ten seconds.
+const DATA = '/var/lib/private/ippool';
+/** The bridge always has an address in another subnet, so dnsmasq needs port 53 as soon as it starts. */
+const BRIDGE = 'ip link add br0 up address 02:00:00:00:00:01 type bridge; ip address add 192.0.2.1/24 dev br0';
+const ADDRESS = 'ip address add 10.1.0.11/24 dev br0';
+const RIVAL = 'dnsmasq --conf-file=/dev/null --no-resolv --pid-file=/run/rival.pid';
+
+/** Frees port 53, and gives br0 its address, only when the guest runs and dnsmasq has failed more often than systemd allows by default. */
+const LATE_PARTS = `until [ -e /run/libvirt/qemu/web1.pid ] && [ $(systemctl show -P NRestarts ippool-dnsmasq@br0) -gt 5 ]; do sleep 1; done
+  kill $(cat /run/rival.pid)
+  until systemctl is-active --quiet ippool-dnsmasq@br0; do sleep 1; done
+  ${ADDRESS}`;
+
+const UNITS = {
+  'slow-disk': '[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=sleep 15',
+  early: `[Unit]\nBefore=ippool-agent.service\n[Service]\nType=forking\nExecStart=sh -ec '${BRIDGE}; ${RIVAL}'`,
+  late: '[Service]\nExecStart=sh /root/late-parts',
+};
+
+describe('the start of the units on a real host', { skip: missingRealHost() }, () => {
+  let host: RealHost;
+  before(async () => {
+    host = await RealHost.make({ 'ippool.deb': await sharedPackage(), ...lanFiles() });
+    await host.run(`${BRIDGE}; ${ADDRESS}; mkdir -p /disk ${DATA}; chmod 700 /var/lib/private; mount --bind /disk ${DATA}
+      ${CHEAPER_STARTS}; systemctl restart libvirtd; cp /srv/guest/{vmlinuz,initrd.cpio} /opt
+      dpkg --no-triggers --install /srv/ippool.deb
+      ippool setup libvirt --bridge br0 --range 10.1.0.100-10.1.0.199 --gateway 10.1.0.11 --keep-dhcp`);
+  });
+  after(() => host.stop());
+
+  it("after a power cut, an autostart guest answers although the data disk, port 53, and the bridge's address are all late", async () => {
+    await host.write('late-parts', LATE_PARTS);
+    for (const [name, text] of Object.entries(UNITS)) await host.write(`/etc/systemd/system/${name}.service`, text);
+    await host.run(`echo /disk ${DATA} none bind,nofail,x-systemd.requires=slow-disk.service >> /etc/fstab
+      systemctl add-wants multi-user.target early late
+      ippool allocate --network br0 --vm printer`);
+    await startGuest(host, 'web1', mac(1));
+    await host.run('virsh autostart web1');
+
+    await host.kill();
+    await host.boot();
+
+    await host.until('ping -c 1 10.1.0.101', 3 * LIMIT_MS);
+    await host.run('virsh suspend web1');
+    assert.match(await host.run('nslookup -type=A web1 10.1.0.11'), /10\.1\.0\.101/);
+    assert.match(await host.run('ippool show printer'), /10\.1\.0\.100/);
+    assert.match(
+      await host.run('journalctl --boot --priority warning --unit ippool-agent'),
+      /starts without DHCP.* from the router.* dnsmasq is not running/,
+    );
+    await host.until('ippool status --check --ignore disk_space');
+  });
+
+  it('doctor quotes why dnsmasq cannot start', async () => {
+    await host.run(
+      `systemctl stop ippool-dnsmasq@br0; ${RIVAL}; ! systemctl start ippool-dnsmasq@br0; journalctl --sync`,
+    );
+    assert.match(await failure(host, 'ippool doctor'), /It has logged: .*Address already in use/);
+    await host.run('kill $(cat /run/rival.pid)');
+    await host.until('systemctl is-active ippool-dnsmasq@br0');
+  });
+
+  it('a service from setup libvirt does not begin with an empty folder, until setup libvirt tells it to', async () => {
+    const refusal = /contains no ippool data.* mount it.* --start-empty to ippool setup libvirt/;
+    await failure(host, 'systemctl stop ippool; rm -r /disk/*; systemctl start ippool');
+    assert.equal(await host.run('systemctl show -P ExecMainStatus ippool; ls /disk'), '78\n');
+    assert.match(await host.run('systemctl is-failed ippool; journalctl --sync; journalctl --unit ippool'), refusal);
+    assert.match(await failure(host, 'ippool setup libvirt'), refusal);
+
+    await host.run('ippool setup libvirt --start-empty');
+    await host.until('ippool show web1 | grep 10.1.0.101');
+
+    // The flag counts for one start.
+    await failure(host, 'systemctl stop ippool; mkdir saved; mv /disk/* saved; systemctl start ippool');
+    await host.run('mv saved/* /disk; systemctl start ippool');
+  });
+
+  it('setup restarts the service however often it has been started recently', async () => {
     await host.run(`mkdir -p /run/systemd/system/ippool.service.d
       printf '[Unit]\\nStartLimitIntervalSec=1h\\nStartLimitBurst=1\\n' > /run/systemd/system/ippool.service.d/limit.conf
-      ip link add br0 up type bridge; ip address add 10.1.0.11/24 dev br0
-      dpkg --no-triggers --install /srv/ippool.deb`);
+      systemctl daemon-reload; systemctl reset-failed ippool; systemctl restart ippool`);
     assert.match(await host.run('ippool setup server'), /restart ippool\.service/);
     assert.equal(await host.run('systemctl is-active ippool'), 'active\n');
+  });
+
+  it('the check accepts an old backup while the timer may still make up for the days that the host was off', async () => {
+    await host.run(`cd /var/lib/ippool-backups
+      for name in *; do mv $name \${name/$(date -u +%Y)/2020}; done`);
+    assert.match(await failure(host, 'ippool doctor --backups /var/lib/ippool-backups'), /the newest \d+ days old/);
+    await host.run('ippool status --check --ignore disk_space');
+
+    const twoHoursLater = 'unshare --time --monotonic 7200 --fork';
+    assert.match(await failure(host, `${twoHoursLater} ippool status --check`), /^warning backup: .* days old/m);
   });
 });

@@ -9,6 +9,7 @@ import { isHandStartedIppool, listenerOn, loopbackPortOf } from './listener.ts';
 import type { Programs } from './programs.ts';
 import { readRecord, recordSteps } from './record.ts';
 import { isThisService } from './server/endpoint.ts';
+import { allowingEmptyStart, requireServerData } from './server/lost-data.ts';
 import { environmentOf, planDataCopy, serviceConfigOf } from './service-data.ts';
 import type { Service } from './service.ts';
 import { SERVICE_UNIT } from './shipped.ts';
@@ -27,6 +28,13 @@ export function serviceUnit(programs: Programs): SystemdUnit {
 /** Whether setup has started the service. For a setup.json without a version, only the header of the unit file shows that. */
 export function isOurService(programs: Programs): boolean {
   return readRecord().has_service || serviceUnit(programs).isOurs;
+}
+
+/** Refuses to start a service that has lost its data. A service whose first start has failed had none. @throws PoolError */
+export async function refuseEmptyRestart(unit: SystemdUnit): Promise<void> {
+  const { server, has_service, segments } = readRecord();
+  const hasRun = server !== undefined || (has_service && (segments.length > 0 || (await unit.isEnabled())));
+  if (hasRun) requireServerData(serviceConfigOf(unit, environmentOf(unit)));
 }
 
 /**
@@ -84,7 +92,7 @@ export function tlsConfigOf(unit: SystemdUnit): Config | undefined {
 }
 
 /**
- * Returns the plan that installs, starts, and enables the stopped service.
+ * Returns the plan that installs, starts, and enables the stopped service. It may begin empty; see {@link refuseEmptyRestart}.
  *
  * @param env the service's variables after the caller's earlier steps; if they give another port than `port`, the plan changes the port
  * @throws PoolError
@@ -106,7 +114,8 @@ export async function planServiceLaunch(port: number, programs: Programs, env: N
     ...(port === Number(env.IPPOOL_PORT ?? DEFAULT_PORT) ? [] : [portStep(port)]),
     ...unit.installSteps(),
   ];
-  return joinPlans(planOf(preparations), await planDataCopy(unit, programs, env), planOf(await unit.startSteps(false)));
+  const starts = (await unit.startSteps(false)).map(allowingEmptyStart);
+  return joinPlans(planOf(preparations), await planDataCopy(unit, programs, env), planOf(starts));
 }
 
 function portStep(port: number): SetupStep {

@@ -20,7 +20,7 @@ import { requireUnusedName } from './host-registration.ts';
 import { inherit } from './join/inherit.ts';
 import { keepDhcpNotes, withKeepDhcp } from './keep-dhcp.ts';
 import { resolvedFileSteps, resolvedSteps } from './libvirt/resolved.ts';
-import { isOurService, planServiceStart, planServiceUpkeep } from './local-service.ts';
+import { isOurService, planServiceStart, planServiceUpkeep, refuseEmptyRestart, serviceUnit } from './local-service.ts';
 import { networkSetupSteps, type NewSegment, placeSegment, withCurrentCidrs } from './networks.ts';
 import type { Programs } from './programs.ts';
 import { bindingLabelOf, bindingOf, readRecord, recordSteps, type SetupRecord, type SetupSegment } from './record.ts';
@@ -67,6 +67,8 @@ export async function planSetup(setup: Setup): Promise<SetupPlan> {
       ? await planServiceStart(listed, service.port, programs)
       : joinPlans(await planServiceUpkeep(service, programs), planOf(await joinSteps(service, programs)));
   const networks = listed instanceof Unreachable ? undefined : listed;
+  // An empty server also needs new tokens and a new CA, which only `setup server` creates.
+  if (!networks && (!input.on('start-empty') || readRecord().server)) await refuseEmptyRestart(serviceUnit(programs));
 
   const renaming = await followRenamedBridge(readRecord(), service.settings, selected, programs);
   const { settings: former } = renaming;

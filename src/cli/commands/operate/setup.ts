@@ -19,6 +19,7 @@ const EXCLUDED: Readonly<Record<string, readonly string[]>> = {
   'dns-servers': ['undo'],
   vrf: ['undo'],
   port: ['undo'],
+  'start-empty': ['undo', 'join', 'join-file'],
   leases: ['undo'],
   'match-names': ['undo'],
   sweep: ['undo'],
@@ -74,6 +75,7 @@ const HOST_FLAGS = [
 
 const SERVICE_FLAGS = [
   { name: 'port', kind: 'text', help: 'Port of the service that setup starts on this host (default: 8080)' },
+  { name: 'start-empty', kind: 'switch', help: 'Begin with an empty pool if the data of that service is lost' },
   SERVERS_FLAG,
   ...CONNECTION_FLAGS.filter(({ name }) => name !== 'db' && name !== 'server'),
 ] as const;
@@ -82,7 +84,7 @@ const SETUP_FLAG_GROUPS = {
   Network: ['gateway', 'domain', 'dedicated-domain', 'dns-servers', 'vrf'],
   'Existing VMs': ['leases', 'sweep', 'match-names', 'skip'],
   Protection: ['observe', 'filter', 'force'],
-  'This host': ['host', 'port'],
+  'This host': ['host', 'port', 'start-empty'],
   Joining: ['join', 'join-file', 'token-file'],
   Connection: ['server', 'cacert', 'cert', 'key', 'token', 'actor'],
 } as const;

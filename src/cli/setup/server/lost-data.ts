@@ -1,27 +1,51 @@
-import { readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { PoolError } from '../../../base/errors.ts';
 import { clusterBackend } from '../../../config/cluster-backend.ts';
 import type { Config } from '../../../config/config.ts';
 import { BACKUP_FOLDER } from '../../backup/series.ts';
 import { readRecord } from '../record.ts';
+import type { SetupStep } from '../steps.ts';
 
 const FIRST_JOURNAL = 'journal-0.jsonl';
+/** While this file exists, setup is starting the service, and has decided that it may begin empty. */
+const PERMIT = '/run/ippool.start-empty';
 
 /**
- * Refuses an empty data folder on a machine where `ippool setup server` has run. The service would create a CA that no host trusts, and give
- * out addresses that are in use. A node's own member has a similar check in etcd-member/lost-data.ts.
+ * Refuses an empty data folder for a service that setup has started before. It would give out addresses that are in use, and a server
+ * would create a CA that no host trusts. A node's own member has a similar check in etcd-member/lost-data.ts.
  *
  * @throws PoolError `data_mismatch`
  */
 export function requireServerData(config: Config): void {
   const { data: dir, memory } = config;
-  if (memory || clusterBackend(config) || !isEmpty(dir) || !readRecord().server) return;
+  if (memory || clusterBackend(config) || !isEmpty(dir) || existsSync(PERMIT)) return;
+  const { server, has_service } = readRecord();
+  if (!server && !has_service) return;
+
+  const restore = server
+    ? `run: ippool setup server --restore ${BACKUP_FOLDER}`
+    : 'and you have a backup, see "Restore under systemd" in docs/operate/backup.md';
+  const begin = server
+    ? 'run: ippool setup server --start-empty'
+    : 'add --start-empty to ippool setup libvirt or ippool setup proxmox';
   const text =
-    `${dir} contains no ippool data, although this machine is set up as a server. If its disk is not mounted, mount it, and start the service. ` +
-    `If the data is lost, run: ippool setup server --restore ${BACKUP_FOLDER}. ` +
-    'To begin anew, and give out addresses again that VMs may still use, run: ippool setup server --start-empty';
+    `${dir} contains no ippool data, although the service has been set up. If its disk is not mounted, mount it, and start the service. ` +
+    `If the data is lost, ${restore}. To begin anew, and give out addresses again that VMs may still use, ${begin}`;
   throw new PoolError('data_mismatch', text, { dir });
+}
+
+/** Lets the service begin with an empty folder during one step. */
+export function allowingEmptyStart(step: SetupStep): SetupStep {
+  const run = async () => {
+    writeFileSync(PERMIT, '');
+    try {
+      await step.run?.();
+    } finally {
+      rmSync(PERMIT, { force: true });
+    }
+  };
+  return { ...step, run };
 }
 
 /** A journal with only its header counts as empty, because a start that failed for lack of a token leaves one behind. */

@@ -8,7 +8,13 @@ import type { Context } from '../../command.ts';
 import { readText } from '../../input/file.ts';
 import { flagError, type Input } from '../../parse/input.ts';
 import { readTextIfExists, removeSteps, writeSetupFile } from '../files.ts';
-import { isOurService, planServiceLaunch, SERVICE_ENV_FILE, trialServerAt } from '../local-service.ts';
+import {
+  isOurService,
+  planServiceLaunch,
+  refuseEmptyRestart,
+  SERVICE_ENV_FILE,
+  trialServerAt,
+} from '../local-service.ts';
 import type { Programs } from '../programs.ts';
 import { readRecord, recordSteps } from '../record.ts';
 import { joinPlans, planOf, setupRefusal, type SetupStep, type StepPlan } from '../steps.ts';
@@ -25,7 +31,6 @@ import {
   serviceUrlOf,
 } from './endpoint.ts';
 import { agentOfLocalService, agentTokenSteps, isConnected, planReconnection, readAgent } from './local-agent.ts';
-import { requireServerData } from './lost-data.ts';
 import { isLoggedIn, loginStep } from './root-login.ts';
 import { ServiceSettings } from './settings.ts';
 import type { Variables } from './variables.ts';
@@ -92,7 +97,6 @@ export async function planStart(
     if (port === users.port) return planOf(await unit.startSteps(false));
     throw flagError('port', `differs from the port ${users.port} of the running ${unit.name}. Stop that first`);
   }
-  if (!input.on('start-empty')) requireServerData(config);
   const { server } = readRecord();
   const agent = readAgent();
   if (agent && !server && !(await agentOfLocalService(users.port))) {
@@ -100,6 +104,7 @@ export async function planStart(
       `This host uses the service at ${serversOf(agent).join(' and ')}, and a second service would give out the same addresses. Run this command on that machine. If it has failed for good, recover the service with ippool setup server --restore FOLDER; see docs/guides/host-failure.md`,
     );
   }
+  if (!input.on('start-empty')) await refuseEmptyRestart(unit);
   const trial = await trialServerAt(serviceUrlOf('http', LOOPBACK, port), programs);
   if (trial !== undefined) {
     throw setupRefusal(`${trial}. Stop it first. Setup starts a permanent service with separate data`);

@@ -57,7 +57,7 @@ const REASONS: Readonly<Record<State, string>> = {
   full: 'the disk is full',
   displaced:
     'the journal was deleted, moved, or replaced while ippool was running. Do not restart ippool before you have saved its state ' +
-    'with: ippool backup FILE. See docs/operate/data-folder.md',
+    'with: ippool backup FILE. If the disk with the real data was only mounted late, do not restore that backup. See docs/operate/data-folder.md',
   dead: 'the disk failed',
   closed: 'not open',
 };
