@@ -62,6 +62,7 @@ export async function planServiceStart(
       : [];
     return joinPlans(await planServiceLaunch(secured.port, programs, environmentOf(unit)), { steps: [], notes });
   }
+
   const port = loopbackPortOf(server);
   if (port === undefined || server !== `http://127.0.0.1:${port}` || !hasSystemd()) throw error;
   const configured = Number(environmentOf(unit).IPPOOL_PORT ?? DEFAULT_PORT);
@@ -75,6 +76,7 @@ export async function planServiceStart(
       `ippool does not answer there, and setup starts a service on that port only with --port ${port}`,
     );
   }
+
   const notes =
     port === DEFAULT_PORT ? [] : [`Other ippool commands find the service after: export IPPOOL_PORT=${port}`];
   return joinPlans(await planServiceLaunch(port, programs, environmentOf(unit)), { steps: [], notes });

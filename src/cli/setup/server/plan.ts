@@ -97,6 +97,7 @@ export async function planStart(
     if (port === users.port) return planOf(await unit.startSteps(false));
     throw flagError('port', `differs from the port ${users.port} of the running ${unit.name}. Stop that first`);
   }
+
   const { server } = readRecord();
   const agent = readAgent();
   if (agent && !server && !(await agentOfLocalService(users.port))) {
@@ -109,6 +110,7 @@ export async function planStart(
   if (trial !== undefined) {
     throw setupRefusal(`${trial}. Stop it first. Setup starts a permanent service with separate data`);
   }
+
   const variables = { ...(server && settings.tlsVariables(names)), ...settings.loopbackVariables() };
   return joinPlans(
     planOf(settings.writeSteps(variables, `Listen only on ${LOOPBACK} until the tokens are checked`)),

@@ -186,10 +186,12 @@ export class Starts {
     if (reason === 'attach' && intent.startedAt === undefined && isLive(stored) && this.#covers(stored.dhcp, vm)) {
       return { record: stored, isCached: false };
     }
+
     const isRestart = reason === 'start' && stored.state === 'running';
     const stopped = isRestart ? records.follow(stored, withoutPreviousGuest(stored)) : stored;
     const before = resumes ? withResumedImage(stopped) : stopped;
     if (force) return this.#force(stored, before, vm, intent);
+
     // The cache is marked as another machine's. After `ippool host replace`, a successful report clears that mark, so send one now instead
     // of waiting for the next regular report.
     if (ownership.isForeign) {
@@ -206,6 +208,7 @@ export class Starts {
         hasKeptAllAddresses: () => this.#hasKeptAllAddresses(vm),
       });
     }
+
     // Save the state first, so that after a crash during the request, the agent can abort the migration that the service may have begun.
     if (reason === 'migrate') await records.putDurably(asIncoming(before));
     try {
@@ -291,6 +294,7 @@ export class Starts {
     const needsService = reason === 'migrate' || force || startedAt !== undefined;
     const cached = needsService ? undefined : this.#fromCache(before, started, vm);
     const loan = this.#usableLoan(intent, vm, cached);
+
     const request = {
       reason,
       ...(force && { force }),
@@ -308,12 +312,14 @@ export class Starts {
       if (!(error instanceof ApiError) || error.details.awaited === undefined) throw error;
       return insist();
     };
+
     const view = (cached ?? loan) ? await this.#unlessAway(ask).catch(insistIfAwaited) : await insist();
     if (!view && loan) {
       await loan.claim();
       return { record: withLoan(started, loan.view, this.#options.now()), isCached: true };
     }
     if (!view) return { record: cached ?? started, isCached: true };
+
     // A guest that boots requests its addresses afresh, so its NICs do not keep their former entries.
     const isBooting = intent.reason !== 'attach';
     // The entries of a VM that the hypervisor has never reported may belong to another tenant's VM with the same ID.
@@ -368,6 +374,7 @@ export class Starts {
         timeout: isLate ? undefined : this.#patience(before.id),
       });
     };
+
     // The service refuses a request with an outdated epoch, because it may be an old request that was delayed. This request is current,
     // since its caller is still waiting for it, so retry it with the current epoch.
     const catchUp = (error: unknown, attempt: number) => {
@@ -377,11 +384,13 @@ export class Starts {
       seen = current;
       return 0;
     };
+
     await reporter.reportNewAddresses();
     // For a clone, report the running guests first. The original may have started from the cache, and unless the service knows that it is
     // here, the service may link the clone to the original's addresses (see core/pool/owner/link.ts).
     if (this.#isClone(before, request)) await this.#options.guests.reportNow();
     const view = await retry(() => reporter.registered(declare), catchUp);
+
     const isServed = ({ mac }: { readonly mac: string }) =>
       view.dhcp.some((entry) => entry.mac === mac && book.includes(entry));
     if (request.nics.every(isServed)) return view;

@@ -211,6 +211,7 @@ export class GuestReporter {
     const news = all.filter(
       (each) => sent?.addresses.get(addressKeyOf(each)) !== current.addresses.get(addressKeyOf(each)),
     );
+
     const texts = ofDnsmasq.map(({ text }) => text);
     this.#toldFaults = [...new Set([...this.#toldFaults, ...texts])];
     for (let isDue = current.faults !== sent?.faults; isDue || news.length + this.#refusals.length > 0; isDue = false) {
@@ -222,6 +223,7 @@ export class GuestReporter {
       });
       this.#refusals = this.#refusals.filter((each) => !refusals.includes(each));
     }
+
     this.#sent = current;
     this.#toldFaults = texts;
     this.#failures = 0;
