@@ -120,7 +120,10 @@ export function vmAttentionOf({ vm_problems = [] }: Host): Attention[] {
   return vm_problems.map(attentionFor);
 }
 
-/** Lists the problems for people: the most severe first, and without those that only follow from another. An ignored one hides nothing. */
+/**
+ * Lists the problems for people, the most severe first. A problem that only follows from another is omitted, unless that other problem is
+ * ignored.
+ */
 export function causesOf(site: SiteState, ignored: readonly string[] = []): Attention[] {
   const { summary, hosts } = site;
   const critical_drift = Math.max(0, summary.critical_drift - listedDriftsOf(summary));

@@ -153,7 +153,7 @@ function ruleFor(id: string, all: Members | undefined, operation: Declared): Ste
         yield DESCRIPTION;
         object[name] = unquoted(member);
         if (object[name] !== member && problemOf(object[name]) === undefined) continue;
-        // The schema refuses the value that stays in the body.
+        // An invalid value that decides what is released must not be ignored. Leave it in the body, so that the schema refuses it.
         if (decidesRelease(id, path, member)) continue;
         ignored.push({ path, problem });
       } else if (name !== 'warnings') {

@@ -80,7 +80,7 @@ export function successionOf(
         const replaced = await watch.poll();
         if (health) health.replacedServices = replaced;
       });
-      // This has its own ticks, because a machine that is off delays each of them.
+      // Poll silent machines on a timer of their own. A machine that is off delays each tick, and must not delay the checks above.
       everyTick(signal, fatal, (tick) => watch.pollSilent(tick));
     },
 
@@ -112,7 +112,8 @@ function siteOf(
     return [...new Set(urls)].filter((url) => URL.canParse(url)).sort();
   };
 
-  // What the store says about the time before the start proves nothing. It even lists a missing node until its registration has expired.
+  // Signs of life that were stored before this start do not show that a machine still answers. The store also keeps listing a missing
+  // node until that node's registration has expired.
   const startedAt = now();
   const lastStored = Math.max(0, ...remoteHosts().map((host) => cases.hosts.presenceOf(host).lastSeen));
   const silentNodes = () =>

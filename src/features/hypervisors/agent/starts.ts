@@ -35,8 +35,9 @@ import {
   withoutPreviousGuest,
 } from './transitions.ts';
 
-/** How long a VM that could start from the cache waits for the service, normally and while disconnected, in milliseconds. */
+/** How long a VM that could start from the cache waits for the service. */
 const PATIENCE_MS = 3000;
+/** How long it waits while the agent is disconnected. */
 const SHORT_PATIENCE_MS = 500;
 
 /** How long a start waits for an agent that has lost its cache to learn the other VMs; milliseconds. */
@@ -201,6 +202,7 @@ export class Starts {
         () => undefined,
       );
     }
+
     if (resumes) {
       await refuseUnknownMemory(stopped, {
         macs: vm.nics.map(({ mac }) => mac),
@@ -302,12 +304,14 @@ export class Starts {
       ...(hostname !== undefined && { hostname }),
       nics: reason === 'attach' ? withNamesForOlderService(this.#nicsOf(vm), before) : this.#nicsOf(vm),
     };
+
     const ask = (isLate?: () => boolean) =>
       this.#slots.runExclusive(() => (isLate?.() ? undefined : this.#ask(before, request, intent, isLate)));
     // Do not retry if no hook is waiting, because the caller then tries again by itself.
     const pause = intent.isUnseen ? () => undefined : this.#retryPolicy(vm.id);
     const insist = () => retry(ask, pause).catch(refuseUnknown);
-    // A refusal rules out the cache. If it lasts only until another host has reported, a known VM waits for that like any other.
+    // A VM that the service has refused must not start from the cache. If the service is only waiting for another host's report, keep
+    // asking, as for a VM that is not in the cache.
     const insistIfAwaited = (error: unknown) => {
       if (!(error instanceof ApiError) || error.details.awaited === undefined) throw error;
       return insist();
@@ -362,6 +366,7 @@ export class Starts {
     const { hosts, host, book, reporter, reconciler, now } = this.#options;
     let epoch = Math.max(before.epoch, before.view.epoch ?? 0);
     let seen = before.view.epoch;
+
     const declare = async () => {
       // Never force after the hook has given up, because the guest may have stopped since then, and the VM may have started on another
       // host.

@@ -101,7 +101,7 @@ export function wrongLeaseAdvice(
   const { vm_id, offset, attributes } = allocation;
   const own = network.ipAt(offset);
 
-  // The server of a relay may be outside too, but it leases addresses of this network.
+  // A server behind a DHCP relay is outside the network too. So a server counts as stray only if its lease is also outside.
   if ([lease.server, lease.ip].every((ip) => network.offsetOf(ip) === undefined)) {
     return {
       remedy: `That server is outside ${network.cidrText}, so it is probably a stray router. Find and unplug it, and then restart the guest`,

@@ -130,8 +130,8 @@ export class Chains {
     if (!isRunning) all.push(...leakLinks(subjects.slice(0, MAX_ADDRESSES)));
 
     // The refusal is past if the VM has started or moved since. The epoch is the time of the last start or move. A start from the agent's
-    // cache has no epoch yet, so a guest that runs on the refusing host counts too.
-    // The refused domain may have started as a VM of its own, without being linked to this one.
+    // cache has no epoch yet, so a guest that runs on the refusing host counts too. So does the epoch of the refused domain, which may have
+    // started as a VM of its own, without being linked to this one.
     const ofDomain = refusal ? finder.visible(scope, { vmId: refusal.vm_id }) : [];
     const isRefusalPast =
       !!refusal &&

@@ -13,7 +13,7 @@ export function reportedLinks(hosts: HostTable, scope: Scope, vm: Vm): LinkFindi
   const isInPool = vm.nics.length > 0;
   const isAboutVm = (problem: string) => {
     const id = vmNamedIn(problem);
-    // conflicts.ts explains a second guest.
+    // Skip a problem about a second guest of a VM in the pool, because conflicts.ts explains it.
     if (id === undefined || (isInPool && isAboutSecondGuest(problem))) return false;
     if (isSameVm(id, vm.linkedUuid ?? vm.id) || isSameVm(id, vm.id)) return true;
     return !isInPool && isSameHost(vmWithLossIn(problem)?.hostname, nearestHostName(vm.id) ?? vm.id);

@@ -141,7 +141,7 @@ export class DeletedNetworks {
         (origin) => {
           const network = pool.find(id);
           const due = [...restorableOf(some, origin)];
-          // A new deletion would have released them anyway.
+          // If the network has been deleted again, its allocations do not count as lost: that deletion would have released them anyway.
           if (!network) return { events: [], result: this.#find(scope, id) ? [] : due };
           visibility.requireVrf(scope, network.vrf);
 

@@ -109,7 +109,7 @@ export class Remedies {
       if (remedy !== 'import' || ids) break;
     }
 
-    // The summary reads the last comparison, which must not keep an alarm that this request has ended.
+    // The summary takes its alarms from the last comparison. Compare again, so that it drops the alarms that this request has ended.
     if (report.applied > 0 && report.remaining === 0 && reports.lastCritical.length > 0) await reports.latest();
     return report;
   }

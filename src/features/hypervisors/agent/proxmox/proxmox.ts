@@ -45,17 +45,20 @@ export async function startProxmox({ agent, log, PATH }: ProxmoxOptions): Promis
     if (outcome.error !== null && outcome.error !== status.error) log.warn(outcome.error);
     status = { ...outcome, passes: status.passes + 1 };
   };
+
   const find = async (vmid: string) => {
     const cluster = await hooks.guests.read();
     const config = cluster.vms.find((vm) => vm.vmid === vmid);
     if (!config) throw new Error(`The cluster has no VM ${JSON.stringify(vmid)}. Use a VMID from qm list or pct list`);
     return { cluster, config, guest: hooks.guests.of(config, cluster) };
   };
+
   const settle: Handler = async (vmid) => {
     const { guest } = await find(vmid);
     if (guest) await hooks.settle(guest);
     return '';
   };
+
   /** Wraps the handler of a command that a user runs, and refuses guests that are not served or not on this node. */
   const command = (
     run: (guest: ProxmoxGuest, cluster: ProxmoxCluster, hookVersion: number) => ReturnType<Handler>,
@@ -72,12 +75,15 @@ export async function startProxmox({ agent, log, PATH }: ProxmoxOptions): Promis
     'POST /proxmox/pre-start': async (vmid, _hookVersion, isForced) => {
       const { cluster, guest } = await find(vmid);
       if (!guest) return '';
+
       // A new VM may need the address or the MAC of one that was destroyed a moment ago.
       if (!agent.vms.get(guest.id)) await reconcile(reconciler.pass());
-      // One pass replaces the first addresses of a clone, and another ends their holds. After the start, those would last until its stop.
+      // A clone that changes its addresses needs two passes: one replaces its first addresses, and the next ends their holds. Run both
+      // now, because once the guest has started, the holds would last until it stops.
       for (let left = 2; left > 0 && isChangingAddresses(agent, hooks.guests, guest); left--) {
         await reconcile(reconciler.pass());
       }
+
       if (isForced) hooks.force(guest);
       const served = await hooks.preStart(guest, cluster);
 
