@@ -1,8 +1,8 @@
 // `ippool status --check`, which is silent unless a person must act, so that cron can mail its output.
 import { type Attention, ATTENTION_SEVERITIES } from '../../client/attention.ts';
 import { remedyText } from '../../base/remedy.ts';
-import { ApiError, type Host } from '../../client/client.ts';
-import { sleep } from '../../base/timing/retry.ts';
+import { ApiError, type Host, Unreachable } from '../../client/client.ts';
+import { sleep, within } from '../../base/timing/retry.ts';
 import type { Context } from '../command.ts';
 import { localAgent } from '../connect/agent-target.ts';
 import { targetOf } from '../connect/target.ts';
@@ -27,6 +27,8 @@ interface CheckResult {
 const MAX_NAMED = 10;
 /** The pause between two checks while the machine boots; milliseconds. */
 const AGAIN_MS = 3000;
+/** How long the service may take to answer its health check; milliseconds. Other requests may take minutes at a large site. */
+const HEALTH_MS = 15_000;
 
 /** @throws Unreachable; ApiError if the token may not read the list. The problems of this machine are printed first. */
 export async function checkStatus(context: Context): Promise<number> {
@@ -49,18 +51,37 @@ export async function checkStatus(context: Context): Promise<number> {
 }
 
 async function checkOnce(context: Context, ignored: readonly string[]): Promise<CheckResult> {
-  const { server } = await context.client();
+  const service = await context.client();
+  const { server } = service;
+  const refuseSilence = watchForSilence(service);
+
   const faults = await findFaults(() => checksOf({}, context.env, server), ignored);
   const local = faults.map(({ code, level, about, what, remedy }): Alarm => {
     return { kind: code, severity: level === 'problem' ? 'error' : 'warning', problem: `${about}: ${what}`, remedy };
   });
+
   try {
+    await refuseSilence();
     const others = await askService(context, ignored, local);
     return { alarms: others[0]?.kind === 'not_ready' ? [...others, ...local] : [...local, ...others] };
   } catch (error) {
     const refused = await agentTokenAlarm(context, error);
     return refused ? { alarms: [...local, refused] } : { alarms: local, error };
   }
+}
+
+/**
+ * Sends a health check, whose time limit runs while this machine is being checked.
+ *
+ * @returns a function that throws Unreachable if the service neither answers nor refuses the connection, as when its packets are dropped
+ */
+function watchForSilence(service: Client): () => Promise<unknown> {
+  const end = Date.now() + HEALTH_MS;
+  const outcome = Promise.allSettled([service.health()]);
+  const giveUp = () => {
+    throw new Unreachable(service.server, `no answer within ${HEALTH_MS / 1000} s`);
+  };
+  return () => within(Math.max(0, end - Date.now()), () => outcome, giveUp);
 }
 
 /** Returns an alarm if the service has refused the token of this host's agent. The usual advice, a login, would only hide that. */
