@@ -5,6 +5,16 @@ import { networkPage } from './pages/network.ts';
 import { consoleSite } from './site.ts';
 
 describe('the page of a network', () => {
+  it('the page of a network that was opened by name shows its edits, including a new name', async () => {
+    const { client, open } = await consoleSite();
+    const { id } = await client.networks.add({ cidr: '10.219.0.0/24', name: 'by-name' });
+    const { page } = await open('#/networks/by-name');
+    await page.getByRole('heading', { name: 'by-name' }).waitFor();
+
+    await client.networks.update(id, { name: 'renamed-since' });
+    await page.getByRole('heading', { name: 'renamed-since' }).waitFor();
+  });
+
   it("the console's network page reserves, excludes, and allocates the addresses selected in the map", async () => {
     const { client, open } = await consoleSite();
     const { id } = await client.networks.add({ cidr: '10.11.0.0/26', name: 'mapped' });

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { assertAccessible } from '../support/programs/chromium.ts';
+import { openNewSite } from './new-site.ts';
 import { palette } from './pages/palette.ts';
 import { tablePage } from './pages/table.ts';
 import { vmPage } from './pages/vm.ts';
@@ -8,6 +9,20 @@ import { MAIL } from './sample-vms.ts';
 import { consoleSite, MARKUP, sampleSite } from './site.ts';
 
 describe('the pages of VMs', () => {
+  it("on a phone, a VM's long state does not overlap its addresses", async (t) => {
+    const { client, page } = await openNewSite(t, '#/vms');
+    await page.setViewportSize({ width: 390, height: 800 });
+    await client.networks.add({ name: 'lan', cidr: '10.9.0.0/24', unique_mac: true });
+    await client.networks.add({ name: 'lan6', cidr: 'fd12:3456:789a:1::/64' });
+    await client.hosts.report('hv1', { bindings: [{ networks: ['lan'] }] });
+    await client.vms.set('web', { host: 'hvl', nics: [{ name: 'eth0', networks: ['lan', 'lan6'], mac: 'auto' }] });
+
+    await page.reload();
+    const state = await page.getByText('Unknown hypervisor').boundingBox();
+    const address = await page.getByRole('link', { name: /^fd12/ }).boundingBox();
+    assert.ok(state.x + state.width <= address.x);
+  });
+
   it("the console's VM list shows VMs by name, with their hypervisor and their addresses", async () => {
     const { page, problems } = await (await sampleSite()).open('#/vms?network=servers');
     const { row, rows, link, heading } = tablePage(page);

@@ -49,8 +49,8 @@ export function Integrity({ client, route }: PageProps) {
     <>
       <ErrorMessage error={error} />
       <p role="status">
-        {count === 0 ? 'Verified' : `${counted(count, 'inconsistency', 'inconsistencies')} in`}{' '}
-        {counted(networks, 'network')} and {counted(allocations, 'allocation')}.
+        {count === 0 ? 'Verified' : `${counted(count, 'finding')} in`} {counted(networks, 'network')} and{' '}
+        {counted(allocations, 'allocation')}.
         {replicas && ` Other nodes with the same checksum: ${replicas.same} of ${replicas.same + replicas.different}.`}
       </p>
     </>

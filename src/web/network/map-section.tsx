@@ -111,7 +111,7 @@ export function MapSection(props: SectionProps) {
               <button onClick={() => onOpen('exclude', addresses)}>Exclude this</button>
               <button
                 onClick={() => onOpen('allocate', toAllocate(network, addresses))}
-                disabled={count > most || isUnusableNetworkAddress(map, network, addresses)}
+                disabled={count > most || isUnusable(map, network, addresses)}
               >
                 Allocate this
               </button>
@@ -131,9 +131,10 @@ function toAllocate({ subnet_length }: Network, addresses: string): string {
   return subnets && range ? formatAddress(4, subnets.vmAt(range.first)) : addresses;
 }
 
-/** Whether the selection is the network address, on which the map opens, and the network does not give it out. */
-function isUnusableNetworkAddress({ marks }: Pick<NetworkMap, 'marks'>, { cidr }: Network, addresses: string): boolean {
-  return cidr.startsWith(`${addresses}/`) && marks.startsWith('x');
+/** Whether the selection is the gateway, or a network or broadcast address that the network does not give out. */
+function isUnusable({ marks }: Pick<NetworkMap, 'marks'>, { cidr, gateway }: Network, addresses: string): boolean {
+  if (cidr.startsWith(`${addresses}/`)) return marks.startsWith('x');
+  return addresses === gateway || (parseRange(addresses)?.first === parseRange(cidr)?.last && marks.endsWith('x'));
 }
 
 interface SubjectProps {

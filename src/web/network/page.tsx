@@ -4,7 +4,7 @@
  * `range-forms.tsx` has the dialogs that act on addresses, and `realization.tsx` those for the network's subnet at a provider.
  */
 
-import { useState } from 'preact/hooks';
+import { useMemo, useState } from 'preact/hooks';
 import { FillTag } from '../fill.tsx';
 import { useLoaded } from '../live.ts';
 import { Menu } from '../menu.tsx';
@@ -34,13 +34,19 @@ const FORMS = {
 
 /** The page of a network or a container: its addresses or child networks, its utilization, and its actions. */
 export function NetworkPage(props: PageProps & { readonly id: string }) {
-  const { client, live, id } = props;
+  const { client, live } = props;
+  // The URL may have the network's name. Once the ID is known, use that: events have only the ID, and the name may change.
+  const target = useMemo(() => ({ id: props.id }), [props.id]);
   const view = viewIn(props.route.query);
   const { value, error } = useLoaded(
     live,
-    () => client.networks.summary(id, view),
-    [id, view.prefix, view.by],
-    ({ type, network_id }) => network_id === id || /^(?:realization_|proposal_ended|provider_synced)/.test(type),
+    async () => {
+      const summary = await client.networks.summary(target.id, view);
+      target.id = summary.network.id;
+      return summary;
+    },
+    [target, view.prefix, view.by],
+    ({ type, network_id }) => network_id === target.id || /^(?:realization_|proposal_ended|provider_synced)/.test(type),
   );
   const [form, setForm] = useState<keyof typeof FORMS>();
   const [ranged, setRanged] = useState<{ readonly form: RangeForm; readonly range: string }>();
@@ -57,7 +63,7 @@ export function NetworkPage(props: PageProps & { readonly id: string }) {
   const isActive = status === 'active';
   const drainOrNot = () => {
     setProblem(undefined);
-    client.networks.update(id, { status: isActive ? 'deprecated' : 'active' }).catch(setProblem);
+    client.networks.update(network.id, { status: isActive ? 'deprecated' : 'active' }).catch(setProblem);
   };
   return (
     <>

@@ -7,6 +7,7 @@ import { networkStatusOf } from '../../../core/pool/network/network-status.ts';
 import { isSameVm } from '../../../core/pool/owner/normalize.ts';
 import type { WithRemedy } from '../../../base/remedy.ts';
 import { TimeSlicer } from '../../../base/timing/time-slicer.ts';
+import { isForNobody } from '../../../core/pool/reservation/reservation.ts';
 import { DAY_MS } from '../../../base/time-units.ts';
 import { isLimited, type Scope } from '../../../core/engine/scope/scope.ts';
 import type { Core } from '../../../core/engine/core.ts';
@@ -147,7 +148,7 @@ export class Verification {
     }
     for (const reservation of network.reservations.values()) {
       const { id, kind, first, last, expires_at, created_at } = reservation;
-      const isPermanent = kind === 'host' || kind === 'former_end';
+      const isPermanent = kind === 'host' || kind === 'former_end' || isForNobody(reservation);
       if (expires_at !== undefined || isPermanent || now - created_at < DAY_MS) continue;
       const object = { ...spanOf(network, { first, last }), kind: 'reservation', id } as const;
       add('long_running_reservation', object, 'has been reserved for more than a day, without an end');

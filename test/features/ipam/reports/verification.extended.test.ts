@@ -99,11 +99,16 @@ describe('verification.run', () => {
     assert.deepEqual(await found(app), [`history_mismatch ${ipOf(located)}`]);
   });
 
-  it('the consistency check reports a day-old reservation with low severity, and an allocation in a deprecated network with medium', async () => {
+  it("the consistency check reports a VM's day-old reservation with low severity, and an allocation in a deprecated network with medium", async () => {
     const app = await start();
     await app.networks.update(SCOPE, 'v6', { status: 'deprecated' });
     const range = { first: 0x0a0000c8n, last: 0x0a0000c8n, family: 4 } as const;
-    await app.reservations.add(SCOPE, 'default', { range, reason: 'router', owner: undefined, expires_at: undefined });
+    await app.reservations.add(SCOPE, 'default', {
+      range,
+      reason: 'planned',
+      owner: { vm_id: 'later', nic: '' },
+      expires_at: undefined,
+    });
     app.pass(DAY_MS);
     const { conflicts } = await app.verification.run(SCOPE);
     assert.deepEqual(
@@ -113,6 +118,14 @@ describe('verification.run', () => {
         ['allocation_in_inactive_network', 'medium'],
       ],
     );
+  });
+
+  it('the consistency check accepts a permanent reservation for nobody', async () => {
+    const app = await start();
+    const range = { first: 0x0a0000c8n, last: 0x0a0000c8n, family: 4 } as const;
+    await app.reservations.add(SCOPE, 'default', { range, reason: 'router', owner: undefined, expires_at: undefined });
+    app.pass(DAY_MS);
+    assert.deepEqual(await found(app), []);
   });
 
   it('the consistency check reports a cluster node whose data has a different checksum, but not to a tenant', async () => {
