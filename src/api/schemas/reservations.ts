@@ -72,6 +72,12 @@ export const Reservation = Type.Object({
   nic: Type.String(),
   expires_at: Type.Union([Time, Type.Null()]),
   created_at: Time,
+  vms_inside: Type.Optional(
+    Type.Object(
+      { count: Type.Integer(), first: Type.Array(Type.Object({ vm_id: Type.String(), ip: Type.String() })) },
+      { description: 'only when a range for nobody is added around VMs: their number, and up to ten of them' },
+    ),
+  ),
 });
 export type Reservation = Static<typeof Reservation>;
 export const ReservationList = Type.Array(Reservation);

@@ -6,11 +6,11 @@ import type { Owner } from '../pool/events/events.ts';
 import type { Network } from '../pool/network/network.ts';
 import { isSameVm } from '../pool/owner/normalize.ts';
 import { isReservedFor } from '../pool/reservation/owners.ts';
-import { isForNobody, type Reservation } from '../pool/reservation/reservation.ts';
+import type { Reservation } from '../pool/reservation/reservation.ts';
 import { shellWord } from '../../base/shell-quote.ts';
 
 /**
- * Returns why a new reservation will not take effect by itself, and what to do about that.
+ * Returns why a new reservation for a VM will not take effect by itself, and what to do about that.
  *
  * @param ofVm the allocations of the reservation's VM in all networks
  */
@@ -20,7 +20,6 @@ export function reservationWarningOf(
   ofVm: readonly LocatedAllocation[],
 ): string | undefined {
   const { owner, first, last } = reservation;
-  if (isForNobody(reservation)) return surroundedVmWarningOf(network, reservation);
   if (!owner || network.within(reservation)) return undefined;
 
   const linked = ofVm.find((each) => each.network.vrf === network.vrf && !isSameVm(each.allocation.vm_id, owner.vm_id));
@@ -56,14 +55,6 @@ export function reservationWarningOf(
       ? `run: ${declarationOf(network, owner, ip)}`
       : 'name it when you declare all its NICs (vm set --ip or --nic)';
   return `${ip} is outside the ranges of the network, and will not be chosen. To give it to ${owner.vm_id}, ${remedy}`;
-}
-
-/** Devices need no warning, because a range is usually reserved for their sake. */
-function surroundedVmWarningOf(network: Network, reservation: Reservation): string | undefined {
-  for (const { vm_id, offset } of network.touching([network.assignable.around(reservation)])) {
-    if (vm_id !== '') return `VMs in this range keep their addresses, such as ${vm_id} at ${network.ipAt(offset)}`;
-  }
-  return undefined;
 }
 
 function declarationOf({ id }: Network, { vm_id, nic }: Owner, ip: string): string {

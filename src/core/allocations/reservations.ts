@@ -6,10 +6,11 @@ import {
   type ReservationSpec,
 } from '../pool/decide/reservation.ts';
 import { invalid, PoolError } from '../../base/errors.ts';
+import { TimeSlicer } from '../../base/timing/time-slicer.ts';
 import type { ReservationAdded } from '../pool/events/events.ts';
 import type { Network } from '../pool/network/network.ts';
 import { reservationOf } from '../pool/events/event-records.ts';
-import type { Reservation } from '../pool/reservation/reservation.ts';
+import { isForNobody, type Reservation } from '../pool/reservation/reservation.ts';
 import { reservationKindOf } from '../pool/reservation/reservation-kind.ts';
 import { supports } from '../store/formats.ts';
 import { newId } from '../engine/id.ts';
@@ -35,6 +36,17 @@ export interface LocatedReservation {
   readonly network: Network;
   readonly reservation: Reservation;
 }
+
+/** The VMs that have addresses inside a reservation. */
+export interface VmsInside {
+  readonly count: number;
+  /** The first of those that the caller may see, each with its lowest address there. */
+  readonly first: { vm_id: string; ip: string }[];
+}
+
+const MAX_NAMED = 10;
+/** The cost of decoding an allocation; see {@link TimeSlicer.isDue}. */
+const DECODE = 50;
 
 /** The use cases of reservations. A network is named by its id, name, or CIDR. */
 export class Reservations {
@@ -104,6 +116,25 @@ export class Reservations {
         this.#visibility.canSeeAllocation(scope, each.allocation.attributes),
     );
     return reservationWarningOf(network, reservation, visible);
+  }
+
+  /** Finds the VMs inside a reservation for nobody, if there are any. Devices do not count, because a range is usually reserved for them. */
+  async vmsInside(scope: Scope, { network, reservation }: LocatedReservation): Promise<VmsInside | undefined> {
+    if (!isForNobody(reservation)) return undefined;
+
+    const ids = new Set<string>();
+    const first: VmsInside['first'] = [];
+    const slicer = new TimeSlicer();
+    for (const allocation of network.touching([network.assignable.around(reservation)])) {
+      if (slicer.isDue(DECODE)) await slicer.pause();
+      const { vm_id, offset } = allocation;
+      if (vm_id === '' || ids.has(vm_id)) continue;
+
+      ids.add(vm_id);
+      const isVisible = this.#visibility.visible(scope, allocation) && !this.#visibility.hidesOwner(scope, allocation);
+      if (isVisible && first.length < MAX_NAMED) first.push({ vm_id, ip: network.ipAt(offset) });
+    }
+    return ids.size === 0 ? undefined : { count: ids.size, first };
   }
 
   /** Removes a reservation. @throws PoolError `reservation_not_found`; `address_reserved` for a hold; the precondition's error */

@@ -14,10 +14,10 @@ function etagOf(representation: object): string {
   return `"${hash.slice(0, 32)}"`;
 }
 
-/** Responds with an object and its ETag. */
-export function respondTagged(ctx: Context, status: number, representation: object): void {
+/** Responds with an object and its ETag. @param more fields that only this response has, which the ETag does not cover */
+export function respondTagged(ctx: Context, status: number, representation: object, more?: object): void {
   ctx.set('ETag', etagOf(representation));
-  respondJson(ctx, status, representation);
+  respondJson(ctx, status, more ? { ...representation, ...more } : representation);
 }
 
 /**

@@ -1,6 +1,7 @@
 import type { RESERVATION_OPERATIONS } from '../../../api/operations/reservations.ts';
+import { plural } from '../../../base/plural.ts';
 import { isPlaced } from '../../../base/net/placement.ts';
-import type { Reservations } from '../../../core/allocations/reservations.ts';
+import type { Reservations, VmsInside } from '../../../core/allocations/reservations.ts';
 import type { Handlers } from '../endpoints.ts';
 import { parseIfMatch, respondTagged } from '../etag.ts';
 import { respondAll } from '../pagination.ts';
@@ -29,9 +30,10 @@ export function reservationHandlers({ reservations }: Services): Handlers<typeof
 
     'POST /api/v1/networks/{network}/reservations': async (ctx, { params, query, body }) => {
       const added = await reservations.add(scopeOf(ctx), params.network, reservationRequestOf(body), query.vrf);
-      const warning = reservations.warningOf(scopeOf(ctx), added);
+      const vms_inside = await reservations.vmsInside(scopeOf(ctx), added);
+      const warning = vms_inside ? describeVmsInside(vms_inside) : reservations.warningOf(scopeOf(ctx), added);
       if (warning !== undefined) addWarnings(ctx, warning);
-      respondTagged(ctx, 201, view.reservation(added));
+      respondTagged(ctx, 201, view.reservation(added), { vms_inside });
     },
 
     'GET /api/v1/networks/{network}/reservations/{reservation}': async (ctx, { params, query }) => {
@@ -45,4 +47,11 @@ export function reservationHandlers({ reservations }: Services): Handlers<typeof
       respondEmpty(ctx);
     },
   };
+}
+
+/** Long IDs are cut, because the text becomes a header. */
+function describeVmsInside({ count, first }: VmsInside): string {
+  const names = first.map(({ vm_id, ip }) => `${vm_id.slice(0, 64)} at ${ip}`);
+  if (count > first.length) names.push(`${plural(count - first.length, 'VM')} not shown`);
+  return `VMs in this range keep their addresses: ${names.join(', ')}`;
 }

@@ -22,6 +22,35 @@ async function start() {
 }
 
 describe('POST /api/v1/networks/{id}/reservations', () => {
+  it('a reservation around VMs counts them and names the first ten, and its ETag is that of later reads', async () => {
+    const { post, get } = await startSite({ cidr: '10.2.0.0/24' });
+    const ask = (more: object) => post('/allocations', { network: 'default', ...more });
+    await ask({ hostname: 'printer' });
+    for (let n = 3; n <= 14; n++) await ask({ vm_id: `vm${n}` });
+    await ask({ vm_id: 'vm3', nic: 'eth1' });
+
+    const path = '/networks/default/reservations';
+    const { status, body, headers } = await post<Reservation>(path, {
+      range: '10.2.0.2-10.2.0.19',
+      reason: 'balancer',
+    });
+    const first = Array.from({ length: 10 }, (_, at) => ({ vm_id: `vm${at + 3}`, ip: `10.2.0.${at + 3}` }));
+    assert.deepEqual([status, body.vms_inside], [201, { count: 12, first }]);
+    assert.match(headers.warning, /: vm3 at 10\.2\.0\.3, .*vm12 at 10\.2\.0\.12, 2 VMs not shown/);
+    assert.equal((await get(`${path}/${body.id}`)).headers.etag, headers.etag);
+  });
+
+  it("a reservation around the VMs of two hosts names only those of the caller's host", async () => {
+    const { ask, reserve, reservations, id } = await start();
+    await ask('a', { host: 'hv1' });
+    await ask('b', { host: 'hv2' });
+    const added = await reservations.get(SCOPE, id, (await reserve('10.1.0.1-10.1.0.4')).body.id);
+    for (const limit of [{ host: 'hv2' }, { join: { host: 'hv2' } }]) {
+      const inside = await reservations.vmsInside({ ...SCOPE, ...limit }, added);
+      assert.deepEqual(inside, { count: 2, first: [{ vm_id: 'b', ip: '10.1.0.2' }] });
+    }
+  });
+
   it('a reservation in a network can cover a single address, a range, or a CIDR', async () => {
     const { reserve, ask, stats, id, get, path } = await start();
     const { status, body } = await reserve('10.1.0.1-10.1.0.2');
