@@ -52,7 +52,11 @@ const FLAGS: readonly Flag[] = [
   { ...NETWORK_FLAG, help: 'Network of the pool (default: default)' },
   VRF_FLAG,
   { name: 'range', kind: 'text', help: 'An address, a range a-b, or a CIDR' },
-  { name: 'share', kind: 'text', help: 'Instead of --range: a percentage of the network, placed where there is room' },
+  {
+    name: 'share',
+    kind: 'text',
+    help: 'Instead of --range: a percentage of the network, placed where no other pool is',
+  },
   { name: 'purpose', kind: 'text', allowsEmpty: true, help: 'Purpose: dhcp, static, vip, nat, or any other text' },
   {
     name: 'strategy',
