@@ -8,23 +8,25 @@
  *              layout.ts combines the choices into a `TableLayout`, and safeguards.ts limits the harm of a wrong one.
  * - rows/      converts tables (table-rows.ts), static hosts, and JSON into `FileRows`.
  * - checks/    compares the rows with each other and with the service: its networks (known-networks.ts), its refusals (row-check.ts), and
- *              the devices that the import would replace (stored-devices.ts).
+ *              the devices that the import would replace (stored-devices.ts). unused-addresses.ts then names every other address.
  * - requests/  divides rows or an export into requests, sends them, and adds up the outcome.
  */
 
-import { countLines } from './formats/csv.ts';
-import { fileError, reading } from '../base/input/file-error.ts';
-import { otherAddressesIn } from './formats/hosts/other-addresses.ts';
+import { countLines, type OnWideRow } from './formats/csv.ts';
+import { fileError, lineError, reading } from '../base/input/file-error.ts';
+import { otherGatewaysIn } from './formats/hosts/other-gateways.ts';
+import { passagesOfSheets, passagesOfText } from './formats/whole-text.ts';
+import type { TextFormat } from './formats/format.ts';
 import { readStaticHosts } from './formats/hosts/read.ts';
 import { isObject, readJson } from '../base/input/json.ts';
 import { textProblemOf } from '../base/input/other-kinds.ts';
-import { HEADER_WITHIN } from './formats/table.ts';
-import { choiceError, isMapped } from './columns/choices.ts';
+import { HEADER_WITHIN, type InputTable } from './formats/table.ts';
+import { choiceError, isMapped, NO_STRICT_REMEDY } from './columns/choices.ts';
 import { type ExportRecord, recordsOfDocument } from './rows/export-records.ts';
 import type { FileRows } from './rows/file-rows.ts';
 import { rowsOfHosts } from './rows/host-rows.ts';
 import { rowsOfJson } from './rows/json-rows.ts';
-import { counterOf, tolerantCounterOf } from './columns/layout.ts';
+import { counterOf, isExportHeader, tolerantCounterOf } from './columns/layout.ts';
 import { implyChosen } from './checks/missing-networks.ts';
 import { joinRvTools } from './rows/rvtools.ts';
 import { type ReadOptions, rowsOfTables } from './rows/table-rows.ts';
@@ -49,43 +51,81 @@ export async function readImportFile(content: FileContent, options: ReadOptions)
 async function readContent(found: FileContent, options: ReadOptions): Promise<ExportFile | FileRows> {
   const { file, choices, warn } = options;
   const content = overridden(found, options);
-  if (content.format !== 'workbook') {
-    const { format, text } = content;
-    if (choices.sheets.length > 0) throw choiceError('sheet', `needs a workbook, which ${file} is not`);
-    if (!/\S/.test(text)) throw fileError(file, 'is empty');
-    if (format.endsWith('-leases') || (format === 'dhcpd' && /^(?:lease|ia-\w\w) .*\{/m.test(text))) {
-      throw fileError(file, 'is a lease file: report it with ippool observe');
-    }
-    if (format !== 'table' && choices.vrfs.size > 0) {
-      throw choiceError('rename-vrf', `needs a table, which ${file} is not`);
-    }
-    // Detect files that only resemble the format: BIND's syntax looks like dhcpd's, and a TOML list of tables begins like JSON.
-    const isLookalike = format === 'dhcpd' ? !/\b(?:host|subnet6?)\s/i.test(text) : /^\s*\[\[\w/.test(text);
-    const problem = isLookalike ? textProblemOf(text) : undefined;
-    if (problem !== undefined) throw fileError(file, problem);
-    if (format === 'json') {
-      if (isMapped(choices)) throw choiceError('map', `needs a table, but ${file} is JSON`);
-      const value = readJson(text, file);
-      const isExport = isObject(value) && value.format === 'ippool';
-      return isExport ? { records: () => recordsOfDocument(value, text, file) } : rowsOfJson(value, text, file, warn);
-    }
-    countLines(text, file);
-    const hosts = readStaticHosts(format, text, file);
-    if (hosts) return rowsOfHosts(hosts, otherAddressesIn(format, text, hosts), options);
+  if (content.format === 'workbook') return readTables(content, options);
+
+  const { format, text } = content;
+  checkText(format, text, options);
+
+  if (format === 'json') {
+    if (isMapped(choices)) throw choiceError('map', `needs a table, but ${file} is JSON`);
+    const value = readJson(text, file);
+    const isExport = isObject(value) && value.format === 'ippool';
+    return isExport ? { records: () => recordsOfDocument(value, text, file) } : rowsOfJson(value, text, file, warn);
   }
+
+  countLines(text, file);
+  const hosts = readStaticHosts(format, text, file);
+  if (!hosts) return readTables(content, options);
+
+  const rows = rowsOfHosts(hosts, otherGatewaysIn(format, text, hosts), options);
+  rows.wholeText = passagesOfText(format, text);
+  return rows;
+}
+
+/** @throws PoolError for a text that cannot be imported, or to which a choice does not apply */
+function checkText(format: TextFormat, text: string, { file, choices }: ReadOptions): void {
+  if (choices.sheets.length > 0) throw choiceError('sheet', `needs a workbook, which ${file} is not`);
+  if (!/\S/.test(text)) throw fileError(file, 'is empty');
+  if (format.endsWith('-leases') || (format === 'dhcpd' && /^(?:lease|ia-\w\w) .*\{/m.test(text))) {
+    throw fileError(file, 'is a lease file: report it with ippool observe');
+  }
+  if (format !== 'table' && choices.vrfs.size > 0) {
+    throw choiceError('rename-vrf', `needs a table, which ${file} is not`);
+  }
+
+  // Detect files that only resemble the format: BIND's syntax looks like dhcpd's, and a TOML list of tables begins like JSON.
+  const isLookalike = format === 'dhcpd' ? !/\b(?:host|subnet6?)\s/i.test(text) : /^\s*\[\[\w/.test(text);
+  const problem = isLookalike ? textProblemOf(text) : undefined;
+  if (problem !== undefined) throw fileError(file, problem);
+}
+
+async function readTables(content: FileContent, options: ReadOptions): Promise<FileRows> {
+  const { file, purpose, choices, warn } = options;
+  const wideRows = new Map<number, string>();
+  const onWideRow: OnWideRow = (line, problem) => {
+    if (choices.isStrict === false) wideRows.set(line, problem);
+    else throw lineError(file, line, purpose === 'import' ? `${problem}. ${NO_STRICT_REMEDY}` : problem);
+  };
+
   let count = counterOf(choices.columns);
-  let tables = await tablesOf(content, file, count);
-  if (options.purpose === 'import' && tables.every(({ header }) => count(header.cells) === 0)) {
+  let tables = await tablesOf(content, file, count, onWideRow);
+  if (purpose === 'import' && tables.every(({ header }) => count(header.cells) === 0)) {
     count = tolerantCounterOf(choices.columns);
-    tables = await tablesOf(content, file, count);
+    tables = await tablesOf(content, file, count, onWideRow);
   }
   options.onTables?.(tables);
+
   const chosen = chosenSheets(tables, choices.sheets);
   const skipped = tables.filter((table) => !chosen.includes(table)).map(({ sheet }) => sheet);
   if (choices.sheets.length === 0 && skipped.length > 0) {
     warn(`${file} is an export of RVTools, so only its VMs are imported. Skipped the sheets ${skipped.join(', ')}`);
   }
-  return rowsOfTables(joinRvTools(chosen), options, count);
+
+  const rows = await rowsOfTables(joinRvTools(chosen), options, count);
+  for (const [line, problem] of wideRows) rows.add('allocations', line, { skipped: `it ${problem}` });
+
+  if (!chosen.every(isExported)) {
+    rows.wholeText =
+      content.format === 'workbook'
+        ? passagesOfSheets(chosen, isExported)
+        : passagesOfText(content.format, content.text);
+  }
+  return rows;
+}
+
+/** Whether `ippool export` has written a table of allocations or of networks. */
+function isExported({ header }: InputTable): boolean {
+  return isExportHeader(header) || ['kind', 'pools', 'cooldown_policy'].every((name) => header.cells.includes(name));
 }
 
 /**

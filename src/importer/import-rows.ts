@@ -1,6 +1,7 @@
 import type { Warn } from '../base/input/decode.ts';
 import type { Progress } from './requests/progress.ts';
 import { batchesOf, batchesOfGroups, type ImportBatch, partOfBatch } from './requests/batches.ts';
+import type { ReadChoices } from './columns/choices.ts';
 import type { FileRows } from './rows/file-rows.ts';
 import { compareWithStored } from './checks/stored-devices.ts';
 import { type ImportClient, runImport } from './requests/import-run.ts';
@@ -16,7 +17,7 @@ import { completeVms } from './checks/vm-rows.ts';
 export interface RowImportOptions {
   readonly client: ImportClient;
   readonly file: string;
-  readonly isStrict: boolean;
+  readonly isStrict: ReadChoices['isStrict'];
   readonly warn: Warn;
   /** Starts to show the progress of a step. */
   readonly progress: (rows: number, what: string) => Promise<Progress>;
@@ -33,28 +34,31 @@ export async function checkRows(rows: FileRows, options: RowImportOptions): Prom
   await completeVms(rows, client);
   await matchHosts(rows, client, warn);
   await networks.assignVlans(warn);
-  await networks.listUnusedAddresses();
   await networks.checkBareRanges(warn);
+
   const expendable = isStrict ? new Set<string>() : rows.guessed;
   const check = {
     client,
     rows,
     networks,
-    isLenient: !rows.hasOwnFormat && !isStrict,
+    isLenient: !(isStrict ?? rows.hasOwnFormat),
     isStrict,
     expendable,
     nicOf: nicNamer(rows),
   };
   const totals = new Totals();
+  if (isStrict === false) rows.leaveOutUnsafe();
   for (const row of rows.unsafe) totals.refused.push(row);
   for (const row of rows.invalid) {
     if (check.isLenient) rows.leftOut.push({ list: row.list, line: row.line, reason: row.reason });
     else totals.refused.push(row);
   }
+
   const batches = batchesOf(rows, file);
   if (batches.length > 1) {
     warn(`${file} takes ${batches.length} requests. If the import is interrupted, run it again to continue`);
   }
+
   const progress = await options.progress(countOf(batches), 'checking');
   try {
     const rivals = batches.length > 1 ? batchesOfGroups(rows, rivalsOf(rows.allocations, batches)) : [];
@@ -70,9 +74,11 @@ export async function checkRows(rows: FileRows, options: RowImportOptions): Prom
   } finally {
     progress.stop();
   }
+
   await networks.checkGateways(totals, warn);
   await networks.suggestMissing();
   if (totals.refused.length === 0) await compareWithStored(rows, client, networks);
+  await networks.listUnusedAddresses(totals);
   return totals;
 }
 

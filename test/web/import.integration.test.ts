@@ -42,6 +42,16 @@ describe('the import page', () => {
     await shows('Would import 2 networks');
   });
 
+  it("the console's refusal names the option that leaves out what is invalid", async (t) => {
+    const { page, choose, shows } = await start(t);
+    await choose('lab.csv', 'Name,IP,MAC,Notes\nfir,10.6.0.10,see the sticker,its card has 10.6.0.2');
+    await shows('turn on "Skip what is invalid" in the options');
+    await page.getByText('reservations, strictness').click();
+    await page.getByLabel('Skip what is invalid').check();
+    await shows('Would import 0 networks and 1 allocation');
+    await shows('10.6.0.2 is only mentioned');
+  });
+
   it("after importing a spreadsheet that lists a firewall, the console offers to make the firewall's IP the gateway", async (t) => {
     const { page, client, choose, shows, importButton, act } = await start(t);
     await choose('lan.csv', 'IP Address,Netmask,Name,VLAN\n10.7.0.1,/24,firewall,7\n10.7.0.5,/24,printer,7');

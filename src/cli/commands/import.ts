@@ -31,7 +31,11 @@ export const importing: Command = {
     { name: 'add-network', kind: 'list', help: 'CIDRs of missing networks to add for the addresses of the file' },
     { name: 'skip-unnamed', kind: 'switch', help: 'Leave out rows that have only an address' },
     { name: 'set-aside', kind: 'switch', help: 'Also record addresses in reservations that name no VM' },
-    { name: 'strict', kind: 'switch', help: "Refuse another program's file if any row is invalid" },
+    {
+      name: 'strict',
+      kind: 'switch',
+      help: 'Refuse the file if any row is invalid; --no-strict leaves out what is invalid',
+    },
     { name: 'dry-run', kind: 'switch', help: 'Only show what would happen and which rows are refused' },
   ],
   flagGroups: { 'Reading the file': ['format', 'date-order', 'utc-offset', 'rename-vrf'] },
@@ -86,7 +90,7 @@ async function importFile(context: Context, choices: ReadChoices, warned: readon
 
   const plain = importClientOf(await client());
   const service = input.on('set-aside') ? run.withReservationsOpen(plain) : plain;
-  const options = { client: service, file, isStrict: input.on('strict'), warn, progress };
+  const options = { client: service, file, isStrict: choices.isStrict, warn, progress };
   const checked = await checkRows(source, options);
   if (!isDry && !choices.networks && (await acceptsNetworks(out, file, source))) {
     return importFile(context, { ...choices, networks: source.suggestedNetworks }, warnings);

@@ -6,6 +6,7 @@ import type { Output } from '../output/output.ts';
 import { oneLine } from '../output/printable.ts';
 import type { ListLayout } from '../output/table.ts';
 import { describePlace, type FileRows } from '../../importer/rows/file-rows.ts';
+import { NO_STRICT_REMEDY } from '../../importer/columns/choices.ts';
 import { describeMissing, withoutRepeats } from '../../importer/checks/missing-networks.ts';
 import {
   describeNothing,
@@ -82,7 +83,7 @@ export async function reportImport(out: Output, summary: PrintedImport): Promise
     const rows = `${plural(refused.length, 'row')} refused`;
     const text =
       totals.imported === 0
-        ? `Nothing was imported: ${rows}`
+        ? `Nothing was imported: ${rows}${source ? `. ${NO_STRICT_REMEDY}` : ''}`
         : `The import stopped partway: ${rows}. Correct the file and import it again; rows that are already imported are skipped`;
     out.note(`ippool: ${text}`);
     return EXIT_REFUSED;

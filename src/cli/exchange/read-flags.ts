@@ -40,6 +40,7 @@ export function choicesOf(input: Input): ReadChoices {
     dates: { order: input.oneOf('date-order', DATE_ORDERS), offset: input.text('utc-offset') },
     vrfs: new Map(pairsOf(input, 'rename-vrf', 'OLD=NEW')),
     skipsUnnamed: input.on('skip-unnamed'),
+    isStrict: input.switch('strict'),
     networks: input.list('add-network'),
   });
 }

@@ -4,7 +4,7 @@ import { isObject } from '../../base/input/json.ts';
 import { type Address, BITS, type Family, formatAddress, parseAddress } from '../../base/net/address.ts';
 import { type Cidr, contains, formatCidr, lastAddress, overlaps, parseCidr } from '../../base/net/cidr.ts';
 import { cidrRangeOf } from '../../base/net/placement.ts';
-import { parseRange } from '../../base/net/range.ts';
+import { formatRange, parseRange } from '../../base/net/range.ts';
 import { DEFAULT_VRF } from '../../base/net/vrf.ts';
 import { addressIn } from '../formats/spelling.ts';
 import type { Warn } from '../../base/input/decode.ts';
@@ -38,7 +38,6 @@ export class KnownNetworks {
     const { networks } = this.#rows;
     if (networks.indexes().length === 0) return;
     const known = await this.#all();
-    const keyOf = ({ cidr, vrf }: NetworkOfImport) => `${String(vrf)} ${formatCidr(cidr)}`;
     const existing = new Map(known.filter(({ id }) => id !== undefined).map((each) => [keyOf(each), each]));
     for (const network of known) {
       const { index, cidr, ranges = [] } = network;
@@ -84,7 +83,7 @@ export class KnownNetworks {
       const added = { ...network, gateway: isSet ? gateway : undefined };
       this.#rows.addNetwork(added);
       known.push({ cidr, vrf: vrf ?? DEFAULT_VRF, gateway: added.gateway });
-      if (!isSet) this.#gaps.push({ cidr, vrf, gateway });
+      if (!isSet && gateway !== undefined) this.#gaps.push({ cidr, vrf, gateway });
     }
   }
 
@@ -125,24 +124,37 @@ export class KnownNetworks {
    * and so could be allocated. Call it after the rows have been checked, because the advice depends on the rows that remain.
    */
   async checkGateways(checked: Totals, warn: Warn): Promise<void> {
-    const known = this.#rows.gateways.size === 0 ? [] : await this.#all();
+    const known = this.#rows.gateways.size + this.#rows.networks.indexes().length === 0 ? [] : await this.#all();
     for (const gateway of this.#rows.gateways) {
       const address = parseAddress(gateway);
       const around = known.filter(({ cidr }) => address && contains(cidr, address));
       if (around[0] && around.every((each) => each.gateway !== gateway)) this.#addGap(around[0], gateway);
     }
+
+    if (this.#rows.wholeText) this.#addMissingGateways(known, checked);
     warnOfGateways(this.#rows, this.#gaps, checked, warn);
   }
 
-  #addGap({ cidr, vrf }: NetworkOfImport, gateway: string): void {
+  /** Adds a gap for each new network that has no gateway, unless its row says `none` or the network has a gap already. */
+  #addMissingGateways(known: readonly NetworkOfImport[], { refused }: Totals): void {
+    const settled = new Set([...known.filter(({ id }) => id !== undefined), ...this.#gaps].map(keyOf));
+    const refusedLines = new Set(refused.filter(({ list }) => list === 'networks').map(({ line }) => line));
+    for (const network of known) {
+      const { index, gateway } = network;
+      if (index === undefined || gateway !== undefined || settled.has(keyOf(network))) continue;
+      if (!refusedLines.has(this.#rows.networks.lineOf(index))) this.#addGap(network);
+    }
+  }
+
+  #addGap({ cidr, vrf }: NetworkOfImport, gateway?: string): void {
     this.#gaps.push({ cidr, vrf: vrf === DEFAULT_VRF ? undefined : String(vrf), gateway });
   }
 
-  /** Lists the addresses that the file only mentions. */
-  async listUnusedAddresses(): Promise<void> {
-    if (this.#rows.mentions.length === 0) return;
-    const gateways = [...this.#rows.gateways, ...this.#gaps.flatMap(({ gateway }) => gateway ?? [])];
-    listUnusedAddresses(this.#rows, await this.#all(), gateways);
+  /** Lists the addresses that the file only mentions. Call it last, because it skips what other notes and warnings name. */
+  async listUnusedAddresses(checked: Totals): Promise<void> {
+    if (!this.#rows.wholeText && this.#rows.mentions.length === 0) return;
+    const gateways = this.#gaps.flatMap(({ gateway }) => gateway ?? []);
+    listUnusedAddresses(this.#rows, checked, await this.#all(), gateways);
   }
 
   /**
@@ -172,7 +184,11 @@ export class KnownNetworks {
         warn(`The range in ${describePlace(rows.placeOf(line))} counts as in use, and takes ${share}`);
       } else {
         const remedy = 'if all of its addresses are in use, give the row the status "reserved"';
-        rows.leftOut.push({ list: 'allocations', line, reason: `the range would take ${share}: ${remedy}` });
+        rows.leftOut.push({
+          list: 'allocations',
+          line,
+          reason: `the range ${formatRange(range)} would take ${share}: ${remedy}`,
+        });
         rows.allocations.remove(index);
       }
     }
@@ -236,6 +252,10 @@ export class KnownNetworks {
       return cidr ? { ...origin, name, cidr, vrf: row.vrf ?? DEFAULT_VRF, gateway, vlan, ranges } : [];
     });
   }
+}
+
+function keyOf({ cidr, vrf = DEFAULT_VRF }: Pick<NetworkOfImport, 'cidr' | 'vrf'>): string {
+  return `${String(vrf)} ${formatCidr(cidr)}`;
 }
 
 function hasAddressIn({ ranges = [] }: NetworkOfImport, cidr: Cidr): boolean {

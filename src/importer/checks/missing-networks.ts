@@ -65,8 +65,11 @@ export function describeMissing({ outsideNetworks: { size }, suggestedNetworks }
 
 /** Keeps only the first note about a missing network; {@link describeMissing} counts them all. */
 export function withoutRepeats<Note extends RowNote>(notes: readonly Note[], rows: FileRows | undefined): Note[] {
-  const isMissing = ({ list, line, reason }: RowNote) =>
-    list === 'allocations' && rows?.outsideNetworks.has(line) === true && reason.includes('network');
+  const isMissing = (note: RowNote) =>
+    note.list === 'allocations' &&
+    rows?.outsideNetworks.has(note.line) === true &&
+    note.reason.includes('network') &&
+    !rows.unused.has(note);
   const first = notes.find(isMissing);
   return notes.filter((note) => note === first || !isMissing(note));
 }

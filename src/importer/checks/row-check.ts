@@ -51,8 +51,8 @@ export interface RowCheckOptions {
   readonly networks: KnownNetworks;
   /** Whether a refused row is imported without the refused field, or else left out. If false, only some problems are repaired. */
   readonly isLenient: boolean;
-  /** Whether the user wants any invalid row to stop the import. */
-  readonly isStrict: boolean;
+  /** True if the user wants any invalid row to stop the import, and false if none may. */
+  readonly isStrict: boolean | undefined;
   /** The fields that may be dropped from a refused row even without `isLenient`. */
   readonly expendable: ReadonlySet<string>;
   /** Returns a name for the VM's NIC with this MAC, or undefined for the VM's first NIC. */
@@ -90,16 +90,19 @@ async function repair(
 ): Promise<boolean> {
   const { rows, networks, expendable } = options;
   const isSecond = list === 'allocations' && rows.seconds.has(index);
-  if (code === 'address_taken' && !isSecond && rows.conflicting.has(rows[list].lineOf(index))) return false;
+  const isConflict = code === 'address_taken' && !isSecond && rows.conflicting.has(rows[list].lineOf(index));
+  if (isConflict && options.isStrict !== false) return false;
+
   // A column of second addresses may repeat the addresses of other rows. A duplicate in the main column's list of addresses is an error.
   const isDuplicate = code === 'address_taken' && rows.withAddressList.has(rows[list].lineOf(index));
   const isLenient = options.isLenient || (isSecond && !options.isStrict && !isDuplicate);
-  const row = rows[list].at(index);
-  if (!isObject(row)) return false;
+  const sent = rows[list].at(index);
+  const row = isObject(sent) ? sent : {};
   const note = { list, line: rows[list].lineOf(index) };
   const merged = options.isStrict ? [] : (rows.merged.get(note.line) ?? []);
   const isExpendable =
     expendable.has(field) || merged.includes(field) || (!options.isStrict && NEWER_SETTINGS.includes(field));
+
   const leaveOut = (reason: string) => {
     if (isSecond) rows.changed.push({ ...note, reason: `without its second address ${String(row.ip)}: ${reason}` });
     else rows.leftOut.push({ ...note, reason });
@@ -109,6 +112,7 @@ async function repair(
     rows.changed.push({ ...note, reason: `${reason}: ${error}` });
     rows[list].replace(index, { ...row, ...fields });
   };
+
   const ordinary = list === 'allocations' ? remedyOf(options, row, { field, code }) : undefined;
   if (ordinary) {
     const { reason, fields } = ordinary;
@@ -120,21 +124,24 @@ async function repair(
     }
     return true;
   }
+
   const isRetried = isLenient && typeof row.vrf === 'string';
   if (code === 'network_not_found' && typeof row.ip === 'string' && !isSecond && !isRetried) {
     const named = field === 'network' ? parseCidr(String(row.network ?? row.cidr)) : undefined;
     if (named) rows.prefixes.set(named.base, named);
     if (named ?? field === 'ip') rows.outsideNetworks.set(note.line, row.ip);
   }
+
+  // Without its VM, a row that has no address would get a new one at each run.
+  const isOptional = OPTIONAL.has(field) && (field !== 'vm_id' || row.ip !== undefined);
   const role =
     list === 'allocations' && /^(?:invalid_address|address_reserved)$/.test(code) && (await roleOf(row, networks));
   if (role) {
     leaveOut(`${String(row.ip)} is the ${role}, which ippool never allocates`);
-  } else if (OPTIONAL.has(field) && row[field] !== undefined && (isLenient || isExpendable)) {
+  } else if (isOptional && row[field] !== undefined && (isLenient || isExpendable)) {
     change(`without ${field}`, { [field]: undefined, ...(field === 'vm_id' && { nic: undefined }) });
-  }
-  // The VM already has another address in this network. Import this address without its owner, because it is still in use.
-  else if (code === 'address_mismatch' && row.vm_id !== undefined && (isLenient || merged.includes('vm_id'))) {
+  } else if (code === 'address_mismatch' && row.vm_id !== undefined && (isLenient || merged.includes('vm_id'))) {
+    // The VM already has another address in this network. Import this address without its owner, because it is still in use.
     change('without vm_id', { vm_id: undefined, nic: undefined });
   } else if (!isLenient) {
     return false;

@@ -69,6 +69,7 @@ export async function compareWithStored(rows: FileRows, client: ImportClient, ne
     } else {
       known.add(own);
       for (const reason of replacementsOf({ ...row, mac: identity.mac }, own)) note(index, reason);
+      for (const reason of hostAndLeaseOf(row, own)) note(index, reason);
     }
   }
   for (const line of adding) rows.existing.delete(line);
@@ -76,7 +77,7 @@ export async function compareWithStored(rows: FileRows, client: ImportClient, ne
     for (const { subject, former, isNamesake } of formerOf(row, identity, own, stored)) {
       if (known.has(former) || !isOfVrfAndFamily(former)) continue;
       known.add(former);
-      const command = `ippool release ${former.ip}${former.vrf === DEFAULT_VRF ? '' : ` --vrf ${shellWord(former.vrf)}`}`;
+      const command = `ippool release ${addressWordsOf(former)}`;
       const advice = isNamesake ? '' : `. If that is no longer in use, run ${command}`;
       note(index, `${subject} also keeps the address ${former.ip}${advice}`);
     }
@@ -115,6 +116,27 @@ function* replacementsOf(row: Row, stored: NetworkAllocation): Generator<string>
   if (typeof claimant === 'string' && !isSameHostOrShortName(claimant, name)) {
     yield `it gives ${device} to the VM ${claimant}`;
   }
+}
+
+/** Says if a row moves its VM to another hypervisor, and if it has another expiry than the allocation, which an import does not change. */
+function* hostAndLeaseOf(row: Row, stored: NetworkAllocation): Generator<string> {
+  const { ip, vm_id, host, linked_uuid, expires_at } = stored;
+  if (vm_id !== null && host !== undefined && typeof row.host === 'string' && row.host !== host) {
+    yield linked_uuid === undefined
+      ? `it moves ${vm_id} from the hypervisor ${host} to ${row.host}`
+      : `without its hypervisor: ${vm_id} is on ${host}`;
+  }
+
+  const listed = typeof row.expires_at === 'string' ? Date.parse(row.expires_at) : undefined;
+  if (!expires_at) {
+    if (listed !== undefined) yield `without its expiry: ${ip} stays permanent, because an import changes no lease`;
+  } else if (listed === undefined ? vm_id === null : listed !== Date.parse(expires_at)) {
+    yield `the lease of ${ip} still ends at ${expires_at}: to change that, run ippool renew ${addressWordsOf(stored)} --ttl TIME`;
+  }
+}
+
+function addressWordsOf({ ip, vrf }: NetworkAllocation): string {
+  return vrf === DEFAULT_VRF ? ip : `${ip} --vrf ${shellWord(vrf)}`;
 }
 
 function textsOf(value: unknown): string[] {

@@ -1,53 +1,124 @@
 import { networkWordsOf } from '../../base/remedy.ts';
 import { clipSpans, joinSpans, type Span } from '../../base/collections/span.ts';
 import { isObject } from '../../base/input/json.ts';
-import type { Mention } from '../formats/mentions.ts';
+import { type Mention, mentionsIn } from '../formats/mentions.ts';
 import { formatAddress } from '../../base/net/address.ts';
 import { formatCidr, lastAddress } from '../../base/net/cidr.ts';
 import { formatRange, parseRange, type Range } from '../../base/net/range.ts';
 import { DEFAULT_VRF } from '../../base/net/vrf.ts';
 import { saysInUse } from '../columns/cells.ts';
 import type { FileRows, NetworkOfImport } from '../rows/file-rows.ts';
+import { importOutcomeOf } from '../requests/outcome.ts';
+import type { Totals } from '../requests/totals.ts';
+import { withoutRepeats } from './missing-networks.ts';
 import { requestedRangeOf } from './overlapping-rows.ts';
 
+/** An example in an error message, whose addresses are not those of the file. */
+const EXAMPLE = /such as \S+/g;
+/** The end of a word that would pass for the first group of the IPv6 address after it, as in `card:fd00::5`. */
+const LABEL_END = /[g-z][\da-f]{0,8}:(?!:)/gi;
+
 /**
- * Lists what a file mentions outside of its rows: each address and range that is in a known network, and so could go to a VM, and each
- * network of a title that is not added. This one check serves all formats: their readers only collect `rows.mentions`.
+ * Lists each address and range of a file that is in a known network, but is neither imported nor named in another note, and each network
+ * of a title that is not added. This one search serves all formats. It only reports.
  *
  * @param gateways the gateways that get a warning of their own
  */
 export function listUnusedAddresses(
   rows: FileRows,
+  checked: Totals,
   known: readonly NetworkOfImport[],
   gateways: readonly string[],
 ): void {
   const imported = importedSpansOf(rows);
-  const seen = new Set([...gateways, ...rows.implied.map(({ cidr }) => formatCidr(cidr))]);
-  const remedyOf = (mention: Mention, text: string): string | undefined => {
+  const seen = new Set([...gateways, ...[...rows.implied, ...known].map(({ cidr }) => formatCidr(cidr))]);
+  const found: { line: number; text: string; remedy: string }[] = [];
+  const examine = (mention: Mention) => {
     const { family, first, last } = mention.range;
-    const network = known.find(({ cidr }) => cidr.family === family && cidr.base <= last && first <= lastAddress(cidr));
-    if (!network) {
-      return rows.titledNetworks.has(text) ? `if you need this network, run ippool network add ${text}` : undefined;
-    }
     const [taken] = clipSpans(imported[family], first, last);
-    if (describesNetwork(mention, network) || (taken?.first === first && taken.last === last)) return undefined;
-    const where = networkWordsOf(
-      formatCidr(network.cidr),
-      network.vrf === DEFAULT_VRF ? undefined : String(network.vrf),
-    );
-    if (mention.gateway && !network.gateway) {
-      return `if it is the gateway, set it with ippool network update ${where} --gateway ${text}`;
-    }
-    const condition = taken ? 'if VMs must not get its other addresses' : 'if it is in use and not yet recorded';
-    return `${condition}, run ippool reservation add ${text} --network ${where}`;
-  };
-  for (const mention of rows.mentions.toSorted((a, b) => a.line - b.line)) {
-    const { line, range, cidr } = mention;
-    const text = cidr && range.first !== range.last ? formatCidr(cidr) : formatRange(range);
-    const remedy = seen.has(text) ? undefined : remedyOf(mention, text);
+    if (taken?.first === first && taken.last === last) return;
+
+    const text = textOf(mention);
+    if (seen.has(text)) return;
     seen.add(text);
-    if (remedy !== undefined) rows.add('allocations', line, { skipped: `${text} is only mentioned: ${remedy}` });
+
+    const network = known.find(({ cidr }) => cidr.family === family && cidr.base <= last && first <= lastAddress(cidr));
+    if (network && !describesNetwork(mention, network)) {
+      found.push({ line: mention.line, text, remedy: remedyOf(mention, network, taken !== undefined) });
+    } else if (!network && rows.titledNetworks.has(text)) {
+      found.push({ line: mention.line, text, remedy: `if you need this network, run ippool network add ${text}` });
+    }
+  };
+
+  // The readers' mentions come first, because they complete abbreviations such as `.100`, and join a range's two cells.
+  for (const mention of rows.mentions.toSorted((a, b) => a.line - b.line)) examine(mention);
+
+  // A refused file loses nothing, and its invalid rows would be listed twice.
+  if (checked.refused.length === 0) {
+    for (const mention of unaccountedIn(rows, checked)) examine(mention);
   }
+  if (found.length === 0) return;
+
+  const kept = new Set(
+    [rows.networks, rows.allocations].flatMap((list) => list.indexes().map((at) => list.lineOf(at))),
+  );
+  for (const { line } of checked.leftOut) kept.delete(line);
+  for (const { line, text, remedy } of found) {
+    const isInKeptRow = kept.has(line);
+    const reason = `${text} is only mentioned${isInKeptRow ? ' (the row itself is kept)' : ''}: ${remedy}`;
+    rows.unused.set({ list: 'allocations', line, reason }, { isInKeptRow });
+  }
+}
+
+/** Searches the whole text, apart from free rows, the networks' own ranges, and the addresses that a printed note names. */
+function* unaccountedIn(rows: FileRows, checked: Totals): Generator<Mention> {
+  const { changed, leftOut } = importOutcomeOf(checked, rows);
+  const notes = [...changed, ...withoutRepeats(leftOut, rows)];
+  const named = new Set(
+    notes.flatMap(({ line, reason }) => mentionsIn(line, reason.replaceAll(EXAMPLE, '')).flatMap(spellingsOf)),
+  );
+
+  const settings = rows.networks.indexes().flatMap((index) => {
+    const row = rows.networks.at(index);
+    const text = isObject(row) ? JSON.stringify([row.gateway, row.ranges, row.excluded, row.pools]) : '';
+    return mentionsIn(rows.networks.lineOf(index), text);
+  });
+  for (const setting of settings) named.add(textOf(setting));
+
+  // A range may have its ends in two cells. In any other line, the same address may be that of a device.
+  const ends = new Set(
+    [...rows.mentions, ...settings].flatMap((each) => spellingsOf(each).map((text) => `${each.line} ${text}`)),
+  );
+
+  for (const { line, text } of rows.wholeText ?? []) {
+    if (rows.skipped.get(line) === 'free') continue;
+    for (const mention of mentionsIn(line, text.replaceAll(LABEL_END, '$& '))) {
+      const spelling = textOf(mention);
+      if (!named.has(spelling) && !ends.has(`${line} ${spelling}`)) yield mention;
+    }
+  }
+}
+
+/** Returns the text of a mention, and the ends of a range that is not a prefix. */
+function spellingsOf(mention: Mention): string[] {
+  const text = textOf(mention);
+  return [text, ...text.split('-')];
+}
+
+function textOf({ range, cidr }: Mention): string {
+  return cidr && range.first !== range.last ? formatCidr(cidr) : formatRange(range);
+}
+
+function remedyOf(mention: Mention, { cidr, vrf, gateway }: NetworkOfImport, isPartlyImported: boolean): string {
+  const text = textOf(mention);
+  const where = networkWordsOf(formatCidr(cidr), vrf === DEFAULT_VRF ? undefined : String(vrf));
+  if (mention.gateway && !gateway) {
+    return `if it is the gateway, set it with ippool network update ${where} --gateway ${text}`;
+  }
+  const condition = isPartlyImported
+    ? 'if VMs must not get its other addresses'
+    : 'if it is in use and not yet recorded';
+  return `${condition}, run ippool reservation add ${text} --network ${where}`;
 }
 
 /** Whether a mention is the network itself, its usable range, or an address that it never allocates. */
@@ -62,10 +133,16 @@ function describesNetwork({ range, cidr: prefix, text }: Mention, { cidr, gatewa
 }
 
 function importedSpansOf({ allocations }: FileRows): Record<Range['family'], Span[]> {
-  const ranges = allocations.indexes().flatMap((index) => {
+  const spans: Record<Range['family'], { first: bigint; last: bigint }[]> = { 4: [], 6: [] };
+  for (const index of allocations.indexes()) {
     const row = allocations.at(index);
-    return requestedRangeOf(row) ?? (isObject(row) ? parseRange(String(row.ip)) : undefined) ?? [];
-  });
-  const spansOf = (wanted: Range['family']) => joinSpans(ranges.filter(({ family }) => family === wanted));
-  return { 4: spansOf(4), 6: spansOf(6) };
+    const range = requestedRangeOf(row) ?? (isObject(row) ? parseRange(String(row.ip ?? row.ip_address)) : undefined);
+    if (!range) continue;
+
+    // Join neighbors at once, so that a large file in the order of its addresses takes little memory.
+    const previous = spans[range.family].at(-1);
+    if (previous?.last === range.first - 1n) previous.last = range.last;
+    else spans[range.family].push({ first: range.first, last: range.last });
+  }
+  return { 4: joinSpans(spans[4]), 6: joinSpans(spans[6]) };
 }

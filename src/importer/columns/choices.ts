@@ -9,6 +9,9 @@ import { shellQuoted } from '../../base/shell-quote.ts';
 
 export const IMPORT_FORMATS = ['csv', 'json'] as const;
 
+/** The remedy that ends a refusal over a cell, a row, or a table. */
+export const NO_STRICT_REMEDY = 'To leave out what is invalid, import the file with --no-strict';
+
 export interface ReadChoices {
   /** If undefined, the format is detected from the content. */
   readonly format: (typeof IMPORT_FORMATS)[number] | undefined;
@@ -20,6 +23,8 @@ export interface ReadChoices {
   readonly vrfs: ReadonlyMap<string, string>;
   /** Whether rows that have only an address are free. */
   readonly skipsUnnamed: boolean;
+  /** Whether something invalid stops the import. If undefined, that depends on the file and on what is invalid. */
+  readonly isStrict?: boolean | undefined;
   /** The CIDRs of networks to add, which the file does not describe. */
   readonly networks?: readonly string[] | undefined;
 }

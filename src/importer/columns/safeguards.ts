@@ -161,22 +161,26 @@ export class Safeguards {
 
 /** Refuses the rows of a VM that the service has on another hypervisor, unless an address or a MAC shows that both are the same VM. */
 export function checkAgainstStored(rows: FileRows, stored: StoredAllocations): void {
-  const strangers = new Map<string, { readonly line: number; readonly problem: string }>();
+  if (rows.withGuessedVm.size === 0) return;
+
+  const suspects = new Map<number, { readonly vm_id: string; readonly problem: string }>();
   const recognized = new Set<string>();
-  for (const index of rows.withGuessedVm.size === 0 ? [] : rows.allocations.indexes()) {
+  for (const index of rows.allocations.indexes()) {
     const row = rows.allocations.at(index);
     const line = rows.allocations.lineOf(index);
     if (!isObject(row) || typeof row.vm_id !== 'string') continue;
     const { vm_id, host, ip, mac } = row;
     const own = stored.ofVm(vm_id, row.vrf);
     if ((ip ?? mac) === undefined || own.some((each) => each.ip === ip || each.mac === mac)) recognized.add(vm_id);
-    if (typeof host !== 'string' || !rows.withGuessedVm.has(line) || strangers.has(vm_id)) continue;
+
+    if (typeof host !== 'string' || !rows.withGuessedVm.has(line)) continue;
     const other = own.find((each) => each.host !== undefined && !isSameHostOrShortName(each.host, host));
     const problem =
       other && `${quotedExcerpt(vm_id)} is on ${host} here, but ippool has it on ${other.host ?? ''}, with ${other.ip}`;
-    if (problem) strangers.set(vm_id, { line, problem });
+    if (problem) suspects.set(line, { vm_id, problem });
   }
-  for (const [vm_id, { line, problem }] of strangers) if (!recognized.has(vm_id)) refuseNamesake(rows, line, problem);
+
+  for (const [line, { vm_id, problem }] of suspects) if (!recognized.has(vm_id)) refuseNamesake(rows, line, problem);
 }
 
 function refuseNamesake(rows: FileRows, line: number, problem: string): void {

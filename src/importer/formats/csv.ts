@@ -17,15 +17,28 @@ const CHUNK = 16_384;
 /** Maximum number of characters in a row. */
 const ROW_LENGTH = MIB;
 
+/** Is told of a row that has more cells than the header, each time that the rows are iterated. Unless it throws, the row is skipped. */
+export type OnWideRow = (line: number, problem: string) => void;
+
+interface CsvOptions {
+  /** The number of the text's first line in its file. */
+  readonly firstLine?: number;
+  readonly onWideRow?: OnWideRow | undefined;
+}
+
 /**
  * Reads a table as spreadsheets write it and people type it: with any usual separator, a line `sep=;`, titles above the header,
  * empty rows, and quotes inside of cells. The rows are parsed while they are iterated.
  *
  * @param text decoded, with \n for line ends
- * @param firstLine the number of the text's first line in its file
  * @throws PoolError `import_refused` that names the line, also from iterating the rows
  */
-export function readCsv(text: string, file: string, count: HeadingCounter, firstLine = 1): InputTable {
+export function readCsv(
+  text: string,
+  file: string,
+  count: HeadingCounter,
+  { firstLine = 1, onWideRow }: CsvOptions = {},
+): InputTable {
   const lines = countLines(text, file, ROW_LENGTH);
   const [declaration = '', declared] = /^"?sep=(.)"?[,;\t]*(?=\n)/i.exec(text) ?? [];
   const body = text.slice(declaration.length);
@@ -43,7 +56,11 @@ export function readCsv(text: string, file: string, count: HeadingCounter, first
       if (row.line <= header.line) continue;
       if (row.cells.findLastIndex((cell) => cell !== '') >= width) {
         const problem = 'has more cells than the header: put quotes around any cell that contains the separator';
-        if (count(row.cells) === 0) throw lineError(file, row.line, problem);
+        if (count(row.cells) === 0) {
+          if (!onWideRow) throw lineError(file, row.line, problem);
+          onWideRow(row.line, problem);
+          continue;
+        }
         width = row.cells.length; // this row is the header of another table in the same file
       }
       yield row;

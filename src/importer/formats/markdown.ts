@@ -1,4 +1,4 @@
-import { countLines, readCsv } from './csv.ts';
+import { countLines, type OnWideRow, readCsv } from './csv.ts';
 import { addressIn, hasAddress } from './spelling.ts';
 import {
   HEADER_WITHIN,
@@ -27,7 +27,7 @@ export function isMarkdown(text: string): boolean {
 }
 
 /** Reads each table of a page. The text above a table may name its network, so a table of settings counts as text. */
-export function readMarkdown(text: string, file: string, count: HeadingCounter): InputTable[] {
+export function readMarkdown(text: string, file: string, count: HeadingCounter, onWideRow?: OnWideRow): InputTable[] {
   countLines(text, file);
   const lines = text.replaceAll('\\|', BAR).split('\n');
   const textRows = (start: number, end?: number): InputRow[] =>
@@ -48,10 +48,12 @@ export function readMarkdown(text: string, file: string, count: HeadingCounter):
   const tables = extents.filter((extent) => !hasSettings(extent));
   return (tables.length > 0 ? tables : extents).map(({ start, end }, index, all) => {
     const body = lines.slice(start, end).map((line) => (RULE.test(line) ? '' : line));
-    const found = readCsv(body.join('\n'), file, count, start + 1);
+    const found = readCsv(body.join('\n'), file, count, { firstLine: start + 1, onWideRow });
     // The header is the row above the rule. A converted spreadsheet has its title there, though, and its header among the rows.
     const isMistaken = isAboveRule(lines, start) && found.header.line > start + 1 && !isHeaderOfRows(found, count);
-    const table = isMistaken ? readCsv(['sep=|', ...body].join('\n'), file, () => 0, start) : found;
+    const table = isMistaken
+      ? readCsv(['sep=|', ...body].join('\n'), file, () => 0, { firstLine: start, onWideRow })
+      : found;
     function* rows(): Generator<InputRow> {
       for (const row of table.rows) yield plainRow(row);
     }

@@ -1,4 +1,4 @@
-import { readCsv } from './csv.ts';
+import { type OnWideRow, readCsv } from './csv.ts';
 import { isMarkdown, readMarkdown } from './markdown.ts';
 import type { HeadingCounter, InputRow, InputTable } from './table.ts';
 
@@ -7,15 +7,20 @@ const INCUS_ROW = /^[\w-]+,[A-Z]+,(?:(?:"[^"]*"|[^,"\n]*),){2}(?:CONTAINER|VIRTU
 const INCUS_HEADER = 'NAME,STATE,IPV4,IPV6,TYPE,SNAPSHOTS';
 
 /** Reads the output of `incus list`, a page in Markdown, or any table with borders of `+---+`. Returns undefined for any other text. */
-export function readPrintedTables(text: string, file: string, count: HeadingCounter): InputTable[] | undefined {
+export function readPrintedTables(
+  text: string,
+  file: string,
+  count: HeadingCounter,
+  onWideRow?: OnWideRow,
+): InputTable[] | undefined {
   if (/^\s*\+-[-+]+\n\|/.test(text)) {
     const borders = /^\+[-+= ]+\+$/gm;
-    const table = readCsv(text.replaceAll(borders, ''), file, count);
+    const table = readCsv(text.replaceAll(borders, ''), file, count, { onWideRow });
     // Only a table with borders between its rows can have a row of several lines.
     const hasTallRows = (text.match(borders) ?? []).length > 3 || table.header.cells.includes('IPV4');
     return [hasTallRows ? { ...table, rows: joinLines(table.rows) } : table];
   }
-  if (isMarkdown(text)) return readMarkdown(text, file, count);
+  if (isMarkdown(text)) return readMarkdown(text, file, count, onWideRow);
   const incus = INCUS_ROW.exec(text);
   if (!incus) return undefined;
   const table = readCsv(`${INCUS_HEADER}${incus[1] === undefined ? '' : ',LOCATION'}\n${text}`, file, count);

@@ -26,11 +26,16 @@ export interface ImportOutcome {
 /** @param source provides the rows that were changed or not sent; undefined for an export */
 export function importOutcomeOf(totals: Totals, source: FileRows | undefined): ImportOutcome {
   const refused = totals.refused.toSorted(byLine);
-  const leftOut = [...(source?.leftOut ?? []), ...totals.leftOut].sort(byLine);
-  const gone = new Set([...leftOut, ...(source?.unsafe ?? [])].map(({ list, line }) => `${list} ${line}`));
+  const skipped = [...(source?.leftOut ?? []), ...totals.leftOut];
+  const gone = new Set([...skipped, ...(source?.unsafe ?? [])].map(({ list, line }) => `${list} ${line}`));
   const changed = (source?.changed ?? []).filter(({ list, line }) => !gone.has(`${list} ${line}`)).sort(byLine);
   const added = changed.filter(({ list, line }) => list !== 'allocations' || !source?.existing.has(line));
-  return { lists: linesOf(totals, added, leftOut, refused), changed, leftOut, refused };
+
+  // A note on a total or a repeated header would tell the user nothing.
+  const withData = skipped.filter(({ line }) => source?.skipped.get(line) !== 'layout');
+  const leftOut = [...withData, ...(source?.unused.keys() ?? [])].sort(byLine);
+  const wholeLines = leftOut.filter((note) => !source?.unused.get(note)?.isInKeptRow);
+  return { lists: linesOf(totals, added, wholeLines, refused), changed, leftOut, refused };
 }
 
 /** Says what an import that stopped partway has done, and how to finish it. */
@@ -46,15 +51,15 @@ export function describeStop({ totals, failed }: ImportStop, source?: FileRows):
 }
 
 /** The warning for a file of which nothing is imported, refused, or already there; undefined for any other file. */
-export function describeNothing(
-  { counts, unchanged, refused }: Totals,
-  source: FileRows | undefined,
-): string | undefined {
+export function describeNothing(totals: Totals, source: FileRows | undefined): string | undefined {
+  const { counts, unchanged, refused } = totals;
   // Do not warn for an export, which may be empty. Do not warn if the file implies a network either: an implied network that already exists
   // is not sent, so the service has not counted it.
   if (!source || source.implied.length > 0 || unchanged + refused.length > 0) return undefined;
   if (Object.values(counts).some((count) => count > 0)) return undefined;
-  const remedy = source.leftOut.length > 0 ? 'See why each row is left out' : 'Check that this is the right file';
+
+  const { leftOut } = importOutcomeOf(totals, source);
+  const remedy = leftOut.length > 0 ? 'See why each row is left out' : 'Check that this is the right file';
   return `Nothing is imported: no row was understood as a network, or as an address in use in a known network. ${remedy}`;
 }
 

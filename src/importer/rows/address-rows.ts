@@ -94,7 +94,7 @@ export class AddressRows {
     if (block.ip !== undefined && vlan !== undefined) {
       this.#options.onVlan(line, { ip: block.ip, vrf: common.vrf, text: vlan });
     }
-    if (FREE.test(status)) return { skipped: `it is ${status.toLowerCase()}` };
+    if (FREE.test(status)) return { skipped: `it is ${status.toLowerCase()}`, kind: 'free' };
     if (status !== '' && !IN_USE.test(status) && !OF_MACHINE.test(status) && this.#notes.size < 20) {
       this.#note(line, `the status ${quotedExcerpt(status)} is unknown, and counts as in use`);
     }
@@ -102,7 +102,8 @@ export class AddressRows {
       this.#note(line, 'a row without an address or a VM gets a new address at each run');
     }
     if (block.ip !== undefined && this.#hasNames && NAMING.every((field) => FREE.test(values[field] ?? 'free'))) {
-      if (choices.skipsUnnamed && flagOf(values.gateway) !== true) return { skipped: 'it has only an address' };
+      if (choices.skipsUnnamed && flagOf(values.gateway) !== true)
+        return { skipped: 'it has only an address', kind: 'free' };
       this.#note(
         line,
         'an address without a name or a status counts as in use; ippool import --skip-unnamed leaves it out',

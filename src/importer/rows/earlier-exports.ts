@@ -18,6 +18,12 @@ export function fromEarlierExport(networks: readonly unknown[], allocations: rea
   });
 }
 
+/** Whether an earlier `export` or `journal export` has written these networks. */
+export function isEarlierExport(networks: readonly unknown[]): boolean {
+  const isExported = (row: unknown) => isObject(row) && 'strategy' in row && ('drain' in row || 'id' in row);
+  return networks.length > 0 && networks.every(isExported);
+}
+
 /** Whether rows are from the first `journal export`, which left out the length of every range. */
 export function lacksRangeLengths(networks: readonly unknown[], allocations: readonly unknown[]): boolean {
   const isStored = (row: unknown) => isObject(row) && row.id !== undefined && row.created_at === undefined;

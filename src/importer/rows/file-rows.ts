@@ -1,5 +1,6 @@
 import type { RouterAllocation } from '../../base/remedy.ts';
 import type { Mention } from '../formats/mentions.ts';
+import type { Passage } from '../formats/whole-text.ts';
 import { type Cidr, formatCidr } from '../../base/net/cidr.ts';
 import type { Range } from '../../base/net/range.ts';
 import { RowList } from './row-list.ts';
@@ -7,10 +8,13 @@ import type { RefusedRow, RowNote } from '../requests/totals.ts';
 
 export type RowListName = 'networks' | 'allocations';
 
+/** A row is `free` if it says that its addresses are not in use, and `layout` if it has no data, like a total. */
+type SkippedKind = 'free' | 'layout';
+
 /** The result of converting a table row: a request, or the reason why the row is skipped or invalid. */
 export type Converted =
   | { readonly item: Readonly<Record<string, unknown>>; readonly changes: readonly string[] }
-  | { readonly skipped: string }
+  | { readonly skipped: string; readonly kind?: SkippedKind }
   | { readonly invalid: string; readonly field: string };
 
 /** A network that a file mentions beside its addresses, in a title, a netmask, or a subnet. */
@@ -64,7 +68,7 @@ export class FileRows {
   readonly changed: RowNote[] = [];
   /** Rows that cannot be turned into a request. */
   readonly invalid: RefusedRow[] = [];
-  /** The rows that safeguards.ts has refused. They stop the import of any file. */
+  /** The rows that safeguards.ts has refused. They stop the import of any file, except with --no-strict. */
   readonly unsafe: RefusedRow[] = [];
   /** Whether ippool has written the file. */
   isExport = false;
@@ -90,8 +94,14 @@ export class FileRows {
   readonly routers: PossibleRouter[] = [];
   /** The cells of a column of VLANs in a table of addresses; see vlans.ts. */
   readonly vlans = new RowList();
-  /** The addresses in titles, notes, skipped tables, and options; see unused-addresses.ts. */
+  /** The addresses in titles, skipped tables, and options. Unlike the rest of the text, they may give a network its gateway. */
   readonly mentions: Mention[] = [];
+  /** The text for unused-addresses.ts, which can be iterated once; undefined for an export of ippool. */
+  wholeText: Iterable<Passage> | undefined;
+  /** The notes on addresses that are only mentioned. */
+  readonly unused = new Map<RowNote, { readonly isInKeptRow: boolean }>();
+  /** The kinds of the skipped rows, by their lines. */
+  readonly skipped = new Map<number, SkippedKind>();
   /** The CIDRs among the mentions that a title gives as networks. */
   readonly titledNetworks = new Set<string>();
   /** The networks implied by the prefix lengths of addresses, by first address. They are only suggested, never added automatically. */
@@ -131,6 +141,7 @@ export class FileRows {
   add(list: RowListName, line: number, row: Converted): void {
     if ('skipped' in row) {
       this.leftOut.push({ list, line, reason: row.skipped });
+      if (row.kind) this.skipped.set(line, row.kind);
     } else if ('invalid' in row) {
       this.invalid.push({ list, line, reason: row.invalid, field: row.field, code: 'invalid_request' });
     } else {
@@ -141,6 +152,15 @@ export class FileRows {
 
   refuse(line: number, field: string, reason: string): void {
     this.unsafe.push({ list: 'allocations', line, reason, field, code: 'invalid_request' });
+  }
+
+  /** Leaves out the rows that would otherwise stop the import as unsafe. */
+  leaveOutUnsafe(): void {
+    const lines = new Set(this.unsafe.map(({ line }) => line));
+    for (const index of this.allocations.indexes()) {
+      if (lines.has(this.allocations.lineOf(index))) this.allocations.remove(index);
+    }
+    for (const { list, line, reason } of this.unsafe.splice(0)) this.leftOut.push({ list, line, reason });
   }
 
   /** Keeps the second address of a row for {@link appendSeconds}. The row's other notes were already recorded with its first address. */

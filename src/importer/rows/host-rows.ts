@@ -17,7 +17,7 @@ import type { ReadOptions } from './table-rows.ts';
  */
 export function rowsOfHosts(
   { hosts, networks, skipped }: StaticHosts,
-  others: readonly Mention[],
+  gateways: readonly Mention[],
   options: ReadOptions,
 ): FileRows {
   const { file, choices, warn } = options;
@@ -27,7 +27,7 @@ export function rowsOfHosts(
   if (hosts.length + networks.length + skipped.length === 0) throw fileError(file, 'has no static hosts or subnets');
   const isOwner = choices.columns.some(({ field }) => field === 'vm_id');
   const rows = new FileRows();
-  rows.mention(others);
+  rows.mention(gateways);
   for (const network of networks) rows.imply({ ...network, gateway: addressIn(network.gateway ?? '') });
   for (const { line, reason } of skipped) rows.add('allocations', line, { skipped: reason });
   for (const host of hosts) rows.add('allocations', host.line, requestOf(host, isOwner ? host.name : undefined));

@@ -3,7 +3,8 @@ import { fileError, quotedExcerpt } from '../../base/input/file-error.ts';
 import { isObject, linesOfItems } from '../../base/input/json.ts';
 import { ROW_LIMIT } from '../../base/input/limits.ts';
 import { addressIn } from '../formats/spelling.ts';
-import { fromEarlierExport, lacksRangeLengths } from './earlier-exports.ts';
+import { passagesOfText } from '../formats/whole-text.ts';
+import { fromEarlierExport, isEarlierExport, lacksRangeLengths } from './earlier-exports.ts';
 import { FileRows } from './file-rows.ts';
 import { ADDRESS_FIELDS } from '../columns/vocabulary.ts';
 
@@ -44,6 +45,7 @@ export function rowsOfJson(value: unknown, text: string, file: string, warn: (te
   const lines = linesOfItems(text);
   const rows = new FileRows();
   rows.hasOwnFormat = true;
+  if (!isEarlierExport(networks)) rows.wholeText = passagesOfText('json', text);
   networks.forEach((row, index) => rows.networks.add(lines.get('networks')?.[index] ?? 1, row));
   const starts = lines.get(Array.isArray(value) ? '' : 'allocations') ?? lines.get('data');
   fromEarlierExport(networks, allocations).forEach((row, index) => rows.allocations.add(starts?.[index] ?? 1, row));

@@ -1,6 +1,6 @@
 import { type Fields, headingKeyOf } from '../formats/columns.ts';
 import { quotedExcerpt } from '../../base/input/file-error.ts';
-import { addressIn, networkIn, rangeIn } from '../formats/spelling.ts';
+import { addressIn, hasAddress, networkIn, rangeIn } from '../formats/spelling.ts';
 import { BITS } from '../../base/net/address.ts';
 import { type Cidr, contains, formatCidr, lastAddress, parseCidr } from '../../base/net/cidr.ts';
 import { formatRange } from '../../base/net/range.ts';
@@ -59,8 +59,12 @@ function ownRow(values: Fields, layout: TableLayout, vrfs: VrfNames) {
 
 function listedRow(values: Fields, layout: TableLayout, vrfs: VrfNames): Converted {
   const status = values.status?.toLowerCase() ?? 'active';
-  if (FREE.test(status)) return { skipped: `it is ${status}` };
+  if (FREE.test(status)) return { skipped: `it is ${status}`, kind: 'free' };
   if (values.cidr?.endsWith('(folder)')) return { skipped: 'it is a folder' };
+  if (values.cidr !== undefined && !hasAddress(values.cidr)) {
+    return { invalid: `${quotedExcerpt(values.cidr)} is not a network such as 10.0.1.0/24`, field: 'cidr' };
+  }
+
   const { item, changes } = ownRow(values, layout, vrfs);
   const isContainer = status === 'container' || values.type?.toLowerCase() === 'container';
   if (!STATUS.test(status) && !isContainer) changes.push(`the status ${quotedExcerpt(status)} becomes active`);

@@ -5,11 +5,12 @@ import { fileError, quotedExcerpt } from '../../base/input/file-error.ts';
 import { hasAddress, networkIn } from '../formats/spelling.ts';
 import { type HeadingCounter, type InputRow, type InputTable, isTitleRow } from '../formats/table.ts';
 import type { Warn } from '../../base/input/decode.ts';
+import { PoolError } from '../../base/errors.ts';
 import { formatCidr } from '../../base/net/cidr.ts';
 import type { Progress } from '../requests/progress.ts';
 import { AddressRows } from './address-rows.ts';
 import { cellValuesOf, rangeTextOf, saysInUse, withWholeVmId } from '../columns/cells.ts';
-import { type Converted, FileRows } from './file-rows.ts';
+import { type Converted, describePlace, FileRows } from './file-rows.ts';
 import { VrfNames } from '../columns/foreign-names.ts';
 import { type DescribeReading, inferColumns, type Inferred, type TableSample } from '../columns/inferred-columns.ts';
 import { ANY_LABEL, labelKeyOf, withLabels } from '../columns/label-columns.ts';
@@ -26,7 +27,7 @@ import {
   type TableLayout,
 } from '../columns/layout.ts';
 import { convertNetworks } from './network-rows.ts';
-import { mapFlag, type ReadChoices } from '../columns/choices.ts';
+import { mapFlag, NO_STRICT_REMEDY, type ReadChoices } from '../columns/choices.ts';
 import { conflictingLinesOf, isRvTools, rvToolsColumns } from './rvtools.ts';
 import { type KnownNetwork, Safeguards } from '../columns/safeguards.ts';
 import { splitByAddress } from './split-row.ts';
@@ -88,7 +89,8 @@ export async function rowsOfTables(
     if (sheet !== undefined) titled = titledNetworksOf([], sheet);
     retitle([...(prose?.above ?? []), ...table.titles], sheet);
     const text = { titled: () => titled, mention, retitle };
-    const isRead = known.includes(table) && (await readTable({ table, text, offset, rows, vrfs }, options, count));
+    const reading = { table, text, offset, rows, vrfs, hasOtherTables: known.length > 1 };
+    const isRead = known.includes(table) && (await readTable(reading, options, count));
     if (!isRead) {
       if (tables.length > 1) warn(`Ignored ${tableNameOf(table, file)}: ${whyIgnored(table)}`);
       if (!known.includes(table)) mention(withGatewaysLabeled(table));
@@ -110,7 +112,7 @@ async function readTable(reading: Reading, options: ReadOptions, count: HeadingC
     for (const part of partsOf(reading.table, count)) {
       if ('sample' in part) {
         const networks = needsNetworks(part) ? ((await options.listNetworks?.()) ?? []) : [];
-        const section = startSection({ ...reading, ...part, networks }, options);
+        const section = startValidSection({ ...reading, ...part, networks }, options);
         if (section) sections.push(section);
       } else if ('titles' in part) {
         reading.text.retitle(part.titles);
@@ -169,6 +171,11 @@ interface Reading {
   readonly offset: number;
   readonly rows: FileRows;
   readonly vrfs: VrfNames;
+  readonly hasOtherTables: boolean;
+}
+
+interface SectionStart extends Reading, TableSample {
+  readonly networks: readonly KnownNetwork[];
 }
 
 /** The rows below one header. A sheet may have several, such as a list of subnets above a list of addresses. */
@@ -178,18 +185,29 @@ interface Section {
   readonly finish: () => void;
 }
 
+/** Starts a section. With --no-strict, a refused header costs only its own rows, if the file has other tables. */
+function startValidSection(start: SectionStart, options: ReadOptions): Section | undefined {
+  try {
+    return startSection(start, options);
+  } catch (error) {
+    const isDispensable = options.purpose === 'import' && (start.hasOtherTables || start.header !== start.table.header);
+    if (!isDispensable || !(error instanceof PoolError)) throw error;
+
+    const { code, message, details } = error;
+    const isAmbiguous = details.readings !== undefined;
+    if (options.choices.isStrict !== false) {
+      throw new PoolError(code, `${message}${isAmbiguous ? '\n' : '. '}${NO_STRICT_REMEDY}`, details);
+    }
+
+    const place = describePlace(start.rows.placeOf(start.offset + start.header.line));
+    const warning = `Left out the table at ${place}: ${isAmbiguous ? 'it can be read in several ways' : message}`;
+    return { add: () => undefined, finish: () => options.warn(warning) };
+  }
+}
+
 /** Returns undefined for a sheet without addresses and networks. */
 function startSection(
-  {
-    table,
-    header,
-    sample,
-    text,
-    networks: known,
-    offset,
-    rows,
-    vrfs,
-  }: Reading & TableSample & { readonly networks: readonly KnownNetwork[] },
+  { table, header, sample, text, networks: known, offset, rows, vrfs }: SectionStart,
   options: ReadOptions,
 ): Section | undefined {
   const { purpose, choices, warn } = options;
@@ -293,7 +311,7 @@ function startSection(
       );
     }
     if (skipped !== undefined) {
-      rows.add(layout.list, line, { skipped });
+      rows.add(layout.list, line, { skipped, kind: 'layout' });
       if (isTitleRow(row)) text.mention([row]);
     } else if (isPlan && values.ranges !== undefined && isInUse(row)) {
       warn(`${file}: line ${row.line} says that its range is in use, so that range is excluded from the new network`);

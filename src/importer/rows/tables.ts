@@ -1,5 +1,5 @@
 import { type ColumnChoice, IGNORE, isChoiceOf } from '../formats/columns.ts';
-import { readCsv } from '../formats/csv.ts';
+import { type OnWideRow, readCsv } from '../formats/csv.ts';
 import { decodeFile, isZip, type Warn } from '../../base/input/decode.ts';
 import { fileError, quotedExcerpt, reading } from '../../base/input/file-error.ts';
 import { type TextFormat, textFormatOf } from '../formats/format.ts';
@@ -32,15 +32,20 @@ function withoutFence(text: string): string {
 }
 
 /** The sheets of a workbook, or the tables of a text. @throws PoolError `import_refused` */
-export async function tablesOf(content: FileContent, file: string, count: HeadingCounter): Promise<InputTable[]> {
-  if (content.format !== 'workbook') return textTablesOf(content.text, file, count);
+export async function tablesOf(
+  content: FileContent,
+  file: string,
+  count: HeadingCounter,
+  onWideRow?: OnWideRow,
+): Promise<InputTable[]> {
+  if (content.format !== 'workbook') return textTablesOf(content.text, file, count, onWideRow);
   const { readWorkbook } = await import('../formats/workbook.ts');
   return readWorkbook(content.bytes, file, count);
 }
 
 /** @throws PoolError `import_refused` that names the kind of a text that is not a table */
-function textTablesOf(text: string, file: string, count: HeadingCounter): InputTable[] {
-  const tables = readPrintedTables(text, file, count) ?? [readCsv(text, file, count)];
+function textTablesOf(text: string, file: string, count: HeadingCounter, onWideRow?: OnWideRow): InputTable[] {
+  const tables = readPrintedTables(text, file, count, onWideRow) ?? [readCsv(text, file, count, { onWideRow })];
   // A line such as `network:` or `[Network]` is not a header: it belongs to another kind of text, and matches a known heading by chance.
   const hasHeader = ({ header: { cells } }: InputTable): boolean =>
     count(cells) > 1 || (count(cells) === 1 && !cells.some((cell) => /^[[-]|[:{=]$/.test(cell)));

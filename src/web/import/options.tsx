@@ -96,8 +96,14 @@ export function ImportOptionsForm({ choices, tables, onChange }: OptionsProps) {
         <Check
           label="Strict"
           hint="Refuses another program's file if any row is invalid."
-          isChecked={isStrict}
-          onChange={(isOn) => onChange({ isStrict: isOn })}
+          isChecked={isStrict === true}
+          onChange={(isOn) => onChange({ isStrict: isOn ? true : undefined })}
+        />
+        <Check
+          label="Skip what is invalid"
+          hint="Imports the rest of the file, and lists what is left out."
+          isChecked={isStrict === false}
+          onChange={(isOn) => onChange({ isStrict: isOn ? false : undefined })}
         />
       </Folded>
     </div>
@@ -122,7 +128,7 @@ export function commandOf(
     ...(dates.offset === undefined ? [] : [`--utc-offset=${dates.offset}`]),
     ...(skipsUnnamed ? ['--skip-unnamed'] : []),
     ...(opensReservations ? ['--set-aside'] : []),
-    ...(isStrict ? ['--strict'] : []),
+    ...(isStrict === undefined ? [] : [isStrict ? '--strict' : '--no-strict']),
     '--server',
     server,
   ];

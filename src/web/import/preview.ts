@@ -21,8 +21,6 @@ import type { InputRow, InputTable } from '../../importer/formats/table.ts';
 import { fieldTitleOf } from './wording.ts';
 
 export interface ImportChoices extends ReadChoices {
-  /** Whether an invalid row in the file of another program stops the import. */
-  readonly isStrict: boolean;
   /** Whether addresses in reservations for nobody in particular are imported. */
   readonly opensReservations: boolean;
 }

@@ -1,6 +1,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import type { Client } from '../../client/client.ts';
 import { describeNothing, importOutcomeOf, importSentenceOf } from '../../importer/requests/outcome.ts';
+import { NO_STRICT_REMEDY } from '../../importer/columns/choices.ts';
 import { chosenSheets } from '../../importer/rows/tables.ts';
 import type { Totals } from '../../importer/requests/totals.ts';
 import { Check, CommandLine, counted, Pending } from '../parts.tsx';
@@ -31,7 +32,6 @@ const NO_CHOICES: ImportChoices = {
   dates: {},
   vrfs: new Map(),
   skipsUnnamed: false,
-  isStrict: false,
   opensReservations: false,
 };
 
@@ -224,6 +224,7 @@ function Verdict({ totals, checked, isDry }: VerdictProps) {
         refused.
       </strong>{' '}
       Correct the meaning of the columns, or correct the file and choose it again.
+      {checked?.rows && ` ${reworded(NO_STRICT_REMEDY)}.`}
     </p>
   );
 }

@@ -111,7 +111,7 @@ describe('ippool import of a subnet plan', () => {
   it('import skips a row whose IP range covers an entire network, but accepts the row if its status is "reserved"', async (t) => {
     const site = await startSite(t);
     for (const text of ['Name,IP Range\nLab,10.6.0.2-254', 'Lab 10.7.0.0/24\nIP,Notes\n10.7.0.1-254,Lab']) {
-      assert.match(await site.import(text), /Left out line \d: the range would take the whole network/);
+      assert.match(await site.import(text), /Left out line \d: the range \S+ would take the whole network/);
     }
     assert.deepEqual(await site.held(), []);
     assert.match(await site.import('IP Range\n10.6.0.10-250', '--dry-run'), /line 2 .*takes most of the network/);

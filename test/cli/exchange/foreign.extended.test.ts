@@ -167,7 +167,8 @@ describe('ippool import of a spreadsheet', () => {
   it("import assigns an already allocated address without an owner to the row's VM, and leaves the lease's expiry unchanged", async () => {
     const { ip, id } = await client.allocations.create({ network: 'default', ttl: 3600 });
     const { code, stdout } = await run('owners.csv', `ip,vm_id,expires_at\n${ip},vm-late,2036-01-01T00:00:00Z\n`);
-    assert.deepEqual([code, stdout], [0, 'Imported 0 networks and 1 allocation\n']);
+    assert.equal(code, 0);
+    assert.match(stdout, /still ends at .*\nImported 0 networks and 1 allocation\n$/);
     const found = await client.allocations.get(id);
     assert.equal(found.vm_id, 'vm-late');
     assert.ok(Date.parse(found.expires_at ?? '') < Date.UTC(2036, 0));

@@ -49,12 +49,7 @@ describe('ippool import of a sheet of addresses', () => {
       ['10.6.0.9'],
       /line 3: 10.6.0.1 is the gateway/,
     ],
-    [
-      'headings between rows',
-      'ip,mac\nPrinters,\n10.6.0.9,\nIP,MAC',
-      ['10.6.0.9'],
-      /line 2: "Printers".*\n.*line 4: it repeats/,
-    ],
+    ['headings between rows', 'ip,mac\nPrinters,\n10.6.0.9,\nIP,MAC', ['10.6.0.9'], /line 2: "Printers".*\nImported/],
     [
       "another tool's column headings, and skips a row with an invalid IP",
       'IP Address\n10.6.0.256\n10.6.0.9',

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { textFormatOf } from '../../../src/importer/formats/format.ts';
-import { otherAddressesIn } from '../../../src/importer/formats/hosts/other-addresses.ts';
+import { mentionsIn } from '../../../src/importer/formats/mentions.ts';
+import { passagesOfText } from '../../../src/importer/formats/whole-text.ts';
 import { readStaticHosts } from '../../../src/importer/formats/hosts/read.ts';
 import { formatRange } from '../../../src/base/net/range.ts';
 
@@ -78,14 +79,16 @@ it('importing a dhcpd.conf finds a subnet\'s gateway whether "option routers" is
 
 it("an import of static hosts reports IP addresses that appear elsewhere in the file, such as an NTP server's, but ignores comments", () => {
   for (const text of [
-    'host a { fixed-address 10.7.0.10; } # 10.7.0.9\noption ntp-servers 10.7.0.2, 10.7.0.10;',
-    'dhcp-range=10.7.0.100,10.7.0.199 # 10.7.0.9\naddress=/#/10.7.0.2',
+    'host a { } # 10.7.0.9\noption ntp-servers 10.7.0.2;',
+    'dhcp-host=fir # 10.7.0.9\naddress=/#/10.7.0.2',
     '{"Dhcp4": { /* 10.7.0.9\n*/ "boot-file-name": "http://10.7.0.2:80/a" }} // 10.7.0.8',
-    '<network><!-- 10.7.0.9\n--><dns><host ip="10.7.0.2"/></dns><ip address="10.7.0.1" prefix="24"/></network>',
+    '<network><!-- 10.7.0.9\n--><dns><host ip="10.7.0.2"/></dns></network>',
     '[all:vars]\nntp=10.7.0.2\n; 10.7.0.9',
   ]) {
     assert.deepEqual(
-      otherAddressesIn(textFormatOf(text), text, read(text)!).map(({ line, range }) => [line, formatRange(range)]),
+      [...passagesOfText(textFormatOf(text), text)]
+        .flatMap((passage) => mentionsIn(passage.line, passage.text))
+        .map(({ line, range }) => [line, formatRange(range)]),
       [[2, '10.7.0.2']],
       text,
     );
