@@ -16,8 +16,10 @@ export async function matchHosts(rows: FileRows, client: ImportClient, warn: War
   for (const index of allocations.indexes()) {
     const row = allocations.at(index);
     if (!isObject(row) || typeof row.host !== 'string') continue;
+
     known ??= await registeredHosts(client);
     if (known.length === 0) return;
+
     if (!meanings.has(row.host)) meanings.set(row.host, hostMeantBy(row.host, known));
     const host = meanings.get(row.host);
     if (host === row.host) continue;
@@ -29,6 +31,7 @@ export async function matchHosts(rows: FileRows, client: ImportClient, warn: War
       if (!rows.seconds.has(index)) rows.changed.push({ list: 'allocations', line: allocations.lineOf(index), reason });
     }
   }
+
   if (unknown.size === 0) return;
   warn(
     `No agent has registered as ${listed([...unknown])}. The known hypervisors are ${listed(known ?? [])}. ` +

@@ -59,6 +59,7 @@ export class KnownNetworks {
     const rankOf = ({ cidr, isTentative }: ImpliedNetwork) => cidr.prefixLength + (isTentative ? BITS[6] : 0);
     const implied = this.#rows.implied.sort((a, b) => rankOf(a) - rankOf(b));
     if (implied.length === 0) return;
+
     const known = await this.#all();
     const limit = this.#rows.allocations.indexes().length > 0 ? known.length + MAX_NETWORKS : Infinity;
     for (const network of implied) {
@@ -70,6 +71,7 @@ export class KnownNetworks {
           overlaps(each.cidr, cidr) &&
           (each.vrf === (vrf ?? DEFAULT_VRF) || (vrf === undefined && hasAddressIn(each, cidr))),
       );
+
       const text = formatCidr(cidr);
       if (other && other.cidr.prefixLength !== cidr.prefixLength && !network.isTentative) {
         warn(`The file's network ${text} is not added, because it overlaps ${formatCidr(other.cidr)}`);
@@ -77,6 +79,7 @@ export class KnownNetworks {
         this.#addGap(other, gateway);
       }
       if (other) continue;
+
       gateway ??= this.#gatewayOf(cidr, line);
       // A gateway cannot be allocated, so the user has to choose between the gateway and the row of a router that is a VM.
       const isSet = gateway !== undefined && !this.#rows.vmGateways.has(gateway);
@@ -164,12 +167,14 @@ export class KnownNetworks {
   async checkBareRanges(warn: Warn): Promise<void> {
     const rows = this.#rows;
     if (rows.bareRanges.size === 0) return;
+
     const known = new Set((await this.#all()).map(({ cidr }) => formatCidr(cidr)));
     for (const index of rows.allocations.indexes()) {
       const line = rows.allocations.lineOf(index);
       const bare = rows.bareRanges.get(line);
       const range = bare && requestedRangeOf(rows.allocations.at(index));
       if (!range) continue;
+
       // A range that takes most of a network crosses its middle, so that network is the smallest prefix around the range.
       const { family, first, last } = range;
       const bits = (first ^ last).toString(2).length;
@@ -178,6 +183,7 @@ export class KnownNetworks {
       const others = size - (last - first + 1n);
       // In a tiny network, a range of two addresses is more likely to be really in use.
       if (!known.has(network) || size < 8n || 2n * others >= size) continue;
+
       // The three addresses outside the range may be the network address, the broadcast address, and the gateway.
       const share = `${others <= 3n ? 'the whole' : 'most of the'} network ${network}`;
       if (others > 3n || bare.isInUse) {

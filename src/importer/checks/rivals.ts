@@ -29,6 +29,7 @@ function* withSameKey(allocations: RowList, batches: readonly ImportBatch[]): Ge
       batchOf[position++] = number;
     }
   }
+
   let group: number[] = [];
   let hash = -1;
   const isSpread = () => batchOf[group[0] ?? 0] !== batchOf[group.at(-1) ?? 0];

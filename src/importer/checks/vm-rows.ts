@@ -16,13 +16,16 @@ type Row = Readonly<Record<string, unknown>>;
 export async function completeVms(rows: FileRows, client: ImportClient): Promise<void> {
   const { allocations, withoutHostname, withHypervisor, hasLabelColumns } = rows;
   if (!rows.hasVmNames && withHypervisor.size + rows.withGuessedVm.size === 0 && !hasLabelColumns) return;
+
   const stored = await StoredAllocations.read(rows, client);
   checkAgainstStored(rows, stored);
+
   const resendsMarks = hasLabelColumns && (await erasesMarks(client));
   for (const index of allocations.indexes()) {
     const row = allocations.at(index);
     const line = allocations.lineOf(index);
     if (!isObject(row)) continue;
+
     const name = typeof row.vm_id === 'string' ? row.vm_id : '';
     const known = stored.ofRow(row);
     const change: Record<string, unknown> = {};
@@ -33,6 +36,7 @@ export async function completeVms(rows: FileRows, client: ImportClient): Promise
       const note = (reason: string) => rows.changed.push({ list: 'allocations', line, reason });
       change.host = hypervisorOf(row, name, known, note);
     }
+
     if (known && row.ip !== undefined) {
       if (hasLabelColumns && isObject(row.labels)) {
         change.labels = { ...(resendsMarks ? known.labels : userLabelsOf(known)), ...row.labels };
@@ -40,6 +44,7 @@ export async function completeVms(rows: FileRows, client: ImportClient): Promise
       // Keep the stored NIC name if the row has none, because the NIC gets a name when the VM first starts.
       if (row.nic === undefined && known.vm_id === name && known.nic !== '') change.nic = known.nic;
     }
+
     allocations.replace(index, { ...row, ...change });
   }
 }

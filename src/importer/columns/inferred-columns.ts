@@ -141,16 +141,19 @@ function inferFurther(
   const columns = matchColumns(header, ADDRESS_FIELDS, choices, file);
   const ip = columns.find(({ field }) => field === 'ip');
   if (!ip) return [];
+
   const hasField = (...some: string[]) => columns.some(({ field = '' }) => some.includes(field));
   const unread = columns.filter(
     ({ field, isChosen, isJudged, index }) =>
       field === undefined && !isChosen && !isJudged && sample.some(({ cells }) => hasAddress(cells[index] ?? '')),
   );
   const choose = (index: number, field: string) => ({ column: `#${index + 1}`, field });
+
   const isRange = RANGE_HEADINGS.some((heading) => headingKeyOf(heading) === headingKeyOf(ip.heading));
   // A heading that is merged across two columns stands above the first and the last address.
   const end = unread.find(({ heading, index }) => isRange && heading === '' && index === ip.index + 1);
   const ends = end && !hasField('end_ip') ? [choose(end.index, 'end_ip')] : [];
+
   if (isRange && !ip.isChosen && !hasField('vm_id', 'hostname', 'mac')) {
     const { cidr = [], netmask = [], vrf = [] } = NETWORK_FIELDS;
     const vocabulary = { cidr, netmask, vrf, ip: [], end_ip: ADDRESS_FIELDS.end_ip ?? [] };
@@ -159,9 +162,11 @@ function inferFurther(
     );
     if (isSubnetPlan(sample, reader, isInUse)) return [...ends, choose(ip.index, 'ranges')];
   }
+
   const second = unread.find(({ heading }) => SECOND_ADDRESS.test(headingKeyOf(heading)));
   const isChosen = choices.some(({ field }) => field === 'second_ip');
   if (!second || isChosen) return ends;
+
   const mac = columns.find(({ heading }) => SECOND_MAC.test(headingKeyOf(heading)));
   // Pair the second MAC only with a heading that says "2" or "second". A column such as `IPv6` belongs to the first NIC.
   const hasMac = mac && /2|second/i.test(second.heading) && !choices.some(({ field }) => field === 'second_mac');

@@ -80,6 +80,7 @@ export function judgeDeviceColumns(columns: readonly ColumnEvidence[]): Verdict 
   const hasNames = withField(columns, 'hostname', 'vm_id') ?? unreadUnder(columns, ['host', 'name'])[0];
   // In a list of ranges, a name would decide that the ranges are in use.
   if (!ip || hasNames || RANGE_HEADINGS.map(headingKeyOf).includes(headingKeyOf(ip.heading))) return AS_HEADINGS_SAY;
+
   const candidates = unreadOf(columns).filter(
     (it) => DEVICE_HEADING.test(it.words) && !isEmptyColumn(it) && !hasAddresses(it) && !namesPorts(it),
   );
@@ -88,12 +89,14 @@ export function judgeDeviceColumns(columns: readonly ColumnEvidence[]): Verdict 
   const names = candidates.filter(
     (it) => !mostly(it, (value) => SYSTEM_OR_KIND.test(value)) && (hasPorts || !repeats(it, undefined)),
   );
+
   const [best, other] = preferring(
     names,
     ({ words }) => words.endsWith('name'),
     (it) => !mostly(it, (value) => DESCRIPTIVE.test(value)),
   );
   if (best && !other) return { readings: [[[best, 'hostname']]] };
+
   const [first] = best ? [best] : candidates;
   if (!first) return AS_HEADINGS_SAY;
   const doubt = other
@@ -153,6 +156,7 @@ function judgeHypervisor(
 ): Verdict {
   const heading = quotedExcerpt(best.heading);
   const isOurs = best.heading === 'host';
+
   // No agent runs on VMware, Nutanix, XCP-ng, or Hyper-V, so a VM that is assigned to such a host could not start anywhere.
   const isForeign =
     hosts.some((host) => mostly(host, (value) => FOREIGN_HYPERVISOR.test(value))) ||
@@ -162,17 +166,20 @@ function judgeHypervisor(
     return { readings: [hosts.map((host) => [host, IGNORE])], warning };
   }
   if (hasAddresses(best)) return AS_HEADINGS_SAY;
+
   // If another column names the hypervisor, `Host` names the VM itself.
   const own = hosts.filter((column) => column !== best && column.words === 'host');
   const readings: TableReading[] = [
     [[best, 'host'], ...own.map((it) => [it, name || hasAddresses(it) ? IGNORE : 'hostname'] as const)],
   ];
+
   if (namesProducts(best)) {
     return {
       readings,
       warning: `${heading} is read as the names of hypervisors. If it has their kinds, add ${mapFlag(best, IGNORE)}`,
     };
   }
+
   const count = new Set(best.values.filter((value) => value !== '')).size;
   const isOnePerVm = best.words === 'host' && !agree(best, vm) && signsOfHypervisors(best, vm).length === 0;
   if (!isOnePerVm || (name && (name !== vm || count < 2))) return { readings };

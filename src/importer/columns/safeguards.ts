@@ -135,6 +135,7 @@ export class Safeguards {
   #checkVm({ vm_id, vrf = '' }: Fields, { cells }: InputRow, line: number): void {
     const { rows } = this.#options;
     if (vm_id === undefined || !this.#vm) return;
+
     const cell = cells[this.#host?.index ?? -1] ?? '';
     // The hypervisor's column may instead hold the VM's own names, such as web.example.com or web-backup for the VM `web`. A name like
     // web-backup counts as the VM's own only if the column is not imported as `host`.
@@ -144,12 +145,14 @@ export class Safeguards {
     const uuid = this.#uuids.flatMap(({ index }) => UUID.exec(cells[index] ?? '')?.[1]?.toLowerCase() ?? [])[0];
     if (host === undefined && uuid === undefined) return;
     if (host !== undefined) rows.withGuessedVm.add(line);
+
     const key = `${vrf} ${vm_id}`;
     const first = rows.identities.get(key) ?? { line, host, uuid };
     // Remember the hypervisor's longest name for later comparisons, because a name without a domain matches any domain.
     const isFuller =
       host !== undefined && host.length > (first.host?.length ?? 0) && isSameHostOrShortName(host, first.host ?? host);
     rows.identities.set(key, { ...first, ...(isFuller && { line, host }), uuid: first.uuid ?? uuid });
+
     const place = () => describePlace(rows.placeOf(first.line));
     if (host !== undefined && first.host !== undefined && !isSameHostOrShortName(host, first.host)) {
       refuseNamesake(rows, line, `${quotedExcerpt(vm_id)} is on ${host} here, but on ${first.host} in ${place()}`);

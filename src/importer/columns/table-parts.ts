@@ -28,12 +28,14 @@ export function* partsOf(table: InputTable, count: HeadingCounter): Generator<Ta
     { header, sample: parts.filter((part) => 'cells' in part) },
     ...parts,
   ];
+
   for (const part of withTitles(table, count)) {
     const isHeader = 'header' in part && !repeatsHeader(part.header, header);
     if (buffer && (isHeader || buffer.length === SAMPLE_ROWS)) {
       yield* begin(buffer);
       buffer = undefined;
     }
+
     const plain = 'header' in part ? part.header : part;
     if (isHeader) {
       header = part.header;

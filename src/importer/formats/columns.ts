@@ -97,6 +97,7 @@ export function matchColumns(
     const chosen = choice && Object.hasOwn(vocabulary, choice.field) ? { field: choice.field, rank: -1 } : undefined;
     return { index, heading, choice, meaning: choice ? chosen : meanings.get(headingKeyOf(heading)) };
   });
+
   const winners = new Map<number, string>();
   for (const field of Object.keys(vocabulary)) {
     const [best, next] = candidates
@@ -109,6 +110,7 @@ export function matchColumns(
     }
     if (best) winners.set(best.index, field);
   }
+
   return candidates.map(({ index, heading, choice }) => ({
     index,
     heading,

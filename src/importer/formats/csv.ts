@@ -43,6 +43,7 @@ export function readCsv(
   const [declaration = '', declared] = /^"?sep=(.)"?[,;\t]*(?=\n)/i.exec(text) ?? [];
   const body = text.slice(declaration.length);
   const rowsWith = (separator: string): Generator<InputRow, void> => rowsOf(body, file, separator, firstLine);
+
   // Choose the separator that yields the most known headings, whatever the titles contain.
   const { separator, titles, header } = (declared === undefined ? SEPARATORS : [declared])
     .map((separator) => ({ separator, ...findTableHead(firstRows(rowsWith(separator)), count) }))
@@ -50,6 +51,7 @@ export function readCsv(
       (other.known - best.known || other.header.cells.length - best.header.cells.length) > 0 ? other : best,
     );
   if (header.cells.length === 0) rowsWith(separator).next(); // throws if the first row is invalid
+
   function* rows() {
     let width = header.cells.length;
     for (const row of rowsWith(separator)) {

@@ -34,6 +34,7 @@ export function readMarkdown(text: string, file: string, count: HeadingCounter, 
     lines
       .slice(start, end)
       .flatMap((line, at) => inputRowOf(start + at + 1, line.replaceAll(/[`*]/g, '').split('|')) ?? []);
+
   const hasSettings = ({ start, end }: Extent): boolean => {
     const rows = textRows(start, Math.min(end, start + HEADER_WITHIN));
     // The label of a setting, such as `Network`, may be a known heading by chance.
@@ -44,6 +45,7 @@ export function readMarkdown(text: string, file: string, count: HeadingCounter, 
     // A list of devices may have a row `Router` too, but no row with a subnet.
     return settings.length === addressed.length || settings.some(({ cells }) => !cells.some(hasHostAddress));
   };
+
   const extents = extentsOf(lines);
   const tables = extents.filter((extent) => !hasSettings(extent));
   return (tables.length > 0 ? tables : extents).map(({ start, end }, index, all) => {
@@ -54,6 +56,7 @@ export function readMarkdown(text: string, file: string, count: HeadingCounter, 
     const table = isMistaken
       ? readCsv(['sep=|', ...body].join('\n'), file, () => 0, { firstLine: start, onWideRow })
       : found;
+
     function* rows(): Generator<InputRow> {
       for (const row of table.rows) yield plainRow(row);
     }

@@ -116,6 +116,7 @@ function unpack(bytes: Uint8Array, file: string): Parts {
   // Some Windows programs write paths with backslashes.
   const pathOf = (name: string) => name.replaceAll('\\', '/');
   const isXml = (name: string) => /\.(?:xml|rels)$/i.test(name);
+
   const paths: string[] = [];
   let size = 0;
   unzipSync(bytes, {
@@ -129,6 +130,7 @@ function unpack(bytes: Uint8Array, file: string): Parts {
   if (size > UNPACKED_BYTES) {
     throw fileError(file, `is larger than the limit of ${UNPACKED_BYTES / MIB} MiB when unpacked: save it as CSV`);
   }
+
   const parts: Parts = new Map();
   let area = 0;
   for (const [name, content] of Object.entries(unzipSync(bytes, { filter: (entry) => isXml(entry.name) }))) {
@@ -140,6 +142,7 @@ function unpack(bytes: Uint8Array, file: string): Parts {
     area += areaOf(xml);
     parts.set(pathOf(name), xml);
   }
+
   if (area > CELL_LIMIT) {
     const remedy = 'delete any cells far below or to the right of the tables, or save it as CSV';
     throw fileError(file, `spans more than the limit of ${CELL_LIMIT} cells: ${remedy}`);

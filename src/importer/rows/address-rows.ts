@@ -79,13 +79,16 @@ export class AddressRows {
     const { line } = row;
     const { layout, vrfs, choices } = this.#options;
     const { status = '', vm_id, labels, mac, nic } = values;
+
     const heading = this.#headingOf(values, line);
     if (heading) {
       this.#options.onHeading(row);
       return { skipped: whyTitle(heading) };
     }
+
     const block = this.#blockOf(values, line);
     if ('skipped' in block || 'invalid' in block) return block;
+
     const changes: string[] = [];
     // In NetBox, an address without a VRF is in the global table.
     const isGlobal = layout.isNetBox && this.#fields.has('vrf') && values.vrf === undefined;
@@ -94,6 +97,7 @@ export class AddressRows {
     if (block.ip !== undefined && vlan !== undefined) {
       this.#options.onVlan(line, { ip: block.ip, vrf: common.vrf, text: vlan });
     }
+
     if (FREE.test(status)) return { skipped: `it is ${status.toLowerCase()}`, kind: 'free' };
     if (status !== '' && !IN_USE.test(status) && !OF_MACHINE.test(status) && this.#notes.size < 20) {
       this.#note(line, `the status ${quotedExcerpt(status)} is unknown, and counts as in use`);
@@ -110,6 +114,7 @@ export class AddressRows {
       );
     }
     if (block.end_ip !== undefined) this.#noteRange(values, row);
+
     if (nic !== undefined && vm_id === undefined) {
       changes.push(`without the NIC ${quotedExcerpt(nic)}: the row names no VM`);
     }
@@ -117,6 +122,7 @@ export class AddressRows {
     if (secondMac !== undefined) changes.push('without a MAC, because it has several: give each NIC its own row');
     const primary = flagOf(values.primary);
     if (typeof primary === 'string') changes.push(`without primary ${quotedExcerpt(primary)}: expected true or false`);
+
     // The fields are listed one by one, because spreading the objects would take longer than the rest of this method.
     const item = {
       network: place.network,
@@ -199,6 +205,7 @@ export class AddressRows {
     if (Object.keys(values).length === 1 && !/\d[.:,]|:[\d:a-f]/i.test(cell)) {
       return { skipped: `${quotedExcerpt(cell)} is a heading or a remark, not an address` };
     }
+
     const [first = '', last = end_ip, more] = endsIn(cell);
     const [text = ''] = first.split(/[ /]/, 1);
     const ip = withoutPadding(text);
@@ -210,11 +217,13 @@ export class AddressRows {
       };
     }
     if (ip !== text) this.#note(line, `leading zeros in an address are read as decimal`);
+
     const subnet = text === first || this.#options.layout.isNetBox ? undefined : parseCidr(withoutPadding(first));
     if (subnet && subnet.prefixLength < BITS[subnet.family] - 1 && last === undefined) {
       const remedy = "write it as a range, or add --map 'HEADING=cidr' if the file lists networks";
       return { invalid: `${cell} is a network, not an address: ${remedy}`, field: 'ip' };
     }
+
     if (around && around.prefixLength < BITS[around.family] - 1) this.#options.onPrefix(around);
     const end = last && completed(last.replace(/\/\d+$/, ''), ip);
     return { ip, end_ip: end && withoutPadding(end), prefix_length };
@@ -226,17 +235,20 @@ export class AddressRows {
     const cidr = isLength(values.cidr) ? undefined : values.cidr;
     const network = values.network ?? values.network_id ?? (this.#fields.has('ip') ? undefined : subnet);
     if (ip === undefined) return { network, cidr };
+
     const mask = netmask ?? [subnet, values.cidr, prefix].find(isLength);
     const titled = this.#options.titled().find((each) => isAround(each.cidr, ip));
     if (titled?.gateway === ip && values.vm_id !== undefined && !this.#options.layout.isForeign) {
       this.#options.onVmGateway(ip);
     }
+
     const masked = mask === undefined ? undefined : networkIn(isLength(mask) ? `${ip}/${mask}` : mask);
     if (mask !== undefined && !masked) {
       changes.push(`without the netmask ${quotedExcerpt(mask)}: expected one such as 255.255.255.0 or /24`);
     }
     const mentioned = networkIn(subnet ?? '') ?? masked;
     const around = [mentioned, titled?.cidr].find((each) => each && isAround(each, ip));
+
     // phpIPAM marks the row of the gateway with Yes.
     const router = flagOf(gateway) === true ? ip : (addressIn(gateway ?? '') ?? titled?.gateway);
     if (around) {
@@ -250,6 +262,7 @@ export class AddressRows {
     } else if (router !== undefined) {
       this.#options.onGateway(router);
     }
+
     // A network address without a prefix length, as under the headings "Network, Netmask, IP", does not identify a network.
     return { network: around && addressIn(network ?? '') !== undefined ? undefined : network, cidr };
   }

@@ -25,12 +25,14 @@ export function rowsOfJson(value: unknown, text: string, file: string, warn: (te
   }
   const unknown = Object.keys(lists).find((name) => !MEMBERS.some((known) => known === name));
   if (unknown !== undefined) throw fileError(file, `has the unknown field ${JSON.stringify(unknown)}`);
+
   const [networks = [], allocations = []] = MEMBERS.map((name): readonly unknown[] => {
     const list = lists[name] ?? [];
     if (!Array.isArray(list)) throw fileError(file, `has a field ${name} that is not a list`);
     if (list.length > ROW_LIMIT) throw fileError(file, `has more than the limit of ${ROW_LIMIT} ${name}: split it`);
     return name === 'allocations' ? list.map(fromProxmoxIpam) : list;
   });
+
   if (allocations.length > 0 && lacksRangeLengths(networks, allocations)) {
     warn(
       `${file} looks like an early journal export, which has only the first address of each range. ` +
@@ -42,6 +44,7 @@ export function rowsOfJson(value: unknown, text: string, file: string, warn: (te
       `${file}: the field ${quotedExcerpt(name)} contains addresses, which are not imported. If they are in use, give each its own row`,
     );
   }
+
   const lines = linesOfItems(text);
   const rows = new FileRows();
   rows.hasOwnFormat = true;

@@ -110,6 +110,7 @@ function nest(rows: readonly { row: Converted; readonly isPool: boolean }[]): vo
   });
   // In this order, each prefix is directly followed by the prefixes that it contains.
   blocks.sort((a, b) => Number(a.vrf > b.vrf) - Number(a.vrf < b.vrf) || compareCidrs(a.cidr, b.cidr));
+
   let outer: (typeof blocks)[number] | undefined;
   for (const block of blocks) {
     const isInside = outer?.vrf === block.vrf && contains(outer.cidr, block.cidr);
@@ -123,6 +124,7 @@ function nest(rows: readonly { row: Converted; readonly isPool: boolean }[]): vo
         block.entry.row = { skipped: `it is a single address in the network ${formatCidr(outer.cidr)}` };
         continue;
       }
+
       const { item, changes } = outer.row;
       outer.entry.row = {
         item: { ...item, kind: 'container', ranges: undefined },

@@ -63,17 +63,20 @@ export function joinRvTools(tables: readonly InputTable[]): readonly InputTable[
   const own = tables.filter(isRvTools);
   const nics = own.find((table) => /vNetwork/i.test(table.sheet ?? '') || indexOf(table, HEADINGS.mac) !== -1);
   const info = own.find((table) => table !== nics);
+
   const hasIds = own.every((table) => indexOf(table, ['vmid']) !== -1);
   const ofInfo = rowsByVm(info, hasIds);
   const ofNics = rowsByVm(nics, hasIds);
   const primaryOf = readerOf(info, HEADINGS.ip);
   const dnsNameOf = readerOf(info, HEADINGS.hostname);
+
   const joined = new Map<InputTable, InputTable>();
   if (nics) {
     const at = indexOf(nics, HEADINGS.ip);
     const ipv6Of = readerOf(nics, HEADINGS.second_ip);
     const headings = nics.header.cells;
     const ipAt = at === -1 ? headings.length + 2 : at;
+
     const rows = [...ofNics].flatMap(([key, some]) => {
       const vm = ofInfo.get(key)?.[0];
       const [primary = ''] = addressesIn(primaryOf(vm)).filter((ip) => !isLinkLocal(ip));
@@ -81,6 +84,7 @@ export function joinRvTools(tables: readonly InputTable[]): readonly InputTable[
       const hasPrimary = (row: InputRow) => [...ipsOf(row), ...addressesIn(ipv6Of(row))].includes(primary);
       const main = some.length === 1 ? some[0] : some.find(hasPrimary);
       if (main !== undefined || primary === '') ofInfo.delete(key);
+
       return some.map((row, position) => {
         const cells = [
           ...headings.map((_, index) => row.cells[index] ?? ''),
@@ -91,9 +95,11 @@ export function joinRvTools(tables: readonly InputTable[]): readonly InputTable[
         return { ...row, cells };
       });
     });
+
     const cells = [...headings, 'NIC', ...(info ? ['DNS Name', ...(at === -1 ? ['IP Address'] : [])] : [])];
     joined.set(nics, { ...nics, header: { ...nics.header, cells }, rows });
   }
+
   if (info) joined.set(info, { ...info, rows: [...ofInfo.values()].flat() });
   return tables.map((table) => joined.get(table) ?? table);
 }

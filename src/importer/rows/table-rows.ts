@@ -70,15 +70,18 @@ export async function rowsOfTables(
   checkChoices(choices.columns, tables, [...MAPPABLE_FIELDS, ANY_LABEL]);
   const known = tables.filter(({ header }) => count(header.cells) > 0);
   if (known.length === 0) throw noColumnError(tables, file);
+
   const rows = new FileRows();
   rows.hasLabelColumns = choices.columns.some(({ field }) => labelKeyOf(field) !== undefined);
   const vrfs = new VrfNames(file, choices.vrfs, warn);
+
   let offset = 0;
   let hasSections = false;
   let titled: readonly TitledNetwork[] = [];
   for (const table of tables) {
     const { sheet, prose } = table;
     if (sheet !== undefined) rows.beginSheet(sheet, offset);
+
     const mention = (text: readonly InputRow[]) => rows.mention(mentionsOf(text, titled), offset);
     const retitle = (text: readonly InputRow[], name?: string) => {
       mention(text);
@@ -88,6 +91,7 @@ export async function rowsOfTables(
     // The name of a sheet may be the only place that names its network, and the sheets of a workbook are independent.
     if (sheet !== undefined) titled = titledNetworksOf([], sheet);
     retitle([...(prose?.above ?? []), ...table.titles], sheet);
+
     const text = { titled: () => titled, mention, retitle };
     const reading = { table, text, offset, rows, vrfs, hasOtherTables: known.length > 1 };
     const isRead = known.includes(table) && (await readTable(reading, options, count));
@@ -95,10 +99,12 @@ export async function rowsOfTables(
       if (tables.length > 1) warn(`Ignored ${tableNameOf(table, file)}: ${whyIgnored(table)}`);
       if (!known.includes(table)) mention(withGatewaysLabeled(table));
     }
+
     mention(prose?.below ?? []);
     hasSections ||= isRead;
     if (sheet !== undefined) offset += table.lines;
   }
+
   if (!hasSections) throw noColumnError(tables, file);
   rows.appendSeconds();
   return rows;
@@ -128,6 +134,7 @@ async function readTable(reading: Reading, options: ReadOptions, count: HeadingC
   } finally {
     progress?.stop();
   }
+
   for (const { finish } of sections) finish();
   return sections.length > 0;
 }
@@ -215,6 +222,7 @@ function startSection(
   const titles = [...(table.prose?.above ?? []), ...table.titles];
   const isAllInUse = saysInUse([table.sheet ?? '', ...titles.flatMap(({ cells }) => cells)]);
   const isInUse = (row: InputRow) => isAllInUse || saysInUse(row.cells);
+
   const isImport = purpose === 'import';
   const preset = isImport && isRvTools(table) ? rvToolsColumns(table, choices.columns) : undefined;
   if (preset) for (const line of conflictingLinesOf(table)) rows.conflicting.add(offset + line);
@@ -226,15 +234,18 @@ function startSection(
       : inferColumns({ header, sample }, { file, choices: choices.columns, isInUse, networks: known, describeReading });
   const isPlan = inferred.choices.some(({ field }) => field === 'ranges');
   const meanings = [...choices.columns, ...inferred.choices];
+
   // Do not skip a CSV file that has known headings. Its address column is more likely misspelled, and that error has a better message.
   const mayBeSkipped =
     table.sheet !== undefined || table.isOneOfSeveral === true || counterOf(choices.columns)(header.cells) === 0;
   if (isImport && mayBeSkipped && header === table.header && !hasPlaces(header, meanings, file)) return undefined;
+
   const layout = { ...layoutOf(header, meanings, purpose, file), ...(preset && { isForeign: true, isNetBox: false }) };
   options.onLayout?.(table, header, layout);
   rows.hasOwnFormat ||= !preset && layout.hasOwnHeadings;
   rows.isExport ||= layout.isExport;
   for (const field of guessedFieldsOf(layout)) rows.guessed.add(field);
+
   const reader = new ColumnReader(layout.columns);
   const addresses = new AddressRows({
     file,
@@ -256,11 +267,13 @@ function startSection(
     ? new Safeguards({ rows, layout, choices: choices.columns, hypervisor, networks: known })
     : undefined;
   const networks: { line: number; values: Fields }[] = [];
+
   const isVmList = isImport && hasVmNames(layout);
   rows.hasVmNames ||= isVmList;
   // In a list of VMs, `nic` is only a guess, because other hypervisors use NIC names such as `Network adapter 1`. If such a name is
   // dropped, the MACs still tell the NICs apart.
   if (isVmList && !header.cells.includes('nic')) rows.guessed.add('nic');
+
   const hasIps = layout.columns.some(({ field }) => field === 'ip');
   const mayNameBridges = hasIps || (isVmList && table.sheet !== undefined);
   const hasOwnIds = layout.columns.some(
@@ -268,6 +281,7 @@ function startSection(
   );
   const isOurNetwork = !isVmList && header.cells.includes('network');
   const isOurHost = !isVmList && layout.columns.some(({ heading }) => heading === 'host');
+
   const addAllocations = (values: Fields, row: InputRow, vlan: string | undefined) => {
     const line = offset + row.line;
     const { vm_id, network } = values;
@@ -285,6 +299,7 @@ function startSection(
     ) {
       rows.possibleBridges.add(network);
     }
+
     const [first = values, ...others] = isImport ? splitByAddress(values) : [];
     if (others.length > 0 && first.ip !== values.ip) rows.withAddressList.add(line);
     // If a cell lists several addresses, it is unknown which of them is in the VLAN.
@@ -296,6 +311,7 @@ function startSection(
     rows.add('allocations', line, outcome);
     for (const other of others) rows.addSecond(line, addresses.convert(other, row));
   };
+
   const add = (row: InputRow) => {
     const line = offset + row.line;
     const all = withLabels(cellValuesOf(reader.read(row), layout), choices.columns);
@@ -304,12 +320,14 @@ function startSection(
     const cells = layout.list === 'networks' ? all : ofAddress;
     const values = safeguards?.withoutPlaceholders(hasOwnIds ? cells : withWholeVmId(cells), line) ?? cells;
     const skipped = whyNoData(row, header, values);
+
     if (row.merged) {
       rows.merged.set(
         line,
         row.merged.flatMap((index) => layout.columns[index]?.field ?? []),
       );
     }
+
     if (skipped !== undefined) {
       rows.add(layout.list, line, { skipped, kind: 'layout' });
       if (isTitleRow(row)) text.mention([row]);
@@ -322,13 +340,16 @@ function startSection(
       addAllocations(values, row, vlan);
     }
   };
+
   const finish = () => {
     for (const { line, row } of convertNetworks(networks, layout, vrfs)) rows.add('networks', line, row);
+
     const isLater = header !== table.header;
     if (isLater) warn(`${file}: took line ${header.line} for the header of another table`);
     // An import names the addresses in the prose by unused-addresses.ts.
     const unused = { ...table, ...(isImport && { prose: undefined }) };
     warnOfUnused(isLater ? { ...unused, titles: [], remarks: [] } : unused, reader.ignored, warn);
+
     const owner = possibleOwnerOf(layout);
     if (owner !== undefined) warn(`If the column ${owner} has the IDs of VMs, add --map '${owner}=vm_id'`);
     if (isImport) for (const column of reader.ignoredAddresses) warn(`${file}: ${unreadAddresses(column, layout)}`);
@@ -336,6 +357,7 @@ function startSection(
     if (isPlan) warn(`${file} ${readAsPlan(layout)}`);
     addresses.warnOfRows(warn);
   };
+
   return { add, finish };
 }
 

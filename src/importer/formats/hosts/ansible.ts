@@ -25,6 +25,7 @@ export function readAnsible(text: string): StaticHosts {
       if (!isAddress(ip)) unresolved.set(host, unresolved.get(host) ?? line);
       else if (!seen.has(ip)) found.hosts.push({ line, ip, name: isAddress(host) ? undefined : host });
       if (isAddress(ip)) seen.add(ip).add(host);
+
       for (const [, name = '', value = ''] of content.matchAll(/\s(\w+)=["']?([^\s"']+)/g)) {
         if (value === ip || !hasAddress(value)) continue;
         const reason = `${value.slice(0, 100)} in the variable ${name} is not imported: only ansible_host is read`;
@@ -32,6 +33,7 @@ export function readAnsible(text: string): StaticHosts {
       }
     }
   });
+
   for (const [host, line] of unresolved) if (!seen.has(host)) found.skipped.push(withoutAddress(line, host));
   return found;
 }

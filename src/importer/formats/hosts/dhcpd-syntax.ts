@@ -37,6 +37,7 @@ export function parseStatements(text: string, file: string): DhcpdStatement[] {
       (current ??= { line, words: [], body: [] }).words.push(token);
     }
   }
+
   const unfinished = open[0] ?? current;
   if (unfinished) {
     const problem = 'starts an entry that is never closed: correct it, or try again if the server is writing the file';

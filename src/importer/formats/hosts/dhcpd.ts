@@ -12,6 +12,7 @@ import { dynamicRange, noHosts, otherFile, routerInside, type StaticHosts, witho
 export function readDhcpd(statements: readonly DhcpdStatement[], file: string): StaticHosts {
   const found = noHosts();
   const hosts = new Map<string | DhcpdStatement, DhcpdStatement>();
+
   const visit = (statement: DhcpdStatement, inherited: readonly string[]) => {
     const { line, words, body } = statement;
     const routers = [...(statementValuesOf(body, 'option', 'routers') ?? []), ...inherited];
@@ -40,8 +41,10 @@ export function readDhcpd(statements: readonly DhcpdStatement[], file: string): 
         break;
       default:
     }
+
     for (const inner of body) visit(inner, routers);
   };
+
   visit({ line: 1, words: [], body: [...statements] }, []);
   for (const host of hosts.values()) if (!statementValuesOf(host.body, 'deleted')) readHost(found, host, file);
   return found;

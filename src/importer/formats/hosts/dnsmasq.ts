@@ -22,6 +22,7 @@ export function readDnsmasq(text: string): StaticHosts {
       .replaceAll('"', '')
       .split(',')
       .map((each) => each.trim());
+
     if (option === 'dhcp-host') {
       readHost(found, line, values);
     } else if (option === 'host-record') {
@@ -37,12 +38,14 @@ export function readDnsmasq(text: string): StaticHosts {
       if (values[at] === '3' || values[at] === 'option:router') routers.push(...values.slice(at + 1, at + 9));
     }
   });
+
   const taken = new Set(found.hosts.map(({ ip }) => ip));
   for (const record of records.hosts) {
     if (!taken.has(record.ip)) found.hosts.push(record);
     else found.skipped.push({ line: record.line, reason: `${record.ip} has its name from another line` });
     taken.add(record.ip);
   }
+
   const networks = found.networks.map((network) => ({ ...network, gateway: routerInside(network.cidr, routers) }));
   return { ...found, networks };
 }

@@ -14,6 +14,7 @@ export function readEtcHosts(text: string): StaticHosts {
     const line = index + 1;
     const [ip = '', ...words] = content.replace(/#.*/s, '').trim().split(/\s+/);
     if (ip === '') return;
+
     const address = addressIn(ip) ?? ip;
     const earlier = lines.get(address);
     if (NO_MACHINE.test(ip)) {

@@ -15,6 +15,7 @@ export function readKea(text: string, file: string): StaticHosts {
   const json = toJson(text, file);
   readJson(json, file); // parse without the added fields first, so that errors refer to the user's text
   const root = readJson(withLines(json), file);
+
   const found = noHosts();
   // The response to config-get wraps the configuration, and the control agent sends a list of responses.
   const servers = entriesOf(root)
@@ -24,6 +25,7 @@ export function readKea(text: string, file: string): StaticHosts {
     for (const database of [...entriesOf(server['hosts-database']), ...entriesOf(server['hosts-databases'])]) {
       found.skipped.push(otherFile(lineOf(database), 'a database of hosts'));
     }
+
     const global = [...entriesOf(server['client-classes']), server].flatMap(routersOf);
     const subnets = [server, ...entriesOf(server['shared-networks'])].flatMap((parent) => {
       const children = [...entriesOf(parent.subnet4), ...entriesOf(parent.subnet6)];
@@ -31,6 +33,7 @@ export function readKea(text: string, file: string): StaticHosts {
       for (const subnet of children) readSubnet(found, subnet, inherited, file);
       return children;
     });
+
     for (const { reservations } of [server, ...subnets]) {
       for (const reservation of entriesOf(reservations)) readReservation(found, reservation);
     }

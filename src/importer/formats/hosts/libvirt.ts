@@ -10,6 +10,7 @@ import { dynamicRange, noHosts, type StaticHosts, withoutAddress } from './stati
 export function readLibvirt(text: string, file: string): StaticHosts {
   const root = rootOf(text, file);
   const found = noHosts();
+
   // The elements are visited in the order of the file.
   let line = 1;
   let lineEnd = text.indexOf('\n');
@@ -17,11 +18,13 @@ export function readLibvirt(text: string, file: string): StaticHosts {
     for (; lineEnd !== -1 && lineEnd < start; line++) lineEnd = text.indexOf('\n', lineEnd + 1);
     return line;
   };
+
   for (const element of childrenOf(root).filter(({ name }) => name === 'ip')) {
     const { address = '', netmask, prefix } = element.attributes;
     const cidr = networkIn(`${address}/${prefix ?? netmask ?? usualLengthOf(address)}`);
     if (!cidr) throw lineError(file, lineOf(element), `has the invalid address or netmask ${quotedExcerpt(address)}`);
     found.networks.push({ line: lineOf(element), cidr, gateway: address });
+
     const dhcp = childrenOf(element).filter(({ name }) => name === 'dhcp');
     for (const entry of dhcp.flatMap(childrenOf)) {
       const { ip, mac, name, start = '', end = '' } = entry.attributes;
