@@ -152,9 +152,13 @@ function* formerOf(row: Row, identity: Identity, own: NetworkAllocation | undefi
   const { ip, mac, hostname } = identity;
   for (const former of stored.with('mac', identity)) yield { subject: `its MAC ${mac}`, former };
   if (ip === undefined) return;
-  for (const former of own?.vm_id ? [] : stored.with('vm_id', identity)) {
-    if (isOfSameNic(row, former) && (!mac || !former.mac)) yield { subject: `the VM ${String(row.vm_id)}`, former };
+
+  if (!own?.vm_id) {
+    for (const former of stored.with('vm_id', identity)) {
+      if (isOfSameNic(row, former) && (!mac || !former.mac)) yield { subject: `the VM ${String(row.vm_id)}`, former };
+    }
   }
+
   const namesakes = stored.with('hostname', identity);
   if (namesakes.length > MAX_NAMESAKES || (own && identityOfRow(own).hostname === hostname)) return;
   for (const former of namesakes) {

@@ -106,8 +106,9 @@ export class AddressRows {
       this.#note(line, 'a row without an address or a VM gets a new address at each run');
     }
     if (block.ip !== undefined && this.#hasNames && NAMING.every((field) => FREE.test(values[field] ?? 'free'))) {
-      if (choices.skipsUnnamed && flagOf(values.gateway) !== true)
+      if (choices.skipsUnnamed && flagOf(values.gateway) !== true) {
         return { skipped: 'it has only an address', kind: 'free' };
+      }
       this.#note(
         line,
         'an address without a name or a status counts as in use; ippool import --skip-unnamed leaves it out',

@@ -111,8 +111,10 @@ export function warnOfUnused(
   const where = sheet === undefined ? '' : ` in sheet ${quotedExcerpt(sheet)}`;
   const lines = titles.map(({ line }) => line).join(', ');
   if (titles.length > 0) warn(`Took ${inflect(titles.length, 'line')} ${lines}${where} for a title above the header`);
-  for (const { line, cells } of prose ? [...prose.above, ...prose.below] : []) {
-    if (cells.some(hasAddress)) warn(`Ignored line ${line}: it has an address, but is not in a table`);
+  if (prose) {
+    for (const { line, cells } of [...prose.above, ...prose.below]) {
+      if (cells.some(hasAddress)) warn(`Ignored line ${line}: it has an address, but is not in a table`);
+    }
   }
   for (const remark of remarks) warn(sheet === undefined ? remark : `Sheet ${quotedExcerpt(sheet)}: ${remark}`);
   if (ignored.length > 0) warn(`Ignored unknown columns${where}: ${ignored.join(', ').slice(0, 1000)}`);
