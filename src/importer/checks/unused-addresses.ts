@@ -14,9 +14,9 @@ import { withoutRepeats } from './missing-networks.ts';
 import { requestedRangeOf } from './overlapping-rows.ts';
 
 /** An example in an error message, whose addresses are not those of the file. */
-const EXAMPLE = /such as \S+/g;
+const EXAMPLE: Readonly<RegExp> = /such as \S+/g;
 /** The end of a word that would pass for the first group of the IPv6 address after it, as in `card:fd00::5`. */
-const LABEL_END = /[g-z][\da-f]{0,8}:(?!:)/gi;
+const LABEL_END: Readonly<RegExp> = /[g-z][\da-f]{0,8}:(?!:)/gi;
 
 /**
  * Lists each address and range of a file that is in a known network, but is neither imported nor named in another note, and each network
