@@ -2,6 +2,8 @@ import type { Context } from 'koa';
 import { limitWarnings, WARNING_LIMITS } from '../../api/values/warning-limits.ts';
 import { type Cidr, formatCidr } from '../../base/net/cidr.ts';
 import { findSpecialUse } from '../../base/net/special-use.ts';
+import type { PoolSettings } from '../../core/pool/network/pool-settings.ts';
+import { isForNobody } from '../../core/pool/reservation/reservation.ts';
 import { addedRangeAdvice, type Network } from '../../features/ipam/networks/networks.ts';
 import { addWarnings } from './warning.ts';
 
@@ -28,6 +30,23 @@ export function warnOfStrayMacs(ctx: Context, network: Network): void {
   const which = others.length === 0 ? first : `${first} and ${others.length} more`;
   const text = `fixed_macs lists ${which} outside the ranges: correct fixed_macs, or extend ranges`;
   addWarnings(ctx, `${network.cidrText}: ${text}`);
+}
+
+/**
+ * Warns of the first new or moved pool that overlaps a reservation for nobody. A share does not avoid reservations, because shares that
+ * total 100% must still fit if they are added one at a time.
+ */
+export function warnOfReservedPool(ctx: Context, network: Network, before: readonly PoolSettings[] = []): void {
+  for (const pool of network.pools?.all ?? []) {
+    const { name, range } = pool.settings;
+    const reservation = [...network.reservationIndex.overlapping(pool)].find(isForNobody);
+    if (!reservation || before.some((each) => each.range === range)) continue;
+
+    const { id, first, last } = reservation;
+    const text = `The pool ${name} overlaps the reservation ${id} (${network.ipAt(first)}-${network.ipAt(last)})`;
+    addWarnings(ctx, `${text}, whose addresses it cannot give out: choose another range, or delete the reservation`);
+    return;
+  }
 }
 
 /** Warns of networks with addresses that many hosts do not accept, such as multicast. */

@@ -26,7 +26,7 @@ import { pathPrefixOf } from '../prefix.ts';
 import { formatTreePosition, parseTreePosition } from '../../../features/ipam/networks/tree-position.ts';
 import { scopeOf } from '../access.ts';
 import { containerSpecOf } from '../requests/container-spec.ts';
-import { warnOfClearedRanges, warnOfGrowth, warnOfStrayMacs, warnOfUse } from '../use-warning.ts';
+import { warnOfClearedRanges, warnOfGrowth, warnOfReservedPool, warnOfStrayMacs, warnOfUse } from '../use-warning.ts';
 import { viewStats } from '../views/stats-view.ts';
 import type { Templates } from '../requests/templates.ts';
 import { Views } from '../views/view.ts';
@@ -212,9 +212,11 @@ export function networkHandlers(
         return;
       }
 
+      const formerPools = block.settings.pools;
       const wasScattered = isScattered(block.cidr, block.settings);
       const network = await networks.update(scopeOf(ctx), params.network, change, vrf, precondition);
       if (wasScattered) warnOfClearedRanges(ctx, network);
+      warnOfReservedPool(ctx, network, formerPools);
       warnOfStrayMacs(ctx, network);
       if (cidr !== undefined) warnOfUse(ctx, usedBlocksOf(network.cidr, network.settings));
       if (cidr !== undefined) warnOfGrowth(ctx, network);

@@ -12,6 +12,18 @@ import { startSite } from '../../../support/site.ts';
 type Findings = { findings: { rule: string; problem: string; command: string }[] };
 
 describe('shares of a network', () => {
+  it('a pool that is placed in a reservation gets one warning, which names the reservation', async () => {
+    const { patch, post } = await startSite({ cidr: '10.0.1.0/24' });
+    await post('/networks/default/reservations', { range: '10.0.1.2-10.0.1.49', reason: 'printers' });
+    const warningOf = async (place: object) =>
+      (await patch('/networks/default', { pools: [{ name: 'web', ...place }] })).headers.warning ?? '';
+
+    assert.match(await warningOf({ share: 10 }), /pool web overlaps the reservation \S+ \(10\.0\.1\.2-10\.0\.1\.49\)/);
+    assert.equal(await warningOf({ share: 10, ttl: 60 }), '');
+    assert.equal(await warningOf({ range: '10.0.1.50-10.0.1.74' }), '');
+    assert.match(await warningOf({ range: '10.0.1.49-10.0.1.74' }), /overlaps/);
+  });
+
   it('pools whose percentages add up to 100 cover the whole network', () => {
     const origin = { at: 0, actor: '', request_id: '' };
     for (const text of ['10.0.0.0/29', '10.0.0.0/27', '10.0.0.0/24', '10.0.0.0/19', 'fd00::/64']) {
