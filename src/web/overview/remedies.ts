@@ -57,7 +57,7 @@ function rowOf(item: Attention, selection: FacetSelection): ProblemRow | undefin
   const drift = ['View drift', linkTo('drift', undefined, { severity: 'critical', vrf, account })] as const;
   const ofCluster: ProblemRow = { problem, command, link: ['View nodes', linkTo('reports', 'summary')] };
   // The link replaces a command that only shows more.
-  const isCure = !/^ippool (?:why|drift show) /.test(command);
+  const isCure = !/^ippool (?:why|show|drift show) /.test(command);
   const ofVm: ProblemRow = {
     problem,
     advice:
