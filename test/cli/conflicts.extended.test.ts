@@ -121,8 +121,9 @@ describe('a conflict that no agent has seen', () => {
   it('why names a conflict in a lease file for both VMs, and still mentions it once it is accepted', async (t) => {
     const { run, admin } = await startWithoutAgents(t);
     await observeLease(run, '10.9.0.2', macOf(2));
-    for (const vm of ['vm1', 'vm2'])
+    for (const vm of ['vm1', 'vm2']) {
       assert.match((await run(`why ${vm}`)).stdout, /broken .*10\.9\.0\.2 is used by laptop/);
+    }
     assert.match((await run('why vm3')).stdout, /No problem found/);
 
     const [{ drift }] = (await admin.summary()).address_conflicts;

@@ -12,8 +12,9 @@ async function start() {
   const { health, pool, clock } = site;
   const sources = { useCases: site, health, pool, cluster: undefined, refusedAgents: new RefusedAgents() };
   const shareMac = async () => {
-    for (const vm_id of ['a', 'b'])
+    for (const vm_id of ['a', 'b']) {
       await site.post('/allocations', { network: 'default', vm_id, mac: '52:54:00:00:00:01' });
+    }
   };
   return { site, shareMac, read: problemMetric(sources, LIMIT_MS, () => clock.now).read };
 }
