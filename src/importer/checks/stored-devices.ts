@@ -3,7 +3,7 @@ import { quotedExcerpt } from '../../base/input/file-error.ts';
 import { isObject } from '../../base/input/json.ts';
 import { isSameHostOrShortName } from '../../base/net/host-name.ts';
 import { DEFAULT_VRF } from '../../base/net/vrf.ts';
-import { shellWord } from '../../base/shell-quote.ts';
+import { networkWordsOf } from '../../base/remedy.ts';
 import { foldVm } from '../../base/uuid.ts';
 import { userLabelsOf } from '../../core/own-labels.ts';
 import type { NetworkAllocation } from '../../client/client.ts';
@@ -131,12 +131,12 @@ function* hostAndLeaseOf(row: Row, stored: NetworkAllocation): Generator<string>
   if (!expires_at) {
     if (listed !== undefined) yield `without its expiry: ${ip} stays permanent, because an import changes no lease`;
   } else if (listed === undefined ? vm_id === null : listed !== Date.parse(expires_at)) {
-    yield `the lease of ${ip} still ends at ${expires_at}: to change that, run ippool renew ${addressWordsOf(stored)} --ttl TIME`;
+    yield `the lease of ${ip} still ends at ${expires_at}: to change that, run ippool allocation renew ${addressWordsOf(stored)} --ttl TIME`;
   }
 }
 
 function addressWordsOf({ ip, vrf }: NetworkAllocation): string {
-  return vrf === DEFAULT_VRF ? ip : `${ip} --vrf ${shellWord(vrf)}`;
+  return networkWordsOf(ip, vrf === DEFAULT_VRF ? undefined : vrf);
 }
 
 function textsOf(value: unknown): string[] {

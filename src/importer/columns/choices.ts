@@ -10,7 +10,7 @@ import { shellQuoted } from '../../base/shell-quote.ts';
 export const IMPORT_FORMATS = ['csv', 'json'] as const;
 
 /** The remedy that ends a refusal over a cell, a row, or a table. */
-export const NO_STRICT_REMEDY = 'To leave out what is invalid, import the file with --no-strict';
+export const NO_STRICT_REMEDY = 'To leave out what is invalid, run ippool import FILE --no-strict';
 
 export interface ReadChoices {
   /** If undefined, the format is detected from the content. */

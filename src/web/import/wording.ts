@@ -48,7 +48,7 @@ const REMEDIES: readonly (readonly [RegExp, (...found: string[]) => string])[] =
   [/add --rename-vrf '(.*)=NAME'/, (_, vrf) => `enter ${vrf}=NAME as "New VRF names" in the options`],
   [/ippool import --skip-unnamed leaves it out/, () => 'the option "Leave out unnamed addresses" skips it'],
   [/ippool import --set-aside records it/, () => 'the option "Record addresses in reservations" imports it'],
-  [/import the file with --no-strict/, () => 'turn on "Skip what is invalid" in the options'],
+  [/run ippool import FILE --no-strict/, () => 'turn on "Skip what is invalid" in the options'],
   [/^--utc-offset/, () => '"Time zone offset"'],
   [/^--add-network/, () => 'Each of the "Networks to add"'],
   [/^--rename-vrf/, () => '"New VRF names"'],

@@ -144,7 +144,7 @@ describe('ippool import --no-strict', () => {
     it(`the refusal of ${what} names --no-strict, which imports the rest`, async (t) => {
       const site = await startSite(t);
       const { code, stderr } = await site.tryImport(file);
-      assert.match(stderr, /with --no-strict/);
+      assert.match(stderr, /ippool import FILE --no-strict/);
       assert.deepEqual([code, await site.held()], [1, []]);
 
       assert.match(await site.import(file, '--no-strict'), listed);

@@ -15,6 +15,7 @@ export const TESTED_ELSEWHERE: Readonly<Record<string, readonly string[]>> = {
     'core/store/journal/folder.ts: journal repair',
     'core/store/journal/repair.ts: journal repair',
   ],
+  'test/cli/exchange/whole-file.extended.test.ts': ['importer/checks/stored-devices.ts: allocation renew'],
   'test/cli/vm-changes.test.ts': ['cli/actions/declare-by-name.ts: vm set'],
   'test/cli/find-vm.test.ts': ['cli/actions/declare-by-name.ts: vm set'],
   'test/cli/vm.test.ts': ['features/hypervisors/guest/guest.ts: vm set'],
