@@ -77,7 +77,7 @@ describe('the start of the units on a real host', { skip: missingRealHost() }, (
     assert.match(await host.run('systemctl is-failed ippool; journalctl --sync; journalctl --unit ippool'), refusal);
     assert.match(await failure(host, 'ippool setup libvirt'), refusal);
 
-    await host.run('ippool setup libvirt --start-empty');
+    assert.match(await host.run('ippool setup libvirt --start-empty'), /Stop ippool-agent[^]*Start ippool-agent/);
     await host.until('ippool show web1 | grep 10.1.0.101');
 
     // The flag counts for one start.

@@ -64,11 +64,9 @@ export async function planSetup(setup: Setup): Promise<SetupPlan> {
   if (listed instanceof Unreachable && (join || Array.isArray(service.settings.server))) throw listed;
   const first =
     listed instanceof Unreachable
-      ? await planServiceStart(listed, service.port, programs)
+      ? await planOwnService(listed, setup)
       : joinPlans(await planServiceUpkeep(service, programs), planOf(await joinSteps(service, programs)));
   const networks = listed instanceof Unreachable ? undefined : listed;
-  // An empty server also needs new tokens and a new CA, which only `setup server` creates.
-  if (!networks && (!input.on('start-empty') || readRecord().server)) await refuseEmptyRestart(serviceUnit(programs));
 
   const renaming = await followRenamedBridge(readRecord(), service.settings, selected, programs);
   const { settings: former } = renaming;
@@ -111,6 +109,20 @@ export async function planSetup(setup: Setup): Promise<SetupPlan> {
     named,
     ...joinPlans(planOf(renaming.before), ...domains, plan, planOf([...renaming.after, ...marks.flat()]), last),
   };
+}
+
+/** Plans the start of this host's stopped service. @throws as {@link planServiceStart} */
+async function planOwnService(error: Unreachable, { input, service, programs }: Setup): Promise<StepPlan> {
+  const start = await planServiceStart(error, service.port, programs);
+  // An empty server also needs new tokens and a new CA, which only `setup server` creates.
+  if (!input.on('start-empty') || readRecord().server) {
+    await refuseEmptyRestart(serviceUnit(programs));
+    return start;
+  }
+
+  // The agent would give up its guests' addresses if it reached the service before the networks are back. A later step starts it again.
+  const agent = agentUnit(programs);
+  return joinPlans(planOf((await agent.shouldRun()) ? [agent.pauseStep()] : []), start);
 }
 
 /**
