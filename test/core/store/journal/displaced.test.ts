@@ -43,6 +43,7 @@ describe('an open journal', () => {
       assert.equal(session.journal.health().writable, false);
       assert.deepEqual([session.state(), session.fatal], [state, []]);
       assert.equal(session.logs.filter((line) => line.includes('ippool backup')).length, 1);
+      assert.match(session.logs.join(), /mounted late, do not restore/);
     });
   }
 

@@ -71,8 +71,9 @@ async function start(t: TestContext, { all_guests = true, networks = ['lan'] } =
           cluster.vms.find((each) => each.vmid === String(vmid)),
           cluster,
         );
-        await node.hooks.preStart(guest, cluster);
+        const served = await node.hooks.preStart(guest, cluster);
         await node.hooks.settle(guest);
+        return served;
       },
     };
     await node.pass();
@@ -510,8 +511,8 @@ describe('a change of ipconfig0 while the VM runs', () => {
       slow.mock.restore();
       return this.declareVm(...args);
     });
-    await pve1.preStart(100);
-    assert.equal(await ips(100), '10.9.0.3');
+    const { isCached } = await pve1.preStart(100);
+    assert.deepEqual([isCached, await ips(100)], [false, '10.9.0.3']);
   });
 
   it('the refusal of a Proxmox VM with a new ipconfig0 names the service if that is down', async (t) => {
