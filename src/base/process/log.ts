@@ -1,5 +1,7 @@
-import { fstatSync, writeSync } from 'node:fs';
+import { fstatSync } from 'node:fs';
 import { type LevelWithSilent, type Logger, pino } from 'pino';
+import { plural } from '../plural.ts';
+import { NonblockingOutput } from './nonblocking-output.ts';
 import { redaction } from './redact.ts';
 
 const STDOUT = 1;
@@ -10,7 +12,7 @@ const DEBUG = 7;
 /**
  * The log of the service: one JSON object per line, or short lines for people.
  *
- * A line that cannot be written is dropped. pino's own destination ends the process when the disk with the log is full,
+ * Lines that cannot be written are dropped and counted. pino's own destination ends the process when the disk with the log is full,
  * and blocks on a pipe that nobody reads; no VM would get an address then.
  *
  * Every line passes through {@link redaction}, which removes the secrets that it recognizes.
@@ -23,19 +25,30 @@ export async function createLog(
   format?: 'json' | 'text',
   journalStream?: string,
 ): Promise<Logger> {
-  const options = { base: null, level, timestamp: pino.stdTimeFunctions.isoTime };
+  const isText = format ? format === 'text' : process.stdout.isTTY;
+  const toText = isText ? await textFormatter() : undefined;
   const redacted = redaction();
   const hasPriority = isStdout(journalStream);
-  const write = (json: string, text = json): void => {
-    try {
-      writeSync(STDOUT, hasPriority ? redacted(text).replaceAll(/[^\n]+/g, `<${priorityOf(json)}>$&`) : redacted(text));
-    } catch {
-      // there is no other place to report it
-    }
+
+  const output = new NonblockingOutput(process.stdout, (dropped) => {
+    // The child has its own level, so that a log of errors only also shows its gaps.
+    log
+      .child({}, { level: 'warn' })
+      .warn({ dropped }, `dropped ${plural(dropped, 'log line')} that could not be written`);
+  });
+  const write = (json: string): void => {
+    const line = redacted(toText?.(json) ?? json);
+    output.write(hasPriority ? line.replaceAll(/[^\n]+/g, `<${priorityOf(json)}>$&`) : line);
   };
-  if (format === 'json' || (!format && !process.stdout.isTTY)) return pino(options, { write });
+
+  const log: Logger = pino({ base: null, level, timestamp: pino.stdTimeFunctions.isoTime }, { write });
+  return log;
+}
+
+/** Returns a function that turns a JSON line into a short line for people. */
+async function textFormatter(): Promise<(json: string) => string> {
   const { default: pinoPretty } = await import('pino-pretty'); // CommonJS, without named exports
-  const pretty = pinoPretty.prettyFactory({
+  return pinoPretty.prettyFactory({
     colorize: pinoPretty.isColorSupported,
     translateTime: 'SYS:HH:MM:ss',
     ignore: FACTS,
@@ -43,7 +56,6 @@ export async function createLog(
     // Messages quote what clients have sent. JSON escapes a line break; as text, it would begin a forged line.
     messageFormat: (line) => messageOf(line).replaceAll(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, '?'),
   });
-  return pino(options, { write: (line: string) => write(line, pretty(line)) });
 }
 
 /** Whether standard output goes to the journal. A process may inherit JOURNAL_STREAM without the stream; see systemd.exec(5). */
@@ -66,4 +78,4 @@ function messageOf({ msg, change, network, ms }: Readonly<Record<string, unknown
 
 /** The fields that text lines omit, because the message repeats them or only programs need them. */
 const FACTS =
-  'url,networks,network,gateway,excluded,strategy,allocated,available,data,version,dir,records,ms,change,ip,end_ip,cidr,vm_id,name,omitted';
+  'url,networks,network,gateway,excluded,strategy,allocated,available,data,version,dir,records,ms,change,ip,end_ip,cidr,vm_id,name,omitted,dropped';

@@ -7,7 +7,7 @@ import type { PoolError } from '../../base/errors.ts';
 import { shellWord } from '../../base/shell-quote.ts';
 import type { Context } from '../command.ts';
 import { exitCodeOf } from '../exit.ts';
-import { SIGNALS, stopProcess } from './stop.ts';
+import { SIGNALS, stopProcess, unblockStderr } from './stop.ts';
 
 /**
  * How much garbage V8 may accumulate before it collects, in percent of the live heap. With a million allocations, V8's default of up to
@@ -82,6 +82,8 @@ export async function serveUntilSignal(
   { printError }: Context,
   begin: (fatal: (error: PoolError) => void) => Promise<Running>,
 ): Promise<number> {
+  unblockStderr();
+
   let stop: (() => void) | undefined = () => process.exit(0);
   // Install the handlers before the start, because process 1 of a container ignores signals that have no handler.
   for (const [signal, number] of Object.entries(SIGNALS)) {
@@ -92,6 +94,7 @@ export async function serveUntilSignal(
     });
   }
   for (const signal of IGNORED) process.on(signal, () => undefined);
+
   const running = await begin((error) => {
     printError(error);
     process.exit(exitCodeOf(error));
@@ -99,6 +102,7 @@ export async function serveUntilSignal(
   await new Promise<void>((resolve) => {
     stop = resolve;
   });
+
   await stopProcess(() => running.stop(), printError);
   return 0;
 }

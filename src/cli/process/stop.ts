@@ -1,4 +1,5 @@
 import { PoolError } from '../../base/errors.ts';
+import { NonblockingOutput } from '../../base/process/nonblocking-output.ts';
 import { EXIT_REFUSED } from '../exit.ts';
 
 /** The signals that stop a process, with their numbers. */
@@ -7,6 +8,21 @@ export const SIGNALS = { SIGINT: 2, SIGQUIT: 3, SIGTERM: 15 } as const;
 const STOP_MS = 15_000;
 /** Time for the last lines of the log to be written. */
 const LINGER_MS = 1_000;
+/** How long a process that has failed waits for its error to be printed. */
+const LAST_ERROR_MS = 1_000;
+
+/**
+ * Keeps standard error from holding up a server or an agent, as a stopped terminal would. It replaces the stream's method, so that it also
+ * covers the warnings of Node.js and of libraries.
+ */
+export function unblockStderr(): void {
+  const output = new NonblockingOutput(process.stderr);
+  process.stderr.write = (text) => {
+    output.write(text);
+    return true;
+  };
+  process.once('exit', (code) => output.drain(code === 0 ? 0 : LAST_ERROR_MS));
+}
 
 /**
  * Makes the process exit on a stop signal, unless the command handles that signal itself. Process 1 of a container needs this, because it

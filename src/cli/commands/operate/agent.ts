@@ -6,7 +6,7 @@ import { setIn } from '../../../config/environment.ts';
 import { PoolError } from '../../../base/errors.ts';
 import { type Command, type Context, SERVERS_FLAG } from '../../command.ts';
 import type { ListLayout } from '../../output/table.ts';
-import { stopProcess } from '../../process/stop.ts';
+import { stopProcess, unblockStderr } from '../../process/stop.ts';
 import { defined } from '../../parse/input.ts';
 
 export const agent: Command = {
@@ -60,6 +60,7 @@ export const agent: Command = {
     ]);
     // SIGUSR1 would open the inspector of Node.js, through which any local user could run code.
     for (const signal of ['SIGHUP', 'SIGUSR1']) process.on(signal, () => undefined);
+    unblockStderr();
     const running = await startAgent(settings, {
       token: settings.token_file === undefined ? setIn(env, 'IPPOOL_TOKEN') : undefined,
       notifySocket: setIn(env, 'NOTIFY_SOCKET'),
