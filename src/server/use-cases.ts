@@ -248,6 +248,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     thresholds: { largeCommit: thresholds.largeCommit, batch },
     onCommit,
     timeoutMs,
+    warn,
   });
   const changes = new SerialChanges(gate, transactions, heapShare);
   const now = () => transactions.now();

@@ -130,7 +130,7 @@ export function decideRequest(
   if (event?.type === 'ip_allocated') return { events, result: newAllocationOf(core, network, spec, event) };
   const allocation = network.byOwner(request.owner);
   if (!allocation) throw new PoolError('internal', 'Nothing was decided for an owner without an allocation');
-  return { events, result: { network, allocation: allocationAfter(allocation, event), created: false } };
+  return confirmationOf(network, allocation, events);
 }
 
 /**
@@ -172,7 +172,17 @@ function decideClaim(
           { owner, attributes: changed, force: attributes.floating === true, report },
           origin,
         );
-  return { events, result: { network, allocation: allocationAfter(allocation, events[0]), created: false } };
+  return confirmationOf(network, allocation, events);
+}
+
+/** Returns the decision that answers a request with an existing allocation, which the events may change. */
+export function confirmationOf(
+  network: Network,
+  allocation: Allocation,
+  events: readonly PoolEvent[],
+): Decision<AllocationResult> {
+  const result = { network, allocation: allocationAfter(allocation, events[0]), created: false };
+  return { events, confirmed: [result], result };
 }
 
 /** Returns the state that an allocation has after an event that changes it. */

@@ -34,7 +34,7 @@ import { adopterOf, type AdoptionRequest } from './adoption-request.ts';
 import { otherAddressError, insideRangeError, notFoundError, notReleasableError } from './address-errors.ts';
 import type { Committing } from '../engine/commit/dry-run.ts';
 import { ALL, ownerLockKey } from '../engine/commit/inflight.ts';
-import { allocationAfter, decidePart, decideRequest, partOf } from './allocation-request.ts';
+import { allocationAfter, confirmationOf, decidePart, decideRequest, partOf } from './allocation-request.ts';
 import type { RequestedAllocation, AllocationResult, RequestPart, NetworkReference } from './request-types.ts';
 import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
 import { demandsFirst, isDual, requestPartsOf, lockKeysOf, lockKeysOfPart, withIndex } from './request-parts.ts';
@@ -173,7 +173,8 @@ export class Allocations {
       results.set(part, decision.result);
       yield PART;
     }
-    return { events, result: all.flatMap((part) => results.get(part) ?? []) };
+    const result = all.flatMap((part) => results.get(part) ?? []);
+    return { events, confirmed: result, result };
   }
 
   /**
@@ -266,7 +267,11 @@ export class Allocations {
    * @param ttl in seconds; defaults to the allocation's own TTL
    */
   renew(scope: Scope, id: string, ttl: number | undefined): Promise<LocatedAllocation> {
-    return this.#change(scope, id, ({ network, allocation }, origin) => decideRenew(network, allocation, ttl, origin));
+    const find = () => this.#byId(scope, id);
+    return this.#transactions.commit(scope, affectedBy(find), (origin) => {
+      const { network, allocation } = find();
+      return confirmationOf(network, allocation, decideRenew(network, allocation, ttl, origin));
+    });
   }
 
   /** Returns the allocation with an ID. @throws PoolError `allocation_not_found` */
@@ -291,12 +296,17 @@ export class Allocations {
     affected = affectedBy(find),
     decideMore?: (released: LocatedAllocation, origin: Origin) => PoolEvent[],
   ): Promise<LocatedAllocation> {
-    const { located, refusal } = await this.#transactions.commit(scope, affected, (origin) => {
+    const decide = (origin: Origin) => {
       const located = find();
       const { events, refusal } = decideHostRelease(located.network, located.allocation, host, origin);
       if (decideMore && !refusal) events.push(...decideMore(located, origin));
       return { events, result: { located, refusal } };
-    });
+    };
+
+    const { order } = this.#core.transactions;
+    const { located, refusal } = await order.runRelease((turn) =>
+      this.#transactions.commit(scope, affected, decide, turn),
+    );
     if (refusal) throw refusal;
     return located;
   }

@@ -121,7 +121,7 @@ export class Bulk {
         events.push(...decision.events);
         result[part.index] = decision.result;
       }
-      return { events, result };
+      return { events, confirmed: result.filter(({ created }) => !created), result };
     };
     try {
       return await this.#transactions.commit(scope, affected, decide);

@@ -2,6 +2,8 @@ import type { TenantTable } from '../access/tenant-table.ts';
 import { PoolError } from '../../base/errors.ts';
 import { decideHostRelease, isOnHost } from '../pool/decide/host.ts';
 import type { AddressSpace } from '../pool/address-space.ts';
+import type { Origin } from '../pool/events/events.ts';
+import type { Earmark } from '../engine/commit/decision.ts';
 import { requireLifetime } from '../pool/allocation/lifetime.ts';
 import { outlivesDomain } from '../pool/owner/link.ts';
 import { isSameVm } from '../pool/owner/normalize.ts';
@@ -63,7 +65,8 @@ export class VmAddresses {
       const owners = found.flatMap(({ network, allocation }) => ownerLockKey(network, allocation) ?? []);
       return { networks: found.map(({ network }) => network), owners, found };
     };
-    const { found, refusal } = await this.#transactions.commit(scope, affected, (origin, _earmark, { found }) => {
+
+    const decide = (origin: Origin, _earmark: Earmark, { found }: ReturnType<typeof affected>) => {
       if (found.length === 0) throw notFoundError({ vm_id: vmId });
       const has = found.map(({ network, allocation }) => network.ipAt(allocation.offset));
       if (ip !== undefined && !hasAddress(found, ip)) {
@@ -71,11 +74,17 @@ export class VmAddresses {
         throw new PoolError('address_mismatch', text, { vm_id: vmId, ip: has[0] });
       }
       for (const { allocation } of found) requireLifetime(allocation, lifetime);
+
       const releases = found.map(({ network, allocation }) => decideHostRelease(network, allocation, host, origin));
       const refused = releases.filter(({ refusal }) => refusal !== undefined);
       const events = (refused.length > 0 ? refused : releases).flatMap(({ events }) => events);
       return { events, result: { found, refusal: refused[0]?.refusal } };
-    });
+    };
+
+    const transactions = this.#transactions;
+    const { found, refusal } = await transactions.order.runRelease((turn) =>
+      transactions.commit(scope, affected, decide, turn),
+    );
     if (refusal) throw refusal;
     return found;
   }

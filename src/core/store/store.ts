@@ -63,6 +63,11 @@ export interface Store {
    * the database.
    */
   barrier(): Promise<void>;
+  /**
+   * Resolves when each commit that has failed with an unknown outcome has been delivered, or can no longer be. Absent in stores whose
+   * failures are final.
+   */
+  outcomesKnown?(): Promise<void>;
   /** For readiness probes; never touches the disk or the network. */
   health(): StoreHealth;
   /**

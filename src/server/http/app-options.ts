@@ -17,6 +17,7 @@ import type { Metrics } from './metrics/metrics.ts';
 import type { Requests } from './metrics/requests.ts';
 import type { RefusedAgents } from './refused-agents.ts';
 import type { Revisions } from './revision.ts';
+import type { StallWatch } from './stalls.ts';
 import type { Templates } from './requests/templates.ts';
 import type { Scope } from '../../core/engine/scope/scope.ts';
 
@@ -81,6 +82,8 @@ export interface AppOptions {
   readonly limits?: RateLimits | undefined;
   /** Limits the number of concurrent requests. If absent, only the number of connections limits them. */
   readonly load?: LoadBounds | undefined;
+  /** Lets the engine drop a release whose sender has left during a stall. Absent if requests do not come over connections. */
+  readonly stalls?: StallWatch | undefined;
   /** Counts and traces requests. If absent, requests are neither counted nor traced. */
   readonly requests?: Requests | undefined;
   /** The application records the agents without a valid token here, so that the metrics know them too. */

@@ -129,8 +129,16 @@ export function createApp(options: AppOptions): Koa {
   if (options.consoleFiles) app.use(consolePages(options.consoleFiles));
   if (options.login) app.use(outsideApi(loginRouter(options.login)));
   const addNames = dotmacNames(options.useCases.listing);
-  const { revisions, published, refusedAgents = new RefusedAgents() } = options;
-  const router = { identify: refusedAgents.watching(identify), limits, ignoredNames, revisions, published, addNames };
+  const { revisions, stalls, published, refusedAgents = new RefusedAgents() } = options;
+  const router = {
+    identify: refusedAgents.watching(identify),
+    limits,
+    ignoredNames,
+    revisions,
+    stalls,
+    published,
+    addNames,
+  };
   app.use(createRouter(NODE_ENDPOINTS, nodeHandlers(options, refusedAgents), router).routes());
   if (options.cluster) {
     const { cluster, clusterLog, invitations } = options;

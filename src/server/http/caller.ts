@@ -1,16 +1,18 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { type OperationId, OPERATIONS_BY_ID } from '../../api/endpoints.ts';
-import type { CatchUp, Scope } from '../../core/engine/scope/scope.ts';
+import type { CatchUp, Scope, Sender } from '../../core/engine/scope/scope.ts';
 import type { Identify } from './access.ts';
 import type { RateLimits } from './limits/rate-limits.ts';
 import { type Revisions, tryToCatchUp } from './revision.ts';
 import { endWhenRefused } from './revocation.ts';
+import type { StallWatch } from './stalls.ts';
 
 export interface AccessRules {
   readonly identify: Identify;
   readonly limits: RateLimits | undefined;
   /** Undefined on a single server. */
   readonly revisions?: Revisions | undefined;
+  readonly stalls?: StallWatch | undefined;
 }
 
 /**
@@ -24,6 +26,7 @@ export class Caller {
   readonly #request: IncomingMessage;
   readonly #requestId: string;
   readonly #operation: OperationId;
+  readonly #sender: Sender | undefined;
   #catchUp: CatchUp | undefined;
 
   constructor(rules: AccessRules, request: IncomingMessage, requestId: string, operation: OperationId) {
@@ -31,6 +34,7 @@ export class Caller {
     this.#request = request;
     this.#requestId = requestId;
     this.#operation = operation;
+    this.#sender = mayRelease(operation) ? rules.stalls?.senderOn(request.socket) : undefined;
   }
 
   /**
@@ -69,8 +73,15 @@ export class Caller {
   }
 
   #keep(scope: Scope): Scope {
-    return (this.scope = this.#catchUp ? { ...scope, catchUp: this.#catchUp } : scope);
+    this.scope = scope;
+    if (this.#catchUp) this.scope = { ...scope, catchUp: this.#catchUp };
+    if (this.#sender) this.scope = { sender: this.#sender, ...this.scope };
+    return this.scope;
   }
+}
+
+function mayRelease(operation: OperationId): boolean {
+  return operation.startsWith('DELETE ') || operation === 'POST /api/v1/allocations/{id}/release';
 }
 
 function catchesUp(operation: OperationId): boolean {

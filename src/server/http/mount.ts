@@ -25,11 +25,14 @@ export function mounted({ prefix, errorHandler, routes }: MountedApi, admit: Mid
 }
 
 /** Returns the services that a mounted API shares with ours: access checks, rate limits, body parsing, and the logging of failures. */
-export function sharedServicesOf({ health, identify = anonymous, limits, revisions }: AppOptions, bodyLimit?: number) {
+export function sharedServicesOf(
+  { health, identify = anonymous, limits, revisions, stalls }: AppOptions,
+  bodyLimit?: number,
+) {
   const read = bodyReader(bodyLimit);
   const readStray = strayReader();
   const callerOf = ({ req, state }: Context) =>
-    new Caller({ identify, limits, revisions }, req, state.requestId as string, state.operation as OperationId);
+    new Caller({ identify, limits, revisions, stalls }, req, state.requestId as string, state.operation as OperationId);
   return {
     health,
     prefixOf: pathPrefixOf,

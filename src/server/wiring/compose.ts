@@ -21,6 +21,7 @@ import { anonymous } from '../http/access.ts';
 import { createHandler } from '../http/app.ts';
 import { WaitingRoom } from '../http/limits/waiting-room.ts';
 import { listen, listenOnSocket } from '../http/server/server.ts';
+import { StallWatch } from '../http/stalls.ts';
 import { OVN_STATUS_PATH } from '../integration/ovn/api.ts';
 import type { Origin } from '../../core/pool/events/events.ts';
 import { logReady } from './startup-log.ts';
@@ -72,7 +73,8 @@ async function startService(
 ): Promise<Running> {
   const origin: Origin = { at: now(), actor: 'ippool', request_id: 'start' };
   const heap = new HeapGauge(environment().NODE_OPTIONS);
-  const parts = await build({ config, log, fatal, origin, heap, now });
+  const stalls = new StallWatch();
+  const parts = await build({ config, log, fatal, origin, heap, now }, stalls);
   const { http, apis, pool, defaultNetwork, open, run, drain, close } = parts;
   const handler = createHandler({ ...http, apis });
   // In a cluster, a quick refusal lets the client or its proxy try another node.
@@ -98,6 +100,7 @@ async function startService(
     await close();
     throw error;
   }
+  stalls.start();
   await run(server.url);
   await room?.open();
   // This comes last, because until the start has returned, a signal ends the process at once.
@@ -109,6 +112,7 @@ async function startService(
       log.info('stopping: finishing the current requests');
       drain();
       await Promise.all([server.close(), scrapes?.close()]);
+      stalls.close();
       await close();
       log.info('stopped');
     },
@@ -153,9 +157,9 @@ export async function openFolder(dir: string | undefined, fatal: (error: PoolErr
   return { handle: createHandler({ ...http, identify: anonymous }), close };
 }
 
-async function build(options: BuildOptions) {
+async function build(options: BuildOptions, stalls?: StallWatch) {
   const parts = await createParts(options);
-  const http = httpOptionsOf(parts);
+  const http = { ...httpOptionsOf(parts), stalls };
   const apis = await integrationsOf(parts, http);
   return { ...parts, http, apis, ...lifeCycleOf(parts) };
 }

@@ -22,6 +22,10 @@ export interface Decision<T> {
   readonly events: readonly PoolEvent[];
   /** Events of other state than the pool, which are stored in the same commit. */
   readonly also?: readonly DomainEvent[];
+  /** The allocations that the caller is told it has, so that no earlier release frees them. Those that the events create may be omitted. */
+  readonly confirmed?: readonly LocatedAllocation[] | undefined;
+  /** Set by a background job. Its allocations do not show that a VM still exists, so an earlier release may free them. */
+  readonly isUnrequested?: boolean | undefined;
   /** The IDs of networks that `commitExclusive` passes to `onCommit` even if the decision has no events in them. */
   readonly concerns?: readonly string[] | undefined;
   /** If true, the events pass the same checks as those of a real request, and are then dropped. */

@@ -8,8 +8,8 @@ export type Committing = Pick<Transactions, 'commit' | 'commitExclusive' | 'isLa
 /** Transactions that wait, decide, and fail as the real ones do, but do not commit the decision. */
 export function withoutCommit(transactions: Transactions): Committing {
   return {
-    commit: (scope, affected, decide) =>
-      transactions.commit(scope, affected, (...args) => ({ ...decide(...args), isDryRun: true })),
+    commit: (scope, affected, decide, turn) =>
+      transactions.commit(scope, affected, (...args) => ({ ...decide(...args), isDryRun: true }), turn),
     commitExclusive: (scope, id, decide) =>
       transactions.commitExclusive(scope, id, async (...args) => ({ ...(await decide(...args)), isDryRun: true })),
     isLarge: (count) => transactions.isLarge(count),

@@ -12,7 +12,7 @@
 import { finish, type Steps } from '../../../base/collections/steps.ts';
 import { PoolError } from '../../../base/errors.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
-import type { NetworksReshaped, Origin } from '../../pool/events/events.ts';
+import type { IpReleased, NetworksReshaped, Origin } from '../../pool/events/events.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { type IsAbandoned, TimeSlicer } from '../../../base/timing/time-slicer.ts';
 import { DecisionAttempts, LocalConflict } from './attempts.ts';
@@ -24,6 +24,7 @@ import { Expiry } from '../time/expiry.ts';
 import type { Gate } from './gate.ts';
 import { ALL, type Exclusive, InFlight } from './inflight.ts';
 import { networksChangedBy } from './network-events.ts';
+import { RequestOrder, type Turn } from './request-order.ts';
 import type { Scope } from '../scope/scope.ts';
 import { isStaleError, networksToSweep } from './stale-errors.ts';
 import type { Thresholds } from '../thresholds.ts';
@@ -37,6 +38,7 @@ export interface TransactionsOptions {
   readonly onCommit?: ((scope: Scope, networks: readonly string[]) => void) | undefined;
   /** The time limit of a whole transaction, in milliseconds. Without it, only the store's own limits apply. */
   readonly timeoutMs?: number | undefined;
+  readonly warn?: ((facts: object, message: string) => void) | undefined;
 }
 
 /** Predicts the split, merge, or move that a decision will return. */
@@ -45,6 +47,7 @@ type Draft = (origin: Origin) => NetworksReshaped | undefined;
 /** The state of a transaction, which all its attempts share. */
 interface Run {
   readonly scope: Scope;
+  readonly turn: Turn;
   /** Whether the caller has already received a timeout. */
   readonly isLate: () => boolean;
   /** Whether the state is known to be the newest, so that an error or a decision without events is final. */
@@ -59,6 +62,7 @@ interface Run {
  * data, because the gate checks every commit.
  */
 export class Transactions {
+  readonly order = new RequestOrder();
   readonly #state: CoreState;
   readonly #options: TransactionsOptions;
   readonly #inFlight = new InFlight();
@@ -129,16 +133,22 @@ export class Transactions {
    * 1. Find the networks and owners that the change affects.
    * 2. If one of these networks is closed, or another change of one of these owners is in flight, wait and start again.
    * 3. If one of these owners has an expired lease, release it and start again.
-   * 4. Decide, and run the checks.
+   * 4. Decide, and run the checks. Refuse a release that comes too late; see request-order.ts.
    * 5. Earmark the chosen addresses, so that later decisions skip them, and pass the events to the gate.
    *
    * An attempt that reaches step 5 has not awaited anything since step 1. That is why an allocation needs no mutex, and why all
    * requests that arrive during one sync share the next one.
    *
+   * @param turn from {@link order}, if the request is a release, or has awaited anything since it arrived
    * @throws PoolError what `decide` or a check throws, and the errors of the gate
    */
-  commit<T, A extends Affected>(scope: Scope, affected: () => A, decide: Decide<T, A>): Promise<T> {
-    return this.#run(scope, false, (run) => this.#attempt(run, affected, decide));
+  commit<T, A extends Affected>(
+    scope: Scope,
+    affected: () => A,
+    decide: Decide<T, A>,
+    turn = this.order.nextTurn(),
+  ): Promise<T> {
+    return this.#run(scope, turn, false, (run) => this.#attempt(run, affected, decide));
   }
 
   /**
@@ -152,7 +162,7 @@ export class Transactions {
   commitExclusive<T>(scope: Scope, id: () => string, decide: DecideExclusive<T>, draft?: Draft): Promise<T> {
     // On a single server, the first decision is final: the state is current once the network is closed and its expired leases are released.
     // So a long decision need not be repeated.
-    return this.#run(scope, !this.#state.store.isShared, (run) =>
+    return this.#run(scope, this.order.nextTurn(), !this.#state.store.isShared, (run) =>
       this.#inFlight.exclusively((access) => this.#attemptExclusive(run, access, id, decide, draft)),
     );
   }
@@ -162,7 +172,7 @@ export class Transactions {
    * earmarked, so other requests do not wait for the decision, and the state may change while `decide` pauses.
    */
   rehearse<T>(scope: Scope, decide: (origin: Origin) => Promise<Decision<T>>): Promise<T> {
-    return this.#run(scope, true, async () => {
+    return this.#run(scope, this.order.nextTurn(), true, async () => {
       const pool = await this.latest();
       for (const each of this.#expiredIn(ALL)) await this.#expiry.sweep(each);
       const origin = this.#origin(scope);
@@ -221,11 +231,16 @@ export class Transactions {
    *
    * @param attempt resolves with undefined if it had to wait and has decided nothing
    */
-  #run<T>(scope: Scope, isFinal: boolean, attempt: (run: Run) => Promise<Decision<T> | undefined>): Promise<T> {
+  #run<T>(
+    scope: Scope,
+    turn: Turn,
+    isFinal: boolean,
+    attempt: (run: Run) => Promise<Decision<T> | undefined>,
+  ): Promise<T> {
     const { store, visibility } = this.#state;
     const { timeoutMs } = this.#options;
     return withTimeout(timeoutMs, async (isLate) => {
-      const run = { scope, isLate, isFinal, hasConflicted: false };
+      const run = { scope, turn, isLate, isFinal, hasConflicted: false };
       for (const attempts = new DecisionAttempts(); !isLate();) {
         try {
           const decision = await attempt(run);
@@ -250,6 +265,8 @@ export class Transactions {
   ): Promise<Decision<T> | undefined> {
     const { pool } = this.#state;
     const { checks, gate, onCommit } = this.#options;
+    const refreshed = run.scope.sender?.refresh();
+    if (refreshed) return refreshed.then(nothing);
     // A large commit may be half applied, so even the networks of this change cannot be looked up yet.
     if (this.#inFlight.allClosed) return this.#inFlight.allClosed.then(nothing);
     const own = affected();
@@ -274,19 +291,48 @@ export class Transactions {
         origin,
       );
       if (earmarks.size === 0) earmarks.add(decision.events);
-      if (hasEvents(decision)) committed = gate.commit(allEventsOf(decision));
+      committed = this.#submit(run, decision, all, earmarks);
     } catch (error) {
       earmarks.clear();
       await this.#prepareRetry(run, all.networks, error);
       throw error;
     }
-    if (committed) await this.#inFlight.track(all, committed, earmarks);
+    if (committed) await committed;
     else earmarks.clear();
     onCommit?.(
       run.scope,
       all.networks.map(({ id }) => id),
     );
     return decision;
+  }
+
+  /** Passes a decision to the gate, and keeps its locks and earmarks until the commit has ended. Returns undefined if it has no events. */
+  #submit(run: Run, decision: Decision<unknown>, locks: Affected, earmarks: Earmarks): Promise<void> | undefined {
+    const { store } = this.#state;
+
+    const freed = decision.events.filter((event) => event.type === 'ip_released');
+    if (freed.length > 0) this.#refuseLateRelease(run, freed);
+    this.order.noteGrants(run.turn, decision);
+    if (!hasEvents(decision)) return undefined;
+
+    const committed = this.#options.gate.commit(allEventsOf(decision));
+    // In a cluster, a release that has timed out may still take effect. It keeps its locks, so that no request confirms the address meanwhile.
+    const ended = freed.length > 0 && store.isShared ? committed.catch(() => store.outcomesKnown?.()) : committed;
+    void this.#inFlight.track(locks, ended, earmarks);
+    return committed;
+  }
+
+  /** Refuses to free addresses whose VM may have started again since the request was sent. */
+  #refuseLateRelease({ scope, turn }: Run, freed: readonly IpReleased[]): void {
+    if (scope.sender?.hasGivenUp()) {
+      for (const { network, ip, vm_id } of freed) {
+        const text = `dropped a release of ${ip}${vm_id && ` from ${vm_id}`}: its sender left during a stall. If the VM is gone, release it again`;
+        this.#options.warn?.({ network, ip, vm_id, request_id: scope.requestId }, text);
+      }
+      throw new PoolError('invalid_request', 'The client has disconnected');
+    }
+
+    this.order.refuseOvertaken(turn, freed);
   }
 
   /**
@@ -301,7 +347,7 @@ export class Transactions {
   }
 
   async #attemptExclusive<T>(
-    { scope, isLate, hasConflicted }: Run,
+    { scope, turn, isLate, hasConflicted }: Run,
     access: Exclusive,
     id: () => string,
     decide: DecideExclusive<T>,
@@ -331,6 +377,7 @@ export class Transactions {
       const origin = this.#origin(scope);
       pool.advance(origin.at);
       const decision = checks.run(scope, await decide(origin, (events) => earmarks.add(events)), origin);
+      this.order.noteGrants(turn, decision);
       const changed = hasEvents(decision) ? await this.#write(decision, closed) : [];
       onCommit?.(scope, [...changed, ...(decision.concerns ?? [])]);
       return decision;

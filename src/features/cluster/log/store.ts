@@ -174,6 +174,10 @@ export class LogStore implements ReplicatedStore {
     await this.#writer.commit(unitOf(events, this.#options.reducers, this.#replica.position));
   }
 
+  outcomesKnown(): Promise<void> {
+    return this.#writer.outcomesKnown();
+  }
+
   async barrier(): Promise<void> {
     if (this.#state !== 'open') throw storeUnavailable('this node is starting or has stopped');
     const late = (): never => {

@@ -8,7 +8,7 @@ import { numbered, RECORD, SEGMENT } from './names.ts';
 import type { LogStoreOptions } from './options.ts';
 import { type CommitUnit, encodeLogRecord, MAX_UNITS, RECORD_BYTES } from './record.ts';
 import type { Replica } from './replica.ts';
-import { sleep } from '../../../base/timing/retry.ts';
+import { sleep, waitWhile } from '../../../base/timing/retry.ts';
 
 const EXPIRE_MS = 250;
 const RETRY_MS = 200;
@@ -76,6 +76,12 @@ export class LogWriter {
     for (const name of [...this.#sent.keys()]) {
       this.#drop(name, storeUnavailable('this node missed records while it was disconnected'));
     }
+  }
+
+  /** Resolves when the commits that have timed out after they were sent have been delivered, or can no longer be. */
+  outcomesKnown(): Promise<void> {
+    const inDoubt = [...this.#sent].filter(([, commits]) => commits.some(({ isSettled }) => isSettled));
+    return waitWhile(() => !this.#isClosed && inDoubt.some(([name]) => this.#sent.has(name)), Infinity, RETRY_MS);
   }
 
   /** Finds out whether writing works again. */

@@ -2,6 +2,7 @@ import { invalid, PoolError } from '../../../base/errors.ts';
 import { leaseOf } from '../../../core/pool/decide/allocate.ts';
 import { decideHostRelease } from '../../../core/pool/decide/host.ts';
 import { leaseWithin } from '../../../core/pool/decide/lease.ts';
+import type { Turn } from '../../../core/engine/commit/request-order.ts';
 import { decideRelease } from '../../../core/pool/decide/release.ts';
 import { type AttributesSpec, decideUpdate } from '../../../core/pool/decide/update.ts';
 import type { Origin, PoolEvent } from '../../../core/pool/events/events.ts';
@@ -131,11 +132,13 @@ export class HostVms {
    * @throws PoolError `stale_request`; `host_mismatch` if the VM is migrating, and the request names a NIC or comes from the target host
    */
   release(scope: Scope, agent: CallingAgent, release: LocalRelease): Promise<VmOnHost> {
+    const { order } = this.#options.transactions;
     const assurances = release.epoch === undefined ? { withdrawnOn: agent.host } : {};
+    const decide = (all: readonly LocatedAllocation[], origin: Origin) =>
+      decideRemoval(this.#options, agent.host, [...all, ...this.#hostlessBeside(scope, all)], release, origin);
+
     return this.#respond(scope, agent, release.vmId, () =>
-      this.#change(scope, agent, release, assurances, (all, origin) =>
-        decideRemoval(this.#options, agent.host, [...all, ...this.#hostlessBeside(scope, all)], release, origin),
-      ),
+      order.runRelease((turn) => this.#change(scope, agent, release, assurances, decide, turn)),
     );
   }
 
@@ -170,6 +173,7 @@ export class HostVms {
     subject: Subject & Pick<LocalChange, 'hold'>,
     assurances: Assurances,
     decide: (all: readonly LocatedAllocation[], origin: Origin, local: LocalVms) => PoolEvent[],
+    turn?: Turn,
   ): Promise<void> {
     const { transactions } = this.#options;
     const affected = () => {
@@ -180,10 +184,15 @@ export class HostVms {
       return { ...affectedOf(subject.vmId, all, slots), all, local };
     };
     await transactions.latest();
-    await transactions.commit(scope, affected, (origin, _earmark, { all, local }) => {
-      refuseOtherEpoch(local, subject);
-      return { events: decide(all, origin, local), assurances, result: undefined };
-    });
+    await transactions.commit(
+      scope,
+      affected,
+      (origin, _earmark, { all, local }) => {
+        refuseOtherEpoch(local, subject);
+        return { events: decide(all, origin, local), assurances, result: undefined };
+      },
+      turn,
+    );
   }
 
   #local(scope: Scope, agent: CallingAgent): LocalVms {

@@ -7,6 +7,8 @@ import {
   markAttached,
   markDetached,
 } from '../../../core/pool/allocation/attachment.ts';
+import type { Decide } from '../../../core/engine/commit/decision.ts';
+import type { Turn } from '../../../core/engine/commit/request-order.ts';
 import { decideRelease } from '../../../core/pool/decide/release.ts';
 import { decideUpdate } from '../../../core/pool/decide/update.ts';
 import { declaredPosition } from '../../../core/pool/allocation/declaration.ts';
@@ -64,9 +66,12 @@ export class Attachments {
     const { key } = reference;
     // A runtime that gives up on a slow attachment detaches it at once, so attachments that are still in progress count too.
     const pending = [...this.#attaching].filter((each) => each.key === key).map(({ vmId }) => vmId);
-    for (const vmId of new Set([...pending, ...(await this.#vmIdsOf(scope, reference))])) {
-      await this.#detach(scope, vmId, (each) => each === key);
-    }
+
+    await this.#options.transactions.order.runRelease(async (turn) => {
+      for (const vmId of new Set([...pending, ...(await this.#vmIdsOf(scope, reference))])) {
+        await this.#detach(scope, turn, vmId, (each) => each === key);
+      }
+    });
   }
 
   /**
@@ -75,16 +80,19 @@ export class Attachments {
    * @throws PoolError `network_not_found`
    */
   async collect(scope: Scope, attached: AttachedNetworks, isStale: (key: string) => boolean): Promise<void> {
-    const vmIds = new Set<string>();
-    const named = await this.#resolve(scope, attached);
-    for (const { id } of new Set([...named, ...named.map((network) => this.#successorOf(scope, network))])) {
-      for await (const slice of this.#options.listing.list(scope, { network: id })) {
-        for (const { allocation } of slice) {
-          if (attachmentKeysOf(allocation.attributes).some(isStale)) vmIds.add(allocation.vm_id);
+    await this.#options.transactions.order.runRelease(async (turn) => {
+      const vmIds = new Set<string>();
+      const named = await this.#resolve(scope, attached);
+      for (const { id } of new Set([...named, ...named.map((network) => this.#successorOf(scope, network))])) {
+        for await (const slice of this.#options.listing.list(scope, { network: id })) {
+          for (const { allocation } of slice) {
+            if (attachmentKeysOf(allocation.attributes).some(isStale)) vmIds.add(allocation.vm_id);
+          }
         }
       }
-    }
-    for (const vmId of vmIds) await this.#detach(scope, vmId, isStale);
+
+      for (const vmId of vmIds) await this.#detach(scope, turn, vmId, isStale);
+    });
   }
 
   /** @throws PoolError `allocation_not_found` */
@@ -145,24 +153,28 @@ export class Attachments {
     return this.#options.forwarding.resolve(scope, { network: id, owner: { vm_id: '', nic: '' } }).network;
   }
 
-  async #detach(scope: Scope, vmId: string, isGone: (key: string) => boolean): Promise<void> {
+  async #detach(scope: Scope, turn: Turn, vmId: string, isGone: (key: string) => boolean): Promise<void> {
     const { finder, transactions } = this.#options;
     const goneOf = ({ allocation }: LocatedAllocation) => attachmentKeysOf(allocation.attributes).filter(isGone);
     const affected = () => {
       const all = finder.visible(scope, { vmId });
       return { ...affectedOf(vmId, all, []), attached: all.filter((located) => goneOf(located).length > 0) };
     };
-    await transactions.latest();
-    await transactions.commit(scope, affected, (origin, _earmark, { attached }) => {
+
+    const decide: Decide<undefined, ReturnType<typeof affected>> = (origin, _earmark, { attached }) => {
       const events = attached.flatMap((located) => {
         const { network, allocation } = located;
         const marks = markDetached(goneOf(located), allocation.attributes);
-        return marks
-          ? decideUpdate(network, allocation, { meta: { marks } }, origin)
-          : decideRelease(network, allocation, 'released', origin).map(keptForRestart);
+        if (marks) return decideUpdate(network, allocation, { meta: { marks } }, origin);
+        // This is no error, because the runtime would then repeat the call, and so free the address.
+        if (transactions.order.isGrantedAfter(turn, located)) return [];
+        return decideRelease(network, allocation, 'released', origin).map(keptForRestart);
       });
       return { events, result: undefined };
-    });
+    };
+
+    await transactions.latest();
+    await transactions.commit(scope, affected, decide, turn);
   }
 
   /** Returns a NIC's position among the NICs of its VM. An existing NIC keeps its position, and a new NIC comes last. */

@@ -103,6 +103,7 @@ export class VmChanges {
     assurances: Assurances,
   ): Promise<DeclarationResult> {
     const { transactions } = this.#options;
+    const turn = transactions.order.nextTurn();
     await transactions.latest();
     const declarationNow = await prepare();
     const anyHost = { ...scope, host: undefined };
@@ -110,10 +111,11 @@ export class VmChanges {
       const declaration = declarationNow();
       return { ...this.#adding(anyHost, declaration), declaration };
     };
-    return transactions.commit(scope, affected, (origin, earmark, subject) => ({
+    const decide = (origin: Origin, earmark: Earmark, subject: ReturnType<typeof affected>) => ({
       ...this.#decide(anyHost, subject.declaration, subject, origin, earmark),
       assurances,
-    }));
+    });
+    return transactions.commit(scope, affected, decide, turn);
   }
 
   /** Updates the allocation counters with the outcome. @param wanted the number of addresses to count if the declaration fails */
@@ -135,7 +137,7 @@ export class VmChanges {
    * @throws PoolError `allocation_not_found`, `host_mismatch`, `ambiguous_vrf`
    */
   async remove(scope: Scope, removal: Removal, options: ChangeOptions = {}): Promise<Vm> {
-    const { finder, realms } = this.#options;
+    const { finder, realms, transactions } = this.#options;
     const { vmId } = removal;
     const affected = () => {
       const all = finder.visible(scope, removal);
@@ -154,7 +156,9 @@ export class VmChanges {
       const events = (refused.length > 0 ? refused : releases).flatMap((release) => release.events);
       return { events, result: { vm: finder.assemble(vmId, existing), refusal: refused[0]?.refusal } };
     };
-    const { vm, refusal } = await commitOnLatest(this.#options.transactions, scope, affected, decide, options);
+    const { vm, refusal } = await transactions.order.runRelease((turn) =>
+      commitOnLatest(transactions, scope, affected, decide, options, turn),
+    );
     if (refusal) throw refusal;
     return vm;
   }
@@ -242,7 +246,11 @@ export class VmChanges {
     const { events, declared, others, released } = draft;
     const untouched = finder.visible(scope, request).filter((a) => !existing.some((b) => isSameAllocation(a, b)));
     const vm = finder.assemble(before.id, [...declared, ...others, ...untouched]);
-    return { events, result: { vm, created: existing.length === 0 && declared.length > 0, declared, released } };
+    return {
+      events,
+      confirmed: declared,
+      result: { vm, created: existing.length === 0 && declared.length > 0, declared, released },
+    };
   }
 }
 

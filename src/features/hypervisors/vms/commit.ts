@@ -18,7 +18,8 @@ export async function commitOnLatest<T, A extends Affected>(
   affected: () => A,
   decide: Decide<T, A>,
   { dryRun }: ChangeOptions,
+  turn = transactions.order.nextTurn(),
 ): Promise<T> {
   await transactions.latest();
-  return (dryRun ? withoutCommit(transactions) : transactions).commit(scope, affected, decide);
+  return (dryRun ? withoutCommit(transactions) : transactions).commit(scope, affected, decide, turn);
 }

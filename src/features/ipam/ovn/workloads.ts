@@ -3,6 +3,8 @@ import { MAX_OVN_REFERENCES, type OvnReference } from '../../../core/own-labels.
 import { type Address, formatAddress } from '../../../base/net/address.ts';
 import { contains } from '../../../base/net/cidr.ts';
 import { ownerOf } from '../../../core/pool/allocation/allocation.ts';
+import type { Decide } from '../../../core/engine/commit/decision.ts';
+import type { Turn } from '../../../core/engine/commit/request-order.ts';
 import { decideRelease } from '../../../core/pool/decide/release.ts';
 import { decideUpdate } from '../../../core/pool/decide/update.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
@@ -43,7 +45,9 @@ export class Workloads {
    */
   async allocate(scope: Scope, request: WorkloadRequest): Promise<AllocationResult[]> {
     const { transactions } = this.#core;
+    const turn = transactions.order.nextTurn();
     await transactions.latest();
+
     const affected = () => {
       const networks = this.#resolve(scope, request);
       for (const network of networks) refuseSubnets(network);
@@ -51,14 +55,21 @@ export class Workloads {
       const parts = requestPartsOf(this.#forwarding, scope, requests, 'requested_ips');
       return { networks: parts.map(({ network }) => network), owners: lockKeysOf(parts), parts };
     };
-    return transactions.commit(scope, affected, (origin, _earmark, { parts }) => {
+    const decide: Decide<AllocationResult[], ReturnType<typeof affected>> = (origin, _earmark, { parts }) => {
       const decisions = parts.map((part) => decidePart(this.#core, part, undefined, origin));
-      return { events: decisions.flatMap(({ events }) => events), result: decisions.map(({ result }) => result) };
-    });
+      const results = decisions.map(({ result }) => result);
+      return { events: decisions.flatMap(({ events }) => events), confirmed: results, result: results };
+    };
+
+    return transactions.commit(scope, affected, decide, turn);
   }
 
   /** Removes the reference of a workload, and releases the addresses if it was the last. An unknown workload or network is no error. */
-  async release(scope: Scope, request: OvnMembership & OvnReference): Promise<void> {
+  release(scope: Scope, request: OvnMembership & OvnReference): Promise<void> {
+    return this.#core.transactions.order.runRelease((turn) => this.#release(scope, turn, request));
+  }
+
+  async #release(scope: Scope, turn: Turn, request: OvnMembership & OvnReference): Promise<void> {
     const { transactions, visibility } = this.#core;
     await transactions.latest();
     const affected = () => {
@@ -69,8 +80,11 @@ export class Workloads {
     await transactions.commit(scope, affected, (origin, _earmark, { found }) => {
       const events = found.flatMap(({ network, allocation }) => {
         const others = referencesOf(allocation.attributes).filter((each) => !isSameReference(each, request));
-        if (others.length === 0) return decideRelease(network, allocation, 'released', origin);
-        return decideUpdate(network, allocation, { meta: { marks: { ovnReferences: others } } }, origin);
+        if (others.length > 0) {
+          return decideUpdate(network, allocation, { meta: { marks: { ovnReferences: others } } }, origin);
+        }
+        if (transactions.order.isGrantedAfter(turn, { network, allocation })) return [];
+        return decideRelease(network, allocation, 'released', origin);
       });
       return { events, result: undefined };
     });

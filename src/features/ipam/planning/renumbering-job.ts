@@ -182,7 +182,7 @@ export class RenumberingJob {
       () => ALL,
       (origin, earmark) => {
         const step = stepOf(origin, earmark);
-        return { ...step, result: step };
+        return { ...step, isUnrequested: true, result: step };
       },
     );
   }

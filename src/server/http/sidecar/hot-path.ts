@@ -72,7 +72,7 @@ export function hotPath(options: AppOptions, regular: Handler): Handler {
   const checkAllocate = checker(AllocateRequest);
   const ignoredIn = memberRule('POST /api/v1/ip/allocate', IP_OPERATIONS['/api/v1/ip/allocate'].post);
   const isAdmitted = admissionTest(options);
-  const rules = { identify, limits, revisions };
+  const rules = { identify, limits, revisions, stalls: options.stalls };
 
   const allocated: Call['reply'] = async (request, caller, headers, response) => {
     // Without rate limits, one check after the body is enough, because the body is short.

@@ -1,5 +1,7 @@
+import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { until } from '../../../support/until.ts';
+import { eventually, until } from '../../../support/until.ts';
+import { HookCallers } from '../../hook-callers.ts';
 import { type Fault, fired } from './fault.ts';
 import { apart, CUT_MS } from './partition.ts';
 import { pause } from './pause.ts';
@@ -34,6 +36,31 @@ export const NODES: readonly Fault[] = [
     },
   },
   {
+    name: 'SIGSTOP of a node while hooks restart VMs',
+    short: true,
+    async strike({ cluster: { nodes } }) {
+      const healthy = nodes[0]!;
+      const hung = nodes[2]!;
+      await eventually(() => addHooksNetwork(hung.url));
+      const hooks = new HookCallers('hooks');
+
+      try {
+        await hooks.start(hung.url);
+        const restartVms = async () => {
+          await hooks.stop(hung.url, hung.url, healthy.url);
+          await hooks.start(healthy.url);
+        };
+        const state = await pause(hung, restartVms, 0);
+
+        await hooks.settle(hung.url);
+        await hooks.check(healthy.url);
+        return fired(state === 'T' && hooks.timeouts > 0, `state ${state}, ${hooks.timeouts} timeouts`);
+      } finally {
+        hooks.close();
+      }
+    },
+  },
+  {
     name: 'SIGSTOP of a node, 20 s',
     async strike({ cluster }) {
       const node = cluster.nodes[2]!;
@@ -62,3 +89,14 @@ export const NODES: readonly Fault[] = [
     },
   },
 ];
+
+/** Adds a network in which a VM gets its previous address again, so that `ip=` does not stop a late release. */
+async function addHooksNetwork(url: string): Promise<void> {
+  const body = JSON.stringify({ name: 'hooks', cidr: '10.77.0.0/24', sticky_seconds: 600 });
+  const response = await fetch(`${url}/api/v1/networks`, {
+    method: 'POST',
+    headers: { 'content-type': 'application/json' },
+    body,
+  });
+  assert.ok(response.ok || response.status === 409, await response.text());
+}

@@ -1,0 +1,124 @@
+import { PoolError } from '../../../base/errors.ts';
+import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
+import type { IpReleased } from '../../pool/events/events.ts';
+import type { Decision } from './decision.ts';
+
+/** A request's place in the order in which requests have reached the engine. A later request has a higher number. */
+export type Turn = number;
+
+/** Identifies a VM's address. It does not name the network, whose ID changes in a split or a merge. */
+interface VmAddress {
+  readonly vrf?: string | undefined;
+  readonly ip: string;
+  readonly vm_id: string;
+}
+
+/** The latest requests that were given an address. */
+interface Grant {
+  /** The request that allocated the address, or 0 if that is not known. */
+  readonly allocatedBy: Turn;
+  /** The last request that allocated or confirmed the address. */
+  readonly grantedBy: Turn;
+}
+
+/**
+ * Keeps a release from freeing an address that a later request has allocated or confirmed.
+ *
+ * Requests are not always decided in the order of their arrival. A release may wait for a lock, for a closed network, or for the node to
+ * catch up, and it is decided again after a conflict or a "not found". Meanwhile, its caller may give up and start the VM again:
+ *
+ *     release    ├───── waits ──────────────────┤ finds the address of a running VM
+ *     allocate               ├──────┤
+ *
+ * A confirmation writes nothing, so the state cannot show this. Instead, this class remembers the addresses that are granted while an
+ * earlier release is pending.
+ */
+export class RequestOrder {
+  #lastTurn = 0;
+  /** The pending releases, oldest first. */
+  readonly #releases = new Set<Turn>();
+  /** The grants that a pending release may still need, in the order of their decisions. */
+  readonly #grants = new Map<string, Grant>();
+
+  /** Returns the turn of a request that arrives now. */
+  nextTurn(): Turn {
+    return ++this.#lastTurn;
+  }
+
+  /** Runs a use case that releases addresses. Call it before the first `await`, and pass the turn to `Transactions.commit`. */
+  async runRelease<T>(release: (turn: Turn) => Promise<T>): Promise<T> {
+    const turn = this.nextTurn();
+    this.#releases.add(turn);
+
+    try {
+      return await release(turn);
+    } finally {
+      this.#releases.delete(turn);
+      if (this.#grants.size > 0) this.#forgetOldGrants();
+    }
+  }
+
+  /** Remembers the addresses that a decision allocates or confirms, if a release is pending. */
+  noteGrants(turn: Turn, { events, confirmed = [], isDryRun, isUnrequested }: Decision<unknown>): void {
+    if (this.#releases.size === 0 || isDryRun || isUnrequested) return;
+
+    for (const event of events) {
+      if (event.type === 'ip_allocated') this.#note(event, turn, turn);
+      else if (event.type === 'ip_adopted') this.#note(event, turn);
+    }
+    for (const located of confirmed) this.#note(addressOf(located), turn);
+  }
+
+  /** Whether a request after this pending release has allocated or confirmed an allocation. It lets a use case skip that allocation. */
+  isGrantedAfter(turn: Turn, located: LocatedAllocation): boolean {
+    return this.#grantAfter(turn, addressOf(located)) !== undefined;
+  }
+
+  /**
+   * Refuses a pending release that would free the address of a later request. Hooks take both errors to mean that nothing is left to do.
+   *
+   * @throws PoolError `allocation_not_found` if later requests have allocated all of the addresses, and otherwise `address_mismatch`
+   */
+  refuseOvertaken(turn: Turn, freed: readonly IpReleased[]): void {
+    if (turn === this.#lastTurn || !this.#releases.has(turn)) return;
+    const granted = freed.find((address) => this.#grantAfter(turn, address));
+    if (!granted) return;
+
+    const { vm_id, ip } = granted;
+    const areAllNew = freed.every((address) => (this.#grantAfter(turn, address)?.allocatedBy ?? 0) > turn);
+    if (areAllNew) throw new PoolError('allocation_not_found', 'IP not found', { vm_id });
+    throw new PoolError('address_mismatch', `Nothing was released: a later request was given ${ip}`, { vm_id, ip });
+  }
+
+  #grantAfter(turn: Turn, address: VmAddress): Grant | undefined {
+    const grant = this.#grants.get(keyOf(address));
+    return grant && grant.grantedBy > turn ? grant : undefined;
+  }
+
+  #note(address: VmAddress, turn: Turn, allocatedBy?: Turn): void {
+    const key = keyOf(address);
+    const known = this.#grants.get(key);
+
+    this.#grants.delete(key); // Moves the grant to the end.
+    this.#grants.set(key, {
+      allocatedBy: allocatedBy ?? known?.allocatedBy ?? 0,
+      grantedBy: Math.max(turn, known?.grantedBy ?? 0),
+    });
+  }
+
+  #forgetOldGrants(): void {
+    const [oldestRelease = Infinity] = this.#releases;
+    for (const [key, { grantedBy }] of this.#grants) {
+      if (grantedBy > oldestRelease) return;
+      this.#grants.delete(key);
+    }
+  }
+}
+
+function addressOf({ network, allocation }: LocatedAllocation): VmAddress {
+  return { ...network.vrfField, ip: network.ipAt(allocation.offset), vm_id: allocation.vm_id };
+}
+
+function keyOf({ vrf = '', ip, vm_id }: VmAddress): string {
+  return `${vrf} ${ip} ${vm_id}`;
+}

@@ -1,0 +1,155 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { PoolError } from '../../../../src/base/errors.ts';
+import { AllocationIds } from '../../../../src/core/pool/allocation/allocation-id.ts';
+import { settled } from '../../../support/manual-store.ts';
+import { ELSEWHERE, rejects, requestOf, SCOPE, startService } from '../../../support/service.ts';
+
+type Service = Awaited<ReturnType<typeof startService>>;
+type Calls = Record<string, (service: Service) => Promise<unknown>>;
+
+/** A network with one address, so that a VM always gets the same one. */
+const TINY = '10.0.0.0/30';
+const NIC = { name: 'eth0', networks: ['default'] };
+
+const RELEASES: Calls = {
+  'a release by VM': ({ release }) => release('a', '10.0.0.2'),
+  'a release by address': ({ releaseByIp }) => releaseByIp('10.0.0.2'),
+  'a release in all networks': ({ vms }) => vms.release(SCOPE, { vmId: 'a' }),
+  "a VM's removal": ({ vmChanges }) => vmChanges.remove(SCOPE, { vmId: 'a' }),
+};
+const STARTS: Calls = {
+  allocation: ({ ask }) => ask('a'),
+  'atomic allocation': ({ askAll }) => askAll(requestOf('a')),
+  'bulk allocation': ({ bulk }) => bulk.allocate(SCOPE, [requestOf('a', { attributes: { hostname: 'web' } })]).next(),
+  declaration: ({ vmChanges }) => vmChanges.declare(SCOPE, { vmId: 'a', nics: [NIC] }),
+};
+
+/** Delays the next barrier, as a slow database would. Returns the function that ends it. */
+function delayBarrier({ store }: Service): () => void {
+  const barrier = store.barrier.bind(store);
+  let resume = (): void => undefined;
+  const resumed = new Promise<void>((resolve) => (resume = resolve));
+  store.barrier = () => {
+    store.barrier = barrier;
+    return resumed;
+  };
+  return resume;
+}
+
+/** Lets some work overtake the removal of the VM `a`, and returns the outcome of the removal. */
+async function removeAfter(service: Service, overtake: () => Promise<unknown>) {
+  const resume = delayBarrier(service);
+  const removed = service.vmChanges.remove(SCOPE, { vmId: 'a' });
+  await service.durable(overtake());
+  resume();
+  return service.durable(removed);
+}
+
+describe('the order of releases and allocations', () => {
+  for (const [startName, start] of Object.entries(STARTS)) {
+    for (const [releaseName, release] of Object.entries(RELEASES)) {
+      for (const outcome of ['is slow', 'loses against another node']) {
+        it(`a later ${startName} survives ${releaseName} and its retry if the first write ${outcome}`, async () => {
+          const service = await startService(TINY);
+          await service.hold('a');
+
+          const calls = [];
+          for (const call of [release, release, start]) {
+            calls.push(call(service).catch((error: unknown) => assert.notEqual(call, start, String(error))));
+            await settled();
+          }
+          if (outcome !== 'is slow') service.commit().fail(new PoolError('conflict', 'another node came first'));
+          await service.durable(Promise.all(calls));
+
+          assert.deepEqual(service.visible(), ['a']);
+        });
+      }
+
+      it(`${releaseName} does not find what a later ${startName} has created while the node caught up`, async () => {
+        const service = await startService(TINY);
+        const resume = delayBarrier(service);
+        const released = release(service);
+        await settled();
+        await service.durable(start(service));
+        resume();
+
+        await rejects(service.durable(released), 'allocation_not_found');
+        assert.deepEqual(service.visible(), ['a']);
+      });
+    }
+
+    it(`a release is refused if a later ${startName} has confirmed the address, and the next release succeeds`, async () => {
+      const service = await startService(TINY);
+      await service.durable(start(service));
+
+      await rejects(
+        removeAfter(service, () => start(service)),
+        'address_mismatch',
+      );
+      await service.durable(service.releaseByIp('10.0.0.2'));
+      assert.deepEqual(service.visible(), []);
+    });
+  }
+
+  it('a repeated allocation writes nothing, even while a release is pending', async () => {
+    const service = await startService(TINY);
+    await service.hold('a');
+    const { position } = service.feed;
+
+    await rejects(
+      removeAfter(service, () => service.ask('a')),
+      'address_mismatch',
+    );
+    assert.equal(service.feed.position, position);
+  });
+
+  it('a later renewal protects an address, but an edit, a dry run, and the start of another VM do not', async () => {
+    const service = await startService();
+    const { allocations, vmChanges, durable } = service;
+    const declaration = { vmId: 'a', nics: [NIC] };
+    const { declared } = await durable(vmChanges.declare(SCOPE, declaration));
+    const id = new AllocationIds().of(declared[0]!);
+
+    await rejects(
+      removeAfter(service, () => allocations.renew(SCOPE, id, 60)),
+      'address_mismatch',
+    );
+    await removeAfter(service, async () => {
+      await vmChanges.declare(SCOPE, declaration, { dryRun: true });
+      await allocations.update(SCOPE, id, { hostname: 'web' });
+      await service.ask('b');
+    });
+    assert.deepEqual(service.visible(), ['b']);
+  });
+
+  it('a release frees what an earlier declaration has allocated while both waited', async () => {
+    const { vmChanges, durable, visible } = await startService();
+    await durable(
+      Promise.all([vmChanges.declare(SCOPE, { vmId: 'a', nics: [NIC] }), vmChanges.remove(SCOPE, { vmId: 'a' })]),
+    );
+    assert.deepEqual(visible(), []);
+  });
+
+  it("a release catches up, and frees another node's allocation", async () => {
+    const { store, durable, release, visible } = await startService();
+    store.atBarrier = () => store.deliver({ type: 'ip_allocated', ...ELSEWHERE, vm_id: 'a', ip: '10.0.0.2' });
+    await durable(release('a'));
+    assert.deepEqual(visible(), []);
+  });
+
+  it('a CNI detachment succeeds, but leaves the address that a later attachment has confirmed', async () => {
+    const service = await startService();
+    const { attachments, durable } = service;
+    const attachment = { vmId: 'a', key: 'k', description: 'eth0', host: 'hv1', guest: undefined };
+    await durable(attachments.attach(SCOPE, attachment, NIC));
+
+    const resume = delayBarrier(service);
+    const detached = attachments.detach(SCOPE, attachment);
+    await durable(attachments.attach(SCOPE, attachment, NIC));
+    resume();
+
+    await durable(detached);
+    assert.deepEqual(service.visible(), ['a']);
+  });
+});
