@@ -211,6 +211,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
   const { proposalTable: table = new ProposalTable(), providerAccess: access = {}, hasSignIn = true } = options;
   const { localDhcp, siteDns, warn, heapShare, onCommit, timeoutMs, atOnce, keepDeletedMs, defaultGateway } = options;
   const { thresholds = THRESHOLDS, schedules } = options;
+
   const { tenants } = tokens;
   const { renumberings } = plans;
   const visibility = new Visibility(pool, tenants);
@@ -252,6 +253,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
   });
   const changes = new SerialChanges(gate, transactions, heapShare);
   const now = () => transactions.now();
+
   const ownerChanges = new OwnerChanges(feed, observed);
   const seeing = sightingUseCases({ pool, changes, now, hosts, observed, records, ownerChanges });
   const { sightings } = seeing;
@@ -289,6 +291,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
   });
   const realized = table.realizations.all;
   const healthChecks = new Checks(core, { occupancy, realized, hosts, settings: options.checks });
+
   const vms = vmUseCases({ ...core, hosts, finder, agents, forwarding, listing, counters });
   const { vmChanges, vmDirectory } = vms;
   const { lastHostOf } = sightings;
@@ -304,6 +307,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     warn,
     takeoverMs: options.takeoverMs ?? TIME_LIMITS.takeoverMs,
   });
+
   const planning: PlanningOptions = {
     ...core,
     plans,

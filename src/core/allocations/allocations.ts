@@ -89,15 +89,18 @@ export class Allocations {
       const part = partOf(this.#forwarding, scope, request, 0);
       return { networks: [part.network], owners: lockKeysOfPart(part), part };
     };
+
     try {
       const result = await this.#transactions.commit(scope, affected, (origin, _earmark, { part }) =>
         decidePart(this.#core, part, undefined, origin),
       );
+
       // A caller with a join secret must not learn the address of another host's VM. This is checked here, because the policies do not run
       // for a request that changes nothing.
       if (!result.created && this.#visibility.hidesOwner(scope, result.allocation)) {
         throw new PoolError('forbidden', 'A join secret cannot ask for the address of a VM of another host');
       }
+
       if (result.created) this.counters.created++;
       else this.counters.existing++;
       return result;
@@ -134,12 +137,14 @@ export class Allocations {
       const parts = [...new Set(all)];
       return { networks: [...new Set(parts.map(({ network }) => network))], owners: lockKeysOf(parts), parts, all };
     };
+
     const transactions = this.#transactions;
     if (!transactions.isLarge(requests.length)) {
       return transactions.commit(scope, affected, (origin, earmark, list) =>
         finish(this.#decideAll(list, origin, earmark)),
       );
     }
+
     return transactions.commitExclusive(
       scope,
       () => ALL,
@@ -165,6 +170,7 @@ export class Allocations {
     const macVerdict = isOneNic
       ? decideMacWish(parts, (part) => decideRequest(this.#core, part, undefined, origin))
       : undefined;
+
     for (const part of isOneNic ? fixedMacsFirst(parts) : demandsFirst(parts)) {
       const decision = this.#decide(macVerdict ? { ...part, macVerdict } : part, mac, origin, parts.length);
       earmark(decision.events);
@@ -193,6 +199,7 @@ export class Allocations {
       const subject = ownerLockKey(network, storedOwner(network, owner));
       return { networks: [network], owners: subject === undefined ? [] : [subject] };
     };
+
     const find = () => {
       const { network } = this.#forwarding.resolve(scope, request);
       const allocation = this.#visibility.ofOwner(scope, network, owner);
@@ -203,6 +210,7 @@ export class Allocations {
       requireLifetime(allocation, lifetime);
       return { network, allocation };
     };
+
     return this.#release(scope, find, host, affected, (old, origin) =>
       this.#forwarding.decideReleaseNew(scope, old, origin),
     );

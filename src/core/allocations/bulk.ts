@@ -103,6 +103,7 @@ export class Bulk {
         if (request instanceof PoolError) continue;
         const part = attempt(() => partOf(this.#forwarding, scope, request, index));
         if (!part) continue;
+
         // Each request is decided on the stored state and does not see the others, so two requests for one owner cannot share a commit.
         const keys = lockKeysOfPart(part);
         if (keys.some((key) => subjects.has(key))) continue;
@@ -111,6 +112,7 @@ export class Bulk {
       }
       return { networks: [...new Set(parts.map(({ network }) => network))], owners: [...subjects], parts };
     };
+
     const decide: Decide<AllocationResult[], ReturnType<typeof affected>> = (origin, earmark, { parts }) => {
       const events: PoolEvent[] = [];
       const result: AllocationResult[] = [];
@@ -123,6 +125,7 @@ export class Bulk {
       }
       return { events, confirmed: result.filter(({ created }) => !created), result };
     };
+
     try {
       return await this.#transactions.commit(scope, affected, decide);
     } catch (error) {

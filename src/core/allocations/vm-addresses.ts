@@ -100,6 +100,7 @@ export class VmAddresses {
     const tenants = [...new Set(all.map(tenantOf))];
     // If no allocation has the requested address, the release fails with `address_mismatch` anyway, so no VM has to be chosen.
     if (tenants.length < 2 || (ip !== undefined && !hasAddress(all, ip))) return all;
+
     const of = (tenant: string | undefined) => all.filter((located) => tenantOf(located) === tenant);
     const addressed = tenants.filter((tenant) => ip === undefined || hasAddress(of(tenant), ip));
     const local = tenants.filter((tenant) =>
@@ -108,6 +109,7 @@ export class VmAddresses {
     const matching = addressed.filter((tenant) => local.includes(tenant));
     // A tenant's VM may also have a NIC in a network that belongs to no tenant.
     if (matching.length > 0 && local.length === 2 && local.includes(undefined)) return local.flatMap(of);
+
     const candidates = matching.length > 0 ? matching : addressed;
     const found = candidates.flatMap(of);
     // If no candidate is on the requested host and one is on another host, the release fails anyway, so no VM has to be chosen.
@@ -116,6 +118,7 @@ export class VmAddresses {
       matching.length === 0 &&
       found.some(({ allocation }) => allocation.attributes.host !== undefined);
     if (candidates.length === 1 || isElsewhere) return found;
+
     const networks = [...new Set(found.map(({ network }) => network.cidrText))];
     const text =
       `Nothing was released: ${vmId} may be several VMs, because the networks ${networks.join(', ')} do not belong to the same tenant. ` +

@@ -84,6 +84,7 @@ export type { AppOptions };
 export function createHandler(options: AppOptions): (request: IncomingMessage, response: ServerResponse) => unknown {
   const handler = hotPath(options, createApp(options).callback());
   if (!options.load) return paceAgents(handler);
+
   const refuse = createRefuser(new RequestIds());
   const shed: Refuse = (request, response, error) => {
     if (options.requests) options.requests.shed++;
@@ -107,8 +108,10 @@ export function createApp(options: AppOptions): Koa {
     requests,
     apis = [],
   } = options;
+
   const app = new Koa();
   logLateErrors(app, log);
+
   const admit = admission(options);
   app.use(sendStreams);
   if (requests) app.use(countRequests(requests));
@@ -116,18 +119,21 @@ export function createApp(options: AppOptions): Koa {
   if (allowedOrigins.length > 0) app.use(allowOrigins(allowedOrigins));
   app.use(refuseUnreadable);
   app.use(warnOfGuests(options.useCases.guestWarnings));
+
   for (const api of apis) app.use(mounted(api, admit));
   app.use(admit);
   if (options.revisions) app.use(revisionHeader(options.revisions));
   if (options.cluster) app.use(reportLostQuorum(options.health));
   app.use(unrouted);
   app.use(rootLinks);
+
   if (options.login || options.consoleFiles) {
     if (limits) app.use(limitLogin(limits));
     app.use(outsideApi(sessionRouter(identify, options)));
   }
   if (options.consoleFiles) app.use(consolePages(options.consoleFiles));
   if (options.login) app.use(outsideApi(loginRouter(options.login)));
+
   const addNames = dotmacNames(options.useCases.listing);
   const { revisions, stalls, published, refusedAgents = new RefusedAgents() } = options;
   const router = {
@@ -140,6 +146,7 @@ export function createApp(options: AppOptions): Koa {
     addNames,
   };
   app.use(createRouter(NODE_ENDPOINTS, nodeHandlers(options, refusedAgents), router).routes());
+
   if (options.cluster) {
     const { cluster, clusterLog, invitations } = options;
     const handlers = {
@@ -148,6 +155,7 @@ export function createApp(options: AppOptions): Koa {
     };
     app.use(createRouter(CLUSTER_ENDPOINTS, handlers, router).routes());
   }
+
   return app;
 }
 

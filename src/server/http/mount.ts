@@ -33,6 +33,7 @@ export function sharedServicesOf(
   const readStray = strayReader();
   const callerOf = ({ req, state }: Context) =>
     new Caller({ identify, limits, revisions, stalls }, req, state.requestId as string, state.operation as OperationId);
+
   return {
     health,
     prefixOf: pathPrefixOf,
@@ -40,11 +41,13 @@ export function sharedServicesOf(
       ctx.state.operation = operation;
       const scope = await callerOf(ctx).admit((headers) => ctx.set(headers), !isProbe);
       ctx.state.scope = scope;
+
       refuseDryRuns(new URLSearchParams(ctx.querystring));
       if (ctx.method !== 'DELETE' || !hasBody(ctx)) return untilAbandoned(ctx, scope);
       refuseDryRuns(Object.entries(await readStray(ctx)));
       return callerOf(ctx).identify(); // the token may have been revoked while the body was on its way
     },
+
     readBody: async <T>(ctx: Context, check: (value: unknown) => Validated<T>): Promise<T> => {
       const body = await read(ctx, (value) => {
         refuseDryRuns(Object.entries(value as object));
@@ -53,6 +56,7 @@ export function sharedServicesOf(
       await callerOf(ctx).identify(); // the token may have been revoked while the body was on its way
       return body;
     },
+
     fail: (ctx: Context, thrown: unknown) => {
       const error = toPoolError(thrown);
       const { status, headers } = errorHead(error, thrown);

@@ -51,6 +51,7 @@ export async function start(
   now = () => Date.now(),
 ): Promise<Running> {
   const log = await createLog(settings.logLevel, settings.logFormat, settings.journalStream);
+
   // This comes before the certificates, so that a node that has lost its data creates no CA.
   if (settings.member) {
     (await import('../../features/cluster/etcd-member/lost-data.ts')).requireMemberData(settings.member);
@@ -58,6 +59,7 @@ export async function start(
   const config = settings.autoTls
     ? await (await import('./auto-tls.ts')).withCertificates(settings, settings.autoTls, log, now)
     : settings;
+
   const serve = (succession?: SuccessionHooks) => startService(config, log, fatal, now, succession);
   const isReplaceable = config.autoTls !== undefined || existsSync(join(successionFolder(config), SUCCESSION_FILE));
   if (config.memory || !isReplaceable) return serve();
@@ -76,11 +78,13 @@ async function startService(
   const stalls = new StallWatch();
   const parts = await build({ config, log, fatal, origin, heap, now }, stalls);
   const { http, apis, pool, defaultNetwork, open, run, drain, close } = parts;
+
   const handler = createHandler({ ...http, apis });
   // In a cluster, a quick refusal lets the client or its proxy try another node.
   const room = http.health.isCluster ? undefined : new WaitingRoom(handler, ['/metrics', OVN_STATUS_PATH]);
   const admitted = room?.handle ?? handler;
   const handle = succession?.wrap(admitted) ?? admitted;
+
   defaultNetwork.check(origin);
   const server = await (config.socket === undefined
     ? listen(handle, config.host, config.port, { tls: config.tls && { certificate: config.tls, log } })
@@ -89,6 +93,7 @@ async function startService(
     await server.close();
     throw error;
   });
+
   try {
     await succession?.beforeOpen();
     await open();
@@ -101,10 +106,12 @@ async function startService(
     throw error;
   }
   stalls.start();
+
   await run(server.url);
   await room?.open();
   // This comes last, because until the start has returned, a signal ends the process at once.
   logReady(config, log, server.url, pool, defaultNetwork);
+
   return {
     url: server.url,
     stop: async () => {
@@ -129,6 +136,7 @@ export async function embed(config: Config, fatal: (error: PoolError) => void) {
   const origin: Origin = { at: Date.now(), actor: 'ippool', request_id: 'start' };
   const log = await createLog('silent');
   const { http, defaultNetwork, open, run, drain, close } = await build({ config, log, fatal, origin });
+
   try {
     defaultNetwork.check(origin);
     await open();
@@ -137,6 +145,7 @@ export async function embed(config: Config, fatal: (error: PoolError) => void) {
     await close();
     throw error;
   }
+
   return { handle: createHandler({ ...http, identify: anonymous }), drain, close };
 }
 

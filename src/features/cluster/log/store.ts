@@ -74,6 +74,7 @@ export class LogStore implements ReplicatedStore {
     this.#options = options;
     this.#timeoutMs = timeLimits.commitMs;
     const common = { ...options, timeLimits, fatal: (error: PoolError): void => this.#die(error) };
+
     this.#consistency = new ConsistencyChecker(() => this.#registration.endings);
     this.#fence = new Fence(engine, node, word);
     this.#replica = new Replica({
@@ -83,12 +84,14 @@ export class LogStore implements ReplicatedStore {
       own: (record) => this.#writer.take(record),
       ended: (ending) => this.#consistency.add(ending),
     });
+
     this.#follower = new LogFollower({
       ...common,
       deliver: (document) => this.#receive(document),
       newest: () => this.#replica.segments.at(-1)?.newest,
       readOn: () => this.#readOn(),
     });
+
     this.#writer = new LogWriter({
       ...common,
       fence: this.#fence,
@@ -97,6 +100,7 @@ export class LogStore implements ReplicatedStore {
       following: () => this.#follower.following(),
       catchUp: () => this.#follower.catchUp(),
     });
+
     this.#registration = new Registration({ ...common, format, ending: () => this.#consistency.last });
     this.#compactor = new Compactor({
       ...common,

@@ -206,6 +206,7 @@ export class VmChanges {
     const placed = [...existing, ...superseded];
     const force = request.force === true || isStranded(hosts, placed, request.report);
     const placement = placementOf(scope, { ...request, force }, placed);
+
     const replace = (replacement: ReplacementAddress) => {
       refuseReplacementInMigration(request, existing);
       return this.#replacer.decide(scope, replacement, origin);
@@ -220,6 +221,7 @@ export class VmChanges {
       placement,
       slots,
     });
+
     for (const located of superseded) draft.release(located);
     for (const located of existing) {
       if (slots.some(({ current }) => current && isSameAllocation(current, located))) continue;
@@ -227,6 +229,7 @@ export class VmChanges {
       else draft.leave(located);
     }
     if (draft.released.length > 0) refuseReleaseInMigration(request, existing);
+
     const macs = new Map<string, number>();
     const claim = (mac: string | undefined, position: number) => {
       if (mac === undefined || mac === 'auto') return;
@@ -243,6 +246,7 @@ export class VmChanges {
         claim(fixedMacAt(network, allocation.offset), position);
       }
     }
+
     const { events, declared, others, released } = draft;
     const untouched = finder.visible(scope, request).filter((a) => !existing.some((b) => isSameAllocation(a, b)));
     const vm = finder.assemble(before.id, [...declared, ...others, ...untouched]);

@@ -95,6 +95,7 @@ export class RenumberingJob {
     const { pool, quotas, random, strangers } = this.#options;
     // Anyone who can see both networks can read the problem, so a quota error must not reveal the usage in other networks.
     const reader = { ...SELF, networks: new Set([renumbering.source, renumbering.target]) };
+
     let problem: string | undefined;
     await this.#inBatches(
       renumbering,
@@ -117,6 +118,7 @@ export class RenumberingJob {
         return decideChange(current, {}, origin, events);
       },
     );
+
     if (problem !== renumbering.problem) {
       await this.#commit(renumbering, (current, origin) => decideChange(current, { problem }, origin));
     }

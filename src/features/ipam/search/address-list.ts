@@ -100,9 +100,11 @@ export class AddressLister {
   async *list(scope: Scope, text: string, query: AddressQuery): AsyncGenerator<Keyed<ListedRun>[]> {
     const network = await this.#transactions.resolveNetwork(scope, text, query.vrf);
     await this.#transactions.settle(network);
+
     const { sort = 'ip', state, after } = query;
     const valueOf = VALUES[sort.replace('-', '') as Field];
     const slicer = new TimeSlicer(scope.isAbandoned);
+
     const strangers = this.#strangers.isEmpty ? undefined : this.#strangers;
     const candidates = await this.#candidatesIn(network, slicer);
     const deviceAt = (at: bigint) => (strangers && query.devices ? this.#devices.at(scope, network, at) : undefined);
@@ -114,11 +116,13 @@ export class AddressLister {
         if (slicer.isDue(RUN)) await slicer.pause();
       }
     }
+
     const isSuspected = (at: bigint) => strangers?.findSuspected(network, { first: at, last: at }) !== undefined;
     const runsFrom = (first: bigint) =>
       ofVmsOnly(network, singlingOut(candidates, isSuspected, this.#find(scope, network, first, query.text, devices)));
     const isTenantAtQuota = this.#quotas.tenantsAtQuota()(network) !== undefined;
     const pool = this.#transactions.local();
+
     async function* slicesFrom(first: bigint): AsyncGenerator<Keyed<ListedRun>[]> {
       refuseReplaced(pool, network);
       let slice: Keyed<ListedRun>[] = [];
@@ -131,6 +135,7 @@ export class AddressLister {
             slice.push({ key: [valueOf(run, device), id], entry: { network, run, withheld, device } });
           }
         }
+
         if (!slicer.isDue(typeof run === 'number' ? run : RUN)) continue;
         yield slice;
         slice = [];
@@ -139,6 +144,7 @@ export class AddressLister {
       }
       yield slice;
     }
+
     const { first } = network.assignable.space;
     if (sort === 'ip') yield* slicesFrom(after ? BigInt(`0x${after[1]}`) - network.origin + 1n : first);
     else yield* sortList(() => slicesFrom(first), sort.startsWith('-') ? 'descending' : 'ascending', query, slicer);
