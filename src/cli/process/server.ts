@@ -36,8 +36,9 @@ export async function runServer(
   initialNetwork: Config['initialNetwork'],
 ): Promise<number> {
   const config = { ...loadConfig(flags, configFile, context.env), initialNetwork };
-  // These are the settings of a systemd unit that `ippool setup server` has opened to other hosts.
-  if (config.notifySocket !== undefined && config.requireToken && !config.isLocal) {
+  // systemd sets this variable for ippool.service. A unit that the user has written is recognized by the settings of `setup server`.
+  const isSetUp = context.env.STATE_DIRECTORY === '/var/lib/ippool' || (config.requireToken && !config.isLocal);
+  if (config.notifySocket !== undefined && isSetUp) {
     (await import('../setup/server/lost-data.ts')).requireServerData(config);
   }
   setFlagsFromString(`--heap-growing-percent=${GARBAGE_PERCENT}`);
