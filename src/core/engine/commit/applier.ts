@@ -54,6 +54,7 @@ export class Applier {
         backlog.add(this.#applyStepwise(delivered, receivers));
         return;
       }
+
       this.apply(delivered);
       receivers.applied?.(delivered);
       if (backlog?.pending) backlog.after(() => receivers.publish(delivered));
@@ -72,6 +73,7 @@ export class Applier {
       if (isPoolEvent(event)) yield APPLY;
       this.#applyEvent(event, delivered.source);
     }
+
     applied?.(delivered);
     publish(delivered);
   }

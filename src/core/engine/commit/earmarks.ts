@@ -29,10 +29,12 @@ export class Earmarks {
       if (event.type !== 'ip_allocated' && event.type !== 'ip_updated' && event.type !== 'ip_adopted') continue;
       const network = this.#pool.find(event.network);
       if (!network) continue;
+
       if (network.settings.unique_mac && event.mac !== undefined && event.vm_id !== '') {
         network.pendingMacs.add(event.mac, event.vm_id);
         this.#all.push([network, event.mac]);
       }
+
       const offset = event.type === 'ip_allocated' ? network.offsetOf(event.ip) : undefined;
       if (offset === undefined) continue;
       network.freeSpace.earmark(offset, lastOffsetOf(network, event, offset));

@@ -59,12 +59,15 @@ export class Gate {
   /** Resolves when the events are durable and applied. @throws PoolError `conflict`, `internal`, and the errors of the store */
   commit(events: readonly DomainEvent[]): Promise<void> {
     if (this.#large) return conflictAfter(this.#large);
+
     const { reducers } = this.#options;
     const requirements = reducers.requirementsOf(events);
     const earlier = this.#pending.conflictWith(requirements);
     if (earlier) return conflictAfter(earlier.ended);
+
     const violation = reducers.check(events);
     if (violation !== undefined) return Promise.reject(this.#contradiction(violation, events));
+
     return this.#write(events, requirements);
   }
 
@@ -79,10 +82,14 @@ export class Gate {
 
   async #commitAlone(events: readonly DomainEvent[]): Promise<void> {
     const { store, reducers, applier } = this.#options;
+
+    // The decision has not seen the commits in flight. If there are any, a broken rule means a conflict instead of a bug.
     const isOvertaken = this.#pending.any !== undefined;
     for (let other = this.#pending.any; other; other = this.#pending.any) await other.ended.catch(nothing);
+
     const violation = await new TimeSlicer().run(reducers.checkStepwise(events));
     if (violation !== undefined) throw isOvertaken ? new LocalConflict() : this.#contradiction(violation, events);
+
     await store.prepare?.(events);
     applier?.applyInSlices(events);
     await this.#write(events, { claims: [], changes: [] }); // It needs no claims, because no other commit passes.
@@ -96,6 +103,7 @@ export class Gate {
       this.#pending.delete(commit);
       this.#isFull = error instanceof PoolError && error.code === 'storage_full';
     };
+
     this.#pending.add(commit);
     commit.ended.then(end, end);
     return commit.ended;
@@ -107,6 +115,7 @@ export class Gate {
     const types = [...new Set(events.map(({ type }) => type))];
     const facts = { rule, events: events.length, types, actor, request_id };
     this.#options.log?.error(facts, 'refused a commit that contradicts the stored data; this is a bug in ippool');
+
     // The rule may name the VM of another tenant, so only the log shows it.
     const text =
       "Nothing was changed, because this request would have damaged the data. This is a bug in ippool: report it with the server's log";

@@ -17,6 +17,7 @@ export interface Affected {
   readonly owners: readonly LockKey[];
 }
 
+/** Returns the lock key of an owner. An allocation without an owner is locked by its `offset`, and has no key if that is omitted. */
 export function ownerLockKey(network: Network, owner: Owner, offset?: bigint): LockKey | undefined {
   const vm_id = foldCapitals(owner.vm_id);
   const key =
@@ -30,6 +31,7 @@ export function lockedAllocationsOf(network: Network, subject: LockKey): Allocat
   const [id, vm_id = '', second = '', third] = subject.split('\0');
   if (id !== network.id) return [];
   if (vm_id !== '') return spellingsOf(vm_id).flatMap((vm_id) => network.byOwner({ vm_id, nic: second }) ?? []);
+
   const found =
     third === undefined ? network.byOwner({ vm_id: '', nic: '', key: second }) : network.byOffset(BigInt(third));
   // An allocation that has an owner is locked by that owner, not by its address.
@@ -106,6 +108,7 @@ export class InFlight {
       for (const owner of owners) this.#owners.delete(owner);
       earmarks?.clear();
     };
+
     const change: Change = { networks, ended: commit.then(unlock, unlock) };
     this.#changes.add(change);
     for (const owner of owners) this.#owners.set(owner, change);
@@ -117,6 +120,7 @@ export class InFlight {
     let open = (): void => undefined;
     const opened = new Promise<void>((resolve) => (open = resolve));
     this.#closed = { ids, opened, open };
+
     for (let earlier = this.anyIn(ids); earlier; earlier = this.anyIn(ids)) await earlier;
   }
 }

@@ -42,6 +42,7 @@ export class PendingClaims {
   conflictWith({ claims, changes }: Requirements): PendingCommit | undefined {
     if (this.#commits.size === 0) return undefined;
     this.#completeIndexes();
+
     let other: PendingCommit | undefined;
     for (const aspect of changes) other ??= this.#aspects.get(aspect);
     for (const claim of claims) other ??= this.#conflictOf(claim);
@@ -61,6 +62,7 @@ export class PendingClaims {
       this.#unindexed = undefined;
       return;
     }
+
     for (const aspect of commit.changes) this.#aspects.delete(aspect);
     for (const claim of commit.claims) {
       if (isRange(claim)) {
@@ -76,6 +78,7 @@ export class PendingClaims {
     const commit = this.#unindexed;
     if (!commit) return;
     this.#unindexed = undefined;
+
     for (const aspect of commit.changes) this.#aspects.set(aspect, commit);
     for (const claim of commit.claims) {
       if (isRange(claim)) {
@@ -111,6 +114,7 @@ export class PendingClaims {
 
   #overlapping(claim: SpanClaim): PendingCommit | undefined {
     for (const [range, commit] of this.#ranges) if (overlap(claim, range)) return commit;
+
     const addresses = this.#keys.get(claim[1]);
     if (!isRange(claim)) return addresses?.get(claim[2]);
     for (const [address, commit] of addresses ?? []) if (overlap(claim, ['take', claim[1], address])) return commit;

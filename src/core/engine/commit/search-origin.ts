@@ -51,11 +51,13 @@ export class SearchOrigin {
    */
   adopt(event: PoolEvent): PoolEvent {
     if (event.type !== 'ip_allocated') return event;
+
     const network = this.#pool.find(event.network);
     const offset = event.requested ? undefined : network?.offsetOf(event.ip);
     const position = network && offset !== undefined ? cursorAt(network, offset).position : undefined;
     const ahead = offset === undefined || position === undefined ? undefined : offset - position;
     if (ahead !== undefined && ahead >= 0n && ahead < NEAR) this.move(event.network);
+
     return { requested: true, ...event }; // V8 reads objects with this order of keys faster
   }
 }

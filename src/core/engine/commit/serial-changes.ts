@@ -62,12 +62,14 @@ export class SerialChanges {
       await this.#gate.commit(events);
       return events;
     };
+
     // After a local conflict, retry while no change of the pool is in flight. Otherwise a stream of allocations could starve a change that
     // conflicts with them, such as a change of a tenant's quota.
     const retryAlone = (error: unknown) => {
       if (!(error instanceof LocalConflict)) throw error;
       return this.#transactions.alone(attempt);
     };
+
     return retryConflicts(() => attempt().catch(retryAlone));
   }
 }

@@ -175,9 +175,11 @@ export class Transactions {
     return this.#run(scope, this.order.nextTurn(), true, async () => {
       const pool = await this.latest();
       for (const each of this.#expiredIn(ALL)) await this.#expiry.sweep(each);
+
       const origin = this.#origin(scope);
       pool.advance(origin.at);
       const decision = await decide(origin);
+
       await this.applied();
       return this.#options.checks.run(scope, { ...decision, isDryRun: true }, origin);
     });
@@ -239,6 +241,7 @@ export class Transactions {
   ): Promise<T> {
     const { store, visibility } = this.#state;
     const { timeoutMs } = this.#options;
+
     return withTimeout(timeoutMs, async (isLate) => {
       const run = { scope, turn, isLate, isFinal, hasConflicted: false };
       for (const attempts = new DecisionAttempts(); !isLate();) {
@@ -251,9 +254,12 @@ export class Transactions {
           if (attempts.mayRetry(error)) continue;
           if (run.isFinal || !isStaleError(error)) throw visibility.conceal(scope, error);
         }
+
+        // Nothing was committed, so the state may have been out of date.
         await store.barrier();
         run.isFinal = true;
       }
+
       throw serviceUnavailable('the request has timed out'); // The caller already has the error of the timeout.
     });
   }
@@ -265,22 +271,29 @@ export class Transactions {
   ): Promise<Decision<T> | undefined> {
     const { pool } = this.#state;
     const { checks, gate, onCommit } = this.#options;
+
+    // After a stall, a release first finds out whether its sender is still waiting.
     const refreshed = run.scope.sender?.refresh();
     if (refreshed) return refreshed.then(nothing);
+
     // A large commit may be half applied, so even the networks of this change cannot be looked up yet.
     if (this.#inFlight.allClosed) return this.#inFlight.allClosed.then(nothing);
     const own = affected();
     const all = checks.widen(run.scope, own);
     const earlier = this.#inFlight.before(all);
     if (earlier) return earlier.then(nothing);
+
     const now = this.now();
     const expired = this.#expiry.expiredOf(all, now);
     if (expired.length > 0) {
       if (this.#isAway && !gate.isFull) throw serviceUnavailable(this.#state.store.health().reason);
       return this.#expiry.release(expired, all).then(nothing);
     }
+
+    // Nothing is awaited from here until the events have reached the gate.
     const origin = this.#origin(run.scope, now);
     for (const network of all.networks) network.advance(origin.at);
+
     const earmarks = new Earmarks(pool);
     let decision: Decision<T>;
     let committed: Promise<void> | undefined;
@@ -297,6 +310,7 @@ export class Transactions {
       await this.#prepareRetry(run, all.networks, error);
       throw error;
     }
+
     if (committed) await committed;
     else earmarks.clear();
     onCommit?.(
@@ -359,10 +373,12 @@ export class Transactions {
     // After a conflict, close all networks. Otherwise allocations in other networks could starve this change, for example if they share a
     // quota with it.
     const closed = hasConflicted ? ALL : network;
+
     // Release most expired leases before closing the networks, so that allocations need not wait for that. Release the rest afterwards.
     for (const each of this.#expiredIn(network)) await this.#expiry.sweep(each);
     await access.close([closed]);
     for (const each of this.#expiredIn(network)) await this.#expiry.sweepClosed(each);
+
     const earmarks = new Earmarks(pool);
     let leftovers: Steps | undefined;
     try {
@@ -372,11 +388,14 @@ export class Transactions {
         leftovers = await new TimeSlicer().run(pool.prepare(reshaped));
         await access.close([closed]);
       }
+
       // In a cluster, the name in the request may belong to another network by now.
       if (isLate() || id() !== network) return undefined;
+
       const origin = this.#origin(scope);
       pool.advance(origin.at);
       const decision = checks.run(scope, await decide(origin, (events) => earmarks.add(events)), origin);
+
       this.order.noteGrants(turn, decision);
       const changed = hasEvents(decision) ? await this.#write(decision, closed) : [];
       onCommit?.(scope, [...changed, ...(decision.concerns ?? [])]);
@@ -400,11 +419,13 @@ export class Transactions {
     const { pool } = this.#state;
     const { gate } = this.#options;
     const events = allEventsOf(decision);
+
     // Apply a commit in slices only if all networks are closed, because another decision could otherwise see it half applied.
     if (closed !== ALL || !this.isLarge(events.length)) {
       await gate.commit(events);
       return finish(networksChangedBy(events));
     }
+
     const slicer = new TimeSlicer();
     const changed = await slicer.run(networksChangedBy(events));
     await slicer.run(pool.prepareAdditions(decision.events));
