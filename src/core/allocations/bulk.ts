@@ -98,8 +98,9 @@ export class Bulk {
       const parts: RequestPart[] = [];
       // With many owners, one of them may always be locked by another change. After too many attempts, leave every request to be handled on
       // its own.
-      const isBusy = ++attempts > ATTEMPTS;
-      for (const [index, request] of isBusy ? [] : requests.entries()) {
+      if (++attempts > ATTEMPTS) return { networks: [], owners: [], parts };
+
+      for (const [index, request] of requests.entries()) {
         if (request instanceof PoolError) continue;
         const part = attempt(() => partOf(this.#forwarding, scope, request, index));
         if (!part) continue;

@@ -64,8 +64,10 @@ export function* shortageOf(
 
 /** Returns the pools in which a request that names them would fail, although a request without a pool succeeds. */
 export function* fullPoolsOf(network: Network, context: FillContext): Steps<AddressShortage[]> {
+  if (takesNoVms(network)) return [];
+
   const full: AddressShortage[] = [];
-  for (const pool of takesNoVms(network) ? [] : (network.pools?.all ?? [])) {
+  for (const pool of network.pools?.all ?? []) {
     if (isExistingPool(pool.settings) || pool.settings.max_addresses === 0) continue;
     const exhaustion = yield* exhaustionIn(context.space, network, context.strangers, pool.settings.name);
     if (!exhaustion || isTiny(network, context)) continue;

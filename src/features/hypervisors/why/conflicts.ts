@@ -110,8 +110,10 @@ function trespassLinks(sources: SeenSources, subject: WhySubject): LinkFinding[]
   const { hosts, sightings } = sources;
   const { scope, network, allocation, ip } = subject;
   const { mac } = allocation.attributes;
+  if (mac === undefined) return [];
+
   const found: LinkFinding[] = [];
-  for (const sighting of mac === undefined ? [] : sightings.straysOf(network, mac)) {
+  for (const sighting of sightings.straysOf(network, mac)) {
     const { resource } = sighting;
     const offset = network.offsetOf(resource.ip);
     const taken = offset === undefined ? undefined : network.byOffset(offset);

@@ -285,7 +285,8 @@ function rangesOf({ origin, cidr: { family }, assignable }: Network, spans: Iter
   const ranges: Range[] = [];
   for (const span of spans) {
     const { first, last } = assignable.around(span);
-    if (ranges.push({ family, first: origin + first, last: origin + last }) >= limit) break;
+    ranges.push({ family, first: origin + first, last: origin + last });
+    if (ranges.length >= limit) break;
   }
   return ranges;
 }

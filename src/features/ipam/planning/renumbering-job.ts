@@ -153,7 +153,9 @@ export class RenumberingJob {
   ): Promise<void> {
     const { pool } = this.#options;
     const source = pool.find(renumbering.source);
-    for await (const slice of source ? allocationSlicesOf(source) : []) {
+    if (!source) return;
+
+    for await (const slice of allocationSlicesOf(source)) {
       for (const found = slice.filter(isSelected); found.length > 0;) {
         const batch = found.splice(0, this.#batch);
         let old = batch;

@@ -58,9 +58,11 @@ export class CapacityForecasts {
     const days = Array.from({ length: DAYS }, (_, index) => ({ at: (first + index) * DAY_MS, added: 0 }));
     const slicer = new TimeSlicer(scope.isAbandoned);
     for (const [network, steps] of recent) {
-      for (const { at, added } of isWanted(network) ? steps : []) {
-        const day = days[at / DAY_MS - first];
-        if (day) day.added += added;
+      if (isWanted(network)) {
+        for (const { at, added } of steps) {
+          const day = days[at / DAY_MS - first];
+          if (day) day.added += added;
+        }
       }
       if (slicer.isDue(GLANCE + steps.length)) await slicer.pause();
     }

@@ -79,11 +79,19 @@ export class SearchService {
     const blocks: Block[] = [];
     const isFound = blockTest(text);
     for (const block of await slicer.run(this.#visibility.listBlocks(scope))) {
-      if (isFound(block) && blocks.push(block) > limit) break;
+      if (isFound(block)) {
+        blocks.push(block);
+        if (blocks.length > limit) break;
+      }
       if (slicer.isDue(GLANCE)) await slicer.pause();
     }
+
     const allocations: LocatedAllocation[] = [];
-    for await (const located of this.#allocations(scope, text, slicer)) if (allocations.push(located) > limit) break;
+    for await (const located of this.#allocations(scope, text, slicer)) {
+      allocations.push(located);
+      if (allocations.length > limit) break;
+    }
+
     return {
       blocks: blocks.slice(0, limit),
       allocations: allocations.slice(0, limit),
@@ -197,7 +205,9 @@ export class SearchService {
         const { located, tried } = await locate(networks, record, at, slicer);
         if (located && isFound(located.allocation)) yield located;
         at = (at + tried - 1) % Math.max(1, networks.length);
-        if ((tries -= tried - 1) >= 0) continue;
+        tries -= tried - 1;
+        if (tries >= 0) continue;
+
         const predicate: RecordPredicate = (cursor) =>
           cursor.isNear(pattern) ? cursor.contains(pattern) : cursor.skipNearby();
         yield* oneByOne(networks, predicate, isFound, slicer);
@@ -252,11 +262,13 @@ async function* within(networks: readonly Network[], ranges: readonly Range[], s
     for (const network of networks) {
       const { cidr, origin, assignable } = network;
       const [span] = cidr.family === family ? clipSpans([assignable.space], first - origin, last - origin) : [];
-      for (const step of span ? network.scan(() => true, span) : []) {
-        if (span && typeof step !== 'number' && step.offset <= span.last && step.last >= span.first) {
-          yield { network, allocation: step };
+      if (span) {
+        for (const step of network.scan(() => true, span)) {
+          if (typeof step !== 'number' && step.offset <= span.last && step.last >= span.first) {
+            yield { network, allocation: step };
+          }
+          if (slicer.isDue(READ)) await slicer.pause();
         }
-        if (slicer.isDue(READ)) await slicer.pause();
       }
       if (slicer.isDue(GLANCE)) await slicer.pause();
     }

@@ -214,7 +214,8 @@ export class GuestReporter {
 
     const texts = ofDnsmasq.map(({ text }) => text);
     this.#toldFaults = [...new Set([...this.#toldFaults, ...texts])];
-    for (let isDue = current.faults !== sent?.faults; isDue || news.length + this.#refusals.length > 0; isDue = false) {
+    let areFaultsDue = current.faults !== sent?.faults;
+    while (areFaultsDue || news.length + this.#refusals.length > 0) {
       const refusals = this.#refusals.slice(0, GUEST_LIMITS.refusals);
       await this.#send({
         addresses: news.splice(0, GUEST_LIMITS.addresses),
@@ -222,6 +223,7 @@ export class GuestReporter {
         refusals: refusals.map(({ at, ...refusal }) => ({ ...refusal, age: Math.max(0, now() - at) / 1000 })),
       });
       this.#refusals = this.#refusals.filter((each) => !refusals.includes(each));
+      areFaultsDue = false;
     }
 
     this.#sent = current;
