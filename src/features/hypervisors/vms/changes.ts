@@ -143,6 +143,7 @@ export class VmChanges {
       const all = finder.visible(scope, removal);
       return { ...affectedOf(vmId, all, []), all };
     };
+
     const decide = (origin: Origin, _earmark: Earmark, { all }: ReturnType<typeof affected>) => {
       if (all.length === 0) throw vmNotFoundError(vmId);
       const kept = realms.of(all.filter((located) => isOfOtherInstance(located, removal.instance)));
@@ -150,12 +151,14 @@ export class VmChanges {
       if (!removal.allVrfs && realms.of(existing).length > 1) {
         throw severalRealmsError(vmId, existing, 'set all_vrfs to release all of them');
       }
+
       const host = scope.host ?? removal.host;
       const releases = existing.map(({ network, allocation }) => decideHostRelease(network, allocation, host, origin));
       const refused = releases.filter(({ refusal }) => refusal !== undefined);
       const events = (refused.length > 0 ? refused : releases).flatMap((release) => release.events);
       return { events, result: { vm: finder.assemble(vmId, existing), refusal: refused[0]?.refusal } };
     };
+
     const { vm, refusal } = await transactions.order.runRelease((turn) =>
       commitOnLatest(transactions, scope, affected, decide, options, turn),
     );

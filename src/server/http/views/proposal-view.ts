@@ -17,6 +17,7 @@ export function viewProposal(reviews: Reviews, scope: Scope, proposal: Proposal)
   const { made } = proposal;
   const { kind, ...action } = made.action;
   const end = proposalEndOf(proposal);
+
   return {
     id: made.proposal,
     status: reviews.statusOf(proposal),
