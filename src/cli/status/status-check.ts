@@ -1,7 +1,7 @@
 // `ippool status --check`, which is silent unless a person must act, so that cron can mail its output.
 import { type Attention, ATTENTION_SEVERITIES } from '../../client/attention.ts';
 import { remedyText } from '../../base/remedy.ts';
-import { ApiError, type Host, Unreachable } from '../../client/client.ts';
+import { ApiError, type Client, type Host, Unreachable } from '../../client/client.ts';
 import { sleep, within } from '../../base/timing/retry.ts';
 import type { Context } from '../command.ts';
 import { localAgent } from '../connect/agent-target.ts';
