@@ -49,7 +49,7 @@ const DETAILS: Readonly<Record<string, { readonly labels?: readonly string[]; re
   },
   ippool_problems: {
     labels: ['code', 'severity'],
-    note: 'A [code](health-checks.md#is-anything-wrong) without a problem is absent. Counted at most every 30 seconds.',
+    note: 'A [code](health-checks.md#is-anything-wrong) without a problem is absent. Counted at most every 30 seconds. With more than 5,000 allocations, `vms_on_*` can lag by ten seconds per 1,000.',
   },
   ippool_proposals: { labels: ['status'] },
   ippool_provider_call_duration_seconds: { labels: ['provider', 'operation'] },

@@ -38,12 +38,14 @@ interface SummaryRequest extends SummaryFilter {
   readonly include?: 'cluster' | undefined;
   /** Whether to count the VMs. */
   readonly vms?: boolean | undefined;
+  /** See `VmCounts.of`. */
+  readonly vmReuseMs?: number;
 }
 
 export async function summarizeSite(
   { useCases, health, cluster, refusedAgents }: SummarySources,
   scope: Scope,
-  { include, vms, ...selection }: SummaryRequest,
+  { include, vms, vmReuseMs, ...selection }: SummaryRequest,
 ): Promise<Summary> {
   const { summaries, drifts, reviews } = useCases;
   const included = include && (await viewClusterFor(scope, cluster));
@@ -52,7 +54,7 @@ export async function summarizeSite(
     selection,
   );
   const shortages = await viewShortages(useCases.checks.shortages, scope, selected);
-  const vmCount = vms ? await useCases.vmCounts.of(scope, selection) : undefined;
+  const vmCount = vms ? await useCases.vmCounts.of(scope, selection, vmReuseMs) : undefined;
 
   const hosts = isLimited(scope) ? undefined : useCases.hosts.list(scope);
   const refused_hosts = hosts ? refusedAgents.names : [];

@@ -8,6 +8,8 @@ import { viewHost } from '../http/views/host-view.ts';
 const SELF: Scope = { actor: 'ippool', requestId: 'metrics' };
 /** How long a count of the problems is reused; milliseconds. */
 const REUSE_MS = 30_000;
+/** Scrapes never stop, so they reuse a large site's count of VMs longer than people do; milliseconds per allocation. */
+const VM_REUSE_MS = 10;
 
 interface ProblemSources extends SummarySources {
   readonly pool: AddressSpace;
@@ -46,7 +48,7 @@ async function countProblems(sources: ProblemSources): Promise<Sample[]> {
   // Counting VMs reads every allocation, and can find a problem only if some host lacks an agent.
   const living = new Set(hosts.flatMap(({ name, status }) => (status === 'dead' ? [] : name)));
   const vms = hosts.length > 0 && [...sources.pool.hostNames].some((name) => !living.has(name));
-  const summary = await summarizeSite(sources, SELF, { include: 'cluster', vms });
+  const summary = await summarizeSite(sources, SELF, { include: 'cluster', vms, vmReuseMs: VM_REUSE_MS });
 
   const samples = new Map<string, Sample>();
   for (const { kind: code, severity } of causesOf({

@@ -48,8 +48,10 @@ export class VmCounts {
 
   /**
    * Counts the VMs that have an address in the selected networks. Returns undefined until the first count of a large selection has ended.
+   *
+   * @param reuseMs how old a large count may be, in milliseconds per allocation
    */
-  async of(scope: Scope, filter: SummaryFilter): Promise<VmCount | undefined> {
+  async of(scope: Scope, filter: SummaryFilter, reuseMs = REUSE_MS): Promise<VmCount | undefined> {
     const { visibility, tenants, position, now } = this.#core;
     const slicer = new TimeSlicer(scope.isAbandoned);
     const networks = new Set<Network>();
@@ -62,7 +64,7 @@ export class VmCounts {
     if (size <= COUNTED_AT_ONCE) return this.#count(scope, networks, slicer);
     const key = JSON.stringify([scope.tenant, scope.host, scope.networks && [...scope.networks], filter]);
     const last = this.#kept.get(key);
-    if (!last || (last.position !== position() && Math.abs(now() - last.count.at) >= size * REUSE_MS)) {
+    if (!last || (last.position !== position() && Math.abs(now() - last.count.at) >= size * reuseMs)) {
       this.#running ??= this.#recount(key, scope, networks).finally(() => (this.#running = undefined));
     }
     return last && this.#withoutEmptyHosts(last.count);

@@ -68,6 +68,8 @@ describe('the count of VMs', () => {
     const reused = await vmCounts.of(SCOPE, {});
     assert.deepEqual([reused?.total, reused?.byHost.size, scans.callCount()], [size + 1, 0, 1]);
     pass(size);
+    await vmCounts.of(SCOPE, {}, 10);
+    assert.equal(scans.callCount(), 1, 'a scrape accepts an older count');
     await reaches(size);
     pass(size);
     await vmCounts.of(SCOPE, {});
