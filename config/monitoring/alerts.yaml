@@ -13,32 +13,20 @@ groups:
           runbook_url: file:///usr/local/lib/node_modules/ippool/docs/operate/runbooks.md#ippooldown
 
       - alert: IppoolNetworkExhausted
-        # Requests that name no pool are refused when the default pool is full, even if other pools have room.
-        expr: |
-          ippool_addresses{state="free"} == 0
-            or ignoring (pool, default) ippool_pool_addresses{state="free", default="true"} == 0
+        # A network that is meant to be full has no ratio. The series without a pool is for the requests that name none.
+        expr: ippool_fits_ratio{pool=""} == 0
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: '{{ $labels.cidr }}{{ $labels.tenant }} has no free addresses{{ with $labels.pool }} in the pool {{ . }}{{ end }}'
+          summary: '{{ $labels.cidr }} has no address for a new VM'
           runbook_url: file:///usr/local/lib/node_modules/ippool/docs/operate/runbooks.md#ippoolnetworkexhausted
 
       - alert: IppoolNetworkNearlyExhausted
-        expr: |
-          ippool_addresses{state="free"}
-            / ignoring (state) (
-              sum without (state) (ippool_addresses{state=~"free|allocated|cooling"}) - ippool_allocated_outside_ranges
-              or sum without (state) (ippool_addresses{state=~"free|allocated|cooling"})
-            )
-            < 0.1 > 0
-          or ignoring (pool, default)
-          ippool_pool_addresses{state="free", default="true"}
-            / ignoring (state) sum without (state) (ippool_pool_addresses{default="true"})
-            < 0.1 > 0
+        expr: ippool_fits_ratio < 0.1 unless ippool_fits_ratio{pool=""} == 0
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: 'Only {{ $value | humanizePercentage }} of {{ $labels.cidr }}{{ $labels.tenant }}{{ with $labels.pool }} (pool {{ . }}){{ end }} is free'
+          summary: 'Only {{ $value | humanizePercentage }} of {{ $labels.cidr }}{{ with $labels.pool }} (pool {{ . }}){{ end }} is free'
           runbook_url: file:///usr/local/lib/node_modules/ippool/docs/operate/runbooks.md#ippoolnetworknearlyexhausted
 
       - alert: IppoolNetworkFullSoon

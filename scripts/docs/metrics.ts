@@ -16,9 +16,17 @@ interface Definition {
 const DETAILS: Readonly<Record<string, { readonly labels?: readonly string[]; readonly note?: string }>> = {
   ippool_addresses: {
     labels: ['network', 'vrf', 'cidr', 'family', 'state'],
-    note: '`state` is `allocated`, `free`, `cooling`, or `reserved` (the gateway, exclusions, and reservations). With more than 1,000 networks, the label `tenant` replaces those of the network; with more than 1,000 tenants, there is one total.',
+    note: '`state` is `allocated`, `free`, `cooling`, or `reserved` (the gateway, exclusions, and reservations). `free` disregards devices and quotas. With more than 1,000 networks, the label `tenant` replaces those of the network; with more than 1,000 tenants, there is one total.',
   },
   ippool_allocated_outside_ranges: { labels: ['network', 'vrf', 'cidr', 'family'] },
+  ippool_fits: {
+    labels: ['network', 'vrf', 'cidr', 'family', 'pool', 'limit'],
+    note: 'A series without `pool` is for requests that name none. `limit` is [`limited_by`](reports.md#how-many-vms-fit). With more than 1,000 networks, only shortages are listed, up to 1,000.',
+  },
+  ippool_fits_ratio: {
+    labels: ['network', 'vrf', 'cidr', 'family', 'pool'],
+    note: 'Absent where a network is [meant to be full](health-checks.md#is-anything-wrong).',
+  },
   ippool_pool_addresses: {
     labels: ['network', 'vrf', 'cidr', 'family', 'pool', 'default', 'state'],
     note: '`state` is `allocated`, `free`, or `cooling`. The addresses outside all pools are the pool `(outside)`. `default` is `true` where a request without a pool gets its address. Absent with more than 1,000 networks.',

@@ -4,6 +4,7 @@ import { WAIT_LIMIT } from './values/limits.ts';
 import { LostQuorum } from './schemas/cluster.ts';
 import { GUEST_METADATA } from './schemas/metadata.ts';
 import { ROUTE_WORDS, VM_ID } from './values/vm-id.ts';
+import { ROOM_LIMITS } from './wording/room.ts';
 
 // This file has common schemas and those of the sidecar API; schemas/ has the rest, a file per topic. Each TypeBox schema is the single
 // source of a TypeScript type, of validation (validate.ts), and of the OpenAPI document (openapi.ts). The description of a request field
@@ -192,6 +193,14 @@ export const ExactCount = Type.Optional(
   Type.String({ description: 'all digits of the count with this name; only above 2^53, where that is rounded' }),
 );
 
+/** The room in a network or a pool. */
+export const ROOM_FIELDS = {
+  fits: Type.Optional(
+    Type.Union(Count.anyOf, { description: 'how many more VMs would get an address; absent before 0.8.0' }),
+  ),
+  limited_by: Type.Optional(Type.Enum(Object.keys(ROOM_LIMITS) as (keyof typeof ROOM_LIMITS)[])),
+} as const;
+
 export const Stats = Type.Object({
   network: Type.String(),
   gateway: Gateway,
@@ -200,9 +209,11 @@ export const Stats = Type.Object({
   }),
   allocated: Count,
   available: Type.Union(Count.anyOf, {
-    description: 'the addresses that a request without a pool can get; a string of digits if larger than 2^53',
+    description:
+      'the free addresses for requests without a pool, disregarding devices, quotas, and the status; a string of digits if larger than 2^53',
   }),
   usage: Type.Number({ description: 'allocated addresses as a percentage of total' }),
+  ...ROOM_FIELDS,
 });
 export type Stats = Static<typeof Stats>;
 

@@ -33,7 +33,12 @@ export function networkAttention(summary: Summary): NetworkProblem[] {
   ];
 }
 
-function shortageProblems({ full_networks, full_pools, nearly_full_networks }: Shortages): NetworkProblem[] {
+function shortageProblems({
+  full_networks,
+  full_pools,
+  little_room,
+  nearly_full_networks,
+}: Shortages): NetworkProblem[] {
   const each = (
     kind: NetworkProblem['kind'],
     { count, first }: Shortages['full_pools'],
@@ -64,6 +69,9 @@ function shortageProblems({ full_networks, full_pools, nearly_full_networks }: S
   return [
     ...each('networks_full', full_networks, 'More full networks', 'ippool check'),
     ...each('pools_full', full_pools, 'More full pools', 'ippool pool list'),
+    ...(little_room
+      ? each('networks_nearly_full', little_room, 'More nearly full networks and pools', 'ippool stats --sort fits')
+      : []),
     ...nearly.map((item) => ({ ...item, problem: `${item.problem}, namely ${names}`, subjects })),
   ];
 }

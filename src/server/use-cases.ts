@@ -47,7 +47,7 @@ import { Forwarding } from '../core/allocations/forwarding.ts';
 import { Imports } from '../features/ipam/transfer/imports.ts';
 import { Jobs, type JobSchedule } from '../features/ipam/reports/jobs.ts';
 import { AllocationListing } from '../core/allocations/listing.ts';
-import { Networks } from '../features/ipam/networks/networks.ts';
+import { DEFAULT_NETWORK_ID, Networks } from '../features/ipam/networks/networks.ts';
 import type { AllocationCounters } from '../core/allocations/counters.ts';
 import { type OvnUseCases, ovnUseCases } from '../features/ipam/ovn/use-cases.ts';
 import { Plans } from '../features/ipam/planning/plans.ts';
@@ -98,6 +98,7 @@ import type { CoreState } from '../core/engine/state.ts';
 import type { HostOptions } from '../features/hypervisors/hosts/options.ts';
 import type { PlanningOptions } from '../features/ipam/planning/options.ts';
 import { OwnerChanges } from '../features/hypervisors/sightings/owner-changes.ts';
+import { Rooms } from '../core/engine/limits/rooms.ts';
 
 export { RuleSwitches } from '../features/checks/switches.ts';
 
@@ -258,7 +259,24 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
   const seeing = sightingUseCases({ pool, changes, now, hosts, observed, records, ownerChanges });
   const { sightings } = seeing;
   const strangers = avoidingStatic(avoidingDisputes(seeing.strangers, hosts), hosts);
-  const core: Core = { ...state, transactions, changes, checks, strangers, now, batch, keepDeletedMs, defaultGateway };
+  const rooms = new Rooms({
+    transactions,
+    quotas: state.quotas,
+    strangers,
+    isInDemand: ({ id, settings }) => [id, settings.name].includes(DEFAULT_NETWORK_ID) || hosts.isServed(id),
+  });
+  const core: Core = {
+    ...state,
+    transactions,
+    changes,
+    checks,
+    strangers,
+    rooms,
+    now,
+    batch,
+    keepDeletedMs,
+    defaultGateway,
+  };
 
   // Other use cases depend on these.
   const forwarding = new Forwarding(renumberings, visibility);

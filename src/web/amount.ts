@@ -19,8 +19,3 @@ export function amount(value: number | string): string {
 export function isPlenty(addresses: number | string): boolean {
   return Number(addresses) > 2 ** 31;
 }
-
-/** Formats a number of free addresses, as `plenty` if it is huge. */
-export function freeAmount(addresses: number | string): string {
-  return isPlenty(addresses) ? 'plenty' : amount(addresses);
-}

@@ -3,12 +3,13 @@ import { useEffect, useId, useRef, useState } from 'preact/hooks';
 import { roundPercent } from '../api/wording/percent.ts';
 import { ApiError, type NetworkStats } from '../client/client.ts';
 import { inflect } from '../base/plural.ts';
-import { amount, freeAmount, isPlenty } from './amount.ts';
+import { amount, isPlenty } from './amount.ts';
 import { copyText } from './clipboard.ts';
 import { type CurlCall, useCurl } from './curl.ts';
 import { timeFormat } from './dates.ts';
+import { describeHuge } from '../api/wording/room.ts';
 
-export { amount, freeAmount, isPlenty };
+export { amount, isPlenty };
 
 const DAY_AND_TIME = { weekday: 'short', day: 'numeric', month: 'short', hour: '2-digit', minute: '2-digit' } as const;
 const ofToday = timeFormat({ hour: '2-digit', minute: '2-digit', second: '2-digit' });
@@ -102,35 +103,52 @@ export function percent(value: number): string {
   return `${roundPercent(value)} %`;
 }
 
+/** Formats how many new VMs fit into a network or a pool. */
+export function freeAmount({ fits = 0, allocated_ips }: Pick<NetworkStats, 'fits' | 'allocated_ips'>): string {
+  return isPlenty(fits) ? describeHuge(fits, allocated_ips) : amount(fits);
+}
+
+/** Whether a network is so large and so empty that a percentage tells the user nothing. */
+export function hasPlenty({
+  available_ips,
+  full_percent = 0,
+}: Pick<NetworkStats, 'available_ips' | 'full_percent'>): boolean {
+  return isPlenty(available_ips) && full_percent < 0.1;
+}
+
 /** How full a network is: a percentage, or the number in use if it has plenty of room. */
-export function fullness(stats: Pick<NetworkStats, 'available_ips' | 'allocated_ips' | 'utilization_percent'>): string {
-  return isPlenty(stats.available_ips) ? `${amount(stats.allocated_ips)} used` : percent(stats.utilization_percent);
+export function fullness(stats: NetworkStats): string {
+  return hasPlenty(stats) ? `${amount(stats.allocated_ips)} used` : percent(stats.full_percent ?? 0);
 }
 
-/** Returns the counts of a network as people should see them: one that is not active withholds all of its available addresses. */
-export function shownStatsOf(status: string, stats: NetworkStats): NetworkStats {
-  return status === 'active' ? stats : { ...stats, withheld_ips: Number(stats.available_ips) };
+/** Returns a network's addresses by state. Its status, its quota, or its tenant's quota withholds all that do not fit. */
+export function addressStatesOf(stats: NetworkStats) {
+  const { available_ips, withheld_ips = 0, fits = 0, limited_by = '' } = stats;
+  const isCapped = ['inactive', 'network_quota', 'tenant_quota'].includes(limited_by);
+  const withheld = Math.max(withheld_ips, isCapped ? Number(available_ips) - Number(fits) : 0);
+  return [
+    ['used', stats.allocated_ips, 'allocated'],
+    ['withheld', withheld, 'withheld'],
+    ['cooling', stats.cooling_ips, 'cooling'],
+    ['reserved', stats.reserved_ips, 'reserved', 'excluded'],
+    ['free', withheld === 0 ? available_ips : Number(available_ips) - withheld, 'free'],
+  ] as const;
 }
 
-/** The number of available addresses that are not withheld. */
-export function freeCountOf({ available_ips, withheld_ips = 0 }: NetworkStats): number {
-  return Number(available_ips) - withheld_ips;
+/** Formats the count of one of {@link addressStatesOf}. */
+export function stateAmount(stats: NetworkStats, name: string, count: number | string): string {
+  return name === 'free' ? freeAmount({ ...stats, fits: count }) : amount(count);
 }
 
 /** How the addresses of a network are used. */
 export function UseBar({ stats }: { readonly stats: NetworkStats }) {
   const total = Number(stats.total_ips);
-  const parts = [
-    ['used', stats.allocated_ips],
-    ['withheld', stats.withheld_ips ?? 0],
-    ['cooling', stats.cooling_ips],
-    ['reserved', stats.reserved_ips],
-    ['free', freeCountOf(stats)],
-  ] as const;
+  const parts = addressStatesOf(stats);
   const label = parts
     .filter(([, value]) => Number(value) > 0)
-    .map(([name, value]) => `${name === 'free' ? freeAmount(value) : amount(value)} ${name}`)
+    .map(([name, value]) => `${stateAmount(stats, name, value)} ${name}`)
     .join(', ');
+
   return (
     <span class="bar" role="img" aria-label={label} title={label}>
       {parts.slice(0, -1).map(([name, value]) => (

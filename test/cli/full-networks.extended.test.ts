@@ -2,9 +2,10 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { networkAttention } from '../../src/client/network-attention.ts';
-import { exhaustionIn } from '../../src/core/pool/decide/choice/room.ts';
+import { roomIn } from '../../src/core/pool/decide/choice/room.ts';
 import { macOf, startSite } from '../features/hypervisors/hosts/site.ts';
 import { ippool } from './in-process.ts';
+import { finish } from '../../src/base/collections/steps.ts';
 
 const ALL = Array.from({ length: 14 }, (_, index) => `10.1.0.${index + 1}`);
 
@@ -190,7 +191,9 @@ describe('a full network', () => {
     const { app, id, lease } = await start(t);
     await lease(ALL);
     const findWithheld = t.mock.method(app.strangers, 'findWithheld');
-    const steps = exhaustionIn(app.pool, app.pool.find(id) ?? assert.fail(), app.strangers);
+    const { pool: space, strangers } = app;
+    const candidatesIn = finish(strangers.candidates());
+    const steps = roomIn(space.network(id), { space, strangers, candidatesIn, isInDemand: () => false });
     for (let isDone = false; !isDone; findWithheld.mock.resetCalls()) {
       isDone = steps.next().done ?? false;
       assert.ok(findWithheld.mock.callCount() <= 1, `${findWithheld.mock.callCount()} addresses in one step`);

@@ -7,12 +7,7 @@ tests:
     interval: 1m
     input_series:
       - { series: 'up{job="ippool", instance="a"}', values: '1x600' }
-      - { series: 'ippool_addresses{network="n", cidr="10.0.0.0/24", state="free"}', values: '100x600' }
-      - { series: 'ippool_addresses{network="n", cidr="10.0.0.0/24", state="allocated"}', values: '100x600' }
-      - { series: 'ippool_addresses{network="n", cidr="10.0.0.0/24", state="reserved"}', values: '9999x600' }
-      - { series: 'ippool_addresses{network="lan", cidr="10.9.0.0/24", state="free"}', values: '10x600' }
-      - { series: 'ippool_addresses{network="lan", cidr="10.9.0.0/24", state="allocated"}', values: '200x600' }
-      - { series: 'ippool_allocated_outside_ranges{network="lan", cidr="10.9.0.0/24"}', values: '199x600' }
+      - { series: 'ippool_fits_ratio{network="n", cidr="10.0.0.0/24"}', values: '0.1x600' }
       - { series: 'ippool_network_full_timestamp_seconds{network="n", cidr="10.0.0.0/24"}', values: '5000000x600' }
       - { series: 'ippool_store_writable{store="journal"}', values: '1x600' }
       - { series: 'ippool_store_writable{store="etcd"}', values: '1x600' }
@@ -44,12 +39,8 @@ tests:
     interval: 1m
     input_series:
       - { series: 'up{job="ippool", instance="a"}', values: '0x600' }
-      - { series: 'ippool_addresses{network="full", cidr="10.0.0.0/24", state="free"}', values: '0x600' }
-      - { series: 'ippool_addresses{network="full", cidr="10.0.0.0/24", state="allocated"}', values: '100x600' }
-      - { series: 'ippool_addresses{network="nearly", cidr="10.1.0.0/24", state="free"}', values: '5x600' }
-      - { series: 'ippool_addresses{network="nearly", cidr="10.1.0.0/24", state="allocated"}', values: '90x600' }
-      - { series: 'ippool_addresses{network="nearly", cidr="10.1.0.0/24", state="cooling"}', values: '5x600' }
-      - { series: 'ippool_addresses{network="nearly", cidr="10.1.0.0/24", state="reserved"}', values: '900x600' }
+      - { series: 'ippool_fits_ratio{network="full", cidr="10.0.0.0/24"}', values: '0x600' }
+      - { series: 'ippool_fits_ratio{network="nearly", cidr="10.1.0.0/24"}', values: '0.05x600' }
       - { series: 'ippool_network_full_timestamp_seconds{network="soon", cidr="10.2.0.0/24"}', values: '900000x600' }
       - { series: 'ippool_store_writable{store="journal", instance="a"}', values: '0x600' }
       - { series: 'ippool_store_writable{store="postgres", instance="b"}', values: '0x600' }
@@ -123,41 +114,25 @@ tests:
               summary: '10.2.0.0/24 will be full in 10d 0h 0m 0s at the current rate'
               runbook_url: file:///usr/local/lib/node_modules/ippool/docs/operate/runbooks.md#ippoolnetworkfullsoon
 
-  - name: a full default pool is an exhausted network, and another full pool is not
+  - name: a full network is critical, and a full pool is a warning
     interval: 1m
     input_series:
-      - { series: 'ippool_addresses{cidr="10.0.0.0/29", state="free"}', values: '4x60' }
-      - {
-          series: 'ippool_pool_addresses{cidr="10.0.0.0/29", pool="(outside)", default="true", state="free"}',
-          values: '0x60',
-        }
-      - {
-          series: 'ippool_pool_addresses{cidr="10.0.0.0/29", pool="vip", default="false", state="free"}',
-          values: '0x60',
-        }
-      - { series: 'ippool_addresses{cidr="10.1.0.0/24", state="free"}', values: '100x60' }
-      - {
-          series: 'ippool_pool_addresses{cidr="10.1.0.0/24", pool="vms", default="true", state="free"}',
-          values: '5x60',
-        }
-      - {
-          series: 'ippool_pool_addresses{cidr="10.1.0.0/24", pool="vms", default="true", state="allocated"}',
-          values: '95x60',
-        }
+      - { series: 'ippool_fits_ratio{cidr="10.0.0.0/29"}', values: '0x60' }
+      - { series: 'ippool_fits_ratio{cidr="10.1.0.0/24", pool="vms"}', values: '0x60' }
     alert_rule_test:
       - alertname: IppoolNetworkExhausted
         eval_time: 1h
         exp_alerts:
-          - exp_labels: { severity: critical, cidr: 10.0.0.0/29, pool: (outside), default: 'true', state: free }
+          - exp_labels: { severity: critical, cidr: 10.0.0.0/29 }
             exp_annotations:
-              summary: '10.0.0.0/29 has no free addresses in the pool (outside)'
+              summary: '10.0.0.0/29 has no address for a new VM'
               runbook_url: file:///usr/local/lib/node_modules/ippool/docs/operate/runbooks.md#ippoolnetworkexhausted
       - alertname: IppoolNetworkNearlyExhausted
         eval_time: 1h
         exp_alerts:
-          - exp_labels: { severity: warning, cidr: 10.1.0.0/24, pool: vms, default: 'true' }
+          - exp_labels: { severity: warning, cidr: 10.1.0.0/24, pool: vms }
             exp_annotations:
-              summary: 'Only 5% of 10.1.0.0/24 (pool vms) is free'
+              summary: 'Only 0% of 10.1.0.0/24 (pool vms) is free'
               runbook_url: file:///usr/local/lib/node_modules/ippool/docs/operate/runbooks.md#ippoolnetworknearlyexhausted
 
   - name: a single contradiction raises an alert for one hour, and a restart raises none

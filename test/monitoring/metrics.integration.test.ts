@@ -70,8 +70,8 @@ describe('the metrics of a running service', { skip: missingPrometheus() || miss
     const folder = mkdtempSync(join(site.folder, 'alerts-'));
     const { server, client } = await startSample(Date.now());
     context.after(() => server.kill('SIGKILL'));
-    await client.networks.add({ cidr: '192.168.0.1/32', name: 'full' });
-    await client.allocations.create({ network: 'full' });
+    await client.networks.add({ cidr: '192.168.0.0/28', name: 'full' });
+    await client.allocations.create({ network: 'full', count: 14 });
     // The tests of the rules cover how long each alert waits.
     const rules = join(folder, 'alerts.yaml');
     writeFileSync(rules, readFileSync(ALERTS, 'utf8').replaceAll(/^ +for: .*\n/gm, ''));
@@ -79,7 +79,7 @@ describe('the metrics of a running service', { skip: missingPrometheus() || miss
     context.after(() => prometheus.stop());
     const firing = (name: string, cidr: string) => `ALERTS{alertstate="firing",alertname="${name}",cidr="${cidr}"}`;
     const missing = async () => {
-      const all = [firing('IppoolNetworkExhausted', '192.168.0.1/32'), firing('IppoolNetworkFullSoon', '10.20.2.0/23')];
+      const all = [firing('IppoolNetworkExhausted', '192.168.0.0/28'), firing('IppoolNetworkFullSoon', '10.20.2.0/23')];
       const found = await Promise.all(all.map(prometheus.query));
       return [...all.filter((_, index) => found[index]?.length === 0), ...(await prometheus.openRules())];
     };

@@ -1,6 +1,7 @@
 import type { Static } from 'typebox';
 import * as Type from 'typebox';
-import { ExactCount } from '../schema.ts';
+import { ExactCount, ROOM_FIELDS } from '../schema.ts';
+import { FullPercent } from './networks.ts';
 
 // Background jobs, and the utilization report.
 
@@ -41,7 +42,7 @@ export const UseOfNetwork = Type.Object({
   tenant: Type.String(),
   total: Type.Number({ description: 'all addresses in the CIDR; this count and the next four are rounded above 2^53' }),
   allocated: Type.Number(),
-  available: Type.Number(),
+  available: Type.Number({ description: 'disregards devices, pools, quotas, and the status; see `fits`' }),
   cooling: Type.Number(),
   reserved: Type.Number(),
   total_exact: ExactCount,
@@ -57,6 +58,8 @@ export const UseOfNetwork = Type.Object({
   utilization_percent: Type.Number({
     description: 'the other allocated addresses, as a percentage of the capacity',
   }),
+  ...ROOM_FIELDS,
+  full_percent: FullPercent,
   recent_allocations: Type.Integer({ description: 'allocations in the last 24 hours' }),
   expiring_soon: Type.Integer({ description: 'leases that expire within 7 days' }),
 });

@@ -4,7 +4,7 @@ import { VRF_PATTERN, VRF_RULE } from '../../base/net/vrf.ts';
 import { LABEL_CHANGES, LABELS, METADATA, REQUESTED_METADATA } from './metadata.ts';
 import { Pool, PoolRequests } from './pools.ts';
 import { REALIZATION, REALIZATION_REQUEST } from './realization.ts';
-import { Name, NAME_RULE, nullable, Strategy } from '../schema.ts';
+import { Name, NAME_RULE, nullable, ROOM_FIELDS, Strategy } from '../schema.ts';
 
 export { Name, NAME_RULE, Strategy };
 
@@ -241,12 +241,18 @@ export type Network = Static<typeof Network>;
 /** A number up to 2^53, and a string of digits above that. In the statistics, a `_float` field then gives an approximate number. */
 export const Count = Type.Union([Type.Integer(), Type.String()]);
 
+export const FullPercent = Type.Optional(
+  Type.Number({ description: 'like `utilization_percent`, but it also counts whatever limits `fits`' }),
+);
+
 export const NetworkStats = Type.Object({
   network_id: Type.String(),
   cidr: Type.String(),
   total_ips: Count,
   allocated_ips: Count,
-  available_ips: Count,
+  available_ips: Type.Union(Count.anyOf, {
+    description: 'disregards devices, pools, quotas, and the status; see `fits`',
+  }),
   reserved_ips: Count,
   cooling_ips: Count,
   total_ips_float: Type.Optional(Type.Number()),
@@ -259,6 +265,8 @@ export const NetworkStats = Type.Object({
     description:
       'allocated addresses as a percentage of allocated, available, and cooling addresses, without `allocated_outside_ranges`',
   }),
+  ...ROOM_FIELDS,
+  full_percent: FullPercent,
   first_available: Type.Union([Type.String(), Type.Null()]),
   last_allocated: Type.Union([Type.String(), Type.Null()]),
   pools: Type.Optional(
@@ -269,6 +277,7 @@ export const NetworkStats = Type.Object({
         allocated_ips: Count,
         available_ips: Count,
         cooling_ips: Count,
+        ...ROOM_FIELDS,
       }),
       {
         description:
@@ -278,7 +287,7 @@ export const NetworkStats = Type.Object({
   ),
   withheld_ips: Type.Optional(
     Type.Integer({
-      description: "only in a network's summary, unless 0: how many of available_ips a device, a guest, or a pin has",
+      description: 'how many of available_ips a device or a pin has; absent if no address is withheld',
     }),
   ),
   free_ranges: Type.Optional(

@@ -75,6 +75,7 @@ const Shortages = Type.Object(
   {
     full_networks: Full('the networks in which a request that names no address or pool would fail'),
     full_pools: Full('the pools of other networks in which a request would fail'),
+    little_room: Type.Optional(Full('further networks and pools, in which under a tenth still fits')),
     nearly_full_networks: Type.Object(
       {
         count: Type.Integer(),
@@ -109,12 +110,14 @@ export const Summary = Type.Object({
       networks: Type.Integer(),
       total: Addresses('all addresses in the networks; the sum of allocated, available, cooling, and reserved'),
       allocated: Addresses('addresses'),
-      available: Addresses('addresses'),
+      available: Addresses('addresses, disregarding devices, pools, quotas, and the status'),
+      fits: Type.Optional(Addresses('how many more VMs would get an address')),
       cooling: Addresses('addresses'),
       reserved: Addresses('addresses that are reserved, excluded, or unusable'),
       total_exact: ExactCount,
       allocated_exact: ExactCount,
       available_exact: ExactCount,
+      fits_exact: ExactCount,
       cooling_exact: ExactCount,
       reserved_exact: ExactCount,
     }),
@@ -126,7 +129,7 @@ export const Summary = Type.Object({
   shortages: Type.Optional(Shortages),
   fullest: Type.Array(
     Type.Object({ id: Type.String(), name: Type.String(), vrf: Type.String(), stats: NetworkStats }),
-    { description: 'the ten networks with the highest utilization' },
+    { description: 'the ten networks with the highest `full_percent`' },
   ),
   containers: Type.Array(
     Type.Object({

@@ -18,4 +18,6 @@ export const SORT_FIELDS = [
   'allocated_ips',
   'available_ips',
   'utilization_percent',
+  'fits',
+  'full_percent',
 ] as const;

@@ -1,14 +1,10 @@
-import { roundPercent } from '../../api/wording/percent.ts';
 import type { NetworkStats } from '../../client/client.ts';
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
 import { readableCount, shortCount } from '../output/count.ts';
 import type { ListLayout, OutputColumn } from '../output/table.ts';
-import { viewFlags } from '../output/view.ts';
+import { sortColumnsOf, viewFlags } from '../output/view.ts';
 import { nameFirst, vlanColumnBy } from '../views/network-columns.ts';
-
-/** Utilization is shown in yellow from `HIGH` percent, and in red from `FULL` percent. */
-const HIGH = 80;
-const FULL = 95;
+import { showingRoom } from '../views/room-columns.ts';
 
 const COLUMNS: readonly OutputColumn<NetworkStats>[] = [
   { name: 'cidr', head: 'Network', rank: 1, cell: ({ cidr }) => cidr },
@@ -18,7 +14,7 @@ const COLUMNS: readonly OutputColumn<NetworkStats>[] = [
     rank: 7,
     right: true,
     cell: ({ total_ips }) => shortCount(total_ips),
-    readable: ({ total_ips }) => readableCount(total_ips),
+    readable: ({ total_ips, allocated_ips }) => readableCount(total_ips, allocated_ips),
     exact: ({ total_ips }) => String(total_ips),
   },
   {
@@ -27,6 +23,7 @@ const COLUMNS: readonly OutputColumn<NetworkStats>[] = [
     rank: 6,
     right: true,
     cell: ({ allocated_ips }) => shortCount(allocated_ips),
+    readable: ({ allocated_ips }) => readableCount(allocated_ips, allocated_ips),
     exact: ({ allocated_ips }) => String(allocated_ips),
   },
   {
@@ -35,7 +32,6 @@ const COLUMNS: readonly OutputColumn<NetworkStats>[] = [
     rank: 5,
     right: true,
     cell: ({ available_ips }) => shortCount(available_ips),
-    readable: ({ available_ips }) => readableCount(available_ips),
     exact: ({ available_ips }) => String(available_ips),
   },
   {
@@ -60,9 +56,7 @@ const COLUMNS: readonly OutputColumn<NetworkStats>[] = [
     rank: 4,
     right: true,
     cell: ({ utilization_percent }) => `${utilization_percent.toFixed(1)}%`,
-    readable: ({ utilization_percent }) => `${roundPercent(utilization_percent)}%`,
     exact: ({ utilization_percent }) => utilization_percent.toFixed(3),
-    color: ({ utilization_percent: percent }) => (percent >= FULL ? 'red' : percent >= HIGH ? 'yellow' : 'green'),
   },
   { name: 'network_id', head: 'ID', rank: 8, cell: ({ network_id }) => network_id },
 ];
@@ -87,13 +81,13 @@ const STATS: ListLayout<NetworkStats> = {
   none: 'No networks found.',
   nameOf: ({ network_id }) => network_id,
   columns: COLUMNS,
-  terminal: {
-    usual: nameFirst(
+  terminal: showingRoom(
+    nameFirst(
       COLUMNS.toSpliced(1, 0, NAME, VRF),
       vlanColumnBy(({ network_id }) => network_id),
     ),
-    others: [],
-  },
+    ({ allocated_ips, available_ips }) => ({ allocated: allocated_ips, available: available_ips }),
+  ),
 };
 
 export const stats: Command = {
@@ -106,9 +100,9 @@ export const stats: Command = {
     NETWORK_FLAG,
     VRF_FLAG,
     { name: 'free', kind: 'switch', help: 'Also show the free ranges' },
-    ...viewFlags(STATS.columns),
+    ...viewFlags(sortColumnsOf(STATS).filter(({ named }) => !named)),
   ],
-  examples: ['stats', 'stats default --free', 'stats --sort utilization_percent --reverse --limit 5'],
+  examples: ['stats', 'stats default --free', 'stats --sort full_percent --reverse --limit 5'],
   missingFolder: 'empty',
   run: async ({ input, out, client }) => {
     const name = input.operand ?? input.text('network');

@@ -309,9 +309,11 @@ async function checkNetwork(client: Client, name: string, vrf: string, repair: s
     if (status !== 'active') {
       return warning(about, `${name} is ${status}: new VMs cannot start`, `${update} --status active`);
     }
-    const free = (await ifPermitted(client.networks.stats(id)))?.available_ips;
-    if (free === undefined) return ok(about, `${name} is active; ippool stats shows how full it is`);
-    if (free === 0) {
+    const stats = await ifPermitted(client.networks.stats(id));
+    if (!stats) return ok(about, `${name} is active; ippool stats shows how full it is`);
+
+    const { available_ips, allocated_ips, fits = available_ips } = stats;
+    if (fits === 0 && available_ips === 0) {
       return problem(
         about,
         `${name} is full: new VMs cannot start`,
@@ -322,7 +324,7 @@ async function checkNetwork(client: Client, name: string, vrf: string, repair: s
     const full = (await ifPermitted(client.summary({ vrf })))?.shortages?.full_networks.first;
     const shortage = full?.find(({ network_id }) => network_id === id);
     if (shortage) return problem(about, shortage.problem, remedyText(shortage) ?? 'ippool status');
-    return ok(about, `${name} has ${readableCount(free)} free`);
+    return ok(about, `${name} has ${readableCount(fits, allocated_ips)} free`);
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
     return problem(about, `${name} in the VRF ${vrf}: ${error.message}`, repair);

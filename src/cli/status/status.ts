@@ -2,7 +2,7 @@ import { describeDifference, hostDifferencesOf } from '../../api/wording/host-se
 import { roundPercent } from '../../api/wording/percent.ts';
 import { describeSurvival, SINGLE_SERVER, survivalOf } from '../../api/wording/survival.ts';
 import { attentionOf, causesOf } from '../../client/attention.ts';
-import { type ApiError, type ClusterStatus, type Summary } from '../../client/client.ts';
+import type { ApiError, ClusterStatus, NetworkStats, Summary } from '../../client/client.ts';
 import { plural } from '../../base/plural.ts';
 import { DAY_SECONDS, HOUR_SECONDS } from '../../base/time-units.ts';
 import { AdvisedNames } from '../advice/advised-names.ts';
@@ -13,6 +13,7 @@ import { wrap } from '../help/wrap.ts';
 import { readableCount, shortCount } from '../output/count.ts';
 import { printable } from '../output/printable.ts';
 import { readSite, type ServiceHealth } from './site-state.ts';
+import { describeRoom } from '../../api/wording/room.ts';
 
 type Fact = readonly [name: string, text: string | undefined];
 
@@ -55,9 +56,7 @@ export async function showStatus({ input, out, env, client }: Context): Promise<
   await out.value(report, db === undefined ? `ippool is ${state}` : `Data folder ${db}`, [
     ...(db === undefined ? serviceFacts(service.server, health, summary?.cluster) : []),
     ['Node loss', survival && !health.lost_quorum ? describeSurvival(survival) : undefined],
-    ...(summary
-      ? networkFacts(summary, isForPeople ? readableCount : shortCount)
-      : [['Networks', `not shown (${whyHidden(refusal)})`] as const]),
+    ...(summary ? networkFacts(summary, isForPeople) : [['Networks', `not shown (${whyHidden(refusal)})`] as const]),
     ...host_differences.map((each): Fact => ['Hosts differ', describeDifference(each)]),
   ]);
   if (summary && !out.isJson && (ready || attention.length > 0)) {
@@ -105,26 +104,29 @@ function durationText(seconds: number): string {
     : `${Math.floor(seconds / DAY_SECONDS)} days`;
 }
 
-function networkFacts(
-  { networks, addresses, fullest: [fullest], expiring }: Summary,
-  countText: (count: number) => string,
-): Fact[] {
+function networkFacts({ networks, addresses, fullest: [fullest], expiring }: Summary, isForPeople: boolean): Fact[] {
+  const countText = isForPeople ? readableCount : shortCount;
   const name =
     fullest && [fullest.name, fullest.vrf === 'default' ? '' : `VRF ${fullest.vrf}`].filter(Boolean).join(', ');
   return [
     ['Networks', networks === 0 ? 'none; add one with ippool network add' : String(networks)],
-    ...addresses.map(({ family, allocated, available }): Fact => [
+    ...addresses.map(({ family, allocated, available, fits = available, fits_exact }): Fact => [
       `IPv${family}`,
-      `${countText(allocated)} allocated, ${countText(available)} available`,
+      `${countText(allocated, allocated)} allocated, ${countText(isForPeople ? (fits_exact ?? fits) : available, allocated)} available`,
     ]),
     [
       'Fullest',
-      fullest &&
-        `${fullest.stats.cidr}${name === '' ? '' : ` (${name})`}, ${roundPercent(fullest.stats.utilization_percent)}%`,
+      fullest && `${fullest.stats.cidr}${name === '' ? '' : ` (${name})`}, ${fillOf(fullest.stats, isForPeople)}`,
     ],
     [
       'Expiring',
       expiring === 0 ? undefined : `${expiring >= 1000 ? 'at least ' : ''}${plural(expiring, 'lease')} within 24 hours`,
     ],
   ];
+}
+
+function fillOf(stats: NetworkStats, isForPeople: boolean): string {
+  const { utilization_percent, full_percent = utilization_percent, limited_by = 'addresses' } = stats;
+  const percent = `${roundPercent(isForPeople ? full_percent : utilization_percent)}%`;
+  return isForPeople && limited_by !== 'addresses' ? `${percent}, ${describeRoom(stats)}` : percent;
 }

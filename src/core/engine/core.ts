@@ -3,6 +3,7 @@ import type { Transactions } from './commit/transactions.ts';
 import type { SerialChanges } from './commit/serial-changes.ts';
 import type { DecisionChecks } from './commit/checks.ts';
 import type { Strangers } from '../pool/network/strangers.ts';
+import type { Rooms } from './limits/rooms.ts';
 
 /** The state, services, and settings that all use cases share. A use case takes the core first, and then whatever else it needs. */
 export interface Core extends CoreState {
@@ -11,6 +12,7 @@ export interface Core extends CoreState {
   readonly checks: DecisionChecks;
   /** The devices and static addresses at unallocated addresses, which the allocator avoids. They are not part of the stored state. */
   readonly strangers: Strangers;
+  readonly rooms: Rooms;
   /** Returns {@link Transactions.now}, in milliseconds since 1970. */
   readonly now: () => number;
   /** The maximum number of allocations in one commit of work that need not be atomic. It respects the store's own limit. */

@@ -11,8 +11,12 @@ import { unpinCommand } from '../../core/pool/network/pins.ts';
 import { isScattered } from '../../core/pool/network/scattered.ts';
 import { blockAt } from '../../core/pool/tree/blocks.ts';
 import { growsIntoOccupied, type PlanSurroundings, type RoomFinder } from '../../core/pool/tree/surroundings.ts';
-import { type AddressShortage, sizeWithoutReservations } from './fill.ts';
+import type { AddressShortage } from './fill.ts';
 import { type CheckFinding, type CheckRemedy, findingOf, subjectOf, subnetFlagOf } from './finding.ts';
+import { sizeWithoutReservations } from '../../core/pool/decide/choice/room.ts';
+import { firstCooldownEnd } from '../../core/pool/decide/choice/exhausted.ts';
+import { describeRoom } from '../../api/wording/room.ts';
+import { countOf } from '../../base/net/count.ts';
 
 /** What the caller may know and do about a network. */
 export interface RemedyContext {
@@ -25,6 +29,8 @@ export interface RemedyContext {
   readonly rooms: RoomFinder;
 }
 
+const RAISE_QUOTA = 'Release unused addresses, or raise the quota';
+
 /** Names a network for people, as in `lan (10.0.1.0/24)`. */
 export function shortageSubjectOf({ settings: { name }, cidrText, vrf }: Network): string {
   return `${name ? `${name} (${cidrText})` : cidrText}${vrf === DEFAULT_VRF ? '' : ` in the VRF ${vrf}`}`;
@@ -32,49 +38,68 @@ export function shortageSubjectOf({ settings: { name }, cidrText, vrf }: Network
 
 /** Builds the finding for a network or a pool that is running out of addresses. */
 export function undersized(shortage: AddressShortage, context: RemedyContext): CheckFinding {
-  const { network, pool, exhaustion, allocated, capacity, isOutsidePools } = shortage;
+  const { network, pool, fits } = shortage.room;
   const { cidr, cidrText } = network;
   const { around, isRealized } = context;
   const larger = isScattered(cidr, network.settings) ? undefined : blockAt(cidr, cidr.base, cidr.prefixLength - 1);
   const block = larger && around && !isRealized && canGrow(around, network, larger) ? formatCidr(larger) : undefined;
-  const [cause, remedy] = causeOf(shortage, context);
-  const where = isOutsidePools ? ' outside its pools, where a request without a pool gets its address' : '';
-  const use = `has ${allocated} of ${capacity} addresses allocated${where}${cause === undefined ? '' : `, and ${cause}`}`;
-  const title = `${pool ? `The pool ${pool.settings.name} of` : 'Network'} ${shortageSubjectOf(network)}`;
+
+  const [cause, remedy] = fits > 0n && shortage.isMostlyAllocated ? [] : causeOf(shortage, context);
   return findingOf(
     'undersized',
     [subjectOf(network)],
-    exhaustion ? `${title} is full: it ${use}` : `${cidrText} ${use}`,
+    problemOf(shortage, cause),
     remedy ?? (pool ? poolRemedy(network, pool.settings.name) : growthRemedy(network, block, context)),
-    { facts: `${cidrText} ${exhaustion ? 'full' : 'nearly full'}`, block },
+    { facts: `${cidrText} ${fits === 0n ? 'full' : 'nearly full'}`, block },
   );
+}
+
+/** @param cause why nothing fits, if the network or the pool is full */
+function problemOf(
+  { room, counts, isOutsidePools, isMostlyAllocated }: AddressShortage,
+  cause: string | undefined,
+): string {
+  const { network, pool, fits, limit } = room;
+  const title = `${pool ? `The pool ${pool.settings.name} of` : 'Network'} ${shortageSubjectOf(network)}`;
+  const where = isOutsidePools ? ' outside its pools, where a request without a pool gets its address' : '';
+  const use = `${counts.used} of ${counts.capacity} addresses allocated${where}`;
+
+  if (fits === 0n) return `${title} is full: it has ${use}${cause === undefined ? '' : `, and ${cause}`}`;
+  if (isMostlyAllocated) return `${network.cidrText} has ${use}`;
+  return `${title} is nearly full: it has ${describeRoom({ fits: countOf(fits), limited_by: limit })}`;
 }
 
 /** Says what keeps the unallocated addresses from new VMs, and how to change that. It is empty if the network is simply too small. */
 function causeOf(
-  { network, pool, exhaustion, allocated, capacity }: AddressShortage,
+  { room, counts: { used: allocated, capacity } }: AddressShortage,
   { seesSite }: RemedyContext,
 ): [cause?: string, remedy?: CheckRemedy] {
+  const { network, pool, limit, pin, quota } = room;
   const { id, cidrText } = network;
+  const name = quota?.name ?? '';
   const update = `ippool network update ${id}`;
   const ofSite = (remedy: string, command: string): CheckRemedy =>
     seesSite ? [remedy, command] : ['Release unused addresses, or ask an operator', `ippool list -n ${id}`];
 
-  switch (exhaustion?.cause) {
-    case undefined:
+  switch (limit) {
+    case 'inactive':
       return [];
-    case 'cooldown':
+    case 'cooldown': {
+      const until = firstCooldownEnd(network, pool, ({ offset }) => !network.assignable.unassignableAt(offset));
+      const first =
+        until === undefined ? '' : `, the first until ${new Date(until).toISOString().replace(/\.\d+/, '')}`;
       return [
-        `the rest are cooling down, the first until ${new Date(exhaustion.until).toISOString().replace(/\.\d+/, '')}`,
+        `the rest are cooling down${first}`,
         ['Wait, or let new VMs take the address that has cooled longest', `${update} --cooldown-policy oldest`],
       ];
+    }
     case 'pools':
       return [
         'the free addresses are in pools',
         ['Name a pool in requests, or shrink one', `ippool pool list -n ${id}`],
       ];
     case 'pins': {
-      const { host, ip } = exhaustion.pin;
+      const { host, ip } = pin ?? { host: 'each host', ip: 'ADDRESS' };
       const remedy = `On ${host}, ippool doctor lists the unused ones. Remove each there, as with`;
       return ['static hosts of dnsmasq pin free addresses', ofSite(remedy, unpinCommand(ip))];
     }
@@ -95,23 +120,19 @@ function causeOf(
         'the added range is reserved until every host serves it',
         ['See what is left to do', `ippool network resize ${id} --cidr ${cidrText}`],
       ];
-    case 'quota': {
-      const name = exhaustion.pool;
-      const command = name === undefined ? update : `ippool pool update ${shellWord(name)} -n ${id}`;
+    case 'network_quota':
+      return ['the quota of the network allows no more', [RAISE_QUOTA, `${update} --quota COUNT`]];
+    case 'pool_quota':
       return [
-        `the quota of ${name === undefined ? 'the network' : `the pool ${name}`} allows no more`,
-        ['Release unused addresses, or raise the quota', `${command} --quota COUNT`],
+        `the quota of the pool ${name} allows no more`,
+        [RAISE_QUOTA, `ippool pool update ${shellWord(name)} -n ${id} --quota COUNT`],
       ];
-    }
     case 'tenant_quota':
       return [
-        `the quota of the tenant ${exhaustion.tenant} allows no more`,
-        ofSite(
-          'Release unused addresses, or raise the quota',
-          `ippool tenant set ${shellWord(exhaustion.tenant)} --quota COUNT`,
-        ),
+        `the quota of the tenant ${name} allows no more`,
+        ofSite(RAISE_QUOTA, `ippool tenant set ${shellWord(name)} --quota COUNT`),
       ];
-    case 'taken':
+    case 'addresses':
       // A few reservations are usual. They are the cause only if they take more addresses than the VMs do.
       if (!pool && network.reservations.size > 0 && sizeWithoutReservations(network) - capacity > allocated) {
         return ['the rest are reserved or held', ['Delete unused reservations', `ippool reservation list -n ${id}`]];

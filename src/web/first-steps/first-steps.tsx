@@ -35,7 +35,7 @@ export function FirstSteps(props: StepsProps) {
 function Welcome(props: StepsProps) {
   const { client, can, summary } = props;
   const [isAdding, setAdding] = useState(false);
-  const own = summary.fullest.find(({ id, stats }) => id !== BUILT_IN && Number(stats.available_ips) > 0);
+  const own = summary.fullest.find(({ id, stats }) => id !== BUILT_IN && Number(stats.fits) > 0);
   const network = own ?? summary.fullest.at(-1);
   const choices = can('operate') && (
     <span class="choices">

@@ -61,7 +61,7 @@ export function MapSection(props: SectionProps) {
   const { value: withheld } = useLoaded(
     undefined,
     async () =>
-      props.stats.withheld_ips
+      props.stats.withheld_ips !== undefined
         ? (
             await client.networks.addresses(id, {
               q: props.map.prefix,

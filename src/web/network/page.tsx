@@ -73,7 +73,7 @@ export function NetworkPage(props: PageProps & { readonly id: string }) {
       <div class="tools network-title">
         <h1>
           <NetworkName network={network} /> {kind === 'container' && <small class="pill">Container</small>}
-          <FillTag percent={stats?.utilization_percent} />
+          <FillTag percent={stats?.full_percent} />
         </h1>
         {selection.canChange && (
           <>

@@ -63,7 +63,7 @@ export function Pools({ network, stats }: { readonly network: Network; readonly 
                 </td>
                 <td class="address">{range}</td>
                 <td class="number">{amount(counts?.allocated_ips ?? 0)}</td>
-                <td class="number">{freeAmount(counts?.available_ips ?? 0)}</td>
+                <td class="number">{counts && freeAmount(counts)}</td>
               </tr>
             );
           })}

@@ -7,7 +7,7 @@ import { networkTitleOf } from '../../api/wording/network-title.ts';
 import { fillLook, FillTag } from '../fill.tsx';
 import { closeOnEscape, type MenuAction } from '../menu.tsx';
 import type { PageProps } from '../page.ts';
-import { freeAmount, fullness, LocalTime, UseBar, formatLabels, freeCountOf, shownStatsOf } from '../parts.tsx';
+import { freeAmount, fullness, LocalTime, UseBar, formatLabels } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import type { TableColumn } from '../table/column.ts';
 import { changeQuery } from '../table/filter-bar.tsx';
@@ -52,7 +52,7 @@ export const NETWORK_LIST_COLUMNS: readonly TableColumn<Row>[] = [
         <a href={linkTo('networks', network.id)}>{networkTitleOf(network)}</a>{' '}
         {network.kind === 'container' && <small class="tag">container</small>}{' '}
         {network.status !== 'active' && <small class="tag">{network.status}</small>}{' '}
-        <FillTag percent={network.stats?.utilization_percent} />
+        <FillTag percent={network.stats?.full_percent} />
       </span>
     ),
   },
@@ -82,19 +82,21 @@ export const NETWORK_LIST_COLUMNS: readonly TableColumn<Row>[] = [
     look: 'medium space',
     canSort: true,
     value: ({ stats }) => stats?.allocated_ips,
-    cell: ({ status, stats }) => stats && <UseBar stats={shownStatsOf(status, stats)} />,
+    cell: ({ stats }) => stats && <UseBar stats={stats} />,
   },
   {
     name: 'available_ips',
     title: 'Free',
+    sortKey: 'fits',
     look: 'number medium',
     canSort: true,
     value: ({ stats }) => stats?.available_ips,
-    cell: ({ status, stats }) => stats && freeAmount(freeCountOf(shownStatsOf(status, stats))),
+    cell: ({ stats }) => stats && freeAmount(stats),
   },
   {
     name: 'utilization_percent',
     title: 'Full',
+    sortKey: 'full_percent',
     look: 'number share',
     canSort: true,
     value: ({ stats }) => stats?.utilization_percent,
@@ -139,7 +141,7 @@ export function NetworkTable({ client, live, route, selection, menu, children }:
       filters={FILTERS}
       load={({ filters, ...place }) => client.networks.page({ ...toQuery(filters), ...place })}
       keyOf={({ id }) => id}
-      lookOf={({ stats }) => fillLook(stats?.utilization_percent)}
+      lookOf={({ stats }) => fillLook(stats?.full_percent)}
       path={networksPathOf(filtersIn(route.query, FILTERS))}
       empty="There is no network yet."
       menu={menu}

@@ -3,7 +3,7 @@ import { formatCidr } from '../../base/net/cidr.ts';
 import { formatRange } from '../../base/net/range.ts';
 import { networkTitleOf } from '../../api/wording/network-title.ts';
 import { fillLook, FillTag } from '../fill.tsx';
-import { freeAmount, fullness, percent, UseBar, freeCountOf, shownStatsOf } from '../parts.tsx';
+import { freeAmount, fullness, percent, UseBar } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import { siteUses } from '../session.ts';
 import { useSession } from '../store.ts';
@@ -88,15 +88,14 @@ type RowProps = Omit<TreeProps, 'networks' | 'around' | 'hasGaps' | 'isLastPage'
 };
 
 function Row({ network, details, closed, selection, onToggle, onCarve }: RowProps) {
-  const { id, kind, cidr, name, status } = network;
-  const stats = network.stats && shownStatsOf(status, network.stats);
+  const { id, kind, cidr, name, status, stats } = network;
   const depth = closed ? (network.depth ?? 0) : 0;
   const isContainer = kind === 'container';
   const isOpen = closed?.includes(id) !== true;
   const space = takenIn(network);
   return (
     <tr
-      class={`${isContainer ? 'container' : ''} ${selection.networks.has(id) ? 'selected' : ''} ${fillLook(stats?.utilization_percent)}`}
+      class={`${isContainer ? 'container' : ''} ${selection.networks.has(id) ? 'selected' : ''} ${fillLook(stats?.full_percent)}`}
     >
       <td class="pick">
         <Pick network={network} selection={selection} />
@@ -119,8 +118,7 @@ function Row({ network, details, closed, selection, onToggle, onCarve }: RowProp
           )}
           <span class="text" data-name={name && cidr}>
             <a href={linkTo('networks', id)}>{networkTitleOf(network)}</a>{' '}
-            {status !== 'active' && <small class="tag">{status}</small>}{' '}
-            <FillTag percent={stats?.utilization_percent} />
+            {status !== 'active' && <small class="tag">{status}</small>} <FillTag percent={stats?.full_percent} />
           </span>
           {isContainer && selection.canChange && (
             <button type="button" class="small" aria-label={`Carve from ${cidr}`} onClick={() => onCarve(network)}>
@@ -136,7 +134,7 @@ function Row({ network, details, closed, selection, onToggle, onCarve }: RowProp
         </td>
       ))}
       <td class="medium space">{space ? <PlaceBar space={space} /> : stats && <UseBar stats={stats} />}</td>
-      <td class="number medium">{stats && freeAmount(freeCountOf(stats))}</td>
+      <td class="number medium">{stats && freeAmount(stats)}</td>
       <td class="number share" title={space && 'Includes subnets that only a provider has'}>
         {space && percent(space.share)}
         {stats && fullness(stats)}

@@ -13,13 +13,18 @@ const SHOWN = 5;
 
 /** Returns the link to all networks of the selected VRF and account, the fullest first. */
 export function fullestLinkOf({ vrf = '', account = '' }: FacetSelection): string {
-  return linkTo('networks', undefined, { view: 'table', sort: '-utilization_percent', vrf, account });
+  return linkTo('networks', undefined, { view: 'table', sort: '-full_percent', vrf, account });
 }
 
 /** Formats the day on which a network is expected to be full, such as `full in 8 days`. */
 export function whenFull(day: string): string {
   const days = Math.ceil((Date.parse(day) - new Date().getTime()) / DAY_MS);
   return days > 0 ? `full in ${counted(days, 'day')}` : 'full now';
+}
+
+/** The number of networks and pools that are full or nearly full. */
+export function countShortages({ shortages }: Summary): number {
+  return shortages ? Object.values(shortages).reduce((sum, { count }) => sum + count, 0) : 0;
 }
 
 interface CapacityProps {
@@ -29,7 +34,8 @@ interface CapacityProps {
 }
 
 /** Shows how full the site is: the addresses in use, the fullest networks, and the network that fills up first. */
-export function Capacity({ summary: { addresses, fullest }, selection, forecast }: CapacityProps) {
+export function Capacity({ summary, selection, forecast }: CapacityProps) {
+  const { addresses, fullest } = summary;
   const uses = addresses.map(({ family, allocated, cooling, available }) =>
     isPlenty(available)
       ? counted(allocated, `IPv${family} address`, `IPv${family} addresses`)
@@ -40,13 +46,14 @@ export function Capacity({ summary: { addresses, fullest }, selection, forecast 
       <p class="hint">{uses.length === 0 ? 'No network matches.' : `In use: ${uses.join(' and ')}`}</p>
       <FullestTable fullest={fullest.slice(0, SHOWN)} />
       <ErrorMessage error={forecast.error} />
-      {forecast.value && <FirstToFill {...forecast.value} />}
+      {forecast.value && <FirstToFill {...forecast.value} isShort={countShortages(summary) > 0} />}
     </Panel>
   );
 }
 
 /** Names the network that runs out of addresses first, which need not be the fullest. */
-function FirstToFill({ networks: [first] }: SummaryForecast) {
+function FirstToFill({ networks: [first], isShort }: SummaryForecast & { readonly isShort: boolean }) {
+  if (!first && isShort) return null;
   if (!first) return <p class="hint calm">No network is expected to fill up. A forecast needs two weeks of history.</p>;
   return (
     <p class="first-to-fill text" title={formatDay(first.full_on)}>
@@ -70,14 +77,14 @@ export function FullestTable({ fullest }: Pick<Summary, 'fullest'>) {
       </thead>
       <tbody>
         {fullest.map(({ id, name, stats }) => (
-          <tr key={id} class={fillLook(stats.utilization_percent)}>
+          <tr key={id} class={fillLook(stats.full_percent)}>
             <td class="named">
               <NetworkLink id={id} cidr={stats.cidr} name={name} />
             </td>
             <td class="use">
               <UseBar stats={stats} />
             </td>
-            <td class="number free">{freeAmount(stats.available_ips)}</td>
+            <td class="number free">{freeAmount(stats)}</td>
             <td class="number share">{fullness(stats)}</td>
           </tr>
         ))}

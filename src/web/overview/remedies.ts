@@ -134,11 +134,13 @@ function rowOf(item: Attention, selection: FacetSelection): ProblemRow | undefin
     },
     networks_full: ofNetwork,
     pools_full: ofNetwork,
-    networks_nearly_full: {
-      problem: networksThat('nearly full'),
-      advice: 'Release unused addresses, grow the network, or add another.',
-      link: networks,
-    },
+    networks_nearly_full: item.remedy
+      ? ofNetwork
+      : {
+          problem: networksThat('nearly full'),
+          advice: 'Release unused addresses, grow the network, or add another.',
+          link: networks,
+        },
     vms_missing: {
       problem: `${counted(count, 'address', 'addresses')} may have leaked`,
       advice: 'Check that each missing VM is really gone, and then release its addresses.',

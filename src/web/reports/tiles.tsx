@@ -1,8 +1,7 @@
 import type { ComponentChildren } from 'preact';
-import { NEARLY_FULL } from '../../api/wording/percent.ts';
 import type { Summary } from '../../client/client.ts';
 import type { FacetSelection } from '../overview/facets.tsx';
-import { fullestLinkOf } from '../overview/fullest.tsx';
+import { countShortages, fullestLinkOf } from '../overview/fullest.tsx';
 import { amount, counted, isPlenty, percent } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import { ColumnChart } from './charts.tsx';
@@ -16,8 +15,8 @@ interface TilesProps {
 
 /** The counts of the site. Most tiles lead to the list of what they count. */
 export function SummaryTiles({ summary, selection, perMinute }: TilesProps) {
-  const { addresses, networks, levels, expiring, missing, vms, hosts, critical_drift } = summary;
-  const nearly = levels.find((level) => level.percent === NEARLY_FULL)?.networks ?? 0;
+  const { addresses, networks, expiring, missing, vms, hosts, critical_drift } = summary;
+  const nearly = countShortages(summary);
   const { vrf = '', account = '' } = selection;
   const listOf = (filter: FacetSelection) => linkTo('allocations', undefined, { ...filter, vrf, account });
   return (
@@ -43,7 +42,7 @@ export function SummaryTiles({ summary, selection, perMinute }: TilesProps) {
         <Tile
           name="Nearly full"
           value={amount(nearly)}
-          note={`of ${counted(networks, 'network')}`}
+          note={`in ${counted(networks, 'network')}`}
           href={fullestLinkOf(selection)}
         />
       )}
@@ -86,7 +85,16 @@ export function SummaryTiles({ summary, selection, perMinute }: TilesProps) {
   );
 }
 
-function Space({ family, networks, total, allocated, cooling, reserved, available }: Summary['addresses'][number]) {
+function Space({
+  family,
+  networks,
+  total,
+  allocated,
+  cooling,
+  reserved,
+  available,
+  fits = 0,
+}: Summary['addresses'][number]) {
   if (isPlenty(available)) {
     return (
       <Tile name={`IPv${family} addresses`} value={amount(allocated)} note={`in ${counted(networks, 'network')}`} />
@@ -97,7 +105,7 @@ function Space({ family, networks, total, allocated, cooling, reserved, availabl
     ['used', allocated],
     ['cooling', cooling],
     ['reserved', reserved],
-    ['free', available],
+    ['free', fits],
   ] as const;
   return (
     <div class="space">

@@ -1,4 +1,3 @@
-import { utilizationOf } from '../../api/wording/percent.ts';
 import type { UseOfNetwork } from '../../client/client.ts';
 import { fillLook, FillTag } from '../fill.tsx';
 import { useLoaded } from '../live.ts';
@@ -6,13 +5,14 @@ import { idsMatching } from '../networks/matching.ts';
 import { NetworkLink } from '../networks/names.tsx';
 import { FORECAST_ACTION } from '../overview/forecast-action.ts';
 import type { PageProps } from '../page.ts';
-import { amount, freeAmount, isPlenty, Pending, percent } from '../parts.tsx';
+import { amount, freeAmount, hasPlenty, Pending, percent } from '../parts.tsx';
 import type { TableColumn } from '../table/column.ts';
 import { pageOf, type RowsRequest } from '../table/rows.ts';
 import { Table } from '../table/table.tsx';
 import { NETWORK_FILTERS, splitFilters, TEXT_FILTER } from '../table/filter.ts';
+import type { ReportedRoom } from '../../api/wording/room.ts';
 
-type Count = Exclude<keyof UseOfNetwork, `${string}_exact` | 'allocated_outside_ranges'>;
+type Count = Exclude<keyof UseOfNetwork, `${string}_exact` | 'allocated_outside_ranges' | keyof ReportedRoom>;
 
 function count(name: Count, title: string): TableColumn<UseOfNetwork> {
   return {
@@ -35,7 +35,7 @@ const COLUMNS: readonly TableColumn<UseOfNetwork>[] = [
     sortKey: 'name',
     cell: (row) => (
       <>
-        <NetworkLink id={row.network_id} cidr={row.cidr} name={row.name} /> <FillTag percent={utilizationOf(row)} />
+        <NetworkLink id={row.network_id} cidr={row.cidr} name={row.name} /> <FillTag percent={row.full_percent} />
       </>
     ),
   },
@@ -46,14 +46,22 @@ const COLUMNS: readonly TableColumn<UseOfNetwork>[] = [
   count('allocated', 'Used'),
   count('cooling', 'Cooling'),
   count('reserved', 'Reserved or excluded'),
-  { ...count('available', 'Free'), cell: ({ available }) => freeAmount(available) },
+  {
+    ...count('available', 'Free'),
+    sortKey: 'fits',
+    cell: (row) => freeAmount({ ...row, allocated_ips: row.allocated }),
+  },
   count('recent_allocations', 'New in 24 h'),
   count('expiring_soon', 'Expire in 7 d'),
   {
     ...count('utilization_percent', 'Full'),
     look: 'number share',
-    cell: (row) => !isPlenty(row.available) && percent(utilizationOf(row)),
+    sortKey: 'full_percent',
+    isNeededFor: (row) => row.full_percent !== 0,
+    cell: (row) => !hasPlenty({ ...row, available_ips: row.available }) && percent(row.full_percent ?? 0),
   },
+  { name: 'fits', value: ({ fits }) => fits },
+  { name: 'full_percent', value: ({ full_percent }) => full_percent },
 ];
 const FILTERS = [
   TEXT_FILTER,
@@ -82,7 +90,7 @@ export function Utilization({ client, route }: PageProps) {
       columns={COLUMNS}
       filters={FILTERS}
       keyOf={({ network_id }) => network_id}
-      lookOf={(row) => fillLook(utilizationOf(row))}
+      lookOf={(row) => fillLook(row.full_percent)}
       path="/api/v1/report"
       menu={[FORECAST_ACTION]}
       empty="There is no network yet."

@@ -1,10 +1,10 @@
-import { roundPercent, utilizationOf } from '../../../api/wording/percent.ts';
 import type { Job, UseOfNetwork } from '../../../client/client.ts';
 import type { Command } from '../../command.ts';
 import type { ListLayout, OutputColumn } from '../../output/table.ts';
-import { viewFlags } from '../../output/view.ts';
+import { sortColumnsOf, viewFlags } from '../../output/view.ts';
 import { nameFirst, vlanColumnBy } from '../../views/network-columns.ts';
 import { readableCount } from '../../output/count.ts';
+import { showingRoom } from '../../views/room-columns.ts';
 
 const countsText = (counts: Readonly<Record<string, number>> = {}) =>
   Object.entries(counts)
@@ -73,8 +73,7 @@ const numbers = (names: readonly (readonly [keyof UseOfNetwork, string, number])
     rank,
     right: true,
     cell: (row) => digitsOf(row, name),
-    readable: (row) =>
-      name === 'utilization_percent' ? roundPercent(utilizationOf(row)) : readableCount(digitsOf(row, name)),
+    readable: (row) => readableCount(digitsOf(row, name), row.allocated),
   }));
 
 const COLUMNS: readonly OutputColumn<UseOfNetwork>[] = [
@@ -99,20 +98,20 @@ const REPORT: ListLayout<UseOfNetwork> = {
   none: 'No networks found.',
   nameOf: ({ network_id }) => network_id,
   columns: COLUMNS,
-  terminal: {
-    usual: nameFirst(
+  terminal: showingRoom(
+    nameFirst(
       COLUMNS,
       vlanColumnBy(({ network_id }) => network_id),
     ),
-    others: [],
-  },
+    (row) => row,
+  ),
 };
 
 export const report: Command = {
   words: 'report',
   group: 'Networks',
   help: 'Report the utilization of each network',
-  flags: viewFlags(REPORT.columns),
+  flags: viewFlags(sortColumnsOf(REPORT).filter(({ named }) => !named)),
   examples: ['report', 'report -o csv > use.csv', 'report --json'],
   missingFolder: 'empty',
   run: async ({ out, client }) => {

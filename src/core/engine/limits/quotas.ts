@@ -13,6 +13,7 @@ import type { Assurances } from '../commit/decision.ts';
 import { hasMoreHolds, type HoldFilter } from './hold-count.ts';
 import type { LockKey } from '../commit/inflight.ts';
 import type { Scope } from '../scope/scope.ts';
+import type { FindQuotas, RemainingQuota } from '../../pool/decide/choice/room.ts';
 
 /** The subject of a quota: a network, a pool in a network, a tenant, or a token. */
 interface Limited {
@@ -77,14 +78,32 @@ export class Quotas {
     return events.map((event) => (event.type === 'ip_allocated' ? { ...event, allocated_by: token.name } : event));
   }
 
-  /** Returns a lookup of a network's tenant, if that may have no further address. It counts the addresses of each tenant only once. */
-  tenantsAtQuota(): (network: NetworkLocation) => string | undefined {
-    const known = new Map<TenantSet, boolean>();
-    return (network) => {
-      const tenant = this.#tokens.tenants.limitedBy(network);
-      if (tenant?.addresses === undefined) return undefined;
-      if (!known.has(tenant)) known.set(tenant, this.#amountOfTenant(tenant).addresses >= tenant.addresses);
-      return known.get(tenant) ? tenant.name : undefined;
+  /**
+   * Returns a lookup of what the quotas of networks, pools, and tenants still allow. It counts the addresses of each tenant only once. A
+   * caller that sees only some of a tenant's networks learns of its quota once that is used up, as it would from a refusal.
+   */
+  remaining(scope: Scope): FindQuotas {
+    const ofTenants = new Map<string, bigint>();
+    const usedOf = ({ kind, name, amount }: Limited) => {
+      if (kind !== 'tenant') return amount().addresses;
+      const used = ofTenants.get(name) ?? amount().addresses;
+      ofTenants.set(name, used);
+      return used;
+    };
+
+    return (network, pool) => {
+      const found: RemainingQuota[] = [];
+      for (const limited of this.#limitedIn(network.id, network.vrf)) {
+        const { kind, name, quota } = limited;
+        if (quota.addresses === undefined || kind === 'token') continue;
+        if (kind === 'pool' && name !== pool?.settings.name) continue;
+
+        const size = BigInt(quota.addresses);
+        const used = usedOf(limited);
+        const left = used > size || hasExcessHolds(network, limited, []) ? 0n : size - used;
+        if (left === 0n || seesAll(scope, kind)) found.push({ kind, name, size, left });
+      }
+      return found;
     };
   }
 
@@ -234,14 +253,20 @@ function refuseExcess(scope: Scope, { kind, name, network, quota, amount }: Limi
   }
 }
 
-function refuseExcessHoldsIn(network: Network, { kind, name, quota }: Limited, events: readonly PoolEvent[]): void {
+function hasExcessHolds(network: Network, { kind, name, quota }: Limited, events: readonly PoolEvent[]): boolean {
   const counts: HoldFilter = (offset, chargedTo) => {
     if (kind === 'token') return chargedTo === name;
     return kind !== 'pool' || network.pools?.at(offset)?.settings.name === name;
   };
   const { reservationIndex: index } = network;
   const holds = kind === 'token' ? index.holdsChargedTo(name) : index.holds;
-  if (!hasMoreHolds(network, holds, events, quota.addresses ?? Infinity, counts)) return;
+  return hasMoreHolds(network, holds, events, quota.addresses ?? Infinity, counts);
+}
+
+function refuseExcessHoldsIn(network: Network, limited: Limited, events: readonly PoolEvent[]): void {
+  if (!hasExcessHolds(network, limited, events)) return;
+
+  const { kind, name } = limited;
   const text =
     `The ${kind} ${name} would have more held addresses in ${network.cidrText} than its quota allows: ` +
     'stop or restart the guests that may still use a released address, or ask for a larger quota';

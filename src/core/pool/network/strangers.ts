@@ -51,6 +51,18 @@ export interface Strangers {
   };
 }
 
+/** Returns what keeps an unallocated address from a new VM that has no MAC yet, if anything does. */
+export function strangerAt(
+  network: Network,
+  offset: bigint,
+  strangers: Strangers | undefined,
+): 'pin' | 'device' | 'static_address' | undefined {
+  const span = { first: offset, last: offset };
+  if (strangers?.findWithheld(network, span, undefined) === undefined) return undefined;
+  if (strangers.pins?.at(network, offset)[0]) return 'pin';
+  return strangers.configured?.find(network, span) === undefined ? 'device' : 'static_address';
+}
+
 /** Returns the free offsets that guests use as static addresses. Statistics count them as allocated. */
 export function occupiedIn(network: Network, strangers: Strangers | undefined): bigint[] {
   const offsets = strangers?.configured?.all(network) ?? [];

@@ -58,6 +58,24 @@ export class FreeSpace {
     return this.#free ? this.#free.next(from) : this.#assignable.nextAssignable(from);
   }
 
+  /** Whether an offset is free. Like {@link next} and {@link countIn}, this does not build the set of an unused network. */
+  has(offset: bigint): boolean {
+    return this.next(offset) === offset;
+  }
+
+  /** How many offsets of a span are free, without those of pending decisions. */
+  countIn(span: Span): bigint {
+    let count = 0n;
+    for (const { first, last } of clipSpans(this.#assignable.spans, span.first, span.last)) {
+      for (let at = this.next(first); at !== undefined && at <= last;) {
+        const end = this.#free?.gap(at, last + 1n) ?? last + 1n;
+        count += this.#assignable.sizeOf({ first: at, last: end - 1n });
+        at = this.next(end);
+      }
+    }
+    return count;
+  }
+
   /** How many offsets are free, including those of pending decisions. */
   get available(): bigint {
     if (!this.#free) return this.#assignable.size;

@@ -1,6 +1,7 @@
 import { type Span, spanAt } from '../../../base/collections/span.ts';
 import type { Network } from '../network/network.ts';
-import type { NetworkPool } from './network-pools.ts';
+import type { Counts } from './counts.ts';
+import { type AllocationRegion, NetworkPool } from './network-pools.ts';
 
 /** The name that reports use for the addresses outside all pools. No pool can have this name. */
 const OUTSIDE = '(outside)';
@@ -17,69 +18,55 @@ export interface PoolStats {
 }
 
 /**
- * Returns the statistics of each pool in the configured order, followed by {@link statsOutsidePools}.
+ * Returns the statistics of each pool in the configured order, followed by those of the addresses outside all pools, if any is usable.
  *
  * @param occupied free offsets that count as allocated
  */
-export function poolStatsOf(network: Network, occupied: readonly bigint[] = []): PoolStats[] {
-  const pools = (network.pools?.all ?? []).map((pool) =>
-    withOccupied(statsOfPool(network, pool), pool.spans, occupied),
-  );
-  const outside = statsOutsidePools(network, occupied);
-  return outside ? [...pools, outside] : pools;
-}
-
-function withOccupied(stats: PoolStats, spans: readonly Span[], occupied: readonly bigint[]): PoolStats {
-  const count = BigInt(occupied.filter((offset) => spanAt(spans, offset) !== undefined).length);
-  return { ...stats, allocated: stats.allocated + count, available: stats.available - count };
-}
-
-/**
- * Returns the statistics of the addresses outside all pools, or undefined if the network has no pools or no usable address outside them.
- */
-export function statsOutsidePools(network: Network, occupied: readonly bigint[] = []): PoolStats | undefined {
+export function poolStatsOf(network: Network, occupied: readonly bigint[]): PoolStats[] {
   const { pools } = network;
-  if (!pools || pools.usual !== pools.remainder) return undefined;
-  const sum = (count: (span: Span) => bigint) => pools.remainder.spans.reduce((all, span) => all + count(span), 0n);
-  const stats = {
-    name: OUTSIDE,
-    total: sum((span) => network.assignable.sizeOf(span)),
-    allocated: pools.all.reduce((rest, { allocated }) => rest - allocated, network.allocated),
-    available: sum((span) => freeIn(network, span)),
-    cooling: sum((span) => coolingIn(network, span)),
-    isDefault: true,
-  };
-  return withOccupied(stats, pools.remainder.spans, occupied);
+  if (!pools) return [];
+
+  const regions = pools.usual === pools.remainder ? [...pools.all, pools.remainder] : pools.all;
+  return regions.map((region) => statsOfPool(network, region, occupied));
 }
 
-/** How full one pool is. */
-export function statsOfPool(network: Network, pool: NetworkPool): PoolStats {
+/** How full one pool is, or the region outside all pools. */
+export function statsOfPool(network: Network, region: AllocationRegion, occupied: readonly bigint[] = []): PoolStats {
+  const { pools, assignable, freeSpace } = network;
+  const pool = region instanceof NetworkPool ? region : undefined;
+  const allocated = pool?.allocated ?? network.allocated - sum(pools?.all ?? [], (each) => each.allocated);
+  const configured = BigInt(occupied.filter((offset) => spanAt(region.spans, offset)).length);
+
   return {
-    name: pool.settings.name,
-    total: network.assignable.sizeOf(pool),
-    allocated: pool.allocated,
-    available: freeIn(network, pool),
-    cooling: coolingIn(network, pool),
-    isDefault: pool === network.pools?.usual,
+    name: pool?.settings.name ?? OUTSIDE,
+    total: sum(region.spans, (span) => assignable.sizeOf(span)),
+    allocated: allocated + configured,
+    available: sum(region.spans, (span) => freeSpace.countIn(span)) - configured,
+    cooling: coolingIn(network, region.spans),
+    isDefault: region === pools?.usual,
   };
 }
 
-function freeIn({ free, assignable }: Network, { first, last }: Span): bigint {
+/** Like `countsOf`, for a part of a network. */
+export function countsInRegion(network: Network, region: AllocationRegion, occupied: readonly bigint[]): Counts {
+  const { allocated, available, cooling } = statsOfPool(network, region, occupied);
+  const used = allocated - network.allocatedAsideIn(region.spans);
+  return { allocated, available, cooling, used, capacity: used + available + cooling };
+}
+
+/** How many addresses of some spans are cooling. */
+export function coolingIn({ released }: Network, spans: readonly Span[]): bigint {
   let count = 0n;
-  for (let at = free.next(first); at !== undefined && at <= last;) {
-    const end = free.gap(at, last + 1n);
-    count += assignable.sizeOf({ first: at, last: end - 1n });
-    at = free.next(end);
+  for (const { first, last } of spans) {
+    for (const cooling of released?.from(first) ?? []) {
+      if (cooling.offset > last) break;
+      const end = cooling.last < last ? cooling.last : last;
+      count += end - (cooling.offset > first ? cooling.offset : first) + 1n;
+    }
   }
   return count;
 }
 
-function coolingIn({ cooldown }: Network, { first, last }: Span): bigint {
-  let count = 0n;
-  for (const cooling of cooldown.from(first)) {
-    if (cooling.offset > last) break;
-    const end = cooling.last < last ? cooling.last : last;
-    count += end - (cooling.offset > first ? cooling.offset : first) + 1n;
-  }
-  return count;
+function sum<T>(items: readonly T[], count: (item: T) => bigint): bigint {
+  return items.reduce((total, item) => total + count(item), 0n);
 }

@@ -19,8 +19,6 @@ import { HOUR_MS } from '../../../base/time-units.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { affectedOf, type VmChanges } from './changes.ts';
 import type { Declaration, DeclaredNic } from './declaration.ts';
-import { finish } from '../../../base/collections/steps.ts';
-import { exhaustionIn } from '../../../core/pool/decide/choice/room.ts';
 import type { Vm, VmAddress } from './vm.ts';
 import type { VmOptions } from './options.ts';
 
@@ -114,12 +112,12 @@ export class Attachments {
     if (pool !== undefined && !networks.some(({ pools }) => pools?.named(pool))) {
       throw invalid('ipam.pool', `none of the networks has a pool named ${pool}`);
     }
-    const { transactions, strangers } = this.#options;
-    for (const network of networks) {
-      const { cidrText, settings, pools } = network;
+
+    for (const room of await this.#options.rooms.ofAll(scope, networks)) {
+      const { cidrText, settings } = room.network;
       if (settings.drain) throw new PoolError('network_draining', `${cidrText} is not active: see ippool network show`);
-      const named = pool !== undefined && pools?.named(pool) ? pool : undefined;
-      if (finish(exhaustionIn(transactions.local(), network, strangers, named))) {
+      const { fits } = room.pools.find((each) => each.pool?.settings.name === pool) ?? room;
+      if (fits === 0n) {
         throw new PoolError('pool_exhausted', `${cidrText} or its pool is full: release addresses, or resize it`);
       }
     }

@@ -2,6 +2,7 @@ import type { Network } from '../../../core/pool/network/network.ts';
 import { type Counts, countsOf } from '../../../core/pool/space/counts.ts';
 import { type PoolStats, poolStatsOf } from '../../../core/pool/space/pool-stats.ts';
 import { occupiedIn, type Strangers } from '../../../core/pool/network/strangers.ts';
+import type { NetworkRoom } from '../../../core/pool/decide/choice/room.ts';
 
 /** How full a network is. */
 export interface NetworkCounts extends Counts {
@@ -14,10 +15,13 @@ export interface NetworkCounts extends Counts {
    */
   readonly reserved: bigint;
   readonly pools: readonly PoolStats[];
-  /** The lowest address that is free now. */
-  readonly first_available: string | undefined;
   /** The address that the strategy allocated last. */
   readonly last_allocated: string | undefined;
+}
+
+/** The counts of a network, and how many new VMs fit. */
+export interface CountsAndRoom extends NetworkCounts {
+  readonly room: NetworkRoom;
 }
 
 /** Counts the addresses of a network as it is now. Leases that have expired but are not released yet still count as allocated. */
@@ -26,20 +30,12 @@ export function statsOf(network: Network, strangers: Strangers | undefined): Net
   const occupied = occupiedIn(network, strangers);
   const counts = countsOf(network, occupied);
   const total = assignable.sizeOf(assignable.space);
-  const lowest = occupied.length === 0 ? network.freeSpace.lowest : lowestBesides(network, new Set(occupied));
   return {
     network,
     total,
     ...counts,
     reserved: total - counts.allocated - counts.available - counts.cooling,
     pools: poolStatsOf(network, occupied),
-    first_available: lowest === undefined ? undefined : network.ipAt(lowest),
     last_allocated: cursor.last === undefined ? undefined : network.ipAt(cursor.last),
   };
-}
-
-function lowestBesides({ free, assignable }: Network, occupied: ReadonlySet<bigint>): bigint | undefined {
-  let offset = free.next(assignable.space.first);
-  while (offset !== undefined && occupied.has(offset)) offset = free.next(offset + 1n);
-  return offset;
 }

@@ -22,10 +22,8 @@ import { isScattered, usedBlocksOf } from '../../../core/pool/network/scattered.
 import { guestPrefixLength, innerGateway } from '../../../core/pool/network/network-shape.ts';
 import { changeMetadata, guestMetadataOf, type MetadataChange } from '../../../core/pool/network/metadata.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
-import { type Counts, countsOf } from '../../../core/pool/space/counts.ts';
 import { finish } from '../../../base/collections/steps.ts';
-import { exhaustionIn } from '../../../core/pool/decide/choice/room.ts';
-import { occupiedIn } from '../../../core/pool/network/strangers.ts';
+import type { NetworkRoom } from '../../../core/pool/decide/choice/room.ts';
 import { lifecycleOf, networkStatusOf } from '../../../core/pool/network/network-status.ts';
 
 export { fixedMacAt } from '../../../core/pool/decide/fixed-macs.ts';
@@ -55,7 +53,7 @@ import { newId } from '../../../core/engine/id.ts';
 import { asIncomplete } from '../../../core/engine/wording/incomplete.ts';
 import { plural } from '../../../base/plural.ts';
 import { type Cidr, contains, sizeOf } from '../../../base/net/cidr.ts';
-import { type NetworkCounts, statsOf } from './network-stats.ts';
+import { type CountsAndRoom, statsOf } from './network-stats.ts';
 import type { Core } from '../../../core/engine/core.ts';
 import type { Strangers } from '../../../core/pool/network/strangers.ts';
 
@@ -68,6 +66,7 @@ const STILL_NEEDED: readonly ErrorCode[] = ['network_in_use', 'network_realized'
 /** The use cases of networks. */
 export class Networks {
   readonly #pool: AddressSpace;
+  readonly #rooms: Core['rooms'];
   readonly #strangers: Strangers;
   readonly #transactions: Transactions;
   readonly #visibility: Visibility;
@@ -76,11 +75,22 @@ export class Networks {
   readonly #batch: number;
   readonly #keepMs: number;
 
-  constructor({ pool, strangers, transactions, visibility, random, defaultGateway, batch, keepDeletedMs = 0 }: Core) {
+  constructor({
+    pool,
+    rooms,
+    strangers,
+    transactions,
+    visibility,
+    random,
+    defaultGateway,
+    batch,
+    keepDeletedMs = 0,
+  }: Core) {
     this.#keepMs = keepDeletedMs;
     this.#defaultGateway = defaultGateway;
     this.#batch = batch;
     this.#pool = pool;
+    this.#rooms = rooms;
     this.#strangers = strangers;
     this.#visibility = visibility;
     this.#transactions = transactions;
@@ -179,18 +189,19 @@ export class Networks {
   }
 
   /** Returns the statistics of a network, which show how full it is. @throws PoolError `network_not_found` */
-  async stats(scope: Scope, text: string, vrf?: string): Promise<NetworkCounts> {
+  async stats(scope: Scope, text: string, vrf?: string): Promise<CountsAndRoom> {
     await this.#transactions.settle(await this.#transactions.resolveNetwork(scope, text, vrf));
-    this.#transactions.local();
-    return statsOf(this.#visibility.resolveNetwork(scope, text, vrf), this.#strangers);
+    const resolve = () => this.#visibility.resolveNetwork(scope, text, vrf);
+    const room = await this.#rooms.of(scope, resolve());
+    return room.network === resolve() ? this.statsWith(room) : this.stats(scope, text, vrf);
   }
 
   /**
-   * Releases the expired leases in the visible networks, and returns a function that computes a network's statistics. Lists use it.
+   * Releases the expired leases in the visible networks, and returns a function that counts a network's room. Lists use it.
    *
    * @throws PoolError `forbidden` for a caller that is limited to one host, because the counts would include other hosts' allocations
    */
-  async counter(scope: Scope, vrf?: string): Promise<(network: Network) => NetworkCounts> {
+  async counter(scope: Scope, vrf?: string): Promise<(network: Network) => NetworkRoom> {
     if (scope.host !== undefined) {
       const text = 'stats counts the allocations of all hosts, but this token is limited to one host: omit stats';
       throw new PoolError('forbidden', text, { field: 'stats' });
@@ -198,20 +209,21 @@ export class Networks {
     const now = this.#transactions.now();
     const expired = this.#visibility.expiring(scope, now, vrf).filter((each) => each.leases.hasExpired(now));
     await Promise.all(expired.map((network) => this.#transactions.settle(network)));
-    return (network) => statsOf(network, this.#strangers);
+
+    const count = await this.#rooms.counter(scope);
+    return (network) => finish(count(network));
   }
 
-  /** The counts that lists filter and sort by. They are cheaper than the statistics. */
-  readonly countsIn = (network: Network): Counts => countsOf(network, occupiedIn(network, this.#strangers));
+  statsWith(room: NetworkRoom): CountsAndRoom {
+    return { ...statsOf(room.network, this.#strangers), room };
+  }
 
-  /** Whether a request of a new VM for any address would find none. */
-  readonly isFull = (network: Network): boolean =>
-    finish(exhaustionIn(this.#transactions.local(), network, this.#strangers)) !== undefined;
-
-  /** Returns the free ranges of a network in address order. @param limit the maximum number of ranges */
+  /** Returns the free ranges of a network in address order, without withheld addresses. @param limit the maximum number of ranges */
   async freeRanges(scope: Scope, text: string, limit: number, vrf?: string): Promise<Range[]> {
-    const network = await this.get(scope, text, vrf);
-    const { free } = network;
+    const { network, withheld } = await this.#rooms.of(scope, await this.get(scope, text, vrf));
+    const free = withheld.length === 0 ? network.free : network.free.copy();
+    for (const offset of withheld) free.delete(offset, offset);
+
     const spans = runsOf(
       (from) => free.next(from),
       (from) => free.gap(from),

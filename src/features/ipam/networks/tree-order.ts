@@ -1,16 +1,22 @@
 import type { Network } from '../../../core/pool/network/network.ts';
 import { networkStatusOf } from '../../../core/pool/network/network-status.ts';
-import { type Counts, fullnessOf } from '../../../core/pool/space/counts.ts';
+import { fullnessOf } from '../../../core/pool/space/counts.ts';
 import type { Block } from '../../../core/pool/tree/tree.ts';
 import { TimeSlicer } from '../../../base/timing/time-slicer.ts';
 import type { TreeEntry } from './containers.ts';
+import { fullPercentOf, type NetworkRoom } from '../../../core/pool/decide/choice/room.ts';
 
 type Key = string | number | bigint;
-type CountsIn = (network: Network) => Counts;
-type KeyOf = (block: Block, countsIn: CountsIn) => Key;
+/** Undefined if the caller has not asked for statistics, and so cannot sort by them. */
+type RoomOf = ((network: Network) => NetworkRoom) | undefined;
+type KeyOf = (block: Block, roomOf: RoomOf) => Key;
 type MetadataField = 'account' | 'environment' | 'tier' | 'region' | 'site' | 'platform' | 'role' | 'owner';
 
 const metadata = (field: MetadataField) => (block: Block) => block.settings.meta?.[field] ?? '';
+
+function counted(keyOf: (room: NetworkRoom) => Key): KeyOf {
+  return (block, roomOf) => (roomOf && block.kind === 'network' ? keyOf(roomOf(block)) : -1);
+}
 
 /** The fields that the tree can be sorted by. Containers have no counts, so they get -1, which is less than any network's count. */
 const KEYS = {
@@ -29,9 +35,11 @@ const KEYS = {
   owner: metadata('owner'),
   vlan: ({ settings }) => settings.meta?.vlan ?? 0,
   created_at: ({ created_at }) => created_at,
-  allocated_ips: (block, countsIn) => (block.kind === 'network' ? countsIn(block).allocated : -1),
-  available_ips: (block, countsIn) => (block.kind === 'network' ? countsIn(block).available : -1),
-  utilization_percent: (block, countsIn) => (block.kind === 'network' ? fullnessOf(countsIn(block)) : -1),
+  allocated_ips: counted(({ whole }) => whole.allocated),
+  available_ips: counted(({ whole }) => whole.available),
+  utilization_percent: counted(({ whole }) => fullnessOf(whole)),
+  fits: counted(({ fits }) => fits),
+  full_percent: counted(fullPercentOf),
 } as const satisfies Record<string, KeyOf>;
 
 /** A field, with a `-` before it for descending order. */
@@ -47,10 +55,10 @@ export async function sortTree(
   list: (isNeeded: (block: Block) => boolean) => AsyncIterable<TreeEntry[]>,
   order: Order,
   count: number,
-  countsIn: CountsIn,
+  roomOf: RoomOf,
 ): Promise<TreeEntry[]> {
   const field: KeyOf = KEYS[order.replace('-', '') as keyof typeof KEYS];
-  const keyOf = (block: Block) => field(block, countsIn);
+  const keyOf = (block: Block) => field(block, roomOf);
   const sign = order.startsWith('-') ? -1 : 1;
   const collator = new Intl.Collator('en', { numeric: true });
   const compare = (a: Key, b: Key) => {

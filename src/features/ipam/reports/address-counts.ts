@@ -8,6 +8,8 @@ import { TimeSlicer } from '../../../base/timing/time-slicer.ts';
 import type { Visibility } from '../../../core/engine/scope/visibility.ts';
 import type { Core } from '../../../core/engine/core.ts';
 import type { Strangers } from '../../../core/pool/network/strangers.ts';
+import { isScarce, type Room } from '../../../core/pool/decide/choice/room.ts';
+import { TopK } from '../../../base/collections/top-k.ts';
 
 /** The number of addresses in each state, for one network or for a group of networks. */
 export interface AddressCount {
@@ -41,9 +43,11 @@ const COUNT = 16;
 export class AddressCounts {
   readonly #strangers: Strangers;
   readonly #visibility: Visibility;
+  readonly #rooms: Core['rooms'];
   readonly #tenants: TenantTable;
 
-  constructor({ strangers, visibility, tenants }: Core) {
+  constructor({ strangers, visibility, tenants, rooms }: Core) {
+    this.#rooms = rooms;
     this.#strangers = strangers;
     this.#visibility = visibility;
     this.#tenants = tenants;
@@ -71,6 +75,21 @@ export class AddressCounts {
     };
     await slicer.each(await slicer.run(this.#visibility.view(scope, capture)), add, COUNT);
     return [...counts.values()];
+  }
+
+  /**
+   * Returns the room in each network and pool. A sum would hide a full network, so with more than {@link MAX_GROUPS} networks, it returns
+   * up to that many shortages instead, the full ones first.
+   */
+  async rooms(scope: Scope): Promise<Room[]> {
+    const networks = await this.#rooms.ofAll(scope, [...this.#visibility.ordered(scope)]);
+    if (networks.length <= MAX_GROUPS) return networks.flatMap((room) => [room, ...room.pools]);
+
+    const scarce = new TopK<bigint, Room>(MAX_GROUPS, (a, b) => Number(a - b));
+    await new TimeSlicer(scope.isAbandoned).each(networks, (network) => {
+      for (const room of [network, ...network.pools]) if (isScarce(room)) scarce.add(room.fits, room);
+    });
+    return scarce.sorted();
   }
 
   #byTenant(): (network: Network) => string {

@@ -87,10 +87,10 @@ export class CapacityForecasts {
   async #rank(scope: Scope): Promise<Ranking> {
     const found: FillingNetwork[] = [];
     const recent: Ranking['recent'] = new Map();
-    for await (const { network, capacity, steps, now, forecast } of this.#usage.forecasts(scope)) {
+    for await (const { network, capacity, isWatched, steps, now, forecast } of this.#usage.forecasts(scope)) {
       const busy = steps.slice(-DAYS).filter(({ added }) => added > 0);
       if (busy.length > 0) recent.set(network, busy);
-      if (!forecast || capacity === 0n) continue;
+      if (!forecast || !isWatched || capacity === 0n) continue;
       const days = forecast.reaches(Number(capacity)).expected;
       if (Number.isFinite(days)) found.push({ network, fullAt: now + days * DAY_MS, growth: forecast.growth });
     }

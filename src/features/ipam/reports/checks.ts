@@ -29,7 +29,7 @@ export interface CheckSettings {
 }
 
 export interface ChecksOptions extends ShortagesOptions {
-  readonly hosts: Agents & ShortagesOptions['hosts'];
+  readonly hosts: Agents;
   readonly settings?: CheckSettings | undefined;
 }
 
@@ -110,7 +110,8 @@ export class Checks {
       else groups.set(tenant, [block]);
     }
 
-    const shortages = (await this.shortages.find(scope, networks, UNDERSIZED)).filter(({ pool }) => !pool);
+    const rooms = await this.#core.rooms.ofAll(scope, networks);
+    const shortages = (await this.shortages.find(scope, rooms, UNDERSIZED)).filter(({ room }) => !room.pool);
     for (const finding of await this.shortages.describe(scope, shortages)) {
       found.add([finding], byId.get(finding.objects[0]?.id ?? ''));
     }

@@ -41,8 +41,8 @@ export class ExhaustionDates {
     this.#refreshed = this.#now();
     const dates = new TopK<number, ExhaustionDate>(MAX_DATES, (a, b) => a - b);
     try {
-      for await (const { network, capacity, now, forecast } of this.#usage.forecasts(SELF)) {
-        const days = forecast && capacity > 0n ? forecast.reaches(Number(capacity)).expected : Infinity;
+      for await (const { network, capacity, isWatched, now, forecast } of this.#usage.forecasts(SELF)) {
+        const days = forecast && isWatched && capacity > 0n ? forecast.reaches(Number(capacity)).expected : Infinity;
         const at = now + days * DAY_MS;
         if (Number.isFinite(at)) dates.add(at, { network, at });
       }

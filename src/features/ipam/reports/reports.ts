@@ -2,7 +2,7 @@ import { type AddressFilter, cidrRangeOf, isPlaced } from '../../../base/net/pla
 import type { Allocation } from '../../../core/pool/allocation/allocation.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
 import { DAY_MS } from '../../../base/time-units.ts';
-import { type NetworkCounts, statsOf } from '../networks/network-stats.ts';
+import { type CountsAndRoom, statsOf } from '../networks/network-stats.ts';
 import { TimeSlicer } from '../../../base/timing/time-slicer.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
 import type { Core } from '../../../core/engine/core.ts';
@@ -17,7 +17,7 @@ import type { Core } from '../../../core/engine/core.ts';
  */
 
 /** A network's current usage, with its recent allocations and the leases that end soon. */
-export interface NetworkReport extends NetworkCounts {
+export interface NetworkReport extends CountsAndRoom {
   readonly tenant: string | undefined;
   /** Allocations of the last 24 hours. */
   readonly recent: number;
@@ -39,10 +39,11 @@ export class Reports {
   }
 
   async *utilization(scope: Scope, placement: AddressFilter = {}): AsyncGenerator<NetworkReport> {
-    const { strangers, transactions, visibility, tenants } = this.#core;
+    const { strangers, rooms, visibility, tenants } = this.#core;
     const slicer = new TimeSlicer(scope.isAbandoned);
     await slicer.pause();
-    transactions.local();
+    const roomOf = await rooms.counter(scope);
+
     const capture = (network: Network) =>
       isPlaced(cidrRangeOf(network.cidr), placement)
         ? {
@@ -55,7 +56,8 @@ export class Reports {
       if (slicer.isDue(COUNT)) await slicer.pause();
       if (!captured) continue;
       const { stats, tenant, allocations } = captured;
-      yield Object.assign(stats, { tenant }, await this.#count(allocations, slicer));
+      const room = await slicer.run(roomOf(stats.network));
+      yield Object.assign(stats, { tenant, room }, await this.#count(allocations, slicer));
     }
   }
 

@@ -11,10 +11,11 @@ import { occupiedIn, type Strangers } from '../../../core/pool/network/strangers
 import { TimeSlicer } from '../../../base/timing/time-slicer.ts';
 import { DAY_MS } from '../../../base/time-units.ts';
 import type { Containers } from '../networks/containers.ts';
-import { type NetworkCounts, statsOf } from '../networks/network-stats.ts';
+import { type CountsAndRoom, statsOf } from '../networks/network-stats.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
 import type { Core } from '../../../core/engine/core.ts';
 import { OldestMarks } from './oldest-marks.ts';
+import { type FindQuotas, fullPercentOf, type NetworkRoom } from '../../../core/pool/decide/choice/room.ts';
 
 /** Selects the networks that match all fields that are set. */
 export interface SummaryFilter {
@@ -50,16 +51,17 @@ interface FamilyUse {
   available: bigint;
   cooling: bigint;
   reserved: bigint;
+  fits: bigint;
 }
 
 /** All networks at a glance. */
 export interface NetworksSummary {
-  /** The networks that the filter selects. */
-  readonly selected: readonly Network[];
+  /** The room in each network that the filter selects. */
+  readonly selected: readonly NetworkRoom[];
   readonly networks: number;
   readonly addresses: readonly FamilyUse[];
   readonly levels: readonly { readonly percent: number; readonly networks: number }[];
-  readonly fullest: readonly NetworkCounts[];
+  readonly fullest: readonly CountsAndRoom[];
   readonly containers: readonly ContainerUse[];
   readonly expiring: number;
   readonly missing: number;
@@ -120,10 +122,14 @@ export class Summaries {
     let missingSince = Infinity;
     for (const network of marked) missingSince = Math.min(missingSince, await slicer.run(this.#marks.of(network)));
 
+    const rooms = await this.#core.rooms.ofAll(scope, selected);
+    const quotasOf = this.#core.quotas.remaining(scope);
+    await slicer.each(rooms, (room) => count.addRoom(room, quotasOf));
+
     const { vrf, tenant, account, label } = groups;
     return {
       ...count.result(),
-      selected,
+      selected: rooms,
       missingSeconds: Math.max(0, Math.floor((now() - missingSince) / 1000)),
       errors,
       groups: { vrf: vrf.largest(), tenant: tenant.largest(), account: account.largest(), label: label.largest() },
@@ -167,8 +173,9 @@ class Count {
   readonly #families = new Map<4 | 6, FamilyUse>();
   readonly #containers = new Map<Container, ContainerUse>();
   readonly #levels = FILL_LEVELS.map((percent) => ({ percent, networks: 0 }));
-  /** Ranked by utilization, from 0 (empty) to 1 (full). */
-  readonly #fullest = new TopK<number, Network>(MAX_FULL, (a, b) => b - a);
+  readonly #fullest = new TopK<number, NetworkRoom>(MAX_FULL, (a, b) => b - a);
+  /** What the networks so far have left of each tenant's quota, by family and tenant. */
+  readonly #quotasLeft = new Map<string, bigint>();
   #expiring = 0;
   #missing = 0n;
 
@@ -193,7 +200,6 @@ class Count {
     const counted = allocated + available + cooling;
     all.reserved += total > counted ? total - counted : 0n;
     const use = fullnessOf(counts);
-    this.#fullest.add(use, network);
     for (const level of this.#levels) if (use * 100 >= level.percent) level.networks++;
     if (parent) this.#addTo(parent, sizeOf(network.cidr), allocated * (network.subnets?.size ?? 1n));
     if (allocated === 0n) return;
@@ -201,6 +207,23 @@ class Count {
       this.#expiring += network.leases.countUntil(this.#until, MAX_EXPIRING - this.#expiring);
     }
     this.#missing += network.amount.missing;
+  }
+
+  addRoom(room: NetworkRoom, quotasOf: FindQuotas): void {
+    const { family } = room.network.cidr;
+    this.#fullest.add(fullPercentOf(room), room);
+
+    let { fits } = room;
+    const shared = quotasOf(room.network, undefined).find(({ kind }) => kind === 'tenant');
+    if (shared) {
+      const key = `${family} ${shared.name}`;
+      const left = this.#quotasLeft.get(key) ?? shared.left;
+      if (left < fits) fits = left;
+      this.#quotasLeft.set(key, left - fits);
+    }
+
+    const all = this.#families.get(family);
+    if (all) all.fits += fits;
   }
 
   #addTo(container: Container, total: bigint, allocated: bigint): void {
@@ -217,7 +240,7 @@ class Count {
       networks: addresses.reduce((sum, { networks }) => sum + networks, 0),
       addresses,
       levels: this.#levels,
-      fullest: this.#fullest.sorted().map((network) => statsOf(network, this.#strangers)),
+      fullest: this.#fullest.sorted().map((room) => ({ ...statsOf(room.network, this.#strangers), room })),
       containers: largest(this.#containers.values(), ({ allocated }) => allocated, MAX_CONTAINERS),
       expiring: this.#expiring,
       missing: Number(this.#missing),
@@ -225,7 +248,7 @@ class Count {
   }
 }
 
-const NOTHING = { total: 0n, allocated: 0n, available: 0n, cooling: 0n, reserved: 0n } as const;
+const NOTHING = { total: 0n, allocated: 0n, available: 0n, cooling: 0n, reserved: 0n, fits: 0n } as const;
 
 function largest<T>(all: Iterable<T>, sizeIn: (one: T) => bigint, most: number): T[] {
   const first = new TopK<bigint, T>(most, (a, b) => Number(b > a) - Number(b < a));

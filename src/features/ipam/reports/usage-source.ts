@@ -2,7 +2,14 @@ import type { Present } from '../plan/use-over-time.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
 import { isExistingPool } from '../../../core/pool/network/ranges.ts';
 import { poolKey } from '../../../core/pool/network/use-by-hour.ts';
-import { poolStatsOf, statsOfPool } from '../../../core/pool/space/pool-stats.ts';
+import { statsOfPool } from '../../../core/pool/space/pool-stats.ts';
+import {
+  type FindQuotas,
+  type NetworkRoom,
+  type RemainingQuota,
+  type Room,
+  servingPoolOf,
+} from '../../../core/pool/decide/choice/room.ts';
 
 /** A network, or a pool in one, whose use is counted by hour. */
 export interface UsageSource {
@@ -32,15 +39,23 @@ export function poolSourcesOf(network: Network): UsageSource[] {
 }
 
 /**
- * Returns the capacity that a network's usage can actually grow into. The free addresses of an unused pool do not count, unless it is
- * the default pool. If the default pool is full, requests without a pool are refused, so no free addresses of other pools count.
+ * Returns the capacity that a network's usage can actually grow into: without the addresses of devices, but with those that are cooling, and
+ * within the quotas. An unused pool does not count, unless it is the default pool. If the default pool is full, requests without a pool are
+ * refused, so no other pool counts.
  */
-export function reachableCapacity(network: Network): bigint {
-  const pools = poolStatsOf(network);
-  const isFull = pools.some(({ isDefault, available, cooling }) => isDefault && available + cooling === 0n);
-  const unreachable = pools.filter(({ isDefault, allocated }) => !isDefault && (isFull || allocated === 0n));
-  const whole = network.allocated + network.available + (network.released?.cooling ?? 0n);
-  return unreachable.reduce((rest, { available, cooling }) => rest - available - cooling, whole);
+export function reachableCapacity(room: NetworkRoom, quotasOf: FindQuotas): bigint {
+  const { network, pools } = room;
+  // A quota of 0 only closes a network, and no quota on addresses limits delegated prefixes.
+  const within = (count: bigint, quotas: readonly RemainingQuota[]) =>
+    network.amount.prefixes > 0n
+      ? count
+      : quotas.reduce((least, { size, left }) => (size > 0n && left < least ? left : least), count);
+  const leftIn = (each: Room) => within(each.fitsLater, quotasOf(network, servingPoolOf(each)));
+
+  const usual = leftIn(room);
+  const others = pools.filter(({ pool, region }) => usual > 0n && region.used > 0n && pool !== network.pools?.usual);
+  const left = others.reduce((sum, each) => sum + leftIn(each), usual);
+  return network.allocated + within(left, quotasOf(network, undefined));
 }
 
 function presentOf(

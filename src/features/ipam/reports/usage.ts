@@ -7,7 +7,7 @@ import { hourOf } from '../../../core/pool/network/use-by-hour.ts';
 import { DAY_MS } from '../../../base/time-units.ts';
 import { type UsageSource, poolSourcesOf, reachableCapacity, networkSourcesOf } from './usage-source.ts';
 import { HoursOfUse } from './hours-of-use.ts';
-import { daysOfTrend, type TrendBreak, trendBreaksSince } from './trend-breaks.ts';
+import { daysOfTrend, trendBreaksSince } from './trend-breaks.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { TimeSlicer } from '../../../base/timing/time-slicer.ts';
 import type { Core } from '../../../core/engine/core.ts';
@@ -36,8 +36,6 @@ export interface UseSeries {
 
 interface UseOfNetwork extends UseSeries {
   readonly network: Network;
-  /** See {@link reachableCapacity}. */
-  readonly reachable: bigint;
 }
 
 /** The use of the networks that have something in common. */
@@ -51,8 +49,11 @@ export interface GroupOfUse extends UseSeries {
 
 export interface UsageForecast {
   readonly network: Network;
+  /** See {@link reachableCapacity}. */
   readonly capacity: bigint;
-  /** The number of allocated addresses at the end of each day since the last {@link TrendBreak}, followed by the current number. */
+  /** False if the network is meant to be full, so that nobody needs a warning. */
+  readonly isWatched: boolean;
+  /** The number of allocated addresses at the end of each day since the last `TrendBreak`, followed by the current number. */
   readonly levels: readonly number[];
   /** The usage on every day, including the days before the last break. */
   readonly steps: readonly UseOfStep[];
@@ -102,14 +103,14 @@ export class Usage {
     const { id } = await transactions.resolveNetwork(scope, text, vrf);
     const span = this.#spanOf(period);
     const select = () => [visibility.resolveNetwork(scope, id)];
-    for await (const { network, capacity, reachable, steps } of this.#read(scope, select, networkSourcesOf, span)) {
-      return { step: span.step, capacity, reachable, steps, network };
+    for await (const { network, capacity, steps } of this.#read(scope, select, networkSourcesOf, span)) {
+      return { step: span.step, capacity, steps, network };
     }
     throw new PoolError('internal', 'A network without its use');
   }
 
   /**
-   * Forecasts a network's usage from its last 26 weeks, or from the days since its last {@link TrendBreak}. There is no forecast if that
+   * Forecasts a network's usage from its last 26 weeks, or from the days since its last `TrendBreak`. There is no forecast if that
    * leaves fewer than {@link MIN_DAYS} days.
    *
    * @throws PoolError `network_not_found`, `ambiguous_vrf`
@@ -117,37 +118,33 @@ export class Usage {
   async forecast(scope: Scope, text: string, vrf?: string): Promise<UsageForecast> {
     const from = this.#core.transactions.now() - (DAYS_OF_FORECAST - 1) * DAY_MS;
     const use = await this.ofNetwork(scope, text, { from, step: 'day' }, vrf);
-    return this.#forecastOf(use, await this.#breaks(scope, from));
+    const forecastOf = await this.#forecaster(scope, from);
+    return forecastOf(use);
   }
 
   /** Like {@link forecast}, for all networks. Other requests are served between networks. */
   async *forecasts(scope: Scope): AsyncGenerator<UsageForecast, void, void> {
     const { transactions, visibility } = this.#core;
     const from = transactions.now() - (DAYS_OF_FORECAST - 1) * DAY_MS;
-    const breaks = await this.#breaks(scope, from);
+    const forecastOf = await this.#forecaster(scope, from);
     const span = this.#spanOf({ from, step: 'day' });
     for await (const use of this.#read(scope, () => visibility.ordered(scope), networkSourcesOf, span)) {
-      yield this.#forecastOf(use, breaks);
+      yield await forecastOf(use);
     }
   }
 
-  #breaks(scope: Scope, since: number): Promise<Map<string, TrendBreak[]>> {
-    const { history, visibility } = this.#core;
-    return trendBreaksSince(history, since, visibility.within(scope));
-  }
+  async #forecaster(scope: Scope, since: number) {
+    const { history, visibility, rooms, quotas, now } = this.#core;
+    const breaks = await trendBreaksSince(history, since, visibility.within(scope));
+    const roomOf = await rooms.counter(scope);
+    const quotasOf = quotas.remaining(scope);
+    const slicer = new TimeSlicer(scope.isAbandoned);
 
-  #forecastOf(
-    { network, reachable, steps }: Omit<UseOfNetwork, 'step'>,
-    breaks: ReadonlyMap<string, TrendBreak[]>,
-  ): UsageForecast {
-    const levels = daysOfTrend(steps, breaks.get(network.id)).map(({ allocated }) => allocated);
-    return {
-      network,
-      capacity: reachable,
-      levels,
-      steps,
-      now: this.#core.transactions.now(),
-      forecast: forecast(levels),
+    return async ({ network, steps }: Omit<UseOfNetwork, 'step'>): Promise<UsageForecast> => {
+      const room = await slicer.run(roomOf(network));
+      const capacity = reachableCapacity(room, quotasOf);
+      const levels = daysOfTrend(steps, breaks.get(network.id)).map(({ allocated }) => allocated);
+      return { network, capacity, isWatched: room.isWatched, levels, steps, now: now(), forecast: forecast(levels) };
     };
   }
 
@@ -220,11 +217,7 @@ export class Usage {
     };
 
     const capture = (network: Network) =>
-      sourcesOf(network).map(({ key, present }) => {
-        const now = present();
-        return { key, network, now, reachable: network.pools ? reachableCapacity(network) : now.capacity };
-      });
-
+      sourcesOf(network).map(({ key, present }) => ({ key, network, now: present() }));
     const { added } = transactions.local();
     await slicer.each(select(), include, LIST);
     const open = () => {
@@ -238,14 +231,14 @@ export class Usage {
     const { first: oldest = span.now, changes, state } = read;
 
     for (const sources of state) {
-      for (const { key, network, now, reachable } of sources) {
+      for (const { key, network, now } of sources) {
         const since = visibility.seesSince(scope, network);
         // Skip the hour in which a tenant got the network, because it may include allocations of the previous owner.
         const countedFrom = since > network.created_at ? hourOf(since) + 1 : 0;
         const first = Math.max(span.first, oldest, hourOf(Math.max(since, network.created_at)));
         const steps = useInSteps(now, changes.of(key), span.step, { ...span, first, countedFrom });
         const isNew = stepOf(span.step, first) === stepOf(span.step, hourOf(network.created_at));
-        yield { key, network, capacity: now.capacity, reachable, steps, createdIn: isNew ? steps[0]?.at : undefined };
+        yield { key, network, capacity: now.capacity, steps, createdIn: isNew ? steps[0]?.at : undefined };
         if (slicer.isDue(steps.length * STEP)) await slicer.pause();
       }
       if (slicer.isDue(LIST)) await slicer.pause();

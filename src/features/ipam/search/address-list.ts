@@ -120,7 +120,7 @@ export class AddressLister {
     const isSuspected = (at: bigint) => strangers?.findSuspected(network, { first: at, last: at }) !== undefined;
     const runsFrom = (first: bigint) =>
       ofVmsOnly(network, singlingOut(candidates, isSuspected, this.#find(scope, network, first, query.text, devices)));
-    const isTenantAtQuota = this.#quotas.tenantsAtQuota()(network) !== undefined;
+    const quotasOf = this.#quotas.remaining(scope);
     const pool = this.#transactions.local();
 
     async function* slicesFrom(first: bigint): AsyncGenerator<Keyed<ListedRun>[]> {
@@ -129,7 +129,7 @@ export class AddressLister {
       for (const run of runsFrom(first)) {
         if (typeof run !== 'number' && (state ?? run.state) === run.state) {
           const id = (network.origin + run.last).toString(16).padStart(DIGITS, '0');
-          const withheld = run.state === 'free' ? whyWithheld(network, run, strangers, isTenantAtQuota) : undefined;
+          const withheld = run.state === 'free' ? whyWithheld(network, run, strangers, quotasOf) : undefined;
           const device = run.first === run.last && !run.allocation ? deviceAt(run.first) : undefined;
           if (query.withheld === undefined || query.withheld === (withheld !== undefined)) {
             slice.push({ key: [valueOf(run, device), id], entry: { network, run, withheld, device } });
@@ -168,18 +168,6 @@ export class AddressLister {
       if (found.size >= limit) break;
     }
     return [...found.values()].slice(0, limit);
-  }
-
-  /** Counts the addresses that the statistics call available, although a device, a guest, or a pin has them. */
-  async countWithheld(scope: Scope, network: Network): Promise<number> {
-    const slicer = new TimeSlicer(scope.isAbandoned);
-    let count = 0;
-    for (const at of await this.#candidatesIn(network, slicer)) {
-      const cause = network.free.has(at) && whyWithheld(network, { first: at, last: at }, this.#strangers, false);
-      if (cause === 'device' || cause === 'pin' || cause === 'static_address') count++;
-      if (slicer.isDue(RUN)) await slicer.pause();
-    }
-    return count;
   }
 
   async #candidatesIn(network: Network, slicer: TimeSlicer): Promise<bigint[]> {

@@ -1,6 +1,6 @@
 import type { Allocation } from '../../../core/pool/allocation/allocation.ts';
 import { type AddressState, addressStateAt, whyUnavailable } from '../../../core/pool/decide/choice/address-state.ts';
-import { isAtQuota } from '../../../core/pool/decide/choice/room.ts';
+import type { FindQuotas } from '../../../core/pool/decide/choice/room.ts';
 import type { CoolingSpan } from '../../../core/pool/space/cooling-span.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
 import { networkStatusOf } from '../../../core/pool/network/network-status.ts';
@@ -8,7 +8,7 @@ import { describePin } from '../../../core/pool/network/pins.ts';
 import type { Reservation } from '../../../core/pool/reservation/reservation.ts';
 import { unsuspectedIn, type Strangers } from '../../../core/pool/network/strangers.ts';
 import { type Scope, seesHosts } from '../../../core/engine/scope/scope.ts';
-import { whyWithheld } from './withheld.ts';
+import { reachedQuotaAt, whyWithheld } from './withheld.ts';
 
 /** The current state of an address. */
 export interface AddressDetails {
@@ -45,17 +45,18 @@ export function reportAddress(
   offset: bigint,
   strangers: Strangers | undefined,
   scope: Scope,
-  isTenantAtQuota = false,
+  quotasOf: FindQuotas,
 ): AddressDetails {
   const now = addressStateAt(network, offset);
-  const withheld = whyWithheld(network, { first: offset, last: offset }, strangers, isTenantAtQuota);
+  const withheld = whyWithheld(network, { first: offset, last: offset }, strangers, quotasOf);
+  const quota = reachedQuotaAt(network, offset, quotasOf);
 
   const reasons = {
     pin: `it is ${describePin(seesHosts(scope) ? strangers?.pins?.at(network, offset)[0] : undefined)}`,
     device: 'an unknown device uses it, so it is allocated only if requested explicitly',
     static_address: 'a guest has it as a static address',
     inactive: `the network is ${networkStatusOf(network.settings)} and allows no new allocations`,
-    quota: `${isTenantAtQuota ? "the network's tenant" : 'the network or its pool'} has reached its quota`,
+    quota: `${quota?.kind === 'tenant' ? "the network's tenant" : 'the network or its pool'} has reached its quota`,
   };
   const reason = whyUnavailable(network, offset, now) ?? (withheld && reasons[withheld]);
 
@@ -69,22 +70,27 @@ export function reportAddress(
     sticky: now.kind === 'sticky' ? now.released : undefined,
     reason,
     alternatives:
-      reason === undefined || network.settings.drain || isTenantAtQuota
+      reason === undefined || network.settings.drain || (quota && quota.kind !== 'pool')
         ? []
-        : alternativesTo(network, offset, strangers),
+        : alternativesTo(network, offset, strangers, quotasOf),
   };
 }
 
-function alternativesTo(network: Network, offset: bigint, strangers: Strangers | undefined): string[] {
+function alternativesTo(
+  network: Network,
+  offset: bigint,
+  strangers: Strangers | undefined,
+  quotasOf: FindQuotas,
+): string[] {
   const free = unsuspectedIn(network, strangers);
   const { assignable, pools } = network;
   const found: string[] = [];
-  if (isAtQuota(network)) return found;
+
   for (const start of [offset, assignable.space.first]) {
     for (let at = free.next(start); at !== undefined && found.length < ALTERNATIVES; at = free.next(at + 1n)) {
       if (start !== offset && at > offset) break; // the first pass has covered the rest
       const pool = pools?.at(at);
-      if (pool && isAtQuota(pool)) at = pool.last;
+      if (pool && reachedQuotaAt(network, at, quotasOf)) at = pool.last;
       else found.push(network.ipAt(at));
     }
   }

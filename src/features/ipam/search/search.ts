@@ -109,8 +109,8 @@ export class SearchService {
     const network = this.#visibility.resolveNetwork(scope, text, vrf);
     const offset = network.offsetOf(ip);
     if (offset === undefined) throw invalidAddressError(ip, network);
-    const isTenantAtQuota = this.#quotas.tenantsAtQuota()(network) !== undefined;
-    return reportAddress(network, offset, this.#strangers, scope, isTenantAtQuota);
+    const quotasOf = this.#quotas.remaining(scope);
+    return reportAddress(network, offset, this.#strangers, scope, quotasOf);
   }
 
   /**

@@ -1,26 +1,27 @@
 import type { WithheldCause } from '../../../api/values/withheld.ts';
 import type { Span } from '../../../base/collections/span.ts';
-import { isAtQuota } from '../../../core/pool/decide/choice/room.ts';
+import type { FindQuotas, RemainingQuota } from '../../../core/pool/decide/choice/room.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
-import type { Strangers } from '../../../core/pool/network/strangers.ts';
+import { strangerAt, type Strangers } from '../../../core/pool/network/strangers.ts';
 
 /**
  * Returns why ippool would not choose free addresses for a new VM, or undefined if it would.
  *
  * @param span one address, or several in one pool at which no device is suspected
- * @param isTenantAtQuota whether the network's tenant may have no further address
  */
 export function whyWithheld(
   network: Network,
   span: Span,
   strangers: Strangers | undefined,
-  isTenantAtQuota: boolean,
+  quotasOf: FindQuotas,
 ): WithheldCause | undefined {
-  if (span.first === span.last && strangers?.findWithheld(network, span, undefined) !== undefined) {
-    if (strangers.pins?.at(network, span.first)[0]) return 'pin';
-    return strangers.configured?.find(network, span) === undefined ? 'device' : 'static_address';
-  }
+  const stranger = span.first === span.last ? strangerAt(network, span.first, strangers) : undefined;
+  if (stranger) return stranger;
   if (network.settings.drain) return 'inactive';
-  const pool = network.pools?.at(span.first);
-  return isTenantAtQuota || isAtQuota(network) || (pool && isAtQuota(pool)) ? 'quota' : undefined;
+  return reachedQuotaAt(network, span.first, quotasOf) && 'quota';
+}
+
+/** Returns a quota that allows no allocation at an offset. Those of the tenant and the network come before that of a pool. */
+export function reachedQuotaAt(network: Network, offset: bigint, quotasOf: FindQuotas): RemainingQuota | undefined {
+  return quotasOf(network, network.pools?.at(offset)).find(({ left }) => left === 0n);
 }

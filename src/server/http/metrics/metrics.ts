@@ -2,7 +2,7 @@ import type { Registry } from 'prom-client';
 import type { AddressCounts } from '../../../features/ipam/reports/address-counts.ts';
 import type { AllocationCounters } from '../../../core/allocations/counters.ts';
 import { isLimited, type Scope } from '../../../core/engine/scope/scope.ts';
-import { addressLines } from './addresses.ts';
+import { addressLines, roomLines } from './addresses.ts';
 import { samplesOf } from './histograms.ts';
 import type { Requests } from './requests.ts';
 import type { Metric } from './sample.ts';
@@ -27,7 +27,8 @@ export class Metrics {
 
   /** Returns the metrics in Prometheus's text format. A limited scope sees only its networks, since the rest reveals others' activity. */
   async text(scope: Scope): Promise<string> {
-    const addresses = await addressLines(await this.#options.addresses.count(scope));
+    const counts = await addressLines(await this.#options.addresses.count(scope));
+    const addresses = counts + (await roomLines(await this.#options.addresses.rooms(scope)));
     if (isLimited(scope)) return addresses;
     const { requests, counters, version, others } = this.#options;
     this.#registry ??= import('./registry.ts').then(({ registryOf }) =>

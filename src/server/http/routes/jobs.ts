@@ -7,6 +7,8 @@ import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
 import { pageRequestOf, respondAll, respondList, toSlices } from '../pagination.ts';
 import { respondJson } from '../respond.ts';
+import { viewRoom } from '../views/stats-view.ts';
+import { fullPercentOf } from '../../../core/pool/decide/choice/room.ts';
 
 interface Services {
   readonly jobs: Jobs;
@@ -55,5 +57,7 @@ function viewReport(report: NetworkReport): UseOfNetwork {
     utilization_percent: capacity === 0 ? 0 : Math.round((10_000 * Number(used)) / capacity) / 100,
     recent_allocations: recent,
     expiring_soon: expiring,
+    ...viewRoom(report.room),
+    full_percent: fullPercentOf(report.room),
   };
 }

@@ -80,15 +80,16 @@ export function networkHandlers(
         throw invalid(sort === undefined ? 'collapsed' : 'sort', 'it works only with tree=true, and without deleted');
       }
       // `has_room` and sorting by usage reveal how full networks are, which not every caller may know.
-      if (!stats && (has_room || /_(?:ips|percent)$/.test(sort ?? ''))) {
+      if (!stats && (has_room || /(?:_ips|_percent|fits)$/.test(sort ?? ''))) {
         throw invalid(has_room ? 'has_room' : 'sort', 'it depends on address counts, so add stats=true');
       }
       if (free_ranges && (!tree || query.deleted || sort !== undefined)) {
         throw invalid('free_ranges', 'it works only with tree=true, and without deleted and sort');
       }
 
+      const roomOf = stats ? await networks.counter(scope, vrf) : undefined;
       const matches = matcherOf(query);
-      const isFull = (block: Block) => block.kind === 'network' && networks.isFull(block);
+      const isFull = (block: Block) => block.kind === 'network' && roomOf?.(block).fits === 0n;
       const isWanted = (block: Block) => matches(block) && !(has_room && isFull(block));
 
       if (query.deleted) {
@@ -99,9 +100,8 @@ export function networkHandlers(
         return;
       }
 
-      const count = stats ? await networks.counter(scope, vrf) : undefined;
       const statsIn = (block: Block) =>
-        count && block.kind === 'network' ? { stats: viewStats(count(block)) } : undefined;
+        roomOf && block.kind === 'network' ? { stats: viewStats(networks.statsWith(roomOf(block))) } : undefined;
       const after = () => parseCursor(cursor, (text) => (parseTreePosition(text) ? text : undefined));
 
       if (!tree && (limit ?? cursor) !== undefined) {
@@ -141,7 +141,7 @@ export function networkHandlers(
 
       const start = parseCursor(cursor, parseIndex) ?? 0;
       const end = start + (limit ?? Infinity);
-      const sorted = await sortTree((isNeeded) => entries(undefined, isNeeded), sort, end + 1, networks.countsIn);
+      const sorted = await sortTree((isNeeded) => entries(undefined, isNeeded), sort, end + 1, roomOf);
       await respondList(ctx, selection, toSlices(sorted.slice(start)), toEntry, () => String(end));
     },
 

@@ -35,9 +35,8 @@ export function summaryHandlers(sources: SummarySources): Handlers<typeof SUMMAR
         search.map(scope, block.id, { cells, ...rest }),
         reservations.list(scope, block.id),
       ]);
-      const withheld_ips = await services.addressList.countWithheld(scope, map.network);
       const addresses = {
-        stats: { ...viewStats(stats), ...(withheld_ips > 0 && { withheld_ips }) },
+        stats: viewStats(stats),
         map: viewMap(map),
         label_keys: labelKeysOf(map.network),
         reservations: reserved.slice(0, MAX_RESERVATIONS).map(view.reservation),

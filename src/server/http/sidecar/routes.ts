@@ -13,6 +13,7 @@ import { scopeOf } from '../access.ts';
 import { Views } from '../views/view.ts';
 import { waitOf } from '../wait.ts';
 import { addWarnings } from '../warning.ts';
+import { viewRoom } from '../views/stats-view.ts';
 
 interface Services extends HookServices {
   readonly networks: Networks;
@@ -80,6 +81,7 @@ export function ipHandlers(services: Services): Handlers<typeof IP_OPERATIONS> {
         allocated: countOf(allocated),
         available: countOf(available),
         usage: total === 0n ? 0 : (Number(allocated) / Number(total)) * 100,
+        ...viewRoom(stats.room),
       } satisfies Stats);
     },
 

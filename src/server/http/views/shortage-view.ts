@@ -1,8 +1,10 @@
 import type { Summary } from '../../../api/schemas/summary.ts';
 import { NEARLY_FULL } from '../../../api/wording/percent.ts';
-import type { Network } from '../../../features/ipam/networks/networks.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
-import { type AddressShortage, shortageSubjectOf, type Shortages } from '../../../features/ipam/reports/shortages.ts';
+import type { Shortages } from '../../../features/ipam/reports/shortages.ts';
+import type { AddressShortage } from '../../../features/checks/fill.ts';
+import { shortageSubjectOf } from '../../../features/checks/shortage-words.ts';
+import type { NetworkRoom } from '../../../core/pool/decide/choice/room.ts';
 
 const MAX_FULL = 10;
 const MAX_NEARLY_FULL = 3;
@@ -11,28 +13,31 @@ const MAX_NEARLY_FULL = 3;
 export async function viewShortages(
   shortages: Shortages,
   scope: Scope,
-  networks: readonly Network[],
+  rooms: readonly NetworkRoom[],
 ): Promise<NonNullable<Summary['shortages']>> {
-  const all = await shortages.find(scope, networks, NEARLY_FULL);
+  const all = await shortages.find(scope, rooms, NEARLY_FULL);
 
-  const viewFull = async (full: readonly AddressShortage[]) => {
-    const findings = await shortages.describe(scope, full.slice(0, MAX_FULL));
+  const viewCauses = async (some: readonly AddressShortage[]) => {
+    const findings = await shortages.describe(scope, some.slice(0, MAX_FULL));
     const first = findings.map(({ objects, problem, remedy, command }) => ({
       network_id: objects[0]?.id ?? '',
       problem,
       remedy,
       command,
     }));
-    return { count: full.length, first };
+    return { count: some.length, first };
   };
 
-  const nearlyFull = all.filter(({ exhaustion }) => !exhaustion);
+  const full = all.filter(({ room }) => room.fits === 0n);
+  const others = all.filter(({ room }) => room.fits > 0n);
+  const nearlyFull = others.filter(({ isMostlyAllocated }) => isMostlyAllocated);
   return {
-    full_networks: await viewFull(all.filter(({ exhaustion, pool }) => exhaustion && !pool)),
-    full_pools: await viewFull(all.filter(({ pool }) => pool)),
+    full_networks: await viewCauses(full.filter(({ room }) => !room.pool)),
+    full_pools: await viewCauses(full.filter(({ room }) => room.pool)),
+    little_room: await viewCauses(others.filter(({ isMostlyAllocated }) => !isMostlyAllocated)),
     nearly_full_networks: {
       count: nearlyFull.length,
-      first: nearlyFull.slice(0, MAX_NEARLY_FULL).map(({ network, isOutsidePools }) => ({
+      first: nearlyFull.slice(0, MAX_NEARLY_FULL).map(({ room: { network }, isOutsidePools }) => ({
         network_id: network.id,
         title: `${shortageSubjectOf(network)}${isOutsidePools ? ' outside its pools' : ''}`,
       })),

@@ -1,10 +1,11 @@
 import type { NetworkStats } from '../../../api/schemas/networks.ts';
 import { countOf } from '../../../base/net/count.ts';
-import type { NetworkCounts } from '../../../features/ipam/networks/network-stats.ts';
+import type { CountsAndRoom } from '../../../features/ipam/networks/network-stats.ts';
+import { fullPercentOf, type Room } from '../../../core/pool/decide/choice/room.ts';
 
 /** Converts a network's address counts to the body of a response. */
-export function viewStats(stats: NetworkCounts): NetworkStats {
-  const { network, total, allocated, available, reserved, cooling, used, capacity } = stats;
+export function viewStats(stats: CountsAndRoom): NetworkStats {
+  const { network, room, total, allocated, available, reserved, cooling, used, capacity } = stats;
   const floats =
     total > Number.MAX_SAFE_INTEGER
       ? {
@@ -15,6 +16,9 @@ export function viewStats(stats: NetworkCounts): NetworkStats {
           cooling_ips_float: Number(cooling),
         }
       : {};
+  // Static addresses are withheld too, but they already count as allocated.
+  const withheld_ips = room.withheld.length - room.staticCount;
+
   return {
     network_id: network.id,
     cidr: network.cidrText,
@@ -26,13 +30,24 @@ export function viewStats(stats: NetworkCounts): NetworkStats {
     ...floats,
     ...(used < allocated && { allocated_outside_ranges: countOf(allocated - used) }),
     utilization_percent: capacity === 0n ? 0 : (Number(used) / Number(capacity)) * 100,
-    first_available: stats.first_available ?? null,
+    ...viewRoom(room),
+    full_percent: fullPercentOf(room),
+    first_available: room.lowest === undefined ? null : network.ipAt(room.lowest),
     last_allocated: stats.last_allocated ?? null,
-    ...(stats.pools.length > 0 && { pools: stats.pools.map(viewPoolStats) }),
+    ...(stats.pools.length > 0 && { pools: stats.pools.map((pool) => viewPoolStats(pool, room)) }),
+    ...(room.withheld.length > 0 && { withheld_ips }),
   };
 }
 
-function viewPoolStats({ name, total, allocated, available, cooling }: NetworkCounts['pools'][number]) {
+function viewPoolStats(
+  { name, total, allocated, available, cooling }: CountsAndRoom['pools'][number],
+  room: CountsAndRoom['room'],
+) {
+  const own = room.pools.find(({ pool }) => pool?.settings.name === name) ?? room;
   const counts = { total_ips: countOf(total), allocated_ips: countOf(allocated), available_ips: countOf(available) };
-  return { name, ...counts, cooling_ips: countOf(cooling) };
+  return { name, ...counts, cooling_ips: countOf(cooling), ...viewRoom(own) };
+}
+
+export function viewRoom({ fits, limit }: Room): Pick<NetworkStats, 'fits' | 'limited_by'> {
+  return { fits: countOf(fits), limited_by: limit };
 }

@@ -67,7 +67,7 @@ export function AddressTable({ client, live, route, can, network, stats, reserva
   };
   const search = new URLSearchParams(queryOf(filtersIn(route.query, FILTERS))).toString();
   const counts: Partial<Record<ShownState, unknown>> = {
-    withheld: status !== 'active' || stats.withheld_ips || network.max_addresses ? 1 : 0,
+    withheld: stats.fits === 0 || stats.withheld_ips !== undefined || network.max_addresses ? 1 : 0,
     cooling: stats.cooling_ips,
     reserved: reservation_count,
   };

@@ -144,9 +144,10 @@ describe('what counts against a quota', () => {
     const { setting, quotas, setTenant } = startQuotas();
     const networks = [setting.add('own', '10.0.0.0/24'), setting.add('other', '10.1.0.0/24')];
     setTenant({ networks: [['own', 0]], addresses: 1 });
-    assert.deepEqual(networks.map(quotas.tenantsAtQuota()), [undefined, undefined]);
+    const left = () => networks.map((network) => quotas.remaining(CI)(network, undefined)[0]?.left);
+    assert.deepEqual(left(), [1n, undefined]);
     setting.allocate(networks[0]!, 'a');
-    assert.deepEqual(networks.map(quotas.tenantsAtQuota()), ['acme', undefined]);
+    assert.deepEqual(left(), [0n, undefined]);
   });
 
   it("changes in two networks wait for each other if they share a tenant's quota", () => {

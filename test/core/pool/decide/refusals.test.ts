@@ -1,11 +1,10 @@
 // What the allocator tells a user who does not get an address. ../manual/choice.test.ts checks who gets which address.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { finish } from '../../../../src/base/collections/steps.ts';
 import { parseAddress } from '../../../../src/base/net/address.ts';
 import { needOf } from '../../../../src/core/pool/decide/allocate.ts';
 import { addressStateAt, whyUnavailable } from '../../../../src/core/pool/decide/choice/address-state.ts';
-import { exhaustionIn } from '../../../../src/core/pool/decide/choice/room.ts';
+import { withinLimits } from '../../../../src/core/pool/decide/choice/room.ts';
 import { whyNotWished } from '../../../../src/core/pool/decide/choice/wish.ts';
 import { decideUpdateNetwork } from '../../../../src/core/pool/decide/network.ts';
 import { decideRelease } from '../../../../src/core/pool/decide/release.ts';
@@ -13,8 +12,10 @@ import { withRetired } from '../../../../src/core/pool/decide/retire.ts';
 import { REASONS } from '../../../../src/core/pool/reservation/reservation-kind.ts';
 import { decideHold } from '../../../../src/features/hypervisors/holds/held-addresses.ts';
 import type { Stranger } from '../manual/state.ts';
-import { strangersIn } from '../manual/strangers.ts';
+import { roomOf, strangersIn } from '../manual/strangers.ts';
 import { ownerOf, rangesOf, refusalOf, Setting } from '../setting.ts';
+import { Quotas } from '../../../../src/core/engine/limits/quotas.ts';
+import { TokenTable } from '../../../../src/core/access/token-table.ts';
 
 const MAC = '52:54:00:00:00:01';
 const OTHER = '52:54:00:00:00:02';
@@ -132,22 +133,22 @@ describe('a network without a free address', () => {
     reason: REASONS.added_range,
   };
   const CASES: [string, string, RegExp, object, (site: Site) => unknown][] = [
-    ['all are allocated', 'taken', /pool$/, {}, fillAll],
+    ['all are allocated', 'addresses', /pool$/, {}, fillAll],
     [
       'all are allocated, and a device was seen',
-      'taken',
+      'addresses',
       /pool$/,
       {},
       (site) => (fillAll(site), site.see('device', MAC, 1)),
     ],
     [
       'all are allocated, and one has a fixed MAC',
-      'taken',
+      'addresses',
       /pool$/,
       { meta: { fixed_macs: { [at(1)]: MAC } } },
       fillAll,
     ],
-    ['all are allocated, also in the pools', 'taken', /pool$/, TOP, fillAll],
+    ['all are allocated, also in the pools', 'addresses', /pool$/, TOP, fillAll],
     ['the rest is pinned', 'pins', /pinned by static hosts of dnsmasq on hv1/, {}, seeing('pin')],
     ['devices use the rest', 'devices', /unknown devices use/, {}, seeing('device')],
     [
@@ -181,14 +182,14 @@ describe('a network without a free address', () => {
     ],
     [
       'only one in a pool is cooling',
-      'taken',
+      'addresses',
       /pool$/,
       { ...TOP, cooldown_seconds: 9 },
       ({ fill, release }) => (fill(1, 2, 3, 4, 5), release('b', 6)),
     ],
     [
       'only a reserved one is cooling',
-      'taken',
+      'addresses',
       /pool$/,
       { cooldown_seconds: 9 },
       ({ setting, network, fill, release }) => (
@@ -203,7 +204,8 @@ describe('a network without a free address', () => {
       const site = start(spec);
       prepare(site);
       const { setting, network } = site;
-      assert.equal(finish(exhaustionIn(setting.pool, network, setting.strangers))?.cause, cause);
+      const { fits, limit } = roomOf(setting.pool, network, setting.strangers);
+      assert.deepEqual([fits, limit], [0n, cause]);
       assert.throws(() => setting.decide(network, 'a'), { code: 'pool_exhausted', message });
       const { hosts } = refusalOf(() => setting.decide(network, 'a')).details;
       assert.deepEqual(hosts, cause === 'pins' ? ['hv1'] : undefined);
@@ -224,11 +226,15 @@ describe('a network without a free address', () => {
       [{ pools: [poolOf('low', '10.0.0.1-10.0.0.4', { max_addresses: 2 })] }, 'low'],
     ] as const) {
       const { setting, network, fill } = start(spec);
-      const exhaustion = () => finish(exhaustionIn(setting.pool, network, undefined, pool));
+      const quotasOf = new Quotas(setting.pool, new TokenTable()).remaining({ actor: 'test', requestId: '' });
+      const room = () => {
+        const usual = withinLimits(roomOf(setting.pool, network), quotasOf);
+        return pool ? usual.pools[0] : usual;
+      };
       fill(1);
-      assert.equal(exhaustion(), undefined);
+      assert.equal(room().fits, 1n);
       fill(2);
-      assert.deepEqual(exhaustion(), { cause: 'quota', pool });
+      assert.deepEqual([room().fits, room().limit], [0n, pool ? 'pool_quota' : 'network_quota']);
     }
   });
 

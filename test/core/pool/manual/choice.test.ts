@@ -2,9 +2,7 @@
 // fixed MACs, pins, devices, and static addresses, at addresses that are also reserved, held, cooling, or outside the ranges.
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { finish } from '../../../../src/base/collections/steps.ts';
 import { PoolError } from '../../../../src/base/errors.ts';
-import { exhaustionIn } from '../../../../src/core/pool/decide/choice/room.ts';
 import { decideRelease } from '../../../../src/core/pool/decide/release.ts';
 import { REASONS } from '../../../../src/core/pool/reservation/reservation-kind.ts';
 import { Random } from '../../../faults/random.ts';
@@ -16,7 +14,7 @@ import { isExhausted } from './fullness.ts';
 import { macOf, NICS, randomNetworks, rangeOf } from './networks.ts';
 import { seedsOf } from './run.ts';
 import { isSameOwner, type Model, type Network, type Reservation } from './state.ts';
-import { strangersIn } from './strangers.ts';
+import { roomOf, strangersIn } from './strangers.ts';
 import { addressFor, reservationAt, type Want } from './tables.ts';
 
 const STEPS_PER_SEED = 30;
@@ -68,8 +66,8 @@ class Pair {
     pass(model, seconds);
     setting.pass(seconds);
     this.#placeStrangers();
-    const exhaustion = finish(exhaustionIn(setting.pool, this.#real, setting.strangers));
-    assert.equal(exhaustion !== undefined, isExhausted(model, this.#network), 'whether the network is full');
+    const { fits } = roomOf(setting.pool, this.#real, setting.strangers);
+    assert.equal(fits === 0n, isExhausted(model, this.#network), 'whether the network is full');
     const wants = Array.from({ length: REQUESTS_PER_STEP }, () => this.#want()).filter(
       (want) => !this.#network.allocations.some((each) => isSameOwner(each, want)),
     );

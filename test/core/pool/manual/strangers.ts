@@ -4,6 +4,9 @@ import type { Strangers } from '../../../../src/core/pool/network/strangers.ts';
 import { avoidingStatic } from '../../../../src/features/hypervisors/holds/static-addresses.ts';
 import { HostTable } from '../../../../src/features/hypervisors/host-state/table.ts';
 import type { Stranger } from './state.ts';
+import { finish } from '../../../../src/base/collections/steps.ts';
+import { roomIn } from '../../../../src/core/pool/decide/choice/room.ts';
+import type { AddressSpace } from '../../../../src/core/pool/address-space.ts';
 
 /** Tells the allocator about the strangers of the model, as if the host `hv1` had reported them. */
 export function strangersIn(network: Network, all: readonly Stranger[]): Strangers {
@@ -35,4 +38,10 @@ export function strangersIn(network: Network, all: readonly Stranger[]): Strange
     },
   };
   return avoidingStatic(seen, hosts);
+}
+
+/** Counts the room that a network's addresses leave for new VMs. */
+export function roomOf(space: AddressSpace, network: Network, strangers = strangersIn(network, [])) {
+  const candidatesIn = finish(strangers.candidates());
+  return finish(roomIn(network, { space, strangers, candidatesIn, isInDemand: () => false }));
 }

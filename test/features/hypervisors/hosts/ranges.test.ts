@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { json } from 'node:stream/consumers';
 import { describe, it, type TestContext } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { utilizationOf } from '../../../../src/api/wording/percent.ts';
 import { startLan } from '../agent/service.ts';
 import { machineOf, macOf, nicOf, startSite } from './site.ts';
 
@@ -166,7 +165,7 @@ for (const [name, shape] of Object.entries(SHAPES)) {
       const fill = async () => {
         const { allocated_ips, allocated_outside_ranges, utilization_percent } = await admin.networks.stats('office');
         const row = JSON.parse(await read('/api/v1/report')).find(({ name }) => name === 'office');
-        assert.deepEqual([row.utilization_percent, utilizationOf(row)], [utilization_percent, utilization_percent]);
+        assert.deepEqual([row.utilization_percent, row.full_percent], [utilization_percent, utilization_percent]);
         const warnings = [
           (await admin.summary()).levels.some(({ networks }) => networks > 0),
           (await read('/api/v1/check')).includes('undersized:'),

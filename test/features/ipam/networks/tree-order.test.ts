@@ -9,7 +9,7 @@ import { SCOPE } from '../../../support/service.ts';
 
 const ORIGIN = { at: NOW, actor: 'anna', request_id: 'r' };
 const NETWORKS = 2000;
-const countsIn = (network: Network) => countsOf(network, []);
+const roomOf = (network: Network) => ({ whole: countsOf(network, []) });
 const textOf = ({ block, parent, depth }: TreeEntry) => `${block.id} in ${parent?.id} at ${depth}`;
 
 describe('sortTree', () => {
@@ -32,7 +32,7 @@ describe('sortTree', () => {
       });
     }
     for (const order of ['name', '-name', '-utilization_percent'] as const) {
-      const all = await sortTree(() => containers.tree(SCOPE, {}), order, Infinity, countsIn);
+      const all = await sortTree(() => containers.tree(SCOPE, {}), order, Infinity, roomOf);
       let entries = 0;
       const first = await sortTree(
         async function* (isNeeded) {
@@ -43,7 +43,7 @@ describe('sortTree', () => {
         },
         order,
         20,
-        countsIn,
+        roomOf,
       );
       assert.deepEqual(first.map(textOf), all.slice(0, 20).map(textOf));
       assert.ok(entries < NETWORKS / 2, `${entries} entries by ${order}`);

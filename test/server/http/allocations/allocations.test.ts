@@ -134,11 +134,11 @@ describe('GET /api/v1/ip/{vm_id}', () => {
 describe('GET /api/v1/ip/stats', () => {
   it('GET /ip/stats reports 253 usable addresses for a /24 with a gateway, and updates its counts after a release', async () => {
     const { api } = await start(23);
-    const network = { network: '172.16.0.0/24', gateway: '172.16.0.1' };
-    const before = { ...network, total: 253, allocated: 23, available: 230, usage: (23 / 253) * 100 };
+    const network = { network: '172.16.0.0/24', gateway: '172.16.0.1', limited_by: 'addresses' };
+    const before = { ...network, total: 253, allocated: 23, available: 230, fits: 230, usage: (23 / 253) * 100 };
     assert.deepEqual((await api.get('/api/v1/ip/stats').expect(200)).body, before);
     await api.delete('/api/v1/ip/release/even-0').expect(200);
-    const after = { ...network, total: 253, allocated: 22, available: 231, usage: (22 / 253) * 100 };
+    const after = { ...network, total: 253, allocated: 22, available: 231, fits: 231, usage: (22 / 253) * 100 };
     assert.deepEqual((await api.get('/api/v1/ip/stats').expect(200)).body, after);
   });
 

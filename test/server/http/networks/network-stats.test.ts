@@ -34,6 +34,9 @@ describe('GET /api/v1/networks/{id}/stats', () => {
       reserved_ips: 13,
       cooling_ips: 0,
       utilization_percent: 0,
+      fits: 243,
+      limited_by: 'addresses',
+      full_percent: 0,
       first_available: '10.1.0.2',
       last_allocated: null,
     });
@@ -53,6 +56,9 @@ describe('GET /api/v1/networks/{id}/stats', () => {
       reserved_ips: 23,
       cooling_ips: 1,
       utilization_percent: (5 / 233) * 100,
+      fits: 227,
+      limited_by: 'addresses',
+      full_percent: (6 / 233) * 100,
       first_available: '10.1.0.8',
       last_allocated: '10.1.0.7',
     });
@@ -102,6 +108,9 @@ describe('GET /api/v1/networks/{id}/stats', () => {
       reserved_ips_float: 1,
       cooling_ips_float: 0,
       utilization_percent: (1 / 2 ** 64) * 100,
+      fits: '18446744073709551614',
+      limited_by: 'addresses',
+      full_percent: 100 / 2 ** 64,
       first_available: 'fd00:1::2',
       last_allocated: 'fd00:1::1',
     });

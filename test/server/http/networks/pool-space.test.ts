@@ -74,8 +74,24 @@ describe('the space outside the pools', () => {
     assert.equal((await post('/ip/allocate', { vm_id: 'a' })).status, 201);
     assertError(await post('/ip/allocate', { vm_id: 'b' }), 503, 'pool_exhausted');
     assert.deepEqual((await stats('default')).pools, [
-      { name: 'vip', total_ips: 4, allocated_ips: 0, available_ips: 4, cooling_ips: 0 },
-      { name: '(outside)', total_ips: 4, allocated_ips: 1, available_ips: 0, cooling_ips: 0 },
+      {
+        name: 'vip',
+        total_ips: 4,
+        allocated_ips: 0,
+        available_ips: 4,
+        cooling_ips: 0,
+        fits: 4,
+        limited_by: 'addresses',
+      },
+      {
+        name: '(outside)',
+        total_ips: 4,
+        allocated_ips: 1,
+        available_ips: 0,
+        cooling_ips: 0,
+        fits: 0,
+        limited_by: 'pools',
+      },
     ]);
     const hook = (await get<{ allocated: number; available: number; usage: number }>('/ip/stats')).body;
     assert.deepEqual([hook.allocated, hook.available, hook.usage], [1, 0, 100]);

@@ -88,9 +88,33 @@ describe('the pools of a network', () => {
     await patch('/networks/vms', { excluded: ['10.1.0.190-10.1.0.210'] });
     const { body } = await get<NetworkStats>('/networks/vms/stats');
     assert.deepEqual(body.pools, [
-      { name: 'dhcp', total_ips: 100, allocated_ips: 10, available_ips: 80, cooling_ips: 0 },
-      { name: 'vip', total_ips: 1, allocated_ips: 0, available_ips: 1, cooling_ips: 0 },
-      { name: '(outside)', total_ips: 155, allocated_ips: 1, available_ips: 141, cooling_ips: 0 },
+      {
+        name: 'dhcp',
+        total_ips: 100,
+        allocated_ips: 10,
+        available_ips: 80,
+        cooling_ips: 0,
+        fits: 80,
+        limited_by: 'addresses',
+      },
+      {
+        name: 'vip',
+        total_ips: 1,
+        allocated_ips: 0,
+        available_ips: 1,
+        cooling_ips: 0,
+        fits: 1,
+        limited_by: 'addresses',
+      },
+      {
+        name: '(outside)',
+        total_ips: 155,
+        allocated_ips: 1,
+        available_ips: 141,
+        cooling_ips: 0,
+        fits: 141,
+        limited_by: 'addresses',
+      },
     ]);
   });
 

@@ -22,6 +22,7 @@ describe('GET /api/v1/summary', () => {
       total: 264,
       allocated: 7,
       available: 252,
+      fits: 252,
       cooling: 0,
       reserved: 5,
     });

@@ -8,11 +8,11 @@ import type { NetworkPool } from '../../space/network-pools.ts';
 import { type FindObstacle, skipping } from '../../space/skipping.ts';
 import { lowest } from '../../space/strategy.ts';
 import { occupantOf } from './address-state.ts';
-import { isInRegion, type Need, regionOf } from './need.ts';
+import { isInRegion, type Need } from './need.ts';
 import { pickFree } from './unused-addresses.ts';
 
 /** What keeps the free addresses of a network from a request. */
-export type Obstacle =
+type Obstacle =
   | { readonly cause: 'pins'; readonly pin: Pin }
   | { readonly cause: 'devices' | 'static_addresses' | 'fixed_macs' | 'pools' };
 
@@ -20,7 +20,7 @@ export type Obstacle =
 export function exhaustedError(network: Network, need: Need, now: number): PoolError {
   const { owner, size, isPrefix, pool } = need;
   const cooling = network.cooldown.cooling;
-  const next = firstCooldownEnd(network, need);
+  const next = firstCooldownEnd(network, pool);
 
   const obstacle = obstacleTo(network, need);
   const advice = obstacle
@@ -48,17 +48,17 @@ export function exhaustedError(network: Network, need: Need, now: number): PoolE
 /** Returns when the first cool-down ends in the region of a request, in milliseconds since 1970. */
 export function firstCooldownEnd(
   network: Network,
-  need: Need,
+  pool: NetworkPool | undefined,
   counts?: (cooling: CoolingSpan) => boolean,
 ): number | undefined {
-  const region = regionOf(network, need);
+  const region = pool ?? network.pools?.usual;
   const isHere = (cooling: CoolingSpan) =>
     isInRegion(region, { first: cooling.offset, last: cooling.offset }) && (counts?.(cooling) ?? true);
   return network.cooldown.cooling > 0n ? network.cooldown.oldest(isHere)?.cooling_until : undefined;
 }
 
 /** Returns undefined if no address is free. Call it only if the request has failed, because it visits the free addresses one by one. */
-export function obstacleTo(network: Network, need: Need): Obstacle | undefined {
+function obstacleTo(network: Network, need: Need): Obstacle | undefined {
   const { size, pool, strangers, macChoice } = need;
   if (size !== 1n) return undefined;
   const firstFree = (findObstacle?: FindObstacle) =>

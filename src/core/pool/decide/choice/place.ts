@@ -51,7 +51,7 @@ function unusedPlace(network: Network, need: Need, strategy: SearchStrategy): Ch
 }
 
 /** Chooses addresses that are free or may be reused, except where `findStranger` finds something. */
-export function unusedAround(
+function unusedAround(
   network: Network,
   need: Need,
   strategy: SearchStrategy,

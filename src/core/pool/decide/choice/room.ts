@@ -1,94 +1,229 @@
-// Decides whether a network or a pool is full. Everything that says "full" asks here, so that it agrees with what a request gets.
+/*
+ * Counts how many new VMs fit into a network and its pools: how many requests for any one address, without a MAC, would succeed in a row.
+ * Everything that says "free" or "full" to people asks here, through engine/limits/rooms.ts, so that it agrees with what a request gets.
+ */
+import { spanAt, subtractSpans } from '../../../../base/collections/span.ts';
 import type { Steps } from '../../../../base/collections/steps.ts';
 import type { AddressSpace } from '../../address-space.ts';
 import type { Network } from '../../network/network.ts';
-import type { Strangers } from '../../network/strangers.ts';
+import type { Pin } from '../../network/pins.ts';
+import { isExistingPool } from '../../network/ranges.ts';
+import { type FindCandidates, occupiedIn, strangerAt, type Strangers } from '../../network/strangers.ts';
 import { isAddedRange } from '../../reservation/growth.ts';
+import { Assignable } from '../../space/assignable.ts';
+import { type Counts, countsOf, fullnessOf } from '../../space/counts.ts';
 import { NetworkPool } from '../../space/network-pools.ts';
-import type { FindObstacle } from '../../space/skipping.ts';
-import { lowest } from '../../space/strategy.ts';
-import type { Amount } from '../../table/amount.ts';
-import { needOf } from '../allocate.ts';
-import { firstCooldownEnd, type Obstacle, obstacleTo } from './exhausted.ts';
-import { type Need, regionOf } from './need.ts';
-import { unusedAround } from './place.ts';
+import { coolingIn, countsInRegion } from '../../space/pool-stats.ts';
+import { fixedIn, macChoiceIn } from '../fixed-macs.ts';
 
-/** Why a new VM gets no address. With `taken`, every address is allocated, reserved, or excluded. */
-export type Exhaustion =
-  | Obstacle
-  | { readonly cause: 'quota'; readonly pool: string | undefined }
-  | { readonly cause: 'cooldown'; readonly until: number }
-  | { readonly cause: 'added_range' | 'taken' };
+/** What can keep unallocated addresses from new VMs. The limit is the first of them that keeps more addresses than still fit. */
+const OBSTACLES = ['pins', 'devices', 'static_addresses', 'fixed_macs', 'added_range', 'cooldown', 'pools'] as const;
+type RoomObstacle = (typeof OBSTACLES)[number];
 
-const NEW_OWNER = { owner: { vm_id: '', nic: '' }, attributes: {} } as const;
-/** The cost of looking for a device at one address, in the units of {@link Steps}. */
-const LOOKUP = 8;
-
-/**
- * Returns why a request of a new VM for any one address would fail, or undefined if it would succeed. It changes nothing, and disregards
- * the status of the network.
- *
- * @param pool the name of the pool that the request asks for, if any
- */
-export function* exhaustionIn(
-  space: AddressSpace,
-  network: Network,
-  strangers: Strangers | undefined,
-  pool?: string,
-): Steps<Exhaustion | undefined> {
-  const need = needOf(space, network, pool === undefined ? NEW_OWNER : { ...NEW_OWNER, pool }, strangers, 1n);
-  const region = regionOf(network, need);
-  if (!(yield* hasRoom(network, need))) return causeIn(network, need);
-  if (isAtQuota(network)) return { cause: 'quota', pool: undefined };
-  return region instanceof NetworkPool && isAtQuota(region)
-    ? { cause: 'quota', pool: region.settings.name }
-    : undefined;
+/** What is left of a quota on addresses. */
+export interface RemainingQuota {
+  readonly kind: 'network' | 'pool' | 'tenant';
+  readonly name: string;
+  readonly size: bigint;
+  readonly left: bigint;
 }
 
-/** Whether a network or a pool has as many addresses as its quota allows. */
-export function isAtQuota(part: { settings: { readonly max_addresses?: number }; amount: Readonly<Amount> }): boolean {
-  return part.amount.addresses >= (part.settings.max_addresses ?? Infinity);
+/** Returns the quotas that apply to an allocation in a pool or, without one, outside all pools. */
+export type FindQuotas = (network: Network, pool: NetworkPool | undefined) => readonly RemainingQuota[];
+
+/** The room for the requests that name one pool, or for those that name none. */
+export interface Room {
+  readonly network: Network;
+  readonly pool: NetworkPool | undefined;
+  readonly fits: bigint;
+  /** The number of which `fits` is the rest: the quota if that is the limit, or else the capacity of `region`. */
+  readonly outOf: bigint;
+  readonly limit: 'addresses' | RoomObstacle | `${RemainingQuota['kind']}_quota` | 'inactive';
+  /** The quota that is the limit, if one is. */
+  readonly quota?: RemainingQuota;
+  /** One of the pins that keep addresses from these requests. */
+  readonly pin: Pin | undefined;
+  /** How many VMs would fit once all cool-downs have ended, whatever the quotas and the network's status. */
+  readonly fitsLater: bigint;
+  /** The counts of the addresses among which the allocator chooses. */
+  readonly region: Counts;
+  /** Whether a shortage here deserves an alarm. It does not if the place is meant to be full, or if its network's alarm says the same. */
+  readonly isWatched: boolean;
 }
 
-/** The allocator has the last word. It cannot pause, so the costly search for devices is done in steps first, and remembered. */
-function* hasRoom(network: Network, need: Need): Steps<boolean> {
-  const { strangers } = need;
-  const withheld = new Set<bigint>();
-  const findWithheld: FindObstacle = (span) => {
-    if (!withheld.has(span.first) && strangers?.findWithheld(network, span, undefined) === undefined) return undefined;
-    withheld.add(span.first);
-    return span.first;
-  };
-  return (
-    (yield* hasFree(network, need, (span) => strangers?.findSuspected(network, span))) ||
-    (yield* hasFree(network, need, findWithheld)) ||
-    unusedAround(network, need, lowest, findWithheld) !== undefined
-  );
+/** The room for the requests that name no pool. */
+export interface NetworkRoom extends Room {
+  readonly whole: Counts;
+  readonly pools: readonly Room[];
+  /** The free offsets that a device, a pin, or a guest's configuration has, in no order. */
+  readonly withheld: readonly bigint[];
+  /** How many of the withheld offsets are static addresses of guests. */
+  readonly staticCount: number;
+  /** The lowest free offset that the allocator would not skip. */
+  readonly lowest: bigint | undefined;
 }
 
-/** Looks for a free address that nothing stands against, without building the set of free addresses of an unused network. */
-function* hasFree(network: Network, need: Need, findStranger: FindObstacle): Steps<boolean> {
-  const { freeSpace, assignable } = network;
-  for (const { first, last } of regionOf(network, need)?.spans ?? [assignable.space]) {
-    for (let at = freeSpace.next(first); at !== undefined && at <= last;) {
-      const span = { first: at, last: at };
-      const obstacle = need.macChoice?.findObstacle(span) ?? findStranger(span);
-      if (obstacle === undefined) return true;
-      yield LOOKUP;
-      at = freeSpace.next(obstacle + 1n);
+/** What decides about the room, besides the network itself. */
+interface RoomContext {
+  readonly space: AddressSpace;
+  readonly strangers: Strangers;
+  readonly candidatesIn: FindCandidates;
+  readonly isInDemand: (network: Network) => boolean;
+}
+
+/** The unallocated offsets that the allocator skips. It takes a `doubtful` one if it finds no other. */
+type Skipped = ReadonlyMap<bigint, RoomObstacle | 'doubtful'>;
+
+const OF_STRANGER = { pin: 'pins', device: 'devices', static_address: 'static_addresses' } as const;
+/** Smaller networks, such as those between two routers, are meant to be full. */
+const MIN_SIZE = 8n;
+/** The cost of looking for a device at one address, or of counting one region, in the units of {@link Steps}. */
+const EXAMINE = 16;
+
+/** Counts the room that the addresses leave. The result can be cached; {@link withinLimits} completes it. */
+export function* roomIn(network: Network, context: RoomContext): Steps<NetworkRoom> {
+  const skipped = yield* skippedIn(network, context);
+  yield EXAMINE * (1 + (network.pools?.all.length ?? 0));
+
+  const occupied = occupiedIn(network, context.strangers);
+  const whole = countsOf(network, occupied);
+  const survey = { network, skipped, occupied, whole, isWatched: !isTiny(network) || context.isInDemand(network) };
+  const pools = network.pools?.all.map((pool) => roomOfRegion(survey, context, pool)) ?? [];
+
+  const isWithheld = (offset: bigint) => !['doubtful', 'fixed_macs', undefined].includes(skipped.get(offset));
+  const withheld = [...skipped.keys()].filter((offset) => isWithheld(offset) && network.freeSpace.has(offset));
+  const lowest = lowestFree(network, (offset) => skipped.has(offset)) ?? lowestFree(network, isWithheld);
+  return Object.assign(roomOfRegion(survey, context, undefined), {
+    whole,
+    pools,
+    withheld,
+    staticCount: occupied.length,
+    lowest,
+  });
+}
+
+/** Applies the network's status and the quotas. These are not cached, because a tenant's quota depends on other networks and on the caller. */
+export function withinLimits(room: NetworkRoom, quotasOf: FindQuotas): NetworkRoom {
+  const usual = limited(room, quotasOf);
+  if (room.pools.length === 0) return usual;
+
+  const pools = room.pools.map((each) => {
+    const own = limited(each, quotasOf);
+    const sharesLimit = own.quota && own.limit !== 'pool_quota' && own.limit === usual.limit;
+    return sharesLimit ? { ...own, isWatched: false } : own;
+  });
+  return { ...usual, pools };
+}
+
+/** Returns the pool from which a room's requests get their addresses, whether or not they name it. */
+export function servingPoolOf({ network, pool }: Room): NetworkPool | undefined {
+  const region = pool ?? network.pools?.usual;
+  return region instanceof NetworkPool ? region : undefined;
+}
+
+/** Whether under a tenth still fits, where that deserves an alarm. */
+export function isScarce({ fits, outOf, isWatched }: Room): boolean {
+  return isWatched && (fits === 0n || fits * 10n < outOf);
+}
+
+/** How full a network is for new VMs, in percent. That is never less than its utilization. */
+export function fullPercentOf({ fits, outOf, whole, isWatched }: NetworkRoom): number {
+  const taken = fits === 0n ? 1 : Number(outOf - fits) / Number(outOf);
+  return 100 * Math.max(fullnessOf(whole), isWatched ? taken : 0);
+}
+
+/** The number of addresses that a network could allocate if it had no reservations. */
+export function sizeWithoutReservations({ cidr, gateway, settings, origin }: Network): bigint {
+  return new Assignable(cidr, gateway, settings, [], origin).size;
+}
+
+function* skippedIn(network: Network, { space, strangers, candidatesIn }: RoomContext): Steps<Skipped> {
+  const skipped = new Map<bigint, RoomObstacle | 'doubtful'>();
+  for (const offset of candidatesIn(network)) {
+    yield EXAMINE;
+    if (skipped.has(offset) || network.byOffset(offset)) continue;
+
+    const stranger = strangerAt(network, offset, strangers);
+    if (stranger) skipped.set(offset, OF_STRANGER[stranger]);
+    else if (strangers.findSuspected(network, { first: offset, last: offset }) !== undefined) {
+      skipped.set(offset, 'doubtful');
     }
   }
-  return false;
+
+  const macChoice = macChoiceIn(space, network, { vm_id: '', nic: '' }, undefined, 1n);
+  for (const span of fixedIn(network)) {
+    const isOpen = (skipped.get(span.first) ?? 'doubtful') === 'doubtful';
+    if (isOpen && macChoice?.findObstacle(span) !== undefined) skipped.set(span.first, 'fixed_macs');
+  }
+  return skipped;
 }
 
-function causeIn(network: Network, need: Need): Exhaustion {
-  const obstacle = obstacleTo(network, need);
-  if (obstacle && obstacle.cause !== 'pools') return obstacle;
-  if (network.reservationIndex.fromGrowth.some(isAddedRange)) return { cause: 'added_range' };
-  const until = firstCooldownEnd(
-    network,
-    need,
-    ({ offset }) => network.assignable.unassignableAt(offset) === undefined,
-  );
-  return until === undefined ? (obstacle ?? { cause: 'taken' }) : { cause: 'cooldown', until };
+/** What all regions of a network have in common. */
+interface Survey extends Pick<NetworkRoom, 'network' | 'whole' | 'isWatched'> {
+  readonly skipped: Skipped;
+  readonly occupied: readonly bigint[];
+}
+
+function roomOfRegion(survey: Survey, { strangers }: RoomContext, pool: NetworkPool | undefined): Room {
+  const { network, skipped, occupied, whole } = survey;
+  const part = pool ?? network.pools?.usual;
+  const spans = part?.spans ?? [network.assignable.space];
+  const region = part ? countsInRegion(network, part, occupied) : whole;
+
+  // The addresses of an `existing-N` pool are free only for the requests that name it, so the statistics leave them out.
+  const onRequest = pool && isExistingPool(pool.settings) ? network.freeFor(pool) : undefined;
+  let free = onRequest?.count ?? region.available + BigInt(occupied.filter((offset) => spanAt(spans, offset)).length);
+  let cooling = region.cooling;
+  // An address that was reserved or excluded while it cools will not become free.
+  if (cooling > 0n) cooling -= coolingIn(network, subtractSpans(spans, network.requestable.spans));
+
+  const kept: Partial<Record<RoomObstacle, bigint>> = {};
+  let pin: Pin | undefined;
+  for (const [offset, obstacle] of skipped) {
+    if (obstacle === 'doubtful' || !spanAt(spans, offset)) continue;
+    if ((onRequest ?? network.freeSpace).has(offset)) free--;
+    else if (network.released?.at(offset) && spanAt(network.requestable.spans, offset)) cooling--;
+    else continue;
+
+    kept[obstacle] = (kept[obstacle] ?? 0n) + 1n;
+    if (obstacle === 'pins') pin ??= strangers.pins?.at(network, offset)[0];
+  }
+
+  const fitsLater = free + cooling;
+  const fits = network.settings.cooldown_policy === 'oldest' ? fitsLater : free;
+  const added = network.reservationIndex.fromGrowth.find(isAddedRange);
+  kept.added_range = added ? network.assignable.sizeOf(added) : 0n;
+  kept.cooldown = fitsLater - fits;
+  kept.pools = pool ? 0n : whole.available - region.available;
+  const limit = OBSTACLES.find((obstacle) => (kept[obstacle] ?? 0n) > fits) ?? 'addresses';
+
+  // A pool whose addresses are all reserved or excluded only documents them.
+  const isExempt = pool && (onRequest !== undefined || region.capacity === 0n || pool === network.pools?.usual);
+  const isWatched = survey.isWatched && !isExempt;
+  return { network, pool, fits, outOf: region.capacity, limit, pin, fitsLater, region, isWatched };
+}
+
+function limited<R extends Room>(room: R, quotasOf: FindQuotas): R {
+  if (room.network.settings.drain) return { ...room, fits: 0n, limit: 'inactive', isWatched: false };
+
+  let result = room;
+  for (const quota of quotasOf(room.network, servingPoolOf(room))) {
+    const { kind, size, left } = quota;
+    if (left < result.fits) result = { ...result, fits: left, outOf: size, limit: `${kind}_quota`, quota };
+    if (size === 0n) result = { ...result, isWatched: false };
+  }
+  return result;
+}
+
+function lowestFree({ freeSpace }: Network, isSkipped: (offset: bigint) => boolean): bigint | undefined {
+  let offset = freeSpace.lowest;
+  while (offset !== undefined && isSkipped(offset)) offset = freeSpace.next(offset + 1n);
+  return offset;
+}
+
+/** Whether a network is so small that it is meant to be full. One whose addresses are all reserved or excluded only documents them. */
+function isTiny(network: Network): boolean {
+  const { size } = network.assignable;
+  if (size >= MIN_SIZE) return false;
+  return size === 0n || network.reservations.size === 0 || sizeWithoutReservations(network) < MIN_SIZE;
 }

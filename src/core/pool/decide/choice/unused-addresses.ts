@@ -52,8 +52,11 @@ export function oldestCooling(network: Network, need: Need, avoid?: FindObstacle
   const region = regionOf(network, need);
   const firstAssignableIn = ({ offset, last }: CoolingSpan) => {
     for (const span of clipSpans(region?.spans ?? [network.assignable.space], offset, last)) {
-      const at = network.requestable.nextAssignable(span.first);
-      if (at !== undefined && at <= span.last && avoid?.({ first: at, last: at }) === undefined) return at;
+      for (let at = network.requestable.nextAssignable(span.first); at !== undefined && at <= span.last;) {
+        const obstacle = avoid?.({ first: at, last: at });
+        if (obstacle === undefined) return at;
+        at = network.requestable.nextAssignable(obstacle + 1n);
+      }
     }
     return undefined;
   };

@@ -46,7 +46,10 @@ export async function checkFreeSpace({ app, model }: Sequence): Promise<void> {
       `free in ${id}`,
     );
     assert.equal(Number(stats.available), free.length, `available in ${id}`);
-    assert.equal(stats.first_available, free[0] === undefined ? undefined : model.space.ip(free[0]));
+    assert.equal(
+      stats.room.lowest === undefined ? undefined : stats.network.ipAt(stats.room.lowest),
+      free[0] === undefined ? undefined : model.space.ip(free[0]),
+    );
     const hasOutside = network.pools.length > 0 && model.usualPool(network) === undefined;
     same(
       stats.pools.map(({ name, available }) => `${name} ${available}`),
@@ -70,7 +73,7 @@ export async function checkReports({ app, model }: Sequence): Promise<void> {
     assert.equal(report.find((each) => each.network.id === id)?.available, BigInt(free.length), `report of ${id}`);
     const real = app.pool.network(id);
     const isFree = (n: number) =>
-      reportAddress(real, real.offsetOf(model.space.ip(n)) ?? -1n, undefined, SCOPE).state === 'free';
+      reportAddress(real, real.offsetOf(model.space.ip(n)) ?? -1n, undefined, SCOPE, () => []).state === 'free';
     assert.equal(numbersIn(network).filter(isFree).join(), free.join(), `addresses of ${id} that are reported as free`);
   }
   assert.deepEqual((await app.verification.run(SCOPE)).bySeverity, { high: 0, medium: 0, low: 0 });

@@ -1,0 +1,87 @@
+import type { Steps } from '../../../base/collections/steps.ts';
+import { GLANCE, TimeSlicer } from '../../../base/timing/time-slicer.ts';
+import type { AddressSpace } from '../../pool/address-space.ts';
+import { type NetworkRoom, roomIn, withinLimits } from '../../pool/decide/choice/room.ts';
+import { hasFixedMacs } from '../../pool/decide/fixed-macs.ts';
+import type { Network } from '../../pool/network/network.ts';
+import type { Strangers } from '../../pool/network/strangers.ts';
+import type { Scope } from '../scope/scope.ts';
+import type { Quotas } from './quotas.ts';
+
+interface RoomsOptions {
+  readonly transactions: { local(): AddressSpace; now(): number };
+  readonly quotas: Quotas;
+  readonly strangers: Strangers;
+  /** Whether new VMs come to a network without anybody choosing it. It may depend on its settings and on `strangers.version`. */
+  readonly isInDemand: (network: Network) => boolean;
+}
+
+/** The room in a network, with the state of the network in which it was counted. */
+interface Counted {
+  readonly revision: number;
+  readonly settings: Network['settings'];
+  readonly room: NetworkRoom;
+}
+
+/** How long counts are kept while there are sightings, in milliseconds. A sighting lapses without an event. */
+const KEPT_MS = 30_000;
+
+/** Tells every report, warning, and metric how many new VMs fit. It examines a network again only after a change. */
+export class Rooms {
+  readonly #options: RoomsOptions;
+  #known = new WeakMap<Network, Counted>();
+  /** The state outside the networks for which the known counts are valid. */
+  #state = '';
+
+  constructor(options: RoomsOptions) {
+    this.#options = options;
+  }
+
+  async of(scope: Scope, network: Network): Promise<NetworkRoom> {
+    const count = await this.counter(scope);
+    return new TimeSlicer(scope.isAbandoned).run(count(network));
+  }
+
+  async ofAll(scope: Scope, networks: readonly Network[]): Promise<NetworkRoom[]> {
+    const count = await this.counter(scope);
+    function* countAll(): Steps<NetworkRoom[]> {
+      const rooms: NetworkRoom[] = [];
+      for (const network of networks) {
+        rooms.push(yield* count(network));
+        yield GLANCE;
+      }
+      return rooms;
+    }
+    return new TimeSlicer(scope.isAbandoned).run(countAll());
+  }
+
+  /** Returns a function that counts the room in a network. Use it for one request only, because it reads devices and tenants once. */
+  async counter(scope: Scope): Promise<(network: Network) => Steps<NetworkRoom>> {
+    const { transactions, quotas, strangers, isInDemand } = this.#options;
+    const known = this.#stillKnown();
+    const candidatesIn = await new TimeSlicer(scope.isAbandoned).run(strangers.candidates());
+    const space = transactions.local(); // this ends the cool-downs that are due
+    const quotasOf = quotas.remaining(scope);
+
+    return function* (network) {
+      const { settings } = network;
+      const { revision } = network.freeSpace;
+      let counted = known.get(network);
+      if (counted?.revision !== revision || counted.settings !== settings) {
+        const room = yield* roomIn(network, { space, strangers, candidatesIn, isInDemand });
+        counted = { revision, settings, room };
+        // Whether a fixed MAC is in use also depends on other networks.
+        if (!hasFixedMacs(network)) known.set(network, counted);
+      }
+      return withinLimits(counted.room, quotasOf);
+    };
+  }
+
+  #stillKnown(): WeakMap<Network, Counted> {
+    const { transactions, strangers } = this.#options;
+    const state = [strangers.version, strangers.isEmpty || Math.floor(transactions.now() / KEPT_MS)].join();
+    if (state !== this.#state) this.#known = new WeakMap();
+    this.#state = state;
+    return this.#known;
+  }
+}
