@@ -42,6 +42,7 @@ export async function allocateRows(context: Context, file: string): Promise<numb
       field: '--from',
     });
   }
+
   const { checkRow } = await import('../input/check-row.ts');
   const now = Date.now();
   const good: Row[] = [];
@@ -62,8 +63,10 @@ export async function allocateRows(context: Context, file: string): Promise<numb
       });
     }
   }
+
   const sent = atomic && invalid.length > 0 ? [] : await send(context, good, atomic);
   const outcomes = [...sent, ...invalid].sort((a, b) => a.line - b.line);
+
   await warnOfNamesakesIn(
     context,
     file,

@@ -28,11 +28,13 @@ export async function runReinstate({ input, out, env: ownEnv }: Context): Promis
     await out.line(`Nothing to do: the service in ${dir} has not stepped down.`);
     return 0;
   }
+
   const agent = isUnit ? await agentOfLocalService(config.port) : undefined;
   if (agent) {
     forgetNodes(agent);
     await restartRunningAgent(new Programs(ownEnv));
   }
+
   await out.line(`Reinstated the service in ${dir}. If ${successor.url} returns, it steps down.`);
   await out.line(
     'Hint: networks with agents allocate nothing until their hosts have registered their VMs again. See: ippool host list',

@@ -35,6 +35,7 @@ export async function confirmByName(
 ): Promise<[NetworkAllocation, ...NetworkAllocation[]]> {
   const { input, out, client } = context;
   if (!isUnknownName(error) || input.on('ignore-not-found')) throw error;
+
   const service = await client();
   const nic = input.text('nic');
   const place = searchAreaOf(input);
@@ -46,6 +47,7 @@ export async function confirmByName(
   const [first, ...others] = allocations.filter((each) => nic === undefined || each.nic === nic);
   const line = first && lineFor(vm_id, first);
   if (!first || line === undefined) throw await withIdHint(context, error);
+
   const all: [NetworkAllocation, ...NetworkAllocation[]] = [first, ...others];
   const spansNetworks = others.some(({ network_id }) => network_id !== first.network_id);
   // Tenants choose IDs independently, so one ID may stand for several VMs.
@@ -53,11 +55,13 @@ export async function confirmByName(
     error.message += `. VM ${vm_id} may have addresses in several VRFs or tenants: see ippool list --vm ${shellWord(vm_id)}`;
     throw error;
   }
+
   if (!canAsk(out)) {
     const fact = vm_id === undefined || vm_id === name ? '' : `${hostNameFact(name, [vm_id])}. `;
     error.message += `. ${fact}Only a terminal can confirm a name, so run: ${line}`;
     throw error;
   }
+
   const facts = [
     ['ID', vm_id ?? first.id],
     ['VM', vm_id === undefined ? first.vm_id : undefined],
@@ -68,6 +72,7 @@ export async function confirmByName(
   ] as const;
   out.note(printable(vm_id === undefined ? `${name}:` : `VM ${name}:`));
   for (const [title, text] of facts) if (text) out.note(`  ${`${title}:`.padEnd(12)} ${printable(text)}`);
+
   if (await confirm(out, question)) return all;
   throw new PoolError('allocation_not_found', `Nothing was released for ${name}`);
 }

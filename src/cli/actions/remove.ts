@@ -49,6 +49,7 @@ export async function removeEach(
   const ignoresMissing = input.on('ignore-not-found');
   const names: string[] = [];
   let code = 0;
+
   const attempt = async (action: () => Promise<void>) => {
     try {
       await action();
@@ -59,6 +60,7 @@ export async function removeEach(
       code ||= exitCodeOf(error);
     }
   };
+
   for (const find of finders) {
     let removals: readonly Removal[] = [];
     await attempt(async () => {
@@ -72,6 +74,7 @@ export async function removeEach(
       });
     }
   }
+
   if (out.isJson) await out.json({ [done]: names });
   return code;
 }

@@ -57,12 +57,17 @@ interface Reading {
   readonly meanings: readonly string[];
 }
 
-/** Reads as many words as it knows. @param names the names of all commands and guesses, whose words it knows too */
+/**
+ * Reads the typed words up to the first unknown one.
+ *
+ * @param names the names of all commands and guesses, whose words also count as known
+ */
 export function readWords(typed: readonly string[], names: readonly string[]): Reading {
   const nounOf = (word: string) => NOUNS.get(word) ?? (names.some((name) => name.startsWith(`${word} `)) ? word : '');
   const verbOf = (word: string) =>
     VERBS.get(word) ?? (names.some((name) => name.split(' ').at(-1) === word) ? word : '');
   const singularOf = (word: string) => [word, word.replace(/s$/, ''), word.replace(/es$/, '')].find(nounOf);
+
   /** Returns undefined for an unknown word, and for one that must not be overlooked, as in `remove label` or `remove vm from network`. */
   const withWord = (phrase: Phrase | undefined, word: string): Phrase | undefined => {
     if (!phrase || FILLERS.includes(word)) return phrase;
@@ -79,6 +84,7 @@ export function readWords(typed: readonly string[], names: readonly string[]): R
     }
     return ['allocate', 'next'].includes(phrase.verb) && ['next', 'free'].includes(verb) ? phrase : undefined;
   };
+
   const words: string[] = [];
   let phrase: Phrase = { noun: '', verb: '', isPlural: false };
   for (const word of typed) {
@@ -87,6 +93,7 @@ export function readWords(typed: readonly string[], names: readonly string[]): R
     words.push(word);
     phrase = longer;
   }
+
   const { noun, verb, isPlural } = phrase;
   while (FILLERS.includes(words.at(-1) ?? '')) words.pop();
   const verbs = verb === '' || READING.includes(verb) ? [isPlural ? 'list' : verb || 'show', ...READING] : [verb];

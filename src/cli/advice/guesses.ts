@@ -75,7 +75,7 @@ export const GUESSES: readonly (readonly [meanings: string, ...templates: string
 ];
 
 /**
- * Returns an error that has the right line, or else `error` itself.
+ * Returns an error that suggests the command line that the user probably meant, or `error` itself if there is no guess.
  *
  * @param error the parser's refusal of `argv`, or a command's refusal of an operand that may be a noun, as in `get subnets`
  */
@@ -91,6 +91,7 @@ export async function withGuess(
     // A line that was parsed is a guess only if its operand is a noun or a verb.
     ({ isAsNamed }) => problem !== undefined || !isAsNamed,
   );
+
   const linesFor = (kinds: Arguments['kinds']) => {
     const rows = readings.flatMap(({ templates, args }) =>
       templates.map((row) => row.flatMap((template) => fill(template, { args, kinds }, commands) ?? [])),
@@ -103,6 +104,7 @@ export async function withGuess(
   const lines = await checkedLines(linesFor, io);
   const [first] = lines;
   if (!first) return error;
+
   const texts = lines.map(({ words: [word = '', ...operands], flags }) => commandLine(word, { operands, flags }));
   const lead = problem ?? `Unknown command ${readings[0]?.words.join(' ') ?? ''}`;
   const hint = first.command.unknownFlagHints?.[first.dropped[0] ?? ''];
@@ -119,9 +121,11 @@ function faultOf({ dropped, lacksValue }: FilledLine): number {
 function readingsOf(argv: readonly string[], commands: readonly Command[]) {
   const { command, operands } = parseLine(argv, commands);
   const name = command ? nameIn(argv, command) : [];
+
   // A line must not repeat a password, because errors end up in logs. Local commands, such as `serve`, have many such flags.
   const hasSecret = ({ flags }: Command) => flags.some(({ name }) => name === 'secret' || name === 'postgres');
   const offered = commands.filter((each) => !each.isHidden && !each.isLocal && !hasSecret(each));
+
   const names = [
     ...commands.flatMap(({ words, aliases = [] }) => [words, ...aliases]),
     ...GUESSES.flatMap(([meanings]) => meanings.split(', ')),
@@ -130,6 +134,7 @@ function readingsOf(argv: readonly string[], commands: readonly Command[]) {
   const longest = readWords([...name, ...operands], names);
   // One of our nouns without a known verb has a better error, which lists the verbs.
   if (command ? !offered.includes(command) : longest.words.length < 2 && isNoun(operands[0], commands)) return [];
+
   return (name.length > 1 ? [own, longest] : [longest, own]).map(({ words, meanings }) => {
     const templates = meanings.flatMap((meaning) => [
       ...rowsFor(meaning),

@@ -106,8 +106,10 @@ export async function refuseMistakenVm({ input, client }: Context, text: string)
     const remedy = lead === undefined ? didYouMeanLines([line]) : `${lead}, run: ${line}`;
     return new PoolError('usage', `${text} is ${what}. ${remedy}`, { field: '[vm]' });
   };
+
   if (text.includes('/')) throw refusal('a network, not a VM', { network: text });
   if (/[:-]/.test(text) && parseMac(text) !== undefined) throw refusal('a MAC address, not a VM', { mac: text });
+
   const service = await client();
   const vrf = input.text('vrf');
   const range = parseRange(text);
@@ -121,8 +123,10 @@ export async function refuseMistakenVm({ input, client }: Context, text: string)
       field: '[vm]',
     });
   }
+
   if (await exists(service, text)) return;
   if (await isNetwork(service, text, vrf)) throw refusal('a network, not a VM', { network: text });
+
   const named = await idsNamed(service, text, vrf);
   const ids = (named.length > 0 ? named : [await shownVmIdOf(service, text, vrf)]).filter((id) => id !== text);
   const [id] = ids;

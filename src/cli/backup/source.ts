@@ -19,6 +19,7 @@ export async function readBackupLines(context: Context, receive: Receive): Promi
     throw new PoolError('usage', 'Specify only one of --db, --etcd, --postgres, and --node-data', { field: '--db' });
   }
   if (!place && node === undefined) return receive((await client()).backup({ history }));
+
   const [{ emptyReducers, withClusterSource, withLoneMember }, { backupCluster, backupFolder }, { packageVersion }] =
     await Promise.all([
       import('../../server/wiring/offline.ts'),
@@ -27,6 +28,7 @@ export async function readBackupLines(context: Context, receive: Receive): Promi
     ]);
   const how = { created: new Date().toISOString(), application: packageVersion(), withHistory: history };
   if (place?.kind === 'folder') return backupFolder(place.value, emptyReducers(), how, receive);
+
   const backUp = async (at: DataLocation) =>
     withClusterSource(await databaseConfigOf(context, at), (cluster) =>
       backupCluster(cluster, emptyReducers(), how, receive),

@@ -29,6 +29,7 @@ export async function writeBackup(file: string, lines: AsyncIterable<string>): P
     const text = `${file} is not a regular file: use - to write to standard output, and redirect it`;
     throw new PoolError('usage', text, { field: 'FILE' });
   }
+
   const temporary = `${file}.tmp`;
   try {
     await rm(temporary, { force: true }); // a leftover file or link could expose the backup to other users

@@ -120,15 +120,18 @@ export const allocate: Command = {
         if (input.flags[name] !== undefined) throw flagError(name, `cannot be combined with the argument ${vm}`);
       }
     }
+
     if (file !== undefined) {
       const { allocateRows } = await import('../actions/bulk.ts');
       return allocateRows(context, file);
     }
+
     const request = requestOf(input);
     const idempotencyKey = idempotencyKeyOf(input);
     const isQuiet = input.on('quiet');
     const advice = () => import('../advice/mistaken-operand.ts');
     if (vm !== undefined) await (await advice()).refuseMistakenVm(context, vm);
+
     const { allocations } = await client();
     const send: Create = (body) => allocations.create(body, { idempotencyKey });
     const create: Create = (terms) =>
@@ -139,6 +142,7 @@ export const allocate: Command = {
       const network = await (await advice()).networkInsteadOfDefault(context, error);
       return sendSetAside(input, (terms) => create({ ...terms, network }));
     });
+
     if (isQuiet && !out.isJson) {
       for (const address of [response].flat().flatMap(expandAddresses)) await out.line(address);
     } else if (Array.isArray(response)) {
@@ -172,6 +176,7 @@ function requestOf(input: Input): AllocationRequest {
   const cidr = input.text('cidr');
   if (input.on('separate') && input.text('count') === undefined) throw flagError('separate', 'needs --count');
   if (input.on('set-aside') && input.text('ip') === undefined) throw flagError('set-aside', 'needs --ip');
+
   return defined({
     ...(networks.length > 1
       ? { networks }

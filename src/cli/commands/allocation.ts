@@ -74,18 +74,21 @@ export const allocationEdit: Command = {
       ...readNameFlags(input),
       ...metadataIn(input),
     });
+
     const ip = input.text('ip');
     if (ip !== undefined) {
-      // They would take two requests, of which only one might succeed.
+      // A move and another change would take two requests, of which only one might succeed.
       if (Object.keys(change).length > 0) {
         throw flagError('ip', 'cannot be combined with other changes: make them with a second command');
       }
       return moveDevice(context, ip);
     }
+
     if (input.on('set-aside')) throw flagError('set-aside', 'needs --ip');
     if (Object.keys(change).length === 0) {
       throw missingInputError('what to change', `allocation edit ${shellWord(input.operand ?? '')} --hostname web-1`);
     }
+
     const service = await client();
     const found = await findOfNic(service, input.operand ?? '', searchAreaOf(input));
     const edit = (one: NetworkAllocation, body: AllocationChange, method: 'update' | 'previewUpdate') =>
@@ -94,6 +97,7 @@ export const allocationEdit: Command = {
         (each) => service.allocations[method](one.id, each),
         () => service.allocations.get(one.id),
       );
+
     // A change that one address refuses must not reach the others.
     if (found.length > 1) for (const one of found) await edit(one, change, 'previewUpdate');
     const edited: NetworkAllocation[] = [];
@@ -102,6 +106,7 @@ export const allocationEdit: Command = {
       const mac = change.mac === 'auto' ? edited[0]?.mac : undefined;
       edited.push(await edit(one, { ...change, ...defined({ mac }) }, 'update'));
     }
+
     const [only] = edited;
     if (!only || edited.length > 1) await out.list(edited, ALLOCATIONS);
     else await printAllocation(context, only, `${formatSpan(only)} updated successfully`);
@@ -189,6 +194,7 @@ async function shownByName(context: Context, error: unknown): Promise<Vm | Netwo
   const place = searchAreaOf(input);
   const { operand: text = '' } = input;
   if (!isUnknownName(error) || parseAddress(text)) throw error;
+
   const id = await vmIdToShow(context, text);
   if (await exists(service, id, place.vrf)) {
     const vm = await service.vms.get(id, { vrf: place.vrf });
@@ -198,6 +204,7 @@ async function shownByName(context: Context, error: unknown): Promise<Vm | Netwo
     if (isNameOfAddress && !isSameHost(vm.hostname ?? undefined, text)) return findByName(service, text, place);
     if (place.network === undefined) return vm;
   }
+
   return findByName(service, id, place).catch(async (refusal: unknown) => {
     const { withLineFor } = await import('../advice/mistaken-operand.ts');
     const flags = connectionFlagsOf(input);

@@ -87,17 +87,20 @@ export const audit: Command = {
       vrf: input.text('vrf'),
     };
     if (input.on('follow') && filter.until !== undefined) throw flagError('until', 'cannot be combined with --follow');
+
     const actor = input.text('actor');
     if (actor !== undefined && filter.user === undefined) {
       out.warn(
         `--actor names the caller and filters nothing: for the changes of that user, add --user ${shellWord(actor)}`,
       );
     }
+
     const service = await client();
     if (!input.on('follow')) {
       await out.list(service.audit({ ...filter, limit: limit ?? DEFAULT_ENTRIES }), ENTRIES);
       return 0;
     }
+
     const first = await entriesAfter(undefined, service, { ...filter, limit: limit ?? DEFAULT_FOLLOWED });
     const entries = follow(first, service, filter);
     if (out.isJson) for await (const entry of entries) await out.line(JSON.stringify(entry));

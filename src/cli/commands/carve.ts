@@ -79,6 +79,7 @@ export const networkCarve: Command = {
     if (Object.keys(size).length === 0) {
       throw missingInputError('a size', `network carve ${shellWord(operand)} --length 24 --gateway first`);
     }
+
     const request = defined({
       ...size,
       count: input.whole('count', 1, CARVE_LIMIT),
@@ -96,6 +97,7 @@ export const networkCarve: Command = {
     });
     const where = { vrf: input.text('vrf'), idempotencyKey: idempotencyKeyOf(input) };
     const carved = await (await client()).networks.carve(operand, request, where);
+
     const isDryRun = carved.some(({ dry_run }) => dry_run);
     const isQuiet = input.on('quiet') && !out.isJson && !isDryRun;
     if (isQuiet) for (const { cidr } of carved) await out.line(cidr);

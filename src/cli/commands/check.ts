@@ -56,15 +56,18 @@ export const check: Command = {
     const where = { network: input.text('network'), vrf: input.text('vrf') };
     const { findings: all, counts } = await (await client()).check({ ...where, severity: chosen ?? 'info' });
     const findings = chosen ? all : all.filter((finding) => finding.severity !== 'info');
+
     await out.list(findings, FINDINGS);
     if (out.isTable && severity === 'warning' && counts.info > 0) {
       await out.line(`Use --severity info to see ${plural(counts.info, 'note')}.`);
     }
+
     // Warn of unknown hosts even at the default severity, because a misspelled host keeps its VMs from starting. The warning does not
     // change the exit code, because an unknown host may be valid: a host that only uses the hook has no agent.
     for (const { rule, problem, remedy, command } of chosen ? [] : all) {
       if (rule === 'unknown_host') out.warn(`${problem}. ${remedy}: ${command}`);
     }
+
     if (findings.length === 0 && out.isTable && out.stdout.isTTY === true) {
       await out.line('For hosts, guests, and the cluster, see ippool status.');
     }

@@ -29,6 +29,7 @@ export const exporting: Command = {
     const file = input.text('out');
     const network = input.text('network');
     const isOfNetworks = input.on('networks');
+
     // In other commands, -o chooses the format.
     if (out.stdout.isTTY && input.text('format') === undefined && FORMATS.some((each) => each === file)) {
       const line = commandLine('export', { operands: [], flags: { ...input.flags, out: undefined, format: file } });
@@ -39,6 +40,7 @@ export const exporting: Command = {
       throw flagError('networks', 'needs --format csv; a JSON export always includes the networks');
     }
     if (isOfNetworks && network !== undefined) throw flagError('networks', 'cannot be combined with --network');
+
     const { CSV_LEAVES_OUT, exportCsv, exportNetworks, writeExportFile } = await import('../exchange/export.ts');
     const service = await client();
     const rows = () => (isOfNetworks ? exportNetworks(service) : exportCsv(service, network));
@@ -48,6 +50,7 @@ export const exporting: Command = {
     } else {
       await writeExportFile(file, text);
     }
+
     if (format === 'csv' && !isOfNetworks) {
       out.note(`CSV leaves out ${CSV_LEAVES_OUT}: use --format json to keep them, or ippool backup for everything`);
     }

@@ -66,6 +66,7 @@ async function importFile(context: Context, choices: ReadChoices, warned: readon
       import('../../importer/checks/gateways.ts'),
       import('../../importer/requests/import-run.ts'),
     ]);
+
   const warnings: string[] = [];
   const warn = (text: string) => {
     warnings.push(text);
@@ -85,6 +86,7 @@ async function importFile(context: Context, choices: ReadChoices, warned: readon
   });
   // Print the layouts only now that the progress bar has been cleared.
   for (const show of layouts) show();
+
   const isDry = input.on('dry-run');
   if ('records' in source) return reportImport(out, { file, totals: await restore(context, source), isDry });
 
@@ -95,6 +97,7 @@ async function importFile(context: Context, choices: ReadChoices, warned: readon
   if (!isDry && !choices.networks && (await acceptsNetworks(out, file, source))) {
     return importFile(context, { ...choices, networks: source.suggestedNetworks }, warnings);
   }
+
   const totals = isDry || checked.refused.length > 0 ? checked : await importRows(source, options);
   if (!isDry && totals.refused.length === 0) await adviseOnRouters(source, options.client, warn);
   return reportImport(out, { file, totals, rows: source, isDry });

@@ -55,6 +55,7 @@ export const list: Command = {
       throw flagError('network', `cannot be combined with the argument ${input.operand}`);
     }
     if (input.on('free')) return listFree(context);
+
     const labels = input.list('labels') ?? [];
     const filter = {
       network: input.operand === undefined ? input.text('network') : (await networkNamed(context, input.operand)).id,
@@ -72,6 +73,7 @@ export const list: Command = {
       missing: input.on('missing') ? true : undefined,
       vm_id: await vmFilterOf(context),
     };
+
     const showsSeen = input.on('seen') || ['seen', 'last_seen', 'seen_mac'].includes(input.text('sort') ?? '');
     const listed = withShortTable(showsSeen ? SEEN_ALLOCATIONS : ALLOCATIONS);
     await out.list(withLabels((await client()).allocations.list(filter), labels), listed);

@@ -119,6 +119,7 @@ export const networkAdd: Command = {
       });
       throw flagError('cidr', `cannot be combined with the argument ${cidr}. ${didYouMeanLines([line])}`);
     }
+
     const kind = input.on('container') ? ('container' as const) : undefined;
     const request = {
       cidr,
@@ -129,8 +130,10 @@ export const networkAdd: Command = {
     };
     // Refuse this here, because the service would only warn.
     if (request.expires_at && request.status !== 'reserved') throw flagError('until', 'needs --status reserved');
+
     const network = await (await client()).networks.add(withWholeLabels(request));
     await printChanged(out, network, `${kind ? 'Container' : 'Network'} added successfully`);
+
     if (!kind && !network.realization && !out.isJson && input.text('gateway') === undefined) {
       const router = unprotectedRouter(network);
       const command = `ippool network update ${network.id} --gateway first`;
@@ -279,6 +282,7 @@ function factsOf(network: Network): [string, string | undefined][] {
     ['Created by', network.created_by],
   ];
   if (network.kind === 'container') return facts;
+
   return [
     ...facts,
     network.subnet_length === undefined

@@ -63,6 +63,7 @@ export const plan: Command = {
     const request = { declarative: true, ...readPlan(input.operand ?? '', (text) => context.out.warn(text)) };
     const { plans } = await client();
     const found = await plans.preview(request);
+
     const isWanted = input.on('apply') && found.complete;
     if (isWanted && found.blocks.every(({ existing }) => existing)) {
       return print(context, found, `${UNCHANGED}, because everything in the plan exists.`);
@@ -72,6 +73,7 @@ export const plan: Command = {
       const wouldPropose = found.complete && found.blocks.some(({ realization }) => realization);
       return print(context, found, undefined, wouldPropose);
     }
+
     const kept = await plans.create(request);
     if (!isWanted || !kept.complete) {
       return print(
@@ -80,6 +82,7 @@ export const plan: Command = {
         `Saved as ${kept.id}. No network is added until you run ippool plan apply ${kept.id}.`,
       );
     }
+
     const applied = await plans.apply(kept.id, { dry_run: false });
     return print(context, applied, outcomeOfApplying(applied));
   },

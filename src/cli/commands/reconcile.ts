@@ -82,6 +82,7 @@ export const reconcile: Command = {
     for (const flag of ['complete', 'empty']) {
       if (input.on(flag) && input.text('host') === undefined) throw flagError(flag, 'needs --host');
     }
+
     const isComplete = input.on('complete');
     // An earlier service would ignore the field, and release the addresses that a complete list skips.
     if (isComplete) await requireRelease(context, '--complete', 6);
@@ -90,6 +91,7 @@ export const reconcile: Command = {
       if (!isComplete) throw flagError('live', 'has addresses, which need --host and --complete');
       await requireRelease(context, '--live with addresses', 7);
     }
+
     const scope = defined({ vm_id_prefix: input.text('vm-prefix'), tag: input.text('tag') });
     const request = {
       live,
@@ -100,6 +102,7 @@ export const reconcile: Command = {
       ...defined({ network: input.text('network'), vrf: input.text('vrf'), grace_seconds: input.seconds('grace') }),
       ...(Object.keys(scope).length === 0 ? {} : { scope }),
     };
+
     const note = (findings: Partial<ReconcileResponse>) => {
       for (const text of out.isJson ? [] : describeFindings(findings, request.dry_run)) out.note(text);
     };
@@ -110,6 +113,7 @@ export const reconcile: Command = {
       }
       throw error;
     });
+
     if (out.isJson) await out.json(response);
     else await out.list(response.missing, MISSING);
     if (out.isTable) {
@@ -117,6 +121,7 @@ export const reconcile: Command = {
     }
     const code = response.conflicts?.length || response.not_restored?.length ? 1 : 0;
     if (out.isJson) return code;
+
     const { checked, missing, unsafe, without_host = 0, skipped = 0, unlisted_hosts } = response;
     if (without_host > 0) out.note(`Skipped ${plural(without_host, 'allocation')} without a host.`);
     if (skipped > 0) out.note(`Skipped ${plural(skipped, 'allocation')} of an agent, vm-run.sh, CNI, or OVN.`);

@@ -37,6 +37,7 @@ export const release: Command = {
     if (operands.length > 0 && vm_id !== undefined) throw flagError('vm', 'cannot be combined with an address');
     if (nic !== undefined && vm_id === undefined) throw flagError('nic', 'needs --vm');
     if (operands.length === 0 && vm_id === undefined) throw missingInputError('the address', 'release 192.168.1.1');
+
     const service = await client();
     const { allocations } = service;
     const removalOf = (one: NetworkAllocation) => ({
@@ -52,6 +53,7 @@ export const release: Command = {
       const question = 'Release these addresses?';
       return (await confirmByName(context, error, { name, question, lineFor })).map(removalOf);
     };
+
     const ofOperand = (name: string) => () =>
       findWhole(service, name, place).then((one) => [{ ...removalOf(one), name }], byName(name));
     const ofVm = (id: string) => () =>

@@ -55,12 +55,14 @@ async function show({ out }: Context, reshaped: Reshaped): Promise<number> {
     await out.json(reshaped);
     return 0;
   }
+
   const rows = [
     before.map((each) => ({ ...each, state: 'before' })),
     after.map((each) => ({ ...each, state: 'after' })),
   ];
   if (before.length > 0) await out.list(rows.flat(), ROWS);
   else await out.line(`Nothing to change: ${after.map(({ cidr }) => cidr).join(', ')} is there already.`);
+
   if (growth) showGrowth(out, growth, dry_run && before.length > 0 ? 'After the resize:' : 'Still to do:');
   // Suggest the ID, because the operand may have been the old CIDR, which no longer names the network.
   for (const { id, cidr } of growth && !dry_run ? after : []) {

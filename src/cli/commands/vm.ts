@@ -94,6 +94,7 @@ async function declare(context: Context): Promise<DeclaredVm> {
     ttl: input.seconds('ttl'),
   });
   const nics = nicsOf(input);
+
   const service = await client();
   const options = optionsOf(input);
   const { operand = '' } = input;
@@ -104,7 +105,9 @@ async function declare(context: Context): Promise<DeclaredVm> {
   if (id !== operand && !options.dry_run) {
     await confirmOmittedNics(context, await service.vms.set(id, { ...request, nics }, { ...options, dry_run: true }));
   }
+
   const vm = await service.vms.set(id, { ...request, nics }, options);
+
   const requested = nics.flatMap(({ ips }) => ips ?? []);
   const chosen = vm.nics.flatMap(({ addresses }) => addresses).filter(({ ip }) => !requested.includes(ip));
   if (!vm.dry_run) await warnOfRouterAddresses(context, chosen);

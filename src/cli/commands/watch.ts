@@ -40,12 +40,14 @@ export const watchEvents: Command = {
       type: input.text('type'),
       since: input.time('since', 'past'),
     };
+
     const service = await client();
     if (filter.tenant !== undefined && (await isUnknownTenant(service, filter.tenant))) {
       out.warn(
         `Tenant ${filter.tenant} does not exist, so there are no events until you add it. See ippool tenant list`,
       );
     }
+
     let isInterrupted = false;
     const onInterrupted = (error: unknown) => {
       if (!isInterrupted) printError(error); // report each interruption only once

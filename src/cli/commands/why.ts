@@ -13,6 +13,7 @@ export const why: Command = {
     const { findChain, findVm, withFirewall, withSilentAgent, withTakenAddresses } = await import('../why/chain.ts');
     const { checkHostOfVm } = await import('../doctor/vm-host.ts');
     const { printChain } = await import('../why/print-chain.ts');
+
     const service = await client();
     const vrf = input.text('vrf');
     const found = await findChain(service, input.operand ?? '', vrf).catch(async (error: unknown) => {
@@ -22,6 +23,7 @@ export const why: Command = {
       if (agent) await (await import('../why/local-chain.ts')).printLocalFacts(out, agent.socket, input.operand ?? '');
       throw error;
     });
+
     const vm = await findVm(service, found.vm_id, vrf);
     const { silentHost, firewall, probes } = await checkHostOfVm(found, vm, env);
     // Piped output mentions the firewall only if it breaks the chain.
@@ -29,6 +31,7 @@ export const why: Command = {
       silentHost === undefined ? withTakenAddresses(found, probes) : withSilentAgent(found, silentHost),
       firewall.filter(({ level }) => out.stdout.isTTY === true || level === 'problem'),
     );
+
     await (out.isJson
       ? out.json({ ...chain, ...(probes && { probes }) })
       : printChain(out, service, { chain, vm, probes }));

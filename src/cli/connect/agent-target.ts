@@ -38,10 +38,12 @@ export async function agentTarget(agent: AgentSettings, given: Raw, env: NodeJS.
     ...(isUnset('cert') && isUnset('key') && { cert: agent.cert_file, key: agent.key_file }),
     ...(token !== undefined && { token }),
   });
+
   const nodes = knownServers(agent);
   const [first = ''] = nodes;
   const server =
     (nodes.length > 1 ? await bestNode(nodes, nodeFetch(undefined, clientTls(flags, env))) : undefined) ?? first;
+
   const source = `${server} from the agent's settings in ${DEFAULT_SETTINGS_FILE}.`;
   const sentences = [isUnset('token') ? `Not logged in: using ${source}` : `Using ${source}`];
   if (token !== undefined) {

@@ -49,6 +49,7 @@ export async function connect(
   const target = targetOf(flags, env);
   const { server, db, token, actor, login } = target;
   const traceparent = callersTrace(env);
+
   if (db === undefined) {
     const warning = ignoredUrlWarning(target, flags, env);
     if (warning !== undefined) onWarning(warning);
@@ -60,6 +61,7 @@ export async function connect(
     }
     return { client: new Client({ ...options, fetch }), close: () => Promise.resolve() };
   }
+
   const isMissing = !existsSync(db) || isEmptyFolder(db);
   if (isMissing && missingFolder === undefined) {
     throw new PoolError(
@@ -70,6 +72,7 @@ export async function connect(
       },
     );
   }
+
   const [{ openFolder }, { fetchOf }] = await Promise.all([
     import('../../server/wiring/compose.ts'),
     import('../../server/wiring/in-process.ts'),

@@ -49,6 +49,7 @@ async function tlsFor(server: string, { input, env }: Context): Promise<ClientTl
     if (flag !== undefined) throw flagError(flag, 'needs a URL that begins with https://');
     return {};
   }
+
   const trustRemedy = "pass its CA certificate with --cacert, or the CA's SHA-256 fingerprint with --fingerprint";
   const given = { ...clientTls({ ...input.flags, server }, env), trustRemedy };
   const fingerprint = input.text('fingerprint');
@@ -59,6 +60,7 @@ async function tlsFor(server: string, { input, env }: Context): Promise<ClientTl
     }
     return { ...given, ca: await caWithFingerprint(server, fingerprint, given) };
   }
+
   for (const ca of given.ca === undefined ? knownAuthorities(server, env) : []) {
     if (await isTrusted(server, { ...given, ca })) return { ...given, ca };
   }

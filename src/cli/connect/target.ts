@@ -50,9 +50,11 @@ export function targetOf(flags: Raw, env: NodeJS.ProcessEnv): ConnectionTarget {
   if (Array.isArray(flags.db)) {
     throw new PoolError('usage', '--db was given more than once; --data means the same', { field: '--db' });
   }
+
   const [server, source] =
     flags.server === undefined ? [setIn(env, 'IPPOOL_SERVER'), 'IPPOOL_SERVER'] : [flags.server, '--server'];
   const db = flags.db ?? (server === undefined ? setIn(env, 'IPAM_DB_PATH') : undefined);
+
   if (flags.actor !== undefined && !ACTOR.test(String(flags.actor))) {
     throw new PoolError('usage', '--actor must be 1 to 128 printable ASCII characters', { field: '--actor' });
   }
@@ -61,6 +63,7 @@ export function targetOf(flags: Raw, env: NodeJS.ProcessEnv): ConnectionTarget {
     const field = flags.token === undefined ? 'IPPOOL_TOKEN' : '--token';
     throw new PoolError('usage', `${field} must be the secret of a token, without spaces`, { field });
   }
+
   const user = setIn(env, 'USER');
   const isChosen = chosenBy(flags, env) !== undefined;
   const saved = isChosen ? usableLogin(env) : readLogin(env);
@@ -68,6 +71,7 @@ export function targetOf(flags: Raw, env: NodeJS.ProcessEnv): ConnectionTarget {
   const url =
     saved && !isChosen ? normalizeServerUrl(saved.server, `The server in ${saved.path}`) : (named ?? ownServer(env));
   const login = saved && isLoginFor(saved, url) ? saved : undefined;
+
   return {
     server: url,
     ...(login && { login }),

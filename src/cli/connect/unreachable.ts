@@ -22,7 +22,7 @@ interface Circumstances {
 }
 
 /**
- * What to do about a server that does not respond. It advises `ippool serve` only where no other service is known, because a second,
+ * Returns the advice for a server that does not respond. It names `ippool serve` only if no other service is known, because a second,
  * empty service would give out addresses that are in use.
  */
 export async function unreachableRemedy(
@@ -41,6 +41,7 @@ export async function unreachableRemedy(
     }
     return urls.every(isLocalServer) ? advice : `${advice}. ${RECOVERY_ADVICE}`;
   };
+
   if (nodes.some((node) => isSameServer(node, server))) return withRecovery(`${check}; ippool doctor shows more`);
   if (login && isLoginFor(login, server)) return withRecovery(`${check}, or choose another one with ippool login`);
   if (login) return `${check}, or use your login with --server ${shellWord(login.server)}`;
@@ -51,6 +52,7 @@ export async function unreachableRemedy(
       ? withRecovery(`this host is set up for ${nodes.join(' and ')}, which does not answer either`, nodes)
       : `this host is set up for ${node}; to use that service, run ippool login ${shellWord(node)}`;
   }
+
   const isRemote = /^https?:/.test(server) && !isLocalServer(server);
   const advice = `${isRemote || existsSync(RECORD_PATH) ? check : 'start it with ippool serve'}, or ${SET_ADDRESS}`;
   return deadHost === undefined ? advice : withRecovery(advice);

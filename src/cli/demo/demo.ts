@@ -23,12 +23,14 @@ export async function startDemo(port: string, fatal: (error: PoolError) => void)
     fatal,
     () => Date.now() - Math.round(daysAgo * DAY_MS),
   );
+
   const agents = new Map<string, DemoAgent>();
   const agentOf = (host: string) => {
     const agent = agents.get(host) ?? new DemoAgent(service.url, host);
     agents.set(host, agent);
     return agent;
   };
+
   try {
     for (const [time, run] of storyOf(new Client({ server: service.url, actor: 'operator' }), agentOf)) {
       daysAgo = time;
@@ -38,6 +40,7 @@ export async function startDemo(port: string, fatal: (error: PoolError) => void)
     await service.stop();
     throw error;
   }
+
   // A user may lock the agents out, for example by creating a token. Their hosts then go offline, as real ones would.
   const timer = setInterval(
     () => void Promise.allSettled([...agents.values()].map((each) => each.report())),

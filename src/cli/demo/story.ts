@@ -25,10 +25,11 @@ const CAMERA = {
   mac: '00:40:8c:5e:21:07',
 } as const;
 
-/** The steps, oldest first. */
+/** Returns the steps of the demo's story, oldest first. */
 export function storyOf(operator: Client, agentOf: (host: string) => DemoAgent): Step[] {
   const vms = demoVms();
   const named = (name: string) => vms.filter((vm) => vm.name === name);
+
   const create = async (vm: DemoVm) => {
     const { host, description } = vm;
     for (const id of await agentOf(host).start(vm)) await operator.allocations.update(id, { description });
@@ -42,6 +43,7 @@ export function storyOf(operator: Client, agentOf: (host: string) => DemoAgent):
     await agent.report();
     agent.isRunning = false;
   };
+
   const oldPreviews = vms.filter(({ name, age }) => name.startsWith('preview') && age > 20);
   const misspelled = {
     hostname: 'reports',
@@ -56,6 +58,7 @@ export function storyOf(operator: Client, agentOf: (host: string) => DemoAgent):
       provider: 'router',
       listings: [{ kind: 'address', complete: true, resources: [CAMERA] }],
     });
+
   const steps: Step[] = [
     ...DEMO_NETWORKS.map((network): Step => [DAYS, () => operator.networks.add(network)]),
     [

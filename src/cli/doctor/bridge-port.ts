@@ -49,6 +49,7 @@ export async function withBridgePort<T>(
   const { pid, socket } = guest;
   const port = `ippool-d${process.pid}`;
   const outside = (...args: string[]) => programs.run('ip', ...args);
+
   try {
     const mtu = attribute(bridge, 'mtu');
     await outside(
@@ -71,12 +72,14 @@ export async function withBridgePort<T>(
     if (tag !== undefined) {
       await programs.run('bridge', 'vlan', 'add', 'dev', port, 'vid', String(tag), 'pvid', 'untagged');
     }
+
     // An MTU below 1280 turns off IPv6, so that the namespace sends no IPv6 packets.
     await guest.configure(
       `link set guest mtu 1279 broadcast ${attribute(link, 'address')}`,
       'link set guest up',
       'route add default dev guest',
     );
+
     await waitWhile(() => attribute(port, 'brport/state') !== FORWARDING, WAIT_MS, POLL_MS);
     socket.setBroadcast(true);
     return await use(socket);

@@ -30,8 +30,10 @@ export async function checkDatabase(config: Config, now: () => number): Promise<
         }
         return ok(about, `${address}, version ${version}, ${size}${isLearner ? ', catching up' : ''}`);
       });
+
       // A member that is cut off still lists the nodes and their clocks as they were at that time.
       if (members.some(({ state }) => state && state.leader === undefined)) return findings;
+
       const nodes = await membership.nodes();
       const own = config.member && String(config.member.file.node_id);
       const late = nodes.filter(({ node, clock }) => node !== own && Math.abs(clock - now()) > CLOCK_MS);
@@ -43,6 +45,7 @@ export async function checkDatabase(config: Config, now: () => number): Promise<
           'correct the clock that is wrong',
         );
       });
+
       const names = nodes.map(({ node }) => node).join(', ');
       return [...findings, ok('Nodes', nodes.length === 0 ? 'none runs' : names), ...clocks];
     });

@@ -67,6 +67,7 @@ async function checkFiles(path: string, own: BigIntStats): Promise<Diagnosis[]> 
   if (!names) {
     return [unknown(ABOUT, `the files in ${path} cannot be listed`, 'run ippool doctor as its owner, or as root')];
   }
+
   for (const name of names) {
     const file = join(path, name);
     const found = await lstat(file, { bigint: true }).catch(() => undefined); // a compaction may have deleted it

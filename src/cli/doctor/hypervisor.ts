@@ -67,6 +67,7 @@ function checksFor(settings: AgentSettings, segments: readonly SetupSegment[], p
     return cidrs.flatMap((cidr) => findNetwork(all, currentCidrOf(all, cidr, vrf), vrf) ?? []);
   };
   const isSetUp = ({ dnsmasq }: Binding) => segments.some((segment) => bindingOf(segment).dnsmasq === dnsmasq);
+
   const each =
     <T>(items: readonly T[], check: (item: T) => Diagnosis[] | Promise<Diagnosis[]>) =>
     async () => {
@@ -85,6 +86,7 @@ function checksFor(settings: AgentSettings, segments: readonly SetupSegment[], p
     const finding = await (running ? check(running) : silentAgentProblem(settings, programs));
     return finding ? [finding] : [];
   };
+
   const bridges = bindings.filter(
     ({ libvirt_network, bridge }) => libvirt_network === undefined && bridge !== undefined,
   );

@@ -23,12 +23,14 @@ export function libvirtChecks(
   isSetUp: (binding: Binding) => boolean,
 ): [platform: CheckList, hooks: CheckList] {
   if (!usesHook(settings)) return [{}, {}];
+
   const libvirtd = new Libvirtd(programs);
   const networks = lazily(() => libvirtd.networks().catch((error: unknown) => error as Error));
   const withNetworks = (check: (all: LibvirtNetwork[]) => Diagnosis[] | Promise<Diagnosis[]>) => async () => {
     const all = await networks();
     return all instanceof Error ? [] : check(all);
   };
+
   const checkBound = (all: readonly LibvirtNetwork[], binding: Binding) => {
     const { libvirt_network: name } = binding;
     if (name === undefined) return [];
@@ -41,6 +43,7 @@ export function libvirtChecks(
     return isSetUp(binding) ? finding : doctorOnly('advice', finding);
   };
   const isBound = ({ name }: LibvirtNetwork) => settings.bindings.some((each) => each.libvirt_network === name);
+
   const platform: CheckList = {
     libvirt: {
       code: 'agent',
@@ -59,6 +62,7 @@ export function libvirtChecks(
     },
     pins: { doctorOnly: 'advice', run: withNetworks((all) => checkPins(all.filter(isBound), libvirtd)) },
   };
+
   const hooks: CheckList = {
     hooks: { code: 'hooks', run: () => checkHooks(settings, programs) },
     fencedVms: { code: 'runs_twice', run: () => checkFencedVms(settings, libvirtd) },
@@ -75,6 +79,7 @@ function checkLibvirtNetwork(
   const label = `the network ${name}`;
   if (!network) return problem(about, `${label} does not exist`, REPAIR);
   if (network.live === undefined) return problem(about, `${label} is not active`, REPAIR);
+
   for (const [xml, when] of [
     [network.live, ''],
     [network.stored, 'after its next start, '],
@@ -90,6 +95,7 @@ function checkLibvirtNetwork(
       return problem(about, `${when}${label} does not tell guests to ask DHCP for their IPv6 addresses`, REPAIR);
     }
   }
+
   if (!network.isAutostarted) {
     return warning(about, `${label} does not start at boot`, `virsh net-autostart ${shellWord(name)}`);
   }

@@ -23,6 +23,7 @@ export async function checkPins(networks: readonly LibvirtNetwork[], libvirtd: L
     stored: parseNetworkXml(stored).hosts,
   }));
   if (all.every(({ live, stored }) => live.length + stored.length === 0)) return [];
+
   let domains: readonly DomainDefinition[];
   try {
     domains = await libvirtd.domains();
@@ -32,6 +33,7 @@ export async function checkPins(networks: readonly LibvirtNetwork[], libvirtd: L
   const macs = new Set<string | undefined>(
     domains.flatMap(({ interfaces }) => interfaces.flatMap(({ mac }) => mac ?? [])),
   );
+
   return all.flatMap(({ name, live, stored }) => {
     const findings = live.filter(lacksMac).map((host) => macWarning(name, host, isAmong(stored, host), domains));
     const unused = live.filter((host) => !lacksMac(host) && !macs.has(host.mac));
@@ -40,6 +42,7 @@ export async function checkPins(networks: readonly LibvirtNetwork[], libvirtd: L
       const what = `the network ${name} has ${plural(unused.length, 'static host')} whose MAC no domain has: ${listOf(unused)}`;
       findings.push(offer(ABOUT, what, `to free such an address, remove its entry: ${command}`));
     }
+
     const pending = stored.filter((host) => !isAmong(live, host));
     if (pending.length > 0) {
       const what = `ippool ignores these static hosts until the network ${name} restarts: ${listOf(pending)}`;

@@ -37,6 +37,7 @@ export const observe: Command = {
     if (provider === undefined) {
       throw missingInputError('the provider with --name', 'observe --name kvm7 --type libvirt');
     }
+
     const type = input.text('type');
     const { listings, problems } = await (type === undefined
       ? fromFiles(input, (text) => out.warn(text))
@@ -49,6 +50,7 @@ export const observe: Command = {
       })),
     };
     for (const problem of problems) out.warn(problem);
+
     if (input.on('dry-run')) {
       await out.json(request);
     } else {

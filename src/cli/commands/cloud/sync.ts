@@ -8,8 +8,9 @@ import { type Progress, startProgress } from '../../output/progress.ts';
 import type { ListLayout } from '../../output/table.ts';
 import { viewFlags } from '../../output/view.ts';
 
-/** The first and the longest delay between two polls of a sync's status, in milliseconds. */
+/** The first delay between two polls of a sync's status. */
 const FIRST_POLL_MS = 50;
+/** The delay doubles with each poll, up to this limit. */
 const POLL_INTERVAL_MS = 1000;
 
 const SYNCS: ListLayout<Sync> = {

@@ -128,6 +128,7 @@ async function settingsOf({ input, env }: Context): Promise<AgentSettings> {
     const text = input.text(flag);
     return text === undefined ? undefined : resolve(text);
   };
+
   const config = input.text('config');
   const dnsmasq = pathOf('dnsmasq');
   const binding = defined({ dnsmasq, networks: input.list('network'), vrf: input.text('vrf') });
@@ -136,6 +137,7 @@ async function settingsOf({ input, env }: Context): Promise<AgentSettings> {
       '--dnsmasq, with --network and --vrf, takes the place of a settings file: use either --dnsmasq or the file';
     throw new PoolError('usage', text, { field: '--dnsmasq' });
   }
+
   const file =
     dnsmasq === undefined
       ? readAgentSettingsFile(config ?? DEFAULT_SETTINGS_FILE)
@@ -148,6 +150,7 @@ async function settingsOf({ input, env }: Context): Promise<AgentSettings> {
     ca_file: pathOf('cacert'),
     state_dir: pathOf('state'),
   });
+
   try {
     return withDefaults(checkSettings({ ...variables, ...file, ...flags }));
   } catch (cause) {

@@ -51,11 +51,13 @@ export const backup: Command = {
     const every = input.seconds('every');
     const keep = input.whole('keep', 1, 100_000);
     if (every !== undefined && every < 1) throw flagError('every', 'must be at least 1s');
+
     const [{ printBackup, writeBackup }, { isFolder }] = await Promise.all([
       import('../../backup/write.ts'),
       import('../../backup/series.ts'),
     ]);
     const isSeries = (every ?? keep) !== undefined || (await isFolder(path));
+
     if (path === '-') {
       if (isSeries) throw new PoolError('usage', '--every and --keep need a folder instead of -', { field: '--every' });
       if (out.stdout.isTTY === true) {
@@ -80,6 +82,7 @@ async function writeSeries(context: Context, folder: string, every?: number, kee
     import('../../backup/series.ts'),
     import('../../backup/schedule.ts'),
   ]);
+
   await makeSeries(folder);
   const now = () => Date.now();
   const write = async () => {
@@ -88,6 +91,7 @@ async function writeSeries(context: Context, folder: string, every?: number, kee
     if (keep !== undefined) await prune(folder, file, keep, now());
   };
   if (every === undefined) return write();
+
   const { out, printError } = context;
   await repeat(write, {
     every: every * 1000,

@@ -64,13 +64,16 @@ export const clusterRemoveNode: Command = {
         'The cluster has no quorum, so it cannot remove a node. Start the nodes that are down. If they are gone for good, see docs/guides/host-failure.md',
       );
     }
+
     const member = status.members.find(({ member_id, raft_addr }) => [member_id, raft_addr].includes(node));
     const name = String(member?.node_id ?? node);
     const isOwn = status.has_leader && status.role !== 'client' && name === String(status.node_id);
     const client = isOwn ? await clientForOwnRemoval(connected, context) : connected.client;
     const tokens = status.has_leader ? await client.tokens.list() : [];
+
     await client.cluster.remove(node);
     await out.value({ node_id: node }, `Node ${node} removed`);
+
     for (const token of tokensOfNode(name, tokens)) {
       if (await revokeOrWarn(client, token, out)) out.note(`Revoked its token ${token}.`);
     }

@@ -73,6 +73,7 @@ export const journalSetTime: Command = {
   run: async ({ input, out }) => {
     const { operand: dir = '' } = input;
     const { offline, FIRST_SET } = await import('../../../server/wiring/offline.ts');
+
     const now = Date.now();
     const time = Date.parse(input.time('to', 'past') ?? new Date(now).toISOString());
     if (time < FIRST_SET) {
@@ -81,6 +82,7 @@ export const journalSetTime: Command = {
     if (time > now && now >= FIRST_SET) {
       throw flagError('to', 'must not be in the future: set the clock of this machine');
     }
+
     const text = new Date(time).toISOString();
     const isDry = input.on('dry-run');
     const { counts, isAny, backup } = isDry
@@ -90,6 +92,7 @@ export const journalSetTime: Command = {
       await out.line(`${dir}: nothing is later than ${text}`);
       return 0;
     }
+
     for (const [kind, count] of counts) await out.line(`${String(count).padStart(8)} ${kind} later than ${text}`);
     if (backup === undefined) await out.line('Nothing was changed. Without --dry-run, they begin at that time.');
     else await out.line(`done  they begin at that time; the files from before are in ${backup}`);

@@ -43,6 +43,7 @@ export const migrate: Command = {
     const from = placeOf(input, 'from');
     const to = placeOf(input, 'to');
     if (from?.kind === to?.kind || !from || !to) throw locationsError();
+
     const [{ emptyReducers, withClusterSource, withClusterState }, { toCluster, fromCluster, betweenClusters }] =
       await Promise.all([import('../../../server/wiring/offline.ts'), import('../../../server/migration/migrate.ts')]);
     const registry = emptyReducers();
@@ -52,6 +53,7 @@ export const migrate: Command = {
       // With --json, scripts parse all of stderr as one error.
       if (!out.isJson) out.warn(NO_HISTORY);
     };
+
     if (from.kind === 'folder') onNoHistory();
     const summary = await (from.kind === 'folder'
       ? clusterAt(to, (cluster) => toCluster(from.value, cluster, registry))
@@ -60,6 +62,7 @@ export const migrate: Command = {
             ? fromCluster(cluster, to.value, registry, Date.now(), onNoHistory)
             : clusterAt(to, (other) => betweenClusters(cluster, other, registry, onNoHistory)),
         ));
+
     await out.value(
       summary,
       `Moved from ${databaseNameOf(from)} to ${databaseNameOf(to)}. Both have the same content`,

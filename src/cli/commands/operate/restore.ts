@@ -67,6 +67,7 @@ export const restore: Command = {
         'restore needs one of --db DIR, --etcd URLS, --postgres URL, and --node-data DIR; or --dry-run, which only checks the backup';
       throw new PoolError('usage', text, { field: '--db' });
     }
+
     const [
       { emptyReducers, withClusterState, withNewMember },
       { disarm, loadBackup, restoreCluster, restoreFolder },
@@ -76,15 +77,18 @@ export const restore: Command = {
       import('../../../server/migration/restore.ts'),
       import('../../backup/open.ts'),
     ]);
+
     if (place && place.kind !== 'folder' && input.on('replace')) {
       const text =
         '--replace works only with --db: in a database, restore to an unused --etcd-prefix or --postgres-schema';
       throw new PoolError('usage', text, { field: '--replace' });
     }
+
     return withFile(named, async (file, path) => {
       if (place?.kind === 'folder') await refuseNodeFolder(place.value, file === path ? file : 'FILE');
       const loaded = await loadBackup(path, emptyReducers(), file);
       const { head, counts, summary } = loaded;
+
       const now = Date.now();
       const keepIn = input.on('replace')
         ? `before-restore-${new Date(now).toISOString().replaceAll(':', '-')}`
@@ -97,6 +101,7 @@ export const restore: Command = {
       };
       const changes = new Set(disarm(loaded, now).map(({ type }) => type));
       if (place && !isDry) await restoreTo(place);
+
       const { created, position, application } = head;
       const title = place && !isDry ? `Restored ${file} to ${databaseNameOf(place)}` : `${file} is sound`;
       await out.value({ file, created, position, application, history: counts.history, ...summary }, title, [
@@ -104,6 +109,7 @@ export const restore: Command = {
         ...summaryFactsOf(summary, out),
         ['History', `${counts.history} changes`],
       ]);
+
       if (place && !isDry && !out.isJson) {
         await out.line(
           `Hint: addresses allocated after ${created} are free again. First keep VMs from starting on each host without an agent, until its VMs have their addresses back. See "After a restore" in docs/operate/backup.md`,

@@ -24,22 +24,26 @@ export async function checkFirewallOf(
   if (!cidr || !own || bridge === undefined || cidr.prefixLength > 30) {
     return [unknown(FIREWALL, `${name}: testing the rules needs an IPv4 subnet that this host shares with its guests`)];
   }
+
   const served = servedLines(dnsmasq, 'dhcp').map((line) => line.split(',')[2] ?? '');
   const spare = [lastHost(cidr), lastHost(cidr) - 1n, firstHost(cidr)].map((value) => formatAddress(4, value));
   const [guestIp = '', neighborIp] = new Set(
     [...preferred, ...served, ...spare].filter((ip) => ip !== own.ip && isIn(cidr, ip)),
   );
+
   const resolvers = servedLines(dnsmasq, 'options').flatMap(
     (line) => line.split('option:dns-server,')[1]?.split(',') ?? [],
   );
   // To dnsmasq, 0.0.0.0 means its own address.
   const usesHostDns = resolvers.length === 0 || resolvers.some((ip) => ip === own.ip || ip === '0.0.0.0');
+
   let uplink: string | undefined;
   try {
     uplink = libvirt_network === undefined ? undefined : await natUplinkOf(libvirt_network, programs);
   } catch (error) {
     return [unknown(FIREWALL, `${name}: cannot tell whether it needs NAT: ${(error as Error).message}`)];
   }
+
   const { prefixLength } = cidr;
   return checkFirewall({ bridge, prefixLength, hostIp: own.ip, guestIp, neighborIp, uplink, usesHostDns }, programs);
 }

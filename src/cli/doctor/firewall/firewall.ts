@@ -34,6 +34,7 @@ export async function checkFirewall(path: GuestPath, programs: Programs): Promis
     const what = `${bridge}: IP forwarding is off, so guests reach nothing outside their network`;
     return [problem(FIREWALL, what, 'sysctl -w net.ipv4.ip_forward=1')];
   }
+
   let rules: Dump[];
   let answers: TrialAnswers;
   try {
@@ -42,12 +43,14 @@ export async function checkFirewall(path: GuestPath, programs: Programs): Promis
   } catch (error) {
     return [unknown(FIREWALL, `${bridge}: cannot test a copy of the rules: ${(error as Error).message}`)];
   }
+
   const text = rules.map((dump) => dump.text).join('\n');
   const faults = [...dnsFaultsOf(path, answers, text), ...forwardingFaultsOf(path, answers, text)];
   if (faults.some(({ level }) => level !== 'unknown') && SPECIFIC_RULE.test(text)) {
     return faults.map(({ what }) => unknown(FIREWALL, `${what}, unless the rules for single guests let it pass`));
   }
   if (faults.length > 0) return faults;
+
   const passed = [
     ...(usesHostDns ? ['DNS'] : []),
     ...(neighborIp === undefined ? [] : ['bridged traffic']),

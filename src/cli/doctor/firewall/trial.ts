@@ -12,19 +12,18 @@ import type { Programs } from '../../setup/programs.ts';
 import { Namespace } from '../namespace.ts';
 import type { Dump } from './rules.ts';
 
-/** The two ends of the uplink, from a range for documentation (RFC 5737). */
+/** The host's end of the uplink, from a range for documentation (RFC 5737). */
 const UPLINK_IP = '203.0.113.1';
+/** The far end of the uplink. */
 const OUTSIDE_IP = '203.0.113.2';
 /** Except for DHCP, all packets go to the port of DNS, which a firewall is most likely to leave open for guests. */
 const PORT = 53;
 const DHCP_SERVER_PORT = 67;
 const DHCP_CLIENT_PORT = 68;
 const NO_NETWORK = 'the test network does not work even without the rules';
-/**
- * How many times a test packet is sent at most: `FIRST_ATTEMPTS` before the rules are loaded, while the new links come up, and `ATTEMPTS`
- * afterwards.
- */
+/** The maximum number of times that a test packet is sent before the rules are loaded, while the new links come up. */
 const FIRST_ATTEMPTS = 100;
+/** The maximum number of times that a test packet is sent once the rules are loaded. */
 const ATTEMPTS = 5;
 const ANSWER_MS = 150;
 const POLL_MS = 5;
@@ -60,6 +59,7 @@ export async function tryRules(layout: TrialLayout, rules: readonly Dump[], prog
     if (port === PORT) answerIn(namespace);
     return namespace;
   };
+
   try {
     const host = await open(PORT);
     const guest = await open(0);
@@ -67,11 +67,13 @@ export async function tryRules(layout: TrialLayout, rules: readonly Dump[], prog
       await host.configure(`link add ${link} up type veth peer name eth0 netns ${other.pid}`);
       await other.configure('link set eth0 up', `address add ${address} dev eth0`, `route add default via ${router}`);
     };
+
     await host.configure(
       `link add name ${bridge} up type bridge`,
       `address add ${hostIp}/${prefixLength} dev ${bridge}`,
     );
     await plug(guest, `name vnet-guest master ${bridge}`, `${guestIp}/${prefixLength}`, hostIp);
+
     const targets: [keyof TrialAnswers, string][] = [['host', hostIp]];
     if (neighborIp !== undefined) {
       await plug(await open(PORT), `name vnet-neighbor master ${bridge}`, `${neighborIp}/${prefixLength}`, hostIp);
@@ -83,9 +85,11 @@ export async function tryRules(layout: TrialLayout, rules: readonly Dump[], prog
       await host.run(['tee', FORWARDING], '1');
       targets.push(['outside', OUTSIDE_IP]);
     }
+
     if (Object.keys(await ask(guest, targets, 'before', FIRST_ATTEMPTS)).length < targets.length) {
       throw new Error(NO_NETWORK);
     }
+
     if (readTextIfExists(BRIDGE_NETFILTER) !== undefined) {
       await host.run(['tee', BRIDGE_NETFILTER], isFiltered(bridge) ? '1' : '0');
     }
