@@ -33,6 +33,7 @@ export async function runCommand(
     return new Output(streams, view, () => (names ??= NetworkNamer.load(connection?.client, typed)));
   };
   const out = outputTo(io);
+
   const reportOf = (error: unknown) => errorReportOf(error, { isJson: out.isJson, command });
   const printError = (error: unknown) => out.note(reportOf(error));
   const fatal = (error: unknown) => {
@@ -44,6 +45,7 @@ export async function runCommand(
     if (!warnings.has(text)) out.warn(text);
     warnings.add(text);
   };
+
   const client = async () => {
     const { connect, withAgentSettings } = await import('./connect/connection.ts');
     const isUnchanged = command.missingFolder === 'create' && input.on('dry-run');
@@ -56,6 +58,7 @@ export async function runCommand(
     await checkProviders(connection.client, command.flags, input, onWarning);
     return connection.client;
   };
+
   const context = { input, out, env: io.env, printError, client, commands };
   try {
     if (input.on('watch')) {

@@ -41,6 +41,7 @@ export async function checkResolver(
       ? ((await leastKnownOf(vms.filter(isOurs), programs)) ?? vms[0])
       : leasedVmOf(segment, vms);
   if (!vm) return [];
+
   const { ip, name } = vm;
   const [short = name] = name.split('.');
   const [byShort, byName] = await Promise.all([lookUp([short], programs), lookUp([name], programs)]);
@@ -49,6 +50,7 @@ export async function checkResolver(
     const what = `${subject} resolves ${short}, but the router may know that name without ippool`;
     return [unknown(ABOUT, what, 'start a new VM, and run ippool doctor again')];
   }
+
   if (byShort.includes(ip)) return [ok(ABOUT, `${subject} resolves ${short} to ${ip}`)];
   if (byName.includes(ip)) {
     const what = `${subject} resolves ${name} to ${ip}`;
@@ -58,6 +60,7 @@ export async function checkResolver(
     }
     return [offer(ABOUT, what, `to use ${short} alone, add ${name.slice(short.length + 1)} to its search domains`)];
   }
+
   const what = `${subject} does not resolve ${name} to ${ip}`;
   const remedy = await remedyFor(segment, vm, programs, repair);
   return [dedicated_domain === undefined ? offer(ABOUT, what, remedy) : unknown(ABOUT, what, remedy)];

@@ -32,10 +32,12 @@ export async function checkService({ client, dir, hasHandshake, now, withNames }
   const holder = dir === undefined ? undefined : await processUsing(dir);
   const user = holder === 0 ? 'another process' : `process ${holder ?? ''}`;
   const used = holder === undefined ? '' : `, although ${user} uses ${dir ?? ''}`;
+
   try {
     const health = await client.health();
     if (!isOurHealth(health)) return [otherServerProblem(client, 200)];
     if (health.lost_quorum) return [quorumProblem(await withNames(health.lost_quorum))];
+
     const { status, reason = '', version } = health;
     const text = `${client.server}, version ${version}`;
     const service =
@@ -49,6 +51,7 @@ export async function checkService({ client, dir, hasHandshake, now, withNames }
       return [steppedDownProblem(client.server, String(error.details.successor))];
     }
     if (error instanceof ApiError) return [problem(about, `${client.server}: ${error.message}`, 'see its log')];
+
     if (hasHandshake) {
       return [
         connectionProblem(about, error as Error, 'pass its CA certificate with --cacert, or renew its certificate'),

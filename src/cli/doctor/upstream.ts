@@ -35,6 +35,7 @@ export async function checkUpstreams(binding: Binding): Promise<Diagnosis[]> {
   const name = libvirt_network ?? bridge ?? dnsmasq;
   const own = readOwnAddresses();
   const isOwn = (ip: string) => own.some((each) => each.ip === ip);
+
   // A more distant server is also silent at a site without the internet.
   const isNear = (server: string) => {
     const [ip = ''] = server.split('#');
@@ -56,11 +57,13 @@ export async function checkUpstreams(binding: Binding): Promise<Diagnosis[]> {
     const remedy = `if only this host cannot reach it, as with macvlan, use status --check --ignore resolver. Otherwise, start it, or run this where you are logged in: ippool network update ${networkWordsOf(network, vrf === DEFAULT_VRF ? undefined : vrf)} --dns-servers ADDRESS`;
     return (await areGone(servers)) ? [warning(ABOUT, what, remedy)] : [];
   }
+
   const configuration = configurationOf(pid);
   // A network without a gateway has this option without a value.
   const routers = options.filter((line) => line.includes('option:router'));
   const isIsolated = routers.length > 0 && routers.every((line) => line.endsWith('option:router'));
   if (isIsolated || resolverFamiliesOf(configuration).length > 0) return [];
+
   const upstreams = [...upstreamsOf(configuration), ...named].filter((ip) => !isOwn(ip));
   const what = `${name}: guests resolve no outside names, because dnsmasq forwards to ${upstreams.join(' or ')}, which does not answer`;
   const remedy = "start that server, or replace it in this host's DNS settings (/etc/resolv.conf)";

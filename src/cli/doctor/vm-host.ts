@@ -28,11 +28,13 @@ export async function checkHostOfVm(chain: Chain, vm: Vm | undefined, env: NodeJ
   const settings = process.getuid?.() === 0 ? localAgent() : undefined;
   const seemsOnline = chain.links.some(({ link, status }) => link === 'agent' && status === 'ok');
   if (!vm || !settings || !usesHook(settings) || !seemsOnline) return { firewall };
+
   const { host, nics } = vm;
   const status = await readAgentStatus(settings.socket);
   if (host !== (status?.agent ?? settings).host) return { firewall };
   if (!status) return { silentHost: host, firewall };
   if (!isGuestRunning(chain)) return { firewall };
+
   const { bindings } = status.agent;
   const programs = new Programs(env);
   const served = bindings.flatMap(({ dnsmasq, bridge, networks }) => {
@@ -40,6 +42,7 @@ export async function checkHostOfVm(chain: Chain, vm: Vm | undefined, env: NodeJ
     return networks.map((cidr) => ({ cidr, vrf, bridge }));
   });
   const probes = await probeVm(vm, served, hypervisorOf(settings), programs);
+
   const ips = nics.flatMap(({ addresses }) => addresses.map(({ ip }) => ip));
   for (const binding of bindings) {
     const cidrs = binding.networks.flatMap((text) => parseCidr(text) ?? []);

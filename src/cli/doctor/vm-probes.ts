@@ -59,6 +59,7 @@ async function probeNetwork(vm: Vm, { cidr: network, vrf, bridge }: ServedNetwor
     .flatMap(({ mac, addresses }) => addresses.map((address) => ({ ...address, hasMac: mac !== null })))
     .filter((each) => each.network === network && each.vrf === vrf && !each.floating && each.end_ip === undefined);
   if (!cidr || addresses.length === 0) return [];
+
   const gateways = new Set(
     addresses.flatMap(({ gateway }) => (gateway !== null && isIn(cidr, gateway) ? gateway : [])),
   );
@@ -66,10 +67,12 @@ async function probeNetwork(vm: Vm, { cidr: network, vrf, bridge }: ServedNetwor
     ...addresses.map(({ ip, hasMac }): Target => ({ target: 'guest', ip, hasMac })),
     ...Array.from(gateways, (ip): Target => ({ target: 'gateway', ip })),
   ];
+
   const isOwn = ({ ip }: Target) => own.some((address) => address.ip === ip);
   const skipAll = (reason: string) => targets.map((each) => skipped(each, `Cannot ask for ${each.ip}: ${reason}`));
   const from = attachmentTo(cidr, own, bridge);
   if (!from) return skipAll(`${bridge ?? 'this host'} has no address in ${network}`);
+
   try {
     const answers = await ask(from, [...new Set(targets.filter((each) => !isOwn(each)).map(({ ip }) => ip))]);
     return targets.map((each) =>

@@ -40,6 +40,7 @@ async function accountsIn(file: string, choices: readonly ColumnChoice[], warn: 
   if (tables.every(({ header }) => count(header.cells) === 0)) {
     throw fileError(file, `has no "key" column (${headingsOf(tables[0])}): name it with --map 'HEADING=key'`);
   }
+
   const accounts = new Map<string, AccountRequest>();
   for (const table of tables) {
     const name = tableNameOf(table, file);
@@ -47,6 +48,7 @@ async function accountsIn(file: string, choices: readonly ColumnChoice[], warn: 
       warn(`Ignored ${name}: it has no "key" column`);
       continue;
     }
+
     const reader = new ColumnReader(matchColumns(table.header, FIELDS, choices, name));
     for (const row of table.rows) {
       const { regions, labels: labelText, ...texts } = reader.read(row);
@@ -54,6 +56,7 @@ async function accountsIn(file: string, choices: readonly ColumnChoice[], warn: 
       if (labelText !== undefined && !labels) {
         warn(`Ignored the labels in line ${row.line} of ${name}: write them as team=web,cost=7`);
       }
+
       const checked = checkAccount({
         ...Object.fromEntries(Object.entries(texts).map(([field, cell = '']) => [field, unescapeFormula(cell)])),
         // CloudPAM separates regions with `|`.
@@ -64,6 +67,7 @@ async function accountsIn(file: string, choices: readonly ColumnChoice[], warn: 
         const text = `${name}: line ${row.line} is refused, so nothing was changed: ${checked.problem.message}`;
         throw new PoolError('invalid_request', text, { field: 'FILE', line: row.line });
       }
+
       const { key } = checked.value;
       if (accounts.has(key) && !isDeepStrictEqual(accounts.get(key), checked.value)) {
         throw lineError(name, row.line, `repeats the key ${key} with other values: remove one of the rows`);

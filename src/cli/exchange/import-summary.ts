@@ -57,6 +57,7 @@ export async function reportImport(out: Output, summary: PrintedImport): Promise
   const { refused, leftOut, changed, lists } = importOutcomeOf(totals, source);
   const placed = <T extends RowNote>(note: T) => ({ ...note, ...source?.placeOf(note.line) });
   const describe = (note: RowNote) => oneLine(`${describePlace(placed(note))}: ${note.reason}`);
+
   if (out.isJson) {
     const notes = { changed: changed.map(placed), left_out: leftOut.map(placed), refused: refused.map(placed) };
     await out.json({
@@ -69,6 +70,7 @@ export async function reportImport(out: Output, summary: PrintedImport): Promise
   } else if (isDry) {
     await out.list(lists, ROWS);
   }
+
   for (const note of withoutRepeats(refused, source)) out.note(`${file}: ${describe(note)} (${note.code})`);
   if (!out.isJson) {
     for (const note of changed) await out.line(`Changed ${describe(note)}`);
@@ -79,6 +81,7 @@ export async function reportImport(out: Output, summary: PrintedImport): Promise
     const flag = `--add-network ${source?.suggestedNetworks.join()}`;
     out.warn(`${missing}. Check the prefix lengths, and repeat the import with ${flag}`);
   }
+
   if (refused.length > 0) {
     const rows = `${plural(refused.length, 'row')} refused`;
     const text =
@@ -88,6 +91,7 @@ export async function reportImport(out: Output, summary: PrintedImport): Promise
     out.note(`ippool: ${text}`);
     return EXIT_REFUSED;
   }
+
   if (!out.isJson) await out.line(importSentenceOf(totals, leftOut.length, isDry ? 'Would import' : 'Imported'));
   const nothing = describeNothing(totals, source);
   if (nothing !== undefined) out.warn(`${file}: ${nothing}`);

@@ -31,6 +31,7 @@ export async function warnOfNamesakes(command: Command, { input, out }: Context,
     ? input.operands
     : [input.flags.vm].filter((text) => typeof text === 'string');
   if (typed.length === 0) return;
+
   const vrf = input.text('vrf');
   const areIds = typeof takesOnlyVmIds === 'function' ? takesOnlyVmIds(input) : takesOnlyVmIds;
   for (const [text, ids] of await findNamesakes(client, typed, vrf, areIds)) {
@@ -46,6 +47,7 @@ export async function warnOfNamesakes(command: Command, { input, out }: Context,
     const remedy = handover ? `To give the address to that VM, run: ${handover}` : adviceFor(id, command, input);
     out.warn(`${describeNamesakes(text, ids)}. ${remedy}`);
   }
+
   const [only = '', second] = typed;
   if (!areIds || second !== undefined || !/^\d+$/.test(only)) return;
   const guest = await client.vms.getByVmid(only, { vrf }).catch(() => undefined);

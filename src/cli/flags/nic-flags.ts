@@ -46,6 +46,7 @@ function parseNics(parts: readonly string[]): NicRequest[] {
       nic[key] = value;
     }
   }
+
   const bare = nics.find(({ networks }) => networks.length === 0);
   if (bare) throw flagError('nic', `needs a network for ${bare.name}, such as ${bare.name},network=lan`);
   return nics;

@@ -21,18 +21,21 @@ export function complete(line: readonly string[], commands: readonly Command[]):
   const before = line.slice(0, -1);
   const { command, operands } = parseLine(before, commands);
   if (!command) return startingWith(current, wordsAfter(operands[0], commands));
+
   const flags = flagsOf(command);
   const [name, value] = /^(--[^=]+)=(.*)$/.exec(current)?.slice(1) ?? [before.at(-1), current];
   const flag = flags.find((one) => `--${one.name}` === name || `-${one.short ?? '-'}` === name);
   if (flag && flag.kind !== 'switch') {
     return valuesOf(flag, value ?? '', current.startsWith('--') ? `${name ?? ''}=` : '');
   }
+
   if (current.startsWith('-')) {
     return startingWith(current, [
       ...flags.map((one) => ({ text: `--${one.name}`, help: one.help })),
       { text: '--help', help: 'Describe the command' },
     ]);
   }
+
   if (command.words === 'help') return startingWith(current, wordsAfter(operands.at(-1), commands));
   return command.operandChoices
     ? startingWith(

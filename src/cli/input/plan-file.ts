@@ -85,9 +85,11 @@ function prepare(root: unknown, refuse: (node: Node, problem: string) => PoolErr
   /** The size of each anchored value in characters. It is Infinity while that value is being visited, which detects a cycle. */
   const anchors = new Map<string, number>();
   let aliases = 0;
+
   const sizeOf = (node: unknown, depth: number, isText: boolean): number => {
     if (!isNode(node)) return 1;
     if (depth > DEPTH_LIMIT) throw refuse(node, `is nested deeper than the limit of ${DEPTH_LIMIT} levels`);
+
     if (isAlias(node)) {
       const size = anchors.get(node.source);
       if (size === undefined) {
@@ -97,6 +99,7 @@ function prepare(root: unknown, refuse: (node: Node, problem: string) => PoolErr
       if (++aliases > MAX_ALIASES) throw refuse(node, `exceeds the limit of ${MAX_ALIASES} aliases`);
       return size;
     }
+
     if (node.anchor !== undefined) anchors.set(node.anchor, Infinity);
     let size = 1;
     if (isScalar(node)) {
@@ -113,6 +116,7 @@ function prepare(root: unknown, refuse: (node: Node, problem: string) => PoolErr
         size += sizeOf(key, depth + 1, false) + sizeOf(value, depth + 1, isText || TEXT_FIELD.test(name));
       }
     }
+
     if (size > BULK_BODY_LIMIT) {
       throw refuse(
         node,
@@ -122,6 +126,7 @@ function prepare(root: unknown, refuse: (node: Node, problem: string) => PoolErr
     if (node.anchor !== undefined) anchors.set(node.anchor, size);
     return size;
   };
+
   sizeOf(root, 0, false);
 }
 

@@ -55,6 +55,7 @@ export async function readFiles(
   const servers: (readonly ObservedAddress[])[] = [];
   const sheets: PhpIpamRow[][] = [];
   let isPartial = false;
+
   // The glob `kea-leases4.csv*` also matches Kea's older files. Skip them here: read on their own, they would revive released leases.
   const older = new Set(files.flatMap(olderKeaFiles).map((file) => resolve(file)));
   for (const file of files.filter((each) => !older.has(resolve(each)))) {
@@ -77,8 +78,10 @@ export async function readFiles(
     }
     isPartial ||= served?.fixed?.skipped.some(({ hidesHosts }) => hidesHosts) ?? false;
   }
+
   if (columns.length > 0 && sheets.length === 0) throw flagError('map', 'needs a table, such as an export of phpIPAM');
   if (isPartial) warn('Hosts in other files may be missing, so nothing is marked as stale');
+
   const rows = sheets.flat();
   const addresses = new Map(servers.flat().map((each) => [each.id, each]));
   const kinds: ResourceKind[] = sheets.length > 0 ? ['network', 'subnet'] : [];

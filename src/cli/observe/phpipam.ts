@@ -37,7 +37,7 @@ const FIELDS: Vocabulary = Object.fromEntries(
   ]),
 );
 
-/** Reads either export. @throws PoolError `import_refused` that names the line, `usage` */
+/** Reads phpIPAM's export of subnets or of addresses. @throws PoolError `import_refused` that names the line, `usage` */
 export async function readPhpIpam(
   content: FileContent,
   file: string,
@@ -58,12 +58,14 @@ export async function readPhpIpam(
     const remedy = "export it from phpIPAM in English, or name the column with --map 'HEADING=ip'";
     throw fileError(file, `is not a lease file, and has no "Subnet" or "IP Address" column: ${remedy}`);
   }
+
   return tables.flatMap((table) => {
     const name = tableNameOf(table, file);
     if (count(table.header.cells) === 0) {
       warn(`Ignored ${name}: it has no "Subnet" or "IP Address" column`);
       return [];
     }
+
     const columns = matchColumns(table.header, FIELDS, choices, name);
     const reader = new ColumnReader(columns);
     const hasAddresses = columns.some(({ field }) => field === 'ip');
@@ -115,6 +117,7 @@ function resourcesOf(network: PhpIpamRow['network'], rows: readonly PhpIpamRow[]
   const { outermost, innermost } = splitNested(rows.flatMap(({ cidr }) => cidr ?? []));
   const subnets = new Map<string, ObservedSubnet>();
   const addresses = new Map<string, ObservedAddress>();
+
   for (const { cidr, name, address, isGateway } of rows) {
     const text = cidr ? formatCidr(cidr) : '';
     const subnet = innermost.has(text) ? `${network.id}/${text}` : undefined;
@@ -129,6 +132,7 @@ function resourcesOf(network: PhpIpamRow['network'], rows: readonly PhpIpamRow[]
         ...known,
       });
     }
+
     if (address) {
       const id = `${network.id}/${address.ip}`;
       addresses.set(id, {
@@ -141,6 +145,7 @@ function resourcesOf(network: PhpIpamRow['network'], rows: readonly PhpIpamRow[]
       });
     }
   }
+
   const whole: ObservedNetwork = { kind: 'network', ...network, cidrs: outermost.sort() };
   return [whole, ...subnets.values(), ...addresses.values()];
 }

@@ -100,10 +100,12 @@ function forTerminal<T>(columns: readonly OutputColumn<T>[], first: readonly T[]
         (lines?.(item) ?? [readable(item)]).map((text) => printable(text)),
       ),
     );
+
   const heads = columns.map(({ head }) => head);
   const measured = [heads, ...first.flatMap(rowsOf)];
   let fitted = fit(columns, measured, available);
   let blank = blankColumnsIn(measured);
+
   const mayCut = (at: number) => available < Infinity && columns[at]?.shrinksTo !== undefined;
   const line = (cells: readonly string[], paint: (text: string, at: number) => string) =>
     fitted
@@ -116,6 +118,7 @@ function forTerminal<T>(columns: readonly OutputColumn<T>[], first: readonly T[]
       })
       .join('  ');
   const head = () => line(heads, (text) => color.bold(text));
+
   // A later row may need another column, or a wider one, as an IPv6 address does after a thousand IPv4 addresses.
   const needsRoom = (cells: readonly string[]) =>
     blank.some((at) => cells[at] !== '') ||
@@ -127,6 +130,7 @@ function forTerminal<T>(columns: readonly OutputColumn<T>[], first: readonly T[]
         return width === undefined ? [text] : wrap(text, 0, width).split('\n');
       }),
     );
+
   const linesOf = (item: T) => {
     const rows = rowsOf(item);
     const before = fitted;
@@ -135,6 +139,7 @@ function forTerminal<T>(columns: readonly OutputColumn<T>[], first: readonly T[]
       fitted = fit(columns, measured, available);
       blank = blankColumnsIn(measured);
     }
+
     const hasSameColumns = fitted.length === before.length && fitted.every(({ at }, place) => at === before[place]?.at);
     const paint = (text: string, at: number) => {
       const name = columns[at]?.color?.(item);

@@ -79,11 +79,13 @@ export function fit(
   const least = ({ at, shrinksTo = Infinity }: (typeof kept)[number]) =>
     Math.min(natural[at] ?? 0, shrinksTo, kept.length === 2 && shrinksTo < Infinity ? BESIDE_ONE : Infinity);
   const sum = (widths: readonly number[]) => widths.reduce((total, width) => total + width + GAP, -GAP);
+
   while (kept.length > 1 && sum(kept.map(least)) > available) {
     const highest = Math.max(...kept.map(({ rank }) => rank));
     const dropped = kept.findLast(({ rank }) => rank === highest); // drop only one, even if several have this rank
     kept = kept.filter((column) => column !== dropped);
   }
+
   // Give the spare width to the shortened columns, beginning with those that need the least, so that many are shown in full. Those that
   // stay shortened share the rest. Free text in the last column gets all that remains, because later rows may have longer text.
   let spare = Math.max(0, available - sum(kept.map(least)));
@@ -94,12 +96,14 @@ export function fit(
     spare -= width - least(column);
     return { at, width, need: whole - width };
   });
+
   const widths = new Map<number, number>();
   for (const { at, width, need } of grown.sort((a, b) => a.need - b.need)) {
     const extra = need <= spare ? need : Math.floor(spare / (kept.length - widths.size));
     spare -= extra;
     widths.set(at, width + extra);
   }
+
   return kept.map(({ at, shrinksTo }, place) => {
     const rest = place === kept.length - 1 && shrinksTo !== undefined && spare < Infinity ? spare : 0;
     return { at, width: Math.min((widths.get(at) ?? 0) + rest, available) };

@@ -102,11 +102,13 @@ export function tokenize(argv: readonly string[], flags: readonly Flag[], comman
   const words = [...argv];
   // A word such as `-1` counts as a value, so that the error for `-k -1` names the flag instead of an unknown flag `-1`.
   const takeValue = () => (/^-\D/.test(words[0] ?? '') ? undefined : words.shift());
+
   let after: 'switch' | undefined;
   for (let word = words.shift(); word !== undefined; word = words.shift()) {
     const { name, value, rest } = splitFlag(word, flags);
     const flag = flags.find((each) => spellingsOf(each).includes(name));
     const negated = flags.find((each) => spellingsOf(each).includes(name.replace(/^--no-/, '--')));
+
     if (word === '--') {
       tokens.push(...words.splice(0).map((text) => ({ kind: 'operand', text, after: 'dashes' }) as const));
     } else if (word === '-' || !word.startsWith('-')) {
@@ -117,11 +119,11 @@ export function tokenize(argv: readonly string[], flags: readonly Flag[], comman
       tokens.push({ kind: 'flag', flag, value: value ?? (flag.kind === 'switch' ? 'true' : takeValue()) });
     } else if (negated) {
       tokens.push({ kind: 'flag', flag: negated, value: negated.kind === 'switch' ? 'false' : undefined });
-    }
-    // Take the value of an unknown flag too. In `--sever URL list`, this finds the command, so the error can suggest one of its flags.
-    else {
+    } else {
+      // Take the value of an unknown flag too. In `--sever URL list`, this finds the command, so the error can suggest one of its flags.
       tokens.push({ kind: 'unknown', name, value: value ?? (mayTakeValue(name, commands) ? takeValue() : undefined) });
     }
+
     if (rest !== undefined) words.unshift(rest);
     after = flag?.kind === 'switch' && !name.startsWith('--') ? 'switch' : undefined;
   }

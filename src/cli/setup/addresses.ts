@@ -43,15 +43,18 @@ export async function adoptionSteps(
       for await (const allocation of client.allocations.list({ network, vrf })) allocations.push(allocation);
       reservations.push(...(await client.networks.reservations(network, { vrf })));
     }
+
     const reserved = reservations.map(({ range }) => range);
     const reservedBySetup = (ip: string) =>
       reservations.find(({ range, kind }) => range === ip && kind === 'preexisting');
-    // A run that fails may empty the neighbor table. The next run must not go back to the lease that the first has overruled and reserved.
+    // An earlier run may have overruled a lease by the neighbor table, reserved its address, and then failed, which can empty that
+    // table. Ignore such a lease, so that the VM keeps the address that the earlier run allocated.
     const wasOverruled = ({ ip, vm, isSeen }: VmAddress) =>
       !isSeen &&
       reservedBySetup(ip) !== undefined &&
       allocations.some(({ vm_id, mac }) => vm_id === vm.id && mac === vm.mac);
     const addresses = found.filter((each) => !('vm' in each && wasOverruled(each)));
+
     // config/vm-hook.sh allocates an address without telling the guest, so the guest may have leased another one. Release such allocations.
     const unused = allocations.filter(({ ip, vm_id, mac }) => {
       return addresses.some((each) => 'vm' in each && each.vm.id === vm_id && each.vm.mac === mac && each.ip !== ip);
@@ -73,6 +76,7 @@ export async function adoptionSteps(
         steps.push({ text: `Reserve ${ip}: ${reason}`, run: () => client.networks.reserve(network, request, { vrf }) });
         continue;
       }
+
       const { id, name, mac } = address.vm;
       const holder = kept.find((allocation) => allocation.ip === ip || allocation.mac === mac);
       if (holder?.vm_id === id && holder.mac === mac) continue;
@@ -87,6 +91,7 @@ export async function adoptionSteps(
           `${name} uses ${ip} and the MAC ${mac}, but ippool has allocated ${holder.ip} with the MAC ${holder.mac ?? 'none'} to ${holder.vm_id ?? 'no VM'}. If that allocation is out of date, release it with: ippool release ${holder.ip} --vrf ${vrf}`,
         );
       }
+
       const request = { network, vrf, ip, vm_id: id, mac, hostname: name, host };
       const reservation = reservedBySetup(ip);
       const run = async () => {

@@ -57,6 +57,7 @@ export function bridgeSegment(bridge: string, input: Input, { links, routes, net
     const inside = ranges.filter((range) => isInside(cidr, range)).map(formatRange);
     const existing = findNetwork(networks, text, vrf);
     if (!existing && inside.length === 0) return [];
+
     const limit = existing ? [...rangesOf(existing)] : [];
     if (inside.length > 0 && limit.length > 0 && limit.join() !== inside.join()) {
       const change = existing?.ranges.length
@@ -70,10 +71,12 @@ export function bridgeSegment(bridge: string, input: Input, { links, routes, net
     if (cidr.prefixLength === 0) {
       throw setupRefusal(`dnsmasq cannot serve ${text}: use smaller networks, or a static configuration`);
     }
+
     const gateway = existing?.gateway ?? [...gateways, ...routers].find((ip) => isInRanges([text], ip));
     if (!existing && gateway === undefined && cidr.family === 4) {
       throw flagError('gateway', `is missing, and ${bridge} has no default route: pass the router of ${text}`);
     }
+
     const served = limit.length > 0 ? limit : inside;
     const own = link.addresses.map(({ ip }) => ip).filter((ip) => ip !== gateway && isInRanges([text], ip));
     return [
@@ -89,6 +92,7 @@ export function bridgeSegment(bridge: string, input: Input, { links, routes, net
       },
     ];
   });
+
   if (requests.length === 0) {
     throw flagError(
       'range',

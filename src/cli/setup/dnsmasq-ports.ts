@@ -23,6 +23,7 @@ const WILDCARDS: readonly string[] = ['0.0.0.0', '::', '*'];
 export async function findPortConflict(segment: SetupSegment, programs: Programs): Promise<string | undefined> {
   const { bridge, libvirt_network, networks } = segment;
   if (libvirt_network !== undefined || !hasSystemd() || isDnsmasqRunning(bindingOf(segment))) return undefined;
+
   const { addresses = [] } = (await readHostInterfaces(programs)).find(({ name }) => name === bridge) ?? {};
   const ports = [
     ...addresses.map(({ ip }): Port => ({ service: 'DNS', protocol: 'tcp', address: ip, number: 53 })),
@@ -32,9 +33,11 @@ export async function findPortConflict(segment: SetupSegment, programs: Programs
         : { service: 'DHCPv6', protocol: 'udp', address: '::', number: 547 },
     ),
   ];
+
   for (const port of ports) {
     const holder = await holderOf(port, bridge, programs);
     if (!holder || !(await isInUse(port))) continue;
+
     const unit = /\/([^/\s]+\.service)$/m.exec(readTextIfExists(`/proc/${holder.pid}/cgroup`) ?? '')?.[1];
     const limit =
       holder.name === 'dnsmasq'

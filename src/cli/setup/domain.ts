@@ -54,6 +54,7 @@ export function planDomain(segment: SetupSegment, setup: DomainSetup): DomainPla
       `needs ${recorded.map(selectorOf).join(' or ')}, because this host has several networks`,
     );
   }
+
   const existing = networksOf(segment, setup.networks);
   if (isNew && isWanted === undefined && segment.libvirt_network === undefined) return inheritDomain(segment, existing);
 
@@ -64,6 +65,7 @@ export function planDomain(segment: SetupSegment, setup: DomainSetup): DomainPla
   if (isNew && isWanted) refuseRenaming(differing, domain ?? '');
   // Without the flag, a first setup leaves an existing network's domain alone, so the host would dedicate a domain that no VM has.
   if (isNew && !isWanted && differing.length > 0) return { ...unchanged, segment: rest };
+
   // A new domain may have other machines, so it is dedicated only on request.
   const isDedicated = isWanted ?? former === domain;
   // Repeating the same --domain must not undo a later `ippool network update`.

@@ -72,6 +72,7 @@ export async function planSetup(setup: Setup): Promise<SetupPlan> {
   const { settings: former } = renaming;
   const record = { ...renaming.record, has_service: isOurService(programs) };
   if (networks && !join && !existsSync(DEFAULT_SETTINGS_FILE)) await requireUnusedName(service);
+
   const known = selected
     ? record.segments.find((each) => bindingLabelOf(each) === bindingLabelOf(selected))
     : record.segments[0];
@@ -84,11 +85,13 @@ export async function planSetup(setup: Setup): Promise<SetupPlan> {
     segments.push(placeSegment(await newSegment(setup, site.networks), site));
   }
   for (const segment of segments) join?.requireNetworks(segment, networks ?? []);
+
   const joining = { ...setup, others: join?.others ?? [], former };
   const inherited = await Promise.all(segments.map((segment) => inherit(segment, networks ?? [], joining)));
   // The dnsmasq of a renamed bridge has its ports until the first steps stop it.
   const conflicts = renaming.before.length > 0 ? [] : await checkPorts(segments, setup);
   const defaultFilters = new Map(inherited.map(({ segment, filter }) => [bindingLabelOf(segment), filter]));
+
   const naming = { input, selected, recorded: record.segments, networks: networks ?? [], client: service.client };
   const domains = inherited.map(({ segment }) => planDomain(segment, naming));
   const wanted = withKeepDhcp(
@@ -101,6 +104,7 @@ export async function planSetup(setup: Setup): Promise<SetupPlan> {
       each.dedicated_domain !== record.segments[index]?.dedicated_domain ||
       (input.on('dedicated-domain') && bindingLabelOf(selected ?? each) === bindingLabelOf(each)),
   );
+
   const plan = await planSegments({ ...setup, defaultFilters }, { ...record, segments: wanted }, former, networks);
   const last = { steps: join?.lastSteps() ?? [], notes: [...inherited.flatMap(({ notes }) => notes), ...conflicts] };
   return {
@@ -181,6 +185,7 @@ export async function planSegments(
     const plan = await hypervisor.planSegment(segment, isSelected ? setup.input.text('domain') : undefined);
     const current = withCurrentCidrs(segment, site.networks);
     adoptions.push(...(await adoptionSteps(current, plan.used, site)));
+
     // When --all-guests is turned on, guests without the hookscript have not been served so far, so adopt them as on a new bridge.
     const served = addsGuests ? [] : former.bindings;
     // After a finished join, skip the adoption: the host's token cannot see imported VMs and reservations, so they would be adopted again.
@@ -188,6 +193,7 @@ export async function planSegments(
       service.join?.isFinished && served.some((each) => bindingLabelOf(each) === bindingLabelOf(segment));
     const adopted = isAdopted ? planOf([]) : await adoption.plan(current, site, served);
     adoptions.push(...adopted.steps);
+
     // An upgrade sets `exact_name` to leave some guests unserved (proxmox/exact-names.ts). Drop it once setup has sought their addresses.
     const isSurveyed = !isAdopted && setup.input.text('bridge') === segment.bridge;
     const { exact_name } = served.find((each) => bindingLabelOf(each) === bindingLabelOf(segment)) ?? {};
@@ -196,6 +202,7 @@ export async function planSegments(
       ...filter,
       ...(exact_name && !isSurveyed && { exact_name }),
     });
+
     connections.push(...resolvedFileSteps(segment), ...plan.steps);
     registrations.push(...(await resolvedSteps(segment, plan.steps.length > 0, programs)));
     if (segment.libvirt_network === undefined) connections.push(...(await dnsmasqSteps(segment, programs)));
@@ -207,6 +214,7 @@ export async function planSegments(
   }
   const token = networks && (await planToken(service, record));
   const secrets = [...(token?.steps ?? []), ...(ca === undefined ? [] : writeSteps(CA_PATH, ca))];
+
   const labels = record.segments.map(bindingLabelOf);
   const { token_file: _, bindings, ...rest } = former;
   const settings = {
@@ -216,6 +224,7 @@ export async function planSegments(
     ...(token?.file !== undefined && { token_file: token.file }),
     bindings: [...bindings.filter((each) => !labels.includes(bindingLabelOf(each))), ...own],
   };
+
   const rights = filterSteps(settings, agentUnit(programs), programs);
   const hooks = hypervisor.planHooks(settings);
   const access = [...secrets, ...rights, ...service.nodeSteps()];
@@ -224,6 +233,7 @@ export async function planSegments(
   );
   const tags = await hypervisor.planTags?.(setup.input.switch('tags'), former.bindings.length === 0);
   notes.push(...routed.flatMap((each) => each.notes), ...(tags?.notes ?? []));
+
   const steps = [
     ...routed.flatMap(({ segment }) => networkSetupSteps(segment, site.networks, client)),
     ...recordSteps({ ...record, has_token: token?.isOurs === true }),

@@ -52,6 +52,7 @@ export async function runSetup(
   const hypervisor = await open(programs, allGuests);
   const adoption = Adoption.onThisHost(context, hypervisor, programs);
   const setup = { input, selected, programs, service, hypervisor, adoption, allGuests, findOffers: offerFinder() };
+
   for (const node of await setup.service.chooseNode()) {
     out.warn(`The node ${node} is unreachable or not ready: start it, or correct --server or --cacert`);
   }
@@ -59,6 +60,7 @@ export async function runSetup(
   if (former !== setup.hypervisor.name && readRecord().segments.length > 0) {
     throw setupRefusal(`This host has been set up for ${former}. Undo that first, with: ippool setup ${former} --undo`);
   }
+
   try {
     return await carryOut(setup, context);
   } catch (error) {
@@ -102,10 +104,12 @@ async function carryOut(setup: Setup, context: Context): Promise<number> {
       `The service does not accept root's login, so setup uses the agent's token. To log in again, run: ippool login ${setup.service.client.server}`,
     );
   }
+
   // If nothing needs to change, skip even the notes of `plan.first`: scripts recognize that case by the first line of the output.
   if (plan.first.steps.length + plan.steps.length > 0) await progress.run(plan.first);
   if (plan.first.steps.length > 0 && !input.on('dry-run')) plan = await planSetup(setup);
   await progress.run(planOf(movedLoginSteps(setup.service, context.env)));
+
   const changed = plan.steps.length > 0 ? plan.segments : [];
   const searches = changed.map((segment) =>
     watchForOtherServers(segment, setup.findOffers(segment), setup.hypervisor.name, setup.service.client),
@@ -120,6 +124,7 @@ async function carryOut(setup: Setup, context: Context): Promise<number> {
       progress.note(await resolvedNotes(segment, setup.programs, plan.named.includes(segment)));
     }
   }
+
   const lines = (await Promise.all(plan.named.map((segment) => routerLinesOf(segment, setup.programs)))).flat();
   const summary = [...plan.segments.map(summaryOf), ...(lines.length > 0 ? [ROUTER_ADVICE, ...lines] : [])];
   return progress.finish(summary, { vms: setup.adoption.rows, ...(lines.length > 0 && { router_lines: lines }) });

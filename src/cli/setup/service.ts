@@ -53,6 +53,7 @@ export class Service {
     if (this.port !== undefined && input.flags.server !== undefined) {
       throw flagError('port', 'cannot be combined with --server');
     }
+
     const named =
       (this.port && `127.0.0.1:${this.port}`) ?? input.flags.server ?? setIn(env, 'IPPOOL_SERVER') ?? former?.server;
     const texts = joining?.location.servers ?? [named ?? []].flat().map(String).flatMap(splitServers);
@@ -61,6 +62,7 @@ export class Service {
     const nodes = texts.length > 1 ? texts.map((text) => targetAt(text).server) : undefined;
     const problem = nodes && problemOfNodes(nodes);
     if (problem !== undefined) throw flagError('server', problem);
+
     const [cacert, cert, key] = ['cacert', 'cert', 'key'].map((name) => {
       const path = input.text(name) ?? setIn(env, `IPPOOL_${name.toUpperCase()}`);
       return path && resolve(path);
@@ -84,16 +86,19 @@ export class Service {
       cert_file: cert,
       key_file: key,
     });
+
     const { ca_file: _, ...withoutCa } = former ?? withDefaults({ bindings: [] });
     this.settings = { ...(former && (!joining || this.ca !== undefined) ? former : withoutCa), ...changes };
     const known = knownServers(this.settings);
     const isNamed = joining !== undefined || input.flags.server !== undefined;
     this.#namesFormerNode = isNamed && serversOf(this.settings).some((url) => !known.includes(url));
+
     const { ca_file, cert_file, key_file } = this.settings;
     const files = { cacert: this.ca === undefined ? ca_file : cacert, cert: cert_file, key: key_file };
     const tls = joining?.tls ?? clientTls(defined({ server, ...files }), {}, login);
     const fetch = server.startsWith('unix:') ? undefined : nodeFetch(undefined, tls);
     this.#options = { server, actor, fetch, timeout: TIMEOUT_MS };
+
     this.hostSecret = secretIn(input.text('token-file'));
     const givenToken = input.text('token') ?? setIn(env, 'IPPOOL_TOKEN');
     this.#token = givenToken ?? this.hostSecret ?? token ?? this.storedSecret;

@@ -42,6 +42,7 @@ export async function planToken(service: Service, { segments, has_token }: Setup
     return needed.find(({ cidr, vrf }) => !seen.some((network) => network.cidr === cidr && network.vrf === vrf));
   };
   const save = (secret: string) => writeSetupFile(file, `${secret}\n`, 0o600);
+
   if (join) {
     const step = {
       text: `Save the token ${host}, limited to this host and its networks, in ${file}`,
@@ -50,6 +51,7 @@ export async function planToken(service: Service, { segments, has_token }: Setup
     const isSwitched = settings.token_file !== undefined && (await join.endsStoredToken());
     return { steps: isSwitched || storedSecret === join.hostSecret ? [] : [step], file, isOurs: true };
   }
+
   if (hostSecret !== undefined && hostSecret !== storedSecret) {
     // Check the token when the step runs, because earlier steps may have to create the networks first.
     const run = async () => {
@@ -73,6 +75,7 @@ export async function planToken(service: Service, { segments, has_token }: Setup
       `A token named ${host} exists. Pass its secret with --token-file, revoke it, or name this host differently with --host`,
     );
   }
+
   const run = async () => {
     const networks = [];
     for (const { cidr, vrf } of needed) networks.push((await client.networks.get(cidr, { vrf })).id);

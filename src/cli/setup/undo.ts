@@ -43,6 +43,7 @@ export async function planUndo(setup: Setup): Promise<StepPlan> {
       planOf(recordRemovalSteps(record)),
     );
   }
+
   const segments = record.segments.filter((each) => !removed.includes(each));
   const bindings = service.settings.bindings.filter(
     (each) => !removed.map(bindingLabelOf).includes(bindingLabelOf(each)),
@@ -68,6 +69,7 @@ export async function planUndo(setup: Setup): Promise<StepPlan> {
     const rest = await planSegments(setup, { ...record, segments }, { ...service.settings, bindings }, networks);
     return joinPlans(...disconnections, rest, await planNetworkRemoval(removed, networks, service), folders);
   }
+
   const inService =
     networks instanceof Unreachable
       ? { steps: [], notes: [`${networks.message}. This host's networks, VMs, and token remain there.`] }
@@ -137,6 +139,7 @@ async function planNetworkRemoval(
   const notes: string[] = [];
   // Test for an admin token by listing the tokens. Setup may have fallen back on the agent's token, which cannot delete networks.
   const isAdmin = (await ifPermitted(client.tokens.list())) !== undefined;
+
   for (const { networks, created, vrf, is_local } of segments.map((each) => withCurrentCidrs(each, existing))) {
     for (const { cidr } of networks) {
       const network = findNetwork(existing, cidr, vrf);
@@ -147,6 +150,7 @@ async function planNetworkRemoval(
           isOurs &&= host === settings.host;
         }
       }
+
       const run = async () => {
         await client.networks.update(network.id, { status: 'deprecated' });
         await client.networks.remove(network.id, { force: true });

@@ -25,6 +25,7 @@ interface Fault {
 export async function programFault(unitText: string, programs: Programs): Promise<Fault | undefined> {
   const program = valuesIn(unitText, 'ExecStart')[0]?.split(' ')[0];
   if (program !== LOCAL.program && program !== PACKAGE.program) return undefined;
+
   const properties = SETTINGS.flatMap((key) => valuesIn(unitText, key).map((value) => `--property=${key}=${value}`));
   const flags = ['--quiet', '--wait', '--pipe', '--collect', ...properties];
   // Unlike systemd-run, env says why it cannot execute a program.
@@ -36,6 +37,7 @@ export async function programFault(unitText: string, programs: Programs): Promis
       remedy: `install this version, or use ${program}`,
     };
   }
+
   // systemd-run itself has failed, for example without D-Bus. That says nothing about the program.
   if (stderr.startsWith('Failed to ')) return undefined;
   const node = `install Node.js ${oldestNode()} or later in /usr/local/bin, or ippool's package, which has its own`;

@@ -24,12 +24,14 @@ export async function planUpgrade(programs: Programs): Promise<StepPlan> {
   if (!hasSystemd()) {
     throw setupRefusal('This host does not run systemd. Upgrade it by hand, as docs/operate/upgrade.md says');
   }
+
   const record = { ...readRecord(), has_service: isOurService(programs) };
   const isBound = record.segments.length > 0;
   const others = [...Object.values(backupUnits(programs)), dnsmasqUnit('', programs)];
   const migration = isBound || record.has_service ? recordSteps(record) : [];
   const shadow = shadowingProgram();
   const node = await planNodeUpgrade(programs);
+
   return joinPlans(
     // Start the checksum units only when migrating an older record. With a current record, a stopped unit was turned off by the user.
     planOf(

@@ -82,7 +82,10 @@ async function deadHostsWithVms({ vms }: Client, hosts: readonly Host[]): Promis
   return found;
 }
 
-/** Finds the hosts without an agent, such as misspelled ones, that have VMs in a network which agents serve. Elsewhere, they are normal. */
+/**
+ * Finds the hosts without an agent, such as misspelled ones, that have VMs in a network which agents serve. In other networks, a host
+ * without an agent is normal.
+ */
 async function unknownHosts(client: Client, hosts: readonly Host[]): Promise<StrandedHost[]> {
   const living = hosts.filter(({ status }) => status !== 'dead');
   const served = new Set(living.flatMap(({ networks }) => networks.map(({ id }) => id)));
@@ -91,6 +94,7 @@ async function unknownHosts(client: Client, hosts: readonly Host[]): Promise<Str
     const addresses = rows.flatMap(({ nics }) => nics.flatMap((nic) => nic.addresses));
     return addresses.some(({ network_id }) => served.has(network_id));
   };
+
   const found: StrandedHost[] = [];
   for (const { name, in_served_network, has_script_vms } of served.size > 0 ? await hostsWithoutAgent(client) : []) {
     // An older service does not send this field.

@@ -106,11 +106,13 @@ async function askService(
     const problem = `ippool is not ready: ${health.reason ?? health.status}`;
     return [{ kind: 'not_ready', severity: 'error', problem, command: 'ippool doctor' }];
   }
+
   const agent = localAgent();
   // An error of this machine is the cause of what the service says about this host.
   const hasError = (code: string) => local.some(({ kind, severity }) => kind === code && severity === 'error');
   const explained = hasError('hosts_not_in_step') ? agent?.host : undefined;
   const whyOffline = async () => (agent && !hasError('agent') ? offlineCauses(agent) : []);
+
   if (refusal) {
     const own = refusal.code === 'forbidden' && agent ? await readHostAlarms(service, agent.host) : undefined;
     if (!own) throw refusal;
@@ -122,6 +124,7 @@ async function askService(
     const alarms = own.filter(({ kind }) => !hidden.includes(kind));
     return hostsFirst([...(alarms.some(({ kind }) => kind === 'hosts_offline') ? await whyOffline() : []), ...alarms]);
   }
+
   const rows = alarmsOf(reading, ignored);
   const isOffline = rows.some(
     ({ kind, subjects }) => kind === 'hosts_offline' && subjects?.includes(agent?.host ?? ''),

@@ -27,6 +27,7 @@ export async function showStatus({ input, out, env, client }: Context): Promise<
   const { db } = targetOf(input.flags, env);
   const { health, site, refusal } = await readSite(service, env, db === undefined);
   const { summary, hosts = [] } = site ?? {};
+
   const ready = health.status === 'healthy';
   const isForPeople = out.stdout.isTTY === true && !out.isJson;
   const attention = site ? (isForPeople ? causesOf(site) : attentionOf(site)) : [];
@@ -37,6 +38,7 @@ export async function showStatus({ input, out, env, client }: Context): Promise<
   // together with the service.
   const isSingleForMany = health.cluster_mode === false && hosts.filter(({ status }) => status !== 'dead').length > 1;
   const survival = summary?.cluster ? survivalOf(summary.cluster) : isSingleForMany ? SINGLE_SERVER : undefined;
+
   const report = {
     ...place,
     ready,
@@ -59,6 +61,7 @@ export async function showStatus({ input, out, env, client }: Context): Promise<
     ...(summary ? networkFacts(summary, isForPeople) : [['Networks', `not shown (${whyHidden(refusal)})`] as const]),
     ...host_differences.map((each): Fact => ['Hosts differ', describeDifference(each)]),
   ]);
+
   if (summary && !out.isJson && (ready || attention.length > 0)) {
     await out.line(attention.length === 0 ? '\nNothing needs attention.' : '\nNeeds attention:');
     const names = new AdvisedNames(service);
@@ -69,6 +72,7 @@ export async function showStatus({ input, out, env, client }: Context): Promise<
       );
     }
   }
+
   if (!ready) return EXIT_TRY_AGAIN;
   // The token of an auditor or of a hypervisor is not allowed to read the summary, which is not an error.
   if (refusal && refusal.code !== 'forbidden') throw refusal;

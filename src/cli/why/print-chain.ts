@@ -52,6 +52,7 @@ export async function printChain(out: Output, client: Client, { chain, vm, probe
   const fit = (text: string, indent = 0) => wrapAdvice(printable(text), indent, out.columns);
   const names = new AdvisedNames(client);
   const named = (text: string) => (isForPeople ? names.apply(text) : Promise.resolve(text));
+
   const printLine = (text: string): unknown => out.line(text);
   const printRow = async (title: string, { status, text, remedy }: Row, print = printLine) => {
     await print(
@@ -59,9 +60,11 @@ export async function printChain(out: Output, client: Client, { chain, vm, probe
     );
     if (remedy !== null) await print(`${' '.repeat(INDENT)}→ ${fit(await named(remedy), INDENT + 2)}`);
   };
+
   const name = isForPeople && isUuid(vm_id) ? vm?.hostname : undefined;
   await out.line(fit(name ? `VM ${name} (${vm_id}):` : `VM ${vm_id}:`));
   for (const row of links) await printRow(LINK_TITLES[row.link], row);
+
   const shown = probes?.filter(({ result }) => result !== 'taken') ?? [];
   // In a pipe, the results of the probes go to standard error, because scripts may search standard output for a status.
   const printAnswer = isForPeople ? printLine : (text: string) => out.note(text);
@@ -69,10 +72,12 @@ export async function printChain(out: Output, client: Client, { chain, vm, probe
   for (const each of shown) {
     await printRow(TARGET_TITLES[each.target], { ...each, status: PROBE_STATUSES[each.result] }, printAnswer);
   }
+
   if (refused && !links.some(({ remedy }) => remedy === refused.text)) {
     const where = refused.host === null ? '' : ` on ${refused.host}`;
     await out.line(`\n${fit(`${refusalTitleOf(refused)}, at ${refused.at}${where}: ${refused.text}`)}`);
   }
+
   const isElsewhere = chain.broken === null && isGuestRunning(chain) && !probes;
   const nextStep = isElsewhere ? await named(nextStepOf(shellWord(vm_id), vm?.host ?? undefined)) : undefined;
   if (isForPeople) {

@@ -115,6 +115,7 @@ export class Adoption {
       if (input.on('dry-run') || needsAttention) await printNicFindings(out, findings);
       survey.acceptsNames = await this.#confirmNames(findings.filter(({ isByName }) => isByName));
     }
+
     const accepted = findings.filter(({ ip, isByName }) => ip !== undefined && (!isByName || survey.acceptsNames));
     const obstacles = accepted.filter((each) => isObstacle(each, isServed));
     if (obstacles.length > 0) throw conflictError(obstacles);
@@ -164,6 +165,7 @@ export class Adoption {
       (text) => out.warn(text),
       (lease) => expired.push(lease),
     );
+
     const all = await this.#host.vms(segment);
     const skipped = (input.text('bridge') === segment.bridge ? (input.list('skip') ?? []) : []).flatMap((text) => {
       const named = all.filter(({ id, name, vmid }) => [id, name, vmid].includes(text));
@@ -172,11 +174,13 @@ export class Adoption {
     });
     const vms = all.filter((vm) => !skipped.includes(vm));
     vms.sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
+
     const { neighbors, ...sweep } = await this.#neighborsOf(segment, vms);
     const answers: Clue[][] = [neighborClues(neighbors)];
     for (let start = 0; start < vms.length; start += PARALLEL_GUESTS) {
       answers.push(...(await Promise.all(vms.slice(start, start + PARALLEL_GUESTS).map((vm) => vm.clues()))));
     }
+
     const found = [clues, ...answers].flat();
     for (const note of lastLeaseNotes(vms, expired, found)) out.warn(note);
     return { vms, clues: found, ...sweep };

@@ -33,6 +33,7 @@ export function findAddresses(vms: readonly ExistingVm[], subnet: AdoptionSubnet
     const namedClues = clues.filter(({ mac, name }) => mac === undefined && isNamedAfter(vm, name));
     // Match by name only if the VM has one NIC, because a name does not tell which of several NICs has the address.
     const isOnlyNic = vm.macs.length === 1;
+
     return vm.macs.map((mac): NicFinding => {
       const ownClues = clues.filter((clue) => clue.mac === mac);
       const ownRows = fixed.filter((each) => each.mac === mac);
@@ -40,6 +41,7 @@ export function findAddresses(vms: readonly ExistingVm[], subnet: AdoptionSubnet
       const used = isByMac || !isOnlyNic ? ownClues : namedClues;
       const isPlausible = (row: NetworkAllocation) => isOnlyNic || used.some((clue) => clue.ip === row.ip);
       const rows = ownRows.length > 0 ? ownRows : namedRows.filter(isPlausible);
+
       const { ip, others, sources, overruled } = rankEvidence(vm, used, rows);
       const row = rows.find((each) => each.ip === ip);
       return {

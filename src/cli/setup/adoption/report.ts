@@ -72,6 +72,7 @@ export function notesOf(
   const unconfirmed = rest.filter(({ isByName }) => isByName);
   const disputed = rest.filter(({ isByName, conflict }) => !isByName && conflict !== undefined);
   const hooks = new Set(kept.flatMap(({ vm }) => vm.missingHook ?? []));
+
   const notes = [...new Set(unknown.map(({ subnet }) => subnet))].map((subnet) => {
     const names = findingNamesOf(unknown.filter((each) => each.subnet === subnet));
     return `No address in ${subnet.cidr} was found for these VMs, so ippool gives them new ones: ${names}. To keep an address, import it with its MAC, pass the old DHCP server's files with --leases, or find running VMs with --sweep.`;
@@ -84,6 +85,7 @@ export function notesOf(
   }
   if (disputed.length > 0) notes.push(`These VMs are not adopted: ${describeConflicts(disputed)}.`);
   if (hooks.size > 0) notes.push(`Once every node is set up, connect the adopted VMs: ${[...hooks].join('; ')}`);
+
   if (others.length > 0) {
     const some = others.slice(0, LISTED).map(({ ip }) => ip);
     const list = `${some.join(', ')}${others.length > LISTED ? ', and more' : ''}`;

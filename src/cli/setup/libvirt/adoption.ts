@@ -79,6 +79,7 @@ export function usedAddresses(
     return { ...each, source: 'neighbor', seconds: NEIGHBOR_SECONDS };
   });
   const clues = [...hosts, ...leases, ...neighborClues(evidence.neighbors)];
+
   const used = new Map<string, UsedAddress>();
   const notes: string[] = [];
   // If two NICs claim one address, the running VM keeps it.
@@ -101,6 +102,7 @@ export function usedAddresses(
       }
     }
   }
+
   for (const { ip, mac = 'an unknown client', source, seconds } of [...hosts, ...leases, ...neighbors]) {
     if (used.has(ip)) continue;
     // A lease that never ends is reserved like a static host.

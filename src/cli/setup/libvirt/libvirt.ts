@@ -63,9 +63,11 @@ export class LibvirtSetup implements Hypervisor {
       const names = existing.map(({ name }) => name).join(', ') || 'none';
       throw flagError('adopt', `${adopted} is not a libvirt network of this host, which has ${names}`);
     }
+
     const links = await readHostInterfaces(this.#programs);
     const routes = await readRoutes(this.#programs);
     const definitions = existing.map(({ stored }) => parseNetworkXml(stored));
+
     if (bridge !== undefined) {
       const owner = definitions.find((each) => each.bridge === bridge && each.prefixes.length > 0);
       if (owner) {
@@ -74,12 +76,14 @@ export class LibvirtSetup implements Hypervisor {
       await refuseSwitchPort(this.#programs, links, bridge);
       return bridgeSegment(bridge, input, { links, routes, networks });
     }
+
     const name = input.text('name') ?? DEFAULT_NAME;
     if (existing.some((each) => each.name === name)) {
       throw setupRefusal(
         `The libvirt network ${name} exists. Take it over with --adopt ${shellWord(name)}, or choose another --name`,
       );
     }
+
     const { segments } = readRecord();
     return newNetworkSegment(input, {
       onHost: [
@@ -125,6 +129,7 @@ export class LibvirtSetup implements Hypervisor {
       const note = `Running VMs were detached when ${name} stopped. Restart them, or libvirtd, which attaches them again.`;
       return { steps: [start, ...last], used: [], notes: isUsed ? [note] : [] };
     }
+
     const upgrades = configUpgradeSteps(bindingOf(segment), stored);
     if (
       isCurrent &&
@@ -140,6 +145,7 @@ export class LibvirtSetup implements Hypervisor {
     const steps = [...upgrades, await this.#redefineStep(text, network, xml, bridge)];
     steps.push(...(live === undefined ? [start] : []), ...last);
     if (isServed) return { steps, used: [], notes: [] };
+
     const evidence = {
       // The entries of a network that was bound before stay where they are, as pins.
       hosts: includesAgentFiles(stored, segment) ? [] : parseNetworkXml(live ?? stored).hosts,
@@ -168,6 +174,7 @@ export class LibvirtSetup implements Hypervisor {
         notes: [],
       };
     }
+
     const users = await this.#vmsOn(segment);
     const names = (domains: typeof users) => domains.map((domain) => domain.name).join(', ');
     const running = users.filter((domain) => domain.isRunning);
@@ -177,6 +184,7 @@ export class LibvirtSetup implements Hypervisor {
         `Running VMs would lose their addresses on ${bindingLabelOf(segment)}. Stop them first: ${names(running)}${force}`,
       );
     }
+
     if (!network) return { steps: [], notes: [] };
     const run = async () => {
       if (network.live !== undefined) await this.#libvirtd.change('net-destroy', network.name);
@@ -219,6 +227,7 @@ export class LibvirtSetup implements Hypervisor {
     bridge: string,
   ): Promise<SetupStep> {
     if (live === undefined) return { text, run: () => this.#libvirtd.define(xml) };
+
     const readPorts = async () => (await readHostInterfaces(this.#programs)).filter((link) => link.bridge === bridge);
     const run = async () => {
       const ports = await readPorts();
@@ -242,6 +251,7 @@ export class LibvirtSetup implements Hypervisor {
         }
       }
     };
+
     const { length } = await readPorts();
     const effect = length === 0 ? '' : `, which interrupts ${plural(length, 'running NIC')} for a few seconds`;
     return { text: `${text}, and restart it${effect}`, run };

@@ -59,6 +59,7 @@ async function askGuest({ kind, vmid, options }: VmConfig, programs: Programs): 
     if (options.agent === undefined) return [];
     return guestAddressesIn((await programs.attempt('qm', 'guest', 'cmd', vmid, 'network-get-interfaces')).stdout);
   }
+
   if (programs.find('lxc-attach') === undefined) return [];
   // Enter only the container's network namespace, and run the node's own `ip`, as Proxmox does when it changes a container's address.
   const { stdout } = await programs.attempt(
@@ -72,6 +73,7 @@ async function askGuest({ kind, vmid, options }: VmConfig, programs: Programs): 
     '-json',
     'address',
   );
+
   return objectsIn(jsonIn(stdout)).flatMap((nic) =>
     objectsIn(nic.addr_info).map(({ local, prefixlen }) => ({
       mac: textIn(nic.address),

@@ -25,6 +25,7 @@ export class ServiceSettings {
     this.#programs = programs;
     this.unit = serviceUnit(programs);
     this.users = this.configWith({});
+
     const { name } = this.unit;
     const command = valuesIn(this.unit.text('planned'), 'ExecStart').join(' ');
     const [, flag] = /\s(--(?:host|port|address|socket|cluster|memory|tls-[\w-]+)|-[Hpa])\b/.exec(command) ?? [];
@@ -39,6 +40,7 @@ export class ServiceSettings {
         `${name} ignores or overrides ${SERVICE_ENV_FILE}. Make that its last EnvironmentFile, ${byHand}`,
       );
     }
+
     const { socket, memory, tls } = this.users;
     const unsupported = { IPPOOL_SOCKET: socket, IPPOOL_MEMORY: memory, IPPOOL_TLS_CLIENT_CA: tls?.current.ca };
     const [setting] = Object.entries(unsupported).find(([, value]) => Boolean(value)) ?? [];

@@ -129,6 +129,7 @@ async function planDeparture(departure: Departure, { env, out }: Context, progra
   const ca = endpoint.ca();
   const remaining = url === undefined ? undefined : { url, ca: () => ca };
   if (cluster && !remaining) throw setupRefusal('No other node answers. Start them first');
+
   const login = rootLogin(env);
   const isLocal = login !== undefined && (await isThisService(login.server, users.port));
   const isEmpty = record.segments.length === 0;
@@ -140,6 +141,7 @@ async function planDeparture(departure: Departure, { env, out }: Context, progra
     `You can close the ports ${users.port} and ${portOf(node.raft_addr)} in your firewall.`,
     `This machine still has the cluster's data, the key of its CA, and tokens, in ${node.data_dir}, ${BACKUP_FOLDER}, and ${SETTINGS_FOLDER}. Delete them before you give it away.`,
   ];
+
   return joinPlans(
     planOf(cluster && remaining ? await removalSteps(node, clientAt(remaining, cluster.admin), out) : []),
     planOf(await unit.stopSteps()),

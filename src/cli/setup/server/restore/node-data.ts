@@ -71,6 +71,7 @@ export async function chooseSource(
     const note = `This node's data is not restored, because it is unreadable: ${cause}.`;
     return { ...onlyBackup, steps: hasMember ? [retryStep(backup, service)] : [], notes: [note] };
   }
+
   const machines = [...backup.machines, ...own.machines];
   const objection = objectionTo(own, backup, ca, service.config);
   if (objection === undefined) {
@@ -83,6 +84,7 @@ export async function chooseSource(
       ],
     };
   }
+
   if (!hasMember) return onlyBackup;
   const path = join(data, `${timedName('former-node')}.backup.gz`);
   const note = `This node's data, with ${describeContent(own)}, is not restored, because ${objection}. To use it instead, stop the service before it allocates anything, because that would be lost, and run: ippool setup server --restore ${shellWord(path)}`;

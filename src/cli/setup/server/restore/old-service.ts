@@ -55,12 +55,14 @@ export async function requireOldServiceGone(
       );
     }
   }
+
   const cas = [authority?.certificate, endpoint.ca(), agent?.ca_file && readTextIfExists(agent.ca_file)].flatMap(
     (ca) => ca ?? [],
   );
   const ports = new Set([config.port, ...known.map((url) => Number(new URL(url).port)).filter(Boolean)]);
   const guesses = [...ports].flatMap((port) => guessedUrls([...machines, ...names], port));
   const urls = await remoteUrls([...known, ...rememberedUrls(config.data), ...guesses], settings.users.port);
+
   const answers = await Promise.all(urls.map((url) => answerAt(url, cas)));
   const ready = urls[answers.indexOf('ready')];
   const unready = urls[answers.indexOf('unready')];

@@ -79,6 +79,7 @@ export async function planRecovery(named: string, context: Context, programs: Pr
     }
     return { ...recovery, steps: await handoverSteps(situation, 'resumed'), notes: [] };
   }
+
   const secrets = await secretsOf(situation);
   const asked = await requireOldServiceGone(situation, secrets.authority, formerUrls);
   await requireStartable(situation);
@@ -162,6 +163,7 @@ async function planRestore(
   const keepIn = timedName('before-restore');
   const retirement = retireNodeSteps();
   const stop = retirement.length > 0 || (await unit.shouldRun()) ? [unit.pauseStep()] : [];
+
   let restored = backup;
   const restore = async () => {
     const now = Date.now();
@@ -177,6 +179,7 @@ async function planRestore(
     writeSetupFile(join(data, MARK), `${head.created}\n`);
     giveToService(data);
   };
+
   return {
     steps: [
       ...stop,

@@ -37,6 +37,7 @@ export async function secretsOf({
   const wasPart = readNode() !== undefined || backup.isAdmin(savedSecretIn(ADMIN_TOKEN_PATH) ?? '');
   const authority =
     config.autoTls && (await findAuthority(backup.folder, wasPart ? config.autoTls.dir : undefined, programs));
+
   const tokenPath = join(backup.folder, basename(ADMIN_TOKEN_PATH));
   const tokens = [
     savedSecretIn(ADMIN_TOKEN_PATH),
@@ -45,6 +46,7 @@ export async function secretsOf({
     rootLogin(env)?.token,
   ];
   const adminToken = tokens.find((secret) => secret !== undefined && backup.isAdmin(secret));
+
   const faults: (readonly [problem: string, withForce: string])[] = [];
   if (config.autoTls && !authority) {
     faults.push([
@@ -66,6 +68,7 @@ export async function secretsOf({
       'creates a new admin token',
     ]);
   }
+
   if (faults.length > 0 && !input.on('force')) {
     throw setupRefusal(
       `${faults.map(([problem]) => problem).join('. ')}. If you have no other copy, add --force, which ${faults.map(([, withForce]) => withForce).join(', and ')}`,
