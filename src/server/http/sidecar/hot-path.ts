@@ -29,6 +29,7 @@ import { warningOf } from '../warning.ts';
 
 type Handler = (request: IncomingMessage, response: ServerResponse) => unknown;
 
+/** An operation of the hot path. `reply` may add headers, but leaves the sending to {@link createResponder}. */
 interface Call {
   readonly operation: OperationId;
   readonly reply: (
@@ -53,80 +54,14 @@ const WORDS: ReadonlySet<string> = new Set(ROUTE_WORDS);
  * @param regular the callback of the Koa application
  */
 export function hotPath(options: AppOptions, regular: Handler): Handler {
-  const {
-    useCases,
-    log,
-    logRequests,
-    ignoredNames,
-    revisions,
-    published,
-    allowedOrigins = [],
-    identify = anonymous,
-    limits,
-    requests,
-  } = options;
-  if (logRequests) return regular;
-  const ids = new RequestIds();
-  const commonHeaders = commonHeaderLister();
-  const calls = new SidecarCalls(useCases);
-  const checkAllocate = checker(AllocateRequest);
-  const ignoredIn = memberRule('POST /api/v1/ip/allocate', IP_OPERATIONS['/api/v1/ip/allocate'].post);
-  const isAdmitted = admissionTest(options);
-  const rules = { identify, limits, revisions, stalls: options.stalls };
+  if (options.logRequests) return regular;
 
-  const allocated: Call['reply'] = async (request, caller, headers, response) => {
-    // Without rate limits, one check after the body is enough, because the body is short.
-    if (limits) await caller.admit(addTo(headers));
-    let read: Body;
-    try {
-      await Promise.resolve(); // Node first buffers a body that has arrived with the headers.
-      read = takePlainBody(request, BODY_LIMIT) ?? (await readPlainBody(request, BODY_LIMIT));
-    } catch (error) {
-      await caller.identify(); // a refusal of the caller takes precedence over one of the body
-      throw error;
-    }
-    const found = caller.identify();
-    const scope = found instanceof Promise ? await found : found;
-    let ignored: readonly Ignored[] = [];
-    let vrf: string | undefined;
-    const body = checkedBody(read, (value) => {
-      vrf = takeVrf(value);
-      ignored = ignoredIn(value);
-      return checkAllocate(value);
-    });
-    if (ignored.length > 0) {
-      ignored = withRemedies(allocate.operation, ignored);
-      headers.Warning = ignoredNames.add(allocate.operation, ignored);
-    }
-    const wait = waitOf(response, body.wait);
-    if (wait) response.once(WAITS, () => caller.watch(response, scope));
-    let reply = await calls.allocate(scope, DEFAULT_NETWORK_ID, body, vrf, wait);
-    if (reply.warnings) for (const text of reply.warnings) addWarning(headers, text);
-    if (ignored.length > 0 || reply.warnings) {
-      reply = { ...reply, body: withIgnored({ ...reply.body, warnings: reply.warnings }, ignored) };
-    }
-    const ofGuest = body.hostname || body.mac ? useCases.guestWarnings.of(scope) : undefined;
-    if (ofGuest) for (const text of await ofGuest) addWarning(headers, text);
-    // `caller.scope` is replaced when a waiting request is identified again, so this returns the scope that made the commit.
-    return published ? { ...reply, usedScope: scope } : reply;
-  };
-  const allocate: Call = { operation: 'POST /api/v1/ip/allocate', reply: allocated };
-  const get: Call = {
-    operation: 'GET /api/v1/ip/{vm_id}',
-    reply: async (request, caller, headers) => {
-      const scope = await caller.admit(addTo(headers));
-      const vmId = vmIdField('vm_id', (request.url ?? '').slice(PREFIX.length));
-      return calls.get(scope, DEFAULT_NETWORK_ID, vmId);
-    },
-  };
-  const release: Call = {
-    operation: 'DELETE /api/v1/ip/release/{vm_id}',
-    reply: async (request, caller, headers) => {
-      const scope = await caller.admit(addTo(headers));
-      const vmId = vmIdField('vm_id', (request.url ?? '').slice(RELEASE.length));
-      return calls.release(scope, DEFAULT_NETWORK_ID, vmId);
-    },
-  };
+  const calls = new SidecarCalls(options.useCases);
+  const allocate = allocateCall(options, calls);
+  const get = vmCall('GET /api/v1/ip/{vm_id}', PREFIX, (scope, vmId) => calls.get(scope, DEFAULT_NETWORK_ID, vmId));
+  const release = vmCall('DELETE /api/v1/ip/release/{vm_id}', RELEASE, (scope, vmId) =>
+    calls.release(scope, DEFAULT_NETWORK_ID, vmId),
+  );
 
   const callOf = ({ method, url = '', headers }: IncomingMessage): Call | undefined => {
     if (method === 'POST') return url === ALLOCATE && hasPlainBody(headers, BODY_LIMIT) ? allocate : undefined;
@@ -135,26 +70,98 @@ export function hotPath(options: AppOptions, regular: Handler): Handler {
     if (method === 'DELETE') return url.startsWith(RELEASE) && isVm(url.slice(RELEASE.length)) ? release : undefined;
     return undefined;
   };
-  const needsMiddleware = ({ headers }: IncomingMessage): boolean =>
-    headers.expect !== undefined ||
-    headers.prefer !== undefined ||
-    (allowedOrigins.length > 0 && headers.origin !== undefined) ||
-    (revisions !== undefined && (REVISION_HEADER.toLowerCase() in headers || options.health.lostQuorum !== undefined));
-  const handle = async (
-    { operation, reply }: Call,
-    request: IncomingMessage,
-    response: ServerResponse,
-  ): Promise<void> => {
+
+  const isAdmitted = admissionTest(options);
+  const respond = createResponder(options);
+  return (request, response) => {
+    const call = callOf(request);
+    if (!call || needsMiddleware(options, request) || !isAdmitted(request)) return regular(request, response);
+    return respond(call, request, response);
+  };
+}
+
+function allocateCall({ useCases, ignoredNames, limits, published }: AppOptions, calls: SidecarCalls): Call {
+  const operation = 'POST /api/v1/ip/allocate';
+  const checkAllocate = checker(AllocateRequest);
+  const ignoredIn = memberRule(operation, IP_OPERATIONS[ALLOCATE].post);
+
+  const allocate: Call['reply'] = async (request, caller, headers, response) => {
+    // Without rate limits, the caller is identified only once, after the body has been read. That is safe because the body is short.
+    if (limits) await caller.admit(addTo(headers));
+
+    let read: Body;
+    try {
+      await Promise.resolve(); // Node first buffers a body that has arrived with the headers.
+      read = takePlainBody(request, BODY_LIMIT) ?? (await readPlainBody(request, BODY_LIMIT));
+    } catch (error) {
+      await caller.identify(); // a refusal of the caller takes precedence over one of the body
+      throw error;
+    }
+
+    // Most callers are identified synchronously, and then need no `await`.
+    const found = caller.identify();
+    const scope = found instanceof Promise ? await found : found;
+
+    let ignored: readonly Ignored[] = [];
+    let vrf: string | undefined;
+    const body = checkedBody(read, (value) => {
+      vrf = takeVrf(value);
+      ignored = ignoredIn(value);
+      return checkAllocate(value);
+    });
+    if (ignored.length > 0) {
+      ignored = withRemedies(operation, ignored);
+      headers.Warning = ignoredNames.add(operation, ignored);
+    }
+
+    const wait = waitOf(response, body.wait);
+    if (wait) response.once(WAITS, () => caller.watch(response, scope));
+    let reply = await calls.allocate(scope, DEFAULT_NETWORK_ID, body, vrf, wait);
+
+    if (reply.warnings) for (const text of reply.warnings) addWarning(headers, text);
+    if (ignored.length > 0 || reply.warnings) {
+      reply = { ...reply, body: withIgnored({ ...reply.body, warnings: reply.warnings }, ignored) };
+    }
+    const ofGuest = body.hostname || body.mac ? useCases.guestWarnings.of(scope) : undefined;
+    if (ofGuest) for (const text of await ofGuest) addWarning(headers, text);
+
+    // `caller.scope` is replaced when a waiting request is identified again, so this returns the scope that made the commit.
+    return published ? { ...reply, usedScope: scope } : reply;
+  };
+
+  return { operation, reply: allocate };
+}
+
+/** Returns a call whose only input is the VM ID that follows `prefix` in the URL. */
+function vmCall(operation: OperationId, prefix: string, run: (scope: Scope, vmId: string) => Promise<Reply>): Call {
+  return {
+    operation,
+    reply: async ({ url = '' }, caller, headers) => {
+      const scope = await caller.admit(addTo(headers));
+      return run(scope, vmIdField('vm_id', url.slice(prefix.length)));
+    },
+  };
+}
+
+/** Returns the function that runs a call, and sends its reply or its error. */
+function createResponder({ identify = anonymous, limits, revisions, stalls, published, requests, log }: AppOptions) {
+  const rules = { identify, limits, revisions, stalls };
+  const ids = new RequestIds();
+  const commonHeaders = commonHeaderLister();
+
+  return async ({ operation, reply }: Call, request: IncomingMessage, response: ServerResponse): Promise<void> => {
     const began = requests?.begin() ?? 0;
     const id = ids.of(request);
     const facts = traced(log, request, id);
     // The order of the headers is that of the regular path.
     const headers: OutgoingHttpHeaders = {};
     const caller = new Caller(rules, request, id, operation);
+
     try {
       const { status, body, usedScope = caller.scope } = await reply(request, caller, headers, response);
       const warning = published && usedScope && request.method !== 'GET' ? await published(usedScope) : undefined;
       if (warning !== undefined) addWarning(headers, warning);
+
       headers['Content-Type'] = JSON_TYPE;
       headers['Content-Length'] = 0; // reserves its position in the header order; sendJson sets the value
       if (revisions) Object.assign(headers, revisionHeaders(revisions, request.method, caller.scope));
@@ -168,14 +175,16 @@ export function hotPath(options: AppOptions, regular: Handler): Handler {
       sendJson(response, head.status, headers, errorBody(error, head.status, id), commonHeaders(id));
       logFailure(log, error, facts);
     }
+
     requests?.end(request, id, operation, response.statusCode, began);
   };
-  return (request, response) => {
-    const call = callOf(request);
-    return call && !needsMiddleware(request) && isAdmitted(request)
-      ? handle(call, request, response)
-      : regular(request, response);
-  };
+}
+
+/** Whether a request uses a feature that only the regular path has. */
+function needsMiddleware({ allowedOrigins, revisions, health }: AppOptions, { headers }: IncomingMessage): boolean {
+  if (headers.expect !== undefined || headers.prefer !== undefined) return true;
+  if (allowedOrigins?.length && headers.origin !== undefined) return true;
+  return revisions !== undefined && (REVISION_HEADER.toLowerCase() in headers || health.lostQuorum !== undefined);
 }
 
 function addTo(headers: OutgoingHttpHeaders): (more: OutgoingHttpHeaders) => void {
