@@ -50,6 +50,7 @@ function Shell({ store, session, live }: ShellProps) {
   const pages = PAGES.filter(({ permission }) => can(permission));
   const isShown = pages.some(({ page }) => page === requested.page);
   const route = isShown ? requested : { ...requested, page: pages[0]?.page ?? '', id: undefined };
+
   const [isSearching, setSearching] = useState(false);
   useEffect(() => {
     const open = (event: KeyboardEvent) => {
@@ -60,10 +61,12 @@ function Shell({ store, session, live }: ShellProps) {
     addEventListener('keydown', open);
     return () => removeEventListener('keydown', open);
   }, []);
+
   const title = PAGES.find(({ page }) => page === route.page)?.title ?? 'Overview';
   useEffect(() => {
     document.title = `${title} · ippool`;
   }, [title]);
+
   return (
     <>
       <Sidebar live={live} can={can} session={session} current={route.page} onSearch={() => setSearching(true)} />

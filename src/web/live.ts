@@ -22,13 +22,15 @@ export function useLoaded<T>(
   const store = useContext(StoreContext);
   const [state, setState] = useState<Loaded<T>>({});
   const [round, setRound] = useState(0);
+
   useEffect(() => {
     const pause = (state.value ?? state.error) === undefined ? undefined : pollMs?.(state.value);
     if (pause === undefined) return undefined;
     const timer = setTimeout(() => setRound((last) => last + 1), pause);
     return () => clearTimeout(timer);
   }, [state]);
-  // Unlike useEffect, it does not wait for the next paint.
+
+  // Unlike useEffect, useLayoutEffect starts the load without waiting for the next paint.
   useLayoutEffect(() => {
     // After an error, the previous value is kept.
     const load = new Load(read, (next) =>
@@ -41,5 +43,6 @@ export function useLoaded<T>(
       load.stop();
     };
   }, [live, round, ...keys]);
+
   return state;
 }

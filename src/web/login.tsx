@@ -13,6 +13,7 @@ export function LoginPage({ session, onDone }: { readonly session: ConsoleSessio
     setError(undefined);
     signIn(token.trim()).then(onDone, setError);
   };
+
   // Over plain HTTP, anyone on the network path could read the token, and the browser would not store the session cookie.
   if (!isSecureContext) {
     return (
@@ -33,6 +34,7 @@ export function LoginPage({ session, onDone }: { readonly session: ConsoleSessio
       </main>
     );
   }
+
   return (
     <main class="login">
       <h1>ippool</h1>

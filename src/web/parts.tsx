@@ -184,11 +184,13 @@ export function Dialog(props: {
   const dialog = useRef<HTMLDialogElement>(null);
   const [error, setError] = useState<unknown>();
   const [isBusy, setBusy] = useState(false);
+
   useEffect(() => {
     dialog.current?.showModal();
     dialog.current?.querySelector<HTMLElement>(':is(input, textarea):invalid')?.focus(); // the first field that needs input
   }, []);
   useEffect(() => setError(undefined), [props.input]);
+
   const refuse = (problem: unknown) => {
     setError(problem);
     if (dialog.current && problem instanceof ApiError) focusField(dialog.current, problem.details.field);
@@ -200,6 +202,7 @@ export function Dialog(props: {
       .then((result) => (result === STAY_OPEN ? setError(undefined) : onClose()), refuse)
       .finally(() => setBusy(false));
   };
+
   return (
     <dialog ref={dialog} onClose={onClose} aria-label={title}>
       <form onSubmit={submit}>
@@ -281,6 +284,7 @@ export function Field(props: {
     spellcheck: false,
     onInput: ({ currentTarget }: { readonly currentTarget: HTMLInputElement }) => onInput(currentTarget.value),
   };
+
   return (
     <label class="field">
       <span>{label}</span>

@@ -14,6 +14,7 @@ export function Tenants({ client, live, route }: PageProps) {
   /** The tenant in the edit dialog. Its name is empty if it is being added. */
   const [edited, setEdited] = useState<Tenant>();
   const [removed, setRemoved] = useState<Tenant>();
+
   const columns: readonly TableColumn<Tenant>[] = [
     { name: 'name', title: 'Name', value: ({ name }) => name, canSort: true, look: 'text' },
     { name: 'vrfs', title: 'VRFs', value: ({ vrfs }) => vrfs.join(', '), look: 'text' },
@@ -36,6 +37,7 @@ export function Tenants({ client, live, route }: PageProps) {
       ),
     },
   ];
+
   return (
     <>
       <Table
@@ -94,7 +96,9 @@ function EditTenant({ client, tenant, onClose }: EditProps) {
     prefixes: limitText(tenant.prefixes),
     requests: limitText(tenant.requests),
   });
+
   const body = { name: name.trim(), vrfs: listOf(vrfs), networks: listOf(networks), ...quotasOf(limits) };
+
   return (
     <Dialog
       title={tenant.name === '' ? 'Add a tenant' : `Edit ${tenant.name}`}

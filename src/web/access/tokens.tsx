@@ -31,6 +31,7 @@ type Form =
 /** The list of tokens, with dialogs to create, rotate, and revoke them. A secret is shown only once. */
 export function TokensTab({ client, live, route }: PageProps) {
   const [form, setForm] = useState<Form>();
+
   const columns: readonly TableColumn<Token>[] = [
     { name: 'name', title: 'Name', value: ({ name }) => name, canSort: true, look: 'text' },
     { name: 'role', title: 'Role', value: ({ role }) => role, canSort: true },
@@ -67,9 +68,11 @@ export function TokensTab({ client, live, route }: PageProps) {
       ),
     },
   ];
+
   // If another dialog has replaced this one, as after a rotation, closing this one leaves the new dialog open.
   const close = () => setForm((now) => (now === form ? undefined : now));
   const create = async () => setForm({ kind: 'create', isFirst: (await client.tokens.list()).length === 0 });
+
   // The command palette opens the dialog by linking to `?add=1`.
   useEffect(() => {
     if (!route.query.has('add')) return;
@@ -80,6 +83,7 @@ export function TokensTab({ client, live, route }: PageProps) {
     const { secret } = await client.tokens.rotate(id, seconds);
     setForm({ kind: 'show', name, secret });
   };
+
   return (
     <>
       <Table
@@ -151,6 +155,7 @@ function CreateToken({ client, isFirst, onClose }: CreateProps) {
   const [networks, setNetworks] = useState('');
   const [expires, setExpires] = useState('');
   const [limits, setLimits] = useState(NO_LIMITS);
+
   const body = {
     name: name.trim(),
     role,
@@ -166,6 +171,7 @@ function CreateToken({ client, isFirst, onClose }: CreateProps) {
     await signIn(secret);
     location.reload();
   };
+
   return (
     <Dialog title="Create a token" action="Create" onClose={onClose} onSubmit={create}>
       <Field label="Name" value={name} onInput={setName} placeholder="hv-7" isRequired />

@@ -20,6 +20,7 @@ interface Form {
 export function WebhooksTab({ client, live, route }: PageProps) {
   const [isAdding, setAdding] = useState(false);
   const [form, setForm] = useState<Form>();
+
   const columns: readonly TableColumn<Webhook>[] = [
     { name: 'url', title: 'URL', value: ({ url }) => url, canSort: true, look: 'text' },
     { name: 'types', title: 'Events', value: ({ types }) => types?.join(', ') ?? 'all', look: 'medium text' },
@@ -52,6 +53,7 @@ export function WebhooksTab({ client, live, route }: PageProps) {
       ),
     },
   ];
+
   const close = () => setForm(undefined);
   return (
     <>

@@ -29,6 +29,7 @@ export function ChangeAddress({ client, allocation: { id, ip }, onClose }: Alloc
   const [typed, setTyped] = useState('');
   const [accepted, setAccepted] = useState<string>();
   const [refused, setRefused] = useState<Answer>();
+
   const text = typed.trim();
   const asked = useSettled(text);
   const dryRun = async (): Promise<Answer> => {
@@ -43,11 +44,13 @@ export function ChangeAddress({ client, allocation: { id, ip }, onClose }: Alloc
     };
   };
   const { value: preview } = useLoaded(undefined, dryRun, [client, id, asked]);
+
   const answers = [refused, preview].filter((answer) => answer?.text === text);
   const setAside = answers.map((answer) => setAsideIn(answer?.error)).find(Boolean);
   const { result, error } = answers[0] ?? {};
   const isAccepted = accepted === text;
   const body = { ...placeOf(text), ...(setAside && isAccepted && termsOf(setAside)) };
+
   const change = async () => {
     try {
       location.hash = linkTo('allocations', (await client.allocations.replaceAddress(id, body)).id);
@@ -57,6 +60,7 @@ export function ChangeAddress({ client, allocation: { id, ip }, onClose }: Alloc
       return STAY_OPEN;
     }
   };
+
   return (
     <Dialog
       title={`Change the address ${ip}`}

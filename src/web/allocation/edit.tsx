@@ -31,6 +31,7 @@ export function EditAllocation({ client, allocation, onClose }: AllocationFormPr
   const [description, setDescription] = useState(before.description);
   const [tags, setTags] = useState(before.tags);
   const [labels, setLabels] = useState(before.labels);
+
   const changeOf = (current: NetworkAllocation) => ({
     ...(hostname !== before.hostname && { hostname }),
     ...(mac !== before.mac && { mac: mac.trim() }),
@@ -42,6 +43,7 @@ export function EditAllocation({ client, allocation, onClose }: AllocationFormPr
   // The service replaces tags as a whole, so the edits are applied to the latest ones.
   const save = async () =>
     updateWithLabels(changeOf(await read()), (body) => client.allocations.update(id, body), read);
+
   return (
     <Dialog title={`Edit ${formatAllocation(allocation)}`} action="Save" onClose={onClose} onSubmit={save}>
       <Field label="Name" value={hostname} onInput={setHostname} placeholder="web-1.example.net" />
@@ -65,6 +67,7 @@ export function GiveTo({ client, allocation, onClose }: AllocationFormProps) {
   const [vm, setVm] = useState('');
   const [isForced, setForced] = useState(false);
   const body = { vm_id: vm.trim(), ...(isForced && { force: true }) };
+
   return (
     <Dialog
       title={`Give ${formatAllocation(allocation)} to a VM`}

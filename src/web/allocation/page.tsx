@@ -27,12 +27,14 @@ export function AllocationPage({ client, live, id, can }: PageProps & { readonly
   );
   const [form, setForm] = useState<'edit' | 'address' | 'give' | 'release' | 'renew'>();
   if (!allocation) return <ErrorMessage error={error} />;
+
   const { ip, vrf, vm_id, status, expires_at } = allocation;
   const isLive = status === 'allocated';
   const canEdit = isLive && can('operate');
   const isDevice = vm_id === null && allocation.end_ip === undefined;
   const canRelease = isLive && can('allocate');
   const props = { client, onClose: () => setForm(undefined) };
+
   return (
     <>
       <a class="parent" href={linkTo('allocations')}>
@@ -92,6 +94,7 @@ function Facts({ allocation }: { readonly allocation: NetworkAllocation }) {
   const { network, network_id, vrf, pool, vm_id, nic, hostname, mac, description, tags } = allocation;
   const { role, purpose, environment, host, migrating_to, allocated_at, expires_at, released_at, gateway } = allocation;
   const { last_seen: seen } = allocation;
+
   const facts: readonly Fact[] = [
     ['State', allocation.status === 'allocated' && <State missingSince={allocation.missing_since} />],
     ['VM', vm_id !== null && <VmLink id={vm_id} hostname={hostname} />],

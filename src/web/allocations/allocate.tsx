@@ -52,6 +52,7 @@ export function Allocate({ client, network, range: selected = '', onClose }: All
   const [hours, setHours] = useState('');
   const [lastOffer, setOffer] = useState<Offer>();
   const [refusedInput, setRefusedInput] = useState<string>();
+
   const ids = vms.split(/[\s,]+/).filter((id) => id !== '');
   const range = normalizeRange(addresses);
   const around = useNetworkAround(client, network ? '' : range);
@@ -67,12 +68,14 @@ export function Allocate({ client, network, range: selected = '', onClose }: All
   const requests: BulkItem[] = ids.length === 0 ? [shared] : ids.map((vm_id) => ({ ...shared, vm_id }));
   const only = requests.length === 1 ? requests[0] : undefined;
   const isAmbiguous = !only && (range !== '' || name.trim() !== '' || !/^(?:auto)?$/.test(mac.trim()));
+
   const place = JSON.stringify([shared.network, range]);
   const offer = lastOffer?.place === place ? lastOffer : undefined;
   const terms = offer?.isAccepted ? termsOf(offer.setAside) : {};
   const input = JSON.stringify({ allocations: requests, outside_ranges: false, ...terms } satisfies ImportRequest);
   const preview = usePreview(client, isAmbiguous || shared.network === '' ? '' : input);
   const setAside = offer?.setAside ?? setAsideOf(preview.value?.refused[0] ?? {});
+
   const allocate = async () => {
     if (!only) return client.allocations.bulk({ requests, atomic: true });
     const { ip } = await client.allocations.create({ ...only, ...terms });
@@ -82,6 +85,7 @@ export function Allocate({ client, network, range: selected = '', onClose }: All
     }
     return undefined;
   };
+
   const refuse = (error: unknown) => {
     const refused = error instanceof ApiError ? setAsideOf(error.details) : undefined;
     if (refused) {
@@ -91,6 +95,7 @@ export function Allocate({ client, network, range: selected = '', onClose }: All
     setRefusedInput(input); // The dialog shows the error, so the preview must not repeat it.
     throw error;
   };
+
   const isAccepted = offer?.isAccepted === true;
   return (
     <Dialog
@@ -211,6 +216,7 @@ function Outcome(props: { readonly preview: Loaded<ImportResult>; readonly reque
   if (error instanceof ApiError && error.code === 'forbidden') return null;
   if (error !== undefined) return <ErrorMessage error={error} />;
   if (!value || value.refused.some(setAsideOf)) return null;
+
   const { allocations: added, changed, unchanged, refused } = value;
   const existing = changed + unchanged;
   if (refused.length > 0) {
@@ -225,6 +231,7 @@ function Outcome(props: { readonly preview: Loaded<ImportResult>; readonly reque
       </ul>
     );
   }
+
   if (existing > 0 && requests[0]?.ip !== undefined) return <p class="problem">This address is already allocated.</p>;
   return (
     <p class="outcome" role="status">

@@ -89,6 +89,7 @@ export function Renew({ client, allocations, onClose }: FormProps) {
   const [hours, setHours] = useState('');
   const body = hours.trim() === '' ? undefined : { ttl_hours: Number(hours) };
   const [first] = allocations;
+
   return (
     <Dialog
       title={titleOf('Renew', allocations)}
@@ -127,6 +128,7 @@ function AddTag({ client, allocations, onClose }: FormProps) {
   const tag = text.trim();
   const tagsOf = ({ tags }: NetworkAllocation) => (tag === '' ? tags : [...new Set([...tags, tag])]);
   const [first] = allocations;
+
   return (
     <Dialog
       title={titleOf('Tag', allocations)}

@@ -133,6 +133,7 @@ export function AllocationsPage({ client, live, route, can }: PageProps) {
   const text = route.query.get('text')?.trim() ?? '';
   const vrf = route.query.get('vrf');
   const canAllocate = can('allocate');
+
   const [cutQuery, setCutQuery] = useState<string>();
   const query = route.query.toString();
   const isCut = cutQuery === query;
@@ -141,6 +142,7 @@ export function AllocationsPage({ client, live, route, can }: PageProps) {
     if (page.isCut !== undefined) setCutQuery(page.isCut ? query : undefined);
     return page;
   };
+
   return (
     <>
       <Table

@@ -36,6 +36,7 @@ export function Timeline({ client, live, of, title }: TimelineProps) {
     limit,
   ]);
   const shown = (day === '' ? value : value.filter((tenure) => isOn(tenure, day))).slice(0, MAX_ENTRIES);
+
   const { ip, vm_id, vrf = 'default' } = of;
   if (error instanceof ApiError && error.code === 'ambiguous_vrf' && of.vrf === undefined) {
     const candidates = error.details.candidates as readonly { readonly vrf: string }[];
@@ -48,6 +49,7 @@ export function Timeline({ client, live, of, title }: TimelineProps) {
     );
   }
   if (error === undefined && value.length === 0) return null;
+
   return (
     <section class="timeline">
       <div class="tools">

@@ -10,6 +10,7 @@ export function OperationView({ call: { method, path, operation } }: { readonly 
   const example = curlOf({ method, path, body: body && exampleOf(body) });
   const good = Object.entries(operation.responses).filter(isSuccess);
   const bad = Object.entries(operation.responses).filter((each) => !isSuccess(each));
+
   return (
     <details class="operation" id={operation.operationId}>
       <summary>

@@ -12,6 +12,7 @@ export function ApiPage({ client, route }: PageProps) {
   const { value, error } = useLoaded(undefined, load, [client]);
   const text = route.query.get('text') ?? '';
   const topics = value ? [...callsByTopic(value, text)] : [];
+
   return (
     <>
       <div class="tools">

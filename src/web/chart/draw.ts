@@ -107,6 +107,7 @@ function frameOf(
       [],
       step < DAY ? { weekday: 'short', hour: 'numeric', minute: '2-digit' } : { day: 'numeric', month: 'short' },
     );
+
   return {
     width: parent.clientWidth,
     height: parseInt(getComputedStyle(parent).minHeight),

@@ -17,6 +17,7 @@ export function Plot({ label, data, draw }: PlotProps) {
   const width = useWidth(place);
   const scheme = useScheme();
   const [error, setError] = useState<unknown>();
+
   useEffect(() => {
     const parent = place.current;
     if (!parent || width === 0) return undefined;
@@ -30,6 +31,7 @@ export function Plot({ label, data, draw }: PlotProps) {
       chart?.destroy();
     };
   }, [data, width, scheme]);
+
   return (
     <>
       <div class="chart" ref={place} role="img" aria-label={label} />

@@ -37,6 +37,7 @@ const FILTERS: readonly TableFilter[] = [
 export function FindingsTab({ client, route }: PageProps) {
   const [run, setRun] = useState(0);
   const { value: report, error } = useLoaded(undefined, () => client.check(), [client, run]);
+
   const set = filtersIn(route.query, FILTERS);
   const isFiltered = Object.keys(set).length > 0;
   const filter = async () => {
@@ -47,6 +48,7 @@ export function FindingsTab({ client, route }: PageProps) {
   };
   const { value: findings, error: filterError } = useLoaded(undefined, filter, [report, JSON.stringify(set)]);
   if (!report) return <Pending error={error} />;
+
   const { networks, allocations } = report;
   return (
     <section class="list">

@@ -44,6 +44,7 @@ export function Integrity({ client, route }: PageProps) {
   const [run, setRun] = useState(0);
   const { value, error } = useLoaded(undefined, () => client.verify(), [client, run]);
   if (!value) return <Pending error={error} />;
+
   const { conflicts, count, networks, allocations, replicas } = value;
   const note = (
     <>
@@ -55,6 +56,7 @@ export function Integrity({ client, route }: PageProps) {
       </p>
     </>
   );
+
   return (
     <SubjectTable
       title="Integrity"

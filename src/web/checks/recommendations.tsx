@@ -43,6 +43,7 @@ export function RecommendationsTab({ client, route, can }: PageProps) {
   const [dismissed, setDismissed] = useState<string>();
   const { value, error } = useLoaded(undefined, () => client.recommendations.list(), [client, run]);
   if (!value) return <Pending error={error} />;
+
   const actions: TableColumn<Recommendation> = {
     name: 'actions',
     title: '',
@@ -50,6 +51,7 @@ export function RecommendationsTab({ client, route, can }: PageProps) {
     value: () => '',
     cell: ({ id }) => <button onClick={() => setDismissed(id)}>Dismiss</button>,
   };
+
   return (
     <>
       <SubjectTable

@@ -20,6 +20,7 @@ export function RuleGroup({ findings, isOpen }: GroupProps) {
   const [count, setCount] = useState(STEP);
   const [{ rule, severity }] = findings;
   const [name, look] = SEVERITY_STYLES[severity];
+
   return (
     <details class="rule" open={isOpen}>
       <summary>

@@ -65,6 +65,7 @@ export function AccountsTab({ client, live, route, can }: PageProps) {
   );
   const [form, setForm] = useState<{ readonly action: 'set' | 'forget'; readonly account?: Account }>();
   if (!value) return <Pending error={error} />;
+
   const isAdmin = can('admin');
   const actions: TableColumn<Account> = {
     name: 'actions',
@@ -80,6 +81,7 @@ export function AccountsTab({ client, live, route, can }: PageProps) {
       </>
     ),
   };
+
   const close = () => setForm(undefined);
   const key = form?.account?.key ?? '';
   return (
@@ -132,6 +134,7 @@ function AccountForm({ client, account, all, onClose }: FormProps) {
     Object.fromEntries(Object.entries(facts).map(([name, value]) => [name, [value].flat().join(', ')])),
   );
   const set = (name: string) => (value: string) => setTexts({ ...texts, [name]: value });
+
   const { key = '', regions = '', tier = '' } = texts;
   const filled = Object.entries(texts).filter(([, value]) => value.trim() !== '');
   const body: AccountRequest = {
@@ -140,6 +143,7 @@ function AccountForm({ client, account, all, onClose }: FormProps) {
     regions: listOf(regions),
     ...(labels && { labels }),
   };
+
   const save = async () => {
     // The API would silently replace an existing account with the same key.
     if (!account && all.some((each) => each.key === body.key)) {
@@ -147,6 +151,7 @@ function AccountForm({ client, account, all, onClose }: FormProps) {
     }
     await client.accounts.set(body);
   };
+
   return (
     <Dialog title={account ? `Edit ${key}` : 'Add an account'} action="Save" onClose={onClose} onSubmit={save}>
       {!account && <Field label="Key" value={key} onInput={set('key')} placeholder="aws:123456789012" isRequired />}

@@ -48,6 +48,7 @@ export function SyncsTab(props: PageProps) {
   const { client, route } = props;
   const { value: providers, error } = useProviders(props);
   if (!providers) return <Pending error={error} />;
+
   const provider = route.query.get('provider');
   const load = async (request: RowsRequest) => {
     const syncs =
@@ -56,6 +57,7 @@ export function SyncsTab(props: PageProps) {
         : await client.providers.syncs(provider);
     return pageOf(syncs, COLUMNS, request);
   };
+
   return (
     <Table
       title="Jobs"

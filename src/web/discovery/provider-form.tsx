@@ -29,6 +29,7 @@ export function ProviderForm({ client, provider, taken = [], onClose }: FormProp
   const [chosen, setType] = useState(provider?.type);
   const [settings, setSettings] = useState(provider?.settings ?? {});
   const [seconds, setSeconds] = useState(String(provider?.interval_seconds ?? 900));
+
   const type = types.find((each) => each.name === chosen) ?? types[0];
   const known = Object.entries(type?.settings ?? {});
   const values = known.map(([setting]) => [setting, settings[setting]?.trim() ?? ''] as const);
@@ -39,12 +40,14 @@ export function ProviderForm({ client, provider, taken = [], onClose }: FormProp
     interval_seconds: Number(seconds),
     ...(provider?.reclaim && { reclaim: provider.reclaim }),
   };
+
   const save = async () => {
     if (taken.includes(body.name)) {
       throw new Error(`There is a provider ${body.name} already: edit it, or choose another name`);
     }
     await client.providers.set(body);
   };
+
   return (
     <Dialog
       title={provider ? `Edit ${provider.name}` : 'Add a provider'}

@@ -86,7 +86,7 @@ function timeColumn(
   };
 }
 
-/** The sources that ippool reads, each with the state of its syncs. */
+/** Lists the providers that ippool reads, each with the state of its syncs. */
 export function ProvidersTab(props: PageProps) {
   const { client, live, route, can } = props;
   const { value, error, reload } = useProviders(props);
@@ -99,6 +99,7 @@ export function ProvidersTab(props: PageProps) {
     ({ type }) => /^(?:freeze_|proposal_ended)/.test(type),
   );
   if (!value) return <Pending error={error} />;
+
   const isAdmin = can('admin');
   const { value: freezes = [] } = frozen;
   /** Returns the action that the user may take on a provider's freeze, if any. A null name stands for all providers. */
@@ -109,6 +110,7 @@ export function ProvidersTab(props: PageProps) {
   };
   const forAll = switchOf(null);
   const FormForAll = formForAll && FORMS[formForAll];
+
   const actions: TableColumn<Provider> = {
     name: 'actions',
     title: '',
@@ -125,12 +127,14 @@ export function ProvidersTab(props: PageProps) {
       />
     ),
   };
+
   const close = () => {
     setForm(undefined);
     changeQuery(route.query, { add: '' });
     reload();
   };
   const Form = form && FORMS[form.action];
+
   return (
     <>
       <LocalTable

@@ -60,6 +60,7 @@ function Facts({ row: { key, provider, status, first_seen, resource } }: { reado
   const { name, tags, cidrs: _, ip: __, ...rest } = resource;
   const network = resource.kind === 'network' ? resource.id : resource.network;
   const facts = Object.entries({ ...rest, tags: formatLabels(tags), key }).filter(([, value]) => value !== '');
+
   return (
     <details>
       <summary>

@@ -33,6 +33,7 @@ const ABOUT: Readonly<Partial<Record<Drift['kind'], readonly Fact[]>>> = {
 function plannedSide({ desired, observed, subject }: Drift): Side {
   const title = 'In ippool';
   if (!desired) return { title, facts: { Addresses: 'nothing' } };
+
   const { network_id, cidr, name, account, region, labels, allocation } = desired;
   const href = linkTo('networks', network_id);
   if (allocation) {
@@ -43,6 +44,7 @@ function plannedSide({ desired, observed, subject }: Drift): Side {
       facts: { Addresses: ip, Name: hostname, VM: vm_id, MAC: mac, Account: account, Region: region },
     };
   }
+
   if (observed?.kind === 'address' || !subject.includes('/')) {
     return {
       title,
@@ -50,6 +52,7 @@ function plannedSide({ desired, observed, subject }: Drift): Side {
       facts: { Addresses: `not allocated in ${fullTitleOf({ cidr, name })}`, Account: account, Region: region },
     };
   }
+
   return {
     title,
     href,

@@ -45,6 +45,7 @@ export function Ignore({ client, drifts, onClose }: DriftsProps) {
   // A time without a zone is the user's local midnight, whereas the API would read a bare date as UTC. Unlike `toISOString`, `toJSON` does
   // not throw while the date is incomplete.
   const body = { reason, until: new Date(`${day}T00:00`).toJSON() };
+
   return (
     <Dialog
       title={`Ignore ${driftsTitleOf(drifts)}`}

@@ -60,6 +60,7 @@ export function DriftPage(props: PageProps) {
   const [approved, setApproved] = useState<string>();
   const { status, ...filter } = filtersIn(route.query, FILTERS);
   const canChange = can('operate');
+
   /** Renders a button for each action. A button acts only on the drifts that support its action. */
   const buttons = (drifts: readonly Drift[], actions: readonly Action[]) =>
     actions
@@ -80,6 +81,7 @@ export function DriftPage(props: PageProps) {
           )
         );
       });
+
   const card: TableColumn<Drift> = {
     name: 'problem',
     title: 'Difference',
@@ -95,6 +97,7 @@ export function DriftPage(props: PageProps) {
       </Card>
     ),
   };
+
   return (
     <div class="drifts">
       <Table

@@ -22,12 +22,14 @@ export function Propose({ client, drifts, action, onClose }: DriftsProps & { rea
   const { value, error } = useLoaded(undefined, () => client.drift.propose({ action, ids, dry_run: true }), [client]);
   const having = (outcome: string) => value?.results.filter((result) => result.outcome === outcome) ?? [];
   const shown = having('proposed');
+
   const body = { action, ids: shown.map(({ id }) => id), ...reasonFieldOf(reason), dry_run: false };
   const propose = async () => {
     const { proposed, failed, results } = await client.drift.propose(body);
     const first = results.find(({ outcome }) => outcome === 'failed');
     if (first) throw new Error(`${amount(proposed)} proposed, ${amount(failed)} refused. ${first.description}`);
   };
+
   return (
     <Dialog
       title={`${CHANGES[action]}: ${driftsTitleOf(drifts)}`}

@@ -58,6 +58,7 @@ function RemedyForm({ client, title, request, filter, onClose, children }: FormP
   const dryRun = async () => ({ key, report: await client.drift.remedy({ ...request, dry_run: true }, filter) });
   const { value, error } = useLoaded(undefined, dryRun, [client, key]);
   const report = value?.key === key ? value.report : undefined; // ignores the report of an earlier request
+
   const body = { ...request, dry_run: false };
   const apply = async () => {
     const { applied, failed, results } = await client.drift.remedy(body, filter);
@@ -66,6 +67,7 @@ function RemedyForm({ client, title, request, filter, onClose, children }: FormP
     const first = results.find(({ outcome }) => outcome === 'failed');
     throw new Error(`${amount(applied)} applied, ${amount(failed)} refused. ${first?.description ?? ''}`);
   };
+
   const search = new URLSearchParams(filter).toString();
   return (
     <Dialog

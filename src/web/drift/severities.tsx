@@ -23,6 +23,7 @@ export function Severities({
   const { value } = useLoaded(live, () => client.drift.summary(others), [client, JSON.stringify(others)]);
   const current = query.has('status') ? 'ignored' : chosen;
   const counts = value && { ...value.by_severity, ignored: value.ignored };
+
   return (
     <div class="severities" role="group" aria-label="Drift by severity">
       {[...DRIFT_SEVERITIES, 'ignored' as const].map((name) => {

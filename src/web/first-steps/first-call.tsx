@@ -19,14 +19,16 @@ interface FirstCallProps extends Pick<PageProps, 'client' | 'live' | 'can'> {
 export function FirstCall({ client, live, can, network, hasVrfs, hasAllocations }: FirstCallProps) {
   const { id, stats } = network;
   const curlOf = useCurl();
-  // A call without a network goes to the built-in one.
+  // A call that names no network allocates from the built-in network.
   const body = { vm_id: 'vm-1', ...(id !== 'default' && { network: hasVrfs ? id : stats.cidr }) };
   const command = curlOf({ method: 'POST', path: '/api/v1/ip/allocate', body });
+
   const { value: first } = useLoaded(
     live,
     async () => (hasAllocations ? (await client.allocations.page({}, { limit: 1 })).rows[0] : undefined),
     [client, hasAllocations],
   );
+
   return (
     <>
       <p>

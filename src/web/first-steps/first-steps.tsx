@@ -37,6 +37,7 @@ function Welcome(props: StepsProps) {
   const [isAdding, setAdding] = useState(false);
   const own = summary.fullest.find(({ id, stats }) => id !== BUILT_IN && Number(stats.fits) > 0);
   const network = own ?? summary.fullest.at(-1);
+
   const choices = can('operate') && (
     <span class="choices">
       <button type="button" class={network ? '' : 'primary'} onClick={() => setAdding(true)}>
@@ -47,6 +48,7 @@ function Welcome(props: StepsProps) {
       </a>
     </span>
   );
+
   return (
     <section class="first-steps" aria-labelledby="first-steps">
       <header>

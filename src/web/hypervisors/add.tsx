@@ -17,6 +17,7 @@ export function AddHypervisor({ client, onClose }: { readonly client: Client; re
     ...(listOf(networks).length > 0 && { networks: listOf(networks) }),
     ...(listOf(urls).length > 0 && { urls: listOf(urls) }),
   };
+
   if (added) {
     return (
       <Dialog
@@ -29,6 +30,7 @@ export function AddHypervisor({ client, onClose }: { readonly client: Client; re
       </Dialog>
     );
   }
+
   const add = async () => {
     setAdded(await client.hosts.add(name.trim(), body));
     return STAY_OPEN;

@@ -181,6 +181,7 @@ export function HypervisorsPage({ client, live, route, can }: PageProps) {
   const [chosen, choose] = useState<{ readonly action: Action; readonly name: string }>();
   const [isAdding, setAdding] = useState(false);
   if (!value) return <Pending error={error} />;
+
   const actions: TableColumn<Row> = {
     name: 'actions',
     title: '',
@@ -198,6 +199,7 @@ export function HypervisorsPage({ client, live, route, can }: PageProps) {
         </button>
       )),
   };
+
   const Form = chosen && FORMS[chosen.action];
   return (
     <div class="inventory">

@@ -21,10 +21,12 @@ export function ImportColumns({ understood, choices, onChange }: ColumnsProps) {
   const { table, header, layout } = understood;
   const examples = useMemo(() => firstRowsOf(understood), [table, header]);
   const fields = MAPPABLE_FIELDS.toSorted((a, b) => fieldTitleOf(a).localeCompare(fieldTitleOf(b)));
+
   const choose = (heading: string, index: number, field: string) => {
     const others = choices.filter((choice) => !isChoiceOf(choice, heading, index));
     onChange(field === '' ? others : [...others, { column: columnNameOf(header, index), field }]);
   };
+
   return (
     <table class="meanings">
       <caption class="text">

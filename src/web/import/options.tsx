@@ -21,6 +21,7 @@ interface OptionsProps {
 export function ImportOptionsForm({ choices, tables, onChange }: OptionsProps) {
   const sheets = tables.flatMap(({ sheet }) => sheet ?? []);
   const { dates, skipsUnnamed, isStrict, opensReservations } = choices;
+
   const [vrfs, setVrfs] = useState('');
   const rename = (text: string) => {
     setVrfs(text);
@@ -30,6 +31,7 @@ export function ImportOptionsForm({ choices, tables, onChange }: OptionsProps) {
     });
     onChange({ vrfs: new Map(pairs) });
   };
+
   const usual = chosenSheets(tables, []).flatMap(({ sheet }) => sheet ?? []);
   const read = choices.sheets.length === 0 ? usual : choices.sheets;
   const toggle = (sheet: string, isOn: boolean) => {
@@ -42,6 +44,7 @@ export function ImportOptionsForm({ choices, tables, onChange }: OptionsProps) {
     // At least one sheet must stay selected, because an empty list would mean the default sheets.
     onChange(next.length === 0 ? {} : { sheets: next.join('/') === usual.join('/') ? [] : next, columns });
   };
+
   return (
     <div class="folds">
       <Folded

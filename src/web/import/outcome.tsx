@@ -47,7 +47,7 @@ export function Notes({ outcome, rows }: { readonly outcome: ImportOutcome; read
   );
 }
 
-/** The first networks or addresses of a file, as they are sent. */
+/** Shows the first networks or addresses of a file, as they will be sent to the service. */
 export function FirstRows({ rows, list }: { readonly rows: FileRows; readonly list: RowListName }) {
   const indexes = rows[list].indexes();
   const first = indexes
@@ -56,6 +56,7 @@ export function FirstRows({ rows, list }: { readonly rows: FileRows; readonly li
     .filter(isObject);
   const fields = SHOWN_FIELDS[list].filter((field) => first.some((row) => row[field] !== undefined));
   if (fields.length === 0) return null;
+
   const title = list === 'networks' ? 'Networks' : 'Addresses';
   return (
     <>

@@ -71,6 +71,7 @@ async function check(client: ImportClient, file: File, preview: ImportPreview): 
   const warn = (text: string) => void preview.warnings.push(text);
   const content = contentOf(await bytesOf(file), file.name, warn);
   preview.format = content.format;
+
   const source = await readImportFile(content, {
     file: file.name,
     purpose: 'import',
@@ -82,6 +83,7 @@ async function check(client: ImportClient, file: File, preview: ImportPreview): 
     onTables: (tables) => (preview.tables = tables),
     onLayout: (table, header, layout) => preview.understood.push({ table, header, layout }),
   });
+
   if ('records' in source) {
     const options = { client, parts: () => exportPartsOf(source.records()), advance: () => undefined };
     return {
@@ -89,6 +91,7 @@ async function check(client: ImportClient, file: File, preview: ImportPreview): 
       run: (onStop) => runImport({ ...options, stopped: (stop: ImportStop) => onStop(describeStop(stop)) }),
     };
   }
+
   const service = choices.opensReservations ? withReservationsOpen(client) : client;
   const options = { client: service, file: file.name, isStrict: choices.isStrict, warn, progress: noProgress };
   return {

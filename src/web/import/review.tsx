@@ -73,6 +73,7 @@ export function Review({ client, file }: { readonly client: Client; readonly fil
         (error: unknown) => setRun({ error, warnings }),
       );
   };
+
   const { checked } = preview;
   const isChecking = preview.choices !== choices;
   const error = run?.error ?? preview.error;
@@ -83,6 +84,7 @@ export function Review({ client, file }: { readonly client: Client; readonly fil
   const isDone = run?.totals?.refused.length === 0;
   const isImportable =
     checked?.totals.refused.length === 0 && Object.values(checked.totals.counts).some((count) => count > 0);
+
   return (
     <div class="review">
       <section>
@@ -176,6 +178,7 @@ function Understanding({ preview: { format, tables, understood }, choices, onCha
       </>
     );
   }
+
   if (format === 'json') return <p class="hint">It is JSON, whose fields need no interpretation.</p>;
   if (format === undefined || format === 'table' || format === 'workbook' || format.endsWith('-leases')) {
     return <p class="hint">No table was read.</p>;
@@ -202,6 +205,7 @@ interface VerdictProps {
 function Verdict({ totals, checked, isDry }: VerdictProps) {
   const { refused, leftOut } = importOutcomeOf(totals, checked?.rows);
   const nothing = describeNothing(totals, checked?.rows);
+
   if (nothing !== undefined) {
     return (
       <p class="problem" role="alert">
@@ -209,6 +213,7 @@ function Verdict({ totals, checked, isDry }: VerdictProps) {
       </p>
     );
   }
+
   if (refused.length === 0) {
     return (
       <p class="outcome" role="status">
@@ -217,6 +222,7 @@ function Verdict({ totals, checked, isDry }: VerdictProps) {
       </p>
     );
   }
+
   return (
     <p class="problem" role="alert">
       <strong>

@@ -17,6 +17,7 @@ export function RouterOffer({ client, router, isImported }: OfferProps & { reado
   const [step, setStep] = useState<'offered' | 'asking' | 'done'>('offered');
   const { ip, cidr } = router;
   if (step === 'done') return <li role="status">{`${ip} is now the gateway of ${cidr}.`}</li>;
+
   return (
     <li>
       {`The file lists ${ip}, but it is not the gateway of ${cidr}. `}
@@ -48,12 +49,14 @@ function MakeGateway(props: OfferProps & { readonly onDone: () => void; readonly
     return { id, allocation: await allocationOfRouter(client, id, router) };
   };
   const { value, error } = useLoaded(undefined, load, [client, router]);
+
   const submit = async () => {
     if (!value) return;
     if (value.allocation) await reserveForRouter(client, value.allocation);
     await client.networks.update(value.id, { gateway: ip });
     onDone();
   };
+
   return (
     <Dialog
       title={`Make ${ip} the gateway of ${cidr}?`}

@@ -55,6 +55,7 @@ export function AddressMap({ map, choice, onMove, onRange, describe, actions }: 
   const [start] = useState<Selection>({ from: part.addressOf(0), to: part.addressOf(0) });
   const [selection, select] = useState(start);
   const [hovered, hover] = useState<number>();
+
   const width = Math.min(room - (part.hasRowLabels ? ROW_LABEL_WIDTH : 0), part.isCurve ? WIDEST : Infinity);
   const { columns, rows, placeOf, indexAt } = part.grid;
   const side = Math.floor(width / Math.max(columns, inRow));
@@ -64,6 +65,7 @@ export function AddressMap({ map, choice, onMove, onRange, describe, actions }: 
   const last = Math.max(from, to);
   const { cells, tiles } = usePicture(part, side);
   const numbers = useMemo(() => <CellNumbers part={part} side={side} />, [part, side]);
+
   const range = first === last ? '' : part.textOf(first, last);
   useEffect(() => {
     onRange(range);
@@ -80,6 +82,7 @@ export function AddressMap({ map, choice, onMove, onRange, describe, actions }: 
     hover(undefined);
     select(({ from }) => ({ from: isMore ? from : to, to }));
   };
+
   const move = (prefix: string | undefined) => prefix !== undefined && onMove(prefix);
   const scrolled = useRef(0);
   const wheel = (event: WheelEvent) => {
@@ -91,6 +94,7 @@ export function AddressMap({ map, choice, onMove, onRange, describe, actions }: 
     scrolled.current = 0;
     move(next);
   };
+
   const press = (event: KeyboardEvent) => {
     const place = placeOf[to] ?? 0;
     const steps: Readonly<Record<string, number>> = {

@@ -20,9 +20,11 @@ export function Sidebar({ live, can, session, current, onSearch }: SidebarProps)
     if (isOpen) menu.current?.focus(); // the link that has the focus is about to be hidden
     setOpen(false);
   };
+
   const isListed = ({ page, permission, isInUse }: ConsolePage) =>
     can(permission) && (page === current || (isInUse?.(session) ?? true));
   const groups = GROUPS.map(({ title, pages }) => ({ title, pages: pages.filter(isListed) }));
+
   return (
     <header class={isOpen ? 'sidebar open' : 'sidebar'} onKeyDown={({ key }) => key === 'Escape' && close()}>
       <button type="button" class="skip" onClick={() => document.querySelector('main')?.focus()}>

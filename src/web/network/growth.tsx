@@ -18,6 +18,7 @@ interface GrowthProps {
 export function GrowthSteps({ network, cidr }: GrowthProps) {
   const store = useContext(StoreContext);
   const isSaved = cidr === network.cidr;
+
   const preview = async () => {
     // DHCP serves only networks with unique MACs. If the dry run is refused, saving shows the reason.
     if (!store || !network.unique_mac || !parseCidr(cidr)) return undefined;
@@ -28,6 +29,7 @@ export function GrowthSteps({ network, cidr }: GrowthProps) {
   };
   const { value } = useLoaded(undefined, preview, [network.id, cidr]);
   if (value?.cidr !== cidr) return null;
+
   const { growth, warnings } = value;
   return (
     <>

@@ -58,6 +58,7 @@ export function MapSection(props: SectionProps) {
   const hasChanges = can('audit');
   // A shared link may ask for coloring by last change although this user may not read the audit log.
   const by = subject === 'change' && !hasChanges ? 'use' : subject;
+
   const { value: withheld } = useLoaded(
     undefined,
     async () =>
@@ -77,6 +78,7 @@ export function MapSection(props: SectionProps) {
     const shown = withWithheld(at === '' ? withoutEmptyEnd(props.map) : props.map, withheld ?? []);
     return by === 'change' ? byLastChange(shown, changes ?? [], new Date()) : shown;
   }, [props.map, withheld, by === 'change' && changes]);
+
   const view = Object.entries(viewIn(route.query));
   const query = new URLSearchParams(view.map(([name, value]) => [name, String(value)])).toString();
   const most = subnetsOf(network.subnet_length, 0n)?.size ?? 65_536n;

@@ -48,6 +48,7 @@ export function NetworkPage(props: PageProps & { readonly id: string }) {
     [target, view.prefix, view.by],
     ({ type, network_id }) => network_id === target.id || /^(?:realization_|proposal_ended|provider_synced)/.test(type),
   );
+
   const [form, setForm] = useState<keyof typeof FORMS>();
   const [ranged, setRanged] = useState<{ readonly form: RangeForm; readonly range: string }>();
   const [dragged, setDragged] = useState('');
@@ -55,6 +56,7 @@ export function NetworkPage(props: PageProps & { readonly id: string }) {
   const selection = useSelection(props);
   const { has_polled_providers } = useSession();
   if (!value) return <ErrorMessage error={error} />;
+
   const { network, addresses } = value;
   const stats = addresses?.stats;
   const { cidr, kind, vrf, description, status, realization } = network;
@@ -65,6 +67,7 @@ export function NetworkPage(props: PageProps & { readonly id: string }) {
     setProblem(undefined);
     client.networks.update(network.id, { status: isActive ? 'deprecated' : 'active' }).catch(setProblem);
   };
+
   return (
     <>
       <a class="parent" href={linkTo('networks')}>

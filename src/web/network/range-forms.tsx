@@ -71,6 +71,7 @@ export function Reserve({
   const [chosen, choose] = useState('');
   const range = normalizeRange(text);
   const body = { range, reason };
+
   // Until a valid range is entered, the networks are not filtered, so the user can pick one first and see its free addresses.
   const containing = parseRange(range) && range;
   const find = async () =>
@@ -80,6 +81,7 @@ export function Reserve({
   const { value: candidates = [] } = useLoaded(undefined, find, [containing]);
   const pick = (all: readonly Network[]) => (all.length === 1 ? all[0] : all.find(({ id }) => id === chosen));
   const current = pick(candidates);
+
   const reserve = async () => {
     if (!parseRange(range)) {
       throw new Error('Addresses is invalid: write a range such as 10.1.0.10-10.1.0.20, a CIDR, or one address');
@@ -88,11 +90,13 @@ export function Reserve({
     if (found.length === 0) throw new Error(`No network contains all of ${range}: check the addresses`);
     const target = pick(found);
     if (!target) throw new Error(`Several VRFs have ${range}: choose a network`);
+
     const { id } = await client.networks.reserve(target.id, body);
     if (network) return undefined;
     location.hash = linkTo('networks', target.id, { reserved: id });
     return STAY_OPEN; // the dialog unmounts with its page; closing it would change the new URL
   };
+
   return (
     <Dialog title="Reserve a range" action="Reserve" onClose={onClose} onSubmit={reserve}>
       {!network && (

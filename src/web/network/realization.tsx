@@ -100,11 +100,13 @@ export function Decommission({ client, network: { id, cidr }, onClose }: FormPro
   const { value, error } = useLoaded(undefined, () => client.networks.decommission(id), [client, id]);
   const [reason, setReason] = useState('');
   const confirmation = value?.realization?.confirmation;
+
   const body = { dry_run: false, ...reasonFieldOf(reason) };
   const send = async () => {
     const proposal = (await client.networks.decommission(id, body)).realization?.proposal;
     location.hash = proposal ? linkTo('proposals', proposal) : linkTo('networks');
   };
+
   return (
     <Dialog
       title={`Delete ${cidr} with its subnet?`}

@@ -96,11 +96,13 @@ export function ReservationTable({
     [hasAll, network.id],
     ({ type, network_id }) => hasAll && network_id === network.id && !type.startsWith('ip_'),
   );
+
   const [error, setError] = useState<unknown>();
   const end = (id: string) => {
     setError(undefined);
     client.networks.unreserve(network.id, id).catch(setError);
   };
+
   return (
     <section>
       <h2>Reservations</h2>

@@ -28,6 +28,7 @@ interface Timed {
 export function useChanges({ client, live, route }: PageProps, resource: string | undefined): Loaded<AuditEntry[]> {
   const limit = route.query.get('by') === 'change' ? MAPPED : LISTED;
   const added = (activity: Activity) => (resource && limit === LISTED ? addedBy(activity, resource) : undefined);
+
   const [messages, setMessages] = useState<readonly Timed[]>([]);
   useLayoutEffect(
     () =>
@@ -39,6 +40,7 @@ export function useChanges({ client, live, route }: PageProps, resource: string 
       }),
     [live, resource, limit],
   );
+
   const load = async (): Promise<Timed> => ({
     time: performance.now(),
     entries: resource ? await take(client.audit({ resource, limit })) : [],
@@ -50,6 +52,7 @@ export function useChanges({ client, live, route }: PageProps, resource: string 
     ({ network_id }, activity) => network_id === resource && !added(activity),
   );
   if (!value) return { error };
+
   const later = messages.flatMap(({ entries, time }) => (time >= value.time ? entries : []));
   if (later.length === 0) return { value: value.entries, error };
   return { value: [...new Map([...later, ...value.entries].map((entry) => [entry.id, entry])).values()], error };

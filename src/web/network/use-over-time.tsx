@@ -30,6 +30,7 @@ export function UseOverTime({ client, network, reserved }: UseProps) {
     return client.networks.usage(network.id, { from, include: 'forecast' });
   };
   const { value, error } = useLoaded(undefined, load, [client, network.id, days, reserved]);
+
   const ahead = PERIODS.find(([back]) => back === days)?.[1] ?? 0;
   return (
     <section>
@@ -113,12 +114,14 @@ function Chart({ series, forecast }: { readonly series: Series; readonly forecas
   );
 }
 
-/** When the network is 80, 95, and 100 % full. */
+/** Shows when the network is expected to be 80, 95, and 100 % full. */
 function Levels({ reached }: Pick<NetworkForecast, 'reached'>) {
   if (reached.every(({ expected }) => expected === null)) return null;
+
   const today = new Date().toISOString().slice(0, 10);
   const describeDay = (day: string | null) =>
     day === null ? 'after two years' : day <= today ? 'now' : formatDay(day);
+
   return (
     <table>
       <thead>

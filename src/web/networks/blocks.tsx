@@ -30,6 +30,7 @@ export function Blocks({ client, container, prefixLength, chosen, onChoose }: Bl
   };
   const { value = [], error } = useLoaded(undefined, load, [client, container, prefixLength, isFreeOnly]);
   if (error !== undefined) return <ErrorMessage error={error} />;
+
   const shown = value.slice(0, MAX_BLOCKS);
   const move = (event: KeyboardEvent) => {
     const step = { ArrowRight: 1, ArrowLeft: -1 }[event.key];
@@ -38,6 +39,7 @@ export function Blocks({ client, container, prefixLength, chosen, onChoose }: Bl
     const next = step > 0 ? event.target.nextElementSibling : event.target.previousElementSibling;
     if (next instanceof HTMLElement) next.focus();
   };
+
   return (
     <>
       <label class="check">

@@ -44,6 +44,7 @@ export function BulkEdit({ client, networks, onClose }: BulkProps) {
   const [change, setChange] = useState<Readonly<Record<string, string>>>({});
   const set = (field: string) => (value: string) => setChange({ ...change, [field]: value });
   const [labelChange, labelFields] = useLabelChange(networks);
+
   const filled = Object.fromEntries(Object.entries(change).filter(([, value]) => value.trim() !== '')) as NetworkChange;
   const body = { ...filled, ...(labelChange && { label_changes: labelChange }) };
   const save = ({ id }: ListedNetwork) =>
@@ -52,6 +53,7 @@ export function BulkEdit({ client, networks, onClose }: BulkProps) {
       (each) => client.networks.update(id, each),
       () => client.networks.get(id),
     );
+
   return (
     <Dialog
       title={`Edit ${countOf(networks)}`}

@@ -57,6 +57,7 @@ export function Carve({ client, network: container, onClose }: FormProps) {
   // A network of one or two addresses gets no gateway by default, because it has no address to spare.
   const gateway = chosenGateway ?? (length < (isSix ? 127 : 31) ? 'first' : 'none');
   const [subnet, subnetFields] = useSubnet(client);
+
   const body = {
     ...(cidr === '' ? { prefix_length: length } : { cidr }),
     ...(name.trim() === '' ? {} : { name: name.trim() }),
@@ -66,6 +67,7 @@ export function Carve({ client, network: container, onClose }: FormProps) {
     setLength(next);
     setCidr('');
   };
+
   return (
     <ProposingForm
       title={`Carve from ${fullTitleOf(container)}`}
@@ -102,6 +104,7 @@ export function Split({ client, network, onClose }: FormProps) {
     network.id,
     length,
   ]);
+
   return (
     <Dialog
       title={`Split ${fullTitleOf(network)}`}

@@ -25,6 +25,7 @@ export function EditNetwork({ client, network, onClose }: FormProps) {
   const known = useRef(network);
   const [obstacle, setObstacle] = useState<Obstacle>();
   const offer = obstacle?.entry === JSON.stringify(body) ? obstacle : undefined;
+
   /** If the new gateway is allocated, offers to turn that allocation into a reservation. */
   const explain = async (error: unknown): Promise<never> => {
     const ip = error instanceof ApiError && error.code === 'network_in_use' ? error.details.gateway : undefined;
@@ -35,6 +36,7 @@ export function EditNetwork({ client, network, onClose }: FormProps) {
       `${allocation.ip} is allocated, so it cannot be the gateway. Confirm that it is the router and save again, or choose another gateway`,
     );
   };
+
   const send = async (change: NetworkChange) => {
     if (Object.keys(change).length === 0) return [];
     const current = await client.networks.get(network.id);
@@ -43,10 +45,12 @@ export function EditNetwork({ client, network, onClose }: FormProps) {
     if (rivals.length > 0) {
       throw new Error(`Somebody else has changed ${rivals.join(', and ')}. Save again to replace that with your entry`);
     }
+
     if (offer?.isRouter && !('dry_run' in change && change.dry_run)) await reserveForRouter(client, offer.allocation);
     const update = (each: NetworkChange) => client.networks.update(network.id, each);
     return [await updateWithLabels(change, update, () => client.networks.get(network.id)).catch(explain)];
   };
+
   return (
     <ProposingForm
       title={`Edit ${fullTitleOf(network)}`}

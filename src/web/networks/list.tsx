@@ -122,6 +122,7 @@ export function NetworkTable({ client, live, route, selection, menu, children }:
     value: () => '',
     cell: (network) => <Pick network={network} selection={selection} />,
   };
+
   const chosen = NETWORK_LIST_COLUMNS.filter(({ name }) => names.includes(name)).sort(
     (a, b) => Number(b.name === 'name') - Number(a.name === 'name'),
   );
@@ -132,6 +133,7 @@ export function NetworkTable({ client, live, route, selection, menu, children }:
       USUAL.split(',').includes(column.name) ? column : { ...column, isNeededFor: () => true },
     ),
   ];
+
   return (
     <Table
       title="Networks"

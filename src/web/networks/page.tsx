@@ -26,6 +26,7 @@ export function NetworksPage(props: PageProps) {
   const isTable = route.query.get('view') === 'table';
   const filters = filtersIn(route.query, FILTERS);
   const hasGaps = route.query.has('free');
+
   const set = (changes: Readonly<Record<string, string>>) => () => changeQuery(route.query, changes);
   const visit =
     (...link: Parameters<typeof linkTo>) =>
@@ -47,6 +48,7 @@ export function NetworksPage(props: PageProps) {
       Add a network
     </button>
   );
+
   return (
     <>
       <SelectionBar client={client} selection={selection} />

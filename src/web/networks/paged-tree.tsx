@@ -28,6 +28,7 @@ export function PagedTree({ client, live, filters, selection, hasGaps }: PagedTr
   const [gap, setGap] = useState<ContainerGap>();
   const cursors = place.key === key ? place.cursors : [];
   const cursor = cursors.at(-1);
+
   // `vrf` and `within` keep whole subtrees. Other filters pick rows from anywhere in the tree, so their result is shown as a flat list.
   const isFlat = Object.keys(filters).some((name) => name !== 'vrf' && name !== 'within');
   const load = async () => {
@@ -43,12 +44,14 @@ export function PagedTree({ client, live, filters, selection, hasGaps }: PagedTr
   const { value, error } = useLoaded(live, load, [client, key, cursor, closed], ({ type }) =>
     /^(?:ip|network|container|reservation)/.test(type),
   );
+
   const toggle = (id: string) =>
     setClosed(closed.includes(id) ? closed.filter((each) => each !== id) : [...closed, id]);
   const turn = (to: readonly string[]) => {
     setPlace({ key, cursors: to });
     scrollTo(0, 0);
   };
+
   const next = value?.next;
   return (
     <>

@@ -29,6 +29,7 @@ export function SelectionBar({ client, selection }: { readonly client: Client; r
   const networks = [...selection.networks.values()];
   const [first] = networks;
   if (!first) return null;
+
   const props = { client, networks, onClose: () => setForm(undefined) };
   return (
     <>

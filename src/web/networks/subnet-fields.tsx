@@ -33,6 +33,7 @@ export function SubnetFields({ client, value, onChange }: FieldsProps) {
   const names = providers.filter(({ type }) => type !== 'push').map(({ name }) => [name, name] as const);
   const bind = (name: keyof SubnetLocation) => (text: string) =>
     onChange({ ...value, [name]: text.trim() || undefined });
+
   return (
     <>
       <ErrorMessage error={error} />
@@ -77,6 +78,7 @@ export function useSubnet(client: Client, label = 'Also create its subnet at a p
     setSubnet(rest);
     shared?.onInput({ ...(account !== place.account && { account }), ...(region !== place.region && { region }) });
   };
+
   const fields = useSession().has_polled_providers && (
     <>
       <Check

@@ -46,6 +46,7 @@ export function NetworkTree({ networks, around, hasGaps, isLastPage, onAdd, ...p
   const details = DETAILS.filter(
     ([name]) => siteUses(session, name) && networks.some((network) => !BLANK.includes(network[name])),
   );
+
   return (
     <table class="tree">
       <thead>
@@ -93,6 +94,7 @@ function Row({ network, details, closed, selection, onToggle, onCarve }: RowProp
   const isContainer = kind === 'container';
   const isOpen = closed?.includes(id) !== true;
   const space = takenIn(network);
+
   return (
     <tr
       class={`${isContainer ? 'container' : ''} ${selection.networks.has(id) ? 'selected' : ''} ${fillLook(stats?.full_percent)}`}
@@ -156,6 +158,7 @@ function GapRow({
   const cidrs = blocks.map(formatCidr);
   const largest = blocks.toSorted((a, b) => a.prefixLength - b.prefixLength).slice(0, NAMED_BLOCKS);
   const text = cidrs.length === 1 ? cidrs.join() : formatRange(range);
+
   return (
     <tr class="gap">
       <td />

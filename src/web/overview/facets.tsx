@@ -63,11 +63,13 @@ function Choice({ facet, title, groups, selection }: ChoiceProps) {
   // The selected value always gets a button.
   if (selected !== undefined && !first.includes(selected)) first.splice(-1, 1, selected);
   const rest = names.filter((name) => !first.includes(name));
+
   const select = (value: string) => setQuery({ ...selection, [facet]: value });
   const titleOf = (name: string) => {
     const group = groups.find((each) => each.name === name);
     return group && `${amount(group.networks)} networks, ${amount(group.allocated)} allocated addresses`;
   };
+
   return (
     <span class="facet" role="group" aria-label={title}>
       <span class="label">{title}</span>

@@ -27,6 +27,7 @@ export function OverviewPage(props: PageProps) {
   const forecast = useLoaded(undefined, () => client.forecast(selection), [client, key]);
   const recent = useRecent({ client, live, can });
   if (!summary) return <ErrorMessage error={error} />;
+
   const isNew = key === '{}' && isNewSite(summary);
   return (
     <div class="overview">

@@ -26,12 +26,15 @@ const PAST = 100;
 export function useRecent({ client, live, can }: Omit<PageProps, 'route'>): Recent | undefined {
   const [recent, setRecent] = useState<Recent>({ changes: [], perMinute: [] });
   const isPermitted = can('audit');
+
   useEffect(() => {
     if (!isPermitted) return undefined;
+
     const byMinute = new Map<number, number>();
     let entries: readonly AuditEntry[] = [];
     let isCut = false;
-    /** @param more the newest first */
+
+    /** Adds entries to the list, and updates the hook's state. @param more the entries to add, newest first */
     const show = (more: readonly AuditEntry[]) => {
       const all = new Map([...more, ...entries].map((entry) => [entry.id, entry]));
       entries = [...all.values()].sort((a, b) => Date.parse(b.timestamp) - Date.parse(a.timestamp)).slice(0, PAST);
@@ -41,6 +44,7 @@ export function useRecent({ client, live, can }: Omit<PageProps, 'route'>): Rece
       for (const minute of byMinute.keys()) if (minute <= now - MINUTES) byMinute.delete(minute);
       setRecent({ changes: summarizeChanges(entries, isCut).slice(0, SHOWN), perMinute });
     };
+
     const catchUp = async () => {
       const past = await take(client.audit({ limit: PAST })).catch(() => []);
       const minutes = past.map(({ timestamp }) => minuteOf(new Date(timestamp)));
@@ -50,6 +54,7 @@ export function useRecent({ client, live, can }: Omit<PageProps, 'route'>): Rece
       }
       show(past);
     };
+
     const receive = ({ count, latest = [] }: Activity) => {
       const minute = minuteOf(new Date());
       byMinute.set(minute, (byMinute.get(minute) ?? 0) + count);
@@ -60,6 +65,7 @@ export function useRecent({ client, live, can }: Omit<PageProps, 'route'>): Rece
       }
       show(latest.map(entryOf).reverse());
     };
+
     const listening = live.started.then(() => {
       void catchUp();
       return live.listen((activity) => (activity ? receive(activity) : void catchUp()));
@@ -70,6 +76,7 @@ export function useRecent({ client, live, can }: Omit<PageProps, 'route'>): Rece
       clearInterval(timer);
     };
   }, [live, isPermitted]);
+
   return isPermitted ? recent : undefined;
 }
 

@@ -49,6 +49,7 @@ function rowOf(item: Attention, selection: FacetSelection): ProblemRow | undefin
   // The lists that these rows link to cannot filter by a network's tenant or label.
   const { vrf = '', account = '' } = selection;
   const [subject = ''] = subjects;
+
   const hostsThat = (state: string) =>
     `${counted(count, 'hypervisor is', 'hypervisors are')} ${state}${count > NAMED ? '' : `: ${subjects.join(', ')}`}`;
   const networksThat = (state: string) => `${counted(count, 'network is', 'networks are')} ${state}`;
@@ -56,7 +57,8 @@ function rowOf(item: Attention, selection: FacetSelection): ProblemRow | undefin
   const networks = ['View networks', fullestLinkOf(selection)] as const;
   const drift = ['View drift', linkTo('drift', undefined, { severity: 'critical', vrf, account })] as const;
   const ofCluster: ProblemRow = { problem, command, link: ['View nodes', linkTo('reports', 'summary')] };
-  // The link replaces a command that only shows more.
+
+  // Omit a command that only shows details, because the link leads to the same details.
   const isCure = !/^ippool (?:why|show|drift show) /.test(command);
   const ofVm: ProblemRow = {
     problem,
@@ -79,6 +81,7 @@ function rowOf(item: Attention, selection: FacetSelection): ProblemRow | undefin
     command,
     link: ['View findings', linkTo('reports', 'checks')],
   };
+
   const rows: Record<AttentionKind, ProblemRow | undefined> = {
     replaced_service: { problem, command },
     address_conflict: command.startsWith('ippool drift')
@@ -162,7 +165,8 @@ function rowOf(item: Attention, selection: FacetSelection): ProblemRow | undefin
       link: ['View proposals', linkTo('proposals', undefined, { status: 'pending' })],
     },
   };
-  // A limited token gets the problem of a host as that of its VMs.
+
+  // For a limited token, the service reports a host's problem as a problem of that host's VMs.
   const row = item.count === undefined && HOST_PROBLEM_CODES.some((code) => code === kind) ? ofVm : rows[kind];
   return row && { ...row, canWait: item.severity !== 'error' };
 }

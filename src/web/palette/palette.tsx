@@ -23,6 +23,7 @@ export function Palette({ client, commands, onClose }: PaletteProps) {
   const [error, setError] = useState<unknown>();
   const [chosen, setChosen] = useState(0);
   const wanted = text.trim();
+
   useEffect(() => dialog.current?.showModal(), []);
   useEffect(() => {
     setChosen(0);
@@ -31,6 +32,7 @@ export function Palette({ client, commands, onClose }: PaletteProps) {
       setFound([]);
       return undefined;
     }
+
     let isCurrent = true;
     const timer = setTimeout(() => {
       client.search(wanted, { limit: 8, devices: true }).then(
@@ -43,6 +45,7 @@ export function Palette({ client, commands, onClose }: PaletteProps) {
       clearTimeout(timer);
     };
   }, [client, wanted]);
+
   const entries = [...historyOf(wanted), ...matching(commands, wanted), ...found];
   const open = (entry: PaletteEntry | undefined) => {
     if (!entry) return;
@@ -61,6 +64,7 @@ export function Palette({ client, commands, onClose }: PaletteProps) {
     event.preventDefault();
     open(entries[chosen]);
   };
+
   return (
     <dialog
       ref={dialog}

@@ -20,7 +20,7 @@ const FILES = [
   ['text', 'txt', 'Text'],
 ] as const;
 
-/** Where a plan puts each block, and what does not fit. */
+/** Shows where a plan puts each block, and which requirements do not fit. */
 export function PlanLayoutView({ plan, isApplied = false }: { readonly plan: Plan; readonly isApplied?: boolean }) {
   const { blocks, container } = plan;
   const [error, setError] = useState<unknown>();
@@ -29,8 +29,10 @@ export function PlanLayoutView({ plan, isApplied = false }: { readonly plan: Pla
     const { type, text } = formatPlan(plan, format);
     save(`${plan.name || 'plan'}.${ending}`, type, [text]);
   };
+
   const depths = new Map<string | null, number>();
   for (const { ref, parent_ref } of blocks) depths.set(ref, (depths.get(parent_ref) ?? -1) + 1);
+
   return (
     <section class="layout">
       <Outcome plan={plan} />

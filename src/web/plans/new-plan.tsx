@@ -30,9 +30,11 @@ export function NewPlan({ client }: PageProps) {
   const [preview, setPreview] = useState<{ readonly of: string; readonly plan: Plan }>();
   const [error, setError] = useState<unknown>();
   const [isSaving, setSaving] = useState(false);
+
   const request = { ...requestOf(texts, rows), strategy };
   const key = JSON.stringify(request);
   const plan = preview?.of === key ? preview.plan : undefined;
+
   const bind = (name: string) => ({
     value: texts[name] ?? '',
     onInput: (text: string) => setTexts({ ...texts, [name]: text }),
@@ -49,6 +51,7 @@ export function NewPlan({ client }: PageProps) {
       .then(({ id }) => (location.hash = linkTo('plans', id)), setError)
       .finally(() => setSaving(false));
   };
+
   return (
     <div class="new-plan">
       <form onSubmit={show}>

@@ -23,12 +23,14 @@ export function SavedPlanView({ client, live, can, id }: PageProps & { readonly 
     ({ type }) => type === 'plan_set' || type === 'plan_applied',
   );
   if (!plan) return <Pending error={error} />;
+
   const { name, status, complete, description, vrf, strategy, user, updated_at } = plan;
   const path = `/api/v1/plans/${plan.id}`;
   const run = async (chosen: Action) => {
     await client.plans[chosen](id);
     if (chosen === 'discard') location.hash = linkTo('plans');
   };
+
   return (
     <>
       <div class="tools">

@@ -30,12 +30,14 @@ export function ProposalPage({ client, live, can, id }: PageProps & { readonly i
   const { value: proposal, error } = useLoaded(live, () => client.proposals.get(id), [client, id], concernsProposals);
   const [action, setAction] = useState<Action>();
   if (!proposal) return <Pending error={error} />;
+
   const { status, description, calls, cannot_approve, waiting, ended } = proposal;
   const isPossible = (wanted: Action) =>
     ACTIONS.some(
       ([name, permission, states]) => name === wanted && can(permission) && (states?.includes(status) ?? true),
     );
   const Form = action && FORMS[action];
+
   return (
     <>
       <div class="tools">
@@ -92,6 +94,7 @@ function Facts(proposal: Proposal) {
   const [provider, account, region, cidr, block] = ['provider', 'account', 'region', 'cidr', 'block'].map((name) =>
     typeof action[name] === 'string' ? action[name] : undefined,
   );
+
   const facts: readonly Fact[] = [
     ['Reason', reason],
     ['Provider', provider],
@@ -118,6 +121,7 @@ function Facts(proposal: Proposal) {
       ),
     ],
   ];
+
   return (
     <section>
       <h2>Details</h2>

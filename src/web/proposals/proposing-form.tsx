@@ -37,11 +37,13 @@ export function ProposingForm<Body extends object>(props: ProposingProps<Body>) 
   const [reason, setReason] = useState('');
   const key = JSON.stringify(body);
   const confirmations = dryRun?.key === key ? dryRun.confirmations : undefined;
+
   const shown = useRef<HTMLDivElement>(null);
   // Scroll to the dry run, because in a long form it may be out of view while the button is visible.
   useEffect(() => {
     shown.current?.scrollIntoView({ block: 'nearest' });
   }, [dryRun]);
+
   const isRealizing = 'realize' in body && body.realize === true;
   const terms = confirmations ? { dry_run: false, ...reasonFieldOf(reason) } : isRealizing && { dry_run: true };
   const request = { ...body, ...terms };
@@ -52,6 +54,7 @@ export function ProposingForm<Body extends object>(props: ProposingProps<Body>) 
     setDryRun({ key, confirmations: networks.flatMap(({ realization }) => realization?.confirmation ?? []) });
     return STAY_OPEN;
   };
+
   const first = isRealizing ? 'Preview' : action;
   const second = confirmations?.length === 0 ? action : 'Propose';
   return (

@@ -71,6 +71,7 @@ export function Donut({ slices, label }: { readonly slices: readonly Slice[]; re
     end += share;
     return { ...slice, share, from: end - share, look: `part-${Math.min(index + 1, COLORS)}` };
   });
+
   return (
     <div class="donut">
       <svg viewBox="0 0 42 42" role="img" aria-label={label}>

@@ -58,6 +58,7 @@ export function JobsTab({ client, route }: PageProps) {
   const [job, setJob] = useState<string>();
   const { value, error } = useLoaded(undefined, () => client.jobs.list(), [client, runs]);
   if (!value) return <Pending error={error} />;
+
   const actions: TableColumn<Job> = {
     name: 'actions',
     title: '',
@@ -65,6 +66,7 @@ export function JobsTab({ client, route }: PageProps) {
     value: () => '',
     cell: ({ name }) => <button onClick={() => setJob(name)}>Run now</button>,
   };
+
   return (
     <>
       <LocalTable

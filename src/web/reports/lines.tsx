@@ -30,6 +30,7 @@ interface LinesProps {
  */
 export function LineChart({ title, groups, count }: LinesProps) {
   const [point, setPoint] = useState<number>();
+
   const days = [...new Set(groups.flatMap(({ steps }) => steps.map(({ time }) => time)))].sort();
   const lines = groups.map(({ name, href, steps }, index) => {
     const sums = new Map<string, number>();
@@ -42,6 +43,7 @@ export function LineChart({ title, groups, count }: LinesProps) {
       dash: DASHES[index] ?? [],
     };
   });
+
   const day = days.at(point ?? -1);
   return (
     <Panel title={title} note={day && formatDay(day)}>

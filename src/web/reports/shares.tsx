@@ -34,6 +34,7 @@ export function Shares({ summary: { groups, fullest, addresses }, onSelect }: Sh
     const rest = slices.slice(SLICES);
     return <Chart noun={noun} slices={slices} rest={{ name: counted(rest.length, 'other'), value: sumOf(rest) }} />;
   }
+
   const slices = fullest
     .map(({ id, name, stats }) => ({
       name: name || stats.cidr,
@@ -43,6 +44,7 @@ export function Shares({ summary: { groups, fullest, addresses }, onSelect }: Sh
     .filter(({ value }) => value > 0)
     .sort((a, b) => b.value - a.value);
   if (slices.length < 2) return null;
+
   const total = addresses.reduce((sum, { allocated }) => sum + allocated, 0);
   return (
     <Chart

@@ -19,6 +19,7 @@ export function SummaryTab({ client, live, route, can }: PageProps) {
   const forecast = useLoaded(undefined, () => client.forecast(selection), [client, JSON.stringify(selection)]);
   const recent = useRecent({ client, live, can });
   if (!summary) return <Pending error={error} />;
+
   const { cluster, fullest, containers } = summary;
   return (
     <>

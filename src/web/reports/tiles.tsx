@@ -19,6 +19,7 @@ export function SummaryTiles({ summary, selection, perMinute }: TilesProps) {
   const nearly = countShortages(summary);
   const { vrf = '', account = '' } = selection;
   const listOf = (filter: FacetSelection) => linkTo('allocations', undefined, { ...filter, vrf, account });
+
   return (
     <dl class="tiles">
       <Tile
@@ -100,6 +101,7 @@ function Space({
       <Tile name={`IPv${family} addresses`} value={amount(allocated)} note={`in ${counted(networks, 'network')}`} />
     );
   }
+
   const capacity = allocated + cooling + available;
   const parts = [
     ['used', allocated],

@@ -37,12 +37,14 @@ export function UsageTab({ client, route }: PageProps) {
   } as const;
   const usage = useLoaded(undefined, async () => groupsOf(await client.usage(query), by), [client, by, days]);
   const { value: summary, error } = useLoaded(undefined, () => client.summary(), [client]);
+
   const keys = summary ? userLabelGroupsOf(summary.groups).flatMap(({ name }) => name?.split('=', 1) ?? []) : [];
   const used = Object.entries(GROUPINGS).filter(([name]) => name === by || siteUses(session, name));
   const groupings = Object.fromEntries<string>([
     ...used,
     ...keys.map((key) => [`label:${key}`, `Label ${key}`] as const),
   ]);
+
   return (
     <>
       <div class="tools">

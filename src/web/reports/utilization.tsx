@@ -74,12 +74,14 @@ const FILTERS = [
 export function Utilization({ client, route }: PageProps) {
   const { value, error } = useLoaded(undefined, () => client.jobs.report(), [client]);
   if (!value) return <Pending error={error} />;
+
   const load = async (request: RowsRequest) => {
     const { ofNetworks, filters } = splitFilters(request.filters);
     const ids = Object.keys(ofNetworks).length === 0 ? undefined : await idsMatching(client, ofNetworks);
     const rows = value.filter(({ network_id }) => ids?.has(network_id) ?? true);
     return pageOf(rows, COLUMNS, { ...request, filters });
   };
+
   return (
     <Table
       title="Utilization"

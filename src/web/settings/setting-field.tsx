@@ -23,12 +23,14 @@ export function SettingField({ setting, text = '', onInput, isRequired = false }
       />
     );
   }
+
   if (choices) {
     const unset = isAlwaysSet ? text === '' && { '': 'Default' } : { '': 'Not set' };
     return (
       <Dropdown<string> name={name} label={label} value={text} options={{ ...unset, ...choices }} onChange={onInput} />
     );
   }
+
   if (kind !== 'labels' && kind !== 'routes') {
     return (
       <Field
@@ -42,6 +44,7 @@ export function SettingField({ setting, text = '', onInput, isRequired = false }
       />
     );
   }
+
   return (
     <label class="field">
       <span>{label}, one on each line</span>

@@ -19,6 +19,7 @@ export function Editable({ name, value, save, children }: EditableProps) {
   const control = useRef<HTMLInputElement & HTMLButtonElement>(null);
   const hasFocus = useRef(false);
   const isOpen = draft !== undefined;
+
   useLayoutEffect(() => {
     if (!hasFocus.current) return;
     control.current?.focus();
@@ -29,6 +30,7 @@ export function Editable({ name, value, save, children }: EditableProps) {
     setError(undefined);
     setDraft(next);
   };
+
   if (!isOpen) {
     return (
       <>
@@ -46,6 +48,7 @@ export function Editable({ name, value, save, children }: EditableProps) {
       </>
     );
   }
+
   const submit = (event: SubmitEvent) => {
     event.preventDefault();
     if (draft.trim() === value) show(undefined);

@@ -21,6 +21,7 @@ interface ExportProps<Row> {
 export function ExportMenu<Row>({ title, columns, load, more = [] }: ExportProps<Row>) {
   const [isBusy, setBusy] = useState(false);
   const [error, setError] = useState<unknown>();
+
   const run = async (ending: string, type: string, head: string, textOf: (rows: readonly Row[]) => string) => {
     const parts: BlobPart[] = [head];
     let cursor: string | undefined;
@@ -31,6 +32,7 @@ export function ExportMenu<Row>({ title, columns, load, more = [] }: ExportProps
     } while (cursor !== undefined);
     save(`${title.toLowerCase()}.${ending}`, type, parts);
   };
+
   const start = (...what: Parameters<typeof run>) => {
     if (isBusy) return;
     setBusy(true);
@@ -39,6 +41,7 @@ export function ExportMenu<Row>({ title, columns, load, more = [] }: ExportProps
       .catch(setError)
       .finally(() => setBusy(false));
   };
+
   const linesOf = (rows: readonly Row[]) => rows.map((row) => `${JSON.stringify(row)}\n`).join('');
   return (
     <>

@@ -48,10 +48,12 @@ function SearchField({ filter, query }: { readonly filter: TableFilter; readonly
   const set = query.get('text') ?? '';
   const [text, setText] = useState(set);
   const sent = useRef(set);
+
   useEffect(() => {
     if (set !== sent.current) setText(set); // the search text in the URL was changed by a link, not by this field
     sent.current = set;
   }, [set]);
+
   useEffect(() => {
     if (text === sent.current) return;
     const timer = setTimeout(() => {
@@ -60,6 +62,7 @@ function SearchField({ filter, query }: { readonly filter: TableFilter; readonly
     }, PAUSE_MS);
     return () => clearTimeout(timer);
   }, [text]);
+
   return (
     <input
       type="search"
@@ -75,6 +78,7 @@ function FilterField({ filter, query }: { readonly filter: TableFilter; readonly
   const { name, title, example, options, titleOf = String, on } = filter;
   const value = query.get(name) ?? '';
   const set = (next: string) => changeQuery(query, { [name]: next.trim() });
+
   if (on !== undefined) {
     return (
       <label class="check">
@@ -87,6 +91,7 @@ function FilterField({ filter, query }: { readonly filter: TableFilter; readonly
       </label>
     );
   }
+
   return (
     <label class="field">
       <span>{title}</span>

@@ -30,6 +30,7 @@ export function TableGrid<Row>(props: GridProps<Row>) {
       ((name !== 'vrf' || siteUses(session, name)) && rows.some((row) => (value(row) ?? '') !== ''))
     );
   });
+
   const toggle = (key: string) => {
     const next = new Set(marked);
     if (!next.delete(key)) next.add(key);
@@ -37,6 +38,7 @@ export function TableGrid<Row>(props: GridProps<Row>) {
   };
   const selectable = rows.filter(canSelect);
   const areAll = marked !== undefined && selectable.length > 0 && selectable.every((row) => marked.has(keyOf(row)));
+
   return (
     <table>
       <thead>

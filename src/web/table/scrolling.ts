@@ -24,6 +24,7 @@ export function useScrolling(
 ): void {
   const last = useRef({ start, moves, y: 0 });
   last.current.moves = moves;
+
   // Measure the first and last row while the DOM still has the old rows. One of the two remains, and anchors the scroll position, which not
   // all browsers do by themselves.
   const ends =
@@ -34,6 +35,7 @@ export function useScrolling(
     if (anchor) scrollBy(0, anchor.row.getBoundingClientRect().top - anchor.top);
     last.current = { start, moves, y: scrollY };
   }, [start]);
+
   useLayoutEffect(() => {
     if (!list) return undefined;
     // Load only in the direction of scrolling, because a tall window is near both ends and would move back and forth.

@@ -83,6 +83,7 @@ interface TableProps<Row> {
 export function Table<Row>(props: TableProps<Row>) {
   const { title, route, live, columns, filters = [], load, keyOf, concerns, path, empty, actions, children } = props;
   const { noMatch = 'Nothing matches these filters.', isEndless = false, isSlow = false } = props;
+
   const request = { filters: filtersIn(route.query, filters), sort: route.query.get('sort') ?? props.defaultSort };
   const key = JSON.stringify([route.id, request]);
   const [place, setPlace] = useState<{ key: string; starts: readonly string[] }>({ key, starts: [] });
@@ -93,10 +94,12 @@ export function Table<Row>(props: TableProps<Row>) {
     [key, starts.at(-1), props.version],
     concerns,
   );
+
   const [marked, mark] = useState<ReadonlySet<string>>(new Set());
   const rows = value?.rows ?? [];
   const selected = rows.filter((row) => marked.has(keyOf(row)));
   const search = new URLSearchParams(request.filters).toString();
+
   const isShown = value !== undefined && value.start === starts.at(-1);
   const turn = (to: readonly string[]) => {
     setPlace({ key, starts: to });
@@ -110,6 +113,7 @@ export function Table<Row>(props: TableProps<Row>) {
     setPlace({ key, starts: [] });
     scrollTo(0, 0);
   };
+
   const command = (
     <CurlCommand
       path={search === '' || path.includes('?') || props.version !== undefined ? path : `${path}?${search}`}

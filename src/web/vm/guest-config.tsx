@@ -31,10 +31,12 @@ export function GuestConfigView({ route, vm, vrf }: ConfigProps) {
   // The default format is cloud-init only if every NIC has a MAC or a name, because cloud-init needs one of them to find the NIC.
   const usual = vm.nics.every(({ name, mac }) => name !== '' || mac !== null) ? 'cloud-init' : 'env';
   const format = CONFIG_FORMATS.find((each) => each === route.query.get('format')) ?? usual;
+
   const search = new URLSearchParams({ format, ...(vrf !== undefined && { vrf }) }).toString();
   const path = `/api/v1/vms/${encodeURIComponent(vm.vm_id)}/config?${search}`;
   const { value, error } = useLoaded(undefined, () => loadConfig(path), [path, JSON.stringify(vm)]);
   const config = error === undefined && value?.path === path ? value : undefined;
+
   return (
     <Panel title="Guest configuration" look="guest-config">
       <div class="tools">

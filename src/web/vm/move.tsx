@@ -26,6 +26,7 @@ export function MoveVm({
   const [from] = useState(vm.host); // the service refuses the move if the VM has left meanwhile
   const [host, setHost] = useState('');
   const place = { hosts: useHosts(client), from };
+
   const risks = risksOf(place.hosts, { host: from, migrating_to: vm.migrating_to }, host);
   const force = needsForce(risks);
   const body = { host, ...(from !== null && { from }), ...(force && { force }) };
@@ -33,6 +34,7 @@ export function MoveVm({
     if (force) await refuseUnconfirmed(client, [await client.vms.get(vm.vm_id, { vrf })], host, risks);
     await client.vms.move(vm.vm_id, body, { vrf });
   };
+
   return (
     <Dialog
       title={`Move ${vm.hostname ?? vm.vm_id}`}
@@ -58,6 +60,7 @@ export function MoveAllVms({ client, name: from, onClose }: MoveProps & { readon
   // Moving a VM that may still be running must be confirmed on that VM's own page, not here.
   const risks = { ...risksOf(hosts, { host: from, migrating_to: null }, host), rivals: [] };
   const force = needsForce(risks);
+
   const move = async () => {
     if (force) await refuseUnconfirmed(client, client.vms.list({ host: from }), host, risks);
     const { moved, refused } = await client.vms.moveAll({ from, host, ...(force && { force }) });
@@ -65,6 +68,7 @@ export function MoveAllVms({ client, name: from, onClose }: MoveProps & { readon
     const reasons = refused.slice(0, MAX_NAMED).map(({ vm_id, error }) => `${vm_id}: ${error.message}.`);
     throw new Error(`${counted(moved.length, 'VM')} moved, ${refused.length} refused. ${reasons.join(' ')}`);
   };
+
   return (
     <Dialog title={`Move all VMs of ${from}`} action="Move" onClose={onClose} onSubmit={move}>
       <p>

@@ -42,9 +42,11 @@ export function VmPage({ client, live, route, can, id }: PageProps & { readonly 
     ({ type }) => type.startsWith('ip_'),
   );
   const chain = useChain({ client, live, id, vrf });
+
   const [form, setForm] = useState<'edit' | 'move' | 'release' | 'restore'>();
   const dialog = { client, vrf, onClose: () => setForm(undefined) };
   if (vm === undefined) return <Pending error={error} />;
+
   const why = <Why {...chain} />;
   const isBroken = typeof chain.value?.broken === 'string';
   const history = can('audit') && <Timeline client={client} live={live} of={{ vm_id: id }} title="History" />;

@@ -33,12 +33,14 @@ export function RestoreVm({ client, id, vrf, onClose }: RestoreProps) {
   const { value, error } = useLoaded(undefined, load, [settled]);
   const vm = error === undefined && value?.text === text ? value.vm : undefined;
   const vmId = vm?.vm_id ?? text;
+
   const restore = async () => {
     await client.vms.restore(vmId, { vrf });
     onClose(); // must come first, because closing changes the list's URL
     location.hash = linkTo('vms', vmId, { vrf: vrf ?? '' });
     return STAY_OPEN;
   };
+
   return (
     <Dialog
       title="Restore a deleted VM"

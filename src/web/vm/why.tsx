@@ -46,6 +46,7 @@ function Links({ chain }: { readonly chain: Chain }) {
   const { broken, links, refused_start: refused } = chain;
   const problems = links.filter(({ status, code }) => status === 'broken' || code !== undefined);
   const others = links.filter((link) => !problems.includes(link));
+
   return (
     <>
       <p class="why-verdict" data-status={broken === null ? undefined : 'broken'} aria-live="polite">

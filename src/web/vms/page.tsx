@@ -101,6 +101,7 @@ export function VmsPage({ client, live, route, can }: PageProps) {
   const hosts = useHosts(client, live);
   const close = () => changeQuery(route.query, { add: '', restore: '' });
   const query = { ...searchQuery(filtersIn(route.query, FILTERS)), sort: route.query.get('sort') ?? 'name' };
+
   return (
     <div class="inventory">
       <Table

@@ -188,6 +188,7 @@ function Unallocated({ row }: { readonly row: ListedAddress }) {
   }
   if (withheld) return <>{WITHHELD_TITLES[withheld]}</>;
   if (!cooling && device) return <>A device may still use it</>;
+
   const where = pool === undefined ? '' : ` in the pool ${pool}`;
   if (!cooling && isPlenty(count)) return <>{`Free addresses${where}`}</>;
   if (!cooling) return <>{`${counted(Number(count), 'free address', 'free addresses')}${where}`}</>;

@@ -26,6 +26,7 @@ export function AddressTable({ client, live, route, can, network, stats, reserva
   const [buttonsFor, dialog] = useSelectionActions({ client, can });
   const [ended, setEnded] = useState<Reservation>();
   const { id, status } = network;
+
   const actions: TableColumn<ListedAddress> = {
     name: 'actions',
     title: '',
@@ -65,6 +66,7 @@ export function AddressTable({ client, live, route, can, network, stats, reserva
       </>
     ),
   };
+
   const search = new URLSearchParams(queryOf(filtersIn(route.query, FILTERS))).toString();
   const counts: Partial<Record<ShownState, unknown>> = {
     withheld: stats.fits === 0 || stats.withheld_ips !== undefined || network.max_addresses ? 1 : 0,
@@ -76,6 +78,7 @@ export function AddressTable({ client, live, route, can, network, stats, reserva
     (state) => state === current || counts[state] !== 0,
   );
   const explained = states.filter((state) => SHOWN_STATES[state].length > 1 && (current === '' || state === current));
+
   return (
     <div class="addresses">
       <Table

@@ -44,6 +44,7 @@ export function VmDialog({ client, vm: latest, vrf, canUpdate = false, onClose }
   const [draft, setDraft] = useState(() => draftOf(vm));
   const change = (part: Partial<VmDraft>) => setDraft({ ...draft, ...part });
   const curlOf = useCurl();
+
   const place = { hosts: useHosts(client), from: vm?.host ?? null };
   const { value: page, error } = useLoaded(undefined, () => client.networks.page({ vrf, limit: MAX_CHOICES }), [
     client,
@@ -53,6 +54,7 @@ export function VmDialog({ client, vm: latest, vrf, canUpdate = false, onClose }
   const force = needsForce(risks);
   const requests = editRequestsOf({ client, vm, vrf, draft, force, canUpdate });
   const canDeclare = !vm || isDeclarable(vm);
+
   // The host name follows the ID until the user types another.
   const changeId = (id: string) =>
     change({ id, ...(draft.hostname === hostnameOf(draft.id) && { hostname: hostnameOf(id) }) });
@@ -62,18 +64,21 @@ export function VmDialog({ client, vm: latest, vrf, canUpdate = false, onClose }
     );
     change({ nics: nics.filter(({ addresses }) => addresses.length > 0) });
   };
+
   const save = async () => {
     if (requests.length === 0) return undefined;
     refuseAmbiguous(vm, draft);
     refuseOutdated(vm, await loadVm(client, draft.id, vrf));
     if (vm && force) await refuseUnconfirmed(client, [vm], draft.host, risks);
     if (vm) refuseUnannounced(vm, draft, await dryRun(requests));
+
     for (const { send } of requests) await send({});
     if (vm) return undefined;
     onClose(); // must come first, because closing changes the list's URL
     location.hash = linkTo('vms', draft.id);
     return STAY_OPEN;
   };
+
   return (
     <Dialog
       title={vm ? `Edit ${vm.hostname ?? vm.vm_id}` : 'Add a VM'}

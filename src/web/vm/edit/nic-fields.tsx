@@ -23,6 +23,7 @@ export function NicFields({ nic, position, networks, canDeclare, isOnly, onChang
   const field = `nics[${position}]`;
   const change = (old: AddressDraft, ...next: AddressDraft[]) =>
     onChange({ ...nic, addresses: addresses.flatMap((each) => (each === old ? next : each)) });
+
   return (
     <fieldset aria-label={`NIC ${position + 1}`}>
       <div class="nic-row">
