@@ -10,6 +10,10 @@ for (const name of ['setTimeout', 'setInterval']) {
   globalThis[name] = (callback, ms = 0, ...args) => original(callback, Math.min(ms * FACTOR, MAX_DELAY_MS), ...args);
 }
 
+// The monotonic clock must match the timers, or the server would take each late timer for a stall.
+const now = performance.now.bind(performance);
+performance.now = () => now() / FACTOR;
+
 const { listen } = Server.prototype;
 Server.prototype.listen = function (...args) {
   for (const limit of [
