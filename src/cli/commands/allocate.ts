@@ -135,7 +135,7 @@ export const allocate: Command = {
     const { allocations } = await client();
     const send: Create = (body) => allocations.create(body, { idempotencyKey });
     const create: Create = (terms) =>
-      (request.vm_id ?? idempotencyKey) === undefined
+      request.vm_id === undefined && idempotencyKey === undefined
         ? send(withWholeLabels({ ...request, ...terms }))
         : createKeepingLabels(send, { ...request, ...terms });
     const response = await sendSetAside(input, create).catch(async (error: unknown) => {

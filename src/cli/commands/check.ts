@@ -64,8 +64,10 @@ export const check: Command = {
 
     // Warn of unknown hosts even at the default severity, because a misspelled host keeps its VMs from starting. The warning does not
     // change the exit code, because an unknown host may be valid: a host that only uses the hook has no agent.
-    for (const { rule, problem, remedy, command } of chosen ? [] : all) {
-      if (rule === 'unknown_host') out.warn(`${problem}. ${remedy}: ${command}`);
+    if (!chosen) {
+      for (const { rule, problem, remedy, command } of all) {
+        if (rule === 'unknown_host') out.warn(`${problem}. ${remedy}: ${command}`);
+      }
     }
 
     if (findings.length === 0 && out.isTable && out.stdout.isTTY === true) {

@@ -104,7 +104,8 @@ export const reconcile: Command = {
     };
 
     const note = (findings: Partial<ReconcileResponse>) => {
-      for (const text of out.isJson ? [] : describeFindings(findings, request.dry_run)) out.note(text);
+      if (out.isJson) return;
+      for (const text of describeFindings(findings, request.dry_run)) out.note(text);
     };
     const response = await (await client()).reconcile(request).catch((error: unknown) => {
       // The entries of a refused list have still had their effect.

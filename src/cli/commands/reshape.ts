@@ -64,9 +64,11 @@ async function show({ out }: Context, reshaped: Reshaped): Promise<number> {
   else await out.line(`Nothing to change: ${after.map(({ cidr }) => cidr).join(', ')} is there already.`);
 
   if (growth) showGrowth(out, growth, dry_run && before.length > 0 ? 'After the resize:' : 'Still to do:');
-  // Suggest the ID, because the operand may have been the old CIDR, which no longer names the network.
-  for (const { id, cidr } of growth && !dry_run ? after : []) {
-    out.note(`To see what is left at any time, run: ippool network resize ${shellWord(id)} --cidr ${cidr}`);
+  if (growth && !dry_run) {
+    // Suggest the ID, because the operand may have been the old CIDR, which no longer names the network.
+    for (const { id, cidr } of after) {
+      out.note(`To see what is left at any time, run: ippool network resize ${shellWord(id)} --cidr ${cidr}`);
+    }
   }
   if (dry_run && before.length > 0 && out.isTable) await out.line('Nothing was changed: this was a dry run.');
   return 0;

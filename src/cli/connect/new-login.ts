@@ -61,7 +61,8 @@ async function tlsFor(server: string, { input, env }: Context): Promise<ClientTl
     return { ...given, ca: await caWithFingerprint(server, fingerprint, given) };
   }
 
-  for (const ca of given.ca === undefined ? knownAuthorities(server, env) : []) {
+  if (given.ca !== undefined) return given;
+  for (const ca of knownAuthorities(server, env)) {
     if (await isTrusted(server, { ...given, ca })) return { ...given, ca };
   }
   return given;

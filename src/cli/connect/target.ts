@@ -51,8 +51,8 @@ export function targetOf(flags: Raw, env: NodeJS.ProcessEnv): ConnectionTarget {
     throw new PoolError('usage', '--db was given more than once; --data means the same', { field: '--db' });
   }
 
-  const [server, source] =
-    flags.server === undefined ? [setIn(env, 'IPPOOL_SERVER'), 'IPPOOL_SERVER'] : [flags.server, '--server'];
+  const server = flags.server ?? setIn(env, 'IPPOOL_SERVER');
+  const source = flags.server === undefined ? 'IPPOOL_SERVER' : '--server';
   const db = flags.db ?? (server === undefined ? setIn(env, 'IPAM_DB_PATH') : undefined);
 
   if (flags.actor !== undefined && !ACTOR.test(String(flags.actor))) {
@@ -65,6 +65,7 @@ export function targetOf(flags: Raw, env: NodeJS.ProcessEnv): ConnectionTarget {
   }
 
   const user = setIn(env, 'USER');
+  const defaultActor = user !== undefined && ACTOR.test(user) ? user : undefined;
   const isChosen = chosenBy(flags, env) !== undefined;
   const saved = isChosen ? usableLogin(env) : readLogin(env);
   const named = server === undefined ? undefined : normalizeServerUrl(String(server), source);
@@ -77,8 +78,7 @@ export function targetOf(flags: Raw, env: NodeJS.ProcessEnv): ConnectionTarget {
     ...(login && { login }),
     db: db === undefined ? undefined : String(db),
     token: token === undefined ? login?.token : String(token),
-    actor:
-      flags.actor === undefined ? (user !== undefined && ACTOR.test(user) ? user : undefined) : String(flags.actor),
+    actor: flags.actor === undefined ? defaultActor : String(flags.actor),
   };
 }
 

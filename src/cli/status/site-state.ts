@@ -89,6 +89,8 @@ async function deadHostsWithVms({ vms }: Client, hosts: readonly Host[]): Promis
 async function unknownHosts(client: Client, hosts: readonly Host[]): Promise<StrandedHost[]> {
   const living = hosts.filter(({ status }) => status !== 'dead');
   const served = new Set(living.flatMap(({ networks }) => networks.map(({ id }) => id)));
+  if (served.size === 0) return [];
+
   const hasServedVm = async (host: string) => {
     const { rows } = await client.vms.page({ host }, { limit: 100 });
     const addresses = rows.flatMap(({ nics }) => nics.flatMap((nic) => nic.addresses));
@@ -96,7 +98,7 @@ async function unknownHosts(client: Client, hosts: readonly Host[]): Promise<Str
   };
 
   const found: StrandedHost[] = [];
-  for (const { name, in_served_network, has_script_vms } of served.size > 0 ? await hostsWithoutAgent(client) : []) {
+  for (const { name, in_served_network, has_script_vms } of await hostsWithoutAgent(client)) {
     // An older service does not send this field.
     if (in_served_network ?? (await hasServedVm(name))) found.push({ name, isDead: false, hasScripts: has_script_vms });
   }

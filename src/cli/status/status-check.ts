@@ -149,8 +149,12 @@ function hostsFirst(alarms: readonly Alarm[]): Alarm[] {
 }
 
 async function print({ out }: Context, alarms: readonly Alarm[]): Promise<void> {
-  if (out.isJson && alarms.length > 0) await out.json(alarms);
-  for (const { kind, severity, problem, ...advice } of out.isJson ? [] : alarms) {
+  if (out.isJson) {
+    if (alarms.length > 0) await out.json(alarms);
+    return;
+  }
+
+  for (const { kind, severity, problem, ...advice } of alarms) {
     await out.line(
       `${wrap(printable(`${severity} ${kind}: ${problem}`), 2, out.columns)}\n  → ${printable(remedyText(advice) ?? 'ippool doctor')}`,
     );

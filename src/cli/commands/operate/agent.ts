@@ -132,7 +132,9 @@ async function settingsOf({ input, env }: Context): Promise<AgentSettings> {
   const config = input.text('config');
   const dnsmasq = pathOf('dnsmasq');
   const binding = defined({ dnsmasq, networks: input.list('network'), vrf: input.text('vrf') });
-  if (dnsmasq === undefined ? Object.keys(binding).length > 0 : config !== undefined) {
+  const lacksDnsmasq = dnsmasq === undefined && Object.keys(binding).length > 0;
+  const hasBothSources = dnsmasq !== undefined && config !== undefined;
+  if (lacksDnsmasq || hasBothSources) {
     const text =
       '--dnsmasq, with --network and --vrf, takes the place of a settings file: use either --dnsmasq or the file';
     throw new PoolError('usage', text, { field: '--dnsmasq' });

@@ -56,7 +56,7 @@ export const backup: Command = {
       import('../../backup/write.ts'),
       import('../../backup/series.ts'),
     ]);
-    const isSeries = (every ?? keep) !== undefined || (await isFolder(path));
+    const isSeries = every !== undefined || keep !== undefined || (await isFolder(path));
 
     if (path === '-') {
       if (isSeries) throw new PoolError('usage', '--every and --keep need a folder instead of -', { field: '--every' });

@@ -167,7 +167,8 @@ export class Adoption {
     );
 
     const all = await this.#host.vms(segment);
-    const skipped = (input.text('bridge') === segment.bridge ? (input.list('skip') ?? []) : []).flatMap((text) => {
+    const namesToSkip = input.text('bridge') === segment.bridge ? (input.list('skip') ?? []) : [];
+    const skipped = namesToSkip.flatMap((text) => {
       const named = all.filter(({ id, name, vmid }) => [id, name, vmid].includes(text));
       if (named.length > 0) return named;
       throw flagError('skip', `must name a VM of this host on ${segment.bridge}, not ${text}`);

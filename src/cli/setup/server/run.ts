@@ -44,7 +44,7 @@ export async function runServerSetup(context: Context): Promise<number> {
     return progress.finish(plan.steps.length > 0 ? ['The setup has been undone.'] : []);
   }
 
-  const isJoining = (context.input.text('join') ?? context.input.text('join-file')) !== undefined;
+  const isJoining = context.input.text('join') !== undefined || context.input.text('join-file') !== undefined;
   const lastNotes = isJoining ? await joinCluster(context, programs, progress) : [];
   if (!lastNotes) return progress.finish([]);
 
