@@ -31,6 +31,7 @@ export const ORDER = {
     'engine/',
     'tokens.ts',
     'allocations/',
+    'host-lists/',
   ],
   'features/': ['cluster/', 'checks/', 'observed/', 'hypervisors/', 'ipam/', 'clouds/'],
   'features/cluster/': [

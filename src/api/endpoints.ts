@@ -11,6 +11,7 @@ import { EXECUTION_OPERATIONS } from './operations/execution.ts';
 import { FENCED_GROUP_OPERATIONS } from './operations/fenced-groups.ts';
 import { FILTER_OPERATIONS } from './operations/filter.ts';
 import { HISTORY_OPERATIONS } from './operations/history.ts';
+import { HOST_LIST_OPERATIONS } from './operations/host-lists.ts';
 import { INVITATION_OPERATIONS } from './operations/invitations.ts';
 import { IP_OPERATIONS } from './operations/ip.ts';
 import { CONTAINER_OPERATIONS } from './operations/containers.ts';
@@ -66,6 +67,7 @@ export const NODE_ENDPOINTS = {
   ...FILTER_OPERATIONS,
   ...SIGHTING_OPERATIONS,
   ...HISTORY_OPERATIONS,
+  ...HOST_LIST_OPERATIONS,
   ...SUMMARY_OPERATIONS,
   ...USAGE_OPERATIONS,
   ...CHECK_OPERATIONS,

@@ -5,7 +5,8 @@
  * node-fetch.ts for Unix sockets and custom TLS, or one that calls the service in the same process.
  */
 
-import type { AuditEntry, ReconcileResponse, ReconcileRequest, Tenure } from '../api/schemas/history.ts';
+import type { AuditEntry, Tenure } from '../api/schemas/history.ts';
+import type { OfferRequest, OfferResponse, ReconcileRequest, ReconcileResponse } from '../api/schemas/host-lists.ts';
 import type { Activity } from '../api/schemas/activity.ts';
 import type { Event } from '../api/schemas/events.ts';
 import type { SearchResult } from '../api/schemas/search.ts';
@@ -63,7 +64,7 @@ export type { Event } from '../api/schemas/events.ts';
 export type { AuditFilter, HistoryQuery, ImportResult, ImportRefusal, ImportRequest, SummaryQuery } from './records.ts';
 // These aliases keep the type names of the first release.
 export type { BulkResponse as BulkAnswer } from '../api/schemas/allocations.ts';
-export type { ReconcileResponse as ReconcileAnswer } from '../api/schemas/history.ts';
+export type { ReconcileResponse as ReconcileAnswer } from '../api/schemas/host-lists.ts';
 export type { ImportResult as ImportAnswer } from './records.ts';
 export type * from '../api/schemas/allocations.ts';
 export type { CarveRequest, ContainerBlock } from '../api/schemas/carving.ts';
@@ -75,6 +76,7 @@ export type { Job, JobResult, UseOfNetwork } from '../api/schemas/jobs.ts';
 export type { NetworkForecast } from '../api/schemas/forecast.ts';
 export type { NetworkUse } from '../api/schemas/usage.ts';
 export type * from '../api/schemas/history.ts';
+export type * from '../api/schemas/host-lists.ts';
 export type { NetworkMap } from '../api/schemas/map.ts';
 export type { NetworkSummary } from '../api/schemas/network-summary.ts';
 export type * from '../api/schemas/networks.ts';
@@ -271,6 +273,11 @@ export class Client {
   /** Reports allocations whose VM is not in the list of existing VMs. Releases them only with `dry_run: false`. */
   reconcile(request: ReconcileRequest): Promise<ReconcileResponse> {
     return this.#transport.json('POST /api/v1/reconcile', { body: request });
+  }
+
+  /** Brings back lost allocations from saved responses. It releases nothing, and needs only the right to allocate. */
+  offer(request: OfferRequest): Promise<OfferResponse> {
+    return this.#transport.json('POST /api/v1/reconcile/offer', { body: request });
   }
 
   /**

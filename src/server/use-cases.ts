@@ -63,9 +63,10 @@ import { Gate, type GateOptions } from '../core/engine/commit/gate.ts';
 import { Quotas } from '../core/engine/limits/quotas.ts';
 import type { Proposing } from '../features/clouds/service/realization/realizations.ts';
 import { RealizationGuard } from '../features/clouds/service/realization/guard.ts';
-import { HostLists, type ListLog } from '../core/allocations/host-lists.ts';
-import { ListRepair } from '../core/allocations/list-repair.ts';
-import { Reclaim } from '../core/allocations/reclaim.ts';
+import { HostLists } from '../core/host-lists/host-lists.ts';
+import type { ListLog } from '../core/host-lists/list.ts';
+import { ListMemory } from '../core/host-lists/memory.ts';
+import { avoidingListed } from '../core/host-lists/withheld.ts';
 import { Recommendations } from '../features/ipam/reports/recommendations.ts';
 import { RenumberingJob } from '../features/ipam/planning/renumbering-job.ts';
 import { Renumberings } from '../features/ipam/planning/renumberings.ts';
@@ -134,7 +135,6 @@ export interface UseCases extends CloudUseCases, SightingUseCases, VmUseCases, H
   readonly verification: Verification;
   readonly reports: Reports;
   readonly jobs: Jobs;
-  readonly reclaim: Reclaim;
   readonly hostLists: HostLists;
   readonly imports: Imports;
   readonly exports: Exports;
@@ -181,6 +181,8 @@ export interface UseCasesOptions {
   readonly onCommit?: TransactionsOptions['onCommit'];
   readonly localDhcp?: LocalDhcp | undefined;
   readonly heapShare?: PoliciesOptions['heapShare'];
+  /** The heap's limit in bytes, which bounds the hosts' lists. Defaults to 1 GiB. */
+  readonly heapLimit?: number | undefined;
   readonly clock: Clock;
   /** Uniform in [0, 1). */
   readonly random: () => number;
@@ -258,7 +260,9 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
   const ownerChanges = new OwnerChanges(feed, observed);
   const seeing = sightingUseCases({ pool, changes, now, hosts, observed, records, ownerChanges });
   const { sightings } = seeing;
-  const strangers = avoidingStatic(avoidingDisputes(seeing.strangers, hosts), hosts);
+  const { heapLimit = 2 ** 30 } = options;
+  const listMemory = new ListMemory(now, heapLimit);
+  const strangers = avoidingListed(avoidingStatic(avoidingDisputes(seeing.strangers, hosts), hosts), listMemory);
   const rooms = new Rooms({
     transactions,
     quotas: state.quotas,
@@ -284,8 +288,15 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
   const { counters } = allocations;
   const listing = new AllocationListing(core, forwarding);
   const destructions = new DestructionApprovals(core, table);
-  const hostLists = new HostLists(core, new ListRepair(core, forwarding, atOnce), options.listLog);
-  const reclaim = new Reclaim(core, destructions, hosts, hostLists);
+  const hostLists = new HostLists(core, {
+    memory: listMemory,
+    agents: hosts,
+    log: options.listLog,
+    forwarding,
+    destructions,
+    atOnce,
+    heapLimit,
+  });
   const networks = new Networks(core);
   const containers = new Containers(core);
   const deleted = new DeletedNetworks(core);
@@ -302,7 +313,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     sightings,
     guard,
     destructions,
-    reclaim,
+    hostLists,
     counters,
     access,
     hasSignIn,
@@ -350,7 +361,6 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     reservations: new Reservations(core),
     vms: new VmAddresses(core),
     listing,
-    reclaim,
     hostLists,
     counters,
     guestWarnings,

@@ -392,6 +392,7 @@ export const RUNNING: readonly Call[] = [
   [`delete ${CLUSTER}/nodes/{node}`, 409, '1'],
 
   ['post /api/v1/reconcile', 200, '', { live: ['vm-1', 'vm-2', 'vm-3', 'vm-4', 'vm-5', 'vm-6'] }],
+  ['post /api/v1/reconcile/offer', 200, '', { host: 'hv1', allocations: [{ vm_id: 'lost', ip: '192.0.2.9' }] }],
   ['post /api/v1/reconcile', 404, '', { network: 'nowhere', live: ['vm-1'] }],
   ['post /api/v1/reconcile', 200, '', { live: [] }],
   ['post /api/v1/reconcile', 409, '', { live: [], dry_run: false }],
@@ -503,6 +504,7 @@ export const FULL: readonly Call[] = [
   [`post ${ALLOCATION}/release`, 507],
   [`post ${ALLOCATION}/replace-address`, 507, device, { ip: '10.201.0.3' }],
   [`post ${ALLOCATION}/renew`, 507, '', { ttl: 60 }],
+  ['post /api/v1/reconcile/offer', 507, '', { host: 'hv1', allocations: [{ vm_id: 'lost', ip: '10.201.0.3' }] }],
   ['post /api/v1/reconcile', 507, '', { live: ['vm-2'], force: true }],
   ['post /api/v1/accounts', 507, '', { key: 'aws:3' }],
   ['delete /api/v1/accounts/{account}', 507],

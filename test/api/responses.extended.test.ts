@@ -149,6 +149,7 @@ async function refusedWith(code: ErrorCode, name: string) {
 const LARGE = new Set([
   'post /api/v1/allocations/bulk',
   'post /api/v1/reconcile',
+  'post /api/v1/reconcile/offer',
   'post /api/v1/import',
   'post /api/v1/plans',
   'post /api/v1/discovery/observations',

@@ -19,6 +19,7 @@ import * as forcedStarts from '../schemas/forced-starts.ts';
 import * as forecast from '../schemas/forecast.ts';
 import * as guests from '../schemas/guests.ts';
 import * as history from '../schemas/history.ts';
+import * as hostLists from '../schemas/host-lists.ts';
 import * as hosts from '../schemas/hosts.ts';
 import * as imports from '../schemas/imports.ts';
 import * as inventory from '../schemas/inventory.ts';
@@ -68,6 +69,7 @@ const MODULES: readonly Json[] = [
   forecast,
   guests,
   history,
+  hostLists,
   hosts,
   imports,
   inventory,

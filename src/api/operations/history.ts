@@ -1,8 +1,5 @@
-import { BULK_BODY_LIMIT } from '../values/limits.ts';
-import { AuditEntry, AuditList, ReconcileResponse, ReconcileRequest, Tenure, TenureList } from '../schemas/history.ts';
+import { AuditEntry, AuditList, Tenure, TenureList } from '../schemas/history.ts';
 import {
-  ACTOR,
-  CHANGE,
   LIMIT_QUERY,
   METADATA_QUERY,
   NETWORK_METADATA_QUERY,
@@ -13,7 +10,7 @@ import {
 } from './operation.ts';
 import { ID_TEXT, NAME, oneOf, query, TEXT, TIME, TIME_OR_DAY } from './parameter.ts';
 
-/** The audit log, the history of addresses, and the reclaiming of addresses of deleted VMs. */
+/** The audit log, and the history of addresses. */
 export const HISTORY_OPERATIONS = {
   '/api/v1/audit': {
     get: {
@@ -69,21 +66,6 @@ export const HISTORY_OPERATIONS = {
       responses: { 200: TenureList },
       lines: Tenure,
       errors: [400, 409, 503],
-    },
-  },
-  '/api/v1/reconcile': {
-    post: {
-      isTolerant: true,
-      summary: 'Find allocations whose VM is not in a list of existing VMs, and release those that stay missing',
-      permission: 'operate',
-      allowsHostTokens: true,
-      hostPermission: 'allocate',
-      rateClass: 'bulk',
-      parameters: [ACTOR],
-      body: ReconcileRequest,
-      bodyLimit: BULK_BODY_LIMIT,
-      responses: { 200: ReconcileResponse },
-      errors: [400, 404, 409, 413, 415, ...CHANGE],
     },
   },
 } as const satisfies Operations;

@@ -3,7 +3,8 @@ import { getHeapStatistics } from 'node:v8';
 
 /** Measures how full the JavaScript heap is after each full garbage collection. At other times, it also contains garbage. */
 export class HeapGauge {
-  readonly #limit: number;
+  /** In bytes; see {@link heapLimit}. */
+  readonly limit: number;
   #used = 0;
   readonly #observer = new PerformanceObserver((list) => {
     if (list.getEntries().some(isFullCollection)) this.#used = usedBytes();
@@ -11,13 +12,13 @@ export class HeapGauge {
 
   /** @param nodeOptions the value of NODE_OPTIONS */
   constructor(nodeOptions = '') {
-    this.#limit = heapLimit([nodeOptions, ...process.execArgv].join(' '));
+    this.limit = heapLimit([nodeOptions, ...process.execArgv].join(' '));
     this.#observer.observe({ entryTypes: ['gc'] });
   }
 
   /** The fraction of the heap's limit that is in use, from 0 to 1. */
   get share(): number {
-    return Math.min(this.#used, usedBytes()) / this.#limit;
+    return Math.min(this.#used, usedBytes()) / this.limit;
   }
 
   close(): void {

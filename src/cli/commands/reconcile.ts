@@ -142,11 +142,21 @@ export const reconcile: Command = {
 
 function describeFindings(findings: Partial<ReconcileResponse>, isDryRun: boolean): string[] {
   const { restored = [], not_restored = [], conflicts = [], without_address = [] } = findings;
+  const { moved = [], spared = [], totals } = findings;
+  const omitted = totals
+    ? totals.not_restored + totals.conflicts + totals.spared - [not_restored, conflicts, spared].flat().length
+    : 0;
   const verb = isDryRun ? 'With --apply, this brings back' : 'Brought back';
+
   return [
     ...restored.map(({ vm_id, ip }) => `${verb} ${ip} for ${vm_id}.`),
+    ...moved.map(
+      ({ vm_id, ip }) => `${isDryRun ? 'With --apply, this moves' : 'Moved'} ${ip} of ${vm_id} to this host.`,
+    ),
+    ...spared.map(({ vm_id, ip }) => `Kept ${ip} of ${vm_id}, which another host lists.`),
     ...not_restored.map(({ vm_id, ip, reason }) => `Cannot bring back ${ip} for ${vm_id}: ${reason}`),
     ...conflicts.map(({ problem, remedy }) => `Address conflict: ${problem}. ${remedy}`),
+    ...(omitted > 0 ? [`Not shown: ${omitted} more.`] : []),
     ...(without_address.length > 0 ? [`Listed without an address in ippool: ${without_address.join(', ')}`] : []),
   ];
 }

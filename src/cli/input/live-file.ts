@@ -1,4 +1,4 @@
-import type { LiveVm } from '../../api/schemas/history.ts';
+import type { LiveVm } from '../../api/schemas/host-lists.ts';
 import { readJson } from '../../base/input/json.ts';
 import { lineError, quotedExcerpt } from '../../base/input/file-error.ts';
 import { MIB } from '../../base/input/limits.ts';

@@ -102,8 +102,8 @@ export function decidePart(
 ): Decision<AllocationResult> {
   refuseOtherHost(part);
   if (part.request.takesOver === false) refuseTakeOver(part);
-  if (part.request.createsOnly && part.network.byOwner(part.request.owner)) {
-    throw new PoolError('address_mismatch', 'The NIC already has an address in this network');
+  if (part.request.isRepair && (part.network.byOwner(part.request.owner) || claimedBy(part.network, part.request))) {
+    throw new PoolError('address_mismatch', 'The NIC or the address already has an allocation');
   }
   const decision = part.request.wishes
     ? decideWishes(core, part, origin.at, (each) => decideRequest(core, each, mac, origin))

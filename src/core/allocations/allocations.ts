@@ -6,8 +6,8 @@
  * then returns the events and an `AllocationResult`. Both steps are in allocation-request.ts, and bulk.ts (many independent requests) and
  * network-picker.ts (the network is chosen by metadata) use them too. wait-queue.ts retries a request until there is room.
  *
- * vm-addresses.ts releases all addresses of a VM, reclaim.ts releases those of VMs that no longer exist, and reservations.ts reserves.
- * host-lists.ts introduces the files that repair the pool from the hosts' lists of VMs.
+ * vm-addresses.ts releases all addresses of a VM, and reservations.ts reserves.
+ * ../host-lists/ releases the addresses of VMs that no longer exist, and brings back lost ones.
  */
 
 import { finish, type Steps } from '../../base/collections/steps.ts';

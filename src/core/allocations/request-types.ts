@@ -41,8 +41,6 @@ export interface RequestedAllocation extends AllocationSpec, NetworkReference {
   readonly id?: string | undefined;
   /** If false, the request is refused when the VM's allocation is on a different host than the one that the request reports. */
   readonly takesOver?: boolean | undefined;
-  /** If true, the request is refused when its owner already has an allocation, instead of updating that. */
-  readonly createsOnly?: boolean | undefined;
   readonly wishes?: Wishes | undefined;
 }
 

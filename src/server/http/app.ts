@@ -34,6 +34,7 @@ import { eventHandlers } from './routes/events.ts';
 import { executionHandlers } from './routes/execution.ts';
 import { healthHandlers } from './routes/health.ts';
 import { historyHandlers } from './routes/history.ts';
+import { hostListHandlers } from './sidecar/host-lists.ts';
 import { importHandlers } from './routes/imports.ts';
 import { invitationHandlers } from './routes/invitations.ts';
 import { ipHandlers } from './sidecar/routes.ts';
@@ -200,6 +201,7 @@ function nodeHandlers(
     ...sightingHandlers(useCases),
     ...whyHandlers(useCases),
     ...historyHandlers(useCases, callerIds),
+    ...hostListHandlers(useCases),
     ...summaryHandlers({ useCases, health, cluster, refusedAgents }),
     ...usageHandlers(useCases),
     ...checkHandlers(useCases),

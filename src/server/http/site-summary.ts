@@ -10,7 +10,7 @@ import { runsOnlyScripts, type VmCount } from '../../features/ipam/reports/vm-co
 import { sizeOf } from '../../base/net/cidr.ts';
 import { roundedCounts } from '../../base/net/count.ts';
 import type { Health } from '../../core/engine/health.ts';
-import type { ListConflict } from '../../core/allocations/list-conflict.ts';
+import type { ListConflict } from '../../core/host-lists/findings.ts';
 import { command, vrfFlagOf } from '../../core/engine/wording/remedy.ts';
 import type { VmProblem } from '../../features/hypervisors/why/problems.ts';
 import { describeDrift, type Drift } from '../../features/clouds/service/drift/drifts.ts';

@@ -37,7 +37,11 @@ export function httpOptionsOf(parts: ServiceParts): AppOptions {
     log,
     ignoredNames: new IgnoredNames(log),
     limits: limited?.limits,
-    load: limited && { ...LOAD_BOUNDS, callerOf: (request) => limited.limits.senderOf(request, time()) },
+    load: {
+      ...LOAD_BOUNDS,
+      listBytes: parts.heap && parts.heap.limit / 16,
+      ...(limited && { callerOf: (request) => limited.limits.senderOf(request, time()) }),
+    },
     logRequests: config.logLevel === 'trace',
     revisions: cluster,
     published: dnsmasq?.served,

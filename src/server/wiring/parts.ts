@@ -58,6 +58,7 @@ function coreOptionsOf({ pool, states, reducers, store, feed, applier, log, heap
     position: () => feed.position,
     warn: (facts: object, message: string) => log.warn(facts, message),
     heapShare: heap && (() => heap.share),
+    heapLimit: heap?.limit,
     random: Math.random,
   };
 }

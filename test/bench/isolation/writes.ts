@@ -90,6 +90,14 @@ function allocationSamples(part: Part): Samples {
     'PATCH /api/v1/vms/{vm_id}': [{ prepare, body: () => ({ aliases: ['www'] }) }],
     'POST /api/v1/vms/{vm_id}/move': [{ prepare, body: () => ({ host: 'target' }) }],
     'POST /api/v1/vms/{vm_id}/restore': [{ prepare: deleted }],
+    'POST /api/v1/reconcile/offer': [
+      {
+        body: () => ({
+          host: 'lister',
+          allocations: list(part(10_000), (n) => ({ vm_id: `offered-${n}`, ip: `10.64.${1 + (n >> 8)}.${n & 255}` })),
+        }),
+      },
+    ],
     'POST /api/v1/reconcile': [
       { body: () => ({ live: list(part(200_000), (n) => `large-vm-${n}`) }) },
       // Each entry is searched in the history, and then has a conflict in `large`, or is repaired.

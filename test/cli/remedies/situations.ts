@@ -195,7 +195,7 @@ const MOVES: readonly Situation[] = [
   },
   {
     title: "reconcile is given another host's VM",
-    advice: ['core/allocations/reclaim-doubts.ts: vm move'],
+    advice: ['core/host-lists/doubts.ts: vm move'],
     make: async ({ vrf, run, printedBy, write }) => {
       await run(`vm set vm1 ${NICS} --host old`);
       write('FILE', 'vm1');
@@ -204,12 +204,12 @@ const MOVES: readonly Situation[] = [
     values: { VM: 'vm1' },
     changes: [IP, SECOND],
   },
-  ...Object.entries({
-    'list-repair': { title: 'a list has another address for a VM', vm_id: 'vm1', ip: FREE },
-    'list-conflict': { title: 'a list has the address of a VM that no longer exists', vm_id: 'vm2', ip: IP },
-  }).map(([file, { title, ...entry }]): Situation => ({
+  ...[
+    { title: 'a list has another address for a VM', vm_id: 'vm1', ip: FREE },
+    { title: 'a list has the address of a VM that no longer exists', vm_id: 'vm2', ip: IP },
+  ].map(({ title, ...entry }): Situation => ({
     title,
-    advice: [`core/allocations/${file}.ts: release`],
+    advice: ['core/host-lists/advice.ts: release'],
     make: async ({ vrf, run, printedBy, write }) => {
       await run(`vm set vm1 ${NICS} --host scripted`);
       write('FILE', JSON.stringify([entry, 'vm1']));
@@ -217,6 +217,19 @@ const MOVES: readonly Situation[] = [
     },
     changes: [IP],
   })),
+  {
+    title: 'a refused list runs a VM that is recorded for another host',
+    advice: ['core/host-lists/advice.ts: vm move'],
+    make: async ({ vrf, run, printedBy, write }) => {
+      await run(`vm set vm1 ${NICS} --host old`);
+      await run(`allocate --vm gone --ip ${FREE} --host new --vrf ${vrf}`);
+      write('FILE', JSON.stringify({ vm_id: 'vm1', ip: IP, running: true }));
+      const read = printedBy(`reconcile --live FILE --host new --complete --vrf ${vrf}`);
+      // Only the second list has this advice. The lines around it have that of the refusal.
+      return async () => /^Cannot bring back.*/m.exec(await read())?.[0] ?? '';
+    },
+    changes: [IP, SECOND],
+  },
   {
     title: 'a host that was declared dead still runs a VM',
     advice: ['features/hypervisors/agent/reconciler.ts: vm move'],

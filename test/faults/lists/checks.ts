@@ -1,153 +1,185 @@
-// What "A complete list" in docs/guides/reclaim.md promises, checked against what the VMs of site.ts really have.
+/*
+ * The outcomes under "Lists of VMs" in docs/concepts/guarantees.md, checked against what the guests of site.ts really have. The checks know
+ * none of ippool's rules. Each comment that begins with "Exception" stands for a sentence on that page.
+ */
 import assert from 'node:assert/strict';
-import { OPERATOR } from './service.ts';
-import type { SentList, Site } from './site.ts';
+import type { Guest, Host, SentList, Site } from './site.ts';
 
 const HOUR = 3_600_000;
 
-const idOf = (entry) => entry.vm_id ?? entry;
-const keyOf = ({ vm_id, ip }) => `${vm_id} ${ip}`;
+export const problemsIn = ({ conflicts, not_restored }) => [...conflicts, ...not_restored];
+const isOf = ({ id, entry }: Guest, { vm_id, ip }) => vm_id === id && ip === entry.ip;
 
 export class Checks {
   readonly #site: Site;
   /** How often each case has occurred, in all runs. */
   readonly #counts: Map<string, number>;
-  /** The latest list that the running service has received under each name. */
-  readonly #latest = new Map<string, SentList & { at: number; isRefused: boolean }>();
+  /** For each host, the guests with a recorded address that its latest list has named. */
+  readonly #named = new Map<Host, { at: number; guests: Guest[] }>();
 
   constructor(site: Site, counts: Map<string, number>) {
     this.#site = site;
     this.#counts = counts;
   }
 
-  /** The service has started again. */
+  /** Exception: a node forgets the lists when it restarts. */
   forget(): void {
-    this.#latest.clear();
+    this.#named.clear();
   }
 
-  /** Sends a list, and checks what it does. */
+  /** Sends a list or an offer, and checks what must hold after each one. */
   async around(list: SentList, send: () => Promise<object>) {
     const { service, faults, now, steps } = this.#site;
-    const before = service.allocations;
     const from = service.events.length;
     const response = await send();
-    const events = service.events.slice(from);
-    const { restored, conflicts, not_restored, isRefused } = response;
-    for (const { type, vm_id, ip, missing_since } of events) {
-      steps.push(`  ${type} ${vm_id} ${ip} ${missing_since ? 'marked' : ''}`);
-    }
-    if (isRefused || conflicts.length + not_restored.length > 0) steps.push(`  ${JSON.stringify(response)}`);
-    for (const [name, { length }] of Object.entries({ restored, conflicts, not_restored })) this.#count(name, length);
-    this.#count('refused', Number(isRefused));
 
-    for (const event of events) this.#checkChange(list, event, before, isRefused);
-    for (const entry of list.live.filter(({ ip }) => ip)) await this.#checkEntry(list, entry, response, from);
-    const known = new Set(service.allocations.map(idOf));
-    for (const id of list.live.map(idOf).filter((word) => word.startsWith('id-'))) {
-      if (!known.has(id)) assert.ok(response.without_address.includes(id), `${id} is not said to have no address`);
+    const events = service.events.slice(from).filter(({ reason }) => reason !== 'expired');
+    for (const { type, vm_id, ip, host, missing_since } of events) {
+      steps.push(`  ${type} ${vm_id} ${ip} ${host} ${missing_since ? 'marked' : ''}`);
     }
-    if (faults.size === 0) {
-      assert.deepEqual([restored, conflicts, not_restored], [[], [], []], 'a healthy site needed a repair');
-      assert.deepEqual(await service.cases.hostLists.conflicts(OPERATOR), [], 'a healthy site raised an alarm');
+    if (response.isRefused || problemsIn(response).length > 0) steps.push(`  ${JSON.stringify(response)}`);
+    for (const name of ['restored', 'moved', 'spared', 'conflicts', 'not_restored']) {
+      if (response[name]?.length > 0) this.#count(name);
     }
-    // A refused list must not replace that of the host whose name it uses.
-    this.#latest.set(`${list.host} ${isRefused && list.sender.name}`, { ...list, at: now, isRefused });
-    if (events.length > 0 && restored.length === 0 && !events.some(({ type }) => type === 'ip_released')) {
-      const { length } = service.events;
-      await send();
-      assert.equal(service.events.length, length, 'a repeated list has written something');
+
+    if (list.isOffer) {
+      assert.ok(
+        events.every(({ type }) => type === 'ip_allocated'),
+        'an offer has changed an allocation',
+      );
+    } else {
+      // Exception: two hosts with one name replace each other's lists.
+      for (const host of this.#named.keys()) if (host.name === list.host) this.#named.delete(host);
+      this.#named.delete(list.sender);
+      const guests = list.guests.filter((guest) => this.#recordOf(guest) ?? events.some((each) => isOf(guest, each)));
+      if (list.host === list.sender.name) this.#named.set(list.sender, { at: now, guests });
     }
+
+    for (const event of events) {
+      if (event.type === 'ip_released') this.#checkRelease(event);
+      if (event.type === 'ip_allocated') this.#checkRepair(list, event);
+    }
+    if (faults.size === 0) await this.#checkHealthy(list, response, events);
     return response;
   }
 
-  #checkChange(list: SentList, event, before, isRefused: boolean): void {
-    const { vms, faults, now } = this.#site;
-    if (event.type === 'ip_updated') {
-      return assert.deepEqual(Object.keys(event.before), ['missing_since'], 'a list has changed an allocation');
+  #checkRelease(event): void {
+    this.#count('released');
+    for (const [host, { at, guests }] of this.#named) {
+      // Exception: a node forgets a list after an hour.
+      const isNamed = this.#site.now - at < HOUR && guests.some((guest) => guest.isRunning && isOf(guest, event));
+      assert.ok(!isNamed, `${event.vm_id} was released, although it runs and ${host.name} lists it`);
     }
-    if (event.type === 'ip_allocated') return this.#checkRepair(list, event, isRefused);
-    if (event.reason === 'expired') return;
-    this.#count('released', 1);
-    const names = ({ live }: SentList) => live.some((entry) => [event.vm_id, event.hostname].includes(idOf(entry)));
-    assert.ok(!names(list), `${event.vm_id} was released by a list that names it`);
-    for (const other of this.#latest.values()) {
-      if (other.host !== list.host && now - other.at < HOUR && other === this.#newestOf(other.host)) {
-        assert.ok(!names(other), `${event.vm_id} was released, although the latest list of ${other.host} names it`);
+  }
+
+  #checkRepair(list: SentList, event): void {
+    const entry = list.live.find(
+      ({ vm_id, ip, nic = '' }) => vm_id === event.vm_id && ip === event.ip && nic === event.nic,
+    );
+    if (!entry) return;
+    assert.equal(event.mac, entry.mac ?? undefined);
+
+    // Exception: in a file, allocated_at must not come from a clock that is ahead.
+    if (entry.running || list.sender.clockError > 0) return;
+    const { release } = list.guests.find((guest) => isOf(guest, event)) ?? {};
+    assert.ok(!this.#site.service.events.includes(release), `a file has undone the release of ${event.vm_id}`);
+  }
+
+  async #checkHealthy(list: SentList, response, events): Promise<void> {
+    const { service, running } = this.#site;
+    assert.deepEqual([...problemsIn(response), ...(await service.alarms())], [], 'a healthy site raised an alarm');
+
+    // Exception: a list that a start, a deletion, or a migration has overtaken is not true.
+    if (list.isOvertaken) return;
+    for (const event of events) {
+      const isLeak = event.type !== 'ip_allocated' && !running.some((guest) => isOf(guest, event));
+      const endsMark = event.type === 'ip_updated' && event.before.missing_since && !('host' in event.before);
+      assert.ok(isLeak || endsMark, `a healthy site has written ${event.type} for ${event.vm_id}`);
+    }
+  }
+
+  /**
+   * Checks the outcomes after two rounds of true lists.
+   *
+   * @param responses those of the second round
+   * @param refused the names of the hosts that had a list refused
+   */
+  async afterTwoRounds(responses: Map<Host, object>, refused: Set<string>): Promise<void> {
+    const { service, running } = this.#site;
+    const timers = [...responses.values()].flatMap(problemsIn);
+    const isNamed = async (id: string, ip: string) =>
+      [timers, await service.alarms(id)].every((all) =>
+        all.some((each) => each.ip === ip && [each.vm_id, each.owner].includes(id)),
+      );
+
+    for (const guest of running) {
+      const { id, entry, host } = guest;
+      const record = this.#recordOf(guest);
+      const isOnHost = (each: Guest) => [record?.host, record?.migrating_to].includes(each.host.name);
+      // Exception: a refused list counts as none, so nobody knows what runs on its host.
+      if (record && [...refused].some((name) => name !== host.name)) continue;
+      // Exception: a list moves no floating address.
+      if (record?.floating) continue;
+
+      if (!isOnHost(guest)) {
+        assert.ok(await isNamed(id, entry.ip), `${id} runs on ${host.name} with ${entry.ip}, unrecorded and unnamed`);
+      }
+      // Exception: both sides of a reported migration run the guest.
+      for (const other of this.#sharersOf(guest).filter((each) => each.id !== id || !isOnHost(each))) {
+        this.#count(other.id === id ? 'one ID twice' : 'shared');
+        const alarms = (await service.alarms(id)).filter(({ ip }) => ip === entry.ip);
+        assert.ok(alarms.length > 0, `${id} shares ${entry.ip} with ${other.id}, and status does not name it`);
+      }
+      // Exception: a NIC keeps only one unrecorded address from other VMs.
+      if (!record && running.every((each) => each === guest || each.id !== id)) {
+        assert.notEqual(await service.nextAddress(guest.network, entry.ip), entry.ip, `a new VM can get that of ${id}`);
       }
     }
-    const listed = before.filter(({ vm_id }) => list.live.some((entry) => idOf(entry) === vm_id));
-    const isForeign = listed.length > 0 && listed.every(({ host }) => host !== list.host);
-    assert.ok(!isForeign, `${event.vm_id} was released by the list of another host's VMs`);
+    await this.#checkFloating(isNamed);
 
-    const vm = vms.find(({ id, entry, isRunning }) => isRunning && id === event.vm_id && entry.ip === event.ip);
-    if (!vm) return;
-    // What remains: no list with the VM has arrived in time. The VM's entry must then bring the address back.
-    const hasLostMoves = faults.has('restores') || faults.has('lost folder');
-    const isUnheard = (vm.hasMovedSilently || hasLostMoves) && faults.size > 0;
-    assert.ok(isUnheard || faults.has('cut lists') || faults.has('copied timer'), `the running ${vm.id} was released`);
-    this.#count('released while running', 1);
-  }
-
-  #newestOf(host: string) {
-    return [...this.#latest.values()].filter((list) => list.host === host).sort((a, b) => b.at - a.at)[0];
-  }
-
-  /** A repair takes an entry of this list, or of an earlier one whose address this list has freed. */
-  #checkRepair(list: SentList, event, isRefused: boolean): void {
-    const isListed = [{ ...list, isRefused }, ...this.#latest.values()].some((each) => {
-      // The repairs of a list that is refused as another host's get that host.
-      const hasHost = each.host === event.host || (each.isRefused && !this.#site.hasTokens);
-      const isSame = (entry) =>
-        keyOf(entry) === keyOf(event) && entry.mac === event.mac && entry.hostname === event.hostname;
-      return hasHost && each.live.some(isSame);
-    });
-    assert.ok(isListed, `${keyOf(event)} is in no list`);
-  }
-
-  async #checkEntry(list: SentList, entry, response, from: number): Promise<void> {
-    const { service, vms, now } = this.#site;
-    const has = (findings) => findings.find((each) => keyOf(each) === keyOf(entry));
-    const owner = service.allocations.find(({ ip }) => ip === entry.ip);
-    const isTrue = vms.some((vm) => vm.isRunning && vm.entry === entry);
-    if (!isTrue) {
-      const since = Date.parse(entry.allocated_at);
-      const end = Date.parse(entry.expires_at);
-      const isEnd = (event) =>
-        event.type === 'ip_released' &&
-        keyOf(event) === keyOf(entry) &&
-        event.at > since &&
-        event.reason !== 'reconciled';
-      // After a restore, the pool may end a lease that the entry has since renewed or replaced.
-      const isOutdated = (event) => event.reason && (entry.expires_at ? end > now : event.allocated_at < since);
-      const ended = service.events.slice(0, from).find((event) => isEnd(event) && !isOutdated(event));
-      if (!ended) return;
-      this.#count('stale', 1);
-      const findings = [response.restored, response.conflicts, response.not_restored].filter(has);
-      return assert.deepEqual(findings, [], `the stale entry ${keyOf(entry)} counted as more than an ID`);
+    for (const { vm_id, ip, remedy } of timers) {
+      const users = running.filter(({ entry, floating }) => entry.ip === ip || floating?.ip === ip);
+      assert.ok(!remedy?.startsWith('Stop') || users.length > 1, `the advice stops ${vm_id}, which shares nothing`);
     }
-    if (owner?.vm_id === entry.vm_id) return;
-    if (!owner) {
-      const causes = ['address_mismatch', 'host_mismatch', 'address_taken'];
-      return assert.ok(causes.includes(has(response.not_restored)?.code), `${keyOf(entry)} was not brought back`);
-    }
-    const conflict = has(response.conflicts);
-    assert.ok(conflict, `${keyOf(entry)} belongs to ${owner.vm_id}, and the response does not say so`);
-    if (owner.host === list.host) assert.equal(conflict.owner, owner.vm_id);
-    const alarms = await service.cases.hostLists.conflicts(OPERATOR);
-    assert.equal(has(alarms)?.owner, owner.vm_id, `status does not name both VMs with ${entry.ip}`);
   }
 
-  /** Every leak has ended, every running VM has its address, and the alarm is over. */
+  async #checkFloating(isNamed): Promise<void> {
+    const { service, floatingOn: guest } = this.#site;
+    if (!guest?.isRunning || !guest.floating) return;
+    this.#count('floating');
+
+    // Exception: a list neither moves a floating address, nor undoes a failover that the history shows.
+    if (service.allocations.some(({ floating }) => floating)) return;
+    if (service.events.some(({ type, from }) => type === 'ip_adopted' && from.vm_id === guest.id)) return;
+    assert.ok(await isNamed(guest.id, guest.floating.ip), `the floating address of ${guest.id} is lost and unnamed`);
+  }
+
+  /** Returns the other running guests that have a guest's address. */
+  #sharersOf(guest: Guest): Guest[] {
+    return this.#site.running.filter((other) => other !== guest && other.entry.ip === guest.entry.ip);
+  }
+
+  /** The remedies have worked: every running guest has its own address, on its host, every leak has ended, and the alarm is over. */
   async atEnd(): Promise<void> {
-    const { service, vms } = this.#site;
-    const real = vms.filter(({ isRunning }) => isRunning).map(({ entry }) => keyOf(entry));
-    // A lease outlasts its guest by a few minutes.
-    const recorded = service.allocations.filter((each) => !each.expires_at || real.includes(keyOf(each)));
-    assert.deepEqual(recorded.map(keyOf).sort(), real.sort());
-    assert.deepEqual(await service.cases.hostLists.conflicts(OPERATOR), []);
+    const { service, running } = this.#site;
+    assert.deepEqual(await service.alarms(), []);
+
+    for (const guest of running) {
+      const record = this.#recordOf(guest);
+      assert.ok([record?.host, record?.migrating_to].includes(guest.host.name), `${guest.id} is not on its host`);
+    }
+    for (const { vm_id, ip, network, migrating_to } of service.allocations) {
+      // Exception: a list releases no migrating VM, and none whose ID is in a list that covers its network.
+      const isListed = running.some(({ id, host }) => id === vm_id && (host.listsOnly ?? network) === network);
+      assert.ok(isListed || migrating_to, `${ip} of ${vm_id} has leaked`);
+    }
   }
 
-  #count(name: string, count: number): void {
-    if (count > 0) this.#counts.set(name, (this.#counts.get(name) ?? 0) + count);
+  #recordOf(guest: Guest) {
+    return this.#site.service.allocations.find((each) => isOf(guest, each));
+  }
+
+  #count(name: string): void {
+    this.#counts.set(name, (this.#counts.get(name) ?? 0) + 1);
   }
 }

@@ -7,7 +7,7 @@ import { Site } from './site.ts';
 const RUNS = Number(process.env.IPPOOL_RUNS ?? sized(40, 1000));
 
 describe('a simulated site without agents', () => {
-  it("complete lists repair lost addresses, free no running VM's address, and end every leak", async (t) => {
+  it('after any accident, two rounds of lists record or name every running guest, and the remedies work', async (t) => {
     const counts = new Map<string, number>();
     for (let seed = SEED; seed < SEED + RUNS; seed++) {
       const site = new Site(seed, counts);
@@ -17,7 +17,17 @@ describe('a simulated site without agents', () => {
       });
     }
     t.diagnostic(JSON.stringify(Object.fromEntries(counts)));
-    const cases = ['conflicts', 'not_restored', 'refused', 'released', 'released while running', 'restored', 'stale'];
+    const cases = [
+      'conflicts',
+      'floating',
+      'moved',
+      'not_restored',
+      'one ID twice',
+      'released',
+      'restored',
+      'shared',
+      'spared',
+    ];
     if (RUNS >= 1000) assert.deepEqual([...counts.keys()].sort(), cases, 'the seeds have left out a case');
   });
 });

@@ -3,7 +3,7 @@ import { Applier } from '../../../src/core/engine/commit/applier.ts';
 import { Clock } from '../../../src/core/engine/time/clock.ts';
 import { AddressSpace } from '../../../src/core/pool/address-space.ts';
 import { MemoryStore } from '../../../src/core/store/memory.ts';
-import { liveListOf } from '../../../src/server/http/requests/live-list.ts';
+import { liveListOf, offeredEntriesOf } from '../../../src/server/http/requests/live-list.ts';
 import { SidecarCalls } from '../../../src/server/http/sidecar/hook-calls.ts';
 import { Views } from '../../../src/server/http/views/view.ts';
 import { useCases } from '../../../src/server/use-cases.ts';
@@ -12,9 +12,11 @@ import { feedOf } from '../../support/feed.ts';
 import type { Random } from '../random.ts';
 
 export const OPERATOR = { actor: 'operator', requestId: 'r' };
-export const NETWORK = 'lan';
+export const LAN = 'lan';
+/** A second network, in a VRF of the same name. */
+export const LAB = 'lab';
 
-export const asJson = (value) => JSON.parse(JSON.stringify(value));
+const asJson = (value) => JSON.parse(JSON.stringify(value));
 
 /** The real use cases, behind the conversions of the routes. The data is a list of events, which a test can copy, cut, or lose. */
 export class Service {
@@ -33,8 +35,8 @@ export class Service {
     this.#network = network;
   }
 
-  /** Starts on the given data, or on the data that it has. Like `serve --network`, it adds the network to an empty folder. */
-  async start(events = this.events): Promise<void> {
+  /** Starts on the given data, or on the data that it has. Like `serve --network`, it adds the networks to an empty folder. */
+  async start(events = this.events, heapLimit?: number): Promise<void> {
     this.events = [...events];
     const pool = new AddressSpace();
     const states = reducersWithStates(pool);
@@ -52,44 +54,85 @@ export class Service {
     const clock = new Clock(this.#now, this.#now);
     const random = () => this.#random.next();
     this.pool = pool;
-    this.cases = useCases({ ...states, pool, store, feed, applier, clock, random, position: () => feed.position });
+    this.cases = useCases({
+      ...states,
+      pool,
+      store,
+      feed,
+      applier,
+      clock,
+      random,
+      heapLimit,
+      position: () => feed.position,
+    });
     if (events.length > 0) return;
     const cidr = parseCidr(this.#network.cidr)!;
-    await this.cases.networks.add(OPERATOR, { ...this.#network, name: NETWORK, cidr, gateway: 'first' });
+    await this.cases.networks.add(OPERATOR, { ...this.#network, name: LAN, cidr, gateway: 'first' });
+    await this.cases.networks.add(OPERATOR, { name: LAB, vrf: LAB, cidr: parseCidr('10.1.0.0/27')!, gateway: 'first' });
   }
 
   /** As `POST /ip/allocate`. */
   async allocate(scope, body) {
-    return asJson((await new SidecarCalls(this.cases).allocate(scope, NETWORK, body)).body);
+    return asJson((await new SidecarCalls(this.cases).allocate(scope, LAN, body)).body);
   }
 
   /** As `POST /allocations` with a `ttl`, which also renews the lease. */
-  async lease(scope, { vm_id, hostname, host }, ttl: number, ip?: string) {
+  lease(scope, { network, vm_id, hostname, host }, ttl: number, ip?: string) {
     const owner = { vm_id, nic: '' };
     const attributes = { hostname, mac: 'auto' };
-    const request = { network: NETWORK, owner, attributes, report: { host }, takesOver: false, ttl, ip };
+    return this.#create(scope, { network, owner, attributes, report: { host }, takesOver: false, ttl, ip });
+  }
+
+  /** Gives a floating address to a VM. */
+  float(vm_id: string, host: string, ip: string) {
+    const owner = { vm_id, nic: 'vip' };
+    return this.#create(OPERATOR, { network: LAN, owner, attributes: { floating: true }, report: { host }, ip });
+  }
+
+  async #create(scope, request) {
     return asJson(new Views().allocation(await this.cases.allocations.allocate(scope, request)));
   }
 
-  /** As `POST /reconcile` with a complete list. A refusal has the same findings as a response. */
-  async send(scope, host: string, live) {
-    const list = await liveListOf({ live, complete: true }, true);
-    const request = { ...list, hosts: new Set([host]), isComplete: true, graceSeconds: 600, dryRun: false };
+  /** Returns the address that a new VM would get if it wished for `ip`. */
+  async nextAddress(network: string, ip: string): Promise<string | undefined> {
+    const request = { network, owner: { vm_id: 'next', nic: '' }, attributes: {}, wishes: { ip } };
     try {
-      return { ...(await this.cases.reclaim.run(scope, request)).findings, isRefused: false };
+      return new Views().sidecar(await this.cases.dryAllocations.allocate(OPERATOR, request)).ip;
+    } catch (error) {
+      if (error.code !== 'pool_exhausted') throw error;
+      return undefined;
+    }
+  }
+
+  /** As `POST /reconcile` with a complete list. A refusal has the same findings as a response. */
+  async send(scope, host: string, live, network?: string) {
+    const list = liveListOf({ live, complete: true }, true);
+    const request = { live: list, network, hosts: new Set([host]), isComplete: true, graceSeconds: 600, dryRun: false };
+    try {
+      return { ...(await this.cases.hostLists.reconcile(scope, request)), missing: undefined, isRefused: false };
     } catch (error) {
       if (error.code !== 'unsafe_reconcile') throw error;
       return { ...error.details, isRefused: true };
     }
   }
 
-  /** The allocations, with the attributes that the checks need. */
+  /** As `POST /reconcile/offer`. */
+  offer(scope, host: string, saved) {
+    return this.cases.hostLists.offer(scope, { live: offeredEntriesOf(saved, true), hosts: new Set([host]) });
+  }
+
+  /** Returns what `ippool status` says about the lists, or `ippool why` about one VM. */
+  alarms(vmId?: string) {
+    return this.cases.hostLists.conflicts(OPERATOR, vmId);
+  }
+
+  /** The allocations, each with its attributes. */
   get allocations() {
     const { events, pool } = this;
     if (this.#listed?.events === events && this.#listed.length === events.length) return this.#listed.allocations;
     const allocations = [...pool.networks].flatMap((network) =>
-      [...network.allocations()].map(({ vm_id, offset, attributes: { host, expires_at } }) => {
-        return { vm_id, ip: network.ipAt(offset), host, expires_at };
+      [...network.allocations()].map(({ vm_id, offset, attributes }) => {
+        return { vm_id, ip: network.ipAt(offset), network: network.settings.name, ...attributes };
       }),
     );
     this.#listed = { events, length: events.length, allocations };

@@ -74,6 +74,8 @@ export interface AllocationSpec {
   readonly inReservation?: boolean | undefined;
   /** Whether the same commit first releases the owner's current allocation. */
   readonly isReplacement?: boolean;
+  /** Whether the request brings back a lost allocation at `ip`. It is refused if it would change an existing one. */
+  readonly isRepair?: boolean;
 }
 
 /**
@@ -172,6 +174,7 @@ export function needOf(
     demandedByOthers: spec.demandedByOthers,
     outsideRanges: spec.outsideRanges,
     inReservation: spec.inReservation,
+    isRepair: spec.isRepair,
     size,
     isPrefix: spec.prefixLength !== undefined,
     pool: spec.pool === undefined ? undefined : resolvePool(network, spec.pool),

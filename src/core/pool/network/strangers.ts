@@ -39,6 +39,8 @@ export interface Strangers {
   hasSeenOther(network: Network, offset: bigint, mac: string | undefined): boolean;
   /** Returns the names of the hypervisors that have one of their own addresses in the span. */
   hostsIn?(network: Network, span: Span): string[];
+  /** Returns the ID of the VM for which a host's list withholds the address. `findSuspected` and `findWithheld` find such addresses too. */
+  listedFor?(network: Network, offset: bigint): string | undefined;
   /** The pinned addresses. `findSuspected` and `findWithheld` find them too. */
   readonly pins?: Pins | undefined;
   /** The static addresses in the configurations of guests. */

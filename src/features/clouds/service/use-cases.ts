@@ -11,7 +11,7 @@ import type { RenumberingTable } from '../../../core/renumbering/table.ts';
 import type { Sightings } from '../../hypervisors/sightings/sightings.ts';
 import type { RealizationGuard } from './realization/guard.ts';
 import type { DestructionApprovals } from './destructions.ts';
-import type { Reclaim } from '../../../core/allocations/reclaim.ts';
+import type { HostLists } from '../../../core/host-lists/host-lists.ts';
 import type { Occupancy } from '../../../core/engine/ports/occupied.ts';
 import type { Proposal } from '../drift/proposals/proposal.ts';
 import { DesiredPool } from './drift/desired.ts';
@@ -30,7 +30,7 @@ interface Parts extends Pick<CloudOptions, 'observed' | 'records' | 'table'> {
   readonly sightings: Sightings;
   readonly guard: RealizationGuard;
   readonly destructions: DestructionApprovals;
-  readonly reclaim: Reclaim;
+  readonly hostLists: HostLists;
   readonly counters: AllocationCounters;
   readonly access: ProviderAccess;
   readonly hasSignIn: boolean;
@@ -41,7 +41,7 @@ export function cloudUseCases(core: Core, parts: Parts): { cases: CloudUseCases 
   const { observed, records, table, renumberings, guard, destructions, hasSignIn } = parts;
   const connections = new ProviderConnections(parts.access, core.now, core.random);
   const cloud = { ...core, observed, records, table, connections };
-  const discovering = discoveryUseCases(cloud, parts.reclaim, parts.counters);
+  const discovering = discoveryUseCases(cloud, parts.hostLists, parts.counters);
 
   const desired = new DesiredPool(core.pool);
   const input = { observed, records, desired, realizations: table.realizations, wire: parts.sightings };

@@ -13,6 +13,8 @@ export interface LoadBounds {
   readonly queued: number;
   /** Maximum time in the queue, in milliseconds. Most clients have a longer timeout. */
   readonly waitMs: number;
+  /** Maximum number of bytes in the long lists of VMs that are served at the same time. A single list always fits. */
+  readonly listBytes?: number | undefined;
   /** Returns the caller whose share a request counts against. If absent, one caller may use the whole capacity. */
   readonly callerOf?: (request: IncomingMessage) => string;
 }
@@ -57,6 +59,7 @@ export function bounded(handler: Handler, refuse: Refuse, bounds = LOAD_BOUNDS):
   const activeOf = new Map<string, number>();
   let active = 0;
   let queued = 0;
+  let listBytes = 0;
 
   const count = (caller: string, weight: number) => {
     active += weight;
@@ -65,7 +68,10 @@ export function bounded(handler: Handler, refuse: Refuse, bounds = LOAD_BOUNDS):
     else activeOf.set(caller, own);
   };
 
-  const fits = (caller: string, weight: number): boolean => {
+  const fits = (request: IncomingMessage, caller: string, weight: number): boolean => {
+    const bytes = listBytesOf(request, weight);
+    if (bytes > 0 && listBytes > 0 && listBytes + bytes > (bounds.listBytes ?? Infinity)) return false;
+
     const free = bounds.active - active - weight;
     const own = bounds.callerOf && activeOf.get(caller);
     return free >= (own === undefined ? 0 : own + weight);
@@ -73,9 +79,12 @@ export function bounded(handler: Handler, refuse: Refuse, bounds = LOAD_BOUNDS):
 
   const serve = (request: IncomingMessage, response: ServerResponse, caller: string, weight: number) => {
     count(caller, weight);
+    const bytes = listBytesOf(request, weight);
+    listBytes += bytes;
     let counted = weight;
     const leave = () => {
       count(caller, -counted);
+      if (counted > 0) listBytes -= bytes;
       counted = 0;
       if (queued > 0) serveWaiting();
     };
@@ -98,7 +107,7 @@ export function bounded(handler: Handler, refuse: Refuse, bounds = LOAD_BOUNDS):
     for (const rank of [RELEASE, ALLOCATE, OTHER] as const) {
       for (const waiting of queues[rank].heads()) {
         if (active >= bounds.active) return;
-        if (!fits(waiting.caller, waiting.weight)) continue;
+        if (!fits(waiting.request, waiting.caller, waiting.weight)) continue;
         remove(rank, waiting);
         void serve(waiting.request, waiting.response, waiting.caller, waiting.weight);
       }
@@ -123,7 +132,7 @@ export function bounded(handler: Handler, refuse: Refuse, bounds = LOAD_BOUNDS):
     const weight = Math.min(weightOf(request), bounds.active);
     const caller = bounds.callerOf?.(request) ?? '';
     const isNext = queued === 0 || !queues.slice(rankOf(request)).some((queue) => queue.has(caller));
-    if (isNext && fits(caller, weight)) return serve(request, response, caller, weight);
+    if (isNext && fits(request, caller, weight)) return serve(request, response, caller, weight);
 
     const rank = rankOf(request);
     if (!hasRoom(rank)) {
@@ -150,6 +159,8 @@ function rankOf({ method = '', url = '' }: IncomingMessage): Rank {
   if (method === 'PUT' && VM_PATH.test(path)) return ALLOCATE;
   if (method !== 'POST') return OTHER;
   if (path.endsWith('/release')) return RELEASE;
+  // A hook waits for its offer before it allocates.
+  if (path === '/api/v1/reconcile/offer') return ALLOCATE;
   // Hooks allocate in bulk if a VM has several addresses.
   return path === '/api/v1/ip/allocate' || path.startsWith('/api/v1/allocations') ? ALLOCATE : OTHER;
 }
@@ -160,6 +171,11 @@ export function weightOf({ headers }: IncomingMessage): number {
   const length = headers['content-length'];
   if (length === undefined) return headers['transfer-encoding'] === undefined ? 1 : MAX_UNITS;
   return Math.min(MAX_UNITS, 1 + Math.floor(Number(length) / BODY_UNIT));
+}
+
+/** Returns the size of a list of VMs, rounded down, and 0 for other requests. Timers tend to send their lists at the same moment. */
+function listBytesOf({ url = '' }: IncomingMessage, weight: number): number {
+  return weight > 1 && url === '/api/v1/reconcile' ? (weight - 1) * BODY_UNIT : 0;
 }
 
 function overloaded(): PoolError {

@@ -1,81 +1,135 @@
-// Converts the list of a clean-up, whose entries are IDs or the responses to allocations.
+// Converts the items of a host's list or offer, which are IDs or saved responses. They are read one by one, as the use case asks for them.
 import { BulkItem } from '../../../api/schemas/allocations.ts';
-import type { LiveVm, ReconcileRequest } from '../../../api/schemas/history.ts';
+import { LiveVm, type ReconcileRequest } from '../../../api/schemas/host-lists.ts';
 import { addressField, invalid, timeField } from '../../../api/validation/fields.ts';
 import { checker } from '../../../api/validation/validate.ts';
+import { PoolError } from '../../../base/errors.ts';
 import { formatAddress } from '../../../base/net/address.ts';
-import { TimeSlicer } from '../../../base/timing/time-slicer.ts';
-import type { LiveEntry } from '../../../core/allocations/vm-list.ts';
-import { bulkRequestOf } from './allocation-body.ts';
+import type { ListEntry } from '../../../core/host-lists/request.ts';
+import { guestMetadataOf } from '../../../core/pool/network/metadata.ts';
+import { importRowOf } from './allocation-body.ts';
 import { validOf } from './json.ts';
 
-type Entry = LiveVm & Readonly<Record<string, unknown>>;
+type Saved = LiveVm & Readonly<Record<string, unknown>>;
+
+/** All entries share their methods, because closures would take much of a long list's memory. */
+interface SavedEntry extends ListEntry {
+  readonly saved: Saved;
+  readonly canStoreLifetimes: boolean;
+}
 
 /** The fields that a repair takes from an entry. The others describe its network, which may have changed since. */
 const KEPT = 'vm_id nic ip end_ip prefix hostname mac description tags labels role purpose environment aliases ptr';
 const LIFETIMES = ['run', 'kept'] as const;
-/** The cost of reading an entry; see {@link TimeSlicer.isDue}. */
-const ENTRY = 30;
+/** The advice to add a network leaves out longer values. */
+const MAX_FLAG_LENGTH = 256;
 
 const checkItem = checker(BulkItem);
+const checkSaved = checker(LiveVm);
 
-/** @throws PoolError `invalid_request` that names the entry */
-export async function liveListOf(
-  { live, complete, vrf }: ReconcileRequest,
+/** Reading the result throws PoolError `invalid_request` for an invalid entry. */
+export function liveListOf(
+  { live, complete }: ReconcileRequest,
   canStoreLifetimes: boolean,
-): Promise<{ live: string[]; addresses: LiveEntry[] }> {
-  const slicer = new TimeSlicer();
-  const ids: string[] = [];
-  const addresses = new Map<string, LiveEntry>();
-  for (const [index, entry] of live.entries()) {
-    if (typeof entry === 'string') {
-      ids.push(entry);
-    } else if (!complete) {
-      throw invalid(`live[${index}]`, 'only a complete list may have objects: add "complete":true, or send the vm_id');
-    }
-    // The response for several networks repeats its first address.
-    for (const each of typeof entry === 'string' ? [] : ([entry, ...(entry.addresses ?? [])] as Entry[])) {
-      if (slicer.isDue(ENTRY)) await slicer.pause();
-      if (each.vm_id === null) continue;
-      ids.push(each.vm_id);
-      const address = addressOf({ ...each, vm_id: each.vm_id }, `live[${index}]`, vrf ?? undefined, canStoreLifetimes);
-      // A floating address moves without its VMs' files, and a past allocation has ended.
-      if (each.floating !== true && typeof each.released_at !== 'string') {
-        addresses.set(`${each.vm_id} ${address.ip} ${address.vrf ?? ''}`, address);
+): Iterable<string | ListEntry> {
+  return {
+    *[Symbol.iterator]() {
+      for (const [index, item] of live.entries()) {
+        if (typeof item === 'string') {
+          yield item;
+          continue;
+        }
+
+        const field = `live[${index}]`;
+        if (!complete)
+          throw invalid(field, 'only a complete list may have objects: add "complete":true, or send the vm_id');
+        for (const saved of [item].flat()) yield* entriesIn(saved, field, saved.running === true, canStoreLifetimes);
       }
-    }
-    if (slicer.isDue(1)) await slicer.pause();
-  }
-  return { live: ids, addresses: [...addresses.values()] };
+    },
+  };
 }
 
-function addressOf(
-  entry: Entry & { readonly vm_id: string },
-  field: string,
-  listVrf: string | undefined,
+/** Skips whatever is not an allocation, because one damaged file must not keep the others from being repaired. */
+export function* offeredEntriesOf(
+  responses: readonly unknown[],
   canStoreLifetimes: boolean,
-): LiveEntry {
-  const { vm_id, nic = '', vrf = listVrf, network_id, network, allocated_at, expires_at } = entry;
-  const { family, value } = addressField(`${field}.ip`, entry.ip);
-  const allocatedAt = allocated_at === undefined ? undefined : timeField(`${field}.allocated_at`, allocated_at);
-  const expiresAt = typeof expires_at === 'string' ? timeField(`${field}.expires_at`, expires_at) : undefined;
-  const details: LiveEntry['details'] = () => {
-    const kept = Object.fromEntries(KEPT.split(' ').map((name) => [name, entry[name] || undefined]));
-    const { attributes, count, prefixLength } = bulkRequestOf(validOf(checkItem({ ...kept, network: '-' })), undefined);
-    const lifetime = canStoreLifetimes ? LIFETIMES.find((each) => each === entry.lifetime) : undefined;
-    return { attributes: { ...attributes, lifetime }, count, prefixLength };
-  };
-  const [networkId, cidr] = [network_id, network].map((text) =>
-    typeof text === 'string' && text.length <= 64 ? text : undefined,
-  );
-  return {
-    owner: { vm_id, nic },
-    ip: formatAddress(family, value),
-    networkId,
-    cidr,
-    vrf,
-    allocatedAt,
-    expiresAt,
-    details,
-  };
+): Iterable<string | ListEntry> {
+  for (const response of responses) {
+    const items = memberOf(response, 'results') ?? response;
+    for (const item of Array.isArray(items) ? items : [items]) {
+      try {
+        yield* entriesIn(validOf(checkSaved(memberOf(item, 'allocation') ?? item)), '', false, canStoreLifetimes);
+      } catch (error) {
+        if (!(error instanceof PoolError)) throw error;
+        // An offer ignores IDs. This one only counts as work, so that many damaged items cannot hold up other requests.
+        yield '';
+      }
+    }
+  }
+}
+
+function* entriesIn(response: Saved, field: string, isRunning: boolean, canStoreLifetimes: boolean) {
+  // The response for several networks repeats its first address.
+  for (const saved of [response, ...(response.addresses ?? [])] as Saved[]) {
+    const { vm_id, nic = '', vrf, network_id, network, allocated_at, expires_at } = saved;
+    if (vm_id === null) continue;
+
+    const { family, value } = addressField(`${field}.ip`, saved.ip);
+    const entry: SavedEntry = {
+      owner: { vm_id, nic },
+      ip: formatAddress(family, value),
+      isRunning,
+      isFloating: saved.floating === true,
+      networkId: shortText(network_id),
+      cidr: shortText(network),
+      vrf,
+      allocatedAt: allocated_at === undefined ? undefined : timeField(`${field}.allocated_at`, allocated_at),
+      expiresAt: typeof expires_at === 'string' ? timeField(`${field}.expires_at`, expires_at) : undefined,
+      saved,
+      canStoreLifetimes,
+      details,
+      networkFlags,
+    };
+    // A past allocation only says that its VM exists.
+    yield typeof saved.released_at === 'string' ? vm_id : entry;
+  }
+}
+
+function details(this: SavedEntry): ReturnType<ListEntry['details']> {
+  const { saved, canStoreLifetimes } = this;
+  const kept = Object.fromEntries(KEPT.split(' ').map((name) => [name, saved[name] || undefined]));
+  const item = { ...validOf(checkItem(kept)), floating: saved.floating === true, primary: saved.primary === true };
+  const { attributes, count, prefixLength } = importRowOf(item);
+
+  const lifetime = canStoreLifetimes ? LIFETIMES.find((each) => each === saved.lifetime) : undefined;
+  return { attributes: { ...attributes, lifetime }, count, prefixLength };
+}
+
+function networkFlags(this: SavedEntry): string[] {
+  const { saved } = this;
+  // If each VM has its own subnet, the gateway is that of the subnet.
+  const shape = saved.subnet
+    ? { subnet_length: saved.prefix_length }
+    : { gateway: saved.gateway === null ? 'none' : saved.gateway };
+
+  return Object.entries({ ...shape, ...guestMetadataOf(saved as object) }).flatMap(([name, value]) => {
+    const flag = `--${name.replaceAll('_', '-')}`;
+    if (value === true) return flag;
+    const text = [value].flat().map(flagValueOf).join();
+    return text === '' || text.length > MAX_FLAG_LENGTH ? [] : [flag, text];
+  });
+}
+
+/** Formats a text, a number, or a route. */
+function flagValueOf(value: unknown): string {
+  if (typeof value === 'string' || typeof value === 'number') return String(value);
+  return ['to', 'via'].flatMap((name) => shortText(memberOf(value, name)) ?? []).join('=');
+}
+
+function memberOf(value: unknown, name: string): unknown {
+  return (value as Readonly<Record<string, unknown>> | null | undefined)?.[name];
+}
+
+function shortText(value: unknown): string | undefined {
+  return typeof value === 'string' && value.length <= 64 ? value : undefined;
 }

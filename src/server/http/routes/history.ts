@@ -1,32 +1,20 @@
 import type { HISTORY_OPERATIONS } from '../../../api/operations/history.ts';
 import type { Handlers } from '../endpoints.ts';
 import type { AuditEntry } from '../../../api/schemas/history.ts';
-import { type ReconcileResponse } from '../../../api/schemas/history.ts';
 import { formatAddress, parseAddress } from '../../../base/net/address.ts';
 import { DEFAULT_VRF } from '../../../base/net/vrf.ts';
 import { PoolError } from '../../../base/errors.ts';
-import { AllocationIds } from '../../../core/pool/allocation/allocation-id.ts';
-import { type Allocations, invalidAddressError } from '../../../core/allocations/allocations.ts';
+import { invalidAddressError } from '../../../core/allocations/allocations.ts';
 import { isMove, type Recorded, resourceOf, type HistoryService } from '../../../features/ipam/history/history.ts';
-import type { MissingAllocation, Reclaim } from '../../../core/allocations/reclaim.ts';
-import { DEFAULT_GRACE_SECONDS } from '../../../api/values/limits.ts';
-import { reclaimWarningsOf } from '../../../core/allocations/reclaim-doubts.ts';
-import { TimeSlicer } from '../../../base/timing/time-slicer.ts';
-import { ignoredOf, withIgnored } from '../ignored-warnings.ts';
-import { encodeInParts, respondParts } from '../respond.ts';
 import { auditText } from '../../../api/wording/audit-text.ts';
 import { parseCursor, respondList, pageRequestOf, toSlices } from '../pagination.ts';
 import { isFirstClient } from '../requests/earlier-client.ts';
-import { liveListOf } from '../requests/live-list.ts';
 import { scopeOf } from '../access.ts';
-import { addWarnings } from '../warning.ts';
 import type { CallerIds } from '../caller-ids.ts';
 import { viewHistory } from '../views/history-view.ts';
 
 interface Services {
   readonly history: HistoryService;
-  readonly reclaim: Reclaim;
-  readonly allocations: Allocations;
 }
 
 const DEFAULT_LIMIT = 100;
@@ -44,13 +32,8 @@ const TIMES: ReadonlySet<string> = new Set([
   'release_at',
 ]);
 
-/** The handlers of the audit log, the history, and reclaiming. */
-export function historyHandlers(
-  { history, reclaim, allocations }: Services,
-  callerIds: CallerIds,
-): Handlers<typeof HISTORY_OPERATIONS> {
-  const ids = new AllocationIds();
-
+/** The handlers of the audit log and the history. */
+export function historyHandlers({ history }: Services, callerIds: CallerIds): Handlers<typeof HISTORY_OPERATIONS> {
   return {
     'GET /api/v1/audit': async (ctx, { query: { limit, cursor, details, ...filter } }) => {
       const { account, platform, tier, region, label, role, purpose, environment, ...rest } = filter;
@@ -80,43 +63,6 @@ export function historyHandlers(
         ...filter,
       });
       await respondList(ctx, pageRequestOf(ctx, limit, DEFAULT_LIMIT), toSlices(tenures), viewHistory);
-    },
-
-    'POST /api/v1/reconcile': async (ctx, { body }) => {
-      const { network, vrf, scope, grace_seconds = DEFAULT_GRACE_SECONDS, dry_run = true, force = false } = body;
-      const list = await liveListOf(body, allocations.canStoreLifetimes());
-      const { checked, missing, unsafe, withoutHost, skipped, doubts, findings } = await reclaim.run(scopeOf(ctx), {
-        network: network ?? undefined,
-        vrf: vrf ?? undefined,
-        vmIdPrefix: scope?.vm_id_prefix,
-        tag: scope?.tag,
-        hosts: body.host === undefined ? undefined : new Set([body.host]),
-        ...list,
-        allowsEmpty: body.allow_empty,
-        isComplete: body.complete,
-        graceSeconds: grace_seconds,
-        dryRun: dry_run,
-        force,
-      });
-      const { unlistedHosts } = doubts;
-      const warnings = reclaimWarningsOf(doubts, body.host);
-      addWarnings(ctx, ...warnings);
-      const released = (await new TimeSlicer().filter(missing, (one) => one.released)).length;
-      const before = JSON.stringify({ dry_run, checked } satisfies Partial<ReconcileResponse>);
-      const summary = {
-        released,
-        ...(withoutHost !== undefined && { without_host: withoutHost }),
-        ...(skipped !== undefined && { skipped }),
-        ...findings,
-        ...(unlistedHosts.length > 0 && { unlisted_hosts: [...unlistedHosts] }),
-        ...(unsafe === undefined ? {} : { unsafe }),
-        ...(warnings.length > 0 && { warnings }),
-      } satisfies Partial<ReconcileResponse>;
-      const after = JSON.stringify(withIgnored(summary, ignoredOf(ctx)));
-      const entries = await encodeInParts(missing, (one) => viewMissing(one, ids.of(one)));
-      const head = `${before.slice(0, -1)},"missing":[`;
-      const tail = `],${after.slice(1)}`;
-      respondParts(ctx, 200, [Buffer.from(head), ...entries, Buffer.from(tail)]);
     },
   };
 }
@@ -172,22 +118,4 @@ function viewDetails(details: object): AuditEntry['details'] {
     return [name, TIMES.has(name) && typeof value === 'number' ? time(value) : value] as const;
   });
   return Object.fromEntries(entries);
-}
-
-function viewMissing(
-  { network, allocation, missing_since, due, released }: MissingAllocation,
-  id: string,
-): ReconcileResponse['missing'][number] {
-  const { offset, vm_id, nic } = allocation;
-  return {
-    id,
-    network_id: network.id,
-    vrf: network.vrf,
-    ip: network.ipAt(offset),
-    vm_id,
-    nic,
-    missing_since: time(missing_since),
-    due,
-    released,
-  };
 }

@@ -82,6 +82,7 @@ export class Views {
       vm_id,
       gateway: network.gatewayAt(offset) ?? null,
       network: network.cidrText,
+      vrf: network.vrf === DEFAULT_VRF ? undefined : network.vrf,
       prefix_length: guestPrefixLength(network),
       subnet: network.subnetAt(offset),
       index: network.indexAt(offset),

@@ -44,10 +44,10 @@ describe('a bulk that takes over a floating address', () => {
 
 describe('a reconcile beside takeovers of a floating address', () => {
   it('the cleanup of vanished VMs (reconcile) does not mark a floating address as leaked after it has moved to a live VM', async (t) => {
-    const { durable, takeOver, reclaim, network, commit } = await start(t);
+    const { durable, takeOver, hostLists, network, commit } = await start(t);
     await durable(takeOver('lb1'));
     const second = takeOver('lb2');
-    const reconciled = reclaim.run(SCOPE, { live: ['lb3'], graceSeconds: 0, dryRun: true, force: true });
+    const reconciled = hostLists.reconcile(SCOPE, { live: ['lb3'], graceSeconds: 0, dryRun: true, force: true });
     await settled();
     const third = second.then(() => takeOver('lb3'));
     commit().succeed();

@@ -131,7 +131,8 @@ export const ALLOCATIONS: readonly Operation[] = [
   })),
   // The timer of an orchestrator, whose host may also have the VMs of an agent, of vm-run.sh, and of CNI.
   api('POST /reconcile', 4, (draw) => {
-    const entry = () => (draw.chance(0.5) ? draw.vm() : { vm_id: draw.vm(), ip: draw.ip(draw.network()) });
+    const entry = () =>
+      draw.chance(0.5) ? draw.vm() : { vm_id: draw.vm(), ip: draw.ip(draw.network()), running: draw.chance(0.5) };
     const host = draw.host();
     const live = draw.chance(0.4) ? [] : draw.some(3, entry);
     return {
@@ -140,6 +141,11 @@ export const ALLOCATIONS: readonly Operation[] = [
       granted: ({ restored }) => restored,
       released: ({ missing }) => missing.filter(({ released }: Json) => released).map(sidecar),
     };
+  }),
+  api('POST /reconcile/offer', 2, (draw) => {
+    const host = draw.host();
+    const allocations = draw.some(3, () => ({ vm_id: draw.vm(), ip: draw.ip(draw.network()) }));
+    return { body: { host, allocations }, token: draw.maybe(0.2, host), granted: ({ restored }) => restored };
   }),
   api('POST /import', 5, (draw) => {
     const added = draw.maybe('detail', { id: '10.3.0.0/29', cidr: '10.3.0.0/29', vrf: 'default' });

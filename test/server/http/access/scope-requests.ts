@@ -365,6 +365,11 @@ export const SCOPED_REQUESTS: Table = {
       body: { live: ['nobody'], dry_run, force: true, grace_seconds: 0 },
     })),
   ],
+  'POST /api/v1/reconcile/offer': ({ addresses, vms }) =>
+    vms.map((vm_id) => ({
+      at: '/reconcile/offer',
+      body: { host: 'hv1', allocations: addresses.map((ip) => ({ vm_id, ip, network: '10.0.0.0/8' })) },
+    })),
 
   'GET /api/v1/export': ({ networks }) =>
     [{}, ...networks.map((network) => ({ network }))].flatMap((filter) =>

@@ -68,12 +68,12 @@ function methodsOf(useCase: object): string[] {
 
 /** Dry runs have the code of `allocations`. Those of hosts refuse a limited scope, unless it is that of the host. */
 function useCasesOf(cases: UseCases): Omit<UseCases, 'dryAllocations' | 'hosts' | 'hostVms' | 'hostFeeds'> {
-  const { allocations, bulk, vms, networks, reservations, listing, history, reclaim, imports, exports } = cases;
+  const { allocations, bulk, vms, networks, reservations, listing, history, hostLists, imports, exports } = cases;
   const { backups, tokens, addressCounts, events, webhooks, containers, carving, search, accounts } = cases;
   const { networkPicker, usage, waitQueue, deleted, plans, reshaping, summaries, forecasts } = cases;
   const { checks, verification, reports, jobs, recommendations, renumberings, providers, discovery, interventions } =
     cases;
-  const of = { allocations, bulk, vms, networks, reservations, listing, history, reclaim, imports, exports };
+  const of = { allocations, bulk, vms, networks, reservations, listing, history, hostLists, imports, exports };
   const more = { containers, carving, search, accounts, networkPicker, usage, waitQueue, deleted, plans, reshaping };
   const health = {
     checks,

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { AuditEntry, ReconcileResponse } from '../../../../src/api/schemas/history.ts';
+import type { AuditEntry } from '../../../../src/api/schemas/history.ts';
+import type { ReconcileResponse } from '../../../../src/api/schemas/host-lists.ts';
 import { assertError } from '../../../support/error-response.ts';
 import { NOW } from '../../../support/app.ts';
 import { after, startHistorySite } from '../../../support/history-site.ts';

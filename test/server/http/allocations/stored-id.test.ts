@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { NetworkAllocation } from '../../../../src/api/schemas/allocations.ts';
-import type { ReconcileResponse } from '../../../../src/api/schemas/history.ts';
+import type { ReconcileResponse } from '../../../../src/api/schemas/host-lists.ts';
 import type { IpAllocated } from '../../../../src/core/pool/events/events.ts';
 import { MemoryStore } from '../../../../src/core/store/memory.ts';
 import { NOW } from '../../../support/app.ts';

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { BulkResponse, NetworkAllocation } from '../../../../src/api/schemas/allocations.ts';
-import type { ReconcileResponse, Tenure } from '../../../../src/api/schemas/history.ts';
+import type { Tenure } from '../../../../src/api/schemas/history.ts';
+import type { ReconcileResponse } from '../../../../src/api/schemas/host-lists.ts';
 import type { ImportResponse } from '../../../../src/api/schemas/imports.ts';
 import { assertError } from '../../../support/error-response.ts';
 import { startSite } from '../../../support/site.ts';

@@ -57,6 +57,20 @@ async function start(t: TestContext, bounds: LoadBounds) {
 }
 
 describe('bounds on the load', () => {
+  it('a long list of VMs waits for another, and an allocation passes it', async (t) => {
+    const { send, active } = await start(t, { active: 99, queued: 9, waitMs: 60_000, listBytes: 100_000 });
+    for (const name of ['first', 'second'])
+      await send(name, ['POST', '/api/v1/reconcile'], { body: ' '.repeat(70_000) });
+    await send('hook', ALLOCATE);
+    assert.deepEqual(
+      active.map(({ req }) => req.url),
+      ['/api/v1/reconcile', ALLOCATE[1]],
+    );
+
+    active[0].end();
+    await until(() => active.length === 3, EVERY_TURN);
+  });
+
   it('when the server is at its limit of concurrent requests, it serves queued releases first, then allocations, then reads', async (t) => {
     const { send, finish, outcomes } = await start(t, { active: 1, queued: 9, waitMs: 60_000 });
     for (const [name, call] of Object.entries({ first: READ, read: READ, allocate: ALLOCATE, release: RELEASE })) {

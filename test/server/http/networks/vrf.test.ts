@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { NetworkAllocation } from '../../../../src/api/schemas/allocations.ts';
-import type { AuditEntry, ReconcileResponse, Tenure } from '../../../../src/api/schemas/history.ts';
+import type { AuditEntry, Tenure } from '../../../../src/api/schemas/history.ts';
+import type { ReconcileResponse } from '../../../../src/api/schemas/host-lists.ts';
 import type { ImportResponse } from '../../../../src/api/schemas/imports.ts';
 import type { Network } from '../../../../src/api/schemas/networks.ts';
 import type { Reservation } from '../../../../src/api/schemas/reservations.ts';

@@ -3,6 +3,7 @@ import { clipSpans, type Span, spanAt } from '../../../../base/collections/span.
 import { ownerKey } from '../../allocation/allocation.ts';
 import type { Network } from '../../network/network.ts';
 import { rivalPinAt } from '../../network/pins.ts';
+import { isSameVm } from '../../owner/normalize.ts';
 import { isForNobody, letsReturn, type ReservedSpan } from '../../reservation/reservation.ts';
 import type { CoolingSpan } from '../../space/cooling-span.ts';
 import { coolingAt } from '../../space/network-pools.ts';
@@ -58,9 +59,11 @@ export function previousAddress(network: Network, need: Need, now: number): bigi
 
 /**
  * Whether an owner should not get its previous address back, because the address now has another fixed or pinned MAC, or another device
- * uses it. If the request has no MAC, a device that was seen at the address is ignored, because it may be the owner itself.
+ * or a listed VM uses it. If the request has no MAC, a device that was seen at the address is ignored, because it may be the owner itself.
  */
-function isLost(network: Network, { strangers, mac, macChoice, size }: Need, previous: bigint): boolean {
+function isLost(network: Network, { strangers, owner, mac, macChoice, size }: Need, previous: bigint): boolean {
+  if (!isSameVm(strangers?.listedFor?.(network, previous) ?? owner.vm_id, owner.vm_id)) return true;
+
   const span = { first: previous, last: previous + size - 1n };
   if (macChoice?.findObstacle(span) !== undefined || rivalPinAt(strangers?.pins, network, previous, mac)) return true;
   if (strangers?.configured?.find(network, span) !== undefined) {

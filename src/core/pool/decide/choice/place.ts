@@ -17,7 +17,13 @@ import { whyNotWished } from './wish.ts';
 
 /** Chooses the addresses for an owner that has none. @throws PoolError `pool_exhausted`, and as {@link demandedAddress} */
 export function findPlace(network: Network, need: Need, strategy: SearchStrategy, now: number): ChosenOffsets {
-  if (need.ip !== undefined) return offsetsFrom(demandedAddress(network, need.ip, need), need);
+  if (need.ip !== undefined) {
+    // A repair gets what the VM's next start would get: its previous address, even if that is set aside.
+    const previous = need.isRepair ? previousAddress(network, need, now) : undefined;
+    const isReturn = previous !== undefined && previous === network.offsetOf(need.ip);
+    return offsetsFrom(isReturn ? previous : demandedAddress(network, need.ip, need), need);
+  }
+
   const own =
     reservedAddress(network, need, now) ??
     ofFixedMac(network, need) ??

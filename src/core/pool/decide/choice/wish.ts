@@ -4,6 +4,7 @@ import { PoolError } from '../../../../base/errors.ts';
 import { shellWord } from '../../../../base/shell-quote.ts';
 import type { Network } from '../../network/network.ts';
 import { describePin, rivalPinAt } from '../../network/pins.ts';
+import { isSameVm } from '../../owner/normalize.ts';
 import { isOnRequest } from '../../space/assignable.ts';
 import { fixedMacAt } from '../fixed-macs.ts';
 import { refuseOtherThanSubnet } from '../subnet-length.ts';
@@ -50,7 +51,12 @@ function whyNotChosen(network: Network, offset: bigint, need: Need, isReserved: 
     return `has the fixed MAC ${fixedMacAt(network, offset) ?? ''}: give the NIC that MAC, or choose another address`;
   }
   if (rivalPinAt(strangers?.pins, network, offset, mac)) return `is ${describePin()}`;
-  if ((strangers?.findWithheld(network, span, mac) ?? strangers?.configured?.find(network, span)) !== undefined) {
+  const listedFor = strangers?.listedFor?.(network, offset);
+  if (listedFor !== undefined && !isSameVm(listedFor, owner.vm_id)) return 'is listed by a host for another VM';
+  if (
+    listedFor === undefined &&
+    (strangers?.findWithheld(network, span, mac) ?? strangers?.configured?.find(network, span)) !== undefined
+  ) {
     return 'is used by another device';
   }
 

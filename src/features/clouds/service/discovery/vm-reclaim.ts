@@ -3,8 +3,8 @@ import { listingKey } from '../../../observed/key.ts';
 import type { Observed } from '../../../observed/observed.ts';
 import type { KnownListing, ProviderSource } from '../../../observed/source.ts';
 import { PoolError } from '../../../../base/errors.ts';
-import type { Reclaim } from '../../../../core/allocations/reclaim.ts';
-import { hasOwnCleanup } from '../../../../core/allocations/reclaim-doubts.ts';
+import type { HostLists } from '../../../../core/host-lists/host-lists.ts';
+import { hasOwnCleanup } from '../../../../core/host-lists/other-programs.ts';
 
 export interface Reclaimed {
   /** How many addresses were released. */
@@ -16,14 +16,14 @@ export interface Reclaimed {
 const REMEDY =
   'to see the missing VMs of a host, run ippool reconcile --live FILE --host HOST --force, and add --apply if they are gone';
 
-/** Reclaims the addresses of deleted VMs after a sync, by passing the VMs that providers list to {@link Reclaim} as the live VMs. */
+/** Reclaims the addresses of deleted VMs after a sync, by passing the VMs that providers list to {@link HostLists} as the live VMs. */
 export class VmReclaim {
   readonly #observed: Observed;
-  readonly #reclaim: Reclaim;
+  readonly #hostLists: HostLists;
 
-  constructor(observed: Observed, reclaim: Reclaim) {
+  constructor(observed: Observed, hostLists: HostLists) {
     this.#observed = observed;
-    this.#reclaim = reclaim;
+    this.#hostLists = hostLists;
   }
 
   /**
@@ -45,12 +45,9 @@ export class VmReclaim {
     try {
       // If this provider lists no VMs, pass an empty list. Adding the VMs of other providers would make that list look plausible.
       const sources = vmsOf(source).length === 0 ? [] : [...this.#observed.sources.values()];
-      const { missing } = await this.#reclaim.run(
+      const { missing } = await this.#hostLists.reconcile(
         { actor: `provider:${provider}`, requestId: sync.request_id },
         {
-          network: undefined,
-          vmIdPrefix: undefined,
-          tag: undefined,
           dryRun: false,
           force: false,
           except: hasOwnCleanup,

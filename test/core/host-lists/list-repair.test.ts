@@ -1,38 +1,7 @@
 import assert from 'node:assert/strict';
-import { describe, it, type TestContext } from 'node:test';
-import { attentionOf } from '../../../src/client/attention.ts';
+import { describe, it } from 'node:test';
 import { MemoryStore } from '../../../src/core/store/memory.ts';
-import { startLan } from '../../features/hypervisors/agent/service.ts';
-
-const GRACE_MS = 600_000;
-const NOTHING = { restored: [], not_restored: [], conflicts: [], without_address: [] };
-
-/** A service with the network `lan`, 10.9.0.2 to 10.9.0.6. A second one stands for the same service after it has lost its data. */
-async function start(t: TestContext) {
-  const site = await startLan(t);
-  const { admin, app } = site;
-  const allocate = (vm_id: string, more = {}) =>
-    admin.ip.allocate({ network: 'lan', vm_id, host: 'hv1', mac: 'auto', ...more });
-  const send = async (live: unknown[], more = {}, client = admin) => {
-    const request = { host: 'hv1', live, complete: true, dry_run: false, ...more };
-    const { restored, not_restored, conflicts, without_address, warnings } = await client.reconcile(request);
-    return { restored, not_restored, conflicts, without_address, ...(warnings && { warnings }) };
-  };
-  const cleanUp = async (live: unknown[], more = {}) => {
-    await send(live, more);
-    app.pass(GRACE_MS);
-    return send(live, more);
-  };
-  const rows = async () => (await admin.allocations.page({}, { limit: 100 })).rows;
-  const owners = async () => (await rows()).map(({ vm_id, ip }) => `${vm_id} ${ip}`).sort();
-  const alarms = async (client = admin) =>
-    attentionOf({ health: {}, summary: await client.summary(), hosts: [], stranded: [] }).filter(
-      ({ kind }) => kind === 'address_conflict',
-    );
-  return { ...site, allocate, send, cleanUp, rows, owners, alarms };
-}
-
-const codesOf = ({ not_restored }) => not_restored.map(({ ip, code }) => `${ip} ${code}`);
+import { codesOf, GRACE_MS, NOTHING, start } from './site.ts';
 
 describe('a complete list with addresses', () => {
   it('the responses of /ip/allocate and /allocations bring back their allocations, and a repeated list writes nothing', async (t) => {
@@ -227,7 +196,7 @@ describe('a complete list with addresses', () => {
     assert.deepEqual(await alarms(), []);
   });
 
-  it('the entry of a floating address counts as an ID', async (t) => {
+  it('an entry moves no floating address, but brings back a lost one', async (t) => {
     const old = await start(t);
     const lost = await start(t);
     const float = (vm_id: string) =>
@@ -236,7 +205,13 @@ describe('a complete list with addresses', () => {
     const expected = { ...NOTHING, without_address: ['lb1', 'lb3'] };
     await float('lb2');
     assert.deepEqual(await old.send([entry, 'lb2', { vm_id: 'lb3', ip: '10.9.0.5' }]), expected);
-    assert.deepEqual((await lost.send([entry])).restored, []);
+    assert.deepEqual((await lost.send([entry, { ...entry, vm_id: 'lb2' }])).restored, [
+      { vm_id: 'lb1', ip: '10.9.0.5' },
+    ]);
+    assert.deepEqual(
+      (await lost.rows()).map(({ vm_id, floating }) => [vm_id, floating]),
+      [['lb1', true]],
+    );
   });
 
   it("an address of another VM raises an alarm that names both, until the VM's next list or for an hour", async (t) => {
@@ -277,7 +252,7 @@ describe('a complete list with addresses', () => {
   });
 
   for (const host of ['hv1', 'hv2']) {
-    it(`a clean-up on ${host} gives the address of a VM that only the backup has to the VM that hv1 lists with it`, async (t) => {
+    it(`a clean-up on ${host} keeps the address of a VM that only the backup has for the VM that hv1 lists with it`, async (t) => {
       const { app, allocate, send, owners } = await start(t);
       await allocate('deleted', { host });
       const live = [{ vm_id: 'running', ip: '10.9.0.2' }];
@@ -285,7 +260,13 @@ describe('a complete list with addresses', () => {
       if (host === 'hv2') await send([], { host });
       app.pass(GRACE_MS);
       assert.deepEqual((await send(host === 'hv1' ? live : [], { host })).conflicts, []);
-      assert.deepEqual(await owners(), ['running 10.9.0.2']);
+      if (host === 'hv2') {
+        // Only a request of hv1 may write for hv1. Until then, the address is kept from other VMs.
+        assert.deepEqual(await owners(), []);
+        assert.equal((await allocate('next', { ip: '10.9.0.2' })).ip, '10.9.0.3');
+        await send(live);
+      }
+      assert.ok((await owners()).includes('running 10.9.0.2'));
     });
   }
 
@@ -310,7 +291,8 @@ describe('a complete list with addresses', () => {
     const codes = ['10.9.0.2 network_not_found', '10.9.0.3 network_not_found'];
     assert.deepEqual(codesOf(await send(live, {}, limited)), codes);
     await send(live);
-    assert.deepEqual([(await alarms()).length, await alarms(limited)], [1, []]);
+    assert.match(JSON.stringify(await alarms()), /VM new on hv2/);
+    assert.doesNotMatch(JSON.stringify(await alarms(limited)), /new|hv2/);
   });
 
   for (const hasToken of [false, true]) {

@@ -155,6 +155,20 @@ describe('a complete list of VMs', () => {
     assert.deepEqual(await owners({ missing: true }), []);
   });
 
+  it("a running entry neither moves an agent's VM, nor ends its hold", async (t) => {
+    const { admin, register, cleanUp, owners } = await start(t);
+    await (await register(1)).declare(1);
+    const [{ id, ip }] = (await admin.allocations.page({ vm_id: 'vm1' })).rows;
+    const live = [{ vm_id: 'vm1', ip, running: true }];
+    await cleanUp(['a', 'b', 'c', 'vm1']);
+    assert.equal((await cleanUp(live, { host: 'hv9' })).moved, undefined);
+
+    await admin.allocations.release(id);
+    await cleanUp(live, { host: 'hv9' });
+    assert.match((await cleanUp(live, { host: 'hv9' })).not_restored[0].reason, /is held/);
+    assert.deepEqual(await owners(), ['a', 'b', 'c']);
+  });
+
   it('on a host without an agent, a complete list releases a VM that has a UUID and its own MAC', async (t) => {
     const { allocate, cleanUpTwice } = await start(t);
     await allocate(UUID, { mac: macOf(2) });

@@ -1,0 +1,62 @@
+// The texts that explain why a listed address is not recorded, and what to do about it.
+import { parseCidr } from '../../base/net/cidr.ts';
+import { command, vrfFlagOf } from '../engine/wording/remedy.ts';
+import type { Allocation } from '../pool/allocation/allocation.ts';
+import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
+import { isOnHost } from '../pool/decide/host.ts';
+import { factKeyOf, type ListFact, statesAddress } from './facts.ts';
+import type { LocatedEntry, ReceivedList } from './list.ts';
+
+type Problem = NonNullable<ListFact['problem']>;
+
+export function noNetworkProblem({ core, scope }: ReceivedList, { entry, fact: { ip, vrf } }: LocatedEntry): Problem {
+  const { cidr: text = 'CIDR' } = entry;
+  const cidr = parseCidr(text);
+
+  // After a loss, the server starts with the network of its settings, which may have been resized since.
+  const smaller = cidr && core.pool.overlapping(cidr, vrf);
+  const remedy =
+    smaller && core.visibility.canSee(scope, smaller)
+      ? command('network resize', smaller.id, '--cidr', text)
+      : command('network add', text, ...vrfFlagOf(vrf), ...entry.networkFlags());
+  return { code: 'network_not_found', reason: `No network contains ${ip}: run ${remedy}, and send the list again` };
+}
+
+/** Explains that a listed NIC has another address. It advises a release only if no guest seems to have that address. */
+export function mismatchProblem(list: ReceivedList, { vm_id, ip }: ListFact, located: LocatedAllocation): Problem {
+  const { core, scope, source, memory, facts } = list;
+  const { network, allocation } = located;
+  const { attributes } = allocation;
+  const start = `${vm_id} is listed with ${ip}, but has`;
+  const ifNamesake = 'If those are two VMs, give this one another ID';
+  if (!core.visibility.visible(scope, allocation)) {
+    const reason = `${start} an address on another host. ${ifNamesake}. Otherwise, ask an operator to release that address`;
+    return { code: 'host_mismatch', reason };
+  }
+
+  const recorded = network.ipAt(allocation.offset);
+  const problem = (rest: string): Problem => ({
+    code: 'address_mismatch',
+    reason: `${start} ${recorded} in ippool${rest}`,
+  });
+  if (statesAddress(facts.get(factKeyOf(located)))) {
+    return problem(', which is listed too. Give each entry its nic, or remove the outdated one');
+  }
+  if (!isOnHost(attributes, source.host) && attributes.host !== undefined) {
+    const isGone = memory.runsNowhereElse(located, source.host) && !memory.isListedElsewhere(located, source.host);
+    if (!isGone) return problem(`, on the host ${attributes.host}. ${ifNamesake}`);
+  }
+  return problem(`. If the guest uses ${ip}, ${releaseAdvice(located)}`);
+}
+
+export function otherHostProblem({ scope, source }: ReceivedList, fact: ListFact, { attributes }: Allocation): Problem {
+  const recorded = scope.host === undefined ? attributes.host : undefined;
+  const move = command('vm move', fact.vm_id, '--to', source.host, '--force', ...vrfFlagOf(fact.vrf));
+  const reason = `${fact.vm_id} is recorded for ${recorded ?? 'another host'}. If it runs on ${source.host}, an operator must run ${move}`;
+  return { code: 'host_mismatch', reason };
+}
+
+export function releaseAdvice({ network, allocation }: LocatedAllocation): string {
+  const release = command('release', network.ipAt(allocation.offset), ...vrfFlagOf(network.vrf));
+  return `run ${release}, and send the list again`;
+}

@@ -1,0 +1,140 @@
+// Step 3: compares a list with the allocations that it covers. It changes nothing in the pool.
+import { TimeSlicer } from '../../base/timing/time-slicer.ts';
+import { foldVm } from '../../base/uuid.ts';
+import type { Allocation } from '../pool/allocation/allocation.ts';
+import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
+import { guestIdOf, outlivesDomain } from '../pool/owner/link.ts';
+import { factKey, type ListFact, recordedPlaceOf } from './facts.ts';
+import type { ReceivedList } from './list.ts';
+import { hasOwnCleanup, skipTestOf } from './other-programs.ts';
+import type { ListRequest } from './request.ts';
+
+/** The cost of comparing an allocation; see {@link TimeSlicer.isDue}. */
+const READ = 12;
+
+export class ListComparison {
+  /** The allocations of the list's hosts whose VM is in no list. */
+  readonly missing: LocatedAllocation[] = [];
+  /** The allocations that a complete list lacks, but that another host lists. */
+  readonly spared: LocatedAllocation[] = [];
+  /** The allocations that are marked as missing, but whose VM is listed again. */
+  readonly back: LocatedAllocation[] = [];
+  /** What the list says about the allocations for which it has no entry. */
+  readonly facts: ListFact[] = [];
+  /** The numbers of allocations that were compared, that name no host, and that another program releases. */
+  checked = 0;
+  withoutHost = 0;
+  skipped = 0;
+  /** The listed VMs that are recorded for a host other than the request's, and those hosts. */
+  readonly elsewhere = { vms: new Set<string>(), hosts: new Set<string>() };
+  /** The missing VMs whose addresses another program releases. */
+  readonly withOwnCleanup = new Set<string>();
+  readonly #hostsOfListed = new Set<string>();
+  readonly #hostsOfMissing = new Set<string>();
+  readonly #list: ReceivedList;
+  readonly #isSkipped: (allocation: Allocation) => boolean;
+  /** The numbers of facts about the list's own host, and about others. They have separate limits, so that neither crowds out the other. */
+  readonly #noted = { own: 0, other: 0 };
+
+  private constructor(list: ReceivedList) {
+    this.#list = list;
+    this.#isSkipped = skipTestOf(list);
+  }
+
+  static async of(list: ReceivedList): Promise<ListComparison> {
+    const { core, scope, request, memory } = list;
+    const networks = list.network ? [list.network] : core.visibility.networks(scope, request.vrf);
+    const comparison = new ListComparison(list);
+    const slicer = new TimeSlicer();
+
+    for (const network of networks) {
+      if (slicer.isDue(READ)) await slicer.pause();
+      for (const allocation of network.allocations()) {
+        if (allocation.vm_id !== '') comparison.#add({ network, allocation });
+        if (slicer.isDue(READ + (isOnListedHost(allocation, request) ? memory.size : 0))) await slicer.pause();
+      }
+    }
+    return comparison;
+  }
+
+  /** If the request names no host: the hosts that have missing VMs, and no VM in the list. */
+  get unlistedHosts(): string[] {
+    if (this.#list.request.hosts) return [];
+    return [...this.#hostsOfMissing].filter((host) => !this.#hostsOfListed.has(host)).sort();
+  }
+
+  #add(located: LocatedAllocation): void {
+    const { ids, request, source } = this.#list;
+    const { allocation } = located;
+    const { host } = allocation.attributes;
+    const isListed = ids.has(foldVm(allocation.vm_id)) || ids.has(guestIdOf(allocation));
+    if (isListed && host !== undefined) this.#hostsOfListed.add(host);
+    if (!matchesFilters(allocation, request)) return;
+
+    if (isListed) this.#note(located, 'exists');
+    else if (request.isComplete && host === source.host && !this.#isSkipped(allocation)) this.#note(located, 'missing');
+    if (!listMayChange(this.#list, allocation)) return;
+
+    if (host === undefined) this.withoutHost++;
+    if (isListed) this.#addListed(located);
+    if (!isOnListedHost(allocation, request)) return;
+
+    if (this.#isSkipped(allocation)) {
+      this.skipped++;
+    } else {
+      this.checked++;
+      if (!isListed) this.#addUnlisted(located);
+    }
+  }
+
+  #addListed(located: LocatedAllocation): void {
+    const { host, migrating_to, missing_since } = located.allocation.attributes;
+    if (missing_since !== undefined) this.back.push(located);
+
+    if (host === undefined || migrating_to !== undefined || this.#list.request.hosts?.has(host) !== false) return;
+    this.elsewhere.vms.add(located.allocation.vm_id);
+    this.elsewhere.hosts.add(host);
+  }
+
+  #addUnlisted(located: LocatedAllocation): void {
+    const { request, source, memory } = this.#list;
+    const { vm_id, attributes } = located.allocation;
+    if (request.isComplete && memory.isListedElsewhere(located, source.host)) {
+      this.spared.push(located);
+      if (attributes.missing_since !== undefined) this.back.push(located);
+      return;
+    }
+
+    this.missing.push(located);
+    if (attributes.host !== undefined) this.#hostsOfMissing.add(attributes.host);
+    if (hasOwnCleanup(attributes)) this.withOwnCleanup.add(vm_id);
+  }
+
+  #note({ network, allocation }: LocatedAllocation, says: ListFact['says']): void {
+    const { source, facts, memory } = this.#list;
+    const place = recordedPlaceOf(allocation);
+    if (source.host === '' || this.#noted[place === source.host ? 'own' : 'other']++ > memory.maxFacts) return;
+
+    const { vm_id, offset } = allocation;
+    const { id: networkId, vrf } = network;
+    const ip = network.ipAt(offset);
+    const key = factKey(vrf, ip, vm_id);
+    if (!facts.has(key)) this.facts.push({ source, key, vm_id, ip, vrf, networkId, says, place, since: source.number });
+  }
+}
+
+/** A host's token may change only the VMs of that host, and no address that a user has entered for one; see holds/vm-ownership.ts. */
+export function listMayChange({ core, scope }: ReceivedList, { attributes }: Allocation): boolean {
+  return (
+    scope.host === undefined || (core.visibility.canSeeAllocation(scope, attributes) && !outlivesDomain(attributes))
+  );
+}
+
+export function isOnListedHost({ attributes: { host, migrating_to } }: Allocation, { hosts }: ListRequest): boolean {
+  return !hosts || (host !== undefined && hosts.has(host) && migrating_to === undefined);
+}
+
+function matchesFilters({ vm_id, attributes }: Allocation, { vmIdPrefix = '', tag, except }: ListRequest): boolean {
+  if (tag !== undefined && !attributes.tags?.includes(tag)) return false;
+  return vm_id.startsWith(vmIdPrefix) && !except?.(attributes);
+}

@@ -1,0 +1,113 @@
+// A fact is what one list says about one VM at one address. Facts are all that is remembered of a list.
+import type { ErrorCode } from '../../base/errors.ts';
+import { foldVm } from '../../base/uuid.ts';
+import type { Scope } from '../engine/scope/scope.ts';
+import type { Allocation } from '../pool/allocation/allocation.ts';
+import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
+import type { Network } from '../pool/network/network.ts';
+import { isOfGuest } from '../pool/owner/link.ts';
+import { isSameVm } from '../pool/owner/normalize.ts';
+
+/** The list from which a fact comes. */
+export interface FactSource {
+  readonly kind: 'list' | 'dry run' | 'offer';
+  /** Empty unless the list is about a single host. */
+  readonly host: string;
+  /** Tells apart the tenants and tokens that use the same host name; see {@link limitsKeyOf}. */
+  readonly limits: string;
+  /** Tells the timers of one host apart, such as two that cover different networks. Empty for a complete list without filters. */
+  readonly filters: string;
+  /** Lists are numbered in the order of their arrival, so no host's clock matters. */
+  readonly number: number;
+  /** When the list arrived, in milliseconds since 1970. */
+  readonly at: number;
+  /** Whether the list is refused because it seems to come from another host than the one that it names, as that of a copied timer does. */
+  isForeign: boolean;
+  /** Whether the list is complete and was accepted. Only such a list shows that a VM does not run on its host. */
+  isConclusive: boolean;
+  /** Whether a later list under the same host name has been remembered beside it. It then no longer shows that a guest runs. */
+  isSuperseded?: boolean;
+}
+
+/** How a VM has given up an address. A running guest gets a `released` address back, but not a `replaced` one. */
+export type AddressEnding = 'released' | 'replaced';
+
+export interface ListFact {
+  readonly source: FactSource;
+  /** See {@link factKey}. */
+  readonly key: string;
+  readonly vm_id: string;
+  readonly ip: string;
+  readonly vrf: string;
+  /** Undefined if no network, or more than one, may be meant. */
+  readonly networkId: string | undefined;
+  readonly isFloating?: boolean;
+  /** The guest `runs` with the address, a file `has` the address, the VM `exists` at an unknown address, or it is `missing` from the list. */
+  says: 'runs' | 'has' | 'exists' | 'missing';
+  /** Where the pool had recorded the VM's address; see {@link recordedPlaceOf}. Once that changes, the fact only spares the address. */
+  place: string | undefined;
+  /** The number of the first list in an unbroken series that has said `runs` with this `place`. */
+  since: number;
+  /** What the history showed for an entry with these `times`. It saves the next list a search. */
+  history?: { readonly times: string; ending: AddressEnding | undefined } | undefined;
+  /** Why the pool cannot record what the fact says. There is no `reason` if another owner has the address: findings.ts describes that. */
+  problem?: { readonly code: ErrorCode; readonly reason?: string } | undefined;
+  /** If the address is withheld, the key of the allocation that justifies it; see withheld.ts. */
+  withheldFor?: string | undefined;
+  /** Whether the list's response had an alarm for it, which the next list then does not log again. */
+  hasAlarmed?: boolean;
+}
+
+/** Returns the key that all facts about one VM at one address share. */
+export function factKey(vrf: string, ip: string, vmId: string): string {
+  // Unlike a template, `join` returns a flat string, which takes less memory.
+  return [vrf, ip, foldVm(vmId)].join(' ');
+}
+
+export function factKeyOf({ network, allocation }: LocatedAllocation): string {
+  return factKey(network.vrf, network.ipAt(allocation.offset), allocation.vm_id);
+}
+
+export function limitsKeyOf({ tenant, networks }: Scope): string {
+  return JSON.stringify([tenant, [...(networks ?? [])]]);
+}
+
+/** Returns an allocation's host, together with the target of its migration. */
+export function recordedPlaceOf(allocation: Allocation | undefined): string | undefined {
+  if (!allocation) return undefined;
+  const { host = '', migrating_to } = allocation.attributes;
+  return migrating_to === undefined ? host : `${host} ${migrating_to}`;
+}
+
+export function ownerAt(network: Network | undefined, ip: string): Allocation | undefined {
+  const offset = network?.offsetOf(ip);
+  return offset === undefined ? undefined : network?.byOffset(offset);
+}
+
+/**
+ * Returns the allocation that records a listed address for its VM. A floating address moves without its VMs' files, so it may have any
+ * owner, unless a running guest has it as a fixed address.
+ */
+export function recordFor(
+  network: Network | undefined,
+  { vm_id, ip, says, isFloating }: Pick<ListFact, 'vm_id' | 'ip' | 'says' | 'isFloating'>,
+): Allocation | undefined {
+  const allocation = ownerAt(network, ip);
+  if (!allocation || isSameVm(allocation.vm_id, vm_id) || isOfGuest(allocation, vm_id)) return allocation;
+  return allocation.attributes.floating && (isFloating || says !== 'runs') ? allocation : undefined;
+}
+
+/** Whether an entry stands behind a fact, and not only the VM's ID. */
+export function statesAddress(fact: ListFact | undefined): boolean {
+  return fact?.says === 'runs' || fact?.says === 'has';
+}
+
+/** Whether the host's previous list has said `runs` too. A single list may have been overtaken by a deletion or a migration. */
+export function isRepeatedFact({ since, source }: ListFact): boolean {
+  return since < source.number;
+}
+
+/** Whether a fact is about a fixed address that is recorded for the list's own host, as nearly all facts on a healthy site are. */
+export function isRoutineFact({ place, source, isFloating }: ListFact): boolean {
+  return place === source.host && !source.isForeign && !isFloating;
+}

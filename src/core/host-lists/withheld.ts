@@ -1,0 +1,76 @@
+/*
+ * A listed address that cannot be recorded yet is withheld from other VMs, as a device's address is, in three cases:
+ *
+ * - The VM's NIC is recorded with another address (repair.ts).
+ * - The guest runs, but is recorded for another host, which may release the address at any time (move.ts).
+ * - A clean-up frees the address from another owner, and the next list is yet to bring it back (release.ts).
+ *
+ * Each case rests on an allocation, and an allocation justifies only one address. Otherwise a list could block a pool past its quota.
+ */
+import type { Span } from '../../base/collections/span.ts';
+import { parseAddress } from '../../base/net/address.ts';
+import type { Network } from '../pool/network/network.ts';
+import type { Strangers } from '../pool/network/strangers.ts';
+import type { ListFact } from './facts.ts';
+import type { ListMemory } from './memory.ts';
+
+/** The ID of the listed VM, by the network's ID and then by the value of the address. */
+type WithheldIndex = Map<string | undefined, Map<bigint, string>>;
+
+/** Wraps `strangers` so that the allocator skips the withheld addresses. */
+export function avoidingListed(strangers: Strangers, memory: ListMemory): Strangers {
+  let cached = { version: 0, index: indexOf([]) };
+  const withheld = () => {
+    const { version } = memory;
+    if (version !== cached.version) cached = { version, index: indexOf(memory.withholding()) };
+    return cached.index;
+  };
+
+  const listedFor = ({ id, origin }: Network, offset: bigint) =>
+    withheld()
+      .get(id)
+      ?.get(origin + offset);
+  // The network may have shrunk since the list arrived.
+  const offsetsIn = ({ id, origin, assignable: { space } }: Network) =>
+    Array.from(withheld().get(id) ?? [], ([value]) => value - origin).filter(
+      (at) => space.first <= at && at <= space.last,
+    );
+  const findListed = (network: Network, { first, last }: Span) => {
+    if (first === last) return listedFor(network, first) === undefined ? undefined : first;
+    return offsetsIn(network).find((offset) => first <= offset && offset <= last);
+  };
+
+  return {
+    get isEmpty() {
+      return strangers.isEmpty && withheld().size === 0;
+    },
+    get version() {
+      return strangers.version + memory.version;
+    },
+    *candidates() {
+      const others = yield* strangers.candidates();
+      return (network) => [...others(network), ...offsetsIn(network)];
+    },
+    findSuspected: (network, span) => findListed(network, span) ?? strangers.findSuspected(network, span),
+    findWithheld: (network, span, mac) => findListed(network, span) ?? strangers.findWithheld(network, span, mac),
+    hasOtherMac: (network, offset, mac) => strangers.hasOtherMac(network, offset, mac),
+    hasSeenOther: (network, offset, mac) => strangers.hasSeenOther(network, offset, mac),
+    hostsIn: (network, span) => strangers.hostsIn?.(network, span) ?? [],
+    pins: strangers.pins,
+    ...(strangers.configured && { configured: strangers.configured }),
+    listedFor,
+  };
+}
+
+function indexOf(facts: readonly ListFact[]): WithheldIndex {
+  // If several addresses rest on one allocation, that of a running guest wins.
+  const justified = new Map<string | undefined, ListFact>();
+  for (const fact of facts) if (justified.get(fact.withheldFor)?.says !== 'runs') justified.set(fact.withheldFor, fact);
+
+  const index: WithheldIndex = new Map();
+  for (const { networkId, ip, vm_id } of justified.values()) {
+    const ofNetwork = index.get(networkId) ?? new Map<bigint, string>();
+    index.set(networkId, ofNetwork.set(parseAddress(ip)?.value ?? 0n, vm_id));
+  }
+  return index;
+}

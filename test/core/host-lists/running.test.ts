@@ -1,0 +1,146 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { codesOf, NOTHING, start } from './site.ts';
+
+const HV2 = { host: 'hv2' };
+const running = (entry) => ({ ...entry, running: true });
+const hostsOf = async ({ rows }) => (await rows()).map(({ vm_id, host }) => `${vm_id} ${host}`).sort();
+
+describe('a list that says which guests run', () => {
+  it('a running guest gets its address back after a release or an expiry, whatever its dates say', async (t) => {
+    const { app, admin, allocate, send, owners } = await start(t);
+    const entry = await allocate('a');
+    const lease = await admin.allocations.create({ network: 'lan', vm_id: 'b', host: 'hv1', ttl: 60 });
+    await admin.ip.release('a', { network: 'lan' });
+    app.pass(60_000);
+
+    assert.deepEqual((await send([{ ...entry, running: 'yes' }, lease])).restored, []);
+    await send([running({ ...entry, allocated_at: '1999-01-01T00:00:00Z' }), running(lease)]);
+    assert.deepEqual(await owners(), ['a 10.9.0.2', 'b 10.9.0.3']);
+  });
+
+  it('a released address that another guest has got raises an alarm with the second list, because the first may be late', async (t) => {
+    const { admin, allocate, send } = await start(t);
+    const first = await allocate('a');
+    await admin.ip.release('a', { network: 'lan' });
+    const live = [first, await allocate('b')].map(running);
+
+    assert.deepEqual((await send(live)).conflicts, []);
+    assert.match((await send(live)).conflicts[0].remedy, /^Stop a,/);
+  });
+
+  it('a guest that still runs on a replaced address changes nothing, and raises no alarm', async (t) => {
+    const { admin, allocate, send, owners } = await start(t);
+    const live = [running(await allocate('a'))];
+    await admin.vms.replaceAddresses('a', { ips: ['10.9.0.5'] });
+
+    await send(live);
+    assert.deepEqual([await send(live), await owners()], [NOTHING, ['a 10.9.0.5']]);
+  });
+
+  for (const migrating of [undefined, true]) {
+    it(`one VM on two hosts raises ${migrating ? 'no alarm in a migration' : 'an alarm after two lists from each'}`, async (t) => {
+      const { allocate, send, alarms } = await start(t);
+      const live = [running(await allocate('a'))];
+      await send(live);
+      await allocate('a', { ...HV2, migrating });
+
+      for (const host of ['hv1', 'hv2', 'hv1']) assert.deepEqual((await send(live, { host })).conflicts, []);
+      const expected = migrating ? [] : ['VM a runs with 10.9.0.2 on both hv1 and hv2'];
+      assert.deepEqual(
+        (await send(live, HV2)).conflicts.map(({ problem }) => problem),
+        expected,
+      );
+      assert.equal((await alarms()).length, expected.length);
+      await send([]);
+      assert.deepEqual(await alarms(), []);
+    });
+  }
+
+  it('after a restore, a migrated VM and a new one end up on the host that runs them', async (t) => {
+    const site = await start(t);
+    const { allocate, send } = site;
+    const live = [await allocate('m'), { vm_id: 'new', ip: '10.9.0.6' }].map(running);
+    await allocate('old', HV2);
+
+    await assert.rejects(send(live, HV2), { code: 'unsafe_reconcile' });
+    await send([]);
+    assert.deepEqual(await send(live, HV2), NOTHING);
+    assert.deepEqual(await hostsOf(site), ['m hv2', 'new hv2', 'old hv2']);
+  });
+
+  it('deleting the old copy of a VM releases nothing, even if that copy has brought the address back', async (t) => {
+    const { admin, send } = await start(t);
+    const entry = { vm_id: 'm', ip: '10.9.0.2' };
+    await send([entry]);
+    await send([running(entry)], HV2);
+
+    await assert.rejects(admin.ip.release('m', { network: 'lan', host: 'hv1' }), { code: 'host_mismatch' });
+  });
+
+  it('if both copies ran, the release of the old one leaves the address to the new one', async (t) => {
+    const { admin, allocate, send } = await start(t);
+    const live = [running({ vm_id: 'm', ip: '10.9.0.2' })];
+    for (const host of ['hv1', 'hv2']) await send(live, { host });
+    await admin.ip.release('m', { network: 'lan', host: 'hv1' });
+
+    assert.equal((await allocate('next')).ip, '10.9.0.3');
+    assert.equal((await send(live, HV2)).restored.length, 1);
+  });
+
+  it("no VM moves without a list of its host, by a dry run, by a host's token, or during a migration", async (t) => {
+    const site = await start(t);
+    const { allocate, send, clientWith, tokenOf } = site;
+    const live = [running(await allocate('a'))];
+    await send([], { dry_run: true });
+    await send(live, HV2);
+    await send([]);
+    await send(live, { ...HV2, dry_run: true });
+
+    const { not_restored } = await send(live, HV2, clientWith(await tokenOf('hv2')));
+    assert.match(not_restored[0].reason, /for another host.*ippool vm move a --to hv2 --force$/);
+    await allocate('a', { host: 'hv3', migrating: true });
+    await send([]);
+    await send(live, HV2);
+    assert.deepEqual(await hostsOf(site), ['a hv1']);
+  });
+
+  it("a running guest is not told to stop for a VM that is missing from its host's list", async (t) => {
+    const { allocate, send } = await start(t);
+    await allocate('deleted');
+    const [{ remedy }] = (await send([running({ vm_id: 'a', ip: '10.9.0.2' })])).conflicts;
+    assert.equal(
+      remedy,
+      'If VM deleted no longer uses the address, run ippool release 10.9.0.2, and send the list again',
+    );
+  });
+});
+
+describe('a listed address whose NIC is recorded with another', () => {
+  it('status names the address, and only the listed VM can get it', async (t) => {
+    const { admin, allocate, send, alarms } = await start(t);
+    await admin.networks.update('lan', { sticky_seconds: 3600 });
+    for (const vm of ['alder', 'previous']) await allocate(vm);
+    await admin.ip.release('previous', { network: 'lan' });
+    await send([{ vm_id: 'alder', ip: '10.9.0.3' }]);
+
+    assert.match((await alarms())[0].remedy, /ippool release 10\.9\.0\.2/);
+    assert.equal((await allocate('previous')).ip, '10.9.0.4');
+    assert.equal((await allocate('next', { ip: '10.9.0.3' })).ip, '10.9.0.5');
+    await admin.ip.release('alder', { network: 'lan' });
+    assert.equal((await allocate('alder', { ip: '10.9.0.3' })).ip, '10.9.0.3');
+    assert.deepEqual(await alarms(), []);
+  });
+
+  it('a NIC withholds one address for an hour, and a dry run none', async (t) => {
+    const { app, allocate, send } = await start(t);
+    await allocate('a');
+    const [three, four, five] = [3, 4, 5].map((last) => ({ vm_id: 'a', ip: `10.9.0.${last}` }));
+    assert.equal(codesOf(await send([running(three), four, five])).length, 3);
+
+    assert.equal((await allocate('b')).ip, '10.9.0.4');
+    app.pass(3_600_000);
+    await send([three], { dry_run: true });
+    assert.equal((await allocate('c')).ip, '10.9.0.3');
+  });
+});
