@@ -44,6 +44,7 @@ export function ImportColumns({ understood, choices, onChange }: ColumnsProps) {
         {header.cells.slice(0, MAX_COLUMNS).map((heading, index) => {
           const values = examples.flatMap(({ cells }) => cells[index]?.slice(0, 60) || []);
           if (heading === '' && values.length === 0) return null;
+
           const chosen = choices.find((choice) => isChoiceOf(choice, heading, index))?.field;
           const field = layout ? (layout.columns[index]?.field ?? IGNORE) : (chosen ?? '');
           const name = heading || `#${index + 1}`;
