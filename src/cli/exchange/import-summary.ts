@@ -54,12 +54,12 @@ export async function acceptsNetworks(out: Output, file: string, rows: FileRows)
 export async function reportImport(out: Output, summary: PrintedImport): Promise<number> {
   const { file, totals, rows: source, isDry } = summary;
   const { counts, updated, unchanged } = totals;
-  const { refused, leftOut, changed, lists } = importOutcomeOf(totals, source);
+  const { refused, leftOut, allLeftOut, changed, lists } = importOutcomeOf(totals, source);
   const placed = <T extends RowNote>(note: T) => ({ ...note, ...source?.placeOf(note.line) });
   const describe = (note: RowNote) => oneLine(`${describePlace(placed(note))}: ${note.reason}`);
 
   if (out.isJson) {
-    const notes = { changed: changed.map(placed), left_out: leftOut.map(placed), refused: refused.map(placed) };
+    const notes = { changed: changed.map(placed), left_out: allLeftOut.map(placed), refused: refused.map(placed) };
     await out.json({
       dry_run: isDry,
       ...counts,

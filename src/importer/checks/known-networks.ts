@@ -157,7 +157,7 @@ export class KnownNetworks {
   async listUnusedAddresses(checked: Totals): Promise<void> {
     if (!this.#rows.wholeText && this.#rows.mentions.length === 0) return;
     const gateways = this.#gaps.flatMap(({ gateway }) => gateway ?? []);
-    listUnusedAddresses(this.#rows, checked, await this.#all(), gateways);
+    await listUnusedAddresses(this.#rows, checked, { client: this.#client, known: await this.#all(), gateways });
   }
 
   /**

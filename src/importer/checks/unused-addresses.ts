@@ -8,6 +8,7 @@ import { formatRange, parseRange, type Range } from '../../base/net/range.ts';
 import { DEFAULT_VRF } from '../../base/net/vrf.ts';
 import { saysInUse } from '../columns/cells.ts';
 import type { FileRows, NetworkOfImport } from '../rows/file-rows.ts';
+import type { ImportClient } from '../requests/import-run.ts';
 import { importOutcomeOf } from '../requests/outcome.ts';
 import type { Totals } from '../requests/totals.ts';
 import { withoutRepeats } from './missing-networks.ts';
@@ -18,21 +19,32 @@ const EXAMPLE: Readonly<RegExp> = /such as \S+/g;
 /** The end of a word that would pass for the first group of the IPv6 address after it, as in `card:fd00::5`. */
 const LABEL_END: Readonly<RegExp> = /[g-z][\da-f]{0,8}:(?!:)/gi;
 
+interface SearchOptions {
+  readonly client: ImportClient;
+  readonly known: readonly NetworkOfImport[];
+  /** The gateways that get a warning of their own. */
+  readonly gateways: readonly string[];
+}
+
+interface UnusedAddress {
+  readonly line: number;
+  /** Set if the service has the network. */
+  readonly networkId?: string | undefined;
+  remedy: string;
+}
+
 /**
  * Lists each address and range of a file that is in a known network, but is neither imported nor named in another note, and each network
  * of a title that is not added. This one search serves all formats. It only reports.
- *
- * @param gateways the gateways that get a warning of their own
  */
-export function listUnusedAddresses(
+export async function listUnusedAddresses(
   rows: FileRows,
   checked: Totals,
-  known: readonly NetworkOfImport[],
-  gateways: readonly string[],
-): void {
+  { client, known, gateways }: SearchOptions,
+): Promise<void> {
   const imported = importedSpansOf(rows);
   const seen = new Set([...gateways, ...[...rows.implied, ...known].map(({ cidr }) => formatCidr(cidr))]);
-  const found: { line: number; text: string; remedy: string }[] = [];
+  const found = new Map<string, UnusedAddress>();
   const examine = (mention: Mention) => {
     const { family, first, last } = mention.range;
     const [taken] = clipSpans(imported[family], first, last);
@@ -44,9 +56,13 @@ export function listUnusedAddresses(
 
     const network = known.find(({ cidr }) => cidr.family === family && cidr.base <= last && first <= lastAddress(cidr));
     if (network && !describesNetwork(mention, network)) {
-      found.push({ line: mention.line, text, remedy: remedyOf(mention, network, taken !== undefined) });
+      found.set(text, {
+        line: mention.line,
+        networkId: network.id,
+        remedy: remedyOf(mention, network, taken !== undefined),
+      });
     } else if (!network && rows.titledNetworks.has(text)) {
-      found.push({ line: mention.line, text, remedy: `if you need this network, run ippool network add ${text}` });
+      found.set(text, { line: mention.line, remedy: `if you need this network, run ippool network add ${text}` });
     }
   };
 
@@ -57,16 +73,30 @@ export function listUnusedAddresses(
   if (checked.refused.length === 0) {
     for (const mention of unaccountedIn(rows, checked)) examine(mention);
   }
-  if (found.length === 0) return;
+  if (found.size === 0) return;
+
+  await nameOwners(found, client);
 
   const kept = new Set(
     [rows.networks, rows.allocations].flatMap((list) => list.indexes().map((at) => list.lineOf(at))),
   );
   for (const { line } of checked.leftOut) kept.delete(line);
-  for (const { line, text, remedy } of found) {
+  for (const [text, { line, remedy }] of found) {
     const isInKeptRow = kept.has(line);
     const reason = `${text} is only mentioned${isInKeptRow ? ' (the row itself is kept)' : ''}: ${remedy}`;
     rows.unused.set({ list: 'allocations', line, reason }, { isInKeptRow });
+  }
+}
+
+/** An allocated address cannot be reserved. It is still listed, with its owner, because the file may mean another device. */
+async function nameOwners(found: ReadonlyMap<string, UnusedAddress>, client: ImportClient): Promise<void> {
+  if (![...found.values()].some(({ networkId }) => networkId !== undefined)) return;
+
+  for await (const { ip, network_id, vm_id, hostname } of client.allocations.list({})) {
+    const unused = found.get(ip);
+    if (unused?.networkId !== network_id) continue;
+    const owner = vm_id ?? hostname;
+    unused.remedy = `it is already allocated${owner && ` to ${owner}`}, so check that the file means the same device`;
   }
 }
 

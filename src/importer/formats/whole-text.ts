@@ -35,10 +35,16 @@ export function withoutComments(format: TextFormat, text: string): string {
 export function* passagesOfText(format: TextFormat, content: string): Generator<Passage> {
   let line = 1;
   for (const [text] of withoutComments(format, content).matchAll(/[^\n}]*[\n}]?/g)) {
-    // A tab separates cells, so `10.0.1.5`, `-`, and `20` are not a range.
-    yield { line, text: format === 'table' ? text.replaceAll('\t', '|') : text };
+    yield { line, text: plainTextOf(format, text) };
     if (text.endsWith('\n')) line++;
   }
+}
+
+/** Resolves the escapes of Markdown and JSON, which would hide an address or the end of a range. */
+function plainTextOf(format: TextFormat, text: string): string {
+  // A tab separates cells, so `10.0.1.5`, `-`, and `20` are not a range.
+  if (format === 'table') return text.replaceAll('\t', '|').replaceAll(/\\(?=[.-])/g, '');
+  return text.replaceAll(/\\(?:u[\da-fA-F]{4}|[nrt/\\])/g, (escape) => JSON.parse(`"${escape}"`) as string);
 }
 
 /** Yields the rows of a workbook's sheets, whose lines are numbered continuously. */

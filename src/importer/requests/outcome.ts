@@ -20,6 +20,8 @@ export interface ImportOutcome {
   readonly lists: readonly ListOutcome[];
   readonly changed: readonly RowNote[];
   readonly leftOut: readonly RowNote[];
+  /** For programs: `leftOut`, and the rows without data, such as totals. */
+  readonly allLeftOut: readonly RowNote[];
   readonly refused: readonly RefusedRow[];
 }
 
@@ -31,11 +33,11 @@ export function importOutcomeOf(totals: Totals, source: FileRows | undefined): I
   const changed = (source?.changed ?? []).filter(({ list, line }) => !gone.has(`${list} ${line}`)).sort(byLine);
   const added = changed.filter(({ list, line }) => list !== 'allocations' || !source?.existing.has(line));
 
+  const allLeftOut = [...skipped, ...(source?.unused.keys() ?? [])].sort(byLine);
   // A note on a total or a repeated header would tell the user nothing.
-  const withData = skipped.filter(({ line }) => source?.skipped.get(line) !== 'layout');
-  const leftOut = [...withData, ...(source?.unused.keys() ?? [])].sort(byLine);
+  const leftOut = allLeftOut.filter((note) => source?.skipped.get(note.line) !== 'layout' || source.unused.has(note));
   const wholeLines = leftOut.filter((note) => !source?.unused.get(note)?.isInKeptRow);
-  return { lists: linesOf(totals, added, wholeLines, refused), changed, leftOut, refused };
+  return { lists: linesOf(totals, added, wholeLines, refused), changed, leftOut, allLeftOut, refused };
 }
 
 /** Says what an import that stopped partway has done, and how to finish it. */

@@ -61,7 +61,7 @@ function listedRow(values: Fields, layout: TableLayout, vrfs: VrfNames): Convert
   const status = values.status?.toLowerCase() ?? 'active';
   if (FREE.test(status)) return { skipped: `it is ${status}`, kind: 'free' };
   if (values.cidr?.endsWith('(folder)')) return { skipped: 'it is a folder' };
-  if (values.cidr !== undefined && !hasAddress(values.cidr)) {
+  if (values.cidr !== undefined && !hasAddress(values.cidr) && !networkIn(cidrOf(values) ?? '')) {
     return { invalid: `${quotedExcerpt(values.cidr)} is not a network such as 10.0.1.0/24`, field: 'cidr' };
   }
 

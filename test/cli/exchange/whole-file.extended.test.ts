@@ -80,6 +80,41 @@ describe('ippool import accounts for the whole file', () => {
     assert.equal(stdout, 'Imported 0 networks and 1 allocation\n');
   });
 
+  it('import --json lists a total, a repeated header, and a row without data as left out', async (t) => {
+    const site = await startSite(t);
+    const { stdout } = await site.tryImport('Name,IP,Rack\nfir,10.6.0.10,1\nName,IP,Rack\n,,2\nTotal,1,', '--json');
+    const { left_out } = JSON.parse(stdout) as { left_out: { line: number }[] };
+    assert.deepEqual(
+      left_out.map(({ line }) => line),
+      [3, 4, 5],
+    );
+  });
+
+  it('import reads through the escapes of JSON and Markdown', async (t) => {
+    const site = await startSite(t);
+    await site.client.networks.add({ cidr: 'fd00:6::/64' });
+    const notes = String.raw`peers:\nfd00:6::5 10.6.0.64\/28 10.6.0.100\u2013110 \u201910.6.0.7`;
+    const json = await site.import(`[{"ip":"10.6.0.10","notes":"${notes}"}]`);
+    assert.deepEqual(mentionedIn(json), ['fd00:6::5', '10.6.0.64/28', '10.6.0.100-10.6.0.110', '10.6.0.7']);
+
+    const page = await site.import(table('IP|Notes', String.raw`10.6.0.11|10\.6.0.21, 10.6.0.30 \- 40`));
+    assert.deepEqual(mentionedIn(page), ['10.6.0.21', '10.6.0.30-10.6.0.40']);
+  });
+
+  it('import names the owner of a mentioned address, which cannot be reserved', async (t) => {
+    const site = await startSite(t);
+    await site.run('allocate', '--ip', '10.6.0.53', '--vm', 'dns');
+    const output = await site.import('IP,Notes\n10.6.0.10,asks 10.6.0.53 and 10.6.0.54');
+    assert.match(output, /10.6.0.53 is only mentioned.*already allocated to dns/);
+    assert.deepEqual(output.match(/reservation add \S+/g), ['reservation add 10.6.0.54']);
+  });
+
+  it('import accepts a list of networks with the container ::/0', async (t) => {
+    const site = await startSite(t);
+    await site.import('cidr,name\n::/0,all\nfd00:7::/64,lab');
+    assert.deepEqual(await site.added(), ['::/0', 'fd00:7::/64']);
+  });
+
   it('import says that a sheet moves a VM to another hypervisor', async (t) => {
     const site = await startSite(t);
     await site.client.ip.allocate({ vm_id: 'fir', host: 'hv1' });
