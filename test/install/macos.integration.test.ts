@@ -27,6 +27,8 @@ function imitateMac(t: TestContext) {
   const env = {
     HOME: home,
     PATH: home,
+    // npm start builds a changed checkout. On a real Mac, npm has installed esbuild's binary for macOS.
+    ESBUILD_BINARY_PATH: join(SOURCE, `node_modules/@esbuild/linux-${process.arch}/bin/esbuild`),
     NODE_OPTIONS: `--import=${new URL('imitate-macos.mjs', import.meta.url).href}`,
   };
   const spawn = (program: string, ...args: string[]) => {
@@ -84,6 +86,7 @@ describe('an imitated Mac', () => {
     for (const words of [
       ['agent', '--config', missing],
       ['sweep', '--config', missing],
+      ['force'],
       ['serve', '--data', data, '--port', '0', '--dnsmasq', `${data}-dnsmasq`],
     ]) {
       const run = ippool(...words);
