@@ -61,8 +61,9 @@ export class StallWatch {
     if (now - this.#ranAt > STALL_MS) this.#lastStall = { idleTime: clocks.nodeTiming.idleTime };
     this.#ranAt = now;
 
-    if (this.#lastStall && clocks.nodeTiming.idleTime - this.#lastStall.idleTime > RECOVERY_MS)
+    if (this.#lastStall && clocks.nodeTiming.idleTime - this.#lastStall.idleTime > RECOVERY_MS) {
       this.#lastStall = undefined;
+    }
     return this.#lastStall;
   }
 }

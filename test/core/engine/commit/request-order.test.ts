@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { PoolError } from '../../../../src/base/errors.ts';
+import { parseCidr } from '../../../../src/base/net/cidr.ts';
 import { AllocationIds } from '../../../../src/core/pool/allocation/allocation-id.ts';
 import { settled } from '../../../support/manual-store.ts';
 import { ELSEWHERE, rejects, requestOf, SCOPE, startService } from '../../../support/service.ts';
@@ -136,6 +137,36 @@ describe('the order of releases and allocations', () => {
     store.atBarrier = () => store.deliver({ type: 'ip_allocated', ...ELSEWHERE, vm_id: 'a', ip: '10.0.0.2' });
     await durable(release('a'));
     assert.deepEqual(visible(), []);
+  });
+
+  it('a release also frees the new address that a renumbering has added while it waited', async () => {
+    const service = await startService();
+    await service.hold('a');
+    await service.add('10.2.0.0/24', 'new');
+    await service.durable(service.renumberings.start(SCOPE, { network: 'default' }, 'new'));
+
+    await removeAfter(service, async () => {
+      await service.renumberingJob.run();
+      assert.equal(service.vms.of(SCOPE, 'a').length, 2);
+    });
+    assert.deepEqual(service.vms.of(SCOPE, 'a'), []);
+  });
+
+  it("an OVN workload's release succeeds, but leaves the address that a later request has confirmed", async () => {
+    const service = await startService();
+    const { ovn, durable, vms } = service;
+    const membership = { name: 'blue', fullName: 'blue', cluster: 'east' };
+    const request = { ...membership, workload: 'pod', owner: undefined, vm_id: 'a', addresses: [] };
+    await durable(ovn.registrations.register(SCOPE, membership, [{ cidr: parseCidr('10.2.0.0/24')!, excluded: [] }]));
+    await durable(ovn.workloads.allocate(SCOPE, request));
+
+    const resume = delayBarrier(service);
+    const released = ovn.workloads.release(SCOPE, request);
+    await durable(ovn.workloads.allocate(SCOPE, request));
+    resume();
+
+    await durable(released);
+    assert.equal(vms.of(SCOPE, 'a').length, 1);
   });
 
   it('a CNI detachment succeeds, but leaves the address that a later attachment has confirmed', async () => {
