@@ -42,8 +42,9 @@ function whyIncomplete(
   if (isEmpty ? hosts && allowsEmpty : missing.length * 2 <= checked) return undefined;
 
   const why = isEmpty ? 'live is empty' : `${missing.length} of ${checked} allocations are missing from live`;
-  if (isEmpty && hosts)
+  if (isEmpty && hosts) {
     return `${why}: if the host has no VMs, repeat with allow_empty (--empty, or "allow_empty":true)`;
+  }
   if (unlistedHosts.length > 0) return `${why}. ${unlistedHostsWarning(unlistedHosts)}`;
   return `${why}: check that the list of VMs is complete, then repeat with host and "complete":true, or once with force (--force, or "force":true)`;
 }

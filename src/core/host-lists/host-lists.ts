@@ -144,8 +144,9 @@ export class HostLists {
 
     if (unsafe !== undefined) {
       const findings = await findingsOf(list, survey, comparison);
-      if (!request.dryRun)
+      if (!request.dryRun) {
         throw unsafeListError(unsafe, list, survey, { ...findings, missing: comparison.missing.length });
+      }
       const missing = await judgeMissing(list, request, comparison.missing);
       return { ...findings, ...remarksOn(list, comparison), missing, unsafe };
     }

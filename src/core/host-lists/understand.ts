@@ -7,7 +7,7 @@ import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts
 import { isOnHost } from '../pool/decide/host.ts';
 import type { Network } from '../pool/network/network.ts';
 import { canonicalHost } from '../pool/owner/normalize.ts';
-import { factKey, factKeyOf, type ListFact, recordedPlaceOf, recordFor } from './facts.ts';
+import { factKey, factKeyOf, type ListFact, ownerAt, recordedPlaceOf, recordFor } from './facts.ts';
 import type { LocatedEntry, ReceivedList } from './list.ts';
 import type { ListEntry } from './request.ts';
 
@@ -17,6 +17,8 @@ const ENTRY = 50;
 /** The approximate memory that an ID and an entry take until their list is answered. */
 const ID_BYTES = 200;
 const ENTRY_BYTES = 1100;
+/** An entry whose address has no owner needs this much more, for its repair or for the advice why that fails. */
+const REPAIR_BYTES = 600;
 
 /** The listed VMs by their folded ID, each as the list has it: a word, or an entry. */
 type ListedVms = ReadonlyMap<string, string | ListEntry>;
@@ -51,7 +53,9 @@ export async function readList(list: ReceivedList, reserve: (bytes: number) => v
     if (!isId || !listed.has(id)) listed.set(id, item);
 
     const located = isId ? undefined : locate(list, item);
-    if (located && entries.get(located.fact.key)?.fact.says !== 'runs') entries.set(located.fact.key, located);
+    if (!located) continue;
+    if (!ownerAt(located.networks[0], located.fact.ip)) reserve(REPAIR_BYTES);
+    if (entries.get(located.fact.key)?.fact.says !== 'runs') entries.set(located.fact.key, located);
   }
 
   await slicer.each(entries, ([key, located]) => {
@@ -104,14 +108,14 @@ function networksOf(
   if (named.length > 0) return named;
 
   const vrf = ownVrf ?? request.vrf;
-  const inVrf = all.filter((network) => network.vrf === (vrf ?? network.vrf));
-  if (inVrf.length === 0) return all.filter(isRecorded).slice(0, 1);
-  if (inVrf.length === 1) return inVrf;
+  const candidates = all.filter((network) => network.vrf === (vrf ?? network.vrf));
+  if (candidates.length === 0) return all.filter(isRecorded).slice(0, 1);
+  if (candidates.length === 1) return candidates;
 
-  const meant = inVrf.find((network) => network === only) ?? inVrf.find(isRecorded);
+  const meant = candidates.find((network) => network === only) ?? candidates.find(isRecorded);
   if (meant) return [meant];
-  const withCidr = inVrf.filter(({ cidrText }) => cidrText === cidr);
-  return withCidr.length > 0 ? withCidr : inVrf;
+  const withCidr = candidates.filter(({ cidrText }) => cidrText === cidr);
+  return withCidr.length > 0 ? withCidr : candidates;
 }
 
 /** Looks up the VMs of a complete list. It also adds to the list's `ids` the VMs that the list names by their host names. */

@@ -27,8 +27,9 @@ export class WorkingMemory {
           "The list is too long for the server's heap: restart it with a larger --max-old-space-size in NODE_OPTIONS";
         throw new PoolError('payload_too_large', text, { field: 'body' });
       }
-      if (this.#bytes > this.#maxBytes)
+      if (this.#bytes > this.#maxBytes) {
         throw new PoolError('overloaded', 'The server is busy with other lists: try again');
+      }
     };
 
     try {

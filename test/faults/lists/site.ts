@@ -169,8 +169,9 @@ export class Site {
     if (step === 'stop') return;
     if (step !== 'delete' || this.#chance(0.7)) guest.host.files.delete(guest.id);
     if (step !== 'crash') await this.#release(guest, this.#scopeOf(guest.host.name), guest.host.name);
-    if (step === 'rebuild')
+    if (step === 'rebuild') {
       await this.#start(random.pick([guest.host, this.#targetFor(guest) ?? guest.host]), guest.id);
+    }
   }
 
   async #start(host: Host, id: string): Promise<void> {

@@ -41,8 +41,9 @@ export function liveListOf(
         }
 
         const field = `live[${index}]`;
-        if (!complete)
+        if (!complete) {
           throw invalid(field, 'only a complete list may have objects: add "complete":true, or send the vm_id');
+        }
         for (const saved of [item].flat()) yield* entriesIn(saved, field, saved.running === true, canStoreLifetimes);
       }
     },

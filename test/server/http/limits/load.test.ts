@@ -59,8 +59,9 @@ async function start(t: TestContext, bounds: LoadBounds) {
 describe('bounds on the load', () => {
   it('a long list of VMs waits for another, and an allocation passes it', async (t) => {
     const { send, active } = await start(t, { active: 99, queued: 9, waitMs: 60_000, listBytes: 100_000 });
-    for (const name of ['first', 'second'])
+    for (const name of ['first', 'second']) {
       await send(name, ['POST', '/api/v1/reconcile'], { body: ' '.repeat(70_000) });
+    }
     await send('hook', ALLOCATE);
     assert.deepEqual(
       active.map(({ req }) => req.url),
