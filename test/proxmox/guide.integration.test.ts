@@ -130,6 +130,12 @@ describe('a Proxmox node', { skip: missingHypervisor() }, () => {
     assert.deepEqual(await faults(), []);
   });
 
+  it('the hookscript lets a known VM start while dnsmasq is stopped, and warns in the task log', async () => {
+    const output = await node.run(`systemctl stop ippool-dnsmasq@vmbr0; ${HOOK} 100 pre-start; ${HOOK} 100 post-start`);
+    assert.match(output, /^ippool: warning: The guest starts without DHCP.*dnsmasq is not running/m);
+    await node.run('ippool setup proxmox');
+  });
+
   it('if the Proxmox firewall blocks DHCP, "ippool doctor" prints the same firewall rules that the guide recommends', async () => {
     await node.run(`iptables -N PVEFW-HOST-IN; iptables -A INPUT -i vmbr0 -j PVEFW-HOST-IN
       iptables -A PVEFW-HOST-IN -s 10.1.0.0/24 -j RETURN; iptables -A PVEFW-HOST-IN -j DROP`);
