@@ -7,7 +7,7 @@
 #                                       ties a MAC to the address, it also prints FIXED_MAC, which the NIC must have.
 #   vm-hook.sh stop VM_ID [IP]          keeps the address, unless IPPOOL_RELEASE is stop
 #   vm-hook.sh destroy VM_ID [IP]       releases all addresses of the VM; succeeds if there are none. With the IP that
-#                                       `start` printed, a late call cannot release a newer address of the VM.
+#                                       `start` printed, a late call cannot release a different address of the VM.
 #   vm-hook.sh migrate-begin VM_ID      on the target of a live migration, before the VM starts there. From then on, the
 #                                       source cannot release the address, even if its `stop` or `destroy` arrives late.
 #   vm-hook.sh migrate-end VM_ID        on the target, if the source does not call `stop` or `destroy`
@@ -19,6 +19,9 @@
 # address; the NIC is named after its MAC address, except for the first one, which has no name. libvirt never says that a VM
 # is destroyed, so there the default of IPPOOL_RELEASE is stop: the VM still gets the same addresses if it starts again
 # within the --sticky time of the network.
+#
+# The hook saves each response until the VM's release or the host's reboot, and offers all of them to ippool before it
+# allocates. If ippool has lost its data, it thus takes those addresses back before it can give one to another VM.
 #
 # IPPOOL_URL      URL of ippool, default http://127.0.0.1:8080
 # IPPOOL_CACERT   PEM file with the authority of an https URL; default: those of the system
@@ -32,6 +35,8 @@
 # IPPOOL_NIC      name of the NIC, if the VM has several
 # IPPOOL_MAC      MAC address of the NIC; auto derives one from the address, which `start` prints as MAC
 # IPPOOL_HOST     name of this hypervisor, default its host name. It must be unique.
+# IPPOOL_RUN_DIR  folder for the saved responses; default /run/ippool-vm-hook, or /dev/shm/ippool-vm-hook-UID if /run is
+#                 not writable
 #
 # Requires curl 7.71 or later. Exit codes: 0 success, 1 ippool refused or is unreachable, 2 invalid usage.
 set -eu
@@ -43,6 +48,9 @@ seconds=${IPPOOL_SECONDS:-15}
 host=${IPPOOL_HOST:-$(uname -n)}
 mac=${IPPOOL_MAC:-}
 body=''
+retries=0
+backoff=1
+marker=''
 
 fail() {
   printf 'ippool: %s\n' "$1" >&2
@@ -68,20 +76,46 @@ check_defaults() {
   esac
 }
 
-# request METHOD PATH [BODY]: sets $status and $body, and prints the server's warnings. Every request can safely be repeated, so a
-# lost response is no reason to fail. curl waits 1, 2, 4 … seconds between attempts, or as long as Retry-After says.
-request() {
-  method=$1 path=$2
-  shift 2
+# send SECONDS METHOD PATH [BODY]: makes one attempt, and sets $status, $headers, and $body. Without a response, $status is empty.
+send() {
+  limit=$1 method=$2 path=$3
+  shift 3
   [ $# -eq 0 ] || set -- --header 'Content-Type: application/json' --data-binary "$1"
   [ -z "${IPPOOL_CACERT:-}" ] || set -- --cacert "$IPPOOL_CACERT" "$@"
   # --disable and --noproxy: ignore .curlrc and proxies, because the request stays on this host.
   # --header @-: the token is on stdin, because every user of this host can read the arguments of curl.
   # --path-as-is: without it, curl would turn release/.. into another route.
   headers=$(printf %s "${IPPOOL_TOKEN:+Authorization: Bearer $IPPOOL_TOKEN}" | curl --disable --silent --show-error --noproxy '*' --path-as-is --request "$method" \
-    --max-time 5 --retry 10 --retry-connrefused --retry-all-errors --retry-max-time "$seconds" \
-    --header @- --output "$response" --dump-header - --write-out '%{http_code}' "$@" "${url%/}/api/v1/$path") || fail "no response from $url"
+    --max-time "$limit" --header @- --output "$response" --dump-header - --write-out '%{http_code}' "$@" "${url%/}/api/v1/$path") || headers=''
   status=${headers##*[!0-9]} body=$(cat "$response")
+}
+
+# Whether a repetition of the last request may succeed. Every request of this script can safely be repeated.
+failed_temporarily() {
+  case $status in '' | 408 | 429 | 500 | 502 | 503 | 504) ;; *) return 1 ;; esac
+}
+
+# Sets $left to the seconds until the deadline, and fails if there are none.
+has_time_left() {
+  left=$((deadline - $(date +%s)))
+  [ "$left" -gt 0 ]
+}
+
+# Waits 1, 2, 4 … seconds, or as long as Retry-After says. Fails at once if there is no time for another attempt.
+wait_to_retry() {
+  has_time_left && [ "$retries" -lt 10 ] || return 1
+  pause=$(printf '%s\n' "$headers" | sed -n 's/^[Rr]etry-[Aa]fter: *\([1-9][0-9]*\).*/\1/p' | sed 1q)
+  [ "${pause:-0}" -le "$left" ] || return 1
+
+  # Only the pauses that the server has not chosen grow.
+  [ -n "$pause" ] || pause=$backoff backoff=$((backoff * 2))
+  retries=$((retries + 1))
+  sleep "$pause"
+}
+
+# Fails if the last request got no response, and otherwise prints the server's warnings.
+check_response() {
+  [ -n "$status" ] || fail "no response from $url"
   case $headers in
     *[Ww]arning:*) printf '%s\n' "$headers" | sed -n 's/^[Ww]arning: [^"]*"\(.*\)".*/ippool: warning: \1/p' >&2 ;;
   esac
@@ -115,7 +149,10 @@ printable() {
 }
 
 json() {
-  printf '%s' "$1" | sed 's/[\\"]/\\&/g'
+  case $1 in
+    *[\\\"]*) printf %s "$1" | sed 's/[\\"]/\\&/g' ;;
+    *) printf %s "$1" ;;
+  esac
 }
 
 # Percent-encodes everything but letters, digits, and -._~
@@ -135,6 +172,95 @@ hostname_of() {
     sed -e 's/\([^.]\{63\}\)[^.]*/\1/g' -e 's/^\(.\{253\}\).*/\1/' -e 's/-*\.[.-]*/./g' -e 's/^[.-]*//' -e 's/[.-]*$//'
 }
 
+# The files in IPPOOL_RUN_DIR. Later releases must read them too: see test/compatibility/hook.
+#
+#   HOST@BOOT_ID/URL/VM_ID,NICS.json   a response, on one line. NICS is a checksum of the requested NICs and networks.
+#   HOST@BOOT_ID/VM_ID,PID.release     exists while that process releases the VM's addresses
+#
+# HOST and URL are percent-encoded. The URL keeps the addresses of one service from being offered to another.
+
+# open_folders VM_ID: sets $host_folder, $service_folder, and $key, the VM's part of a file name. If the hook cannot keep files,
+# $key is empty, and the functions below do nothing.
+open_folders() {
+  key=''
+  case $1 in .* | *[/,]*) return 0 ;; esac # ippool refuses such an ID
+
+  if [ -n "${IPPOOL_RUN_DIR:-}" ]; then
+    base=$IPPOOL_RUN_DIR
+  elif [ -w /run ]; then
+    base=/run/ippool-vm-hook
+  else
+    base=/dev/shm/ippool-vm-hook-$(id -u)
+  fi
+  read -r boot_id 2>/dev/null </proc/sys/kernel/random/boot_id || boot_id=''
+  host_folder=$base/$(encoded "$host")@$boot_id
+  service_folder=$host_folder/$(encoded "${url%/}")
+  for folder in "$base" "$host_folder" "$service_folder"; do
+    [ -d "$folder" ] || mkdir -p "$folder" 2>/dev/null || return 0
+    # shellcheck disable=SC3067 # dash, bash, and BusyBox have -O
+    [ -O "$folder" ] && [ ! -L "$folder" ] || return 0 # another user could choose what the hook offers
+  done
+
+  # ippool ignores the case of a UUID.
+  key=$1
+  case $1 in *[!0-9A-Fa-f-]*) ;; ????????-????-????-????-????????????) key=$(printf %s "$1" | tr A-F a-f) ;; esac
+}
+
+# save_response NICS
+save_response() {
+  [ -n "$key" ] || return 0
+  checksum=$(printf %s "$1" | cksum) || return 0
+  file=$service_folder/$key,${checksum%%[!0-9]*}.json
+  { printf '%s\n' "$body" >"$file.$$" && mv -f "$file.$$" "$file" || rm -f "$file.$$" || true; } 2>/dev/null
+}
+
+# forget_responses [IP]: removes the VM's responses. A late call, with an IP that none of them has, removes nothing.
+forget_responses() {
+  [ -n "$key" ] || return 0
+  [ -z "${1:-}" ] || grep -qsF "\"ip\":\"$1\"" "$host_folder"/*/"$key",*.json || return 0
+  rm -f "$host_folder"/*/"$key",*.json 2>/dev/null || true
+}
+
+# Offers the saved responses to ippool. Fails only if another attempt may succeed: a refusal must not stop a start.
+offer_responses() {
+  [ -n "$key" ] || return 0
+  set -- "$service_folder"/*.json
+  [ $# -gt 1 ] || [ -e "$1" ] || return 0
+
+  # The offer can be too long for an argument, so it is in the file that curl then overwrites with the response. sed leaves out
+  # a truncated file, which would make the whole offer invalid, and goes on if a release has just removed one.
+  (
+    CDPATH='' cd "$service_folder" || exit
+    printf '{"host":"%s","allocations":[' "$(json "$host")"
+    sed -n 's/]}$/&,/p' ./*.json || true
+    printf 'null]}'
+  ) 2>/dev/null >"$response" || return 0
+
+  # Near the deadline, an offer that hangs must leave time for the allocation.
+  has_time_left || true
+  send $((left > 5 ? 5 : left < 2 ? 2 : left)) POST reconcile/offer "@$response"
+  [ "$status" = 500 ] || ! failed_temporarily
+}
+
+# A release that is still retrying would free the address that this start gets, so wait until its process has ended. At the
+# deadline, remove its marker, which tells it to make no further attempt.
+wait_for_releases() {
+  [ -n "$key" ] || return 0
+  for file in "$host_folder/$key",*.release; do
+    [ -e "$file" ] || continue
+    pid=${file##*,}
+    while [ -e "$file" ] && kill -0 "${pid%.release}" 2>/dev/null && has_time_left; do sleep 1; done
+    rm -f "$file" 2>/dev/null || true
+  done
+}
+
+# Sets $marker to a file for which starts of this VM wait.
+mark_release() {
+  [ -n "$key" ] || return 0
+  marker=$host_folder/$key,$$.release
+  true 2>/dev/null >"$marker" || marker=''
+}
+
 # allocate VM_ID HOSTNAME MIGRATING [MAC…]: an address for each NIC in each of its networks, or none at all. MIGRATING is
 # true, false, or empty.
 allocate() {
@@ -142,13 +268,16 @@ allocate() {
   printable IPPOOL_HOST "$host"
   printable IPPOOL_NIC "${IPPOOL_NIC:-}"
   printable IPPOOL_MAC "$mac"
+  open_folders "$1"
+
   name=$(hostname_of "$2")
   vm="\"vm_id\":\"$(json "$1")\",\"host\":\"$(json "$host")\"${3:+,\"migrating\":$3}${name:+,\"hostname\":\"$name\"}"
   shift 3
   [ $# -gt 0 ] || set -- "$mac"
-  nic=${IPPOOL_NIC:-} number=1 requests=''
+  nic=${IPPOOL_NIC:-} number=1 requests='' nics=''
   for address; do
     eval "networks=\${IPPOOL_NETWORK_$number-\${IPPOOL_NETWORK:-default}}"
+    nics="$nics $nic=$networks"
     while [ -n "$networks" ]; do
       requests="$requests${requests:+,}{\"network\":\"$(json "${networks%%,*}")\",$vm${nic:+,\"nic\":\"$(json "$nic")\"}${address:+,\"mac\":\"$(json "$address")\"}}"
       case $networks in *,*) networks=${networks#*,} ;; *) networks='' ;; esac
@@ -157,8 +286,29 @@ allocate() {
     nic=${1:-} number=$((number + 1))
   done
   [ -n "$requests" ] || return 0
-  request POST allocations/bulk "{\"atomic\":true,\"requests\":[$requests]}"
+
+  wait_for_releases
+  offer_and_allocate "{\"atomic\":true,\"requests\":[$requests]}"
   case $status in 200 | 201) ;; *) refused ;; esac
+  save_response "$nics"
+}
+
+# offer_and_allocate BODY: a retry repeats the offer too, because ippool may have come back without its data.
+offer_and_allocate() {
+  while :; do
+    is_offered=true
+    if ! offer_responses; then
+      if wait_to_retry; then continue; fi
+      is_offered=false
+    fi
+    send 5 POST allocations/bulk "$1"
+    if ! failed_temporarily || ! wait_to_retry; then break; fi
+  done
+
+  check_response
+  case $is_offered:$status in
+    false:20?) warn "$url did not take the saved responses in time: if it has just lost data, another VM may have this VM's address" ;;
+  esac
 }
 
 # Prints the variables of each allocation in $body, all of them or nothing.
@@ -193,9 +343,25 @@ NETWORK$suffix='$network'
 # release VM_ID IP
 release() {
   printable VM_ID "$1"
-  request DELETE "ip/release/$(encoded "$1")?network=*&host=$(encoded "$host")${2:+&ip=$(encoded "$2")}"
+  open_folders "$1"
+  mark_release
+  forget_responses "$2" # first, or a hook that is killed after the release would leave them to be offered
+
+  while :; do
+    send 5 DELETE "ip/release/$(encoded "$1")?network=*&host=$(encoded "$host")${2:+&ip=$(encoded "$2")}"
+    if ! failed_temporarily || ! wait_to_retry; then break; fi
+    if [ -n "$marker" ] && [ ! -e "$marker" ]; then
+      warn "$1 is starting again, so it keeps its addresses"
+      return
+    fi
+  done
+
+  check_response
   case $status in
-    200) return ;;
+    200)
+      forget_responses # the VM may have got this IP after its last start
+      return
+      ;;
     404) [ "$(after code "$body")" != allocation_not_found ] || return 0 ;; # already released, or never allocated
     409) # the VM has a newer address, or runs on another host: this call must not release it
       case $(after code "$body") in
@@ -232,8 +398,10 @@ case ${IPPOOL_RELEASE:-destroy} in destroy | stop | never) ;; *) fail "IPPOOL_RE
 case $# in 2 | 3 | 4) ;; *) usage ;; esac
 [ -n "$2" ] || usage
 check_defaults
+umask 077
+deadline=$(($(date +%s) + seconds))
 response=$(mktemp)
-trap 'rm -f "$response"' EXIT
+trap 'rm -f "$response" ${marker:+"$marker"}' EXIT
 trap 'exit 1' HUP INT TERM
 if [ $# -eq 4 ]; then
   case $3 in begin | end) libvirt "$2" "$1" ;; *) usage ;; esac
@@ -244,6 +412,13 @@ case $1 in
   migrate-begin) allocate "$2" "${3:-}" true && variables ;;
   migrate-end) allocate "$2" "${3:-}" false && variables ;;
   stop) [ "${IPPOOL_RELEASE:-destroy}" != stop ] || release "$2" "${3:-}" ;;
-  destroy) [ "${IPPOOL_RELEASE:-destroy}" = never ] || release "$2" "${3:-}" ;;
+  destroy)
+    if [ "${IPPOOL_RELEASE:-destroy}" = never ]; then
+      open_folders "$2"
+      forget_responses "${3:-}"
+    else
+      release "$2" "${3:-}"
+    fi
+    ;;
   *) usage ;;
 esac

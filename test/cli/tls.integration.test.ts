@@ -76,7 +76,12 @@ describe('a command with the variables of a server with TLS', () => {
 
 describe('vm-hook.sh', () => {
   it('vm-hook.sh works with an https URL', async () => {
-    const env = { PATH: process.env.PATH, IPPOOL_URL: server.url, IPPOOL_CACERT: files.ca };
+    const env = {
+      PATH: process.env.PATH,
+      IPPOOL_URL: server.url,
+      IPPOOL_RUN_DIR: join(folder, 'run'),
+      IPPOOL_CACERT: files.ca,
+    };
     const { stdout } = await promisify(execFile)('config/vm-hook.sh', ['start', 'vm-2'], { env });
     assert.match(stdout, /^IP='172\.16\.0\./);
   });

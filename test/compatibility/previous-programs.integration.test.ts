@@ -8,6 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { limitRanges, recordAddress } from '../../src/cli/setup/outside-ranges.ts';
 import { Client } from '../../src/client/client.ts';
 import type * as Library from '../../src/library/open.ts';
+import { runHook } from '../config-files/hook-run.ts';
 import { runCli } from '../support/cli.ts';
 import { cached } from '../support/programs/cache.ts';
 import { missingProgram } from '../support/programs/tools.ts';
@@ -67,6 +68,27 @@ for (const [commit, fixture] of Object.entries(FIXTURES)) {
 
     it("an earlier release's hook script behaves the same with the current server", async () => {
       assert.deepEqual(breaksOf(fixture, 'hook-calls', await hookCallsOf(previous(), CURRENT)), []);
+    });
+
+    it("the current hook's offers change nothing on a server of an earlier release, and stop no start", async (t) => {
+      const folder = mkdtempSync(join(tmpdir(), 'ippool-hook-'));
+      t.after(() => rmSync(folder, { recursive: true }));
+      await withServer(previous(), ['--memory'], async ({ url }) => {
+        const start = async (vm: string) => {
+          const { code, stderr } = await runHook({ folder, url, env: { IPPOOL_HOST: 'hv1' } }, ['start', vm]);
+          assert.deepEqual([code, stderr], [0, '']);
+        };
+        const pool = async () => (await fetch(`${url}/api/v1/allocations`)).json();
+        await start('web');
+        await start('db');
+        // A server that took an offer for the host's list would mark this VM as missing.
+        await new Client({ server: url }).allocations.create({ network: 'default', vm_id: 'unsaved', host: 'hv1' });
+        const before = await pool();
+
+        await start('web');
+        await start('db');
+        assert.deepEqual(await pool(), before);
+      });
     });
 
     it("an earlier release's client works with the current server", async () => {

@@ -19,7 +19,7 @@ interface Outcome {
 export type Env = Readonly<Record<string, string>>;
 
 interface Surroundings {
-  /** Working directory and TMPDIR of the hook: it must be empty afterwards. */
+  /** Working directory and TMPDIR of the hook: afterwards, it must have only `run`, the IPPOOL_RUN_DIR. */
   readonly folder: string;
   readonly url: string;
   readonly seconds?: string;
@@ -28,10 +28,17 @@ interface Surroundings {
 }
 
 export function runHook(
-  { folder, url, seconds = '1', env: settings = {}, stdin = '' }: Surroundings,
+  { folder, url, seconds = '5', env: settings = {}, stdin = '' }: Surroundings,
   args: readonly string[],
 ): Promise<Outcome> {
-  const env = { PATH: process.env.PATH ?? '', TMPDIR: folder, IPPOOL_URL: url, IPPOOL_SECONDS: seconds, ...settings };
+  const env = {
+    PATH: process.env.PATH ?? '',
+    TMPDIR: folder,
+    IPPOOL_RUN_DIR: join(folder, 'run'),
+    IPPOOL_URL: url,
+    IPPOOL_SECONDS: seconds,
+    ...settings,
+  };
   const child = spawn(HOOK, args, { cwd: folder, env, timeout: LIMIT_MS });
   child.stdin.on('error', () => undefined).end(stdin); // an operation that needs no definition does not read it
   const output = { stdout: '', stderr: '' };

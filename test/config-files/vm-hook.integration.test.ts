@@ -255,7 +255,7 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
     for (const id of ['a', 'b', 'c', 'd', 'e']) {
       assert.equal((await call('POST', 'allocate', { vm_id: id })).status, 201);
     }
-    const { code, stdout, stderr } = await hook('start', 'f');
+    const { code, stdout, stderr } = await hookWith({ IPPOOL_SECONDS: '1' }, 'start', 'f');
     const { error } = (await (await call('POST', 'allocate', { vm_id: 'f' })).json()) as { error: string };
     assert.deepEqual([code, stdout], [1, '']);
     assert.ok(stderr.endsWith(`ippool: ${error}\n`), stderr);
@@ -281,7 +281,7 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
         assert.match(stderr, /^ippool: \S/);
       }
       assert.equal((await allocations()).length, 0);
-      assert.deepEqual(await readdir(folder), []);
+      assert.deepEqual(await readdir(folder), ['run']);
     });
   }
 
@@ -317,7 +317,7 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
 
   it('vm-hook.sh refuses to start a VM if the server remains unreachable', async () => {
     const url = `http://127.0.0.1:${await freePort()}`;
-    const { code, stdout, stderr } = await runHook({ folder, url }, ['start', 'vm-1']);
+    const { code, stdout, stderr } = await runHook({ folder, url, seconds: '1' }, ['start', 'vm-1']);
     assert.deepEqual([code, stdout], [1, '']);
     assert.ok(stderr.endsWith(`ippool: no response from ${url}\n`), stderr);
   });

@@ -59,6 +59,7 @@ export async function openTerminal(t: TestContext, { flags = [], variables = {} 
     PATH: [variables.PATH, dirname(process.execPath), process.env.PATH].filter(Boolean).join(':'),
     IPPOOL_SERVER: server.url,
     IPPOOL_URL: server.url,
+    IPPOOL_RUN_DIR: join(folder, '.run'),
     IPPOOL_MAIN: MAIN,
   };
   const prelude = `

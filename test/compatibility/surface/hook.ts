@@ -1,5 +1,6 @@
 import { execFile } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { withServer } from './checkout.ts';
 
@@ -51,15 +52,19 @@ export function hookCallsOf(root: string, serverRoot = root) {
       body: JSON.stringify({ name: 'second', cidr: '10.9.0.0/24' }),
     });
     const results: Record<string, object> = {};
-    for (const call of CALLS) results[call] = { ...(await runHook(root, url, call)), after: await allocationsAt(url) };
+    const settings = { IPPOOL_URL: url, IPPOOL_RUN_DIR: mkdtempSync(join(tmpdir(), 'ippool-hook-')) };
+    for (const call of CALLS) {
+      results[call] = { ...(await runHook(root, settings, call)), after: await allocationsAt(url) };
+    }
+    rmSync(settings.IPPOOL_RUN_DIR, { recursive: true });
     return results;
   });
 }
 
-function runHook(root: string, url: string, call: string): Promise<object> {
+function runHook(root: string, settings: Record<string, string>, call: string): Promise<object> {
   const words = call.split(' ');
   const variables = words.filter((word) => word.includes('=')).map((word) => word.split('=') as [string, string]);
-  const env = { PATH: process.env.PATH, IPPOOL_URL: url, IPPOOL_HOST: 'source', ...Object.fromEntries(variables) };
+  const env = { PATH: process.env.PATH, ...settings, IPPOOL_HOST: 'source', ...Object.fromEntries(variables) };
   return new Promise((resolve) => {
     const child = execFile(
       '/bin/sh',

@@ -1,0 +1,223 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import * as fs from 'node:fs';
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { describe, it, type TestContext } from 'node:test';
+import { Client } from '../../src/client/client.ts';
+import { missingTools } from '../support/programs/tools.ts';
+import { startServer } from '../support/server.ts';
+import { until } from '../support/until.ts';
+import { type Env, forward, ipIn, runHook } from './hook-run.ts';
+
+const FIXTURE = new URL('../compatibility/hook/fixture-v1', import.meta.url);
+const UUID = '0b2f4a0e-1c5d-4e7a-9f3b-6d8c2e1a7b90';
+
+type Call = 'offer' | 'bulk' | 'release';
+type Handler = (response: ServerResponse, request: IncomingMessage) => unknown;
+
+/** A host whose hook reaches ippool through a proxy, so that the URL stays when the server is replaced. */
+async function makeSite(t: TestContext) {
+  const folder = fs.mkdtempSync(join(tmpdir(), 'ippool-offers-'));
+  const runDir = join(folder, 'run');
+  let server = await startServer({ args: ['--memory'] });
+
+  const calls: Call[] = [];
+  /** A handler responds in place of the server. */
+  const handlers: Partial<Record<Call, Handler>> = {};
+  const proxy = createServer((request, response) => {
+    const call = /offer|bulk|release/.exec(request.url!)![0] as Call;
+    calls.push(call);
+    if (handlers[call]) handlers[call](response, request);
+    else forward(server.url, request, response);
+  });
+  await once(proxy.listen(0, '127.0.0.1'), 'listening');
+  const url = `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`;
+  t.after(async () => {
+    proxy.close().closeAllConnections();
+    await server.kill('SIGKILL');
+    fs.rmSync(folder, { recursive: true });
+  });
+
+  const client = () => new Client({ server: server.url });
+  const attempt = (words: string, env: Env = {}) =>
+    runHook({ folder, url, seconds: '100', env: { IPPOOL_HOST: 'hv1', ...env } }, words.split(' '));
+  return {
+    url,
+    runDir,
+    calls,
+    handlers,
+    client,
+    attempt,
+    /** Runs the hook, which must succeed without a warning, and returns the address that it prints. */
+    async hook(words: string, env?: Env) {
+      const { code, stdout, stderr } = await attempt(words, env);
+      assert.deepEqual([code, stderr], [0, '']);
+      return ipIn(stdout);
+    },
+    async loseData() {
+      await server.kill('SIGKILL');
+      server = await startServer({ args: ['--memory'] });
+    },
+    async pool() {
+      const lines = [];
+      for await (const { ip, vm_id, nic, mac, hostname, host } of client().allocations.list()) {
+        lines.push([ip, vm_id, nic, mac, hostname, host].filter(Boolean).join(' '));
+      }
+      return lines.sort();
+    },
+    files: (suffix = '') =>
+      fs
+        .readdirSync(runDir, { recursive: true, encoding: 'utf8' })
+        .filter((name) => name.endsWith(suffix))
+        .map((name) => join(runDir, name)),
+  };
+}
+
+describe('the saved responses of config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
+  it('after a loss of data, a start first brings back every NIC of the existing VMs, and no destroyed VM', async (t) => {
+    const site = await makeSite(t);
+    await site.hook('start web web-1', { IPPOOL_MAC: 'auto' });
+    await site.hook('start web web-1', { IPPOOL_NIC: 'eth1' });
+    await site.hook('start stopped');
+    await site.hook('stop stopped');
+    assert.equal((await site.attempt('destroy web 172.16.0.99')).code, 0);
+    const before = await site.pool();
+
+    await site.hook('start kept');
+    await site.hook('destroy kept', { IPPOOL_RELEASE: 'never' });
+    await site.hook(`start ${UUID.toUpperCase()}`);
+    await site.hook(`destroy ${UUID}`);
+    await site.hook('start elsewhere', { IPPOOL_HOST: 'hv2' });
+    await site.hook('start other-service', { IPPOOL_URL: site.client().server });
+    for (const path of [site.runDir, ...site.files()]) assert.equal(fs.statSync(path).mode & 0o077, 0, path);
+    for (const file of site.files('.json')) fs.writeFileSync(join(dirname(file), 'torn,1.json'), '{"created":1,');
+
+    await site.loseData();
+    await site.hook('start new');
+    assert.deepEqual(await site.pool(), [...before, '172.16.0.5 new hv1']);
+  });
+
+  it('if the data is lost between the offer and the allocation, the retry offers again', async (t) => {
+    const site = await makeSite(t);
+    await site.hook('start web');
+    site.handlers.bulk = async (response) => {
+      delete site.handlers.bulk;
+      await site.loseData();
+      response.destroy();
+    };
+    assert.equal(ipIn((await site.attempt('start new')).stdout), '172.16.0.3');
+
+    site.calls.length = 0;
+    site.handlers.offer = (response) => {
+      delete site.handlers.offer;
+      response.writeHead(503).end();
+    };
+    await site.hook('start new');
+    assert.deepEqual(site.calls, ['offer', 'offer', 'bulk']);
+  });
+
+  it("an offer works with an allocator's token, and with a host's own", async (t) => {
+    const site = await makeSite(t);
+    await site.hook('start web');
+    for (const own of [false, true]) {
+      await site.loseData();
+      const admin = await site.client().tokens.create({ name: 'admin', role: 'admin' });
+      const { tokens } = new Client({ server: site.client().server, token: admin.secret });
+      const { secret } = await tokens.create({ name: 'hv1', role: 'allocator', own });
+      assert.equal(await site.hook('start new', { IPPOOL_TOKEN: secret }), '172.16.0.3');
+      await site.hook('destroy new', { IPPOOL_TOKEN: secret });
+    }
+  });
+
+  it("a crashed VM's response undoes neither a release by hand nor a clean-up", async (t) => {
+    const site = await makeSite(t);
+    for (const vm of ['web', 'released', 'reclaimed']) await site.hook(`start ${vm}`);
+    await site.client().ip.release('released');
+    for (let run = 0; run < 2; run++) {
+      await site.client().reconcile({ host: 'hv1', live: ['web'], complete: true, grace_seconds: 0, dry_run: false });
+      await site.hook('start web');
+    }
+    assert.deepEqual(await site.pool(), ['172.16.0.2 web hv1']);
+  });
+
+  it('a VM starts although the offer is refused or hangs, or nothing can be saved', async (t) => {
+    const site = await makeSite(t);
+    const ip = await site.hook('start web');
+    for (const status of [403, 404, 413, 500]) {
+      site.handlers.offer = (response) => response.writeHead(status).end();
+      assert.equal(await site.hook('start web'), ip);
+    }
+
+    site.handlers.offer = () => undefined;
+    const { stdout, stderr } = await site.attempt('start web', { IPPOOL_SECONDS: '1' });
+    assert.equal(ipIn(stdout), ip);
+    assert.match(stderr, /did not take the saved responses/);
+
+    const link = `${site.runDir}-link`;
+    fs.symlinkSync(site.runDir, link);
+    for (const IPPOOL_RUN_DIR of ['/dev/null/run', link]) {
+      site.calls.length = 0;
+      await site.hook('start db', { IPPOOL_RUN_DIR });
+      await site.hook('destroy db', { IPPOOL_RUN_DIR });
+      assert.deepEqual(site.calls, ['bulk', 'release']);
+    }
+  });
+
+  it('a start waits for a release of the same VM that is still retrying', async (t) => {
+    const site = await makeSite(t);
+    await site.hook('start web');
+    site.handlers.release = (response) => response.writeHead(503, { 'Retry-After': '2' }).end();
+    const release = site.hook('destroy web');
+    await until('the release has failed once', () => site.calls.includes('release'));
+    assert.deepEqual(site.files('.json'), []);
+
+    delete site.handlers.release;
+    const [ip] = await Promise.all([site.hook('start web'), release]);
+    assert.deepEqual(site.calls, ['bulk', 'release', 'release', 'bulk']);
+    assert.deepEqual(await site.pool(), [`${ip} web hv1`]);
+  });
+
+  it('a start ends the retries of a release that outlasts its time limit, and does not wait for a killed one', async (t) => {
+    const site = await makeSite(t);
+    site.handlers.release = (response) => response.writeHead(503).end();
+    const release = site.attempt('destroy web');
+    await until('the release has failed once', () => site.calls.includes('release'));
+    const [marker] = site.files('.release');
+    await site.hook('start web', { IPPOOL_SECONDS: '1' });
+    assert.match((await release).stderr, /web is starting again/);
+
+    // That process has ended, so this is what kill -9 would have left.
+    fs.writeFileSync(marker, '');
+    await site.hook('start web', { IPPOOL_SECONDS: '86400' });
+    assert.deepEqual(site.files('.release'), []);
+  });
+
+  it('the hook offers, replaces, and removes the files of format 1, unless they are from an earlier boot', async (t) => {
+    const site = await makeSite(t);
+    const install = (bootId: string) =>
+      fs.cpSync(FIXTURE, join(site.runDir, `hv1@${bootId}`, encodeURIComponent(site.url)), { recursive: true });
+    const started = '172.16.0.2 new hv1';
+    install(UUID);
+    await site.hook('start new');
+    assert.deepEqual(await site.pool(), [started]);
+
+    fs.rmSync(site.runDir, { recursive: true });
+    install(fs.readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim());
+    await site.client().networks.add({ name: 'six', cidr: 'fd00:9::/64' });
+    await site.hook('start web');
+    assert.deepEqual(await site.pool(), [
+      started,
+      '172.16.0.3 web 52:54:00:00:00:01 web-1 hv1',
+      '172.16.0.4 web eth1 hv1',
+      `172.16.0.5 ${UUID} hv1`,
+      `fd00:9::1 ${UUID} hv1`,
+    ]);
+    assert.equal(site.files('.json').length, 3);
+
+    for (const vm of ['web', UUID]) await site.hook(`destroy ${vm}`);
+    assert.deepEqual(site.files('.json'), []);
+  });
+});
