@@ -17,7 +17,12 @@ rm -r "vms/$vm"
 
 # With host, ippool keeps the address if another host has taken the VM over.
 query=$(jq -rn --arg host "$host" '@uri "network=*&host=\($host)"')
-request DELETE "ip/release/$vm?$query" || case $code in
+release() {
+  # Between two attempts, a VM with this ID may have started.
+  [ -d "vms/$vm" ] || request DELETE "ip/release/$vm?$query"
+}
+
+retry release || case $code in
   allocation_not_found) ;; # An earlier attempt may have succeeded.
   host_mismatch) echo "$vm has moved to another host, and keeps its address." ;;
   *) fail "$(from_reply .error)" ;;

@@ -24,7 +24,24 @@ last_ip=$(jq -r .ip "$saved" 2>/dev/null) || last_ip=''
 body=$(jq -n --arg vm "$vm" --arg host "$host" --arg ip "$last_ip" \
   --argjson take_over "$take_over" '{vm_id: $vm, host: $host, mac: "auto",
     take_over: $take_over} + if $ip == "" then {} else {ip: $ip} end')
-request POST ip/allocate "$body" || case $code in
+
+# The list goes first, also in a retry: if ippool has lost its data, it would
+# otherwise hand out a running VM's address. A refused list stops no start, and
+# neither does the rate limit of lists, which is lower than that of allocations.
+list_and_allocate() {
+  if send_list "$host"; then
+    print_changes >&2
+  elif failed_temporarily && [ "$code" != rate_limited ] &&
+    ! is_last_attempt; then
+    return 1
+  else
+    reason=$(from_reply .error 2>/dev/null) || reason=''
+    warn "ippool did not accept the list of VMs: ${reason:-no response}"
+  fi
+  request POST ip/allocate "$body"
+}
+
+retry list_and_allocate || case $code in
   host_mismatch) fail "$(from_reply .error) (start-vm.sh $vm --take-over)" ;;
   pool_exhausted)
     fail 'The pool is full. Delete VMs that you no longer need, or grow it:' \
@@ -41,7 +58,8 @@ from_reply tojson >"$saved.new"
 sync "$saved.new"
 mv "$saved.new" "$saved"
 
-request GET "vms/$vm/config?format=kernel-ip" || fail "$(from_reply .error)"
+retry request GET "vms/$vm/config?format=kernel-ip" ||
+  fail "$(from_reply .error)"
 network=$reply
 tap=tap$(echo "$mac" | tr -d :)
 qemu-system-x86_64 -daemonize -display none -m 512 -pidfile "vms/$vm/pid" \

@@ -4,22 +4,36 @@ import { link, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 
+const chosen = process.env.IPPOOL_HOST ?? '';
+
 /**
- * Returns the name under which ippool records the VMs of a folder, and creates it on first use. It is stored with the VMs, so a new
- * container keeps it. Its random part makes it differ for each copy of this program.
+ * Stores the name under which ippool records the VMs of a folder, unless it has one. A new container thus keeps the name. It is
+ * IPPOOL_HOST, or else has a random part, which makes it differ for each copy of this program.
  */
+export async function createHostName(folder: string): Promise<void> {
+  const file = join(folder, '.host');
+  if (existsSync(file)) return;
+
+  const suffix = randomBytes(4).toString('hex');
+  const draft = `${file}.${suffix}`;
+  const name = chosen || `${hostname()}-${suffix}`;
+  await mkdir(folder, { recursive: true });
+  await writeFile(draft, `${name}\n`, { flush: true });
+
+  // If two processes get here at once, link lets only one of them choose the name.
+  await link(draft, file).catch((error: unknown) => {
+    if (!existsSync(file)) throw error;
+  });
+  await rm(draft);
+}
+
 export async function loadHostName(folder: string): Promise<string> {
   const file = join(folder, '.host');
-  if (!existsSync(file)) {
-    const suffix = randomBytes(4).toString('hex');
-    const draft = `${file}.${suffix}`;
-    await mkdir(folder, { recursive: true });
-    await writeFile(draft, `${hostname()}-${suffix}\n`, { flush: true });
-    // If two processes get here at once, link lets only one of them choose the name.
-    await link(draft, file).catch((error: unknown) => {
-      if (!existsSync(file)) throw error;
-    });
-    await rm(draft);
-  }
-  return (await readFile(file, 'utf8')).trim();
+  // The list of a folder that is not mounted is empty. That is harmless under a new random name, but would release IPPOOL_HOST's VMs.
+  if (chosen && !existsSync(file)) throw new Error(`${file} is missing. Start a VM first, or mount its folder.`);
+  await createHostName(folder);
+
+  const name = (await readFile(file, 'utf8')).trim();
+  if (chosen && chosen !== name) console.warn(`IPPOOL_HOST is ignored, because ${file} names the host ${name}.`);
+  return name;
 }

@@ -23,23 +23,13 @@ export async function boot(id: string, allocation: Allocation): Promise<void> {
 
   const tap = `tap${mac.replaceAll(':', '')}`;
   const netmask = [24, 16, 8, 0].map((shift) => ((2 ** 32 - 2 ** (32 - prefix_length)) >>> shift) & 255).join('.');
-  await run('qemu-system-x86_64', [
-    '-daemonize',
-    '-display',
-    'none',
-    '-m',
-    '512',
-    '-pidfile',
-    fileOf(id, 'pid'),
-    '-kernel',
-    join(HERE, 'vmlinuz'),
-    '-initrd',
-    join(HERE, 'initrd.cpio'),
-    '-append',
-    `quiet ip=${ip}::${gateway ?? ''}:${netmask}:::off`,
-    '-nic',
-    `tap,ifname=${tap},script=no,downscript=no,model=virtio-net-pci,mac=${mac}`,
-  ]);
+  const options = [
+    ['-daemonize', '-display', 'none', '-m', '512', '-pidfile', fileOf(id, 'pid')],
+    ['-kernel', join(HERE, 'vmlinuz'), '-initrd', join(HERE, 'initrd.cpio')],
+    ['-append', `quiet ip=${ip}::${gateway ?? ''}:${netmask}:::off`],
+    ['-nic', `tap,ifname=${tap},script=no,downscript=no,model=virtio-net-pci,mac=${mac}`],
+  ];
+  await run('qemu-system-x86_64', options.flat());
   await run('ip', ['link', 'set', tap, 'master', 'br0', 'up']);
 }
 
@@ -58,13 +48,15 @@ export async function find(id: string): Promise<Allocation | undefined> {
 }
 
 /** Returns the allocations of all VMs, including stopped ones. It must throw if it fails: an empty list says that all VMs are gone. */
-export async function list(): Promise<Allocation[]> {
-  const allocations: Allocation[] = [];
+export async function list(): Promise<(Allocation & { running: boolean })[]> {
+  const vms = [];
   for (const name of await readdir(FOLDER)) {
-    const allocation = name.endsWith('.json') && (await find(name.slice(0, -'.json'.length)));
-    if (allocation) allocations.push(allocation);
+    if (!name.endsWith('.json')) continue;
+    const id = name.slice(0, -'.json'.length);
+    const allocation = await find(id);
+    if (allocation) vms.push({ ...allocation, running: (await pidOf(id)) !== undefined });
   }
-  return allocations;
+  return vms;
 }
 
 function fileOf(id: string, extension: string): string {

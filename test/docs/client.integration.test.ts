@@ -5,14 +5,16 @@ import { once } from 'node:events';
 import { cpSync, mkdirSync, readdirSync, readlinkSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import { forward } from '../config-files/hook-run.ts';
 import { discard, evidenceFolder } from '../support/evidence.ts';
 import { LIMIT_MS } from '../support/limit.ts';
 import { freePorts } from '../support/programs/etcd.ts';
 import { startServer } from '../support/server.ts';
+import { sized } from '../support/size.ts';
 import { until } from '../support/until.ts';
 
 const PAGE = 'docs/guides/client.md';
@@ -123,8 +125,8 @@ describe(PAGE, () => {
       churn.stderr.on('data', (text) => (errors += text));
       const closed = once(churn, 'close');
       const progress = async () => {
-        const goal = lives + 100;
-        await until('100 more VMs have come and gone', () => lives >= goal || churn.exitCode !== null);
+        const goal = lives + sized(50, 100);
+        await until('more VMs have come and gone', () => lives >= goal || churn.exitCode !== null);
         assert.equal(churn.exitCode, null, errors);
       };
       for (let kills = 0; kills < 5; kills++) await progress().then(restart);
@@ -173,6 +175,28 @@ describe(PAGE, () => {
     } finally {
       await server.kill('SIGKILL');
     }
+  });
+
+  it('the orchestrator sends its list before each attempt to allocate, and starts a VM although the list is refused', async (t) => {
+    const ippool = await startServer({ args: ['--memory'] });
+    t.after(() => ippool.kill('SIGKILL'));
+    const calls: string[] = [];
+    const failures = [503, undefined, 503, 403];
+    const proxy = createServer((request, response) => {
+      calls.push(basename(request.url!));
+      const status = failures.shift();
+      if (status) response.writeHead(status).end();
+      else forward(ippool.url, request, response);
+    });
+    await once(proxy.listen(0, '127.0.0.1'), 'listening');
+    t.after(() => proxy.close().closeAllConnections());
+
+    // ippool has lost this VM.
+    const { folder, main } = makeHost(t, `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`);
+    symlinkSync(JSON.stringify({ vm_id: 'web1', ip: '172.16.0.2' }), join(folder, 'vms/172.16.0.2'));
+    await main('start', 'web2');
+    assert.deepEqual(calls, ['reconcile', 'reconcile', 'allocate', 'reconcile', 'allocate']);
+    assert.deepEqual(readdirSync(join(folder, 'vms')), ['172.16.0.2', '172.16.0.3']);
   });
 
   it('the orchestrator repeats a request that the server accepts but never answers', async (t) => {

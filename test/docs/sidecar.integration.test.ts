@@ -54,10 +54,24 @@ async function stopVm(host: Host, vm: string): Promise<void> {
   await host.machine.until(`! grep -qs qemu /proc/${pid}/cmdline`);
 }
 
-async function loseData(host: Host): Promise<void> {
+async function loseData(host: Host, flags = ''): Promise<void> {
   await host.crash();
   await host.run('rm -r ippool-data');
-  await host.serve('ippool serve');
+  await host.serve(`ippool serve ${flags}`);
+}
+
+/** Serves with TLS, and returns shell that exports a token as the production checklist creates it. */
+async function serveForProduction(host: Host): Promise<string> {
+  const [create] = /ippool token create hv-1 .*--quiet/.exec(pageText('docs/operate/production.md'))!;
+  const url = 'https://127.0.0.1:8443';
+  const ca = join(host.machine.folder, 'production/tls/ca.pem');
+  await host.machine.start('ippool serve --data production --port 8443 --tls-auto', 'production.log');
+  await host.machine.until(`curl -sf --cacert ${ca} ${url}/readyz`);
+
+  const settings = `export IPPOOL_URL=${url} IPPOOL_SERVER=${url} IPPOOL_CACERT=${ca} NODE_EXTRA_CA_CERTS=${ca}`;
+  const token = await host.run(`${settings}; ippool token create admin --role admin --quiet > admin.token
+    IPPOOL_TOKEN=$(cat admin.token) ${create}`);
+  return `${settings} IPPOOL_HOST=hv-1 IPPOOL_TOKEN=${token.trim()}`;
 }
 
 const skip = missingQemu() || missingTools({ iptables: 'iptables', jq: 'jq' });
@@ -73,31 +87,39 @@ describe(PAGE, { skip }, () => {
     // Two of the script's four VMs have leaked, and two have no readable response. `other` has the host name that the hooks send.
     await host.run(`for vm in db1 db2 db3 db4; do ippool allocate --vm $vm --host $(cat vms/.host); done
       ippool allocate --vm other --host $(uname -n)
-      mkdir vms/db1 vms/db2; echo '{"vm_id":' > vms/db2/allocation.json`);
+      mkdir vms/db1 vms/db2 vms/lost+found; touch vms/notes.txt; echo '{"vm_id":' > vms/db2/allocation.json`);
     assert.equal(await host.run('./clean-up.sh 2>&1; ./clean-up.sh 2>&1'), '');
     await host.crash();
     await host.serve(serve);
-    await host.run("sed -i 's/complete: true/&, grace_seconds: 0/' clean-up.sh");
+    await host.run("sed -i 's/complete: true/&, grace_seconds: 0/' common.sh");
     assert.match(await host.run('./clean-up.sh'), /^Released \S+ of db3\nReleased \S+ of db4\n$/);
 
-    assert.match(await failure(host, 'mv vms unmounted; mkdir vms; ./clean-up.sh'), /vms\/\.host is missing/);
+    assert.match(
+      await failure(host, 'mv vms unmounted; mkdir vms; IPPOOL_HOST=$(cat unmounted/.host) ./clean-up.sh'),
+      /vms\/\.host is missing/,
+    );
     const marked = "ippool list --json | jq -r '.[] | .vm_id + .missing_since' | sort";
     assert.equal(await host.run(marked), 'db1\ndb2\nother\n');
-    await host.run('mv unmounted/.host vms; ./clean-up.sh; ./clean-up.sh');
+    await host.run('mv unmounted/.host unmounted/lost+found vms; ./clean-up.sh; ./clean-up.sh');
     assert.equal(await host.run(marked), 'other\n');
   });
 
-  it('on a full pool, start-vm.sh fails after one request, and names a remedy that works', async (t) => {
+  it('on a full pool, start-vm.sh fails after one attempt, and names a remedy that works, as does clean-up.sh after a loss of data', async (t) => {
     const host = await makeHost(t);
     await addBridge(host);
     await host.serve('ippool serve --network 172.16.0.0/30 --gateway 172.16.0.1');
     await host.run('ippool allocate --vm first');
 
     const stderr = await failure(host, 'sh -x start-vm.sh web1');
-    assert.equal(stderr.match(/\+ curl /g)?.length, 1, stderr);
+    assert.equal(stderr.match(/curl .*allocate/g)?.length, 1, stderr);
     await failure(host, 'test -e vms/web1');
     const [, remedy] = /^The pool is full\..*: (ippool .*)$/m.exec(stderr) ?? assert.fail(stderr);
     await host.run(`${remedy.replace('CIDR', '172.16.0.0/24')}; ./start-vm.sh web1`);
+
+    await loseData(host, '--network 172.16.0.0/30 --gateway 172.16.0.1');
+    const problem = await failure(host, './clean-up.sh');
+    const [advice] = /ippool network [^,"`]*/.exec(problem) ?? assert.fail(problem);
+    assert.match(await host.run(`${advice}; ./clean-up.sh`), /Restored \S+ of web1/);
   });
 
   it('the scripts work despite connection resets, an http_proxy variable, another working folder, and a killed VM', async (t) => {
@@ -130,7 +152,22 @@ describe(PAGE, { skip }, () => {
       [ "$(curl -sS --oauth2-bearer $IPPOOL_TOKEN localhost:8081/api/v1/allocations)" = '[]' ]`);
   });
 
-  it('a copy of the scripts refuses a VM of another host until it takes it over, and a renamed host keeps its VMs', async (t) => {
+  it("the scripts work with the production checklist's token, and a token that may send no list stops no start", async (t) => {
+    const host = await makeHost(t);
+    await addBridge(host);
+    const settings = await serveForProduction(host);
+    const run = (lines: string) => host.run(`exec 2>&1; ${settings}; ${lines}`);
+    assert.match(
+      await run('./start-vm.sh web1; ./clean-up.sh; ./delete-vm.sh web1'),
+      /^Started web1 .*\nDeleted web1\n$/,
+    );
+    assert.match(await run('IPPOOL_HOST=hv-2 ./clean-up.sh'), /IPPOOL_HOST is ignored, .* hv-1/);
+
+    const plain = 'IPPOOL_TOKEN=$(cat admin.token) ippool token create plain --role allocator --quiet';
+    assert.match(await run(`IPPOOL_TOKEN=$(${plain}) ./start-vm.sh web2`), /did not accept the list.*\nStarted web2/);
+  });
+
+  it('a copy of the scripts refuses a VM of another host until it takes it over, a renamed host keeps its VMs, and a VM on both hosts is reported', async (t) => {
     const host = await makeHost(t);
     await addBridge(host);
     await host.serve('ippool serve');
@@ -146,6 +183,12 @@ describe(PAGE, { skip }, () => {
     await stopVm(host, 'web1');
     assert.match(await host.run('hv2/start-vm.sh web1 --take-over; ./delete-vm.sh web1'), /keeps its address/);
     assert.equal(await poolOf(host), before.replace(/\S+\n/, await host.run('cat hv2/vms/.host')));
+    const lists = 'for round in 1 2; do ./clean-up.sh; hv2/clean-up.sh; done';
+    await host.run(lists);
+
+    // This time, the guest still runs on the other host. Both hosts share a kernel, so their taps need different names.
+    await host.run("sed -i 's/^tap=tap/tap=two/' start-vm.sh; ./start-vm.sh web1 --take-over");
+    assert.match(await failure(host, `set -e; ${lists}`), /^(?=.*web1).*172\.16\.0\.2/m);
   });
 
   it('after a loss of data, clean-up.sh brings the addresses back, and fails for as long as two VMs share one', async (t) => {
@@ -157,14 +200,13 @@ describe(PAGE, { skip }, () => {
     const before = await poolOf(host);
 
     await loseData(host);
-    await host.run('./start-vm.sh web3');
-    assert.match(await host.run('./clean-up.sh'), /^Restored \S+ of web1\nRestored \S+ of web2\n$/);
+    assert.match(await host.run('./clean-up.sh'), /^(?:Restored \S+ of web\d\n){3}$/);
     assert.equal(await poolOf(host), before);
 
     await loseData(host);
     await host.run('ippool allocate --vm early');
     assert.match(await failure(host, './clean-up.sh'), /^(?=.*web1)(?=.*early).*172\.16\.0\.2/);
-    assert.match(await failure(host, './clean-up.sh'), /Stop web1, and start it/);
+    assert.match(await failure(host, './clean-up.sh'), /stop web1, and start it/);
     await stopVm(host, 'web1');
     assert.match(await host.run('./start-vm.sh web1; ./clean-up.sh'), /ip=172\.16\.0\.5:/);
 
@@ -173,12 +215,41 @@ describe(PAGE, { skip }, () => {
     assert.match(await failure(host, './clean-up.sh'), /^Cannot restore 172\.16\.0\.5 of web1: /m);
   });
 
+  it('start-vm.sh first brings back what a loss of data or a wrong release has taken from a running VM', async (t) => {
+    const host = await makeHost(t);
+    await addBridge(host);
+    await host.serve('ippool serve');
+    await host.run('./start-vm.sh web1');
+
+    // The first allocation waits until the data is lost, and then fails, so only a repeated list can help.
+    const once = 'if mkdir waiting 2>/dev/null; then until [ -e resume ]; do sleep 0.1; done; exit 7; fi';
+    host.install('curl', `sh -c 'case $* in */allocate) ${once} ;; esac; exec /usr/bin/curl "$@"' curl`);
+    const started = host.run('./start-vm.sh web2');
+    await host.machine.until('test -e waiting');
+    await loseData(host);
+    await host.run('touch resume');
+    assert.match(await started, /^Started web2 with ip=172\.16\.0\.3:/);
+
+    await stopVm(host, 'web2');
+    await host.run('ippool release --vm web1; ippool release --vm web2');
+    assert.match(await host.run('./start-vm.sh web3 2>&1'), /^Restored 172\.16\.0\.2 of web1\nStarted web3/);
+
+    // A release fails, and the VM starts again before the retry.
+    host.install('curl', `sh -c 'case $* in *DELETE*) ${once} ;; esac; exec /usr/bin/curl "$@"' curl`);
+    await host.run('rm -r waiting resume');
+    const deleted = host.run('./delete-vm.sh web1');
+    await host.machine.until('test -e waiting');
+    await host.run('./start-vm.sh web1; touch resume');
+    await deleted;
+    assert.match(await poolOf(host), /^web1 172\.16\.0\.2 /);
+  });
+
   it("the backup guide's line for a single VM records its MAC, and lets its host's list release it", async (t) => {
     const host = await makeHost(t);
     await host.serve('ippool serve');
     await host.run(shellBlocks('docs/operate/backup.md', '## After a restore')[0].join('\n'));
     assert.equal(await poolOf(host), 'vm-4711 172.16.0.7 52:54:00:12:34:56 hv1\n');
-    await host.run(`mkdir vms; echo hv1 > vms/.host; sed -i 's/complete: true/&, grace_seconds: 0/' clean-up.sh
+    await host.run(`mkdir vms; echo hv1 > vms/.host; sed -i 's/complete: true/&, grace_seconds: 0/' common.sh
       ./clean-up.sh; ./clean-up.sh`);
     assert.equal(await poolOf(host), '');
   });
@@ -202,6 +273,8 @@ describe('examples/typescript under QEMU', { skip }, () => {
     assert.match(await failure(host, `${main} start ${id}`), /already running/);
     const before = await poolOf(host);
 
+    assert.match(await host.run(`ippool release --vm ${id}; ${main} clean-up`), /Restored 172\.16\.0\.2/);
+
     await loseData(host);
     await host.machine.start(`${main} watch`, 'watch.log');
     await host.machine.until(`grep 'Restored 172.16.0.2 of ${id}' watch.log`);
@@ -209,6 +282,12 @@ describe('examples/typescript under QEMU', { skip }, () => {
 
     await host.run(`${main} destroy ${id}; ! ip link | grep tap02`);
     assert.equal((await poolOf(host)) + (await host.run('ls vms')), '');
+
+    // A second copy has the production checklist's token.
+    const inCopy = `${await serveForProduction(host)}; cd hv-1`;
+    await host.run('mkdir hv-1; cp *.ts vmlinuz initrd.cpio hv-1');
+    assert.match(await failure(host, `${inCopy}; ${main} clean-up`), /\.host is missing/);
+    assert.equal(await host.run(`exec 2>&1; ${inCopy}; ${main} start web1; ${main} destroy web1`), '');
   });
 });
 

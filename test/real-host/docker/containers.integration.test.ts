@@ -12,6 +12,7 @@ import { Site } from './site.ts';
 const PAGE = 'docs/operate/container.md';
 const SIDECAR = 'docs/start/sidecar.md';
 const [BUILD, RUN] = unwrappedText('README.md').match(/^docker (?:build|run) .*/gm)!;
+const LOSE_VOLUME = ['docker rm --force ippool', 'docker volume rm ippool-data', RUN];
 const INSTALL = shellBlocks('docs/start/install.md', '## Run the container', 'shell');
 const TLS = shellBlocks('docs/operate/certificates.md', '## In a container', 'shell');
 const [BACK_UP, RESTORE, UPGRADE, [MOVE], RESTORE_CLUSTER, [UPGRADE_CLUSTER]] = [
@@ -76,7 +77,7 @@ describe('ippool under Docker', { skip: missingDockerHost() }, () => {
     await site.assertPool(ONE_VM);
   });
 
-  it("after the volume is deleted while the shell example's VMs run, its timer alone brings the pool back", async (t) => {
+  it("after the volume is deleted while the shell example's VMs run, its timer alone brings the pool back, and so does the next start", async (t) => {
     const [bridge, firewall] = shellBlocks(SIDECAR, '## 3. Boot the guest');
     const [copy] = shellBlocks(SIDECAR, '## 3. Boot the guest', 'shell');
     const [timer] = shellBlocks(SIDECAR, '## 5. Clean up after a crash', 'shell');
@@ -105,13 +106,29 @@ describe('ippool under Docker', { skip: missingDockerHost() }, () => {
     await site.host.until(ping);
     const before = await site.run(pool);
 
-    await site.run('docker rm --force ippool', 'docker volume rm ippool-data', RUN);
+    await site.run(...LOSE_VOLUME);
     await site.host.until(`[ "$(${pool})" = ${quoted(before.trim())} ]`);
     await site.host.until('journalctl --unit vms-clean-up | grep "Restored 172.16.0.4 of web2"');
     await site.host.until(ping);
     await site.allocate('vm-2');
     await site.allocate('vm-3');
     await site.assertPool({ web1: '172.16.0.3', web2: '172.16.0.4', 'vm-2': '172.16.0.2', 'vm-3': '172.16.0.5' });
+
+    // Without the timer, two VMs start while the new container is still starting.
+    await site.run(
+      'systemctl stop vms-clean-up.timer vms-clean-up.service',
+      "sed -i 's/-daemonize/& -S/' /opt/vms/start-vm.sh",
+    );
+    await site.run(...LOSE_VOLUME, '/opt/vms/start-vm.sh web3', '/opt/vms/start-vm.sh web4');
+    await site.assertPool({ web1: '172.16.0.3', web2: '172.16.0.4', web3: '172.16.0.2', web4: '172.16.0.5' });
+  });
+
+  it("after the volume is deleted, a VM that the generic hook starts at once gets no other VM's address", async () => {
+    const start = (vm: string) => `IPPOOL_SECONDS=300 config/vm-hook.sh start ${vm}`;
+    await site.run(BUILD, RUN, start('web1'), start('web2'));
+
+    assert.match(await site.run(...LOSE_VOLUME, start('web3')), /^IP='172\.16\.0\.4'$/m);
+    await site.assertPool({ web1: '172.16.0.2', web2: '172.16.0.3', web3: '172.16.0.4' });
   });
 
   it("the manual's line carries a pool from docker run to Compose, so that the next VM gets another address", async () => {
