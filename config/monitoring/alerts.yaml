@@ -182,19 +182,20 @@ groups:
           runbook_url: file:///usr/local/lib/node_modules/ippool/docs/operate/runbooks.md#ippooldnsnamesfail
 
       # The errors and warnings of `ippool status` that no alert above covers. To switch a code off, add it to the first list.
-      # critical_drift is usually a device at a free address, which ippool avoids by itself.
+      # critical_drift counts only if networks overlap or differ. Otherwise it is a device at a free address, which ippool avoids.
       - alert: IppoolProblem
         expr: |
           max without (instance, pod) (
             ippool_problems{
               severity!="note",
-              code!~"critical_drift",
               code!~"networks_full|networks_nearly_full|pools_full|vms_missing",
               code!~"hosts_offline|hosts_not_in_step|port_filter|database_nearly_full"
             }
             unless (
               ippool_problems{code="address_conflict"}
                 and on (job, instance) ippool_drift{kind="mac_mismatch"} > 0
+              or ippool_problems{code="critical_drift"}
+                unless on (job, instance) ippool_drift{kind=~"overlap|cidr_mismatch"} > 0
               or ippool_problems{code="dns_fault"}
                 and on (job, instance) (ippool_dns_lag_seconds > 120 or ippool_dns_failed_names > 0)
               or ippool_problems{code=~"member_unhealthy|cluster_unknown"}

@@ -29,6 +29,12 @@ type Site = Awaited<ReturnType<typeof start>>;
 
 const cloneMac = ({ client }: Site) => client.allocations.create({ network: 'default', vm_id: 'clone', mac: macOf(1) });
 
+async function addOverlap({ client, run }: Site) {
+  const resources = [{ kind: 'subnet' as const, id: 'half', network: 'vpc', cidrs: ['10.9.0.0/25'] }];
+  await client.discovery.push({ provider: 'cloud', listings: [{ kind: 'subnet', complete: true, resources }] });
+  await run('drift list');
+}
+
 const CASES: [what: string, cause: (site: Site) => Promise<unknown>, listed: string[], alerts: string[]][] = [
   ['a healthy site', ({ list }) => list('hv2', 'alder'), [], []],
   [
@@ -50,6 +56,7 @@ const CASES: [what: string, cause: (site: Site) => Promise<unknown>, listed: str
     ['vms_on_unknown_host'],
     ['IppoolProblem vms_on_unknown_host'],
   ],
+  ["a provider's subnet that overlaps a network", addOverlap, ['critical_drift'], ['IppoolProblem critical_drift']],
   ['a device at a free address', ({ run }) => observeLease(run, '172.16.0.9', macOf(7)), ['critical_drift'], []],
 ];
 
