@@ -18,8 +18,8 @@ export const ROOM_LIMITS = {
 
 /** The fields in which the API reports the room in a network or a pool. A service before 0.8.0 sends none of them. */
 export interface ReportedRoom {
-  readonly fits?: number | string;
-  readonly limited_by?: keyof typeof ROOM_LIMITS;
+  readonly fits?: number | string | undefined;
+  readonly limited_by?: keyof typeof ROOM_LIMITS | undefined;
   readonly full_percent?: number;
 }
 

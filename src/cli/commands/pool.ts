@@ -7,45 +7,61 @@ import type { Flag } from '../parse/flag.ts';
 import { defined, type Input } from '../parse/input.ts';
 import { changeNetwork } from '../actions/change-network.ts';
 import { IGNORE_FLAG, removeEach } from '../actions/remove.ts';
-import type { ListLayout } from '../output/table.ts';
-import { viewFlags } from '../output/view.ts';
+import type { ListLayout, OutputColumn } from '../output/table.ts';
+import { readableCount } from '../output/count.ts';
+import { sortColumnsOf, viewFlags } from '../output/view.ts';
+import { LIMIT_COLUMN } from '../views/room-columns.ts';
+import type { ReportedRoom } from '../../api/wording/room.ts';
 
 const STRATEGIES = ['round-robin', 'lowest', 'random'] as const;
 
 type Pool = NonNullable<Network['pools']>[number];
 type PoolRequest = NonNullable<NetworkChange['pools']>[number];
 /** A pool as the command line shows it. */
-type Row = Pool & {
-  readonly network: string;
-  readonly network_id: string;
-  readonly allocated: number | string;
-  readonly total: number | string;
-};
+type Row = Pool &
+  ReportedRoom & {
+    readonly network: string;
+    readonly network_id: string;
+    readonly allocated: number | string;
+    readonly total: number | string;
+  };
 
 const ttlText = ({ min_ttl, ttl, max_ttl }: Pool) =>
   [min_ttl && `at least ${min_ttl} s`, ttl && `${ttl} s`, max_ttl && `at most ${max_ttl} s`].filter(Boolean).join(', ');
+
+const COLUMNS: readonly OutputColumn<Row>[] = [
+  { name: 'name', head: 'Name', rank: 1, cell: ({ name }) => name },
+  { name: 'range', head: 'Range', rank: 2, cell: ({ range }) => range },
+  {
+    name: 'network',
+    head: 'Network',
+    rank: 4,
+    shrinksTo: 18,
+    wraps: true,
+    cell: ({ network }) => network,
+    named: (row, names) => names.describe(row.network_id, row.network),
+  },
+  { name: 'used', head: 'Used', rank: 3, cell: ({ allocated, total }) => `${allocated} of ${total}` },
+  { name: 'purpose', head: 'Purpose', rank: 5, shrinksTo: 12, cell: ({ purpose = '' }) => purpose },
+  { name: 'strategy', head: 'Strategy', rank: 7, cell: ({ strategy = '' }) => strategy },
+  { name: 'lease', head: 'Lease', rank: 6, cell: ttlText },
+];
+
+const FREE: OutputColumn<Row> = {
+  name: 'fits',
+  head: 'Free',
+  rank: 4,
+  right: true,
+  cell: ({ fits = '', allocated }) => readableCount(fits, allocated),
+  exact: ({ fits = '' }) => String(fits),
+};
 
 const POOLS: ListLayout<Row> = {
   none: 'No pools found.',
   nameOf: ({ name }) => name,
   jsonOf: (row) => ({ ...row, network_id: undefined }),
-  columns: [
-    { name: 'name', head: 'Name', rank: 1, cell: ({ name }) => name },
-    { name: 'range', head: 'Range', rank: 2, cell: ({ range }) => range },
-    {
-      name: 'network',
-      head: 'Network',
-      rank: 4,
-      shrinksTo: 18,
-      wraps: true,
-      cell: ({ network }) => network,
-      named: (row, names) => names.describe(row.network_id, row.network),
-    },
-    { name: 'used', head: 'Used', rank: 3, cell: ({ allocated, total }) => `${allocated} of ${total}` },
-    { name: 'purpose', head: 'Purpose', rank: 5, shrinksTo: 12, cell: ({ purpose = '' }) => purpose },
-    { name: 'strategy', head: 'Strategy', rank: 7, cell: ({ strategy = '' }) => strategy },
-    { name: 'lease', head: 'Lease', rank: 6, cell: ttlText },
-  ],
+  columns: COLUMNS,
+  terminal: { usual: COLUMNS.toSpliced(4, 0, FREE, LIMIT_COLUMN), others: [] },
 };
 
 const FLAGS: readonly Flag[] = [
@@ -149,7 +165,7 @@ export const poolList: Command = {
   aliases: ['pool ls', 'pools'],
   group: 'Networks',
   help: 'List the pools of networks, and how full they are',
-  flags: [{ ...NETWORK_FLAG, help: 'Only in this network' }, VRF_FLAG, ...viewFlags(POOLS.columns)],
+  flags: [{ ...NETWORK_FLAG, help: 'Only in this network' }, VRF_FLAG, ...viewFlags(sortColumnsOf(POOLS))],
   examples: ['pool list -n vms'],
   missingFolder: 'empty',
   run: async ({ input, out, client }) => {
@@ -172,8 +188,21 @@ export const poolList: Command = {
 async function rowsOf(networks: Client['networks'], { id, name, cidr, pools = [] }: Network): Promise<Row[]> {
   const stats = await networks.stats(id);
   return pools.map((pool) => {
-    const { allocated_ips = 0, total_ips = 0 } = stats.pools?.find((other) => other.name === pool.name) ?? {};
-    return { ...pool, network: name === '' ? cidr : name, network_id: id, allocated: allocated_ips, total: total_ips };
+    const {
+      allocated_ips = 0,
+      total_ips = 0,
+      fits,
+      limited_by,
+    } = stats.pools?.find((other) => other.name === pool.name) ?? {};
+    return {
+      ...pool,
+      network: name === '' ? cidr : name,
+      network_id: id,
+      allocated: allocated_ips,
+      total: total_ips,
+      fits,
+      limited_by,
+    };
   });
 }
 

@@ -9,6 +9,13 @@ const CRITICAL = 95;
 /** Returns a row's released counts. `available` stands in for `fits` if the service is older than 0.8.0. */
 type CountsOf<T> = (row: T) => Readonly<Record<'allocated' | 'available', number | string>>;
 
+export const LIMIT_COLUMN: OutputColumn<ReportedRoom> = {
+  name: 'limited_by',
+  head: 'Limited by',
+  rank: 6,
+  cell: ({ limited_by = 'addresses' }) => ROOM_LIMITS[limited_by],
+};
+
 /** Replaces the columns of available addresses and of utilization with what new VMs would find. `-o wide` still shows them. */
 export function showingRoom<T extends ReportedRoom & { readonly utilization_percent: number }>(
   columns: readonly OutputColumn<T>[],
@@ -24,12 +31,6 @@ export function showingRoom<T extends ReportedRoom & { readonly utilization_perc
     cell: (row) => readableCount(fitsOf(row), countsOf(row).allocated),
     exact: (row) => String(fitsOf(row)),
   };
-  const limit: OutputColumn<T> = {
-    name: 'limited_by',
-    head: 'Limited by',
-    rank: 6,
-    cell: ({ limited_by = 'addresses' }) => ROOM_LIMITS[limited_by],
-  };
   const full: OutputColumn<T> = {
     name: 'full_percent',
     head: 'Full',
@@ -43,7 +44,7 @@ export function showingRoom<T extends ReportedRoom & { readonly utilization_perc
   const instead: Partial<Record<string, OutputColumn<T>[]>> = {
     available: [fits],
     available_ips: [fits],
-    utilization_percent: [full, limit],
+    utilization_percent: [full, LIMIT_COLUMN],
   };
   return {
     usual: columns.flatMap((column) => instead[column.name] ?? column),

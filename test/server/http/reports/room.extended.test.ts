@@ -69,6 +69,15 @@ describe('how many VMs fit', () => {
     assert.match((await run('stats lan --free')).stdout, /: 10\.9\.0\.3-10\.9\.0\.8, 10\.9\.0\.10-10\.9\.0\.254\n/);
   });
 
+  it('in a terminal, "pool list" shows how many VMs fit into each pool, and what limits that', async (t) => {
+    const { must, lease, run } = await startRoomSite(t);
+    await must('pool add web --range 10.9.0.101-10.9.0.150', 'allocate -k 2 --pool web');
+    await lease(ipsFrom(106, 45));
+
+    assert.match((await run('pool list', 120)).stdout, / 2 of 50 +3 +unknown devices\n/);
+    assert.match((await run('pool list')).stdout, / Used +Purpose /);
+  });
+
   it('a static address counts as allocated, and not again as withheld', async (t) => {
     const site = await startRoomSite(t);
     await HEALTHY_SITES['static addresses of guests'].build(site);
