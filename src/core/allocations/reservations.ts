@@ -40,7 +40,7 @@ export interface LocatedReservation {
 /** The VMs that have addresses inside a reservation. */
 export interface VmsInside {
   readonly count: number;
-  /** The first of those that the caller may see, each with its lowest address there. */
+  /** The first of those whose IDs the caller may see, each with its lowest address there. */
   readonly first: { vm_id: string; ip: string }[];
 }
 
@@ -128,11 +128,11 @@ export class Reservations {
     for (const allocation of network.touching([network.assignable.around(reservation)])) {
       if (slicer.isDue(DECODE)) await slicer.pause();
       const { vm_id, offset } = allocation;
-      if (vm_id === '' || ids.has(vm_id)) continue;
+      if (vm_id === '' || ids.has(vm_id) || !this.#visibility.visible(scope, allocation)) continue;
 
       ids.add(vm_id);
-      const isVisible = this.#visibility.visible(scope, allocation) && !this.#visibility.hidesOwner(scope, allocation);
-      if (isVisible && first.length < MAX_NAMED) first.push({ vm_id, ip: network.ipAt(offset) });
+      const isNamed = first.length < MAX_NAMED && !this.#visibility.hidesOwner(scope, allocation);
+      if (isNamed) first.push({ vm_id, ip: network.ipAt(offset) });
     }
     return ids.size === 0 ? undefined : { count: ids.size, first };
   }

@@ -45,10 +45,12 @@ describe('POST /api/v1/networks/{id}/reservations', () => {
     await ask('a', { host: 'hv1' });
     await ask('b', { host: 'hv2' });
     const added = await reservations.get(SCOPE, id, (await reserve('10.1.0.1-10.1.0.4')).body.id);
-    for (const limit of [{ host: 'hv2' }, { join: { host: 'hv2' } }]) {
-      const inside = await reservations.vmsInside({ ...SCOPE, ...limit }, added);
-      assert.deepEqual(inside, { count: 2, first: [{ vm_id: 'b', ip: '10.1.0.2' }] });
-    }
+    const seenBy = (limit: object) => reservations.vmsInside({ ...SCOPE, ...limit }, added);
+
+    const first = [{ vm_id: 'b', ip: '10.1.0.2' }];
+    assert.deepEqual(await seenBy({ host: 'hv2' }), { count: 1, first });
+    // A joining host may list all allocations, although not their owners.
+    assert.deepEqual(await seenBy({ join: { host: 'hv2' } }), { count: 2, first });
   });
 
   it('a reservation in a network can cover a single address, a range, or a CIDR', async () => {
