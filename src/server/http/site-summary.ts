@@ -6,7 +6,8 @@ import type { Cluster } from '../../features/cluster/members/cluster.ts';
 import { isLimited, type Scope } from '../../core/engine/scope/scope.ts';
 import type { NetworkGroup, SummaryFilter } from '../../features/ipam/reports/summaries.ts';
 import type { HostStatus } from '../../features/hypervisors/hosts/status.ts';
-import { runsOnlyScripts, type VmCount } from '../../features/ipam/reports/vm-counts.ts';
+import { agentMatcherOf } from '../../core/pool/allocation/script-hosts.ts';
+import type { VmCount } from '../../features/ipam/reports/vm-counts.ts';
 import { sizeOf } from '../../base/net/cidr.ts';
 import { roundedCounts } from '../../base/net/count.ts';
 import type { Health } from '../../core/engine/health.ts';
@@ -25,6 +26,8 @@ import { hasSyncFailed } from '../../features/observed/source.ts';
 import type { UseCases } from '../use-cases.ts';
 
 const MAX_CONFLICTS = 3;
+
+type HostVms = NonNullable<Summary['vms']>['hosts'][number];
 
 export interface SummarySources {
   readonly useCases: UseCases;
@@ -150,16 +153,15 @@ function countHosts(hosts: readonly HostStatus[]): Summary['hosts'] {
 function viewVms(count: VmCount, agents: readonly HostStatus[] | undefined): NonNullable<Summary['vms']> {
   const { total, byHost, networksByHost, at } = count;
   const known = new Map(agents?.map(({ name, status }) => [name, status]));
-  const byCount = (a: string, b: string) => (byHost.get(b) ?? 0) - (byHost.get(a) ?? 0) || (a < b ? -1 : 1);
-  const others = [...byHost.keys()].filter((name) => !known.has(name)).sort(byCount);
 
   const living = agents?.filter(({ status }) => status !== 'dead');
   const served = new Set(living?.flatMap(({ networks }) => networks.map(({ id }) => id)));
+  const isLikeAgent = agentMatcherOf(known.keys());
   const stateOf = (name: string) => {
     const status = known.get(name);
     if (status !== undefined) return { status };
     const in_served_network = [...(networksByHost.get(name) ?? [])].some((id) => served.has(id));
-    const runs_scripts = in_served_network && runsOnlyScripts(count, name, known.keys());
+    const runs_scripts = in_served_network && count.withScripts.has(name) && !isLikeAgent(name);
     const has_script_vms = in_served_network && count.withLifetimes.has(name);
     return {
       status: null,
@@ -169,9 +171,15 @@ function viewVms(count: VmCount, agents: readonly HostStatus[] | undefined): Non
     };
   };
 
-  const hosts = [...known.keys(), ...others.slice(0, MAX_HOSTS_WITHOUT_AGENT)]
-    .sort(byCount)
-    .map((name) => ({ name, vms: byHost.get(name) ?? 0, ...(agents && stateOf(name)) }));
+  const viewOf = (name: string): HostVms => ({ name, vms: byHost.get(name) ?? 0, ...(agents && stateOf(name)) });
+  const byCount = (a: HostVms, b: HostVms) => b.vms - a.vms || (a.name < b.name ? -1 : 1);
+
+  // A misspelled host usually has few VMs, so the hosts that need an agent are chosen first.
+  const needOf = (host: HostVms) => (host.in_served_network && !host.runs_scripts ? 1 : 0);
+  const others = [...byHost.keys()].filter((name) => !known.has(name)).map(viewOf);
+  others.sort((a, b) => needOf(b) - needOf(a) || byCount(a, b));
+
+  const hosts = [...known.keys()].map(viewOf).concat(others.slice(0, MAX_HOSTS_WITHOUT_AGENT)).sort(byCount);
   return { total, hosts, counted_at: new Date(at).toISOString() };
 }
 

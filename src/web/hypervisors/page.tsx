@@ -214,9 +214,7 @@ export function HypervisorsPage({ client, live, route, can }: PageProps) {
           <>
             <ErrorMessage error={error} />
             {value.filter(({ host }) => !host).length >= MAX_HOSTS_WITHOUT_AGENT && (
-              <p class="hint">
-                Of the hypervisors without an agent, only the {MAX_HOSTS_WITHOUT_AGENT} with the most VMs are listed.
-              </p>
+              <p class="hint">Of the hypervisors without an agent, only {MAX_HOSTS_WITHOUT_AGENT} are listed.</p>
             )}
           </>
         }

@@ -19,10 +19,17 @@ export function isStartedByScript({ network, allocation: { vm_id, offset, attrib
 
 /** Whether a name differs from one of the agents' names only in its case, its domain, or its punctuation. */
 export function resemblesAgent(host: string, agents: Iterable<string>): boolean {
+  return agentMatcherOf(agents)(host);
+}
+
+/** Like {@link resemblesAgent}, for many hosts. */
+export function agentMatcherOf(agents: Iterable<string>): (host: string) => boolean {
   const stemOf = (name: string) =>
     name
       .toLowerCase()
       .replace(/\.[a-z].*/s, '')
       .replaceAll(/[-_]|\.$/g, '');
-  return [...agents].some((agent) => stemOf(agent) === stemOf(host));
+
+  const stems = new Set([...agents].map(stemOf));
+  return (host) => stems.has(stemOf(host));
 }

@@ -1,5 +1,5 @@
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
-import { isStartedByScript, resemblesAgent } from '../../../core/pool/allocation/script-hosts.ts';
+import { isStartedByScript } from '../../../core/pool/allocation/script-hosts.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
 import { TimeSlicer } from '../../../base/timing/time-slicer.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
@@ -133,9 +133,4 @@ export class VmCounts {
     });
     return { ...count, byHost: new Map(used) };
   }
-}
-
-/** Whether a host without an agent needs none. */
-export function runsOnlyScripts({ withScripts }: VmCount, host: string, agents: Iterable<string>): boolean {
-  return withScripts.has(host) && !resemblesAgent(host, agents);
 }

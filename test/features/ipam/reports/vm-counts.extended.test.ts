@@ -46,6 +46,23 @@ describe('the count of VMs', () => {
     });
   });
 
+  it('GET /summary lists a misspelled host, although 20 hosts without an agent have more VMs', async () => {
+    const { api, add, give, get } = await startSite();
+    const { id: served } = await add('10.1.0.0/24', { unique_mac: true });
+    await api
+      .put(`${V1}/hosts/hv1`)
+      .send({ bindings: [{ networks: [served] }] })
+      .expect(200);
+    for (let vm = 0; vm < 40; vm++) await give({ network: 'default', vm_id: `vm${vm}`, host: `hook${vm % 20}` });
+    await give({ network: served, vm_id: 'lost', host: 'hv-1' });
+
+    const { hosts } = (await get<Summary>('/summary?vms=true')).body.vms!;
+    assert.deepEqual(
+      hosts.slice(19).map(({ name }) => name),
+      ['hv-1', 'hv1'],
+    );
+  });
+
   it('with very many allocations, VMs are counted in the background, and the count is reused for callers with the same permissions', async (t) => {
     const { pool, give, remove, pass, vmCounts } = await startSite({ cidr: '10.0.0.0/16' });
     const network = pool.network('default');
