@@ -15,13 +15,27 @@ export interface Counts {
   readonly capacity: bigint;
 }
 
+/** The counts of a whole network. */
+export interface WholeCounts extends Counts {
+  /** The number of addresses in the CIDR, or of subnets if each VM gets one. */
+  readonly total: bigint;
+  /**
+   * The addresses that are neither allocated, available, nor cooling: the gateway, exclusions, unused addresses outside the ranges, and so
+   * on.
+   */
+  readonly reserved: bigint;
+}
+
 /** @param occupied free offsets that count as allocated; see {@link ../network/strangers.ts occupiedIn} */
-export function countsOf(network: Network, occupied: readonly bigint[]): Counts {
+export function countsOf(network: Network, occupied: readonly bigint[]): WholeCounts {
   const allocated = network.allocated + BigInt(occupied.length);
   const available = network.available - BigInt(occupied.length);
   const cooling = network.released?.cooling ?? 0n;
   const used = allocated - network.allocatedAside;
-  return { allocated, available, cooling, used, capacity: used + available + cooling };
+
+  const total = network.assignable.sizeOf(network.assignable.space);
+  const reserved = total - allocated - available - cooling;
+  return { total, reserved, allocated, available, cooling, used, capacity: used + available + cooling };
 }
 
 /** The share of the capacity that is used, from 0 to 1. */

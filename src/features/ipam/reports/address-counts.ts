@@ -58,13 +58,18 @@ export class AddressCounts {
     const groupOf = this.#visibility.ordered(scope).length > MAX_GROUPS ? this.#byTenant() : undefined;
     const capture = (network: Network): AddressCount => {
       const occupied = occupiedIn(network, this.#strangers);
+      const { allocated, available, cooling, reserved } = countsOf(network, occupied);
       return {
         family: network.cidr.family,
         ...(groupOf ? { tenant: groupOf(network) } : { network, pools: poolStatsOf(network, occupied) }),
-        ...statesOf(network, occupied),
+        allocated: Number(allocated),
+        free: Number(available),
+        cooling: Number(cooling),
+        reserved: Number(reserved),
         outsideRanges: Number(network.allocatedAside),
       };
     };
+
     const counts = new Map<string, AddressCount>();
     const slicer = new TimeSlicer(scope.isAbandoned);
     const add = (count: AddressCount) => {
@@ -98,15 +103,4 @@ export class AddressCounts {
     const delegated = new Map(tenants.flatMap(({ name, networks }) => networks.map(([id]) => [id, name] as const)));
     return ({ id, vrf }) => this.#tenants.ownerOf(vrf) ?? delegated.get(id) ?? '';
   }
-}
-
-function statesOf(network: Network, occupied: readonly bigint[]): Record<(typeof COUNTED_STATES)[number], number> {
-  const { assignable } = network;
-  const { allocated, available, cooling } = countsOf(network, occupied);
-  return {
-    allocated: Number(allocated),
-    free: Number(available),
-    cooling: Number(cooling),
-    reserved: Number(assignable.sizeOf(assignable.space) - allocated - available - cooling),
-  };
 }

@@ -187,9 +187,9 @@ class Count {
 
   add(network: Network, parent: Container | undefined): void {
     const { family } = network.cidr;
-    const total = network.assignable.sizeOf(network.assignable.space);
     const counts = countsOf(network, occupiedIn(network, this.#strangers));
-    const { allocated, available, cooling } = counts;
+    const { total, allocated, available, cooling, reserved } = counts;
+
     let all = this.#families.get(family);
     if (!all) this.#families.set(family, (all = { family, networks: 0, ...NOTHING }));
     all.networks++;
@@ -197,11 +197,12 @@ class Count {
     all.allocated += allocated;
     all.available += available;
     all.cooling += cooling;
-    const counted = allocated + available + cooling;
-    all.reserved += total > counted ? total - counted : 0n;
+    if (reserved > 0n) all.reserved += reserved;
+
     const use = fullnessOf(counts);
     for (const level of this.#levels) if (use * 100 >= level.percent) level.networks++;
     if (parent) this.#addTo(parent, sizeOf(network.cidr), allocated * (network.subnets?.size ?? 1n));
+
     if (allocated === 0n) return;
     if (this.#expiring < MAX_EXPIRING) {
       this.#expiring += network.leases.countUntil(this.#until, MAX_EXPIRING - this.#expiring);

@@ -2,10 +2,11 @@ import type { NetworkStats } from '../../../api/schemas/networks.ts';
 import { countOf } from '../../../base/net/count.ts';
 import type { CountsAndRoom } from '../../../features/ipam/networks/network-stats.ts';
 import { fullPercentOf, type Room } from '../../../core/pool/decide/choice/room.ts';
+import { fullnessOf } from '../../../core/pool/space/counts.ts';
 
 /** Converts a network's address counts to the body of a response. */
 export function viewStats(stats: CountsAndRoom): NetworkStats {
-  const { network, room, total, allocated, available, reserved, cooling, used, capacity } = stats;
+  const { network, room, total, allocated, available, reserved, cooling, used } = stats;
   const floats =
     total > Number.MAX_SAFE_INTEGER
       ? {
@@ -29,7 +30,7 @@ export function viewStats(stats: CountsAndRoom): NetworkStats {
     cooling_ips: countOf(cooling),
     ...floats,
     ...(used < allocated && { allocated_outside_ranges: countOf(allocated - used) }),
-    utilization_percent: capacity === 0n ? 0 : (Number(used) / Number(capacity)) * 100,
+    utilization_percent: fullnessOf(stats) * 100,
     ...viewRoom(room),
     full_percent: fullPercentOf(room),
     first_available: room.lowest === undefined ? null : network.ipAt(room.lowest),

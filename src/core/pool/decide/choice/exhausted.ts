@@ -12,9 +12,10 @@ import { isInRegion, type Need } from './need.ts';
 import { pickFree } from './unused-addresses.ts';
 
 /** What keeps the free addresses of a network from a request. */
-type Obstacle =
-  | { readonly cause: 'pins'; readonly pin: Pin }
-  | { readonly cause: 'devices' | 'static_addresses' | 'fixed_macs' | 'pools' };
+interface Obstacle {
+  readonly advice: string;
+  readonly pin?: Pin;
+}
 
 /** Builds the `pool_exhausted` error. Its message begins with the same words as in other products, because their clients match on them. */
 export function exhaustedError(network: Network, need: Need, now: number): PoolError {
@@ -23,9 +24,8 @@ export function exhaustedError(network: Network, need: Need, now: number): PoolE
   const next = firstCooldownEnd(network, pool);
 
   const obstacle = obstacleTo(network, need);
-  const advice = obstacle
-    ? describeObstacle(obstacle)
-    : (addedRangeAdvice(network.reservationIndex.fromGrowth) ?? retiredAdvice(network, size, pool));
+  const advice =
+    obstacle?.advice ?? addedRangeAdvice(network.reservationIndex.fromGrowth) ?? retiredAdvice(network, size, pool);
   const text = `No available IPs in pool${advice === undefined ? '' : `: ${advice}`}`;
 
   return new PoolError(
@@ -37,7 +37,7 @@ export function exhaustedError(network: Network, need: Need, now: number): PoolE
       cidr: network.cidrText,
       ...(pool && { pool: pool.settings.name }),
       ...(owner.vm_id === '' ? {} : { vm_id: owner.vm_id, nic: owner.nic }),
-      ...(obstacle?.cause === 'pins' && { hosts: [obstacle.pin.host] }),
+      ...(obstacle?.pin && { hosts: [obstacle.pin.host] }),
       allocated: countOf(network.allocated),
       ...(cooling > 0n ? { cooling: countOf(cooling) } : {}),
       ...(next === undefined ? {} : { retry_after: Math.max(1, Math.ceil((next - now) / 1000)) }),
@@ -63,31 +63,30 @@ function obstacleTo(network: Network, need: Need): Obstacle | undefined {
   if (size !== 1n) return undefined;
   const firstFree = (findObstacle?: FindObstacle) =>
     pickFree(network, skipping(network.free, findObstacle), need, lowest);
+
   if (strangers && firstFree(macChoice?.findObstacle) !== undefined) {
     const pinAt = (offset: bigint | undefined) =>
       offset === undefined ? undefined : strangers.pins?.at(network, offset)[0];
     const pin = pinAt(firstFree(({ first }) => (pinAt(first) ? undefined : first)));
-    if (pin) return { cause: 'pins', pin };
-    const isStatic = firstFree((span) => strangers.configured?.find(network, span)) === undefined;
-    return { cause: isStatic ? 'static_addresses' : 'devices' };
-  }
-  if (macChoice && firstFree() !== undefined) return { cause: 'fixed_macs' };
-  return !pool && network.pools && network.free.count > 0n ? { cause: 'pools' } : undefined;
-}
+    if (pin) {
+      const advice = `free addresses are pinned by static hosts of dnsmasq on ${pin.host}. There, ippool doctor lists the unused ones; remove each with: ${unpinCommand('ADDRESS')}`;
+      return { advice, pin };
+    }
 
-function describeObstacle(obstacle: Obstacle): string {
-  switch (obstacle.cause) {
-    case 'pins':
-      return `free addresses are pinned by static hosts of dnsmasq on ${obstacle.pin.host}. There, ippool doctor lists the unused ones; remove each with: ${unpinCommand('ADDRESS')}`;
-    case 'devices':
-      return 'unknown devices use the free addresses; see ippool drift list';
-    case 'static_addresses':
-      return 'the free addresses are static addresses of guests';
-    case 'fixed_macs':
-      return 'the free addresses have fixed MACs; give the NIC one of those MACs, after taking it from any other NIC that has it';
-    case 'pools':
-      return 'the free addresses are in pools that a request must name; set pool, or change the pools';
+    const isStatic = firstFree((span) => strangers.configured?.find(network, span)) === undefined;
+    if (isStatic) return { advice: 'the free addresses are static addresses of guests' };
+    return { advice: 'unknown devices use the free addresses; see ippool drift list' };
   }
+
+  if (macChoice && firstFree() !== undefined) {
+    return {
+      advice:
+        'the free addresses have fixed MACs; give the NIC one of those MACs, after taking it from any other NIC that has it',
+    };
+  }
+  return !pool && network.pools && network.free.count > 0n
+    ? { advice: 'the free addresses are in pools that a request must name; set pool, or change the pools' }
+    : undefined;
 }
 
 function retiredAdvice(network: Network, size: bigint, pool: NetworkPool | undefined): string | undefined {
