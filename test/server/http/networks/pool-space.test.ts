@@ -154,6 +154,8 @@ describe('the report of a large network', () => {
       total_exact: total_ips,
       available: 2 ** 72,
       available_exact: available_ips,
+      fits: 2 ** 72,
+      fits_exact: available_ips,
     });
     for (const path of [`/networks/${id}/usage`, `/networks/${id}/forecast`, '/usage?by=vrf']) {
       const found = [(await get<{ capacity: number; capacity_exact?: string }>(path)).body].flat()[0];
