@@ -21,16 +21,18 @@ export async function addressLines(counts: readonly AddressCount[]): Promise<str
     'Allocated addresses outside the ranges or in a reservation that names no VM, which do not make a network any fuller',
   );
   let pools = headOf(POOL_NAME, 'Addresses by state, per pool');
+
   for (const [index, count] of counts.entries()) {
     if (index % SLICE === SLICE - 1) await nextSlice();
     const { family, network, tenant = '' } = count;
-    const labels = network ? labelsOf(network) : `tenant="${escape(tenant)}"`;
+    const labels = network ? labelsOf(network, family) : `tenant="${escape(tenant)}",family="${family}"`;
+
     for (const state of COUNTED_STATES) {
-      text += `${NAME}{${labels},family="${family}",state="${state}"} ${count[state]}\n`;
+      text += `${NAME}{${labels},state="${state}"} ${count[state]}\n`;
     }
-    outside += `${OUTSIDE_NAME}{${labels},family="${family}"} ${count.outsideRanges}\n`;
+    outside += `${OUTSIDE_NAME}{${labels}} ${count.outsideRanges}\n`;
     for (const { name, isDefault, allocated, available: free, cooling } of count.pools ?? []) {
-      const own = `${labels},family="${family}",pool="${escape(name)}",default="${isDefault}"`;
+      const own = `${labels},pool="${escape(name)}",default="${isDefault}"`;
       for (const [state, value] of Object.entries({ allocated, free, cooling })) {
         pools += `${POOL_NAME}{${own},state="${state}"} ${Number(value)}\n`;
       }
@@ -46,7 +48,7 @@ export async function roomLines(rooms: readonly Room[]): Promise<string> {
 
   for (const [index, { network, pool, fits, outOf, limit, isWatched }] of rooms.entries()) {
     if (index % SLICE === SLICE - 1) await nextSlice();
-    const labels = `${labelsOf(network)},family="${network.cidr.family}"${pool ? `,pool="${escape(pool.settings.name)}"` : ''}`;
+    const labels = labelsOf(network, network.cidr.family) + (pool ? `,pool="${escape(pool.settings.name)}"` : '');
     counts += `${FITS_NAME}{${labels},limit="${limit}"} ${Number(fits)}\n`;
     if (isWatched) ratios += `${RATIO_NAME}{${labels}} ${fits === 0n ? 0 : Number(fits) / Number(outOf)}\n`;
   }
@@ -57,10 +59,11 @@ function headOf(name: string, help: string): string {
   return `# HELP ${name} ${help}\n# TYPE ${name} gauge\n`;
 }
 
-function labelsOf({ id, vrf, cidrText }: NonNullable<AddressCount['network']>): string {
-  return `network="${escape(id)}",vrf="${escape(vrf)}",cidr="${cidrText}"`;
+/** `join` makes one flat string. The pieces of a template would be copied one by one for each line that has these labels. */
+function labelsOf({ id, vrf, cidrText }: NonNullable<AddressCount['network']>, family: number): string {
+  return [`network="${escape(id)}"`, `vrf="${escape(vrf)}"`, `cidr="${cidrText}"`, `family="${family}"`].join();
 }
 
 function escape(text: string): string {
-  return text.replaceAll('\\', '\\\\').replaceAll('"', '\\"').replaceAll('\n', '\\n');
+  return /[\\"\n]/.test(text) ? text.replaceAll(/[\\"]/g, '\\$&').replaceAll('\n', '\\n') : text;
 }

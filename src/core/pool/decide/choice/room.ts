@@ -144,8 +144,9 @@ function* skippedIn(network: Network, { space, strangers, candidatesIn }: RoomCo
     if (skipped.has(offset) || network.byOffset(offset)) continue;
 
     const stranger = strangerAt(network, offset, strangers);
-    if (stranger) skipped.set(offset, OF_STRANGER[stranger]);
-    else if (strangers.findSuspected(network, { first: offset, last: offset }) !== undefined) {
+    if (stranger) {
+      skipped.set(offset, OF_STRANGER[stranger]);
+    } else if (strangers.findSuspected(network, { first: offset, last: offset }) !== undefined) {
       skipped.set(offset, 'doubtful');
     }
   }
