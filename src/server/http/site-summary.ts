@@ -122,13 +122,15 @@ function viewClusterFor(scope: Scope, cluster: Cluster | undefined) {
   );
 }
 
-function problemOfList({ vm_id, owner, ip, vrf, problem, remedy }: ListConflict): VmProblem {
+function problemOfList({ vm_id, owner, ip, vrf, problem, remedy, code }: ListConflict): VmProblem {
+  // `show` fails for an address without an allocation, and `address` for one without a network.
+  const lookUp = command(code ? 'address' : 'show', ip, ...vrfFlagOf(vrf));
   return {
     code: 'address_conflict',
     severity: 'error',
     problem: `Address conflict: ${problem}`,
     remedy,
-    command: command('show', ip, ...vrfFlagOf(vrf)),
+    command: code === 'network_not_found' ? 'ippool network list' : lookUp,
     vmIds: owner === undefined ? [vm_id] : [owner, vm_id],
     vrf,
     ip,
