@@ -99,12 +99,11 @@ function logAlarm(list: ReceivedList, fact: ListFact): void {
   list.log?.warn({ ...fields, host: fact.source.host }, `${start} ${remedy}`);
 }
 
-/** Describes what is wrong with a fact now. Returns undefined if nothing is, or if the scope may not see it. */
+/** Describes what is wrong with a fact now. Returns undefined if nothing is, or if the scope may not see its network. */
 export function alarmOf(context: ListContext, scope: Scope, fact: ListFact): ListConflict | undefined {
   const { source, vm_id, ip, vrf, networkId, problem } = fact;
   if (fact.says === 'runs' ? source.isSuperseded : !problem) return undefined;
 
-  if ((scope.host ?? source.host) !== source.host) return undefined;
   const network = context.core.visibility.find(scope, networkId ?? '');
   if (!network && isLimited(scope) && limitsKeyOf(scope) !== source.limits) return undefined;
 
