@@ -11,7 +11,7 @@ export function hookOf(root: string) {
   const code = readFileSync(join(root, HOOK), 'utf8').replaceAll(/^\s*#.*/gm, '');
   const all = (pattern: RegExp) => [...new Set(Array.from(code.matchAll(pattern), ([, name]) => name))].sort();
   return {
-    verbs: all(/^\s+([a-z][a-z-]+)\) /gm),
+    verbs: all(/^\s+([a-z][a-z-]+)\)\s/gm),
     reads: all(/\$\{?(IPPOOL_[A-Z_]+)/g),
     prints: all(/([A-Z_]+)\$suffix=/g),
   };
