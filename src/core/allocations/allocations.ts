@@ -331,7 +331,9 @@ export class Allocations {
       const events = decide(found, origin);
       const [event] = events;
       const { network, allocation } = found;
-      return { events, result: { network, allocation: allocationAfter(allocation, event) } };
+      const result = { network, allocation: allocationAfter(allocation, event) };
+      // A request that names the owner confirms the address, even if the owner stays the same.
+      return { events, confirmed: nextOwner ? [result] : [], result };
     });
   }
 }

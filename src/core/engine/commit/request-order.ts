@@ -84,9 +84,9 @@ export class RequestOrder {
     const granted = freed.find((address) => this.#grantAfter(turn, address));
     if (!granted) return;
 
-    const { vm_id, ip } = granted;
+    const { network, vm_id, ip } = granted;
     const areAllNew = freed.every((address) => (this.#grantAfter(turn, address)?.allocatedBy ?? 0) > turn);
-    if (areAllNew) throw new PoolError('allocation_not_found', 'IP not found', { vm_id });
+    if (areAllNew) throw new PoolError('allocation_not_found', 'IP not found', { network, vm_id });
     throw new PoolError('address_mismatch', `Nothing was released: a later request was given ${ip}`, { vm_id, ip });
   }
 

@@ -146,7 +146,13 @@ function macWishOf(text: string): string | undefined {
  * "already released". These addresses are not released, because a retry must not free a second address.
  */
 function withRemaining(error: PoolError, vmId: string, remaining: readonly ReleasedAllocation[]): PoolError {
-  if (remaining.length === 0) return error;
+  // If the requested address exists by now, the VM has started again, and needs all of its addresses.
+  const hasRestarted = remaining.some(
+    ({ network, allocation: { vm_id, nic } }) =>
+      network.id === error.details.network && vm_id === error.details.vm_id && nic === '',
+  );
+  if (remaining.length === 0 || hasRestarted) return error;
+
   return new PoolError(error.code, error.message, {
     ...error.details,
     remaining: remaining.map(viewAddress),

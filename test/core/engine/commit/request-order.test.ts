@@ -3,6 +3,7 @@ import { describe, it } from 'node:test';
 import { PoolError } from '../../../../src/base/errors.ts';
 import { parseCidr } from '../../../../src/base/net/cidr.ts';
 import { AllocationIds } from '../../../../src/core/pool/allocation/allocation-id.ts';
+import { SidecarCalls } from '../../../../src/server/http/sidecar/hook-calls.ts';
 import { settled } from '../../../support/manual-store.ts';
 import { ELSEWHERE, rejects, requestOf, SCOPE, startService } from '../../../support/service.ts';
 
@@ -92,6 +93,29 @@ describe('the order of releases and allocations', () => {
       assert.deepEqual(service.visible(), []);
     });
   }
+
+  it("an overtaken release does not advise releasing the restarted VM's address", async () => {
+    const service = await startService(TINY);
+    const resume = delayBarrier(service);
+    const released = new SidecarCalls(service).release(SCOPE, 'default', 'a');
+    await settled();
+    await service.hold('a');
+    resume();
+
+    const details = { network: 'default', vm_id: 'a' };
+    await assert.rejects(service.durable(released), { code: 'allocation_not_found', details });
+  });
+
+  it('a repeated adoption protects an address, as the first one does', async () => {
+    const service = await startService(TINY);
+    const id = new AllocationIds().of(await service.durable(service.ask('a')));
+    const adoption = { vm_id: 'a', nic: undefined, attributes: {}, force: false };
+
+    await rejects(
+      removeAfter(service, () => service.allocations.adopt(SCOPE, id, adoption)),
+      'address_mismatch',
+    );
+  });
 
   it('a repeated allocation writes nothing, even while a release is pending', async () => {
     const service = await startService(TINY);
