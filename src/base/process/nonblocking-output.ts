@@ -1,8 +1,12 @@
 import { constants, fstatSync, openSync, readFileSync, writeSync } from 'node:fs';
 
-/** Once this many bytes are waiting, further lines are dropped. */
-const BACKLOG_BYTES = 64 * 1024;
-const RETRY_MS = 50;
+/** Once this many bytes are waiting, further lines are dropped. A large change can log thousands of lines before the reader runs. */
+const BACKLOG_BYTES = 1024 * 1024;
+const RETRY_MS = 20;
+/** How long an exit waits for a backlog. The log and standard error together take at most a second. */
+const EXIT_MS = 500;
+/** An exit without an error stops waiting once nothing has been read for this long. */
+const UNREAD_MS = 100;
 
 /** Standard output or standard error. A file has no handle. */
 interface StandardStream {
@@ -46,15 +50,23 @@ export class NonblockingOutput {
     this.#flush();
   }
 
-  /** Blocks the process until the backlog is written, but for at most `limitMs`. Call it only when the process exits. */
-  drain(limitMs: number): void {
-    for (let waited = 0; !this.#flush() && waited < limitMs; waited += RETRY_MS) {
+  /** Blocks an exiting process while a slow reader takes its last lines. */
+  readonly #drain = (exitCode: number): void => {
+    let readAt = 0;
+    for (let waited = 0; ; waited += RETRY_MS) {
+      const before = this.#backlogBytes;
+      this.#flush();
+      if (this.#backlogBytes !== before) readAt = waited;
+
+      const hasStopped = exitCode === 0 && waited - readAt >= UNREAD_MS;
+      if (this.#backlogBytes === 0 || hasStopped || waited >= EXIT_MS) return;
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, RETRY_MS); // No timer runs during an exit.
     }
-  }
+  };
 
-  /** Writes as much as the output accepts now, and returns whether that was everything. */
-  #flush(): boolean {
+  /** Writes as much as the output accepts now. */
+  #flush(): void {
+    process.off('exit', this.#drain);
     clearTimeout(this.#retry);
 
     try {
@@ -67,15 +79,16 @@ export class NonblockingOutput {
       }
     } catch (error) {
       // Other errors, such as a full disk or a closed pipe, may last forever. The next line tries again.
-      const isBusy = (error as NodeJS.ErrnoException).code === 'EAGAIN';
-      if (isBusy) this.#retry = setTimeout(() => this.#flush(), RETRY_MS).unref();
-      return false;
+      if ((error as NodeJS.ErrnoException).code === 'EAGAIN') {
+        process.on('exit', this.#drain);
+        this.#retry = setTimeout(() => this.#flush(), RETRY_MS).unref();
+      }
+      return;
     }
 
     const dropped = this.#dropped;
     this.#dropped = 0;
     if (dropped > 0) this.#onDropped?.(dropped);
-    return true;
   }
 }
 

@@ -8,8 +8,6 @@ export const SIGNALS = { SIGINT: 2, SIGQUIT: 3, SIGTERM: 15 } as const;
 const STOP_MS = 15_000;
 /** Time for the last lines of the log to be written. */
 const LINGER_MS = 1_000;
-/** How long a process that has failed waits for its error to be printed. */
-const LAST_ERROR_MS = 1_000;
 
 /**
  * Keeps standard error from holding up a server or an agent, as a stopped terminal would. It replaces the stream's method, so that it also
@@ -21,7 +19,6 @@ export function unblockStderr(): void {
     output.write(text);
     return true;
   };
-  process.once('exit', (code) => output.drain(code === 0 ? 0 : LAST_ERROR_MS));
 }
 
 /**

@@ -13,7 +13,9 @@ import { MAIN } from '../../support/server.ts';
 import { until } from '../../support/until.ts';
 
 /** Each of these requests logs a line of 4 KB. Together, they exceed every buffer. */
-const REQUESTS = 150;
+const REQUESTS = 400;
+/** This many requests fill the output itself, but not the backlog. */
+const FEWER_REQUESTS = 150;
 const LONG_PATH = `/api/v1/ip/${'x'.repeat(4000)}`;
 const SERVE = ['serve', '--memory', '--log-level', 'trace', '--port', '0'];
 
@@ -81,9 +83,9 @@ function runOn(t: TestContext, { writer, reader }: Output, args: string[]) {
   };
 }
 
-async function flood(url: string): Promise<void> {
+async function flood(url: string, requests = REQUESTS): Promise<void> {
   const signal = AbortSignal.timeout(LIMIT_MS);
-  for (let i = 0; i < REQUESTS; i++) assert.equal((await fetch(url + LONG_PATH, { signal })).status, 400);
+  for (let i = 0; i < requests; i++) assert.equal((await fetch(url + LONG_PATH, { signal })).status, 400);
 }
 
 describe('an output that has stopped', { skip: missingTools({ script: 'bsdutils', perl: 'perl-base' }) }, () => {
@@ -108,7 +110,7 @@ describe('an output that has stopped', { skip: missingTools({ script: 'bsdutils'
       assert.equal(written + Number(dropped), REQUESTS);
 
       output.stop();
-      await flood(url);
+      await flood(url, FEWER_REQUESTS);
       child.kill('SIGTERM');
       assert.deepEqual(await exited(), [0, null]);
     });
