@@ -68,13 +68,17 @@ export function readWords(typed: readonly string[], names: readonly string[]): R
     VERBS.get(word) ?? (names.some((name) => name.split(' ').at(-1) === word) ? word : '');
   const singularOf = (word: string) => [word, word.replace(/s$/, ''), word.replace(/es$/, '')].find(nounOf);
 
-  /** Returns undefined for an unknown word, and for one that must not be overlooked, as in `remove label` or `remove vm from network`. */
+  /**
+   * Adds a word to the phrase. Gives up on an unknown word or a second noun, because a guess that ignores it could be harmful:
+   * `remove vm from network` must not become `network delete`.
+   */
   const withWord = (phrase: Phrase | undefined, word: string): Phrase | undefined => {
     if (!phrase || FILLERS.includes(word)) return phrase;
     const singular = VERBS.has(word) ? undefined : singularOf(word);
     const verb = verbOf(word);
     if (singular !== undefined) {
       const noun = nounOf(singular);
+      // `ip` and `nic` may follow another noun, because they name a part of it, as in `show vm ip`.
       const isLate = phrase.noun !== '' && phrase.verb !== '' && noun !== 'ip' && noun !== 'nic';
       return isLate ? undefined : { ...phrase, noun, isPlural: singular !== word };
     }

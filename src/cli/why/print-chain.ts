@@ -78,6 +78,7 @@ export async function printChain(out: Output, client: Client, { chain, vm, probe
     await out.line(`\n${fit(`${refusalTitleOf(refused)}, at ${refused.at}${where}: ${refused.text}`)}`);
   }
 
+  // The service sees no fault, and the guest was not probed from here, so the next step is on the VM's own host.
   const isElsewhere = chain.broken === null && isGuestRunning(chain) && !probes;
   const nextStep = isElsewhere ? await named(nextStepOf(shellWord(vm_id), vm?.host ?? undefined)) : undefined;
   if (isForPeople) {

@@ -219,6 +219,7 @@ export class AddressRows {
     }
     if (ip !== text) this.#note(line, `leading zeros in an address are read as decimal`);
 
+    // NetBox writes every address with its prefix length. In a /31 or /32, the first address is a host's too.
     const subnet = text === first || this.#options.layout.isNetBox ? undefined : parseCidr(withoutPadding(first));
     if (subnet && subnet.prefixLength < BITS[subnet.family] - 1 && last === undefined) {
       const remedy = "write it as a range, or add --map 'HEADING=cidr' if the file lists networks";

@@ -25,6 +25,7 @@ export async function checkFirewallOf(
     return [unknown(FIREWALL, `${name}: testing the rules needs an IPv4 subnet that this host shares with its guests`)];
   }
 
+  // The address is the third field of each line in dnsmasq's DHCP hosts file.
   const served = servedLines(dnsmasq, 'dhcp').map((line) => line.split(',')[2] ?? '');
   const spare = [lastHost(cidr), lastHost(cidr) - 1n, firstHost(cidr)].map((value) => formatAddress(4, value));
   const [guestIp = '', neighborIp] = new Set(

@@ -82,7 +82,7 @@ export interface AllocationSpec {
  * Allocates an address, a range, or a prefix. If the owner already has an allocation, it keeps it and only the attributes are updated; if
  * nothing changes, no event is returned. Repeating a request with a `ttl` renews the lease.
  *
- * @param strangers the devices whose addresses must not be chosen; undefined for a scratch copy of networks
+ * @param strangers the devices whose addresses must not be chosen; undefined if the networks are a temporary copy, as in an import
  * @throws PoolError `pool_exhausted`, `network_draining`; `address_mismatch` when the owner has another allocation;
  *   `invalid_address`, `address_taken`, `address_reserved` when the requested address is not available; `mac_taken`
  */
@@ -103,6 +103,7 @@ export function decideAllocate(
   const lease = leaseOf(spec, current, origin.at);
   if (current && !spec.isReplacement) {
     refuseOther(network, current, spec, size);
+    // The allocation is not new, so it does not get the pool's default lease.
     const limited = leaseWithin(network, current.offset, lease, origin.at, false);
     const mac = spec.attributes.mac === 'auto' ? current.attributes.mac : spec.attributes.mac;
     const attributes = { ...withoutNulls(spec.attributes), ...limited, ...hostChange(current.attributes, spec.report) };
@@ -159,7 +160,8 @@ export function needOf(
 ): Need {
   const { owner, wish } = spec;
   const standsFor = (host: string) => {
-    // `withoutNulls` drops `mac: 'auto'`, which must count as a MAC here. The VM's host comes from the report.
+    // `mac: 'auto'` counts as a MAC here, so put it back after `withoutNulls` has removed it with the nulls.
+    // The VM's host comes from the report.
     const mac = spec.attributes.mac ?? undefined;
     const placed = { ...(mac !== undefined && { mac }), ...(spec.report && { host: spec.report.host }) };
     return standsForHost(host, owner.vm_id, { ...withoutNulls(spec.attributes), ...placed });

@@ -38,6 +38,7 @@ export function refuseOrphans(
     if (allocation) throw allocatedGatewayError(network, allocation);
   }
 
+  // ippool itself reserves the addresses of hosts and those that a resize has added, so they do not block the change.
   const outside = reservationsOutside(network, cidr).filter((each) => each.kind !== 'host' && !isFromGrowth(each));
   if (outside.length > 0) {
     const reservations = outside.slice(0, NAMED).map(({ id }) => id);
@@ -50,6 +51,7 @@ export function refuseOrphans(
 
   const orphansIn = (ranges: readonly string[] = []) =>
     orphansOf(network, { cidr, gateway, settings: { ...settings, ranges } }, NAMED);
+  // Most networks can keep an allocation that ends up outside their ranges.
   const canKeep = recordsOutsideRanges({ cidr, settings: after });
   const orphans = orphansIn(canKeep && keepsAllocations ? [] : ranges);
   if (orphans.length === 0) return;

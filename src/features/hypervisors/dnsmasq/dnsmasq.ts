@@ -258,7 +258,11 @@ export class Dnsmasq {
     closeSync(this.#lock);
   }
 
-  /** Writes the files, and waits for dnsmasq. @returns a problem that affects current entries, but leaves no removed entry served */
+  /**
+   * Writes the files, and waits for dnsmasq.
+   *
+   * @returns why dnsmasq may not serve the current entries. Even then, it no longer serves any entry that was removed.
+   */
   async #pass(): Promise<string | undefined> {
     // Subnets that are set during this pass may not be in the files yet.
     const written = this.#files.subnets;

@@ -5,12 +5,13 @@ import { isFromSetup } from '../../../core/pool/reservation/reservation-kind.ts'
 import type { NewReservation } from '../../../core/allocations/reservations.ts';
 import { ttlOf } from './allocation-body.ts';
 
-/** Converts the body that describes a new reservation, including other products' names. @throws PoolError `invalid_request` */
+/** Converts the body that describes a new reservation, also with other products' field names. @throws PoolError `invalid_request` */
 export function reservationRequestOf(body: ReservationRequest): NewReservation {
   const field = (['range', 'ip_address', 'cidr_or_ip'] as const).find((name) => body[name] !== undefined) ?? 'range';
   const { [field]: range, nic, expires_at, reservation_time, ttl, ttl_hours, priority = 0 } = body;
   if (range === undefined) throw missing('range', 'specify an address, a range a-b, or a CIDR');
 
+  // `ip_address` comes from another product's API, in which the reason is optional.
   const reason = body.reason ?? body.description ?? (body.ip_address === undefined ? undefined : '');
   if (reason === undefined) throw missing('reason', 'say why the addresses are reserved');
 

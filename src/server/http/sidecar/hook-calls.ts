@@ -65,6 +65,7 @@ export class SidecarCalls {
       takesOver: body.take_over ?? undefined,
       wishes: wishesOf(body),
     };
+
     const mayWarn = request.wishes ?? body.lifetime;
     if (!networks) {
       const result = await waitQueue.allocate(scope, [request], undefined, wait, () =>
@@ -73,10 +74,12 @@ export class SidecarCalls {
       const warnings = mayWarn ? this.#warningsOf(body, [result]) : result.warnings;
       return { status: result.created ? 201 : 200, body: this.#view(result), warnings };
     }
+
     const requests = networks.map((each) => ({ ...request, network: each }));
     const results = await waitQueue.allocate(scope, requests, undefined, wait, () =>
       allocations.allocateAll(scope, requests),
     );
+
     const addresses = results.map(this.#view);
     const all = { ...addresses[0], addresses } as Serializable<DualAllocation>;
     return {
