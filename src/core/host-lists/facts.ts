@@ -13,7 +13,7 @@ export interface FactSource {
   readonly kind: 'list' | 'dry run' | 'offer';
   /** Empty unless the list is about a single host. */
   readonly host: string;
-  /** Tells apart the tenants and tokens that use the same host name; see {@link limitsKeyOf}. */
+  /** The tenant and the networks to which the token is limited. They tell apart senders that use the same host name. */
   readonly limits: string;
   /** Tells the timers of one host apart, such as two that cover different networks. Empty for a complete list without filters. */
   readonly filters: string;
@@ -29,7 +29,10 @@ export interface FactSource {
   isSuperseded?: boolean;
 }
 
-/** How a VM has given up an address. A running guest gets a `released` address back, but not a `replaced` one. */
+/**
+ * How a VM has given up an address. A running guest gets a `released` address back if it is free, but not one that a renumbering or a
+ * failover has `replaced`. `vm set --replace` counts as a release here; repair.ts recognizes it by its reservation.
+ */
 export type AddressEnding = 'released' | 'replaced';
 
 export interface ListFact {
@@ -52,7 +55,7 @@ export interface ListFact {
   history?: { readonly times: string; ending: AddressEnding | undefined } | undefined;
   /** Why the pool cannot record what the fact says. There is no `reason` if another owner has the address: findings.ts describes that. */
   problem?: { readonly code: ErrorCode; readonly reason?: string } | undefined;
-  /** If the address is withheld, the key of the allocation that justifies it; see withheld.ts. */
+  /** If the address is withheld, a key for the present or just released allocation that justifies it; see withheld.ts. */
   withheldFor?: string | undefined;
   /** Whether the list's response had an alarm for it, which the next list then does not log again. */
   hasAlarmed?: boolean;

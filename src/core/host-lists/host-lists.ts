@@ -8,6 +8,9 @@
  *     3. compare.ts      Which of the host's allocations have no VM in any list? doubts.ts refuses a list that looks broken.
  *     4. release.ts      Mark those allocations, and release them after the grace period.
  *
+ * Only a complete list, which claims to have every VM of one host, may have entries. Operators and providers also send plain lists of
+ * IDs, for any number of hosts. Step 2 has nothing to do for those.
+ *
  * What a list says about each address (facts.ts) is remembered for an hour (memory.ts). The facts spare a VM that another host lists, show
  * where a guest runs, keep an unrecorded address from other VMs (withheld.ts), and raise alarms (findings.ts). They never write: every
  * change is made by a request, with the rights of its own token.
@@ -160,7 +163,7 @@ export class HostLists {
   }
 
   /**
-   * Brings back the offered addresses that the pool has lost, and changes nothing else.
+   * Brings back the offered addresses that the pool has lost, and changes nothing else in the pool.
    *
    * @throws PoolError `invalid_request`, `forbidden`; as {@link WorkingMemory.run}
    */
@@ -173,7 +176,7 @@ export class HostLists {
       await readList(list, reserve);
       await new ListRepair(list, this.#bulk, list.source.host).run(list.entries);
 
-      // The facts of an offer only save the next offer its searches and its lines in the log.
+      // The facts of an offer spare nothing and raise no alarm. They withhold addresses, and save the next offer its searches and log lines.
       await list.memory.add(list.source, list.facts, list.ids);
       return reportFindings(list);
     });

@@ -141,9 +141,9 @@ export class ListMemory {
     this.#version++;
   }
 
-  /** Returns the facts that withhold their address. Those of dry runs and offers never do. */
+  /** Returns the facts that withhold their address. Those of dry runs never do. */
   withholding(): ListFact[] {
-    const lists = this.#current().filter(({ withholds, source }) => withholds && source.kind === 'list');
+    const lists = this.#current().filter(({ withholds, source }) => withholds && source.kind !== 'dry run');
     return lists.flatMap(({ unusual }) => unusual.filter((fact) => fact.withheldFor !== undefined));
   }
 

@@ -1,4 +1,5 @@
 // Step 2, continued: records a running guest for the host that lists it, once the list of its recorded host no longer runs it.
+// A floating address never moves. If the recorded host sends no list, nothing moves, and the response only has a warning.
 import { TimeSlicer } from '../../base/timing/time-slicer.ts';
 import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
 import { isOnHost } from '../pool/decide/host.ts';

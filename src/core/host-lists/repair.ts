@@ -86,11 +86,15 @@ export class ListRepair {
   /** Whether the VM is meant to be without the address. Its entry then only says that the VM exists. */
   #isGivenUp({ entry, fact }: LocatedEntry): boolean {
     const ending = fact.history?.ending;
-    if (ending === 'replaced' || (ending && !entry.isRunning)) return true;
+    if (ending && !entry.isRunning) return true;
 
-    // After a user has replaced an address, the guest stays on the former one for a while, and a reservation keeps other VMs away.
+    // A replaced address never comes back. But if its guest still runs with it, a new owner is a conflict, unless the address floats.
     const network = this.#networkOf(fact);
-    const reservation = network && !ownerAt(network, fact.ip) && reservationAt(network, fact.ip);
+    const owner = ownerAt(network, fact.ip);
+    if (ending === 'replaced') return !owner || entry.isFloating || owner.attributes.floating === true;
+
+    // After `vm set --replace`, the guest stays on its former address for a while, and a reservation keeps other VMs away.
+    const reservation = network && !owner && reservationAt(network, fact.ip);
     if (!reservation) return false;
     if (reservation.kind === 'former_address') return isSameVm(reservation.owner?.vm_id ?? '', fact.vm_id);
     return ending !== undefined && allocationOfNic(network, entry) !== undefined;
@@ -136,6 +140,11 @@ export class ListRepair {
     const network = this.#networkOf(located.fact);
     if (network && this.#isBlocked(network, located)) return;
     this.#refuse(located.fact, { code: error.code, reason: error.message });
+    if (!network || error.code !== 'mac_taken') return;
+
+    // The NIC of a rebuilt VM may still be recorded under the VM's former ID.
+    const [allocation] = network.byMac(located.entry.details().attributes.mac ?? '');
+    if (allocation) located.fact.withheldFor = factKeyOf({ network, allocation });
   }
 
   #noteRestored(fact: ListFact): void {

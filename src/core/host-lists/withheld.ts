@@ -1,7 +1,7 @@
 /*
  * A listed address that cannot be recorded yet is withheld from other VMs, as a device's address is, in three cases:
  *
- * - The VM's NIC is recorded with another address (repair.ts).
+ * - The VM's NIC, or its unique MAC, is recorded with another address (repair.ts).
  * - The guest runs, but is recorded for another host, which may release the address at any time (move.ts).
  * - A clean-up frees the address from another owner, and the next list is yet to bring it back (release.ts).
  *
@@ -63,9 +63,12 @@ export function avoidingListed(strangers: Strangers, memory: ListMemory): Strang
 }
 
 function indexOf(facts: readonly ListFact[]): WithheldIndex {
-  // If several addresses rest on one allocation, that of a running guest wins.
+  // If several addresses rest on one allocation, that of a running guest wins, and that of an offer loses.
   const justified = new Map<string | undefined, ListFact>();
-  for (const fact of facts) if (justified.get(fact.withheldFor)?.says !== 'runs') justified.set(fact.withheldFor, fact);
+  for (const fact of facts) {
+    const rival = justified.get(fact.withheldFor);
+    if (!rival || (rival.says !== 'runs' && fact.source.kind !== 'offer')) justified.set(fact.withheldFor, fact);
+  }
 
   const index: WithheldIndex = new Map();
   for (const { networkId, ip, vm_id } of justified.values()) {

@@ -38,6 +38,22 @@ describe('a list that says which guests run', () => {
     assert.deepEqual([await send(live), await owners()], [NOTHING, ['a 10.9.0.5']]);
   });
 
+  it('a running guest undoes no renumbering, but is named once another VM has its old address', async (t) => {
+    const { app, admin, allocate, send } = await start(t);
+    const entry = await allocate('a');
+    await admin.networks.add({ name: 'new', cidr: '10.8.0.0/24' });
+    await admin.renumberings.start('lan', { to: 'new' });
+    await app.renumberingJob.run();
+    await admin.renumberings.confirm('lan', ['a']);
+    await admin.networks.update('lan', { status: 'active' });
+    assert.deepEqual(await send([running(entry)]), NOTHING);
+
+    const other = running(await allocate('b', { ip: entry.ip }));
+    await send([running(entry), other]);
+    assert.equal((await send([running(entry), other])).conflicts[0]?.owner, 'b');
+    assert.deepEqual(await send([entry, other]), NOTHING);
+  });
+
   for (const migrating of [undefined, true]) {
     it(`one VM on two hosts raises ${migrating ? 'no alarm in a migration' : 'an alarm after two lists from each'}`, async (t) => {
       const { allocate, send, alarms } = await start(t);
@@ -130,6 +146,30 @@ describe('a listed address whose NIC is recorded with another', () => {
     await admin.ip.release('alder', { network: 'lan' });
     assert.equal((await allocate('alder', { ip: '10.9.0.3' })).ip, '10.9.0.3');
     assert.deepEqual(await alarms(), []);
+  });
+
+  it('an offer withholds it too, unless a list has another address for the NIC', async (t) => {
+    const { admin, allocate, send } = await start(t);
+    const offer = () => admin.offer({ host: 'hv1', allocations: [{ vm_id: 'a', ip: '10.9.0.3' }] });
+    await allocate('a');
+    await offer();
+    assert.equal((await allocate('b')).ip, '10.9.0.4');
+
+    await send([{ vm_id: 'a', ip: '10.9.0.5' }]);
+    await offer();
+    assert.equal((await allocate('c', { ip: '10.9.0.5' })).ip, '10.9.0.3');
+  });
+
+  it('a rebuilt VM whose unique MAC is recorded under its former ID keeps its address until the clean-up', async (t) => {
+    const { allocate, send, cleanUp, owners } = await start(t);
+    const mac = '52:54:00:00:00:01';
+    const live = [running({ vm_id: 'new', ip: '10.9.0.3', mac })];
+    await allocate('old', { mac });
+    assert.deepEqual(codesOf(await send(live)), ['10.9.0.3 mac_taken']);
+
+    await allocate('next', HV2);
+    await cleanUp(live);
+    assert.deepEqual(await owners(), ['new 10.9.0.3', 'next 10.9.0.4']);
   });
 
   it('a NIC withholds one address for an hour, and a dry run none', async (t) => {
