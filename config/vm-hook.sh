@@ -239,7 +239,16 @@ offer_responses() {
   # Near the deadline, an offer that hangs must leave time for the allocation.
   has_time_left || true
   send $((left > 5 ? 5 : left < 2 ? 2 : left)) POST reconcile/offer "@$response"
+  [ "$status" != 200 ] || warn_of_conflict
   [ "$status" = 500 ] || ! failed_temporarily
+}
+
+# After a restore, ippool may record an address for this VM that another VM has got since. That is only a warning, because the
+# hook cannot see whether the other VM runs.
+warn_of_conflict() {
+  case $body in *"\"owner\":\"$key\""*) ;; *) return 0 ;; esac
+  problem=$(after problem "${body#*"\"owner\":\"$key\""}")
+  warn "$problem. If both VMs run, stop $key, release that address, and start $key again."
 }
 
 # A release that is still retrying would free the address that this start gets, so wait until its process has ended. At the

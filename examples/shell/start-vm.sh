@@ -25,12 +25,25 @@ body=$(jq -n --arg vm "$vm" --arg host "$host" --arg ip "$last_ip" \
   --argjson take_over "$take_over" '{vm_id: $vm, host: $host, mac: "auto",
     take_over: $take_over} + if $ip == "" then {} else {ip: $ip} end')
 
+# After a restore, ippool may record an address for this VM that another guest
+# has got since. The list in $reply then has a conflict.
+refuse_shared_address() {
+  conflicts=$(printf %s "$reply" | jq -r --arg vm "$vm" '.conflicts[]
+    | select(.owner == $vm) | "\(.vm_id) \(.problem). \(.remedy)"')
+  while read -r guest problem; do
+    if is_running "$guest"; then fail "Cannot start $vm: $problem"; fi
+  done <<CONFLICTS
+$conflicts
+CONFLICTS
+}
+
 # The list goes first, also in a retry: if ippool has lost its data, it would
 # otherwise hand out a running VM's address. A refused list stops no start, and
 # neither does the rate limit of lists, which is lower than that of allocations.
 list_and_allocate() {
   if send_list "$host"; then
     print_changes >&2
+    refuse_shared_address
   elif failed_temporarily && [ "$code" != rate_limited ] &&
     ! is_last_attempt; then
     return 1

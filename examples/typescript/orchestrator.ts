@@ -36,15 +36,24 @@ export async function start(id: string, { take_over = false } = {}): Promise<voi
 
   // The list goes first, also in a retry: if ippool has lost its data, it would otherwise hand out a running VM's address.
   const allocation = await retry(async (isLast) => {
-    await sendList(host, GRACE_SECONDS).catch((error: unknown) => {
+    const result = await sendList(host, GRACE_SECONDS).catch((error: unknown) => {
       // A refused list stops no start, and neither does the rate limit of lists, which is lower than that of allocations.
       const isLimited = error instanceof ApiError && error.code === 'rate_limited';
       if (isTemporary(error) && !isLimited && !isLast) throw error;
       console.warn(`Starting ${id} although the list of VMs failed: ${(error as Error).message}`);
     });
+    if (result) await refuseSharedAddress(id, result);
     return ippool.ip.allocate({ vm_id: id, host, mac: 'auto', take_over, ...(last && { ip: last.ip }) });
   });
   await vmm.boot(id, allocation);
+}
+
+/** After a restore, ippool may record an address for this VM that another guest has got since. */
+async function refuseSharedAddress(id: string, { conflicts = [] }: ReconcileResponse): Promise<void> {
+  for (const { vm_id, problem, remedy } of conflicts.filter(({ owner }) => owner === id)) {
+    const isRunning = (await vmm.list()).some((vm) => vm.vm_id === vm_id && vm.running);
+    if (isRunning) throw new Error(`Cannot start ${id}: ${problem}. ${remedy}`);
+  }
 }
 
 export async function destroy(id: string): Promise<void> {

@@ -77,6 +77,18 @@ async function makeSite(t: TestContext) {
 }
 
 describe('the saved responses of config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
+  it('a start warns if a restore has given its VM an address that another VM has got since', async (t) => {
+    const site = await makeSite(t);
+    await site.hook('start new');
+    await site.loseData();
+    await site.client().ip.allocate({ vm_id: 'old', host: 'hv1' });
+    await site.hook('start other');
+
+    const { code, stderr } = await site.attempt('start old');
+    assert.equal(code, 0);
+    assert.match(stderr, /warning: hv1 lists VM new with 172\.16\.0\.2, which is allocated to VM old/);
+  });
+
   it('after a loss of data, a start first brings back every NIC of the existing VMs, and no destroyed VM', async (t) => {
     const site = await makeSite(t);
     await site.hook('start web web-1', { IPPOOL_MAC: 'auto' });

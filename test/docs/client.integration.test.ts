@@ -9,6 +9,7 @@ import { basename, join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import { Client } from '../../src/client/client.ts';
 import { forward } from '../config-files/hook-run.ts';
 import { discard, evidenceFolder } from '../support/evidence.ts';
 import { LIMIT_MS } from '../support/limit.ts';
@@ -197,6 +198,16 @@ describe(PAGE, () => {
     await main('start', 'web2');
     assert.deepEqual(calls, ['reconcile', 'reconcile', 'allocate', 'reconcile', 'allocate']);
     assert.deepEqual(readdirSync(join(folder, 'vms')), ['172.16.0.2', '172.16.0.3']);
+  });
+
+  it('the orchestrator boots no VM on the address of a running guest, even if a restore has given it that address', async (t) => {
+    const server = await startServer({ args: ['--memory'] });
+    t.after(() => server.kill('SIGKILL'));
+    const { folder, main } = makeHost(t, server.url);
+    const { ip } = await new Client({ server: server.url }).ip.allocate({ vm_id: 'old' });
+    symlinkSync(JSON.stringify({ vm_id: 'new', ip, running: true }), join(folder, 'vms', ip));
+
+    await assert.rejects(main('start', 'old'), /ippool release 172\.16\.0\.2/);
   });
 
   it('the orchestrator repeats a request that the server accepts but never answers', async (t) => {

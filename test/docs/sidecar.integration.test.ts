@@ -244,6 +244,19 @@ describe(PAGE, { skip }, () => {
     assert.match(await poolOf(host), /^web1 172\.16\.0\.2 /);
   });
 
+  it('start-vm.sh boots no VM on the address of a running guest, even if a restore has given it that address', async (t) => {
+    const host = await makeHost(t);
+    await addBridge(host);
+    await host.serve('ippool serve');
+    await host.run('./start-vm.sh new');
+    await loseData(host);
+    await host.run('ippool allocate --vm old --host $(cat vms/.host)');
+
+    const stderr = await failure(host, './start-vm.sh old');
+    const [remedy] = /ippool release [\d.]+/.exec(stderr) ?? assert.fail(stderr);
+    assert.match(await host.run(`${remedy}; ./start-vm.sh old`), /Started old with ip=172\.16\.0\.3:/);
+  });
+
   it("the backup guide's line for a single VM records its MAC, and lets its host's list release it", async (t) => {
     const host = await makeHost(t);
     await host.serve('ippool serve');
