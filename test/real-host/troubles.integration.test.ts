@@ -78,7 +78,7 @@ describe('setup and doctor under real systemd', { skip: missingRealHost() }, () 
     await define(host, 1, 'network', 'ippool');
     // The agent may reach the new service before setup has created the network there.
     await host.run('virsh start --paused vm1; systemctl restart trial');
-    await host.until('! grep -r vm1 /var/lib/ippool-dnsmasq/*/hosts');
+    await host.until('journalctl --unit ippool-agent | grep "does not accept that: No network"');
     await host.run(`systemctl stop trial; ${SETUP}`);
     await host.until('nslookup vm1.vm.internal 10.20.0.1 | grep "Address: 10.20.0.2"');
     await host.until(CONNECTED);

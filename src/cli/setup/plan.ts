@@ -124,7 +124,7 @@ async function planOwnService(error: Unreachable, { input, service, programs }: 
     return start;
   }
 
-  // The agent would give up its guests' addresses if it reached the service before the networks are back. A later step starts it again.
+  // A later step starts the agent again, so that it registers its guests' addresses as soon as the networks are back.
   const agent = agentUnit(programs);
   return joinPlans(planOf((await agent.shouldRun()) ? [agent.pauseStep()] : []), start);
 }

@@ -323,6 +323,8 @@ export class ServiceReconciler {
       // Since the address was released, a host has begun to use it. The entry can be dropped, because the hold protects any guest that
       // still has the address.
       if (refusal.code === 'address_reserved' && includes(record.view.held, entry)) return true;
+      // A service that has begun empty may not have this host's networks yet.
+      if (refusal.code === 'network_not_found' && this.#servesNetworkOf(entry)) return false;
       const isElsewhere = refusal.code === 'host_mismatch' && refusal.details.host !== undefined;
       return reporter.restoredAt === undefined || (isOff && (isElsewhere || this.#domainOf(told, entry) !== undefined));
     };
@@ -347,6 +349,11 @@ export class ServiceReconciler {
     const [lost] = lostOf(record);
     if (!lost) return { record, problem: undefined };
     return { record, problem: problemOfLoss(record, lost, refusals.get(lost.ip), this.#options) };
+  }
+
+  #servesNetworkOf({ vrf, network }: DhcpEntry): boolean {
+    const { segments } = this.#options.book;
+    return segments.some((segment) => segment.vrf === vrf && segment.networks.some(({ cidr }) => cidr === network));
   }
 
   /** For an entry of a VM that the hypervisor has not reported, finds the domain on this host with the same MAC in the same network. */
@@ -437,8 +444,7 @@ function causeOf(refusal: ApiError | undefined, { vrf, ip, mac }: Remembered, al
 }
 
 function recoveryOf({ mac, network, vrf, ip, nic, name, isTaken }: ServedEntry, record: VmRecord) {
-  // Fall back to the record's host name, because an entry loses its name when the service refuses to register it. That happens, for
-  // example, if a new service does not have the network yet.
+  // Fall back to the record's host name, because an entry loses its name when the service refuses to register it.
   const hostname = name ?? (isTaken && record.hostname);
   const isNameValid = nic !== '' && !nic.includes('#');
   return {
