@@ -51,7 +51,8 @@ export function takePlainBody(request: IncomingMessage, limit: number): Body | u
     return undefined;
   }
   try {
-    return parsedAtOnce(request.read() as Buffer);
+    // Without a length, Node.js 26 returns only the first buffered chunk.
+    return parsedAtOnce(request.read(length) as Buffer);
   } catch (error) {
     throw error instanceof PoolError ? error : bodyError(error as Error, limit);
   }
