@@ -71,7 +71,9 @@ export const ReconcileRequest = Type.Object(
       }),
     ),
     live: Type.Array(
-      Type.Union([ListedId, LiveVm, Type.Array(LiveVm)], { description: 'an ID, or an object with vm_id and ip' }),
+      Type.Union([ListedId, LiveVm, Type.Array(LiveVm, { maxItems: 200_000 })], {
+        description: 'an ID, or an object with vm_id and ip',
+      }),
       {
         maxItems: 200_000,
         description:
@@ -185,7 +187,7 @@ export const OfferRequest = Type.Object(
     allocations: Type.Array(Type.Unknown(), {
       maxItems: 200_000,
       description:
-        'a list of saved responses of /ip/allocate, /allocations, or /allocations/bulk; other items are skipped',
+        'a list of at most 200000 saved responses of /ip/allocate, /allocations, or /allocations/bulk; other items are skipped',
     }),
   },
   { description: 'a JSON object with host and allocations' },
