@@ -7,7 +7,7 @@ import { guestIdOf, outlivesDomain } from '../pool/owner/link.ts';
 import { factKey, type ListFact, recordedPlaceOf } from './facts.ts';
 import type { ReceivedList } from './list.ts';
 import { hasOwnCleanup, skipTestOf } from './other-programs.ts';
-import type { ListRequest } from './request.ts';
+import type { HostListRequest } from './request.ts';
 
 /** The cost of comparing an allocation; see {@link TimeSlicer.isDue}. */
 const READ = 12;
@@ -130,11 +130,14 @@ export function listMayChange({ core, scope }: ReceivedList, { attributes }: All
   );
 }
 
-export function isOnListedHost({ attributes: { host, migrating_to } }: Allocation, { hosts }: ListRequest): boolean {
+export function isOnListedHost(
+  { attributes: { host, migrating_to } }: Allocation,
+  { hosts }: HostListRequest,
+): boolean {
   return !hosts || (host !== undefined && hosts.has(host) && migrating_to === undefined);
 }
 
-function matchesFilters({ vm_id, attributes }: Allocation, { vmIdPrefix = '', tag, except }: ListRequest): boolean {
+function matchesFilters({ vm_id, attributes }: Allocation, { vmIdPrefix = '', tag, except }: HostListRequest): boolean {
   if (tag !== undefined && !attributes.tags?.includes(tag)) return false;
   return vm_id.startsWith(vmIdPrefix) && !except?.(attributes);
 }

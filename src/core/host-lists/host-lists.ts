@@ -44,7 +44,7 @@ import type { ListContext, ReceivedList } from './list.ts';
 import { moveRunningGuests } from './move.ts';
 import { cleanUpActionOf, clearMarks, judgeMissing, markOrRelease, type MissingAllocation } from './release.ts';
 import { ListRepair, REPAIR_BATCH } from './repair.ts';
-import type { CleanUpRequest, ListRequest } from './request.ts';
+import type { CleanUpRequest, HostListRequest } from './request.ts';
 import { type ListSurvey, readList, surveyList } from './understand.ts';
 import { type ReserveBytes, WorkingMemory } from './working-memory.ts';
 
@@ -167,7 +167,7 @@ export class HostLists {
    *
    * @throws PoolError `invalid_request`, `forbidden`; as {@link WorkingMemory.run}
    */
-  async offer(scope: Scope, offered: Pick<ListRequest, 'hosts' | 'live'>): Promise<ListFindings> {
+  async offer(scope: Scope, offered: Pick<HostListRequest, 'hosts' | 'live'>): Promise<ListFindings> {
     const request = { ...offered, hosts: hostsOf(scope, offered) };
     requireHost(request, 'An offer');
 
@@ -201,7 +201,7 @@ export class HostLists {
   }
 
   /** @throws PoolError `network_not_found`, `ambiguous_vrf` */
-  async #receive(scope: Scope, request: ListRequest, kind: FactSource['kind']): Promise<ReceivedList> {
+  async #receive(scope: Scope, request: HostListRequest, kind: FactSource['kind']): Promise<ReceivedList> {
     const {
       core: { visibility, transactions, now },
       memory,
@@ -270,7 +270,7 @@ function remarksOn(
 }
 
 /** Returns the hosts that a request is about. A host's token may speak only for that host. @throws PoolError `forbidden` */
-function hostsOf({ host }: Scope, { hosts }: ListRequest): ListRequest['hosts'] {
+function hostsOf({ host }: Scope, { hosts }: HostListRequest): HostListRequest['hosts'] {
   if (host === undefined) return hosts;
   const other = [...(hosts ?? [])].find((each) => each !== host);
   if (other === undefined) return new Set([host]);
@@ -279,7 +279,7 @@ function hostsOf({ host }: Scope, { hosts }: ListRequest): ListRequest['hosts'] 
   throw new PoolError('forbidden', text, { field: 'host' });
 }
 
-function requireHost({ hosts }: ListRequest, subject: string): void {
+function requireHost({ hosts }: HostListRequest, subject: string): void {
   if (hosts) return;
   const text = `${subject} needs host: send the host name with which the listed VMs were allocated`;
   throw new PoolError('invalid_request', text, { field: 'host' });

@@ -8,7 +8,7 @@ import type { Origin, PoolEvent } from '../pool/events/events.ts';
 import type { Network } from '../pool/network/network.ts';
 import type { FactSource, ListFact } from './facts.ts';
 import type { ListMemory } from './memory.ts';
-import type { ListEntry, ListRequest } from './request.ts';
+import type { ListEntry, HostListRequest } from './request.ts';
 
 /** What lists must know about the hosts that run an agent. */
 export interface GuardingHosts {
@@ -33,7 +33,7 @@ export interface ListContext {
 /** A list while it is being handled. Every step takes one. */
 export interface ReceivedList extends ListContext {
   readonly scope: Scope;
-  readonly request: ListRequest;
+  readonly request: HostListRequest;
   readonly source: FactSource;
   /** The only network that the list covers, if it names one. */
   readonly network: Network | undefined;

@@ -23,7 +23,7 @@ export interface ListEntry {
 }
 
 /** A list of VMs, and the filters that select the allocations that it covers. */
-export interface ListRequest {
+export interface HostListRequest {
   /** The IDs of the VMs that exist. Only a complete list may have entries too. Reading an invalid entry throws a PoolError. */
   readonly live: Iterable<string | ListEntry>;
   /** Only VMs that are recorded for one of these hosts, and are not migrating, can be missing. */
@@ -44,7 +44,7 @@ export interface ListRequest {
   readonly force?: boolean;
 }
 
-export interface CleanUpRequest extends ListRequest {
+export interface CleanUpRequest extends HostListRequest {
   /** An allocation is released only if it has existed, and its VM has been missing, for this long. */
   readonly graceSeconds: number;
   /**
