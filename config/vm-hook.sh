@@ -375,7 +375,7 @@ release() {
     409) # the VM has a newer address, or runs on another host: this call must not release it
       case $(after code "$body") in
         address_mismatch)
-          warn "$(after error "$body"). To release the VM's current address, repeat this call without the IP."
+          warn "$(after error "$body"). If the VM has not started again, release its current address with a call without an IP."
           return
           ;;
         host_mismatch)
