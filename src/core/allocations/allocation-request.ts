@@ -130,7 +130,7 @@ export function decideRequest(
   if (event?.type === 'ip_allocated') return { events, result: newAllocationOf(core, network, spec, event) };
   const allocation = network.byOwner(request.owner);
   if (!allocation) throw new PoolError('internal', 'Nothing was decided for an owner without an allocation');
-  return confirmationOf(network, allocation, events);
+  return confirmingDecisionOf(network, allocation, events);
 }
 
 /**
@@ -172,11 +172,11 @@ function decideClaim(
           { owner, attributes: changed, force: attributes.floating === true, report },
           origin,
         );
-  return confirmationOf(network, allocation, events);
+  return confirmingDecisionOf(network, allocation, events);
 }
 
 /** Returns the decision that answers a request with an existing allocation, which the events may change. */
-export function confirmationOf(
+export function confirmingDecisionOf(
   network: Network,
   allocation: Allocation,
   events: readonly PoolEvent[],

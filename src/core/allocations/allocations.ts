@@ -34,7 +34,7 @@ import { adopterOf, type AdoptionRequest } from './adoption-request.ts';
 import { otherAddressError, insideRangeError, notFoundError, notReleasableError } from './address-errors.ts';
 import type { Committing } from '../engine/commit/dry-run.ts';
 import { ALL, ownerLockKey } from '../engine/commit/inflight.ts';
-import { allocationAfter, confirmationOf, decidePart, decideRequest, partOf } from './allocation-request.ts';
+import { allocationAfter, confirmingDecisionOf, decidePart, decideRequest, partOf } from './allocation-request.ts';
 import type { RequestedAllocation, AllocationResult, RequestPart, NetworkReference } from './request-types.ts';
 import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
 import { demandsFirst, isDual, requestPartsOf, lockKeysOf, lockKeysOfPart, withIndex } from './request-parts.ts';
@@ -278,7 +278,7 @@ export class Allocations {
     const find = () => this.#byId(scope, id);
     return this.#transactions.commit(scope, affectedBy(find), (origin) => {
       const { network, allocation } = find();
-      return confirmationOf(network, allocation, decideRenew(network, allocation, ttl, origin));
+      return confirmingDecisionOf(network, allocation, decideRenew(network, allocation, ttl, origin));
     });
   }
 

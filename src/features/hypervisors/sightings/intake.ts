@@ -6,7 +6,7 @@ import { isLeftToRouter } from '../holds/idle-addresses.ts';
 import { placedOn } from '../holds/serving-hosts.ts';
 import { type Edit, forget } from './edits.ts';
 import type { SightingOptions } from './options.ts';
-import { Room } from './room.ts';
+import { SightingRoom } from './room.ts';
 import { awaitsReturn, findSpot, isExpected, type Spot } from './spot.ts';
 
 /** The maximum number of MACs stored for one address. Expected and unexpected MACs are counted separately. */
@@ -49,7 +49,7 @@ export class Intake {
   readonly #added = new Map<string, number>();
   /** The results of `#isPlacedHere`, by VRF and MAC. */
   readonly #placed = new Map<string, boolean>();
-  #room: Room | undefined;
+  #room: SightingRoom | undefined;
 
   constructor(options: SightingOptions, witness: Witness) {
     this.#options = options;
@@ -156,8 +156,8 @@ export class Intake {
     return added + (rivals?.length ?? 0) < MAX_MACS && (!rivals || this.#roomLeft.takeAddress(seen));
   }
 
-  get #roomLeft(): Room {
-    return (this.#room ??= new Room(this.#options.observed, this.#witness.host));
+  get #roomLeft(): SightingRoom {
+    return (this.#room ??= new SightingRoom(this.#options.observed, this.#witness.host));
   }
 
   /**

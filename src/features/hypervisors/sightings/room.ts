@@ -15,7 +15,7 @@ interface Address {
 }
 
 /** Limits the number of sightings that one host can store, so that a host cannot fill the service's memory. */
-export class Room {
+export class SightingRoom {
   readonly #counts = new Map<string, number>();
 
   constructor(observed: Observed, host: string) {
