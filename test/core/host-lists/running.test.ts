@@ -140,7 +140,9 @@ describe('a listed address whose NIC is recorded with another', () => {
     await admin.ip.release('previous', { network: 'lan' });
     await send([{ vm_id: 'alder', ip: '10.9.0.3' }]);
 
-    assert.match((await alarms())[0].remedy, /ippool release 10\.9\.0\.2/);
+    const [{ remedy, command }] = await alarms();
+    assert.equal(command, 'ippool address 10.9.0.3');
+    assert.match(remedy, /ippool release 10\.9\.0\.2/);
     assert.equal((await allocate('previous')).ip, '10.9.0.4');
     assert.equal((await allocate('next', { ip: '10.9.0.3' })).ip, '10.9.0.5');
     await admin.ip.release('alder', { network: 'lan' });
