@@ -62,5 +62,5 @@ function importsOfScript({ outputs }) {
 /** @param {string} path @param {string} type @param {Uint8Array | string} content */
 function fileOf(path, type, content) {
   const etag = `"${createHash('sha256').update(content).digest('base64url').slice(0, 22)}"`;
-  return { path, type, etag, gzip: gzipSync(content, { level: 9 }).toString('base64') };
+  return { path, type, etag, gzip: gzipSync(content, { level: 9, memLevel: 7 }).toString('base64') };
 }
