@@ -24,6 +24,8 @@ export interface Decision<T> {
   readonly also?: readonly DomainEvent[];
   /** The allocations that the caller is told it has, so that no earlier release frees them. Those that the events create may be omitted. */
   readonly confirmed?: readonly LocatedAllocation[] | undefined;
+  /** The key of the CNI attachment or OVN workload for which they are confirmed. Several workloads may share an address. */
+  readonly workload?: string | undefined;
   /** Set by a background job. Its allocations do not show that a VM still exists, so an earlier release may free them. */
   readonly isUnrequested?: boolean | undefined;
   /** The IDs of networks that `commitExclusive` passes to `onCommit` even if the decision has no events in them. */

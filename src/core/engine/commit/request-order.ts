@@ -1,6 +1,6 @@
 import { PoolError } from '../../../base/errors.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
-import type { IpReleased } from '../../pool/events/events.ts';
+import type { IpUpdated } from '../../pool/events/events.ts';
 import type { Decision } from './decision.ts';
 
 /** A request's place in the order in which requests have reached the engine. A later request has a higher number. */
@@ -12,6 +12,9 @@ interface VmAddress {
   readonly ip: string;
   readonly vm_id: string;
 }
+
+/** The beginning of a migration is noted as a grant to this workload. No real workload has such a key. */
+const MIGRATION = '>';
 
 /** The latest requests that were given an address. */
 interface Grant {
@@ -59,44 +62,71 @@ export class RequestOrder {
   }
 
   /** Remembers the addresses that a decision allocates or confirms, if a release is pending. */
-  noteGrants(turn: Turn, { events, confirmed = [], isDryRun, isUnrequested }: Decision<unknown>): void {
+  noteGrants(turn: Turn, { events, confirmed = [], workload, isDryRun, isUnrequested }: Decision<unknown>): void {
     if (this.#releases.size === 0 || isDryRun || isUnrequested) return;
 
     for (const event of events) {
-      if (event.type === 'ip_allocated') this.#note(event, turn, turn);
-      else if (event.type === 'ip_adopted') this.#note(event, turn);
+      if (event.type === 'ip_allocated') this.#note(keyOf(event), turn, turn);
+      if (event.type === 'ip_adopted') this.#note(keyOf(event), turn);
+      if (event.type === 'ip_updated' && event.migrating_to && event.before?.migrating_to !== undefined) {
+        this.#note(keyOf(event, MIGRATION), turn);
+      }
     }
-    for (const located of confirmed) this.#note(addressOf(located), turn);
-  }
 
-  /** Whether a request after this pending release has allocated or confirmed an allocation. It lets a use case skip that allocation. */
-  isGrantedAfter(turn: Turn, located: LocatedAllocation): boolean {
-    return this.#grantAfter(turn, addressOf(located)) !== undefined;
+    for (const address of confirmed.map(addressOf)) {
+      this.#note(keyOf(address), turn);
+      if (workload) this.#note(keyOf(address, workload), turn);
+    }
   }
 
   /**
-   * Refuses a pending release that would free the address of a later request. Hooks take both errors to mean that nothing is left to do.
+   * Whether a request after this pending release has allocated or confirmed an allocation. It lets a use case skip that allocation.
+   *
+   * @param workload if set, only the requests of this workload count; see {@link Decision.workload}
+   */
+  isGrantedAfter(turn: Turn, located: LocatedAllocation, workload?: string): boolean {
+    return this.#grantAfter(turn, addressOf(located), workload) !== undefined;
+  }
+
+  /**
+   * Refuses a pending release that would free the address of a later request, or end its migration. Hooks take both errors to mean that
+   * nothing is left to do. A declaration, which also confirms addresses, may end any migration, and never gets "not found".
    *
    * @throws PoolError `allocation_not_found` if later requests have allocated all of the addresses, and otherwise `address_mismatch`
    */
-  refuseOvertaken(turn: Turn, freed: readonly IpReleased[]): void {
+  refuseOvertaken(turn: Turn, { events, confirmed }: Decision<unknown>): void {
     if (turn === this.#lastTurn || !this.#releases.has(turn)) return;
-    const granted = freed.find((address) => this.#grantAfter(turn, address));
+
+    const freed = events.filter((event) => event.type === 'ip_released');
+    const updated = confirmed ? [] : events.filter((event) => event.type === 'ip_updated');
+    const granted =
+      freed.find((address) => this.#grantAfter(turn, address)) ??
+      updated.find((event) => this.#endsLaterMigration(turn, event));
     if (!granted) return;
 
     const { network, vm_id, ip } = granted;
-    const areAllNew = freed.every((address) => (this.#grantAfter(turn, address)?.allocatedBy ?? 0) > turn);
-    if (areAllNew) throw new PoolError('allocation_not_found', 'IP not found', { network, vm_id });
+    const areAllNew =
+      freed.length > 0 && freed.every((address) => (this.#grantAfter(turn, address)?.allocatedBy ?? 0) > turn);
+    if (areAllNew && !confirmed) throw new PoolError('allocation_not_found', 'IP not found', { network, vm_id });
     throw new PoolError('address_mismatch', `Nothing was released: a later request was given ${ip}`, { vm_id, ip });
   }
 
-  #grantAfter(turn: Turn, address: VmAddress): Grant | undefined {
-    const grant = this.#grants.get(keyOf(address));
+  /**
+   * The target's release aborts a migration. It is outdated by any later grant, because a start on another host would have ended the
+   * migration already. The source's release changes the host. It normally races with the start on the target, so it is outdated only if
+   * the migration itself began later.
+   */
+  #endsLaterMigration(turn: Turn, event: IpUpdated): boolean {
+    const { host, migrating_to } = event.before ?? {};
+    return !!migrating_to && this.#grantAfter(turn, event, host ? MIGRATION : '') !== undefined;
+  }
+
+  #grantAfter(turn: Turn, address: VmAddress, workload?: string): Grant | undefined {
+    const grant = this.#grants.get(keyOf(address, workload));
     return grant && grant.grantedBy > turn ? grant : undefined;
   }
 
-  #note(address: VmAddress, turn: Turn, allocatedBy?: Turn): void {
-    const key = keyOf(address);
+  #note(key: string, turn: Turn, allocatedBy?: Turn): void {
     const known = this.#grants.get(key);
 
     this.#grants.delete(key); // Moves the grant to the end.
@@ -119,6 +149,6 @@ function addressOf({ network, allocation }: LocatedAllocation): VmAddress {
   return { ...network.vrfField, ip: network.ipAt(allocation.offset), vm_id: allocation.vm_id };
 }
 
-function keyOf({ vrf = '', ip, vm_id }: VmAddress): string {
-  return `${vrf} ${ip} ${vm_id}`;
+function keyOf({ vrf = '', ip, vm_id }: VmAddress, workload = ''): string {
+  return `${vrf} ${ip} ${vm_id}\n${workload}`;
 }

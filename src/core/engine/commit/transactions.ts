@@ -325,7 +325,8 @@ export class Transactions {
     const { store } = this.#state;
 
     const freed = decision.events.filter((event) => event.type === 'ip_released');
-    if (freed.length > 0) this.#refuseLateRelease(run, freed);
+    if (freed.length > 0) this.#dropAbandonedRelease(run.scope, freed);
+    this.order.refuseOvertaken(run.turn, decision);
     this.order.noteGrants(run.turn, decision);
     if (!hasEvents(decision)) return undefined;
 
@@ -337,16 +338,14 @@ export class Transactions {
   }
 
   /** Refuses to free addresses whose VM may have started again since the request was sent. */
-  #refuseLateRelease({ scope, turn }: Run, freed: readonly IpReleased[]): void {
-    if (scope.sender?.hasGivenUp()) {
-      for (const { network, ip, vm_id } of freed) {
-        const text = `dropped a release of ${ip}${vm_id && ` from ${vm_id}`}: its sender left during a stall. If the VM is gone, release it again`;
-        this.#options.warn?.({ network, ip, vm_id, request_id: scope.requestId }, text);
-      }
-      throw new PoolError('invalid_request', 'The client has disconnected');
-    }
+  #dropAbandonedRelease(scope: Scope, freed: readonly IpReleased[]): void {
+    if (!scope.sender?.hasGivenUp()) return;
 
-    this.order.refuseOvertaken(turn, freed);
+    for (const { network, ip, vm_id } of freed) {
+      const text = `dropped a release of ${ip}${vm_id && ` from ${vm_id}`}: its sender left during a stall. If the VM is gone, release it again`;
+      this.#options.warn?.({ network, ip, vm_id, request_id: scope.requestId }, text);
+    }
+    throw new PoolError('invalid_request', 'The client has disconnected');
   }
 
   /**

@@ -49,6 +49,7 @@ export class Attachments {
     const declaration = (): Declaration => ({
       vmId,
       nics: [{ ...nic, position: this.#positionOf(scope, vmId, nic.name) }],
+      workload: key,
       marksOf: (current) => markAttached(attachment, current),
       check: refuseFleeting,
     });
@@ -153,7 +154,10 @@ export class Attachments {
 
   async #detach(scope: Scope, turn: Turn, vmId: string, isGone: (key: string) => boolean): Promise<void> {
     const { finder, transactions } = this.#options;
-    const goneOf = ({ allocation }: LocatedAllocation) => attachmentKeysOf(allocation.attributes).filter(isGone);
+    const goneOf = (located: LocatedAllocation) =>
+      attachmentKeysOf(located.allocation.attributes).filter(
+        (key) => isGone(key) && !transactions.order.isGrantedAfter(turn, located, key),
+      );
     const affected = () => {
       const all = finder.visible(scope, { vmId });
       return { ...affectedOf(vmId, all, []), attached: all.filter((located) => goneOf(located).length > 0) };

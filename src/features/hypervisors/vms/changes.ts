@@ -68,17 +68,21 @@ export class VmChanges {
   /**
    * Allocates the declared addresses that the VM lacks, and releases the addresses that only an earlier declaration listed. It never
    * releases a floating or attached address, or an address that is being renumbered. During a migration, a declaration that would release
-   * an address is refused.
+   * an address is refused. So is one that would release what a later request has been given.
    *
    * @throws PoolError as {@link SlotMatcher.match}, {@link placementOf}, and an allocation; `ambiguous_vrf`
    */
   declare(scope: Scope, declaration: Declaration, options: ChangeOptions = {}): Promise<DeclarationResult> {
-    const declared = commitOnLatest(
-      this.#options.transactions,
-      scope,
-      () => this.#replacing(scope, declaration),
-      (origin, earmark, subject) => this.#decide(scope, declaration, subject, origin, earmark),
-      options,
+    const { transactions } = this.#options;
+    const declared = transactions.order.runRelease((turn) =>
+      commitOnLatest(
+        transactions,
+        scope,
+        () => this.#replacing(scope, declaration),
+        (origin, earmark, subject) => this.#decide(scope, declaration, subject, origin, earmark),
+        options,
+        turn,
+      ),
     );
     return options.dryRun
       ? declared
@@ -256,6 +260,7 @@ export class VmChanges {
     return {
       events,
       confirmed: declared,
+      workload: request.workload,
       result: { vm, created: existing.length === 0 && declared.length > 0, declared, released },
     };
   }

@@ -40,6 +40,8 @@ export interface Declaration extends VmReference {
   readonly link?: Link | undefined;
   /** Starts or renews a lease of this many seconds for each address. If undefined, leases stay unchanged or get the pool's default. */
   readonly ttl?: number | undefined;
+  /** The key of the CNI attachment that makes this declaration. */
+  readonly workload?: string;
   /** Returns the marks of a CNI attachment for a listed address, given its current attributes, if any. It may throw to refuse. */
   readonly marksOf?: (current: Attributes | undefined) => MarksChange;
   /** Called with each declared address as it would be committed. It may throw to refuse the declaration. */

@@ -58,7 +58,12 @@ export class Workloads {
     const decide: Decide<AllocationResult[], ReturnType<typeof affected>> = (origin, _earmark, { parts }) => {
       const decisions = parts.map((part) => decidePart(this.#core, part, undefined, origin));
       const results = decisions.map(({ result }) => result);
-      return { events: decisions.flatMap(({ events }) => events), confirmed: results, result: results };
+      return {
+        events: decisions.flatMap(({ events }) => events),
+        confirmed: results,
+        workload: workloadKeyOf(request),
+        result: results,
+      };
     };
 
     return transactions.commit(scope, affected, decide, turn);
@@ -80,10 +85,13 @@ export class Workloads {
     await transactions.commit(scope, affected, (origin, _earmark, { found }) => {
       const events = found.flatMap(({ network, allocation }) => {
         const others = referencesOf(allocation.attributes).filter((each) => !isSameReference(each, request));
+        // The last reference stays for any later request. One of several stays only if its own workload has asked again.
+        const workload = others.length > 0 ? workloadKeyOf(request) : undefined;
+        if (transactions.order.isGrantedAfter(turn, { network, allocation }, workload)) return [];
+
         if (others.length > 0) {
           return decideUpdate(network, allocation, { meta: { marks: { ovnReferences: others } } }, origin);
         }
-        if (transactions.order.isGrantedAfter(turn, { network, allocation })) return [];
         return decideRelease(network, allocation, 'released', origin);
       });
       return { events, result: undefined };
@@ -110,6 +118,10 @@ export class Workloads {
       `The cluster ${cluster} has not registered the network ${name}: register it first`,
     );
   }
+}
+
+function workloadKeyOf({ cluster, workload }: OvnReference): string {
+  return `${cluster} ${workload}`;
 }
 
 function refuseSubnets({ id, cidrText, subnets }: Network): void {

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { PoolError } from '../../../../src/base/errors.ts';
 import { parseCidr } from '../../../../src/base/net/cidr.ts';
+import { Transactions } from '../../../../src/core/engine/commit/transactions.ts';
 import { AllocationIds } from '../../../../src/core/pool/allocation/allocation-id.ts';
 import { SidecarCalls } from '../../../../src/server/http/sidecar/hook-calls.ts';
 import { settled } from '../../../support/manual-store.ts';
@@ -39,13 +40,18 @@ function delayBarrier({ store }: Service): () => void {
   return resume;
 }
 
-/** Lets some work overtake the removal of the VM `a`, and returns the outcome of the removal. */
-async function removeAfter(service: Service, overtake: () => Promise<unknown>) {
+/** Lets some work overtake a request that begins with a barrier, and returns the outcome of that request. */
+async function runLate(service: Service, request: () => Promise<unknown>, overtake: () => Promise<unknown>) {
   const resume = delayBarrier(service);
-  const removed = service.vmChanges.remove(SCOPE, { vmId: 'a' });
+  const late = request();
   await service.durable(overtake());
   resume();
-  return service.durable(removed);
+  return service.durable(late);
+}
+
+/** Lets some work overtake the removal of the VM `a`. */
+function removeAfter(service: Service, overtake: () => Promise<unknown>, host?: string) {
+  return runLate(service, () => service.vmChanges.remove(SCOPE, { vmId: 'a', host }), overtake);
 }
 
 describe('the order of releases and allocations', () => {
@@ -81,6 +87,46 @@ describe('the order of releases and allocations', () => {
       });
     }
 
+    it(`a declaration without the NIC is refused if a later ${startName} has confirmed its address`, async () => {
+      const service = await startService(TINY);
+      const declare = (nics: (typeof NIC)[]) => service.vmChanges.declare(SCOPE, { vmId: 'a', nics });
+      await service.durable(declare([NIC]));
+
+      await rejects(
+        runLate(
+          service,
+          () => declare([]),
+          () => start(service),
+        ),
+        'address_mismatch',
+      );
+      assert.deepEqual(service.visible(), ['a']);
+      await service.durable(declare([]));
+      assert.deepEqual(service.visible(), []);
+    });
+
+    it(`a list's clean-up spares a due address that a later ${startName} has confirmed`, async (t) => {
+      const service = await startService();
+      const { hostLists, durable } = service;
+      const list = { live: new Set<string>(), graceSeconds: 0, dryRun: false, force: true };
+      await durable(start(service));
+      await service.hold('gone');
+      await durable(hostLists.reconcile(SCOPE, list));
+
+      // The VM starts after the list has found both addresses due.
+      const commit = t.mock.method(
+        Transactions.prototype,
+        'commit',
+        async function (this: Transactions, ...args: Parameters<Transactions['commit']>) {
+          commit.mock.restore();
+          await start(service);
+          return this.commit(...args);
+        },
+      );
+      await durable(hostLists.reconcile(SCOPE, list));
+      assert.deepEqual(service.visible(), ['a']);
+    });
+
     it(`a release is refused if a later ${startName} has confirmed the address, and the next release succeeds`, async () => {
       const service = await startService(TINY);
       await service.durable(start(service));
@@ -93,6 +139,12 @@ describe('the order of releases and allocations', () => {
       assert.deepEqual(service.visible(), []);
     });
   }
+
+  it('an overtaken declaration does not get "not found" for the NIC that a later one has added', async () => {
+    const service = await startService(TINY);
+    const declare = (nics: (typeof NIC)[]) => () => service.vmChanges.declare(SCOPE, { vmId: 'a', nics });
+    await rejects(runLate(service, declare([]), declare([NIC])), 'address_mismatch');
+  });
 
   it("an overtaken release does not advise releasing the restarted VM's address", async () => {
     const service = await startService(TINY);
@@ -207,4 +259,90 @@ describe('the order of releases and allocations', () => {
     await durable(detached);
     assert.deepEqual(service.visible(), ['a']);
   });
+});
+
+describe('a late release of a migrating VM', () => {
+  async function start() {
+    const service = await startService(TINY);
+    const report = (host: string, migrating?: boolean) =>
+      service.askAll(requestOf('a', { report: { host, migrating } }));
+    const hosts = () =>
+      service.vms.of(SCOPE, 'a').map(({ allocation: { attributes } }) => [attributes.host, attributes.migrating_to]);
+    await service.durable(report('source'));
+    return { service, report, hosts };
+  }
+
+  it("the target's release after a failed migration does not end the next attempt", async () => {
+    const { service, report, hosts } = await start();
+    await service.durable(report('target', true));
+
+    await rejects(
+      removeAfter(service, () => report('target', true), 'target'),
+      'address_mismatch',
+    );
+    assert.deepEqual(hosts(), [['source', 'target']]);
+  });
+
+  it("the source's release after a stop does not end a migration that has begun since", async () => {
+    const { service, report, hosts } = await start();
+    const restartAndMigrate = () => report('source').then(() => report('target', true));
+
+    await rejects(removeAfter(service, restartAndMigrate, 'source'), 'address_mismatch');
+    assert.deepEqual(hosts(), [['source', 'target']]);
+  });
+
+  it("the source's release still hands the VM over if only the start on the target has overtaken it", async () => {
+    const { service, report, hosts } = await start();
+    await service.durable(report('target', true));
+
+    await rejects(
+      removeAfter(service, () => report('target'), 'source'),
+      'host_mismatch',
+    );
+    assert.deepEqual(hosts(), [['target', undefined]]);
+  });
+});
+
+describe('a late release of one of two workloads that share an address', () => {
+  type Call = (workload: string) => Promise<unknown>;
+  const runtimes: Record<string, (service: Service) => Promise<[attach: Call, detach: Call]>> = {
+    CNI: ({ attachments }) => {
+      const named = (key: string) => ({ vmId: 'a', key, description: key, host: key, guest: 'a' });
+      return Promise.resolve([
+        (key) => attachments.attach(SCOPE, named(key), NIC),
+        (key) => attachments.detach(SCOPE, named(key)),
+      ]);
+    },
+    OVN: async ({ ovn: { registrations, workloads }, durable }) => {
+      const membership = { name: 'blue', fullName: 'blue', cluster: 'east' };
+      const named = (workload: string) => ({ ...membership, workload, owner: 'a', vm_id: 'a', addresses: [] });
+      await durable(registrations.register(SCOPE, membership, [{ cidr: parseCidr('10.2.0.0/24')!, excluded: [] }]));
+      return [(pod) => workloads.allocate(SCOPE, named(pod)), (pod) => workloads.release(SCOPE, named(pod))];
+    },
+  };
+
+  for (const [name, connect] of Object.entries(runtimes)) {
+    /** Releases both workloads while one of them asks again, and returns how many addresses remain. */
+    const remainingAfter = async (returning: string) => {
+      const service = await startService();
+      const [attach, detach] = await connect(service);
+      for (const workload of ['first', 'second']) await service.durable(attach(workload));
+
+      await runLate(
+        service,
+        () => detach('first'),
+        () => attach(returning),
+      );
+      await service.durable(detach('second'));
+      return service.vms.of(SCOPE, 'a').length;
+    };
+
+    it(`${name}: the workload keeps the address if it has asked again`, async () => {
+      assert.equal(await remainingAfter('first'), 1);
+    });
+
+    it(`${name}: the address does not leak if only the other workload has asked again`, async () => {
+      assert.equal(await remainingAfter('second'), 0);
+    });
+  }
 });
