@@ -9,10 +9,9 @@ import {
 import { clientOf, clientOfNode } from '../../features/hypervisors/agent/connect.ts';
 import { restartDnsmasqCommand } from '../../features/hypervisors/agent/commands.ts';
 import { readHostInterfaces } from '../../base/linux/links.ts';
-import { remedyText, reportedProblem } from '../../base/remedy.ts';
-import { ApiError, type Client, type Network } from '../../client/client.ts';
+import { reportedProblem } from '../../base/remedy.ts';
+import { ApiError, type Network } from '../../client/client.ts';
 import { canLearnFrom } from '../../client/known-nodes.ts';
-import { readableCount } from '../output/count.ts';
 import { type AgentSocketStatus, isOtherRelease, readAgentStatus } from '../setup/agent-status.ts';
 import { withholdsHostNames } from '../setup/dnsmasq-config.ts';
 import { findPortConflict } from '../setup/dnsmasq-ports.ts';
@@ -20,7 +19,6 @@ import { dnsmasqUnit, isDnsmasqRunning } from '../setup/dnsmasq.ts';
 import { currentCidrOf, findNetwork, STICKY_DAYS } from '../setup/networks.ts';
 import { Programs } from '../setup/programs.ts';
 import { bindingOf, readRecord, type SetupSegment } from '../setup/record.ts';
-import { ifPermitted } from '../setup/service.ts';
 import { checkBridge, checkNetworkBridge, refusedTokenProblem, repairOf } from './chain.ts';
 import { type CheckList, lazily, REBOOT_MS, RESTART_MS, RECHECK_MS } from './check.ts';
 import { AGENT_TO_SERVICE, type Diagnosis, offer, ok, problem, unknown, warning } from './diagnosis.ts';
@@ -36,6 +34,7 @@ import { proxmoxChecks } from './proxmox.ts';
 import { checkResolver } from './resolver.ts';
 import { unitCheck } from './units.ts';
 import { checkUpstreams } from './upstream.ts';
+import { checkServedNetwork } from './served-network.ts';
 
 /** How long a node may take to report its health; milliseconds. */
 const HEALTH_MS = 4000;
@@ -281,7 +280,7 @@ async function checkAccess(settings: AgentSettings, server: string): Promise<Dia
     const findings = [ok(about, `${server} accepts it, ${token_file ? `with ${token_file}` : 'without a token'}`)];
     for (const { networks = [], vrf = 'default' } of bindings) {
       for (const cidr of networks.map((network) => currentCidrOf(all, network, vrf))) {
-        findings.push(await checkNetwork(client, cidr, vrf, repairOf(settings)));
+        findings.push(await checkServedNetwork(client, cidr, vrf, repairOf(settings)));
         findings.push(...offerSticky(findNetwork(all, cidr, vrf)));
       }
     }
@@ -290,46 +289,6 @@ async function checkAccess(settings: AgentSettings, server: string): Promise<Dia
     if (error instanceof ApiError && error.status === 401) return [refusedTokenProblem(settings, server)];
     const remedy = 'start the service or correct its address; until then, only VMs that this host knows can start';
     return [problem(about, (error as Error).message, remedy)];
-  }
-}
-
-async function checkNetwork(client: Client, name: string, vrf: string, repair: string): Promise<Diagnosis> {
-  const about = 'Addresses';
-  try {
-    const { id, unique_mac, subnet_length, status } = await client.networks.get(name, { vrf });
-    const update = `ippool network update ${id}`;
-    if (subnet_length !== undefined) {
-      return problem(
-        about,
-        `${name} is not served, because each of its VMs gets its own subnet`,
-        `${update} --subnet-length none`,
-      );
-    }
-    if (!unique_mac) {
-      return problem(about, `${name} is not served, because it allows duplicate MACs`, `${update} --unique-mac`);
-    }
-    if (status !== 'active') {
-      return warning(about, `${name} is ${status}: new VMs cannot start`, `${update} --status active`);
-    }
-    const stats = await ifPermitted(client.networks.stats(id));
-    if (!stats) return ok(about, `${name} is active; ippool stats shows how full it is`);
-
-    const { available_ips, allocated_ips, fits = available_ips } = stats;
-    if (fits === 0 && available_ips === 0) {
-      return problem(
-        about,
-        `${name} is full: new VMs cannot start`,
-        `delete VMs, or allow more addresses: ${update} --range`,
-      );
-    }
-    // Pools, pins, or a cool-down can keep the free addresses from new VMs.
-    const full = (await ifPermitted(client.summary({ vrf })))?.shortages?.full_networks.first;
-    const shortage = full?.find(({ network_id }) => network_id === id);
-    if (shortage) return problem(about, shortage.problem, remedyText(shortage) ?? 'ippool status');
-    return ok(about, `${name} has ${readableCount(fits, allocated_ips)} free`);
-  } catch (error) {
-    if (!(error instanceof ApiError)) throw error;
-    return problem(about, `${name} in the VRF ${vrf}: ${error.message}`, repair);
   }
 }
 
