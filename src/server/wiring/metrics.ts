@@ -30,6 +30,7 @@ interface Parts extends Pick<OpenableStore, 'store'>, Pick<SummarySources, 'heal
   readonly cluster: OpenableStore['cluster'] | undefined;
   readonly node: OpenableStore['node'] | undefined;
   readonly config: Config;
+  readonly log: { warn(message: string): void };
   readonly requests: Requests | undefined;
   readonly pool: AddressSpace;
   readonly cases: UseCases & BackgroundTasks;

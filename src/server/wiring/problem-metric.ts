@@ -13,10 +13,11 @@ const VM_REUSE_MS = 10;
 
 interface ProblemSources extends SummarySources {
   readonly pool: AddressSpace;
+  readonly log: { warn(message: string): void };
 }
 
 /**
- * The gauge of the problems that `ippool status` lists.
+ * The gauge of the problems that `ippool status` lists. If a count fails, the previous one stays, so that no alert ends by mistake.
  *
  * @param waitMs how long a scrape waits for a new count. It then gets the previous one, so that it finishes even if the database hangs.
  * @param clock a monotonic clock, in milliseconds
@@ -27,7 +28,10 @@ export function problemMetric(sources: ProblemSources, waitMs: number, clock: ()
 
   const recount = async () => {
     dueAt = Infinity; // only one count runs at a time
-    samples = await countProblems(sources).catch(() => []);
+    samples = await countProblems(sources).catch((error: unknown) => {
+      sources.log.warn(`could not update ippool_problems: ${String(error)}`);
+      return samples;
+    });
     dueAt = clock() + REUSE_MS;
     return samples;
   };

@@ -10,13 +10,15 @@ const DUPLICATE = [{ labels: { code: 'duplicate_mac', severity: 'error' }, value
 async function start() {
   const site = await startSite();
   const { health, pool, clock } = site;
-  const sources = { useCases: site, health, pool, cluster: undefined, refusedAgents: new RefusedAgents() };
+  const warnings: string[] = [];
+  const log = { warn: (text: string) => void warnings.push(text) };
+  const sources = { useCases: site, health, pool, log, cluster: undefined, refusedAgents: new RefusedAgents() };
   const shareMac = async () => {
     for (const vm_id of ['a', 'b']) {
       await site.post('/allocations', { network: 'default', vm_id, mac: '52:54:00:00:00:01' });
     }
   };
-  return { site, shareMac, read: problemMetric(sources, LIMIT_MS, () => clock.now).read };
+  return { site, shareMac, warnings, read: problemMetric(sources, LIMIT_MS, () => clock.now).read };
 }
 
 describe('the gauge of problems', () => {
@@ -29,6 +31,17 @@ describe('the gauge of problems', () => {
     assert.deepEqual(await read(), []);
     site.pass(1);
     assert.deepEqual(await read(), DUPLICATE);
+  });
+
+  it('a count of problems that fails is logged, and ends no alarm', async () => {
+    const { site, shareMac, warnings, read } = await start();
+    await shareMac();
+    await read();
+
+    site.pass(30_000);
+    site.summaries.of = () => Promise.reject(new Error('no quorum'));
+    assert.deepEqual([await read(), await read()], [DUPLICATE, DUPLICATE]);
+    assert.deepEqual(warnings, ['could not update ippool_problems: Error: no quorum']);
   });
 
   it('a scrape gets the previous count of problems if a new count hangs', async (t) => {
