@@ -305,12 +305,13 @@ allocate() {
 # offer_and_allocate BODY: a retry repeats the offer too, because ippool may have come back without its data.
 offer_and_allocate() {
   while :; do
-    is_offered=true
+    is_offered=true allowed=5
     if ! offer_responses; then
       if wait_to_retry; then continue; fi
       is_offered=false
+      [ -n "$status" ] || allowed=3 # an offer that hangs has used up the rest of this attempt's time
     fi
-    send 5 POST allocations/bulk "$1"
+    send "$allowed" POST allocations/bulk "$1"
     if ! failed_temporarily || ! wait_to_retry; then break; fi
   done
 

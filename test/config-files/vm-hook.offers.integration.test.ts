@@ -178,6 +178,26 @@ describe('the saved responses of config/vm-hook.sh', { skip: missingTools({ curl
     }
   });
 
+  it('a start gives up on a hung server after 18 seconds', async (t) => {
+    const site = await makeSite(t);
+    await site.hook('start web');
+
+    // These programs keep the time in a file, and each request takes as long as it may.
+    const folder = dirname(site.runDir);
+    const programs = {
+      date: 'cat clock',
+      sleep: 'echo $(($(date) + $1)) >clock',
+      curl: 'until [ "$1" = --max-time ]; do shift; done; sleep "$2"; exit 28',
+    };
+    for (const [name, line] of Object.entries(programs)) {
+      fs.writeFileSync(join(folder, name), `#!/bin/sh\n${line}\n`, { mode: 0o755 });
+    }
+    fs.writeFileSync(join(folder, 'clock'), '0');
+
+    const { code } = await site.attempt('start db', { PATH: `${folder}:${process.env.PATH}`, IPPOOL_SECONDS: '' });
+    assert.deepEqual([code, fs.readFileSync(join(folder, 'clock'), 'utf8')], [1, '18\n']);
+  });
+
   it('a start waits for a release of the same VM that is still retrying', async (t) => {
     const site = await makeSite(t);
     await site.hook('start web');
