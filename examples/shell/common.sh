@@ -70,12 +70,24 @@ from_reply() {
 create_host_name() {
   [ ! -e vms/.host ] || return 0
   mkdir -p vms
+  [ -z "${IPPOOL_HOST:-}" ] || refuse_used_host_name
   draft=$(mktemp vms/.host.XXXXXX)
   suffix=$(od -An -N4 -tx1 /dev/urandom | tr -d ' ')
   printf '%s\n' "${IPPOOL_HOST:-$(uname -n)-$suffix}" >"$draft"
   sync "$draft"
   ln "$draft" vms/.host 2>/dev/null || true
   rm "$draft"
+}
+
+# If vms/ is not mounted, its list would release the running VMs of IPPOOL_HOST.
+refuse_used_host_name() {
+  query=$(jq -rn --arg host "$IPPOOL_HOST" '@uri "host=\($host)&limit=1"')
+  retry request GET "allocations?$query" || fail "$(from_reply .error)"
+  # Another first start may have been faster.
+  if [ "$(from_reply length)" = 0 ] || [ -e vms/.host ]; then return; fi
+  fail "ippool has VMs of $IPPOOL_HOST, but $PWD/vms/.host is missing." \
+    'Mount vms/. Only if none of those VMs runs, create the file:' \
+    "echo $IPPOOL_HOST > $PWD/vms/.host"
 }
 
 host_name() {

@@ -26,10 +26,11 @@ body=$(jq -n --arg vm "$vm" --arg host "$host" --arg ip "$last_ip" \
     take_over: $take_over} + if $ip == "" then {} else {ip: $ip} end')
 
 # After a restore, ippool may record an address for this VM that another guest
-# has got since. The list in $reply then has a conflict.
+# has got since. The list in $reply then has a conflict, even if it is refused.
 refuse_shared_address() {
-  conflicts=$(printf %s "$reply" | jq -r --arg vm "$vm" '.conflicts[]
-    | select(.owner == $vm) | "\(.vm_id) \(.problem). \(.remedy)"')
+  conflicts=$(printf %s "$reply" | jq -r --arg vm "$vm" '.details // .
+    | .conflicts[]? | select(.owner == $vm)
+    | "\(.vm_id) \(.problem). \(.remedy)"')
   while read -r guest problem; do
     if is_running "$guest"; then fail "Cannot start $vm: $problem"; fi
   done <<CONFLICTS
@@ -50,6 +51,7 @@ list_and_allocate() {
   else
     reason=$(from_reply .error 2>/dev/null) || reason=''
     warn "ippool did not accept the list of VMs: ${reason:-no response}"
+    [ "$code" != unsafe_reconcile ] || refuse_shared_address
   fi
   request POST ip/allocate "$body"
 }

@@ -10,9 +10,16 @@ const chosen = process.env.IPPOOL_HOST ?? '';
  * Stores the name under which ippool records the VMs of a folder, unless it has one. A new container thus keeps the name. It is
  * IPPOOL_HOST, or else has a random part, which makes it differ for each copy of this program.
  */
-export async function createHostName(folder: string): Promise<void> {
+export async function createHostName(folder: string, hasVms?: (host: string) => Promise<boolean>): Promise<void> {
   const file = join(folder, '.host');
   if (existsSync(file)) return;
+
+  // If the folder is not mounted, its list would release IPPOOL_HOST's running VMs. But another first start may just have been faster.
+  if (chosen && (await hasVms?.(chosen)) && !existsSync(file)) {
+    throw new Error(
+      `ippool has VMs of ${chosen}, but ${file} is missing. Mount its folder. Only if none of those VMs runs, write ${chosen} to that file.`,
+    );
+  }
 
   const suffix = randomBytes(4).toString('hex');
   const draft = `${file}.${suffix}`;

@@ -29,7 +29,7 @@ export async function create(): Promise<string | undefined> {
 
 /** Also restarts a VM, with the same address. A VM of another host is refused, unless `take_over` says that it has stopped there. */
 export async function start(id: string, { take_over = false } = {}): Promise<void> {
-  await createHostName(vmm.FOLDER);
+  await createHostName(vmm.FOLDER, hasVms);
   const host = await loadHostName(vmm.FOLDER);
   // Ask for the VM's last address, in case ippool has lost it.
   const last = await vmm.find(id);
@@ -41,15 +41,21 @@ export async function start(id: string, { take_over = false } = {}): Promise<voi
       const isLimited = error instanceof ApiError && error.code === 'rate_limited';
       if (isTemporary(error) && !isLimited && !isLast) throw error;
       console.warn(`Starting ${id} although the list of VMs failed: ${(error as Error).message}`);
+      return error instanceof ApiError ? error.details : {}; // A refused list has conflicts too.
     });
-    if (result) await refuseSharedAddress(id, result);
+    await refuseSharedAddress(id, result);
     return ippool.ip.allocate({ vm_id: id, host, mac: 'auto', take_over, ...(last && { ip: last.ip }) });
   });
   await vmm.boot(id, allocation);
 }
 
+async function hasVms(host: string): Promise<boolean> {
+  const { rows } = await retry(() => ippool.allocations.page({ host }, { limit: 1 }));
+  return rows.length > 0;
+}
+
 /** After a restore, ippool may record an address for this VM that another guest has got since. */
-async function refuseSharedAddress(id: string, { conflicts = [] }: ReconcileResponse): Promise<void> {
+async function refuseSharedAddress(id: string, { conflicts = [] }: Partial<ReconcileResponse>): Promise<void> {
   for (const { vm_id, problem, remedy } of conflicts.filter(({ owner }) => owner === id)) {
     const isRunning = (await vmm.list()).some((vm) => vm.vm_id === vm_id && vm.running);
     if (isRunning) throw new Error(`Cannot start ${id}: ${problem}. ${remedy}`);

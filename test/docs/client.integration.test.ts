@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, mkdirSync, readdirSync, readlinkSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readdirSync, readFileSync, readlinkSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { basename, join } from 'node:path';
@@ -208,6 +208,24 @@ describe(PAGE, () => {
     symlinkSync(JSON.stringify({ vm_id: 'new', ip, running: true }), join(folder, 'vms', ip));
 
     await assert.rejects(main('start', 'old'), /ippool release 172\.16\.0\.2/);
+
+    // ippool now refuses the list, because its only known VM is recorded for another host.
+    const client = new Client({ server: server.url });
+    await client.ip.allocate({ vm_id: 'old', host: readFileSync(join(folder, 'state/.host'), 'utf8').trim() });
+    const moved = await client.ip.allocate({ vm_id: 'moved', host: 'hv2' });
+    symlinkSync(JSON.stringify(moved), join(folder, 'vms', moved.ip));
+    await assert.rejects(main('start', 'old'), /Cannot start old/);
+  });
+
+  it('in an empty folder, the orchestrator takes IPPOOL_HOST only if that host has no VMs', async (t) => {
+    const server = await startServer({ args: ['--memory'] });
+    t.after(() => server.kill('SIGKILL'));
+    const [mounted, unmounted] = [makeHost(t, server.url), makeHost(t, server.url)];
+    for (const { options } of [mounted, unmounted]) options.env.IPPOOL_HOST = 'hv1';
+
+    await mounted.main('create');
+    await assert.rejects(unmounted.main('create'), /ippool has VMs of hv1/);
+    await assert.rejects(unmounted.main('clean-up'), /\.host is missing/);
   });
 
   it('the orchestrator repeats a request that the server accepts but never answers', async (t) => {

@@ -165,6 +165,11 @@ describe(PAGE, { skip }, () => {
 
     const plain = 'IPPOOL_TOKEN=$(cat admin.token) ippool token create plain --role allocator --quiet';
     assert.match(await run(`IPPOOL_TOKEN=$(${plain}) ./start-vm.sh web2`), /did not accept the list.*\nStarted web2/);
+
+    const unmounted = `${settings}; mv vms unmounted; ./start-vm.sh web3`;
+    const [remedy] = /echo .*/.exec(await failure(host, unmounted))!;
+    assert.match(await failure(host, `${settings}; ./clean-up.sh`), /vms\/\.host is missing/);
+    assert.match(await run(`${remedy}; ./start-vm.sh web3`), /^Started web3/);
   });
 
   it('a copy of the scripts refuses a VM of another host until it takes it over, a renamed host keeps its VMs, and a VM on both hosts is reported', async (t) => {
@@ -255,6 +260,13 @@ describe(PAGE, { skip }, () => {
     const stderr = await failure(host, './start-vm.sh old');
     const [remedy] = /ippool release [\d.]+/.exec(stderr) ?? assert.fail(stderr);
     assert.match(await host.run(`${remedy}; ./start-vm.sh old`), /Started old with ip=172\.16\.0\.3:/);
+
+    // ippool refuses this list, because its only known VM is recorded for another host. Its findings still count.
+    await loseData(host);
+    await host.run(`ippool allocate --vm older --host $(cat vms/.host); ippool allocate --vm old --host hv2
+      mkdir vms/far; echo '{"vm_id":"far","ip":"10.9.0.2","network":"10.9.0.0/24"}' > vms/far/allocation.json`);
+    assert.match(await failure(host, './clean-up.sh'), /^(?=.*All listed VMs).*ippool network add 10\.9\.0\.0/s);
+    assert.match(await failure(host, './start-vm.sh older'), /Cannot start older/);
   });
 
   it("the backup guide's line for a single VM records its MAC, and lets its host's list release it", async (t) => {
