@@ -49,7 +49,7 @@ export interface ListFact {
   says: 'runs' | 'has' | 'exists' | 'missing';
   /** Where the pool had recorded the VM's address; see {@link recordedPlaceOf}. Once that changes, the fact only spares the address. */
   place: string | undefined;
-  /** The number of the first list in an unbroken series that has said `runs` with this `place`. */
+  /** The number of the first list in an unbroken series that has said `runs`. A move or a release from the list's host breaks it. */
   since: number;
   /** What the history showed for an entry with these `times`. It saves the next list a search. */
   history?: { readonly times: string; ending: AddressEnding | undefined } | undefined;

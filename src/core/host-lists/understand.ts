@@ -84,7 +84,8 @@ function locate(list: ReceivedList, entry: ListEntry): LocatedEntry | undefined 
   const key = factKey(vrf, ip, vm_id);
   const place = recordedPlaceOf(recordIn(network));
   const previous = list.previous(key);
-  const since = previous?.says === 'runs' && previous.place === place ? previous.since : source.number;
+  const hasMoved = previous?.place !== place && previous?.place?.split(' ').includes(source.host);
+  const since = previous?.says === 'runs' && !hasMoved ? previous.since : source.number;
   const fact: ListFact = { source, key, vm_id, ip, vrf, networkId: network?.id, isFloating, says, place, since };
   // The copy has no spare capacity, which would add up in a long list.
   return { entry, fact, networks: networks.slice() };

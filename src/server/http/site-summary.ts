@@ -129,7 +129,7 @@ function problemOfList({ vm_id, owner, ip, vrf, problem, remedy, code }: ListCon
     code: 'address_conflict',
     severity: 'error',
     problem: `Address conflict: ${problem}`,
-    remedy,
+    remedy: `${remedy}. Then check the result`,
     command: code === 'network_not_found' ? 'ippool network list' : lookUp,
     vmIds: owner === undefined ? [vm_id] : [owner, vm_id],
     vrf,

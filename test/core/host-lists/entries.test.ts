@@ -66,6 +66,18 @@ describe('what an entry brings back', () => {
     assert.deepEqual(await owners(), ['a 10.9.0.2']);
   });
 
+  it('without a sticky time, neither an entry nor a start returns to a reservation', async (t) => {
+    const { app, admin, allocate, cleanUp, send } = await start(t);
+    const entry = await allocate('a');
+    await admin.networks.reserve('lan', { range: '10.9.0.2-10.9.0.3', reason: 'servers' });
+    app.pass(1000);
+    await cleanUp([]);
+
+    const response = await send([{ ...entry, running: true }]);
+    assert.deepEqual(codesOf(response), ['10.9.0.2 address_reserved']);
+    assert.equal((await allocate('a', { ip: entry.ip })).ip, '10.9.0.4');
+  });
+
   it('an invalid ID is not stored when a clean-up frees its address', async (t) => {
     const { allocate, cleanUp, owners } = await start(t);
     await allocate('deleted');

@@ -222,7 +222,10 @@ describe('a complete list with addresses', () => {
     assert.deepEqual([owner, owner_host], ['new', 'hv2']);
     assert.equal(problem, 'hv1 lists VM old with 10.9.0.2, which is allocated to VM new on hv2');
     const [alarm] = await alarms();
-    assert.deepEqual([alarm.severity, alarm.subjects, alarm.remedy], ['error', ['new', 'old'], remedy]);
+    assert.deepEqual(
+      [alarm.severity, alarm.subjects, alarm.remedy],
+      ['error', ['new', 'old'], `${remedy}. Then check the result`],
+    );
     await send([]);
     assert.deepEqual(await alarms(), []);
     await send(live);

@@ -73,6 +73,16 @@ describe('a list that says which guests run', () => {
     });
   }
 
+  it('two lists from each host name a VM that runs on both, even if its address comes back only in between', async (t) => {
+    const { admin, allocate, send } = await start(t);
+    const live = [running({ vm_id: 'a', ip: (await allocate('deleted')).ip })];
+    await send(live);
+    await admin.ip.release('deleted', { network: 'lan' });
+    await send(live, HV2);
+    await send(live, HV2);
+    assert.equal((await send(live)).conflicts[0]?.problem, 'VM a runs with 10.9.0.2 on both hv1 and hv2');
+  });
+
   it('after a restore, a migrated VM and a new one end up on the host that runs them', async (t) => {
     const site = await start(t);
     const { allocate, send } = site;
@@ -119,6 +129,28 @@ describe('a list that says which guests run', () => {
     await send([]);
     await send(live, HV2);
     assert.deepEqual(await hostsOf(site), ['a hv1']);
+  });
+
+  it('a guest that is recorded for a silent host gets a warning, and keeps its address even if that host releases it', async (t) => {
+    const site = await start(t);
+    const { admin, allocate, send, alarms } = site;
+    const live = [running(await allocate('a'))];
+    await send(live, HV2);
+    assert.match((await send(live, HV2)).warnings[0], /ippool vm move VM --to hv2 --force --from hv1$/);
+    assert.deepEqual(await alarms(), []);
+
+    await admin.ip.release('a', { network: 'lan', host: 'hv1' });
+    await allocate('next');
+    await send(live, HV2);
+    assert.deepEqual(await hostsOf(site), ['a hv2', 'next hv1']);
+  });
+
+  it('in the status, the remedy leads up to the command that follows it', async (t) => {
+    const { allocate, send, alarms } = await start(t);
+    await allocate('deleted');
+    await send([running({ vm_id: 'a', ip: '10.9.0.2' })]);
+    const [{ remedy, command }] = await alarms();
+    assert.match(`${remedy}: ${command}`, /list again\. Then check the result: ippool show 10\.9\.0\.2$/);
   });
 
   it("a running guest is not told to stop for a VM that is missing from its host's list", async (t) => {
