@@ -140,8 +140,7 @@ export async function surveyList(list: ReceivedList, listed: ListedVms): Promise
 
     for (const located of found) {
       hasOwn ||= isOwn(list, located);
-      // A running guest says which addresses it has. Any other address under its ID may be a namesake's.
-      const isEvidence = !hasOwn && (isId || !item.isRunning || list.facts.has(factKeyOf(located)));
+      const isEvidence = !hasOwn && (isId || isOfListedVm(list, item, located));
       if (isEvidence) otherHosts.add(located.allocation.attributes.host ?? '');
     }
   }
@@ -153,6 +152,16 @@ export async function surveyList(list: ReceivedList, listed: ListedVms): Promise
     hasKnown: unknown.length < listed.size,
     foreignHosts: isForeign ? new Set(scope.host === undefined ? otherHosts : []) : undefined,
   };
+}
+
+/** Whether an allocation under an entry's ID belongs to the entry's VM, and not to a namesake. */
+function isOfListedVm(list: ReceivedList, { ip, isRunning }: ListEntry, located: LocatedAllocation): boolean {
+  const { network, allocation } = located;
+  const isCovered = (list.network ?? network) === network && (list.request.vrf ?? network.vrf) === network.vrf;
+  if (!isCovered) return network.offsetOf(ip) === allocation.offset;
+
+  // A running guest says which addresses it has.
+  return !isRunning || list.facts.has(factKeyOf(located));
 }
 
 /** Whether an allocation is recorded for the list's host or for none, or its guest has evidently moved to the list's host. */

@@ -95,6 +95,18 @@ describe('a list that says which guests run', () => {
     assert.deepEqual(await hostsOf(site), ['m hv2', 'new hv2', 'old hv2']);
   });
 
+  it("outside a list's network, a VM at its listed address shows a copied timer, but a namesake does not", async (t) => {
+    const site = await start(t);
+    const { admin, allocate, send } = site;
+    await admin.networks.add({ name: 'dmz', cidr: '10.8.0.0/24' });
+    await allocate('own');
+    const other = await allocate('101', { ...HV2, network: 'dmz' });
+
+    await assert.rejects(send([running(other)], { network: 'lan' }), { code: 'unsafe_reconcile' });
+    await send([{ vm_id: '101', ip: '10.9.0.3' }], { network: 'lan' });
+    assert.deepEqual(await hostsOf(site), ['101 hv1', '101 hv2', 'own hv1']);
+  });
+
   it('deleting the old copy of a VM releases nothing, even if that copy has brought the address back', async (t) => {
     const { admin, send } = await start(t);
     const entry = { vm_id: 'm', ip: '10.9.0.2' };
