@@ -47,6 +47,10 @@ export class Checks {
         events.every(({ type }) => type === 'ip_allocated'),
         'an offer has changed an allocation',
       );
+      // Exception: an offer protects no address whose release or expiry the history shows.
+      for (const guest of list.guests) {
+        if (guest.isRunning && !this.#wasReleased(guest)) await this.#checkKeptFromNewVms(guest);
+      }
     } else {
       // Exception: two hosts with one name replace each other's lists.
       for (const host of this.#named.keys()) if (host.name === list.host) this.#named.delete(host);
@@ -130,10 +134,7 @@ export class Checks {
         const alarms = (await service.alarms(id)).filter(({ ip }) => ip === entry.ip);
         assert.ok(alarms.length > 0, `${id} shares ${entry.ip} with ${other.id}, and status does not name it`);
       }
-      // Exception: a NIC keeps only one unrecorded address from other VMs.
-      if (!record && running.every((each) => each === guest || each.id !== id)) {
-        assert.notEqual(await service.nextAddress(guest.network, entry.ip), entry.ip, `a new VM can get that of ${id}`);
-      }
+      await this.#checkKeptFromNewVms(guest);
     }
     await this.#checkFloating(isNamed);
 
@@ -141,6 +142,24 @@ export class Checks {
       const users = running.filter(({ entry, floating }) => entry.ip === ip || floating?.ip === ip);
       assert.ok(!remedy?.startsWith('Stop') || users.length > 1, `the advice stops ${vm_id}, which shares nothing`);
     }
+  }
+
+  /** A VM that starts right after its host's true list shares no address with a guest of that host. */
+  afterListAndStart(started: Guest | undefined): void {
+    const other = started && this.#sharersOf(started).find(({ host }) => host === started.host);
+    assert.ok(!other, `${started?.id} has started with the address of ${other?.id}`);
+  }
+
+  async #checkKeptFromNewVms(guest: Guest): Promise<void> {
+    const { service, running } = this.#site;
+    const { id, network, entry } = guest;
+    // Exception: a NIC keeps only one unrecorded address from other VMs.
+    if (this.#recordOf(guest) || running.some((each) => each !== guest && each.id === id)) return;
+    assert.notEqual(await service.nextAddress(network, entry.ip), entry.ip, `a new VM can get that of ${id}`);
+  }
+
+  #wasReleased(guest: Guest): boolean {
+    return this.#site.service.events.some((event) => event.type === 'ip_released' && isOf(guest, event));
   }
 
   async #checkFloating(isNamed): Promise<void> {

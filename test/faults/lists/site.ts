@@ -30,7 +30,14 @@ const FAULTS = [
 ] as const;
 type Fault = (typeof FAULTS)[number];
 /** The refusals that a script can meet on any site. */
-const USUAL = ['pool_exhausted', 'host_mismatch', 'allocation_not_found', 'address_mismatch', 'address_taken'];
+const USUAL = [
+  'mac_taken',
+  'pool_exhausted',
+  'host_mismatch',
+  'allocation_not_found',
+  'address_mismatch',
+  'address_taken',
+];
 
 /** A VM on one host. During a migration, and after a wrong takeover, two guests have one ID. */
 export interface Guest {
@@ -85,6 +92,7 @@ export class Site {
   /** The number of IDs that each network has used. The two networks use the same ones. */
   readonly #ids = { [LAN]: 0, [LAB]: 0 };
   #migration: { source: Guest; target: Guest } | undefined;
+  #macs = 0;
   #minute = 0;
   #late: SentList[] = [];
   #backup = [];
@@ -112,6 +120,7 @@ export class Site {
 
     const network = {
       cidr: random.pick(['10.0.0.0/28', '10.0.0.0/28', '10.0.0.0/26']),
+      unique_mac: this.#chance(0.7),
       strategy: random.pick(['lowest', 'round-robin']),
       sticky_seconds: random.pick([0, 3600]),
       cooldown_seconds: random.pick([0, 0, 90]),
@@ -156,11 +165,12 @@ export class Site {
     const guests = this.running.filter(({ id }) => id !== this.#migration?.source.id);
     if (guests.length === 0 || this.#chance(0.35)) {
       const host = random.pick(this.hosts);
-      return this.#start(host, `id-${this.#ids[host.network]++}`);
+      if (this.#chance(0.15)) return this.#startFormer(host);
+      return this.#start(host, this.#newId(host), this.#chance(0.5) ? this.#newMac() : 'auto');
     }
 
     const guest = random.pick(guests);
-    const step = random.pick(['delete', 'delete', 'crash', 'stop', 'rebuild', 'migrate', 'migrate', 'float']);
+    const step = random.pick(['delete', 'delete', 'crash', 'stop', 'rebuild', 'rename', 'migrate', 'migrate', 'float']);
     this.#note(`${step} ${guest.id} on ${guest.host.name}`);
     if (step === 'migrate') return this.#beginMigration(guest);
     if (step === 'float') return this.#float(guest);
@@ -172,9 +182,24 @@ export class Site {
     if (step === 'rebuild') {
       await this.#start(random.pick([guest.host, this.#targetFor(guest) ?? guest.host]), guest.id);
     }
+    // The VM is rebuilt under a new ID, and its NIC keeps the MAC.
+    if (step === 'rename') await this.#start(guest.host, this.#newId(guest.host), guest.entry.mac);
   }
 
-  async #start(host: Host, id: string): Promise<void> {
+  /** Starts a VM under an ID that the pool has, but no host. Like the examples, it sends the list first, and heeds its conflicts. */
+  async #startFormer(host: Host): Promise<void> {
+    const former = this.service.allocations.find(
+      (each) => each.host === host.name && this.hosts.every(({ files }) => !files.has(each.vm_id)),
+    );
+    if (!former) return;
+
+    const { conflicts } = await this.#sendTrueList(host);
+    if (conflicts.some(({ vm_id, owner }) => owner === former.vm_id && host.files.get(vm_id)?.isRunning)) return;
+    await this.#start(host, former.vm_id);
+    this.#checks.afterListAndStart(host.files.get(former.vm_id));
+  }
+
+  async #start(host: Host, id: string, mac = 'auto'): Promise<void> {
     if (this.#chance(0.15)) await this.#offer(host);
 
     const { service } = this;
@@ -186,7 +211,7 @@ export class Site {
     const entry = await usual(
       hasLease || this.#chance(0.2)
         ? service.lease(scope, body, LEASE_SECONDS)
-        : service.allocate(scope, { ...body, mac: 'auto', take_over: false }),
+        : service.allocate(scope, { ...body, mac, take_over: false }),
     );
     this.#note(`start ${id} on ${host.name}: ${entry?.ip ?? 'refused'} ${entry?.expires_at ?? ''}`);
     if (entry) host.files.set(id, { id, network, host, entry, isRunning: true });
@@ -284,6 +309,10 @@ export class Site {
   async #restart(events): Promise<void> {
     await this.service.start(events);
     this.#checks.forget();
+
+    // A start may come before any timer.
+    if (this.#chance(0.5)) return;
+    for (const host of this.#shuffledHosts()) await (this.#chance(0.7) ? this.#offer(host) : this.#startFormer(host));
   }
 
   async #hurt(guest: Guest): Promise<void> {
@@ -325,12 +354,16 @@ export class Site {
     const responses = new Map<Host, object>();
     const refused = new Set<string>();
     for (const sender of [...this.#shuffledHosts(), ...this.#shuffledHosts()]) {
-      const guests = [...sender.files.values()];
-      responses.set(sender, await this.#send({ sender, host: sender.name, guests, live: liveOf(guests, 'running') }));
+      responses.set(sender, await this.#sendTrueList(sender));
       if (responses.get(sender).isRefused) refused.add(sender.name);
     }
     await this.#checks.afterTwoRounds(responses, refused);
     return responses;
+  }
+
+  #sendTrueList(sender: Host) {
+    const guests = [...sender.files.values()];
+    return this.#send({ sender, host: sender.name, guests, live: liveOf(guests, 'running') });
   }
 
   #send(list: SentList) {
@@ -365,11 +398,19 @@ export class Site {
           { vmId: vm_id, vrf: vrfOf(guest), host: host.name, force: true },
           {},
         );
-      } else if (/stop|another ID/i.test(reason)) {
+      } else if (/stop|another ID|another MAC|choose another/i.test(reason)) {
         remove(guest);
-        await this.#start(host, `id-${this.#ids[host.network]++}`);
+        await this.#start(host, this.#newId(host));
       }
     }
+  }
+
+  #newId({ network }: Host): string {
+    return `id-${this.#ids[network]++}`;
+  }
+
+  #newMac(): string {
+    return `52:54:00:00:00:${(this.#macs++).toString(16).padStart(2, '0')}`;
   }
 
   #shuffledHosts(): Host[] {
