@@ -220,7 +220,8 @@ describe(PAGE, () => {
   it('in an empty folder, the orchestrator takes IPPOOL_HOST only if that host has no VMs', async (t) => {
     const server = await startServer({ args: ['--memory'] });
     t.after(() => server.kill('SIGKILL'));
-    const [mounted, unmounted] = [makeHost(t, server.url), makeHost(t, server.url)];
+    const mounted = makeHost(t, server.url);
+    const unmounted = makeHost(t, server.url);
     for (const { options } of [mounted, unmounted]) options.env.IPPOOL_HOST = 'hv1';
 
     await mounted.main('create');
