@@ -9,6 +9,7 @@ import {
 import { clientOf, clientOfNode } from '../../features/hypervisors/agent/connect.ts';
 import { restartDnsmasqCommand } from '../../features/hypervisors/agent/commands.ts';
 import { readHostInterfaces } from '../../base/linux/links.ts';
+import { readOwnAddresses } from '../../base/linux/own-addresses.ts';
 import { reportedProblem } from '../../base/remedy.ts';
 import { ApiError, type Network } from '../../client/client.ts';
 import { canLearnFrom } from '../../client/known-nodes.ts';
@@ -26,7 +27,7 @@ import { checkFilter, checkLeftoverFilter } from './filter.ts';
 import { checkFirewallOf } from './firewall/binding.ts';
 import { checkGateway } from './gateway.ts';
 import { checkBlockedOffer, checkChecksums, checkConfinement, checkOffer, diagnosePorts } from './guests.ts';
-import { checkKeepDhcp, routerRiskOn } from './keep-dhcp.ts';
+import { checkKeepDhcp } from './keep-dhcp.ts';
 import { libvirtChecks } from './libvirt.ts';
 import { agentLogAdvice, checkWatch, silentAgentProblem } from './local-agent.ts';
 import { checkOtherServers } from './other-dhcp.ts';
@@ -320,4 +321,14 @@ function checkDnsmasq(binding: Binding, status: AgentSocketStatus | undefined, r
   // Check the process too, because the agent notices a crash of dnsmasq only at its next change or repair.
   if (!isDnsmasqRunning(binding)) return problem(about, `${name}: it is not running`, repair);
   return ok(about, `${name}: it serves ${served.networks.join(' and ')}`);
+}
+
+/** Returns a sentence to append to a fault if the router answers on a bridge with `keep_dhcp`, because dnsmasq cannot. */
+function routerRiskOn(bindings: readonly Binding[]): string {
+  const addressed = readOwnAddresses().flatMap(({ family, devices }) => (family === 4 ? devices : []));
+  const isAnswered = (binding: Binding) => isDnsmasqRunning(binding) && addressed.includes(binding.bridge ?? '');
+  const bridges = bindings.filter((binding) => binding.keep_dhcp && !isAnswered(binding)).map(({ bridge }) => bridge);
+  return bridges.length === 0
+    ? ''
+    : `. Meanwhile, guests on ${bridges.join(' and ')} may get other addresses from the router`;
 }

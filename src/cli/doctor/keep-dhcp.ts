@@ -1,23 +1,11 @@
 import type { Binding } from '../../features/hypervisors/agent/settings.ts';
-import { readOwnAddresses } from '../../base/linux/own-addresses.ts';
 import { plural } from '../../base/plural.ts';
 import type { AgentSocketStatus } from '../setup/agent-status.ts';
-import { isDnsmasqRunning } from '../setup/dnsmasq.ts';
 import { obstacleOn } from '../setup/filter.ts';
 import type { Programs } from '../setup/programs.ts';
 import { type Diagnosis, ok, unknown, warning } from './diagnosis.ts';
 
 const ABOUT = 'DHCP';
-
-/** Returns a sentence to append to a fault if the router answers on a bridge with `keep_dhcp`, because dnsmasq cannot. */
-export function routerRiskOn(bindings: readonly Binding[]): string {
-  const addressed = readOwnAddresses().flatMap(({ family, devices }) => (family === 4 ? devices : []));
-  const isAnswered = (binding: Binding) => isDnsmasqRunning(binding) && addressed.includes(binding.bridge ?? '');
-  const bridges = bindings.filter((binding) => binding.keep_dhcp && !isAnswered(binding)).map(({ bridge }) => bridge);
-  return bridges.length === 0
-    ? ''
-    : `. Meanwhile, guests on ${bridges.join(' and ')} may get other addresses from the router`;
-}
 
 /** Checks that the agent drops the replies of other DHCP servers. Returns nothing for a binding without `keep_dhcp`. */
 export async function checkKeepDhcp(
