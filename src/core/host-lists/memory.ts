@@ -56,7 +56,7 @@ export class ListMemory {
   /** Remembers the facts of a list, instead of those that it outdates. @param ids the folded IDs of the list's VMs */
   async add(source: FactSource, all: ReadonlyMap<string, ListFact>, ids: ReadonlySet<string>): Promise<void> {
     const slicer = new TimeSlicer();
-    await this.#correctEarlier(source, ids);
+    await this.#correctEarlier(source, all, ids);
 
     const outdated = () =>
       this.#current().filter(({ source: old }) => old.isForeign === source.isForeign && follows(source, old));
@@ -88,15 +88,21 @@ export class ListMemory {
   /**
    * A foreign list and an accepted one do not replace each other, because they may come from two hosts with one name. But the later one is
    * the better witness of what runs there. An accepted list also ends a foreign one's alarms about its VMs, as when a timer is corrected.
+   * For a running guest, it must run the same address, because the ID alone may be that of a namesake or of a stale file.
    */
-  async #correctEarlier(next: FactSource, ids: ReadonlySet<string>): Promise<void> {
+  async #correctEarlier(
+    next: FactSource,
+    facts: ReadonlyMap<string, ListFact>,
+    ids: ReadonlySet<string>,
+  ): Promise<void> {
     for (const { source: old, unusual } of this.#current()) {
       if (old.isForeign === next.isForeign || old.limits !== next.limits) continue;
       old.isSuperseded ||= follows(next, old);
       if (!next.isConclusive) continue;
 
       await new TimeSlicer().each(unusual, (fact) => {
-        if (ids.has(foldVm(fact.vm_id))) fact.problem = undefined;
+        const isListed = fact.says === 'runs' ? facts.get(fact.key)?.says === 'runs' : ids.has(foldVm(fact.vm_id));
+        if (isListed) fact.problem = undefined;
       });
     }
   }

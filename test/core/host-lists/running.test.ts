@@ -107,6 +107,30 @@ describe('a list that says which guests run', () => {
     assert.deepEqual(await hostsOf(site), ['101 hv1', '101 hv2', 'own hv1']);
   });
 
+  it("a refused list's alarm outlasts a namesake and a stale file on another host, but not a corrected timer", async (t) => {
+    const { admin, allocate, send, alarms } = await start(t);
+    await admin.networks.add({ name: 'dmz', cidr: '10.8.0.0/24' });
+    await allocate('own');
+    const entry = await allocate('a');
+    await admin.ip.release('a', { network: 'lan' });
+    await allocate('rival', { host: 'hv4', ip: entry.ip });
+    const namesake = await allocate('a', { host: 'hv3', network: 'dmz' });
+    const live = [running(entry), await allocate('moved', HV2)];
+    await assert.rejects(send(live), { code: 'unsafe_reconcile' });
+    await assert.rejects(send(live), { code: 'unsafe_reconcile' });
+    const reporters = async () => (await alarms()).map(({ problem }) => /(\w+) lists VM a/.exec(problem)?.[1]);
+    assert.deepEqual(await reporters(), ['hv1']);
+
+    for (const other of [running(namesake), 'a', entry]) {
+      await send([other], { host: 'hv3' });
+      assert.deepEqual(await reporters(), ['hv1']);
+    }
+
+    await send(live, HV2);
+    await send(live, HV2);
+    assert.deepEqual(await reporters(), ['hv2']);
+  });
+
   it('deleting the old copy of a VM releases nothing, even if that copy has brought the address back', async (t) => {
     const { admin, send } = await start(t);
     const entry = { vm_id: 'm', ip: '10.9.0.2' };
