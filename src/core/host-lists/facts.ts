@@ -110,6 +110,14 @@ export function isRepeatedFact({ since, source }: ListFact): boolean {
   return since < source.number;
 }
 
+/**
+ * Whether two facts that say `runs` show two guests. Each host must have said so again after both had begun, because a guest that has just
+ * moved is still in the last list of its former host.
+ */
+export function areTwinFacts(a: ListFact, b: ListFact): boolean {
+  return a.source.host !== b.source.host && Math.max(a.since, b.since) < Math.min(a.source.number, b.source.number);
+}
+
 /** Whether a fact is about a fixed address that is recorded for the list's own host, as nearly all facts on a healthy site are. */
 export function isRoutineFact({ place, source, isFloating }: ListFact): boolean {
   return place === source.host && !source.isForeign && !isFloating;

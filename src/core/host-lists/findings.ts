@@ -5,7 +5,15 @@ import { isLimited, type Scope } from '../engine/scope/scope.ts';
 import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
 import { isOnHost } from '../pool/decide/host.ts';
 import { releaseAdvice } from './advice.ts';
-import { isRoutineFact, limitsKeyOf, type ListFact, ownerAt, recordedPlaceOf, recordFor } from './facts.ts';
+import {
+  areTwinFacts,
+  isRoutineFact,
+  limitsKeyOf,
+  type ListFact,
+  ownerAt,
+  recordedPlaceOf,
+  recordFor,
+} from './facts.ts';
 import type { ListContext, ReceivedList } from './list.ts';
 
 interface VmAtAddress {
@@ -157,10 +165,7 @@ function rivalOf({ core, memory }: ListContext, scope: Scope, fact: ListFact, lo
   };
 }
 
-/**
- * Describes a guest that runs on two hosts. Each host must have said so again after both had begun, because a guest that has just moved is
- * still in the last list of its former host. The two sides of a reported migration may both run it.
- */
+/** Describes a guest that runs on two hosts. The two sides of a reported migration may both run it. */
 function twinOf(
   { memory }: ListContext,
   scope: Scope,
@@ -171,9 +176,9 @@ function twinOf(
   const { vm_id, ip, source } = fact;
   if (attributes.floating || source.kind !== 'list') return undefined;
 
-  const twin = memory.runsOf(located).find(({ since, source: { host, number } }) => {
-    const isMigration = isOnHost(attributes, host) && isOnHost(attributes, source.host);
-    return host !== source.host && !isMigration && Math.max(since, fact.since) < Math.min(number, source.number);
+  const twin = memory.runsOf(located).find((other) => {
+    const isMigration = isOnHost(attributes, other.source.host) && isOnHost(attributes, source.host);
+    return !isMigration && areTwinFacts(fact, other);
   });
   if (!twin) return undefined;
 

@@ -83,6 +83,19 @@ describe('a list that says which guests run', () => {
     assert.equal((await send(live)).conflicts[0]?.problem, 'VM a runs with 10.9.0.2 on both hv1 and hv2');
   });
 
+  it("a VM that runs on two hosts is named instead of moved, even if one host's list is refused", async (t) => {
+    const { allocate, send, alarms } = await start(t);
+    await allocate('crashed');
+    const live = [running(await allocate('a', { host: 'hv3' }))];
+    await assert.rejects(send(live), { code: 'unsafe_reconcile' });
+    await send(live, HV2);
+    await send([], { host: 'hv3' });
+    await assert.rejects(send(live), { code: 'unsafe_reconcile' });
+
+    assert.equal((await send(live, HV2)).conflicts[0]?.problem, 'VM a runs with 10.9.0.3 on both hv1 and hv2');
+    assert.equal((await alarms()).length, 1);
+  });
+
   it('after a restore, a migrated VM and a new one end up on the host that runs them', async (t) => {
     const site = await start(t);
     const { allocate, send } = site;
