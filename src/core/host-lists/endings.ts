@@ -93,7 +93,12 @@ function judge(located: LocatedEntry, event: Loss): boolean {
 
 /** Returns undefined if the entry shows that the loss was a mistake. */
 function endingOf({ entry, fact: { source } }: LocatedEntry, event: Loss): AddressEnding | undefined {
-  if (event.type === 'ip_adopted') return event.floating ? 'replaced' : 'released';
+  if (event.type === 'ip_adopted') {
+    // A failover does not replace the fixed address of another NIC. An entry without a date may merely have left out its NIC.
+    const isOtherNic = !entry.isFloating && entry.allocatedAt !== undefined && entry.owner.nic !== event.from.nic;
+    return event.floating && !isOtherNic ? 'replaced' : 'released';
+  }
+
   if (event.reason === 'renumbered') return 'replaced';
   // A list shows that the VM exists after all. An offer does not, because a crashed VM leaves its file.
   if (event.reason === 'reconciled' && source.kind !== 'offer') return undefined;

@@ -54,6 +54,22 @@ describe('a list that says which guests run', () => {
     assert.deepEqual(await send([entry, other]), NOTHING);
   });
 
+  it('a failover does not hide a guest that also has the floating address as its fixed one', async (t) => {
+    const { admin, allocate, send } = await start(t);
+    const fixed = running(await allocate('a'));
+    const { ip } = fixed;
+    await admin.ip.release('a', { network: 'lan' });
+    for (const vm_id of ['a', 'b']) {
+      await admin.allocations.create({ network: 'lan', vm_id, nic: 'vip', ip, floating: true, host: 'hv1' });
+    }
+
+    const bare = [running({ vm_id: 'a', ip }), 'b'];
+    await send(bare);
+    assert.deepEqual((await send(bare)).conflicts, []);
+    await send([fixed, 'b']);
+    assert.equal((await send([fixed, 'b'])).conflicts[0]?.owner, 'b');
+  });
+
   for (const migrating of [undefined, true]) {
     it(`one VM on two hosts raises ${migrating ? 'no alarm in a migration' : 'an alarm after two lists from each'}`, async (t) => {
       const { allocate, send, alarms } = await start(t);
