@@ -76,6 +76,7 @@ const COMMON = {
     'wording/proposal-words',
     'values/proxmox-row',
     'wording/reconnect-words',
+    'wording/room',
     'unknown-names/suggestion',
     'values/vm-id',
   ],
