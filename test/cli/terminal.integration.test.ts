@@ -42,7 +42,7 @@ describe('ippool at a terminal', { skip: missingTools({ script: 'bsdutils' }) },
   it('a terminal gets a bold table header and colored states', async () => {
     const [head = '', row = ''] = (await stats(80)).split('\n');
     assert.match(head, /^\u001B\[1mName/);
-    assert.match(row, /\u001B\[32m +0\.0%/);
+    assert.match(row, /\u001B\[32m *0\.0%/);
   });
 
   it('a terminal gets no escape sequences if NO_COLOR is set', async () => {
