@@ -111,7 +111,7 @@ describe(PAGE, { skip }, () => {
     await host.run('ippool allocate --vm first');
 
     const stderr = await failure(host, 'sh -x start-vm.sh web1');
-    assert.equal(stderr.match(/curl .*allocate/g)?.length, 1, stderr);
+    assert.equal(stderr.match(/request POST ip\/allocate/g)?.length, 1, stderr);
     await failure(host, 'test -e vms/web1');
     const [, remedy] = /^The pool is full\..*: (ippool .*)$/m.exec(stderr) ?? assert.fail(stderr);
     await host.run(`${remedy.replace('CIDR', '172.16.0.0/24')}; ./start-vm.sh web1`);
