@@ -1,4 +1,4 @@
-// `npm run check`: the static checks and the quick tests of what has changed. npm starts it in the root, with the tools on the PATH.
+// `npm run check`: the static checks of what has changed, and all of `npm test`. npm starts it in the root, with the tools on the PATH.
 import { spawnSync } from 'node:child_process';
 import { parseArgs } from 'node:util';
 import { type Changes, changesSince, latestChanges } from './changed-paths.ts';

@@ -1,6 +1,5 @@
 import { existsSync, lstatSync } from 'node:fs';
 import { join } from 'node:path';
-import { quickTestsOf } from './quick-tests.ts';
 
 export interface Step {
   readonly name: string;
@@ -11,6 +10,7 @@ export interface Step {
 const PACKAGES = /^package(?:-lock)?\.json$/;
 const CODE = /\.(?:tsx?|[cm]?js)$/;
 const TYPED_CODE = /^(?:src|scripts|examples)\/.*\.tsx?$/s;
+const EXTENDED_TEST = /^test\/.*\.extended\.test\.ts$/s;
 const TSCONFIG = /(?:^|\/)tsconfig\.json$/;
 const FORMAT_CONFIG = /(?:^|\/)\.(?:prettier[^/]*|editorconfig|gitignore)$/;
 const ESLINT_CONFIG = /^(?:eslint\.config|scripts\/lint\/rules)\.js$/;
@@ -46,6 +46,7 @@ export function stepsFor(root: string, paths: readonly string[]): Step[] {
   // A change can cause a type error or an unused export in any other file, so these two read all files, and rely on their caches.
   if (touches(CODE, TSCONFIG)) steps.push({ name: 'types', command: ['npm', 'run', '--silent', 'typecheck'] });
   if (touches(CODE, TSCONFIG, /^knip\.json$/)) steps.push({ name: 'unused code', command: ['knip', '--cache'] });
-  add('tests', ['node', 'test/run.mjs'], touches(PACKAGES) ? ['test'] : quickTestsOf(root, paths));
+  // A fault can show in the tests of any folder, so all of `npm test` runs.
+  add('tests', ['node', 'test/run.mjs'], ['test', ...changed(EXTENDED_TEST)]);
   return steps;
 }

@@ -28,7 +28,6 @@ function makeProject(t: TestContext) {
     'knip.json': JSON.stringify({ entry: ['src/web/main.ts'], project: ['src/**'], include: ['files'] }),
     'src/base/net/size.ts': 'export const SIZE = 1;\n',
     'src/web/main.ts': "import { SIZE } from '../base/net/size.ts';\nexport const DOUBLE = 2 * SIZE;\n",
-    'test/base/net/size.test.ts': '',
     'examples/tsconfig.json': JSON.stringify({ compilerOptions: { noEmit: true, types: [] } }),
     'examples/example.ts': 'export {};\n',
     'test/run.mjs': "console.log('ran', ...process.argv.slice(2));\n",
@@ -58,7 +57,7 @@ describe('npm run check', () => {
     write({ 'src/base/net/size.ts': 'export const SIZE = 2;\n', '--version.js': '', 'a; $HOME.json': '{}\n' });
     const correct = check();
     assert.equal(correct.status, 0, correct.output);
-    assert.match(correct.output, /^ran test\/base\/net\/size\.test\.ts$/m);
+    assert.match(correct.output, /^ran test$/m);
 
     write({
       'src/base/net/size.ts': "export const SIZE = 'two';\n",

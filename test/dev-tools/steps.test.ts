@@ -2,20 +2,11 @@ import assert from 'node:assert/strict';
 import { symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { quickTestsOf } from '../../scripts/check/quick-tests.ts';
 import { stepsFor } from '../../scripts/check/steps.ts';
 import { makeRepository } from './repository.ts';
 
-const testIn = (folder: string) => join('test', folder, 'a.test.ts');
 const FILES = Object.fromEntries(
-  [
-    'README.md',
-    'src/http/a.ts',
-    'src/http/limits/a.ts',
-    'src/http/routes/a.ts',
-    'test/http/a.extended.test.ts',
-    ...['.', 'docs', 'faults', 'http', 'http/limits', 'http/networks', 'core/pool'].map(testIn),
-  ].map((path) => [path, '']),
+  ['README.md', 'src/http/a.ts', 'test/http/a.test.ts', 'test/http/a.extended.test.ts'].map((path) => [path, '']),
 );
 
 describe('the steps of npm run check', () => {
@@ -46,11 +37,11 @@ describe('the steps of npm run check', () => {
     'src/web/tsconfig.json': ['typed lint'],
     '.dependency-cruiser.js': ['imports'],
     'scripts/lint/layers.js': ['imports'],
-    'package-lock.json': ['format', 'lint', 'typed lint', 'imports', 'tests'],
+    'package-lock.json': ['format', 'lint', 'typed lint', 'imports'],
   })) {
     it(`npm run check runs ${names.join(', ')} on all files when ${path} changes`, (t) => {
       const steps = stepsFor(makeRepository(t, FILES).root, [path, 'src/http/a.ts']);
-      const complete = steps.filter(({ command }) => ['.', 'src', 'test'].includes(command.at(-1)!));
+      const complete = steps.filter(({ command }) => ['.', 'src'].includes(command.at(-1)!));
       assert.deepEqual(
         complete.map(({ name }) => name),
         names,
@@ -60,25 +51,16 @@ describe('the steps of npm run check', () => {
 });
 
 describe('the tests of npm run check', () => {
-  for (const [path, folders] of Object.entries({
-    'src/errors.ts': [],
-    'src/http/limits/a.ts': ['http/limits'],
-    'src/http/routes/a.ts': ['http', 'http/networks'],
-    'src/core/pool/deleted/a.ts': ['core/pool', 'faults'],
-    'test/http/limits/fixtures/a.json': ['http/limits'],
-  })) {
-    it(`npm run check selects ${['the general tests', ...folders].join(', ')} when ${path} has changed`, (t) => {
-      assert.deepEqual(
-        quickTestsOf(makeRepository(t, FILES).root, [path]),
-        ['.', 'docs', ...folders].map(testIn).sort(),
-      );
+  const testsFor = (t, paths: string[]) => stepsFor(makeRepository(t, FILES).root, paths).at(-1)!.command;
+
+  for (const path of ['README.md', 'src/http/a.ts', 'test/http/a.test.ts', 'test/http/deleted.extended.test.ts']) {
+    it(`npm run check runs all of npm test, and no extended file, when ${path} has changed`, (t) => {
+      assert.deepEqual(testsFor(t, [path]), ['node', 'test/run.mjs', 'test']);
     });
   }
 
-  it('npm run check runs a slow (.extended) test file only if that file has changed, or if the affected folder has no quick tests', (t) => {
-    const files = ['test/a/x.test.ts', 'test/a/y.extended.test.ts', 'test/b/z.extended.test.ts'];
-    const { root } = makeRepository(t, Object.fromEntries(files.map((file) => [file, ''])));
-    assert.deepEqual(quickTestsOf(root, ['src/a/x.ts', 'src/b/z.ts']), [files[0], files[2]]);
-    assert.deepEqual(quickTestsOf(root, [files[1]]), [files[0], files[1]]);
+  it('npm run check also runs an extended file that has changed', (t) => {
+    const command = testsFor(t, ['package.json', 'test/http/a.extended.test.ts']);
+    assert.deepEqual(command, ['node', 'test/run.mjs', 'test', './test/http/a.extended.test.ts']);
   });
 });
