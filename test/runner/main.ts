@@ -5,7 +5,6 @@ import { availableParallelism, constants, tmpdir } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { SEED } from '../faults/random.ts';
 import { Budget } from './budget.ts';
-import { currentCommit } from './changes.ts';
 import { saveCosts } from './costs.ts';
 import { forgetEvidence } from './evidence.ts';
 import { type Options, parseOptions, USAGE } from './options.ts';
@@ -43,8 +42,8 @@ if (options.resumes) print(`${chosen.length - tasks.length} of ${chosen.length} 
 const ended = new Map<string, Attempt>();
 const retries = new Retries();
 const capacity = capacityOf(availableParallelism());
-const budget = new Budget(options.budgetSeconds ?? Infinity, signal);
-const batches = plan(tasks, capacity.minProcesses, options.budgetSeconds === undefined ? '' : currentCommit());
+const budget = new Budget(options.budgetSeconds, signal);
+const batches = plan(tasks, capacity.minProcesses, options.budgetSeconds * capacity.cores);
 const shared = makeFolder(tmpdir());
 await schedule(batches, capacity, { run: runBatch, isCanceled: (batch) => signalFor(batch).aborted });
 if (options.savesCosts) saveCosts(options.size, results.passed());
@@ -63,7 +62,7 @@ function optionsOrExit(): Options {
 
 /** The budget stops neither an essential file nor a second attempt, which decides whether a failure stands. */
 function signalFor([task]: Batch): AbortSignal {
-  return task!.priority === 'essential' || isSecondAttempt(task!) ? signal : budget.signal;
+  return task!.isEssential || isSecondAttempt(task!) ? signal : budget.signal;
 }
 
 /** @returns the batches that must still run */

@@ -8,7 +8,7 @@ export const USAGE = `Usage: node test/run.mjs [OPTION]... [FILE|FOLDER]...
   --shard I/N          run the Ith of N parts of equal cost
   --resume             run only the files that failed or have not run yet
   --budget MINUTES     stop the unfinished files after this time, and list them as not reached
-  --essential          run the essential files first and whatever the budget, then recently changed folders
+  --essential          run the essential files first, and whatever the budget
   --timeout MINUTES    the time limit for each file, instead of one derived from its cost
   --verbose            print the output of files that pass too, as in a run of one file
   --times              print the CPU time and the elapsed time of each file
@@ -21,7 +21,8 @@ export interface Options {
   /** The index counts from 1. */
   readonly shard: { readonly index: number; readonly count: number };
   readonly resumes: boolean;
-  readonly budgetSeconds: number | undefined;
+  /** Infinity without a budget. */
+  readonly budgetSeconds: number;
   readonly runsEssentialFirst: boolean;
   readonly timeoutSeconds: number | undefined;
   readonly isVerbose: boolean;
@@ -61,7 +62,7 @@ export function parseOptions(args: string[]): Options {
     size,
     shard: parseShard(values.shard),
     resumes: values.resume,
-    budgetSeconds: parseMinutes('--budget', values.budget),
+    budgetSeconds: parseMinutes('--budget', values.budget) ?? Infinity,
     runsEssentialFirst: values.essential,
     timeoutSeconds: parseMinutes('--timeout', values.timeout),
     isVerbose: values.verbose || files.length === 1,

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
-import { changedFolders } from './changes.ts';
 import { parseOptions } from './options.ts';
 import { type Batch, deal, plan, type Task } from './plan.ts';
 import { capacityOf, schedule } from './schedule.ts';
@@ -13,7 +12,7 @@ const task = (file: string, more: Partial<Task> = {}): Task => ({
   ...busy(1),
   limit: 1,
   kind: undefined,
-  priority: 'other',
+  isEssential: false,
   ...more,
 });
 const filesIn = (batches: readonly Batch[]) => batches.map((batch) => batch.map(({ file }) => file));
@@ -73,46 +72,29 @@ describe('the plan of a run', () => {
     );
   });
 
-  it('the test runner starts with the test files listed as essential, followed by the tests for recently changed folders', () => {
-    const files = [
-      'test/faults/lock.integration.test.ts',
-      'test/cli/tls.integration.test.ts',
-      'test/web/tour.integration.test.ts',
-    ];
-    const order = (changed: string) =>
-      filesIn(
-        plan(
-          tasksOf(parseOptions(['--essential', ...files.toReversed()]), () => [changed]),
-          2,
-        ),
-      ).flat();
-    assert.deepEqual(order('src/cli/cli.ts'), files);
-    assert.deepEqual(order('test/web/site.ts'), [files[0], files[2], files[1]]);
+  it('the test runner starts with the test files listed as essential, even if others are longer', () => {
+    const files = ['test/web/tour.integration.test.ts', 'test/faults/lock.integration.test.ts'];
+    const order = (...flags: string[]) => filesIn(plan(tasksOf(parseOptions([...flags, ...files])), 2)).flat();
+    assert.deepEqual(order(), files);
+    assert.deepEqual(order('--essential'), files.toReversed());
   });
 
-  it("after a change to the agent's source, the test runner prioritizes the hypervisor tests as well as the agent's own tests", () => {
-    assert.deepEqual(
-      changedFolders([
-        'src/features/hypervisors/agent/agent.ts',
-        'test/features/hypervisors/agent/site.ts',
-        'package.json',
-      ]),
-      [
-        'test/features/hypervisors/agent/',
-        'test/features/hypervisors/dnsmasq/',
-        'test/libvirt/',
-        'test/proxmox/',
-        'test/real-host/',
-      ],
-    );
+  const seconds = { a: 10, b: 20, c: 30, d: 200, e: 300 };
+  const tasks = Object.entries(seconds).map(([name, cost]) => task(`${name}.faults.test.ts`, busy(cost)));
+  const initials = (batches: readonly Batch[]) => batches.map(([first]) => first!.file[0]).join('');
+
+  it('the test runner starts the longest files first if the budget is ample', () => {
+    assert.equal(initials(plan(tasks, 2, 1000)), 'edcba');
   });
 
-  it('the commit ID shuffles test files of similar duration, so that the time budget does not always skip the same files', () => {
-    const tasks = [...'abcdefgh'].map((name, index) => task(`${name}.faults.test.ts`, busy(1 + index)));
-    const order = (commit: string) => filesIn(plan(tasks, 2, commit)).flat();
-    assert.deepEqual(order('1'), order('1'));
-    assert.notDeepEqual(order('1'), order('2'));
-    assert.deepEqual(order('1').sort(), order('2').sort());
+  it('the test runner leaves the dearest files for the end if the budget may not suffice', () => {
+    assert.equal(initials(plan(tasks, 2, 600)), 'dcbae');
+    assert.equal(initials(plan(tasks, 2, 100)), 'cbade');
+  });
+
+  it('the test runner counts an essential file against the budget, but never leaves it for the end', () => {
+    const essential = task('x.faults.test.ts', { ...busy(500), isEssential: true });
+    assert.equal(initials(plan([...tasks, essential], 2, 1000)), 'xcbade');
   });
 });
 

@@ -1,4 +1,3 @@
-import { createHash } from 'node:crypto';
 import { type Cost, totalOf } from './costs.ts';
 import type { Kind } from './kinds.ts';
 import { needsOnlyNode } from './tiers.ts';
@@ -9,12 +8,8 @@ import { needsOnlyNode } from './tiers.ts';
  */
 const ISOLATED = ['test/features/cluster/log/simulation/', 'test/server/http/large-ranges.'] as const;
 
-/** Batches whose elapsed seconds fall into the same step of this size count as equally long. */
-const LENGTH_STEP = 30;
-
-/** The groups of files, in the order in which they start. A budget stops all but the essential ones. */
-const PRIORITIES = ['essential', 'changed', 'other'] as const;
-export type Priority = (typeof PRIORITIES)[number];
+/** The part of a budget that a plan counts on. The machine may be slower than the one that measured the costs, and cores idle at times. */
+const SAFE_PART = 0.75;
 
 /** A test file, with all that determines when it runs. */
 export interface Task {
@@ -23,14 +18,15 @@ export interface Task {
   /** Seconds after which it is killed. */
   readonly limit: number;
   readonly kind: Kind | undefined;
-  readonly priority: Priority;
+  /** An essential file starts before the others, and no budget stops it. */
+  readonly isEssential: boolean;
   /** Set on the second attempt after a crash: the crash that ended the first. */
   readonly retriedAfter?: string;
   /** Set on the second attempt of a file that may be flaky: the failures of the first. It runs last, and alone. */
   readonly repeatedAfter?: readonly string[];
 }
 
-/** The files that one process runs, one after another. They have the same kind and priority. */
+/** The files that one process runs, one after another. They have the same kind, and all or none are essential. */
 export type Batch = readonly Task[];
 
 /** Whether a file has deadlines of its own, which it misses when it gets much less than a core. */
@@ -59,18 +55,37 @@ export function deal(tasks: readonly Task[], count: number, measure: keyof Cost)
 }
 
 /**
- * The batches in the order in which they should start: by priority, and then the longest first, so that the run does not end with
- * one long file.
+ * The batches in the order in which they should start: the essential ones before the others, and each group with its longest first,
+ * so that the run does not end with one long file.
  *
- * @param salt shuffles batches of about the same length, so that a budget does not always leave out the same files
+ * If the budget may not suffice, the dearest batches wait until the end. It then stops a few of those instead of many cheap ones.
+ *
+ * @param cpuBudget the seconds of the budget, times the cores
  */
-export function plan(tasks: readonly Task[], processes: number, salt = ''): Batch[] {
-  const lot = (batch: Batch) => createHash('sha256').update(`${salt} ${batch[0]!.file}`).digest().readUInt32BE();
-  const length = (batch: Batch) => Math.floor(costOfBatch(batch).elapsed / LENGTH_STEP);
-  return PRIORITIES.flatMap((priority) => {
-    const group = tasks.filter((task) => task.priority === priority);
-    return batchesOf(group, processes).sort((a, b) => length(b) - length(a) || lot(a) - lot(b));
-  });
+export function plan(tasks: readonly Task[], processes: number, cpuBudget = Infinity): Batch[] {
+  const essential = batchesOf(
+    tasks.filter(({ isEssential }) => isEssential),
+    processes,
+  );
+  const others = batchesOf(
+    tasks.filter(({ isEssential }) => !isEssential),
+    processes,
+  );
+
+  const safe: Batch[] = [];
+  const postponed: Batch[] = [];
+  let cpu = costOfBatch(essential.flat()).cpu;
+  for (const batch of others.toSorted((a, b) => costOfBatch(a).cpu - costOfBatch(b).cpu)) {
+    cpu += costOfBatch(batch).cpu;
+    if (cpu <= SAFE_PART * cpuBudget) safe.push(batch);
+    else postponed.push(batch);
+  }
+
+  return [...longestFirst(essential), ...longestFirst(safe), ...postponed];
+}
+
+function longestFirst(batches: readonly Batch[]): Batch[] {
+  return batches.toSorted((a, b) => costOfBatch(b).elapsed - costOfBatch(a).elapsed);
 }
 
 /** Loading src/ takes seconds, so the files that need only Node share a few processes. Every other file gets its own. */
