@@ -2,12 +2,15 @@ import assert from 'node:assert/strict';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import ts from 'typescript';
+import { sized } from '../support/size.ts';
 import { type Checkout, cloneCheckout } from './checkout.ts';
 import { assertLockedDependencies } from './locked.ts';
 import { allocate, assertConsoleLoads, stop } from './serving.ts';
 
 describe('a git URL, installed as a dependency', () => {
+  // npm installs every package, and builds. The quick size has the tarball, which npm packs in the same way.
+  if (sized(true, false)) return;
+
   let checkout: Checkout;
   /** The folder of the project that depends on ippool. */
   let project: string;
@@ -42,7 +45,8 @@ describe('a git URL, installed as a dependency', () => {
     assert.equal(printed, 'Client\n');
   });
 
-  it('ippool installed from a git URL has type declarations for ippool/client', () => {
+  it('ippool installed from a git URL has type declarations for ippool/client', async () => {
+    const { default: ts } = await import('typescript');
     const uses = [
       `import { Client } from 'ippool/client';`,
       `export const client = new Client({ server: 'http://127.0.0.1:8080' });`,

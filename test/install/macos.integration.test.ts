@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { Postgres } from '../support/programs/postgres.ts';
 import { missingPostgres } from '../support/programs/postgres-programs.ts';
+import { sized } from '../support/size.ts';
 import { SOURCE } from './checkout.ts';
 import { type Run, spawnRun } from './run.ts';
 import { allocate, assertConsoleLoads, stop } from './serving.ts';
@@ -45,6 +46,8 @@ async function outputOf(run: Run): Promise<string> {
 }
 
 describe('an imitated Mac', () => {
+  if (sized(true, false)) return;
+
   it('npm start serves on macOS, and locks its folder until it is killed', async (t) => {
     const { data, spawn, ippool } = imitateMac(t);
     const server = spawn('npm', 'start', '--no-update-notifier', '--', '--port', '0', '--data', data);
