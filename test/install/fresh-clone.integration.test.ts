@@ -33,11 +33,14 @@ function installed(): { inode: number; written: number } {
 }
 
 describe('npm start', () => {
-  it('npm start installs, compiles, and serves in a fresh checkout', async () => {
-    const run = npmStart();
-    assert.deepEqual(await allocate(run), { status: 201, ip: '172.16.0.2' });
-    assert.match(run.stderr(), INSTALL);
-    assert.match(run.stderr(), COMPILE);
+  it('npm start can run twice at once in a fresh checkout: one run installs and compiles, and both serve', async () => {
+    const runs = [npmStart(), npmStart(join(checkout.beside, 'other-data'))];
+    for (const response of await Promise.all(runs.map(allocate))) {
+      assert.deepEqual(response, { status: 201, ip: '172.16.0.2' });
+    }
+    for (const stage of [INSTALL, COMPILE]) {
+      assert.equal(runs.filter((run) => stage.test(run.stderr())).length, 1, stage.source);
+    }
     assert.equal(existsSync(join(checkout.dir, 'node_modules', 'typescript')), false, 'a start needs no test tools');
     assert.equal(
       existsSync(join(checkout.dir, 'node_modules', '@aws-sdk/client-ec2')),
@@ -49,7 +52,7 @@ describe('npm start', () => {
       '',
       'package.json and the lock file stay as they are',
     );
-    await stop(run);
+    await Promise.all(runs.map(stop));
   });
 
   it('a second npm start neither installs nor compiles again, and keeps the allocation from the first run', async () => {
@@ -106,24 +109,8 @@ describe('npm start, again', () => {
     writeFileSync(path, JSON.stringify({ packages: { ...packages, 'node_modules/koa': { version: '2.0.0' } } }));
     const run = npmStart();
     assert.match(await run.printed(/ippool: install|ready on/), INSTALL);
-    // Leaves a partial install and the lock of a killed process. The next test completes the install.
+    // Leaves a partial install and the lock of a killed process. The next test installs again.
     await run.end('SIGKILL');
-  });
-
-  it('npm start can run twice at once in an unbuilt checkout: one run installs and compiles, and both serve', async () => {
-    for (const made of ['node_modules', 'dist']) {
-      rmSync(join(checkout.dir, made), { recursive: true, force: true });
-    }
-    const runs = ['a', 'b'].map((name) => npmStart(join(checkout.beside, name)));
-    const responses = await Promise.all(runs.map(allocate));
-    assert.deepEqual(
-      responses.map(({ status }) => status),
-      [201, 201],
-    );
-    for (const stage of [INSTALL, COMPILE]) {
-      assert.equal(runs.filter((run) => stage.test(run.stderr())).length, 1, stage.source);
-    }
-    await Promise.all(runs.map(stop));
   });
 });
 
