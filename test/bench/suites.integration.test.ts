@@ -170,20 +170,15 @@ describe('bench', { concurrency: 2 }, () => {
     rmSync(out, { recursive: true });
   });
 
-  let sharedRun: ReturnType<typeof bench> | undefined;
-  async function reportOf(suite: (typeof SHARING)[number]): Promise<string> {
-    const { code, stderr } = await (sharedRun ??= bench(...SHARING, '--quick', '--out', out));
-    assert.equal(code, 0, stderr);
-    return readFileSync(join(out, `${suite}.md`), 'utf8');
-  }
-
   it('a benchmark run prints and saves its result tables with no empty cells, and removes its temporary files', async () => {
-    const { code, stdout, stderr } = await bench('--quick', '--markdown', '--folder', folder, '--out', out);
+    // Without the name of a suite, the usual ones run.
+    const named = sized(['bulk'], []);
+    const { code, stdout, stderr } = await bench(...named, '--quick', '--markdown', '--folder', folder, '--out', out);
     assert.equal(code, 0, stderr);
     assert.match(stdout, /fdatasync of a 4 KiB append: \d/);
-    for (const [suite, tables] of Object.entries(USUAL)) {
+    for (const suite of sized(named, Object.keys(USUAL))) {
       const written = readFileSync(join(out, `${suite}.md`), 'utf8');
-      for (const table of tables) {
+      for (const table of USUAL[suite]) {
         assertTable(stdout, table);
         assertTable(written, table);
       }
@@ -195,6 +190,23 @@ describe('bench', { concurrency: 2 }, () => {
     }
     assert.deepEqual(readdirSync(folder), []);
   });
+
+  it('the benchmark command exits with 2 and names the argument if --rounds is not a number', async () => {
+    const { code, stdout, stderr } = await bench('--rounds', 'many');
+    assert.equal(code, 2);
+    assert.equal(stdout, '');
+    assert.match(stderr, /^bench: --rounds many/);
+  });
+
+  // The remaining suites take minutes of CPU time even with --quick, so they run only at full size.
+  if (sized(true, false)) return;
+
+  let sharedRun: ReturnType<typeof bench> | undefined;
+  async function reportOf(suite: (typeof SHARING)[number]): Promise<string> {
+    const { code, stderr } = await (sharedRun ??= bench(...SHARING, '--quick', '--out', out));
+    assert.equal(code, 0, stderr);
+    return readFileSync(join(out, `${suite}.md`), 'utf8');
+  }
 
   it("the benchmark measures syncing cloud accounts, allocating during the sync, and comparing the result with ippool's data", async () => {
     const report = await reportOf('discovery');
@@ -276,16 +288,6 @@ describe('bench', { concurrency: 2 }, () => {
       },
     );
   }
-
-  it('the benchmark command exits with 2 and names the argument if --rounds is not a number', async () => {
-    const { code, stdout, stderr } = await bench('--rounds', 'many');
-    assert.equal(code, 2);
-    assert.equal(stdout, '');
-    assert.match(stderr, /^bench: --rounds many/);
-  });
-
-  // The remaining suites take minutes of CPU time even with --quick, so they run only at full size.
-  if (sized(true, false)) return;
 
   it(
     'the cluster benchmark runs against etcd, prints its tables, and saves the results',
