@@ -17,8 +17,8 @@ const MAX_STEPS = 64_000;
 /** These take a step for each character of a text, or for each word of a bitset, which is never larger than that of a /8. */
 const FIXED = /\/src\/(?:api\/|base\/net\/(?:ipv[46]|hex)|base\/collections\/(?:bitset|byte|gram-filter|keyed-hash))/;
 
+/** Checks the steps since the previous check, or since the site was built. Reading the counters resets them. */
 async function assertFewSteps(work: () => Promise<void>): Promise<void> {
-  await session.post('Profiler.takePreciseCoverage');
   await work();
   const { result } = await session.post('Profiler.takePreciseCoverage');
   const [most] = result
@@ -74,7 +74,17 @@ async function start() {
     assert.notEqual(response.status, 500, `${method} ${path}: ${JSON.stringify(site.log.at(-1))}`);
     return response;
   };
-  return { ...site, targets, send };
+  // The steps of building the site do not count.
+  await session.post('Profiler.takePreciseCoverage');
+  return { ...site, targets, send, builtAt: site.feed.position };
+}
+
+let latest: Awaited<ReturnType<typeof start>> | undefined;
+
+/** Returns a site in its first state. The tests share one until a request commits a change. */
+async function unchangedSite() {
+  if (latest === undefined || latest.feed.position !== latest.builtAt) latest = await start();
+  return latest;
 }
 
 /** Requests that succeed or fail only after they have looked at the addresses: the method, the path, the status, and the body. */
@@ -113,14 +123,12 @@ const LARGE: readonly (readonly [string, string, number, object?])[] = [
 
 describe('with a /32 of IPv6, delegated prefixes, and large ranges and reservations, the steps stay few', () => {
   after(() => session.disconnect());
-  let shared: ReturnType<typeof start> | undefined;
-  const siteFor = (method: string) => (method.toUpperCase() === 'GET' ? (shared ??= start()) : start());
 
   for (const { id, method } of listEndpoints(NODE_ENDPOINTS)) {
     // A new webhook has nothing to do with addresses, and its host would be looked up.
     if (id === 'POST /api/v1/webhooks') continue;
     it(`${id} does not iterate over every address of a huge range`, async () => {
-      const { send, targets } = await siteFor(method);
+      const { send, targets } = await unchangedSite();
       const requests: ScopedRequest[] = SCOPED_REQUESTS[id](targets).filter(({ at }) => !/[?&]vrf=/.test(at));
       await assertFewSteps(async () => {
         for (const { at, body, headers } of requests) await send(method, id.includes(V1) ? V1 + at : at, body, headers);
@@ -130,7 +138,7 @@ describe('with a /32 of IPv6, delegated prefixes, and large ranges and reservati
 
   for (const [method, path, status, body] of LARGE) {
     it(`${method} ${path} ${JSON.stringify(body ?? {})} does not iterate over every address of a huge range`, async () => {
-      const { send, renumberingJob } = await siteFor(method);
+      const { send, renumberingJob } = await unchangedSite();
       await assertFewSteps(async () => {
         const response = await send(method, V1 + path, body);
         assert.equal(response.status, status, response.text);
@@ -140,7 +148,7 @@ describe('with a /32 of IPv6, delegated prefixes, and large ranges and reservati
   }
 
   it('restoring an export does not iterate over every address of a huge range', async () => {
-    const { send } = await siteFor('GET');
+    const { send } = await unchangedSite();
     const empty = await startSite();
     await empty.remove('/networks/default?purge=true');
     await assertFewSteps(async () => {
@@ -151,7 +159,7 @@ describe('with a /32 of IPv6, delegated prefixes, and large ranges and reservati
   });
 
   it('the NetBox API does not iterate over every address of a huge range', async () => {
-    const { send } = await start();
+    const { send } = await unchangedSite();
     const call = async (status: number, method: string, path: string, body?: object) => {
       const response = await send(method, `/netbox/api/ipam${path}`, body);
       assert.equal(response.status, status, `${method} ${path}: ${response.text}`);
@@ -181,7 +189,7 @@ describe('with a /32 of IPv6, delegated prefixes, and large ranges and reservati
   });
 
   it('the CNI routes do not iterate over every address of a huge range', async () => {
-    const { send } = await start();
+    const { send } = await unchangedSite();
     const headers = { 'CNI-Host': 'a', 'CNI-ContainerID': 'c1', 'CNI-Ifname': 'eth0' };
     const config = { cniVersion: '1.1.0', name: 'vms', ipam: { type: 'ippool', network: ['vms', 'v4'] } };
     await assertFewSteps(async () => {
@@ -198,7 +206,7 @@ describe('with a /32 of IPv6, delegated prefixes, and large ranges and reservati
   });
 
   it('the OVN routes do not iterate over every address of a huge range', async () => {
-    const { send } = await start();
+    const { send } = await unchangedSite();
     const path = '/ovn/v1/networks/blue/clusters/east';
     await assertFewSteps(async () => {
       for (const [method, at, body] of [
