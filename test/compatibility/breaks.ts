@@ -1,8 +1,8 @@
-import { apiBreaks } from './compare-api.ts';
+import { apiBreaks, requestBreaks } from './compare-api.ts';
 import { formatBreaks } from './compare-formats.ts';
 import { missingFrom, newTypes } from './compare.ts';
 import { readFixture, unlisted } from './fixtures.ts';
-import type { Api } from './surface/api.ts';
+import type { Api, Schema } from './surface/api.ts';
 import type { Formats } from './surface/formats.ts';
 import type { Types } from './surface/types.ts';
 
@@ -15,5 +15,15 @@ function compare(part: string, recorded: unknown, current: unknown): string[] {
   if (part === 'api') return apiBreaks(recorded as Api, current as Api);
   if (part === 'formats') return formatBreaks(recorded as Partial<Formats>, current as Formats);
   if (part === 'types') return newTypes(recorded as Record<string, Types>, current as Record<string, Types>);
+  if (['agent', 'cni', 'helm'].includes(part)) return inputBreaks(part, recorded as WithSchema, current as WithSchema);
   return missingFrom(recorded, current, [part]);
+}
+
+interface WithSchema {
+  readonly schema: Schema;
+}
+
+/** The schema of a file that users write may become more permissive, like that of a request. */
+function inputBreaks(part: string, { schema, ...rest }: WithSchema, current: WithSchema): string[] {
+  return [...requestBreaks(schema, current.schema, `${part} > schema`), ...missingFrom(rest, current, [part])];
 }

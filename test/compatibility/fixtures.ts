@@ -13,9 +13,17 @@ export function releases(): string[] {
 
 /** The name of the folder for a checkout. @param commit for a checkout without Git, such as an unpacked archive */
 export function releaseOf(root: string, commit?: string): string {
-  const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { version: string };
   const hash = commit ?? execFileSync('git', ['rev-parse', 'HEAD'], { cwd: root, encoding: 'utf8' });
-  return `fixture-v${version}-${hash.slice(0, 8)}`;
+  return `fixture-v${versionOf(root)}-${hash.slice(0, 8)}`;
+}
+
+export function versionOf(root: string): string {
+  return (JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { version: string }).version;
+}
+
+/** Whether a release has the parts that are recorded since 0.8.0. @param release a version, or the name of a fixture */
+export function hasLaterParts(release: string): boolean {
+  return !/^(?:fixture-v)?0\.[1-7]\./.test(release);
 }
 
 export function readFixture(release: string, part: string): unknown {

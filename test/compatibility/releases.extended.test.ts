@@ -3,7 +3,7 @@ import { before, describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { breaksOf } from './breaks.ts';
 import { releases } from './fixtures.ts';
-import { extract, type Extracted, PARTS } from './surface/extract.ts';
+import { extract, type Extracted, partsOf } from './surface/extract.ts';
 
 describe('programs written against an earlier release keep working', () => {
   let current: Extracted;
@@ -17,7 +17,7 @@ describe('programs written against an earlier release keep working', () => {
     assert.deepEqual(current.warnings.match(/^ippool .*/gm), null));
 
   for (const release of releases()) {
-    for (const part of PARTS) {
+    for (const part of partsOf(release)) {
       it(`the current release still behaves as recorded in ${release}/${part}.yaml`, () => {
         assert.deepEqual(breaksOf(release, part, current.surface[part]), []);
       });

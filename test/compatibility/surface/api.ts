@@ -72,6 +72,11 @@ export function apiOf(document: OpenApi): Api {
   return Object.fromEntries(operations);
 }
 
+/** Reduces the schema of other input than a request. It must have no references. */
+export function requestSchemaOf(schema: object): Schema {
+  return reduce(schema as Json, REQUEST_KEYWORDS, { components: { schemas: {} }, paths: {} });
+}
+
 function operationOf(name: string, operation: OpenApiOperation, document: OpenApi): Operation {
   const { parameters = [], requestBody } = operation;
   const responses: Record<string, Schema> = {};

@@ -1,8 +1,9 @@
-import { existsSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { build } from 'esbuild';
 import { bundle } from '../../support/bundle.ts';
 import { type Server, startServer } from '../../support/server.ts';
 
@@ -11,6 +12,8 @@ const SOURCES = {
   cli: 'cli/cli.ts',
   command: 'cli/command.ts',
   commands: 'cli/commands.ts',
+  attention: 'client/attention.ts',
+  checks: 'cli/doctor/check.ts',
   exit: 'cli/exit.ts',
   serveFlags: 'cli/flags/serve-flags.ts',
   clientErrors: 'client/errors.ts',
@@ -44,12 +47,30 @@ export async function importSource<Module>(root: string, name: keyof typeof SOUR
 async function bundleSources(root: string): Promise<string> {
   const folder = mkdtempSync(join(tmpdir(), 'ippool-sources-'));
   process.on('exit', () => rmSync(folder, { recursive: true }));
-  const entries = Object.entries(SOURCES).map(([name, path]) => [name, findSource(root, path)] as const);
+  const entries = Object.entries(SOURCES)
+    .filter(([, path]) => hasSource(root, path))
+    .map(([name, path]) => [name, findSource(root, path)] as const);
   await bundle(Object.fromEntries(entries), folder);
   // A release runs with its own packages.
   rmSync(join(folder, 'node_modules'), { force: true });
   symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'));
   return folder;
+}
+
+/** Evaluates an expression inside a module below `src/`, and so reaches what the module does not export. */
+export async function evaluateIn<T>(root: string, path: string, expression: string): Promise<T> {
+  const file = findSource(root, path);
+  const contents = `${readFileSync(file, 'utf8')}\nexport default ${expression};`;
+  const folder = mkdtempSync(join(tmpdir(), 'ippool-expression-'));
+  try {
+    symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'));
+    const outfile = join(folder, 'module.mjs');
+    const stdin = { contents, resolveDir: dirname(file), loader: 'ts' } as const;
+    await build({ stdin, outfile, bundle: true, format: 'esm', platform: 'node', packages: 'external' });
+    return ((await import(pathToFileURL(outfile).href)) as { default: T }).default;
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
 }
 
 /** Imports an entry of a built checkout's `exports`, as a program that depends on it would. */
@@ -69,8 +90,13 @@ export function findSource(root: string, path: string): string {
 }
 
 /** Runs the built server of a checkout until `use` has finished. */
-export async function withServer<T>(root: string, args: string[], use: (server: Server) => Promise<T>): Promise<T> {
-  const server = await startServer({ command: [process.execPath, join(root, 'dist/main.js')], args });
+export async function withServer<T>(
+  root: string,
+  args: string[],
+  use: (server: Server) => Promise<T>,
+  env: Record<string, string> = {},
+): Promise<T> {
+  const server = await startServer({ command: [process.execPath, join(root, 'dist/main.js')], args, env });
   try {
     return await use(server);
   } finally {

@@ -2,8 +2,9 @@ import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { compiled } from '../../support/bundle.ts';
+import { hasLaterParts } from '../fixtures.ts';
 
-export const PARTS = [
+const FIRST_PARTS = [
   'api',
   'routes',
   'errors',
@@ -17,9 +18,17 @@ export const PARTS = [
   'hook',
   'formats',
 ] as const;
+const LATER_PARTS = ['alerts', 'check-codes', 'netbox', 'cni', 'agent', 'helm', 'scripts'] as const;
+
+type Part = (typeof FIRST_PARTS | typeof LATER_PARTS)[number];
+
+/** The parts that {@link extract} finds in a release. @param release the name of its fixture */
+export function partsOf(release: string): readonly Part[] {
+  return hasLaterParts(release) ? [...FIRST_PARTS, ...LATER_PARTS] : FIRST_PARTS;
+}
 
 export interface Extracted {
-  readonly surface: Readonly<Record<(typeof PARTS)[number], unknown>>;
+  readonly surface: Readonly<Record<Part, unknown>>;
   /** The commands that failed unexpectedly, and are therefore missing from `output`. */
   readonly warnings: string;
 }
@@ -31,7 +40,9 @@ export interface Extracted {
  */
 export async function extract(root: string, serverRoot = root): Promise<Extracted> {
   const main = fileURLToPath(new URL('main.ts', import.meta.url));
-  const args = [...(await compiled(main)), root, serverRoot];
+  // Source maps are slow, and only tell who reads a variable, which the output with another server does not record.
+  const program = (await compiled(main)).filter((word) => serverRoot === root || word !== '--enable-source-maps');
+  const args = [...program, root, serverRoot];
   const { stdout, stderr } = await promisify(execFile)(process.execPath, args, { maxBuffer: Infinity });
   return { surface: JSON.parse(stdout) as Extracted['surface'], warnings: stderr };
 }

@@ -1,9 +1,7 @@
 // What a checkout stores: the numbers of its formats, and the fields of its events and files.
 import { readFileSync } from 'node:fs';
-import { dirname } from 'node:path';
-import { build } from 'esbuild';
 import type TypeScript from 'typescript';
-import { findSource, hasSource } from './checkout.ts';
+import { evaluateIn, findSource, hasSource } from './checkout.ts';
 import { statementsOf, ts } from './syntax.ts';
 
 /** The name of a format, or an entry for each field of an object. */
@@ -70,7 +68,11 @@ const RENAMED: Readonly<Record<string, string>> = { Owner: 'CacheOwner', Login: 
 /** Empty for a release without the table of formats. */
 export async function formatsOf(root: string): Promise<Partial<Formats>> {
   if (!hasSource(root, 'core/store/formats.ts')) return {};
-  const tables = await tablesOf(root);
+  const tables = await evaluateIn<Pick<Formats, 'rows' | 'events'>>(
+    root,
+    'server/wiring/stored-fields.ts',
+    '{ rows: FORMATS, events: EVENTS }',
+  );
   const kinds: Record<string, { versions: string; content: Record<string, string[]> }> = {
     ...FILES,
     ...('subnets' in tables.rows && LATER_FILES),
@@ -86,17 +88,6 @@ export async function formatsOf(root: string): Promise<Partial<Formats>> {
     return [name, { version: versionOf(findSource(root, versions)), fields }] as const;
   });
   return { ...tables, files: Object.fromEntries(files) };
-}
-
-/** The module does not export its table, so this compiles a copy that does. */
-async function tablesOf(root: string): Promise<Pick<Formats, 'rows' | 'events'>> {
-  const file = findSource(root, 'server/wiring/stored-fields.ts');
-  const source = readFileSync(file, 'utf8');
-  const contents = `${source}\nexport default { rows: FORMATS, events: EVENTS };`;
-  const stdin = { contents, resolveDir: dirname(file), loader: 'ts' } as const;
-  const { outputFiles } = await build({ stdin, bundle: true, format: 'esm', write: false });
-  const url = `data:text/javascript,${encodeURIComponent(outputFiles.map(({ text }) => text).join(''))}`;
-  return ((await import(url)) as { default: Formats }).default;
 }
 
 function versionOf(file: string): number {

@@ -1,21 +1,10 @@
 import { execFile } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { withServer } from './checkout.ts';
 
 const HOOK = 'config/vm-hook.sh';
-
-/** The verbs and variables in the code of the hook script. */
-export function hookOf(root: string) {
-  const code = readFileSync(join(root, HOOK), 'utf8').replaceAll(/^\s*#.*/gm, '');
-  const all = (pattern: RegExp) => [...new Set(Array.from(code.matchAll(pattern), ([, name]) => name))].sort();
-  return {
-    verbs: all(/^\s+([a-z][a-z-]+)\)\s/gm),
-    reads: all(/\$\{?(IPPOOL_[A-Z_]+)/g),
-    prints: all(/([A-Z_]+)\$suffix=/g),
-  };
-}
 
 const DOMAIN = `<domain><uuid>0b2f4a0e-1c5d-4e7a-9f3b-6d8c2e1a7b90</uuid>
 <interface><mac address='52:54:00:00:00:01'/></interface><interface><mac address='52:54:00:00:00:02'/></interface></domain>`;

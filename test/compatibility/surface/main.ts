@@ -3,11 +3,15 @@
 import { mkdtempSync, realpathSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { hasLaterParts, versionOf } from '../fixtures.ts';
+import { alertsOf, checkCodesOf } from './alarms.ts';
 import { apiOf, type OpenApi } from './api.ts';
 import { hasSource, withServer } from './checkout.ts';
-import { hookOf } from './hook.ts';
+import { cniOf, netboxOf } from './integrations.ts';
 import { outputOf } from './output.ts';
-import { routesOf } from './routes.ts';
+import { probeOvn, routesOf } from './routes.ts';
+import { agentOf, helmOf } from './schemas.ts';
+import { hookOf, scriptsOf } from './scripts.ts';
 import { commandsOf, errorsOf, settingsOf } from './tables.ts';
 import { cliOf, watchEnvironment } from './terminal.ts';
 import { readablePaths } from './types.ts';
@@ -18,43 +22,62 @@ const serverRoot = realpathSync(process.argv[3] ?? root);
 const folder = mkdtempSync(join(tmpdir(), 'ippool-surface-'));
 process.chdir(folder);
 try {
-  const surface = await withServer(
-    serverRoot,
-    [
-      '--data',
-      'data',
-      ...(hasSource(serverRoot, 'server/integration') ? ['--ovn', '--webhook-allow', '127.0.0.1'] : []),
-    ],
-    async ({ url }) => {
-      const document = (await (await fetch(`${url}/api/v1/openapi.json`)).json()) as OpenApi;
-      const routes = await routesOf(serverRoot, url, document);
-      const run = await cliOf(root);
-      const variables = watchEnvironment(root, { IPPOOL_SERVER: url, USER: 'anna' });
-      const { output, types } = await outputOf(run, url, readablePaths(document));
-      if (serverRoot !== root) return { output, types };
-      await readServerVariables(root);
-      // These load the TypeScript compiler.
-      const [{ clientOf, libraryOf }, { formatsOf }] = await Promise.all([
-        import('./client.ts'),
-        import('./formats.ts'),
-      ]);
-      return {
-        api: apiOf(document),
-        routes,
-        errors: await errorsOf(root),
-        commands: await commandsOf(root),
-        output,
-        types,
-        settings: await settingsOf(root),
-        variables: [...variables].sort(),
-        client: await clientOf(root),
-        library: await libraryOf(root),
-        hook: hookOf(root),
-        formats: await formatsOf(root),
-      };
-    },
-  );
+  const features = hasSource(serverRoot, 'server/integration') ? ['--ovn', '--webhook-allow', '127.0.0.1'] : [];
+  const surface = await withServer(serverRoot, ['--data', 'data', ...features], async ({ url }) => {
+    const document = (await (await fetch(`${url}/api/v1/openapi.json`)).json()) as OpenApi;
+    return serverRoot === root ? wholeSurface(url, document) : outputOnly(url, document);
+  });
   console.log(JSON.stringify(surface));
 } finally {
   rmSync(folder, { recursive: true, force: true });
+}
+
+function environmentFor(url: string) {
+  return { IPPOOL_SERVER: url, USER: 'anna' };
+}
+
+async function outputOnly(url: string, document: OpenApi) {
+  // As in the recording, where these requests have left their traces in the server.
+  await probeOvn(url);
+  const run = await cliOf(root);
+  process.env = environmentFor(url);
+  return outputOf(run, url, readablePaths(document));
+}
+
+async function wholeSurface(url: string, document: OpenApi) {
+  const routes = await routesOf(root, url, document);
+  const run = await cliOf(root);
+  const variables = watchEnvironment(root, environmentFor(url));
+  const { output, types } = await outputOf(run, url, readablePaths(document));
+  await readServerVariables(root);
+
+  // These load the TypeScript compiler.
+  const [{ clientOf, libraryOf }, { formatsOf }] = await Promise.all([import('./client.ts'), import('./formats.ts')]);
+  return {
+    api: apiOf(document),
+    routes,
+    errors: await errorsOf(root),
+    commands: await commandsOf(root),
+    output,
+    types,
+    settings: await settingsOf(root),
+    variables: [...variables].sort(),
+    client: await clientOf(root),
+    library: await libraryOf(root),
+    hook: hookOf(root),
+    formats: await formatsOf(root),
+    ...(hasLaterParts(versionOf(root)) && (await laterParts())),
+  };
+}
+
+async function laterParts() {
+  return {
+    alerts: alertsOf(root),
+    'check-codes': await checkCodesOf(root),
+    netbox: await netboxOf(root),
+    cni: await cniOf(root),
+    agent: await agentOf(root),
+    helm: helmOf(root),
+    scripts: scriptsOf(root),
+  };
 }

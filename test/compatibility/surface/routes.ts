@@ -4,7 +4,14 @@ import type { OpenApi } from './api.ts';
 import { hasSource, withServer } from './checkout.ts';
 
 /** A title that begins with method and path, and the rest of the request. */
-type Probe = readonly [title: string, request?: { json?: object; headers?: Record<string, string> }];
+export type Probe = readonly [title: string, request?: ProbeRequest];
+
+interface ProbeRequest {
+  readonly json?: object;
+  readonly headers?: Record<string, string>;
+  /** Lets later paths use the `id` in the response, or that of its first result, as `$NAME`. */
+  readonly defines?: string;
+}
 
 const CLUSTER = '/ovn/v1/networks/blue/clusters/east';
 const WORKLOAD = { workload_id: 'pod-1', owner: 'vm-1', requested_ips: ['10.200.0.9'] };
@@ -48,9 +55,13 @@ export async function routesOf(root: string, url: string, document: OpenApi) {
   return {
     methods: await methodsOf(url, document),
     ...(await probe(url, PROBES)),
-    ...(hasSource(root, 'server/integration') && (await probe(url, OVN_PROBES))),
+    ...(hasSource(root, 'server/integration') && (await probeOvn(url))),
     ...(hasSource(root, 'server/oidc') && (await loginRoutesOf(root, url))),
   };
+}
+
+export function probeOvn(url: string) {
+  return probe(url, OVN_PROBES);
 }
 
 /** The methods that the router reports for each path. A single server has no cluster routes. */
@@ -90,14 +101,20 @@ function loginRoutesOf(root: string, issuer: string) {
   );
 }
 
-async function probe(url: string, probes: readonly Probe[]) {
+/** Sends requests in their order. Returns the status, the media type, the fields, and the error code of each response, by title. */
+export async function probe(url: string, probes: readonly Probe[]) {
   const results: Record<string, object> = {};
-  for (const one of probes) {
-    const response = await send(url, one);
+  const ids = new Map<string, unknown>();
+  for (const [title, request = {}] of probes) {
+    const withIds = title.replaceAll(/\$([A-Z]+)/g, (_, name: string) => String(ids.get(name)));
+    const response = await send(url, [withIds, request]);
     const text = await response.text();
     const type = response.headers.get('Content-Type')?.replace(/;.*/, '');
-    const fields = type?.endsWith('json') && text !== '' ? [...new Set(fieldsOf(JSON.parse(text), ''))] : undefined;
-    results[one[0]] = { status: response.status, type, fields };
+    const body = type?.endsWith('json') && text !== '' ? JSON.parse(text) : undefined;
+    if (request.defines) ids.set(request.defines, body?.id ?? body?.results?.[0]?.id);
+
+    const fields = body === undefined ? undefined : [...new Set(fieldsOf(body, ''))];
+    results[title] = { status: response.status, type, fields, code: body?.code };
   }
   return results;
 }

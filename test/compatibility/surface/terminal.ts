@@ -1,3 +1,4 @@
+import { globalAgent } from 'node:http';
 import { join } from 'node:path';
 import type * as CliModule from '../../../src/cli/cli.ts';
 import { REAL_LIMITS_ENV } from '../../support/limit.ts';
@@ -30,6 +31,8 @@ export async function cliOf(root: string): Promise<Run> {
       return { exit, ...output };
     } finally {
       for (const name of STREAMS) Reflect.deleteProperty(process[name], 'write'); // uncovers the inherited method
+      // As at the end of a process. Otherwise a later command could get a connection that the server has closed for being idle.
+      globalAgent.destroy();
     }
   };
 }
