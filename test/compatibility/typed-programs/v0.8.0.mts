@@ -93,6 +93,7 @@ export async function manageNetwork({ networks, allocations }: Client): Promise<
   text(network.id);
   text(network.cidr);
   const { etag }: Tagged<Network> = await networks.getTagged('lan', { vrf: 'default' });
+  text(etag);
   await networks.update('lan', { description: 'office', dns_servers: ['10.1.0.53'] }, { ifMatch: etag });
   text((await networks.reserve('lan', { range: '10.1.0.2-10.1.0.9', reason: 'routers' })).id);
   use<Network[]>()(await networks.carve('site', { prefix_length: 24, name: 'web' }));
