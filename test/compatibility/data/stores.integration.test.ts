@@ -25,10 +25,21 @@ async function succeeds(...args: string[]): Promise<void> {
 
 describe('the data of an earlier release opens with the same answers', { skip: missingEtcd() }, () => {
   let site: Site;
+  let postgres: Postgres | undefined;
+  let databases = 0;
   before(async () => {
     site = await Site.start();
   });
-  after(() => site.stop());
+  after(() => Promise.all([site.stop(), postgres?.stop()]));
+
+  /** Creates an empty database in the server that all tests share. */
+  async function emptyDatabase() {
+    const server = (postgres ??= await Postgres.start());
+    const name = `release_${++databases}`;
+    await server.sql(`CREATE DATABASE ${name}`);
+    const url = new URL(name, server.url).href;
+    return { url, sql: (text: string) => server.sql(text, url) };
+  }
 
   async function filledEtcd(release: string) {
     const [url = ''] = site.etcd.endpoints;
@@ -43,7 +54,7 @@ describe('the data of an earlier release opens with the same answers', { skip: m
     it(`a data folder of release ${release} gives the same API responses as it did in that release`, async (t) => {
       const dir = folder(t);
       unpack(release, 'folder.tar.gz', dir);
-      await assertSameAnswers(recordedOf(release, 'folder'), ['--data', dir]);
+      await assertSameAnswersInProcess(recordedOf(release, 'folder'), { data: dir });
     });
 
     if (has('etcd.json.gz')) {
@@ -76,14 +87,13 @@ describe('the data of an earlier release opens with the same answers', { skip: m
       it(
         `PostgreSQL data of release ${release} gives the same API responses as it did in that release`,
         { skip: missingPostgres() },
-        async (t) => {
-          const postgres = await Postgres.start();
-          t.after(() => postgres.stop());
+        async () => {
+          const database = await emptyDatabase();
           // Without the commands for psql, and the names of multiranges, which PostgreSQL 13 lacks.
-          await postgres.sql(
+          await database.sql(
             unzipped(release, 'postgres.sql.gz').replaceAll(/^\\.*|,\s+multirange_type_name = [\w.]+/gm, ''),
           );
-          await assertSameAnswersInProcess(recordedOf(release, 'postgres'), { postgres: postgres.url });
+          await assertSameAnswersInProcess(recordedOf(release, 'postgres'), { postgres: database.url });
         },
       );
     }
@@ -106,11 +116,10 @@ describe('the data of an earlier release opens with the same answers', { skip: m
     it(
       '"migrate --from-etcd" copies data from an earlier release\'s etcd key layout to PostgreSQL',
       { skip: missingPostgres() },
-      async (t) => {
-        const postgres = await Postgres.start();
-        t.after(() => postgres.stop());
-        await migrate('--to-postgres', postgres.url);
-        await assertSameAnswersInProcess(recordedOf(LEGACY, 'etcd'), { postgres: postgres.url });
+      async () => {
+        const database = await emptyDatabase();
+        await migrate('--to-postgres', database.url);
+        await assertSameAnswersInProcess(recordedOf(LEGACY, 'etcd'), { postgres: database.url });
       },
     );
   });
