@@ -1,14 +1,17 @@
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { get } from 'node:http';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { PROFILES } from '../../src/server/http/limits/profiles.ts';
 import { freePorts, type Etcd, startEtcd } from '../support/programs/etcd.ts';
 import { missingEtcd } from '../support/programs/etcd-binary.ts';
 import { missingNginx, startNginx } from '../support/programs/nginx.ts';
 import { type Server, startServer } from '../support/server.ts';
+import { until } from '../support/until.ts';
+import { ipIn, runHook } from './hook-run.ts';
 
-// About 6 s.
 describe('config/nginx.conf', { skip: missingEtcd() || missingNginx() }, () => {
   let etcd: Etcd;
   let nodes: Server[];
@@ -84,20 +87,75 @@ describe('config/nginx.conf', { skip: missingEtcd() || missingNginx() }, () => {
     assert.equal(((await response.json()) as { code: string }).code, 'allocation_not_found');
   });
 
+  /** Starts another nginx, for these nodes only. @returns its URL */
+  async function proxyFor(t, some: readonly Server[]) {
+    const [port = 0] = await freePorts(1);
+    const proxyUrl = `http://127.0.0.1:${port}`;
+    const proxy = await startNginx(site(port, some), proxyUrl);
+    t.after(() => proxy.stop());
+    return proxyUrl;
+  }
+
+  for (const count of [2, 3]) {
+    it(`behind nginx.conf, vm-hook.sh starts every VM while one of ${count} nodes hangs`, async (t) => {
+      const folder = mkdtempSync(join(tmpdir(), 'ippool-hook-'));
+      t.after(() => rmSync(folder, { recursive: true }));
+      const surroundings = { folder, url: await proxyFor(t, nodes.slice(0, count)), seconds: '15' };
+      const start = async (name: string) => {
+        const { code, stdout, stderr } = await runHook(surroundings, ['start', `${name}-of-${count}`]);
+        assert.equal(code, 0, stderr);
+        return ipIn(stdout);
+      };
+      // With a saved response, each later start needs two requests.
+      const addresses = [await start('first')];
+
+      nodes[0].child.kill('SIGSTOP');
+      t.after(() => nodes[0].child.kill('SIGCONT'));
+      for (const name of 'abcde') addresses.push(await start(name));
+
+      assert.equal(new Set(addresses).size, 6);
+    });
+  }
+
+  it('behind nginx.conf, a node that has hung drops a release whose client has given up', async (t) => {
+    const proxyUrl = await proxyFor(t, [nodes[1]]);
+    const { ip } = await allocate('kept');
+
+    nodes[1].child.kill('SIGSTOP');
+    t.after(() => nodes[1].child.kill('SIGCONT'));
+    const release = fetch(`${proxyUrl}/api/v1/ip/release/kept`, {
+      method: 'DELETE',
+      signal: AbortSignal.timeout(1000),
+    });
+    await assert.rejects(release, { name: 'TimeoutError' });
+    // nginx may need a moment to close the node's connection too.
+    await until('nginx has closed its side', () => hasClosedConnection(nodes[1]));
+    nodes[1].child.kill('SIGCONT');
+    await until('the node has dropped the release', () => nodes[1].stdout().includes('dropped a release'));
+
+    assert.deepEqual(await allocate('kept'), { status: 200, ip });
+  });
+
   it('nginx with nginx.conf fails over when a node is killed, and no client notices', async () => {
     await nodes[0]?.kill('SIGKILL');
     for (let i = 0; i < 12; i++) assert.ok((await allocate(`later-${i}`)).status < 300, `later-${i}`);
   });
 });
 
-/** The file with the ports of this test. */
+/** The file with the ports of this test. With `reuseport`, connections reach all workers of nginx, as they do under load. */
 function site(port: number, nodes: readonly Server[]): string {
-  let text = readFileSync(new URL('../../config/nginx.conf', import.meta.url), 'utf8');
-  for (const [i, node] of nodes.entries()) {
-    const place = `127.0.0.1:${8081 + i}`;
-    assert.ok(text.includes(place));
-    text = text.replace(place, new URL(node.url).host);
-  }
+  const text = readFileSync(new URL('../../config/nginx.conf', import.meta.url), 'utf8');
   assert.ok(text.includes('listen 127.0.0.1:8080;'));
-  return text.replace('listen 127.0.0.1:8080;', `listen 127.0.0.1:${port};`);
+  return text
+    .replace(/server 127\.0\.0\.1:808([123])(.*)/g, (_, number, options) => {
+      const node = nodes[number - 1];
+      return node ? `server ${new URL(node.url).host}${options}` : '';
+    })
+    .replace('listen 127.0.0.1:8080;', `listen 127.0.0.1:${port} reuseport;`);
+}
+
+/** Whether a connection to the node's port is in the state CLOSE_WAIT, which Linux lists as 08. */
+function hasClosedConnection(node: Server): boolean {
+  const port = Number(new URL(node.url).port).toString(16).toUpperCase().padStart(4, '0');
+  return new RegExp(`:${port} \\S+ 08 `).test(readFileSync('/proc/net/tcp', 'utf8'));
 }

@@ -24,7 +24,7 @@ export async function startNginx(site: string, url: string): Promise<{ stop(): P
   );
   writeFileSync(
     join(folder, 'nginx.conf'),
-    `daemon off; pid ${folder}/pid; worker_processes 1; error_log stderr;
+    `daemon off; pid ${folder}/pid; worker_processes 4; error_log stderr;
      events { worker_connections 256; }
      http { access_log off; ${places.join(' ')}\n${site}\n}\n`,
   );
