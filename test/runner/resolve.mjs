@@ -1,10 +1,21 @@
-// A module hook that runs before those of tsx. For each import, tsx searches the disk for other extensions and for the package's type.
+// A module hook. For each import, tsx and Node search the disk for the package's type, and for other extensions or symbolic links.
 // That is wasted on the thousands of relative imports that name an ES module in full.
 const ROOT = new URL('../..', import.meta.url).href;
 const RELATIVE_MODULE = /^\.\.?\/.*\.(?:ts|mjs)$/;
 
-/** @type {import('node:module').ResolveHook} */
-export function resolve(specifier, context, nextResolve) {
-  if (!RELATIVE_MODULE.test(specifier) || !context.parentURL?.startsWith(ROOT)) return nextResolve(specifier, context);
-  return { url: new URL(specifier, context.parentURL).href, format: 'module', shortCircuit: true };
+/**
+ * @param {string} typescriptFormat the format in which the next hook loads a file of TypeScript
+ * @returns {import('node:module').ResolveHook}
+ */
+export function resolverFor(typescriptFormat) {
+  return (specifier, context, nextResolve) => {
+    const { parentURL } = context;
+    if (!RELATIVE_MODULE.test(specifier) || !parentURL?.startsWith(ROOT)) return nextResolve(specifier, context);
+
+    const format = specifier.endsWith('.ts') ? typescriptFormat : 'module';
+    return { url: new URL(specifier, parentURL).href, format, shortCircuit: true };
+  };
 }
+
+/** For `module.register`, in front of tsx. */
+export const resolve = resolverFor('module');
