@@ -3,6 +3,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { missingMachine } from '../support/programs/machine.ts';
+import { IS_FULL_SIZE } from '../support/size.ts';
 import { FAULTS, Fixture, PASSES, SUPPORT } from './fixture.ts';
 
 /** `host(t, TEXT)` starts a machine whose log has 100 numbered lines with that text. */
@@ -46,6 +47,8 @@ describe('a failed test', { skip: missingMachine() }, () => {
     await fixture.run(FAULTS);
     assert.deepEqual(saved(fixture, /file$|\.log$/), []);
   });
+
+  if (!IS_FULL_SIZE) return;
 
   it("the test runner prints the logs of a test's simulated hosts even if the test fails only during teardown", async (t) => {
     const test = `${HOSTS} it('leaves a corrupt journal', async (t) => {

@@ -4,6 +4,7 @@ import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { missingMachine } from '../support/programs/machine.ts';
+import { IS_FULL_SIZE } from '../support/size.ts';
 import { endsIn, FAILS, Fixture, INTEGRATION, PASSES, SUPPORT } from './fixture.ts';
 
 const SKIPS = `${PASSES} describe('lacks a program', { skip: 'missing' }, () => {});`;
@@ -14,16 +15,6 @@ const numbered = (count: number, code: string) =>
   Object.fromEntries(Array.from({ length: count }, (_, index) => [`${1000 + index}.test.ts`, code]));
 
 describe('the test runner', () => {
-  it("the test runner prints the seed, passes it to fast-check, and prints each file's time", async (t) => {
-    const test = `import fc from ${JSON.stringify(import.meta.resolve('fast-check'))};
-      it('seed is ' + fc.readConfigureGlobal().seed, () => {});`;
-    const { status, stdout } = await new Fixture(t, { 'a.test.ts': test }).run(['--times'], { IPPOOL_SEED: '42' });
-    assert.equal(status, 0, stdout);
-    assert.match(stdout, /^IPPOOL_SEED=42$/m);
-    assert.match(stdout, /seed is 42/);
-    assert.match(stdout, /^ +\d+\.\d +\d+\.\d {2}.*a\.test\.ts$/m);
-  });
-
   it('the test runner finishes a test file, including its after() hooks, before it loads the next file into the same process', async (t) => {
     const test = `if (globalThis.isOpen) throw new Error('the previous file is still open');
       globalThis.isOpen = true;
@@ -44,6 +35,73 @@ describe('the test runner', () => {
     assert.doesNotMatch(stdout, /noise/);
     for (const name of 'ac') assert.match(stderr, new RegExp(`${name}\\.test\\.ts: a suite > fails$`, 'm'));
     assert.match(stdout, /\nℹ tests 3\nℹ pass 1\nℹ fail 2\nℹ skipped 0\nℹ duration_ms \d+\n$/);
+  });
+
+  it('the test runner fails an integration test if replaying the ippool journal that the test leaves behind does not reproduce its data', async (t) => {
+    const test = `import { open } from '${join(import.meta.dirname, '../../src/library/open.ts')}';
+      it('loses its journal', async () => {
+        const pool = await open({ data: path('data') });
+        await pool.ip.allocate({ vm_id: 'vm-1' });
+        for (const name of fs.readdirSync(path('data'))) if (/^journal/.test(name)) fs.truncateSync(path('data/' + name));
+        await pool.close();
+      });`;
+    const { stdout } = await new Fixture(t, { 'a.integration.test.ts': test }).run(INTEGRATION);
+    assert.match(stdout, /✖ loses its journal\n.*(does not replay|differs from the live state)/);
+  });
+
+  const failures = {
+    'a file cannot be loaded': [`${PASSES} throw new Error();`, /Tests failed/],
+    'a hook fails': [`${PASSES} after(() => { throw new Error(); });`, /Tests failed/],
+    'no test ran': ['', /No test ran/],
+    'a test of the default tier is skipped': [SKIPS, /default tier does not allow: lacks a program/],
+    'a process exits early': [`it('exits', () => process.exit(0));`, /a\.test\.ts: The process ended early/],
+    'an error follows the last test': [
+      `it('passes', () => { process.once('beforeExit', () => { process.exitCode = 3; }); });`,
+      /The tests passed, but the process ended with exit code 3/,
+    ],
+  } as const;
+  for (const [name, [test, message]] of Object.entries(failures)) {
+    it(`the test runner fails when ${name}`, async (t) => {
+      const { status, stderr } = await new Fixture(t, { 'a.test.ts': test }).run();
+      assert.match(stderr, message);
+      assert.equal(status, 1);
+    });
+  }
+
+  const endings = {
+    'ends the process': `it('exits', () => process.exit(0));`,
+    // Node 24 does not cancel such a test, so only the time limit ends it.
+    ...(process.version.startsWith('v20.') && {
+      'awaits a promise that never settles': `it('waits', () => new Promise(() => {}));`,
+    }),
+  };
+  for (const [name, test] of Object.entries(endings)) {
+    it(`if several test files share a process and one of them ${name}, the test runner still runs the rest`, async (t) => {
+      const { stdout } = await new Fixture(t, { ...numbered(TWO_EACH, PASSES), '1000.test.ts': test }).run();
+      assert.ok(endsIn(stdout).includes('1000 FAILED'), stdout);
+      assert.match(stdout, new RegExp(`^ℹ pass ${TWO_EACH - 1}$`, 'm'));
+    });
+  }
+
+  it('the test runner allows skipped integration tests, except in CI', async (t) => {
+    const fixture = new Fixture(t, { 'a.integration.test.ts': SKIPS });
+    assert.equal((await fixture.run(INTEGRATION)).status, 0);
+    const { status, stderr } = await fixture.run(INTEGRATION, { CI: 'true' });
+    assert.match(stderr, /CI does not allow: lacks a program/);
+    assert.equal(status, 1);
+  });
+
+  // The cases above keep a failed run from passing. The others are about the runner's output and options.
+  if (!IS_FULL_SIZE) return;
+
+  it("the test runner prints the seed, passes it to fast-check, and prints each file's time", async (t) => {
+    const test = `import fc from ${JSON.stringify(import.meta.resolve('fast-check'))};
+      it('seed is ' + fc.readConfigureGlobal().seed, () => {});`;
+    const { status, stdout } = await new Fixture(t, { 'a.test.ts': test }).run(['--times'], { IPPOOL_SEED: '42' });
+    assert.equal(status, 0, stdout);
+    assert.match(stdout, /^IPPOOL_SEED=42$/m);
+    assert.match(stdout, /seed is 42/);
+    assert.match(stdout, /^ +\d+\.\d +\d+\.\d {2}.*a\.test\.ts$/m);
   });
 
   it('the list of failures says why and where a test failed, however long its message is', async (t) => {
@@ -85,43 +143,12 @@ describe('the test runner', () => {
     assert.ok(Number(/^ +([\d.]+) +[\d.]+ {2}total$/m.exec(stdout)?.[1]) >= 4, stdout);
   });
 
-  it('the test runner fails an integration test if replaying the ippool journal that the test leaves behind does not reproduce its data', async (t) => {
-    const test = `import { open } from '${join(import.meta.dirname, '../../src/library/open.ts')}';
-      it('loses its journal', async () => {
-        const pool = await open({ data: path('data') });
-        await pool.ip.allocate({ vm_id: 'vm-1' });
-        for (const name of fs.readdirSync(path('data'))) if (/^journal/.test(name)) fs.truncateSync(path('data/' + name));
-        await pool.close();
-      });`;
-    const { stdout } = await new Fixture(t, { 'a.integration.test.ts': test }).run(INTEGRATION);
-    assert.match(stdout, /✖ loses its journal\n.*(does not replay|differs from the live state)/);
-  });
-
   it('the test runner reports a file that does not compile, and runs the others', async (t) => {
     const files = { 'a.integration.test.ts': 'it(;', 'b.integration.test.ts': PASSES };
     const { stdout } = await new Fixture(t, files).run(INTEGRATION);
     assert.deepEqual(endsIn(stdout).sort(), ['a FAILED', 'a RETRY', 'b passed']);
     assert.match(stdout, /a\.integration\.test\.ts:3(:\d+: ERROR: Unexpected|\n[^]*Expression expected)/);
   });
-
-  const failures = {
-    'a file cannot be loaded': [`${PASSES} throw new Error();`, /Tests failed/],
-    'a hook fails': [`${PASSES} after(() => { throw new Error(); });`, /Tests failed/],
-    'no test ran': ['', /No test ran/],
-    'a test of the default tier is skipped': [SKIPS, /default tier does not allow: lacks a program/],
-    'a process exits early': [`it('exits', () => process.exit(0));`, /a\.test\.ts: The process ended early/],
-    'an error follows the last test': [
-      `it('passes', () => { process.once('beforeExit', () => { process.exitCode = 3; }); });`,
-      /The tests passed, but the process ended with exit code 3/,
-    ],
-  } as const;
-  for (const [name, [test, message]] of Object.entries(failures)) {
-    it(`the test runner fails when ${name}`, async (t) => {
-      const { status, stderr } = await new Fixture(t, { 'a.test.ts': test }).run();
-      assert.match(stderr, message);
-      assert.equal(status, 1);
-    });
-  }
 
   const lateErrors = {
     exception: [`setImmediate(culprit)`, 'Test "leaks"'],
@@ -138,29 +165,6 @@ describe('the test runner', () => {
       assert.equal(status, 1);
     });
   }
-
-  const endings = {
-    'ends the process': `it('exits', () => process.exit(0));`,
-    // Node 24 does not cancel such a test, so only the time limit ends it.
-    ...(process.version.startsWith('v20.') && {
-      'awaits a promise that never settles': `it('waits', () => new Promise(() => {}));`,
-    }),
-  };
-  for (const [name, test] of Object.entries(endings)) {
-    it(`if several test files share a process and one of them ${name}, the test runner still runs the rest`, async (t) => {
-      const { stdout } = await new Fixture(t, { ...numbered(TWO_EACH, PASSES), '1000.test.ts': test }).run();
-      assert.ok(endsIn(stdout).includes('1000 FAILED'), stdout);
-      assert.match(stdout, new RegExp(`^ℹ pass ${TWO_EACH - 1}$`, 'm'));
-    });
-  }
-
-  it('the test runner allows skipped integration tests, except in CI', async (t) => {
-    const fixture = new Fixture(t, { 'a.integration.test.ts': SKIPS });
-    assert.equal((await fixture.run(INTEGRATION)).status, 0);
-    const { status, stderr } = await fixture.run(INTEGRATION, { CI: 'true' });
-    assert.match(stderr, /CI does not allow: lacks a program/);
-    assert.equal(status, 1);
-  });
 
   it("the test runner's --resume runs only the files that failed or have not yet run with the same --size", async (t) => {
     const fixture = new Fixture(t, { 'a.test.ts': PASSES, 'b.test.ts': FAILS });

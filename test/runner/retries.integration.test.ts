@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
+import { IS_FULL_SIZE } from '../support/size.ts';
 import { endsIn, FAILS, FAULTS, Fixture, INTEGRATION, PASSES, SUPPORT } from './fixture.ts';
 
 const crash = (signal: string) =>
@@ -68,20 +69,6 @@ describe('a failed integration file', () => {
     assert.doesNotMatch(stdout, /^Flaky/m);
   });
 
-  it('the test runner retries a failing integration test file only once, even if an external program such as QEMU has also crashed', async (t) => {
-    const { stdout } = await new Fixture(t, { 'a.integration.test.ts': crash('SIGABRT') + FAILS }).run(INTEGRATION);
-    assert.deepEqual(endsIn(stdout), ['a RETRY', 'a FAILED']);
-  });
-
-  it('the test runner retries at most five failed integration test files in one run', async (t) => {
-    const files = Object.fromEntries([...'abcdef'].map((name) => [`${name}.integration.test.ts`, failsOnce()]));
-    const { status, stdout } = await new Fixture(t, files).run(INTEGRATION);
-    assert.deepEqual(
-      [endsIn(stdout).map((end) => end.slice(2)), status],
-      [[...Array(5).fill('RETRY'), 'FAILED', ...Array(5).fill('passed')], 1],
-    );
-  });
-
   const findings = {
     'the file contains fault-injection tests': ['faults', failsOnce()],
     'the file is named *.extended.test.ts': ['extended', failsOnce()],
@@ -108,4 +95,20 @@ describe('a failed integration file', () => {
       assert.deepEqual([endsIn(stdout), status], [['a FAILED'], 1]);
     });
   }
+
+  if (!IS_FULL_SIZE) return;
+
+  it('the test runner retries a failing integration test file only once, even if an external program such as QEMU has also crashed', async (t) => {
+    const { stdout } = await new Fixture(t, { 'a.integration.test.ts': crash('SIGABRT') + FAILS }).run(INTEGRATION);
+    assert.deepEqual(endsIn(stdout), ['a RETRY', 'a FAILED']);
+  });
+
+  it('the test runner retries at most five failed integration test files in one run', async (t) => {
+    const files = Object.fromEntries([...'abcdef'].map((name) => [`${name}.integration.test.ts`, failsOnce()]));
+    const { status, stdout } = await new Fixture(t, files).run(INTEGRATION);
+    assert.deepEqual(
+      [endsIn(stdout).map((end) => end.slice(2)), status],
+      [[...Array(5).fill('RETRY'), 'FAILED', ...Array(5).fill('passed')], 1],
+    );
+  });
 });
