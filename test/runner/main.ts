@@ -5,6 +5,7 @@ import { availableParallelism, constants, tmpdir } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { SEED } from '../faults/random.ts';
 import { Budget } from './budget.ts';
+import { fillCompileCache } from './compile-cache.ts';
 import { saveCosts } from './costs.ts';
 import { forgetEvidence } from './evidence.ts';
 import { type Options, parseOptions, USAGE } from './options.ts';
@@ -16,6 +17,7 @@ import { makeFolder } from './scratch.ts';
 import { failuresOf, formatFile, formatList, formatRetries, formatTimes, formatTotals, statusOf } from './summary.ts';
 import { type Attempt, supervise } from './supervise.ts';
 import { tasksOf } from './tasks.ts';
+import { needsOnlyNode } from './tiers.ts';
 
 process.chdir(fileURLToPath(new URL('../..', import.meta.url)));
 const options = optionsOrExit();
@@ -37,6 +39,7 @@ results.forget(tasks.map(({ file }) => file));
 for (const { file } of tasks) forgetEvidence(file);
 print(`IPPOOL_SEED=${SEED}\n`);
 if (options.resumes) print(`${chosen.length - tasks.length} of ${chosen.length} files have passed already.\n`);
+if (!tasks.every(({ file }) => needsOnlyNode(file))) fillCompileCache();
 
 /** The last attempt of each file that has ended, by file. */
 const ended = new Map<string, Attempt>();
