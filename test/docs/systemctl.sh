@@ -5,44 +5,59 @@
 set -euo pipefail
 shopt -s nullglob
 
-values() {
-  sed -n "s,%S,/var/lib,g; s,%i,$instance,g; s/^$1=//p" "$file" "$file".d/*.conf
+# The values of each key of the unit, one on each line. Tests call this script often, so it starts few processes.
+declare -A values
+
+read_unit() {
+  text=$(cat "$file" "$file".d/*.conf)
+  values=()
+  local expanded=${text//%S//var/lib} line key
+  while read -r line; do
+    [[ $line == [[:upper:]]*=* ]] || continue
+    key=${line%%=*}
+    values[$key]+=${values[$key]:+$'\n'}${line#*=}
+  done <<<"${expanded//%i/$instance}"
 }
 
 is_active() {
-  [ -e "$pidfile.exited" ] || { [ -e "$pidfile" ] && kill -0 "$(cat "$pidfile")" 2>/dev/null; }
+  [ -e "$pidfile.exited" ] || { [ -e "$pidfile" ] && kill -0 "$(<"$pidfile")" 2>/dev/null; }
 }
 
 stop() {
-  if rm "$pidfile.exited" 2>/dev/null; then sh -c "$(values ExecStop | sed 's/^-//')"; fi
-  ! is_active || kill "$(cat "$pidfile")"
+  if [ -e "$pidfile.exited" ]; then
+    rm "$pidfile.exited"
+    [ ! -e "$file" ] || read_unit
+    local line=${values[ExecStop]-}
+    sh -c "${line#-}"
+  fi
+  ! is_active || kill "$(<"$pidfile")"
   while is_active; do sleep 0.1; done
 }
 
 as_dynamic_user() {
-  user=$((61184 + $(cksum <<<"$unit" | cut -d' ' -f1) % 4000))
-  state=$(values StateDirectory)
+  checksum=$(cksum <<<"$unit")
+  user=$((61184 + ${checksum% *} % 4000))
+  state=${values[StateDirectory]}
   mkdir -p "/var/lib/private/$state"
   # systemd moves a folder that exists already.
   if [ -d "/var/lib/$state" ] && [ ! -L "/var/lib/$state" ]; then mv -T "/var/lib/$state" "/var/lib/private/$state"; fi
-  chmod "$(values StateDirectoryMode)" "/var/lib/private/$state"
+  chmod "${values[StateDirectoryMode]}" "/var/lib/private/$state"
   ln -sfn "private/$state" "/var/lib/$state"
   # Like systemd, this leaves the files alone if the folder itself has the right owner.
   [ "$(stat -c %u "/var/lib/private/$state")" = "$user" ] || chown -R "$user:$user" "/var/lib/private/$state"
-  groups=$(values SupplementaryGroups)
-  privileges=(--reuid "$user" --regid "$user" --groups "${groups:-$user}")
+  privileges=(--reuid "$user" --regid "$user" --groups "${values[SupplementaryGroups]:-$user}")
 }
 
 as_root() {
-  for name in $(values StateDirectory); do mkdir -p "/var/lib/$name"; done
-  for name in $(values RuntimeDirectory); do mkdir -p "/run/$name"; done
-  capabilities=$(values CapabilityBoundingSet | xargs | tr '[:upper:]' '[:lower:]' | sed 's/ *cap_/,+/g')
-  privileges=(--bounding-set "-all$capabilities")
+  for name in ${values[StateDirectory]-}; do [ -d "/var/lib/$name" ] || mkdir -p "/var/lib/$name"; done
+  for name in ${values[RuntimeDirectory]-}; do [ -d "/run/$name" ] || mkdir -p "/run/$name"; done
+  capabilities=-all
+  for name in ${values[CapabilityBoundingSet]-}; do capabilities+=,+${name#CAP_}; done
+  privileges=(--bounding-set "${capabilities,,}")
 }
 
 # Verifies each text of a unit once.
 verify() {
-  text=$(cat "$file" "$file".d/*.conf)
   [ ! -e "$home/$unit.verified" ] || [ "$text" != "$(<"$home/$unit.verified")" ] || return 0
   # For an unknown key, systemd-analyze only prints a warning.
   problems=$(systemd-analyze verify --man=no "$unit" 2>&1 | grep -F ippool || true)
@@ -50,36 +65,41 @@ verify() {
   echo "$text" >"$home/$unit.verified"
 }
 
+variables_of_unit() {
+  [ -z "${values[Environment]-}" ] || echo "${values[Environment]}"
+  for path in ${values[EnvironmentFile]-}; do grep -hs '^[A-Z]' "${path#-}" || true; done
+}
+
 start() {
   ! is_active || return 0
+  read_unit
   verify
   [[ $unit == *.service ]] || { touch "$pidfile.exited" && return; }
 
-  if [ "$(values DynamicUser)" = yes ]; then as_dynamic_user; else as_root; fi
+  if [ "${values[DynamicUser]-}" = yes ]; then as_dynamic_user; else as_root; fi
   # A systemd-notify that writes to a file, and this systemctl.
   notify=$(mktemp -d /var/lib/notify.XXXXXX)
-  chmod 777 "$notify"
+  : >"$notify/states"
   printf '#!/bin/sh\necho "$*" >> %s/states\n' "$notify" >"$notify/systemd-notify"
   printf '#!/bin/sh\nexec %s "$@"\n' "$0" >"$notify/systemctl"
-  chmod 755 "$notify"/system{d-notify,ctl}
+  chmod 777 "$notify" "$notify"/*
 
-  mapfile -t variables < <(values Environment && values EnvironmentFile | sed 's/^-//' | xargs -r grep -hs '^[A-Z]')
-  read -ra program < <(values ExecStart | sed 's/^-//')
+  mapfile -t variables < <(variables_of_unit)
+  read -ra program <<<"${values[ExecStart]#-}"
   command=(setpriv "${privileges[@]}" env -i "PATH=$notify:/usr/sbin:/usr/bin" "NOTIFY_SOCKET=$notify/socket" "${variables[@]}" "${program[@]}")
-  mask=$(values UMask)
-  umask "${mask:-0022}"
+  umask "${values[UMask]:-0022}"
   cd /
-  [ "$(values RemainAfterExit)" != yes ] || touch "$pidfile.exited"
-  [ "$(values Type)" != oneshot ] || exec "${command[@]}"
-  if [ "$(values Type)" = forking ]; then
+  [ "${values[RemainAfterExit]-}" != yes ] || touch "$pidfile.exited"
+  [ "${values[Type]-}" != oneshot ] || exec "${command[@]}"
+  if [ "${values[Type]-}" = forking ]; then
     "${command[@]}" >"$home/$unit.log" 2>&1 </dev/null || { cat "$home/$unit.log" >&2 && exit 1; }
-    cp "$(values PIDFile)" "$pidfile"
+    cp "${values[PIDFile]-}" "$pidfile"
     return
   fi
 
   setsid "${command[@]}" >>"$home/$unit.log" 2>&1 </dev/null &
   echo $! >"$pidfile"
-  until [ "$(values Type)" != notify ] || grep -qs READY=1 "$notify/states"; do
+  until [ "${values[Type]-}" != notify ] || [[ $(<"$notify/states") == *READY=1* ]]; do
     kill -0 $! || { cat "$home/$unit.log" >&2 && exit 1; }
     sleep 0.05
   done
@@ -97,7 +117,8 @@ verb=$1
 [ "$verb" != daemon-reload ] || exit 0
 unit=${*: -1}
 [[ $unit == *.* ]] || unit=$unit.service
-instance=$(sed -n 's/.*@\(.*\)\.service/\1/p' <<<"$unit")
+instance=
+[[ ! $unit =~ @(.*)\.service ]] || instance=${BASH_REMATCH[1]}
 file=/etc/systemd/system/${unit/@*./@.}
 pidfile=$home/$unit.pid
 # libvirtd runs without a unit here. The agent asks for it together with virtqemud.
