@@ -1,7 +1,8 @@
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
-import { existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Finished } from '../cli.ts';
 import { discard, evidenceFolder } from '../evidence.ts';
 import { until } from '../until.ts';
@@ -22,6 +23,9 @@ const TOOLS = {
   curl: 'curl',
   perl: 'perl-base',
 };
+
+/** The most that the duration of a failed attempt adds to the pause before the next one. */
+const MAX_PAUSE_MS = 1000;
 
 /**
  * Process 1 of a machine. It reaps orphans such as QEMU, and prints the signal and the name of each. It ends after an hour, in case its test
@@ -128,16 +132,20 @@ export class Machine {
     await this.run(`setsid sh -c ${quoted(`exec ${line}`)} > ${log} 2>&1 < /dev/null &`);
   }
 
-  /** Repeats a line of shell until it succeeds. */
+  /** Repeats a line of shell until it succeeds. A slow line, such as a command of ippool, is repeated less often. */
   async until(line: string): Promise<void> {
     let output = '';
+    let pauseMs = 0;
     const succeeds = async () => {
+      await sleep(pauseMs);
+      const start = performance.now();
       const { code, stdout, stderr } = await this.run(line);
+      pauseMs = Math.min(2 * (performance.now() - start), MAX_PAUSE_MS);
       output = stdout + stderr;
       return code === 0;
     };
     const details = async () => `${output}\n${(await this.run('tail -n 20 *.log')).stdout}`;
-    await until(line, succeeds, { everyMs: 200, details });
+    await until(line, succeeds, { everyMs: 150, details });
   }
 
   async stop(): Promise<void> {
@@ -161,9 +169,8 @@ export class Machine {
 
   /** The pid of process 1 of the machine, as seen from outside. */
   async pid(): Promise<string> {
-    const { readFile } = await import('node:fs/promises');
     const own = String(this.#init.pid);
-    return until(async () => (await readFile(`/proc/${own}/task/${own}/children`, 'utf8')).trim());
+    return until(() => readFileSync(`/proc/${own}/task/${own}/children`, 'utf8').trim());
   }
 }
 
