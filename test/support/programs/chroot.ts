@@ -100,11 +100,11 @@ export class Chroot {
     writeFileSync(join(this.folder, name), text);
   }
 
-  /** A value for PATH outside, with which a command runs the program of that name inside. */
-  pathWith(program: string): string {
+  /** A value for PATH outside, with which a command runs the program of that name inside. @param variables as NAME=VALUE */
+  pathWith(program: string, ...variables: string[]): string {
     const bin = join(this.folder, 'bin');
     mkdirSync(bin, { recursive: true });
-    const words = ['nsenter', ...this.#enter, program].map(quoted).join(' ');
+    const words = ['nsenter', ...this.#enter, ...variables, program].map(quoted).join(' ');
     writeFileSync(join(bin, program), `#!/bin/sh\nPATH=${PATH} exec ${words} "$@"\n`, { mode: 0o755 });
     return bin;
   }

@@ -1,11 +1,16 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
+import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
+import { get } from 'node:http';
 import { join } from 'node:path';
+import { text as readText } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
+import { LIMIT_MS } from '../limit.ts';
 import { cached } from './cache.ts';
 import { guestScript, KERNEL_FLAGS, vmlinux } from './guest.ts';
+import { copyLazyLibraries, LIBRARY_FOLDER } from './lazy-libraries.ts';
 import { Machine, missingMachine, quoted } from './machine.ts';
 import { missingProgram } from './tools.ts';
 
@@ -77,6 +82,7 @@ export class Hypervisor {
   ): Promise<Hypervisor> {
     const host = new Hypervisor(await Machine.make([...HOST_PROGRAMS, ...programs], PACKAGES));
     try {
+      copyLazyLibraries(await host.#root(), join(host.machine.folder, 'lazy'));
       await host.run(installation(hostname));
       await prepare(host);
       return host;
@@ -113,6 +119,23 @@ export class Hypervisor {
     if (code === 0) return stdout;
     const logs = await this.machine.run('tail -n 15 *.log');
     assert.fail(`${lines}\n${stdout}${stderr}\n${logs.stdout}`);
+  }
+
+  /** The response of the agent to `GET /status`. It starts no process, so it is cheap to poll. */
+  async agentStatus() {
+    const socketPath = join(await this.#root(), 'run/ippool-agent/agent.sock');
+    const [response] = await once(
+      get({ socketPath, path: '/status', agent: false, signal: AbortSignal.timeout(LIMIT_MS) }),
+      'response',
+    );
+    const body = await readText(response);
+    assert.equal(response.statusCode, 200, body);
+    return JSON.parse(body);
+  }
+
+  /** The host's `/`, as seen from outside. */
+  async #root(): Promise<string> {
+    return `/proc/${await this.machine.pid()}/root`;
   }
 
   /** Makes `ippool` run the built checkout in a folder. Running processes stay as they are. */
@@ -199,6 +222,7 @@ function linkTo(folder: string): string {
 function installation(hostname: string): string {
   return String.raw`
     hostname ${hostname}
+    mv lazy/* ${LIBRARY_FOLDER}
     mkdir layers; mount -t tmpfs none layers
     for folder in /etc /var/cache; do
       mkdir -p layers$folder/{upper,work}
@@ -228,7 +252,10 @@ function libvirtInstallation(): string {
   // virt-install gives a guest more memory and PCIe ports than it needs.
   const flags = `${KERNEL_FLAGS} mem=128M pcie_ports=compat`;
   const qemu = `#!/bin/sh
-case "$*" in *-blockdev*) set -- "$@" -kernel ${quoted(vmlinux())} -initrd ${GUEST}/initrd.cpio -append '${flags}' ;; esac
+case "$*" in
+  *-blockdev*) set -- "$@" -kernel ${quoted(vmlinux())} -initrd ${GUEST}/initrd.cpio -append '${flags}' ;;
+  *-uuid*) set -- "$@" -bios /var/lib/halt.bin ;;
+esac
 exec /usr/libexec/qemu-system-x86_64 "$@"`;
   return String.raw`
     mkdir -p /etc/libvirt /var/lib/libvirt/images /usr/libexec
@@ -236,6 +263,8 @@ exec /usr/libexec/qemu-system-x86_64 "$@"`;
     printf '%s\n' 'auth_unix_ro="none"' 'auth_unix_rw="none"' 'auth_tcp="none"' listen_tls=0 listen_tcp=1 'host_uuid="${randomUUID()}"' > /etc/libvirt/libvirtd.conf
     printf '%s\n' 'user="root"' 'group="root"' 'security_driver="none"' 'stdio_handler="file"' 'namespaces=[]' 'cgroup_controllers=[]' > /etc/libvirt/qemu.conf
     ${CHEAPER_STARTS}
+    # The firmware of a domain without a disk has only the instruction HLT. SeaBIOS would keep waking up.
+    head -c 64K /dev/zero | tr '\0' '\364' > /var/lib/halt.bin
     mkdir /var/lib/usbutils; touch /var/lib/usbutils/usb.ids
 
     # virt-install would use KVM if there is any, and under some nested hypervisors the guest then never boots.

@@ -1,5 +1,8 @@
+import { join } from 'node:path';
+import { cached } from '../../../../support/programs/cache.ts';
 import { Chroot } from '../../../../support/programs/chroot.ts';
 import { CHEAPER_STARTS } from '../../../../support/programs/hypervisor.ts';
+import { copyLazyLibraries } from '../../../../support/programs/lazy-libraries.ts';
 import { quoted } from '../../../../support/programs/machine.ts';
 
 /** Debian's libvirtd with QEMU and dnsmasq, in a network namespace of its own. */
@@ -11,7 +14,8 @@ export class Libvirtd {
 
   private constructor(chroot: Chroot) {
     this.chroot = chroot;
-    this.environment = { PATH: chroot.pathWith('virsh'), TMPDIR: chroot.folder };
+    copyLazyLibraries(cached('chroot-libvirt'), join(chroot.folder, 'lazy'));
+    this.environment = { PATH: chroot.pathWith('virsh', 'LD_LIBRARY_PATH=/tmp/lazy'), TMPDIR: chroot.folder };
   }
 
   static async start(): Promise<Libvirtd> {
