@@ -3,13 +3,12 @@ import { note } from '../support/notes.ts';
 import { Hypervisor, nicXml, PACKAGE } from '../support/programs/hypervisor.ts';
 import { Lan } from '../support/programs/lan.ts';
 import { quoted } from '../support/programs/machine.ts';
+import { eventually } from '../support/until.ts';
 import { mac } from './checks.ts';
 
 export const HOOK = '/etc/libvirt/hooks/qemu.d/ippool';
 export const SERVER = 'http://10.50.0.11:8080';
 const STATUS = 'curl --silent --fail --unix-socket /run/ippool-agent/agent.sock http://agent/status';
-/** Prints the number of the agent's passes. It is polled, and jq starts slowly. */
-const PASSES = String.raw`${STATUS} | grep -oP '"passes":\K\d+'`;
 
 export const uuidOf = (number: number) => `00000000-0000-4000-8000-${String(number).padStart(12, '0')}`;
 export const macOf = mac;
@@ -144,9 +143,25 @@ export async function refusal(host: Hypervisor, command: string): Promise<string
  * instead of waiting for the comparison of all domains.
  */
 export async function compared(host: Hypervisor, name: string): Promise<void> {
-  const passes = Number(await host.run(PASSES));
   await host.run(`virsh dumpxml --inactive ${name} > again.xml`);
-  await host.machine.until(`virsh define again.xml; [ $(${PASSES}) -ge ${passes + 3} ]`);
+  await causePasses(host, 3, 'virsh define again.xml');
+}
+
+/** Makes the agent reconcile several times. A pass runs virsh many times, so this sends only one event for each. */
+export async function causePasses(host: Hypervisor, count: number, sendEvent: string): Promise<void> {
+  const passesOf = async (): Promise<number> => (await host.agentStatus()).libvirt.passes;
+  let passes = await passesOf();
+  const wanted = passes + count;
+  while (passes < wanted) {
+    // It fails while libvirtd is down. The agent then makes a pass when it connects again.
+    await host.machine.run(sendEvent);
+    const before = passes;
+    passes = await eventually(async () => {
+      const now = await passesOf();
+      assert.notEqual(now, before);
+      return now;
+    });
+  }
 }
 
 /** Waits until an agent that has started before libvirtd gets its events, and has compared all domains. */

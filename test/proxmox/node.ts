@@ -1,10 +1,8 @@
 import assert from 'node:assert/strict';
 import { Hypervisor } from '../support/programs/hypervisor.ts';
+import { eventually } from '../support/until.ts';
 
 export const HOOK = '/var/lib/vz/snippets/ippool';
-const STATUS = 'curl --silent --fail --unix-socket /run/ippool-agent/agent.sock http://agent/status';
-/** Prints the number of the agent's passes. It is polled, and jq starts slowly. */
-const PASSES = String.raw`${STATUS} | grep -oP '"passes":\K\d+'`;
 
 export const macOf = (vmid: number, nic = 0) => `BC:24:11:0${String(vmid)[0]}:${String(vmid).slice(1)}:0${nic}`;
 
@@ -35,8 +33,9 @@ export function create(vmid: number, device = 'bridge=vmbr0'): string {
 
 /** Resolves, with the agent's complaint, after a pass of reconciliation that has begun after this call. */
 export async function reconciled(node: Hypervisor): Promise<string | null> {
-  const status = async () => JSON.parse(await node.run(STATUS)).proxmox;
-  await node.machine.until(`[ $(${PASSES}) -ge ${(await status()).passes + 2} ]`);
+  const status = async () => (await node.agentStatus()).proxmox;
+  const { passes } = await status();
+  await eventually(async () => assert.ok((await status()).passes >= passes + 2));
   return (await status()).error;
 }
 

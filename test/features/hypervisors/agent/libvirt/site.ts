@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { hookSettings } from '../../../../../src/features/hypervisors/agent/hooks/hook-settings.ts';
+import { causePasses } from '../../../../libvirt/site.ts';
 import { Hypervisor } from '../../../../support/programs/hypervisor.ts';
 import { quoted } from '../../../../support/programs/machine.ts';
 import { uuidOf } from './xml.ts';
@@ -116,16 +117,13 @@ export async function startAgent(host: Hypervisor, wrapper = ''): Promise<void> 
 }
 
 export async function libvirtStatus(host: Hypervisor): Promise<{ watching: boolean; passes: number; error: string }> {
-  return JSON.parse(await host.run(STATUS)).libvirt;
+  return (await host.agentStatus()).libvirt;
 }
 
 /** Resolves after a pass of reconciliation that has begun after this call. */
 export async function reconciled(host: Hypervisor): Promise<void> {
-  const { passes } = await libvirtStatus(host);
   host.write('event.xml', definitionOf(999, 'event', ''));
-  await host.machine.until(
-    `virsh define event.xml; [ $(${STATUS} | sed 's/.*"passes":\\([0-9]*\\).*/\\1/') -ge ${passes + 2} ]`,
-  );
+  await causePasses(host, 2, 'virsh define event.xml');
 }
 
 async function startNetwork(host: Hypervisor, name: string, content: string): Promise<void> {
