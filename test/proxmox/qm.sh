@@ -15,10 +15,16 @@ pidfile=/var/run/qemu-server/$vmid.pid
 
 # Like pmxcfs, gives each file a version that changes with it, and counts the changes.
 list() {
-  local path node id type version=0 entries=()
-  for path in /etc/pve/nodes/*/{qemu-server,lxc}/*.conf; do
-    IFS=/ read -r _ _ _ _ node type id <<<"$path"
-    entries+=("\"${id%.conf}\": { \"node\": \"$node\", \"type\": \"${type%-server}\", \"version\": $(cksum <<<"$path$(<"$path")" | cut -d' ' -f1) }")
+  local folder files checksum path node id type number=0 version=0 entries=()
+  for folder in /etc/pve/nodes/*; do
+    # A file that moves to another node gets another version, too.
+    number=$((number + 1))
+    files=("$folder"/{qemu-server,lxc}/*.conf)
+    [ ${#files[@]} -gt 0 ] || continue
+    while read -r checksum _ path; do
+      IFS=/ read -r _ _ _ _ node type id <<<"$path"
+      entries+=("\"${id%.conf}\": { \"node\": \"$node\", \"type\": \"${type%-server}\", \"version\": $((checksum + number)) }")
+    done < <(cksum "${files[@]}")
   done
   path=$(readlink -f /etc/pve/.vmlist)
   if [[ -e $path && $(<"$path") =~ [0-9]+ ]]; then version=${BASH_REMATCH[0]}; fi
