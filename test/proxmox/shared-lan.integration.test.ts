@@ -7,8 +7,13 @@ import { after, before, describe, it } from 'node:test';
 import { sdnConfig } from '../features/hypervisors/agent/proxmox/root.ts';
 import { Hypervisor, missingHypervisor } from '../support/programs/hypervisor.ts';
 import { Lan } from '../support/programs/lan.ts';
+import { sized } from '../support/size.ts';
 import { guideBlocks, runBlock } from './guide.ts';
 import { macOf, makeNode, reconciled } from './node.ts';
+
+/** Four in a row cover every kind of guest. */
+const GUESTS_PER_NODE = sized(4, 10);
+const GUESTS = 2 * GUESTS_PER_NODE;
 
 /** Appends each event of the DHCP client to VMID.dhcp. */
 const CLIENT = `#!/bin/sh
@@ -117,7 +122,10 @@ describe('two Proxmox nodes on a LAN with a router', { skip: missingHypervisor()
       await guest.start();
       assert.equal(await guest.lease(), ip);
     }
-    added = Array.from({ length: 20 }, (_, index) => new Guest(nodes[index < 10 ? 0 : 1], 100 + index));
+    added = Array.from(
+      { length: GUESTS },
+      (_, index) => new Guest(nodes[index < GUESTS_PER_NODE ? 0 : 1], 100 + index),
+    );
   });
   after(() => Promise.all(nodes.map((node) => node.stop())));
 
@@ -136,7 +144,7 @@ describe('two Proxmox nodes on a LAN with a router', { skip: missingHypervisor()
       await guest.ping(lan.laptopIp);
       ips.add(ip);
     }
-    assert.equal(ips.size, 20);
+    assert.equal(ips.size, GUESTS);
     for (const [guest, ip] of existing) {
       assert.deepEqual([await guest.renew(), await guest.lease(), await addressOf(guest)], [`renew ${ip}`, ip, ip]);
       await guest.ping(lan.routerIp);
@@ -157,7 +165,7 @@ describe('two Proxmox nodes on a LAN with a router', { skip: missingHypervisor()
     await runBlock(nodes[0], calling);
   });
 
-  it("on a LAN with a router's DHCP server, twenty new Proxmox guests get addresses from ippool, and other devices from the router", async () => {
+  it(`on a LAN with a router's DHCP server, ${GUESTS} new Proxmox guests get addresses from ippool, and other devices from the router`, async () => {
     for (const guest of added.slice(1)) {
       await guest.create();
       await guest.start();
