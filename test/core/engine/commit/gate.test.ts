@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { readdirSync, readFileSync } from 'node:fs';
 import request from 'supertest';
+import { PoolError } from '../../../../src/base/errors.ts';
 import { InFlight } from '../../../../src/core/engine/commit/inflight.ts';
 import { Transactions } from '../../../../src/core/engine/commit/transactions.ts';
 import { createTestApp } from '../../../support/app.ts';
@@ -99,6 +100,25 @@ describe('the gate', () => {
       assert.equal(gate.isFull, false);
     });
   }
+
+  it('a commit that fails for another reason than lack of space does not make the store count as full', async () => {
+    const { gate, commit } = await startService();
+    const failed = rejects(gate.commit([allocated('10.0.0.2', 'a')]), 'store_unavailable');
+    commit().fail(new PoolError('store_unavailable', 'away'));
+    await failed;
+    assert.equal(gate.isFull, false);
+  });
+
+  it('a bulk commit is applied in slices, and ends only when all of it is applied', async () => {
+    const { gate, store, commit, visible } = await startService();
+    const large = gate.commitLarge([allocated('10.0.0.2', 'a'), allocated('10.0.0.3', 'b')]);
+    await store.untilCommit();
+
+    commit().succeed();
+    assert.deepEqual(visible(), []);
+    await large;
+    assert.deepEqual(visible(), ['a', 'b']);
+  });
 
   it('only one source file, which validates every commit, calls store.commit', () => {
     const src = new URL('../../../../src/', import.meta.url);

@@ -43,6 +43,10 @@ const INDEPENDENT: Pairs = {
   'they claim the same key in different namespaces': [claiming(['own', 'space', 'k']), claiming(['own', 'other', 'k'])],
   'they allocate the same range in different networks': [claiming(['take', 'n', 5, 9]), claiming(['take', 'm', 5, 9])],
   'they allocate adjacent ranges': [claiming(['take', 'n', 5, 9]), claiming(['take', 'n', 10, 12])],
+  'they allocate adjacent ranges, the higher one first': [
+    claiming(['take', 'n', 10, 12]),
+    claiming(['take', 'n', 5, 9]),
+  ],
   'one sets an allocation ID, and the other depends only on API tokens': [
     claiming(['same', 'tokens']),
     claiming(['own', IDS, 'id']),
@@ -69,6 +73,13 @@ describe('PendingClaims', () => {
       assert.equal(pending.conflictWith(later), undefined);
     });
   }
+
+  it('each of several addresses in one network is locked while its allocation is being written', () => {
+    const pending = new PendingClaims();
+    const commits = [5, 6, 7].map((address) => commitOf(claiming(['take', 'n', address])));
+    for (const commit of commits) pending.add(commit);
+    for (const commit of commits) assert.equal(pending.conflictWith(commit), commit);
+  });
 
   it('an address stays locked while its allocation is being written, even after concurrent writes in the same network have finished', () => {
     const pending = new PendingClaims();

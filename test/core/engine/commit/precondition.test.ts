@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { PoolError } from '../../../../src/base/errors.ts';
+import { AllocationIds } from '../../../../src/core/pool/allocation/allocation-id.ts';
 import type { NetworkUpdated } from '../../../../src/core/pool/events/events.ts';
 import type { Network } from '../../../../src/features/ipam/networks/networks.ts';
 import { settled } from '../../../support/manual-store.ts';
@@ -33,6 +34,15 @@ describe('a change with a precondition', () => {
     await rejects(change, 'precondition_failed');
     assert.deepEqual(store.commits, []);
     assert.equal(network.settings.description, 'theirs');
+  });
+
+  it('a conditional release is refused if the allocation has changed, and frees nothing', async () => {
+    const { allocations, ask, durable, visible } = await startService();
+    const id = new AllocationIds().of(await durable(ask('a')));
+    const hasChanged = () => new PoolError('precondition_failed', 'changed');
+
+    await rejects(durable(allocations.releaseById(SCOPE, id, undefined, hasChanged)), 'precondition_failed');
+    assert.deepEqual(visible(), ['a']);
   });
 
   it('of two concurrent conditional network updates on one node, the second fails its precondition', async () => {

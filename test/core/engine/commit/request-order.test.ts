@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { PoolError } from '../../../../src/base/errors.ts';
 import { parseCidr } from '../../../../src/base/net/cidr.ts';
+import { RequestOrder } from '../../../../src/core/engine/commit/request-order.ts';
 import { Transactions } from '../../../../src/core/engine/commit/transactions.ts';
 import { AllocationIds } from '../../../../src/core/pool/allocation/allocation-id.ts';
 import { SidecarCalls } from '../../../../src/server/http/sidecar/hook-calls.ts';
@@ -345,4 +346,77 @@ describe('a late release of one of two workloads that share an address', () => {
       assert.equal(await remainingAfter('second'), 0);
     });
   }
+});
+
+describe('RequestOrder', () => {
+  const eventOf = (type: string, more = {}) => ({ type, network: 'default', ip: '10.0.0.2', vm_id: 'a', ...more });
+  const ALLOCATION = { events: [eventOf('ip_allocated')] };
+  const ADOPTION = { events: [eventOf('ip_adopted')] };
+  const RELEASE = { events: [eventOf('ip_released')] };
+
+  /** Returns the code with which a release is refused after `meanwhile`, or undefined if it may go ahead. */
+  function refusalAfter(meanwhile: (order: RequestOrder, turn: number) => void, release: object = RELEASE) {
+    const order = new RequestOrder();
+    const outcome = order.runRelease(async (turn) => {
+      await settled();
+      meanwhile(order, turn);
+      order.refuseOvertaken(turn, release);
+    });
+    return outcome.catch((error: PoolError) => error.code);
+  }
+  const later = (decision: object) => (order: RequestOrder) => order.noteGrants(order.nextTurn(), decision);
+
+  it('a release is refused if a later request has allocated or adopted its address', async () => {
+    assert.equal(await refusalAfter(later(ALLOCATION)), 'allocation_not_found');
+    assert.equal(await refusalAfter(later(ADOPTION)), 'address_mismatch');
+  });
+
+  it('a later dry run or background job does not hold back a release', async () => {
+    assert.equal(await refusalAfter(later({ ...ALLOCATION, isDryRun: true })), undefined);
+    assert.equal(await refusalAfter(later({ ...ALLOCATION, isUnrequested: true })), undefined);
+  });
+
+  it("an address that a request's own earlier attempt has chosen does not count as a later allocation", async () => {
+    const afterOwnAttempt = (next: object) =>
+      refusalAfter((order, turn) => {
+        order.noteGrants(turn, ALLOCATION);
+        later(next)(order);
+      });
+
+    assert.equal(await afterOwnAttempt({ events: [] }), undefined);
+    assert.equal(await afterOwnAttempt(ADOPTION), 'address_mismatch');
+  });
+
+  it("only an update that begins a migration holds back the source's release", async () => {
+    const handOver = { events: [eventOf('ip_updated', { before: { host: 'source', migrating_to: 'target' } })] };
+    const afterUpdate = (fields: object) => refusalAfter(later({ events: [eventOf('ip_updated', fields)] }), handOver);
+
+    assert.equal(await afterUpdate({ migrating_to: 'target', before: { migrating_to: null } }), 'address_mismatch');
+    assert.equal(await afterUpdate({ migrating_to: 'target', before: { hostname: null } }), undefined);
+    assert.equal(await afterUpdate({ before: { migrating_to: 'elsewhere' } }), undefined);
+  });
+
+  it('a change that is not a release, such as a takeover, may free an address that a later request was given', async () => {
+    const order = new RequestOrder();
+    await order.runRelease(async () => {
+      const takeover = order.nextTurn();
+      await settled();
+      later(ALLOCATION)(order);
+      assert.doesNotThrow(() => order.refuseOvertaken(takeover, RELEASE));
+    });
+  });
+
+  it('a grant is forgotten when no earlier release is pending, so that memory does not grow', async () => {
+    const { network, hold } = await startService();
+    await hold('a');
+    const located = { network, allocation: network.byOwner({ vm_id: 'a', nic: '' }) };
+    const order = new RequestOrder();
+
+    const ended = await order.runRelease((turn) => {
+      later(ALLOCATION)(order);
+      assert.equal(order.isGrantedAfter(turn, located), true);
+      return Promise.resolve(turn);
+    });
+    assert.equal(order.isGrantedAfter(ended, located), false);
+  });
 });

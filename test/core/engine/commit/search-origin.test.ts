@@ -4,6 +4,7 @@ import type { IpAllocated, PoolEvent } from '../../../../src/core/pool/events/ev
 import { snapshotOf } from '../../../../src/core/pool/snapshot/snapshot.ts';
 import { AddressSpace } from '../../../../src/core/pool/address-space.ts';
 import { SearchOrigin } from '../../../../src/core/engine/commit/search-origin.ts';
+import { rangesOf, Setting } from '../../pool/setting.ts';
 
 const ORIGIN = { at: 1, actor: 'test', request_id: 'r' };
 
@@ -72,6 +73,28 @@ describe('SearchOrigin', () => {
     scatter.adopt(allocated('10.0.0.101', { requested: true }));
     assert.equal(at(), '10.0.0.100');
     scatter.adopt(allocated('10.9.0.1', { network: 'unknown' }));
+  });
+
+  it("a cluster node applies another node's release unchanged", () => {
+    const { scatter, at } = site();
+    const released = { ...allocated('10.0.0.100'), type: 'ip_released' };
+    assert.deepEqual(scatter.adopt(released), released);
+    assert.equal(at(), '10.0.0.100');
+  });
+
+  it("a cluster node accepts another node's allocation in a region in which its own search has no position yet", () => {
+    const setting = new Setting();
+    const network = setting.add('n', '10.0.0.0/24');
+    setting.apply([new SearchOrigin(setting.pool, () => 0.5).adopt(allocated('10.0.0.7'))]);
+    assert.equal(network.cursor.position, undefined);
+  });
+
+  it('a cluster node still moves its search in a network whose pools leave no address outside them', () => {
+    const setting = new Setting();
+    const [range] = rangesOf(['10.0.0.0/24']);
+    const network = setting.add('n', '10.0.0.0/24', { pools: [{ name: 'all', range }] });
+    new SearchOrigin(setting.pool, () => 0.5).moveAll();
+    assert.equal(network.pools.named('all').cursor.position, 128n);
   });
 
   it('a cluster node looks for free IPs elsewhere after another node has taken the IP that it chose', () => {
