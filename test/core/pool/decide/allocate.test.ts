@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { parseCidr } from '../../../../src/base/net/cidr.ts';
-import type { AllocationSpec } from '../../../../src/core/pool/decide/allocate.ts';
+import { type AllocationSpec, withoutNulls } from '../../../../src/core/pool/decide/allocate.ts';
 import { decideUpdateNetwork } from '../../../../src/core/pool/decide/network.ts';
-import { refusalOf, Setting } from '../setting.ts';
+import { REASONS } from '../../../../src/core/pool/reservation/reservation-kind.ts';
+import { rangesOf, refusalOf, Setting } from '../setting.ts';
 import { busy } from './busy.ts';
 
 describe('decideAllocate, a requested address', () => {
@@ -220,5 +221,144 @@ describe('decideAllocate, when there is none', () => {
     }
     assert.equal(setting.allocate(network, 'x', { prefixLength: 64 }), 'fd00::-fd00::ffff:ffff:ffff:ffff');
     assert.equal(setting.allocate(network, 'y', { prefixLength: 64 }), 'fd00:0:0:1::-fd00::1:ffff:ffff:ffff:ffff');
+  });
+});
+
+describe('decideAllocate, the terms of a request', () => {
+  const mac = '52:54:00:00:00:01';
+
+  it('a repeated request is refused if it names a pool that does not exist', () => {
+    const { setting, network } = busy();
+    assert.deepEqual(
+      refusalOf(() => setting.decide(network, 'a', { pool: 'typo' })),
+      { code: 'invalid_request', details: { field: 'pool', network: 'n' } },
+    );
+  });
+
+  it('a request for more addresses than the network has is invalid, because no release could help', () => {
+    const { setting, network } = busy();
+    const codeFor = (count: number) => refusalOf(() => setting.decide(network, 'x', { count })).code;
+    assert.deepEqual([codeFor(254), codeFor(255)], ['pool_exhausted', 'invalid_request']);
+  });
+
+  it("a request may repeat the length of a VM's subnet, and then gets one address", () => {
+    const setting = new Setting();
+    const network = setting.add('n', '10.0.0.0/28', { subnet_length: 30 });
+    assert.equal(setting.allocate(network, 'a', { prefixLength: 30 }), '10.0.0.2');
+  });
+
+  it('a lease must end in the future', () => {
+    const { setting, network } = busy();
+    assert.equal(refusalOf(() => setting.decide(network, 'x', { expires_at: setting.now })).code, 'invalid_request');
+    assert.equal(setting.decide(network, 'x', { expires_at: setting.now + 1 })[0].ttl, 1);
+  });
+
+  it('a new allocation records the host that reports it, and nothing else of the report', () => {
+    const { setting, network } = busy();
+    const [plain] = setting.decide(network, 'x');
+    const [reported] = setting.decide(network, 'x', { report: { host: 'hv1', migrating: true } });
+    assert.deepEqual(reported, { ...plain, host: 'hv1' });
+  });
+
+  it("a new allocation is refused another VM's MAC if the network requires unique MACs", () => {
+    const setting = new Setting();
+    const network = setting.add('n', '10.0.0.0/28', { unique_mac: true });
+    setting.allocate(network, 'a', { attributes: { mac } });
+    assert.equal(refusalOf(() => setting.decide(network, 'b', { attributes: { mac } })).code, 'mac_taken');
+  });
+
+  it('null, undefined, and a derived MAC set no attribute', () => {
+    const attributes = { hostname: 'auto', mac: 'auto', description: null, host: undefined };
+    assert.deepEqual(withoutNulls(attributes), { hostname: 'auto' });
+    assert.deepEqual(withoutNulls({ mac }), { mac });
+  });
+
+  it('an allocation records that it ends a cool-down only if all its addresses were cooling', () => {
+    const { setting, network } = busy();
+    const endedBy = (count: number) => setting.decide(network, 'b', { ip: '10.0.0.6', count })[0].was_cooling_until;
+    setting.apply([
+      {
+        type: 'reservation_removed',
+        network: 'n',
+        reservation: 'r7',
+        range: '10.0.0.7',
+        reason: 'removed',
+        ...setting.origin,
+      },
+    ]);
+
+    assert.deepEqual([endedBy(1), endedBy(2)], [setting.now + 60_000, undefined]);
+  });
+
+  it("a floating address may skip another VM's cool-down only if both NICs have the same name", () => {
+    const { setting, network } = busy();
+    setting.allocate(network, 'lb1/vip', { ip: '10.0.0.20' });
+    setting.release(network, 'lb1/vip');
+    const takeover = { ip: '10.0.0.20', attributes: { floating: true } };
+
+    assert.equal(refusalOf(() => setting.decide(network, 'lb2/eth0', takeover)).code, 'address_taken');
+    assert.equal(setting.allocate(network, 'lb2/vip', takeover), '10.0.0.20');
+  });
+
+  it('the refusal of an excluded address says how to replace its exclusion, and no other, with a reservation', () => {
+    const adviceWith = (excluded: string[], expected: RegExp) => {
+      const setting = new Setting();
+      const network = setting.add('n', '10.0.0.0/28', { excluded: rangesOf(excluded) });
+      assert.throws(() => setting.decide(network, 'a', { ip: '10.0.0.5' }), { message: expected });
+    };
+
+    adviceWith(['10.0.0.5'], /reservation add 10\.0\.0\.5 .* --exclude none$/);
+    adviceWith(['10.0.0.2', '10.0.0.5'], /reservation add 10\.0\.0\.5 .* --exclude 10\.0\.0\.2$/);
+  });
+});
+
+describe("decideAllocate, a hypervisor's own address", () => {
+  const ip = '10.0.0.20';
+
+  function start() {
+    const { setting, network } = busy();
+    const reserveForHost = () =>
+      setting.apply([
+        {
+          type: 'reservation_added',
+          network: 'n',
+          reservation: 'own',
+          range: ip,
+          reason: `${REASONS.host}hv1`,
+          ...setting.origin,
+        },
+      ]);
+    return { setting, network, reserveForHost };
+  }
+
+  it('a floating address may have it only if the request has neither a MAC nor a host, as a guest would', () => {
+    const { setting, network, reserveForHost } = start();
+    reserveForHost();
+
+    for (const guest of [
+      { attributes: { floating: true, mac: 'auto' } },
+      { attributes: { floating: true }, report: { host: 'hv2' } },
+    ]) {
+      assert.equal(refusalOf(() => setting.decide(network, 'vip', { ip, ...guest })).code, 'address_reserved');
+    }
+    assert.equal(setting.allocate(network, 'vip', { ip, attributes: { floating: true } }), ip);
+  });
+
+  it('the hypervisor may have it inside a reservation for nobody only if the request allows that', () => {
+    const { setting, network, reserveForHost } = start();
+    setting.reserve(network, 'servers', '10.0.0.16-10.0.0.31');
+    reserveForHost();
+
+    assert.equal(refusalOf(() => setting.decide(network, 'hv1', { ip })).code, 'address_reserved');
+    assert.equal(setting.allocate(network, 'hv1', { ip, inReservation: true }), ip);
+  });
+
+  it('the hypervisor may have it inside its own reservation, and another VM may not', () => {
+    const { setting, network, reserveForHost } = start();
+    setting.reserve(network, 'mine', '10.0.0.16-10.0.0.31', 'hv1');
+    reserveForHost();
+
+    assert.equal(refusalOf(() => setting.decide(network, 'web', { ip })).code, 'address_reserved');
+    assert.equal(setting.allocate(network, 'hv1', { ip }), ip);
   });
 });

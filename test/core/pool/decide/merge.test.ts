@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { decideMerge } from '../../../../src/core/pool/decide/merge.ts';
 import { MAX_PARTS } from '../../../../src/core/pool/decide/split.ts';
-import { Setting } from '../setting.ts';
+import { rangesOf, Setting } from '../setting.ts';
 
 /** Adds the networks, and merges the first with its neighbors. */
-function merge(cidrs: readonly string[], prefixLength: number) {
+function merge(cidrs: readonly string[], prefixLength: number, specs: readonly object[] = []) {
   const setting = new Setting();
-  const [first] = cidrs.map((cidr, index) => setting.add(`n${index}`, cidr));
+  const [first] = cidrs.map((cidr, index) => setting.add(`n${index}`, cidr, specs[index]));
   return decideMerge(setting.pool, first!, { prefixLength }, setting.origin);
 }
 
@@ -27,5 +27,17 @@ describe('decideMerge', () => {
       code: 'invalid_request',
       message: /^10\.0\.1\.0 in 10\.0\.0\.0\/22 belongs to no network/,
     });
+  });
+
+  it('the merged network has the pools of all networks, whose names must therefore differ', () => {
+    const halves = ['10.0.0.0/24', '10.0.1.0/24'];
+    const poolsAfter = (...names: string[]) => {
+      const specs = names.map((name, index) => ({ pools: [{ name, range: rangesOf([`10.0.${index}.8/29`])[0] }] }));
+      return merge(halves, 23, specs)[0].parts[0].pools?.map(({ name }) => name);
+    };
+
+    assert.equal(poolsAfter(), undefined);
+    assert.deepEqual(poolsAfter('a', 'b'), ['a', 'b']);
+    assert.throws(() => poolsAfter('a', 'a'), { code: 'network_in_use', message: /two pools have the same name/ });
   });
 });

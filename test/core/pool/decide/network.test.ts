@@ -2,12 +2,15 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { parseAddress } from '../../../../src/base/net/address.ts';
 import { parseCidr } from '../../../../src/base/net/cidr.ts';
+import { decideMove } from '../../../../src/core/pool/decide/move.ts';
 import {
   decideAddNetwork,
   decideRemoveNetwork,
   decideUpdateNetwork,
   type NetworkSpec,
 } from '../../../../src/core/pool/decide/network.ts';
+import { assertValidNetwork } from '../../../../src/core/pool/decide/network-validation.ts';
+import { withRetired } from '../../../../src/core/pool/decide/retire.ts';
 import { decideUnreserve } from '../../../../src/core/pool/decide/reservation.ts';
 import { ownerOf, rangesOf, refusalOf, Setting } from '../setting.ts';
 
@@ -251,5 +254,48 @@ describe('decideRemoveNetwork', () => {
     assert.deepEqual([removed?.type, rest], ['network_removed', []]);
     setting.apply(decide(true));
     assert.equal(setting.pool.find('n'), undefined);
+  });
+});
+
+describe('the settings of a network', () => {
+  it('a fixed MAC must belong to an address of the network', () => {
+    const meta = { fixed_macs: { '10.0.1.5': '52:54:00:00:00:01' } };
+    assert.deepEqual(
+      refusalOf(() => new Setting().add('n', '10.0.0.0/24', { meta })),
+      { code: 'invalid_request', details: { field: 'fixed_macs' } },
+    );
+  });
+
+  it('a prefix length cannot exceed the length of an address', () => {
+    const cidr = { ...parseCidr('10.0.0.0/32'), prefixLength: 33 };
+    assert.throws(() => assertValidNetwork(new Setting().pool, undefined, 'default', cidr, {}), {
+      code: 'invalid_request',
+      message: /must be from \/8 to \/32/,
+    });
+  });
+
+  it('subnet_length cannot change while the network has an allocation', () => {
+    const setting = new Setting();
+    const network = setting.add('n', '10.0.0.0/24', { subnet_length: 30 });
+    setting.allocate(network, 'a');
+
+    const change = () => decideUpdateNetwork(setting.pool, network, { subnet_length: null }, setting.origin);
+    assert.throws(change, { code: 'network_in_use', message: /subnet_length cannot change/ });
+  });
+
+  it('a change that retires no address stores no list of retired addresses', () => {
+    const setting = new Setting();
+    const network = setting.add('n', '10.0.0.0/24');
+    const [updated] = decideUpdateNetwork(setting.pool, network, { description: 'lab' }, setting.origin);
+    assert.deepEqual(
+      withRetired(updated, { before: [network], cidr: network.cidr, ends: [], at: setting.now }),
+      updated,
+    );
+  });
+
+  it('a move to the VRF that a network is already in changes nothing', () => {
+    const setting = new Setting();
+    const network = setting.add('n', '10.0.0.0/24', { vrf: 'blue' });
+    assert.deepEqual(decideMove(setting.pool, network, 'blue', setting.origin), []);
   });
 });

@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { needOf } from '../../../../src/core/pool/decide/allocate.ts';
+import { whyNotWished } from '../../../../src/core/pool/decide/choice/wish.ts';
 import { decideUpdateNetwork } from '../../../../src/core/pool/decide/network.ts';
 import type { Network } from '../../../../src/core/pool/network/network.ts';
 import { strangersIn } from '../manual/strangers.ts';
-import { refusalOf, rangesOf, Setting } from '../setting.ts';
+import { ownerOf, refusalOf, rangesOf, Setting } from '../setting.ts';
 import { busy } from './busy.ts';
 
 describe('decideAllocate, the choice of a place', () => {
@@ -203,6 +205,15 @@ describe('a range or a prefix beside other addresses', () => {
     }
   });
 
+  it('the first prefix of a network is chosen if it contains the oldest sticky address', () => {
+    const setting = new Setting();
+    const network = setting.add('n', 'fd00::/125', { sticky_seconds: 60 });
+    setting.allocate(network, 'older', { count: 3 });
+    setting.allocate(network, 'newer', { count: 4 });
+    for (const vm of ['older', 'newer']) setting.release(network, vm);
+    assert.equal(setting.allocate(network, 'new', { prefixLength: 126 }), 'fd00::-fd00::3');
+  });
+
   it('a range begins at the first place where it fits among sticky addresses that were released together', () => {
     const setting = new Setting();
     const network = setting.add('n', '10.0.0.0/28', { sticky_seconds: 60 });
@@ -281,5 +292,61 @@ describe('a reservation for any NIC of a VM', () => {
     setting.reserve(network, 'r', '10.0.0.50', 'alder');
     assert.equal(setting.allocate(network, 'alder/vip', { attributes: { floating: true } }), '10.0.0.1');
     assert.equal(setting.allocate(network, 'alder/eth0'), '10.0.0.50');
+  });
+
+  it('a floating address can demand an address that is reserved for its VM', () => {
+    const setting = new Setting();
+    const network = setting.add('n', '10.0.0.0/24');
+    setting.reserve(network, 'r', '10.0.0.50', 'alder');
+    const demand = { ip: '10.0.0.50', attributes: { floating: true } };
+    assert.equal(setting.allocate(network, 'alder/vip', demand), '10.0.0.50');
+  });
+});
+
+describe('the return to a previous address', () => {
+  /** The VM `a` has had 10.0.0.9, which is still sticky. */
+  function afterRelease(spec = {}, terms = {}, prepare?: (setting: Setting, network: Network) => void) {
+    const setting = new Setting();
+    const network = setting.add('n', '10.0.0.0/28', { sticky_seconds: 60, ...spec });
+    prepare?.(setting, network);
+    setting.allocate(network, 'a', { ip: '10.0.0.9', ...terms });
+    setting.release(network, 'a');
+    return { setting, network };
+  }
+  const ranges = rangesOf(['10.0.0.1-10.0.0.7']);
+  const reserveForNobody = (setting: Setting, network: Network) => setting.reserve(network, 'r', '10.0.0.9');
+
+  it("a repair gets the address that it names, whether or not that is the VM's previous address outside the ranges", () => {
+    const { setting, network } = afterRelease({ ranges }, { outsideRanges: true });
+    for (const ip of ['10.0.0.9', '10.0.0.3']) {
+      assert.equal(setting.decide(network, 'a', { ip, isRepair: true })[0].ip, ip);
+    }
+  });
+
+  it('a VM may wish for its own sticky address', () => {
+    const { setting, network } = afterRelease();
+    const need = needOf(setting.pool, network, { owner: ownerOf('a'), attributes: {} }, undefined, 1n);
+    assert.equal(whyNotWished(network, 9n, need, setting.now), undefined);
+  });
+
+  it('a VM does not return to an address outside the ranges if the network now consists of its ranges only', () => {
+    const { setting, network } = afterRelease({ gateway: '10.0.0.14', ranges }, { outsideRanges: true });
+    setting.apply(decideUpdateNetwork(setting.pool, network, { meta: { point_to_point: true } }, setting.origin));
+    assert.equal(setting.allocate(network, 'a'), '10.0.0.1');
+  });
+
+  it('a VM returns into an older reservation for nobody, also if the addresses only cool and are not sticky', () => {
+    const cooling = { sticky_seconds: 0, cooldown_seconds: 60 };
+    const { setting, network } = afterRelease(cooling, { inReservation: true }, reserveForNobody);
+    assert.equal(setting.allocate(network, 'a'), '10.0.0.9');
+  });
+
+  it("a VM returns into a reservation only if its release is dated at most five seconds ahead of this node's clock", () => {
+    const ipIfAheadBy = (ms: number) => {
+      const { setting, network } = afterRelease({}, { inReservation: true }, reserveForNobody);
+      setting.now -= ms;
+      return setting.decide(network, 'a')[0].ip;
+    };
+    assert.deepEqual([ipIfAheadBy(5000), ipIfAheadBy(5001)], ['10.0.0.9', '10.0.0.1']);
   });
 });

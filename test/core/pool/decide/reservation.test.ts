@@ -35,4 +35,14 @@ describe('decideReserve', () => {
     const none = refusalOf(() => decideUnreserve(network, 'r9', 'removed', setting.origin));
     assert.deepEqual(none, { code: 'reservation_not_found', details: { network: 'n' } });
   });
+
+  it("a reservation stores a VM's UUID as its allocation spells it", () => {
+    const uuid = '0a1b2c3d-0000-4000-8000-00000000000f';
+    const setting = new Setting();
+    const network = setting.add('n', '10.0.0.0/24');
+    setting.allocate(network, uuid);
+
+    setting.reserve(network, 'r', '10.0.0.50', uuid.toUpperCase());
+    assert.equal(network.reservations.get('r').owner.vm_id, uuid);
+  });
 });

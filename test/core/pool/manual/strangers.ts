@@ -41,7 +41,12 @@ export function strangersIn(network: Network, all: readonly Stranger[]): Strange
 }
 
 /** Counts the room that a network's addresses leave for new VMs. */
-export function roomOf(space: AddressSpace, network: Network, strangers = strangersIn(network, [])) {
+export function roomOf(
+  space: AddressSpace,
+  network: Network,
+  strangers = strangersIn(network, []),
+  { isInDemand = false } = {},
+) {
   const candidatesIn = finish(strangers.candidates());
-  return finish(roomIn(network, { space, strangers, candidatesIn, isInDemand: () => false }));
+  return finish(roomIn(network, { space, strangers, candidatesIn, isInDemand: () => isInDemand }));
 }
