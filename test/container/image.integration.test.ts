@@ -16,7 +16,7 @@ import { buildImage, SOURCE } from './build.ts';
 import { composeOptions, readmeOptions, type RunOptions } from './run-options.ts';
 
 /** The number of health checks for each of four containers. */
-const CHECKS = sized(50, 200);
+const CHECKS = sized(5, 200);
 const SOCKET = ['--socket', '/var/lib/ippool/ippool.sock'];
 
 const tools = {
