@@ -9,8 +9,10 @@ import type { Finished } from '../../support/cli.ts';
 import { LIMIT_MS } from '../../support/limit.ts';
 import { cached } from '../../support/programs/cache.ts';
 import { guestScript, vmlinux } from '../../support/programs/guest.ts';
+import { sized } from '../../support/size.ts';
 import type { RealHost } from '../host.ts';
 import { makeDockerHost, startDocker } from './engine.ts';
+import { makeLeanManifests } from './manifests.ts';
 import { importBases, importServers, standInFiles } from './stand-ins.ts';
 
 /** Only ends a command that hangs: on a busy machine, a build takes many minutes. */
@@ -34,6 +36,7 @@ export class Site {
       current: SOURCE,
       previous: cached('release-14017d7e'),
       guest: makeGuest(join(folder, 'guest')),
+      manifests: makeLeanManifests(join(folder, 'manifests')),
       ...standInFiles(folder),
     });
     const site = new Site(host, folder);
@@ -59,6 +62,8 @@ export class Site {
       docker volume prune --all --force; docker network prune --force; docker image rm --force ippool
       rm -rf ippool; mkdir ippool`);
     await this.checkOut('current');
+    // At quick size, only test/container builds the image with all packages of the lock file.
+    if (sized(true, false)) await this.run('cp /srv/manifests/* .');
   }
 
   /** Puts a version's files into the clone. The user's own files in config/ stay. */
