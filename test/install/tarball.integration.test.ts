@@ -3,7 +3,6 @@ import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } 
 import { basename, join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { brokenReferences } from '../docs/references.ts';
-import { sized } from '../support/size.ts';
 import { type Checkout, cloneCheckout, SOURCE } from './checkout.ts';
 import { assertLockedDependencies } from './locked.ts';
 import { allocate, assertConsoleLoads, stop } from './serving.ts';
@@ -17,7 +16,7 @@ describe('the tarball of `npm pack`, installed globally', () => {
     prefix = join(checkout.beside, 'prefix');
     // Saves an installation. npm does not bundle the right files through a symbolic link.
     await checkout.succeed('cp', ['--archive', join(SOURCE, 'node_modules'), checkout.dir]);
-    // Saves a build if it is current. At full size, git-url.integration.test.ts lets npm pack a clone without dist/.
+    // Saves a build if it is current. git-url.integration.test.ts lets npm pack a clone without dist/.
     const filter = (path: string) => basename(path) !== '.cache';
     cpSync(join(SOURCE, 'dist'), join(checkout.dir, 'dist'), { recursive: true, filter });
     await checkout.succeed('npm', ['pack', '--pack-destination', checkout.beside]);
@@ -59,8 +58,7 @@ describe('the tarball of `npm pack`, installed globally', () => {
     writeFileSync(join(project, 'program.mjs'), program);
     assert.equal(await checkout.succeed(process.execPath, ['program.mjs'], project), '10.5.0.2\n');
     const flags = ['--noEmit', '--strict', '--checkJs', '--module', 'nodenext'];
-    // TypeScript 6 takes several times as long as version 7 to check the declarations.
-    const tsc = join(SOURCE, 'node_modules', sized('typescript-7', 'typescript'), 'bin/tsc');
+    const tsc = join(SOURCE, 'node_modules/typescript/bin/tsc');
     const files = await checkout.succeed(tsc, [...flags, '--listFiles', 'program.mjs'], project);
     assert.match(files, /dist\/client\/transport\.d\.ts/);
     assert.doesNotMatch(
