@@ -11,7 +11,6 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
-import { sized } from '../support/size.ts';
 import { cloneCheckout } from './checkout.ts';
 import { allocate, stop } from './serving.ts';
 
@@ -95,17 +94,14 @@ describe('ippool in a checkout', () => {
 });
 
 describe('npm start, again', () => {
-  // At quick size, the refusal below shows that a change is noticed, and the first start shows that the build works.
-  if (sized(false, true)) {
-    it('npm start compiles again when a source file has changed', async () => {
-      appendFileSync(join(checkout.dir, 'src/main.ts'), '\n');
-      const run = npmStart();
-      assert.equal((await allocate(run)).status, 200);
-      assert.match(run.stderr(), COMPILE);
-      assert.doesNotMatch(run.stderr(), INSTALL);
-      await stop(run);
-    });
-  }
+  it('npm start compiles again when a source file has changed', async () => {
+    appendFileSync(join(checkout.dir, 'src/main.ts'), '\n');
+    const run = npmStart();
+    assert.equal((await allocate(run)).status, 200);
+    assert.match(run.stderr(), COMPILE);
+    assert.doesNotMatch(run.stderr(), INSTALL);
+    await stop(run);
+  });
 
   it("npm start reinstalls when a package's version differs from the lock file", async () => {
     const path = join(checkout.dir, 'node_modules', '.package-lock.json');
@@ -139,8 +135,7 @@ describe('npm ci --omit=dev', () => {
 
   it('npm ci --omit=dev succeeds without a dist/, and npm start says how to build it', async () => {
     rmSync(join(checkout.dir, 'dist'), { recursive: true });
-    // The packages are installed already, so the quick size runs only the script that npm ci ends with.
-    await checkout.succeed('npm', sized(['run', 'prepare'], ['ci', '--omit=dev']));
+    await checkout.succeed('npm', ['ci', '--omit=dev']);
     const run = npmStart();
     assert.equal((await run.exited).code, 1);
     assert.match(run.stderr(), /dist\/ is missing.*Run `npm ci --include=dev`/);
