@@ -25,23 +25,15 @@ import { SOURCE } from '../install/checkout.ts';
 import { spawnRun } from '../install/run.ts';
 import { allocate, assertConsoleLoads, stop } from '../install/serving.ts';
 import { cached } from '../support/programs/cache.ts';
-import { missingTools, pathOf } from '../support/programs/tools.ts';
+import { missingTools } from '../support/programs/tools.ts';
 import { sized } from '../support/size.ts';
 import { BUILD } from './build.ts';
 
 const output = (program: string, ...args: string[]) =>
   execFileSync(program, args, { cwd: SOURCE, encoding: 'utf8', maxBuffer: 2 ** 24 });
 
-/**
- * Returns the variables with which the build compresses both files with the fastest gzip. For the binary of Node.js, the default
- * levels take minutes, and even the fastest xz is slow. No variable overrides the flag for xz, so a wrapper replaces it.
- */
-function quickCompression(folder: string): NodeJS.ProcessEnv {
-  const script = `#!/bin/bash\nexec ${pathOf('dpkg-deb')} "\${@/#-Zxz/-Zgzip}"\n`;
-  mkdirSync(folder);
-  writeFileSync(join(folder, 'dpkg-deb'), script, { mode: 0o755 });
-  return { DPKG_DEB_COMPRESSOR_LEVEL: '1', GZIP: '-1', PATH: `${folder}:${process.env.PATH}` };
-}
+/** At their default levels, xz and gzip take minutes for the binary of Node.js. */
+const COMPRESSION = sized('DPKG_DEB_COMPRESSOR_LEVEL=0 GZIP=-1', '');
 
 const skip = missingTools({ 'dpkg-deb': 'dpkg', lintian: 'lintian' });
 
@@ -60,9 +52,15 @@ describe('the files of a release, built with Node 24 under umask 077', { skip },
     writeFileSync(join(folder, 'LICENSE'), 'The license of Node.js\n');
     const node = join(cached('nodejs-org-24'), 'package/bin/node');
     const flags = ['--node', node, '--node-license', join(folder, 'LICENSE'), '--out', folder];
-    const env = { ...process.env, ...sized(quickCompression(join(folder, 'bin')), {}) };
-    const args = ['-c', 'umask 077 && exec "$@"', 'sh', process.execPath, ...BUILD, ...flags];
-    const printed = execFileSync('sh', args, { cwd: SOURCE, env, encoding: 'utf8' });
+    const printed = output(
+      'sh',
+      '-c',
+      `umask 077 && ${COMPRESSION} exec "$@"`,
+      'sh',
+      process.execPath,
+      ...BUILD,
+      ...flags,
+    );
     [deb = '', tarball = ''] = printed.split('\n');
 
     const parent = join(folder, 'other programs');
