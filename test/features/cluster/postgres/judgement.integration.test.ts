@@ -12,7 +12,7 @@ import {
   type CommitUnit,
 } from '../../../../src/features/cluster/log/record.ts';
 import { missingPostgres } from '../../../support/programs/postgres-programs.ts';
-import { sized } from '../../../support/size.ts';
+import { IS_FULL_SIZE } from '../../../support/size.ts';
 import { RandomLog } from '../log/random-log.ts';
 import { Reader } from '../log/reader.ts';
 import { Site } from './site.ts';
@@ -26,11 +26,8 @@ interface Line {
   readonly admitted?: readonly number[];
 }
 
-/**
- * versions.faults.test.ts repeats this file on other versions of PostgreSQL. At quick size, they get only the saved log of the newest
- * format, and one random log, which has the oldest.
- */
-const IS_SAMPLE = sized(process.env.POSTGRES_VERSION !== undefined, false);
+/** versions.faults.test.ts repeats this file on other versions of PostgreSQL. At quick size, they get only one random log. */
+const SEEDS = process.env.POSTGRES_VERSION === undefined || IS_FULL_SIZE ? [1, 2, 3, 4, 5, 6] : [1];
 
 describe('the judgement of PostgreSQL', { skip: missingPostgres() }, () => {
   let site: Site;
@@ -85,7 +82,7 @@ describe('the judgement of PostgreSQL', { skip: missingPostgres() }, () => {
     assert.ok(expected.length > 50);
     for (const [name, places] of expected) assert.deepEqual(admitted.get(name), places, name);
   };
-  for (let format = IS_SAMPLE ? FORMAT : 1; format <= FORMAT; format++) {
+  for (let format = 1; format <= FORMAT; format++) {
     it(`when a saved cluster log of format ${format} is replayed, PostgreSQL accepts and rejects the same changes as the original cluster`, () =>
       comesToTheSame(format));
   }
@@ -100,7 +97,7 @@ describe('the judgement of PostgreSQL', { skip: missingPostgres() }, () => {
     assert.deepEqual([...admitted.values()], [[0]]);
   });
 
-  for (const seed of IS_SAMPLE ? [1] : [1, 2, 3, 4, 5, 6]) {
+  for (const seed of SEEDS) {
     it(`given a random log of commits, PostgreSQL's SQL validation accepts the same commits as a node's in-memory validation: seed ${seed}`, async () => {
       const log = new RandomLog(seed);
       const reader = new Reader();
