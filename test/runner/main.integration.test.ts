@@ -91,6 +91,29 @@ describe('the test runner', () => {
     assert.equal(status, 1);
   });
 
+  it('the test runner reports a file that does not compile, and runs the others', async (t) => {
+    const files = { 'a.integration.test.ts': 'it(;', 'b.integration.test.ts': PASSES };
+    const { stdout } = await new Fixture(t, files).run(INTEGRATION);
+    assert.deepEqual(endsIn(stdout).sort(), ['a FAILED', 'a RETRY', 'b passed']);
+    assert.match(stdout, /a\.integration\.test\.ts:3(:\d+: ERROR: Unexpected|\n[^]*Expression expected)/);
+  });
+
+  const lateErrors = {
+    exception: [`setImmediate(culprit)`, 'Test "leaks"'],
+    rejection: [`setImmediate(async () => culprit())`, 'Test "leaks"'],
+    // By then, node:test no longer tracks the tests.
+    'rejection during the exit': [`process.once('beforeExit', () => setImmediate(async () => culprit()))`, ''],
+  } as const;
+  for (const [name, [code, origin]] of Object.entries(lateErrors)) {
+    it(`the test runner's list of failures shows the stack of an uncaught ${name} that occurs after its test has ended`, async (t) => {
+      const test = `function culprit() { throw new Error('too' + ' late'); } it('leaks', () => { ${code}; });`;
+      const { status, stderr } = await new Fixture(t, { ...numbered(TWO_EACH, PASSES), '1000.test.ts': test }).run();
+      const error = String.raw`Error: too late.* at \S*culprit .*1000\.test\.ts:3:`;
+      assert.match(stderr, new RegExp(`exit code 1\\. An earlier file.*${origin}.*${error}`));
+      assert.equal(status, 1);
+    });
+  }
+
   // The cases above keep a failed run from passing. The others are about the runner's output and options.
   if (!IS_FULL_SIZE) return;
 
@@ -142,29 +165,6 @@ describe('the test runner', () => {
     const { stdout } = await new Fixture(t, { 'a.integration.test.ts': test }).run([...INTEGRATION, '--times']);
     assert.ok(Number(/^ +([\d.]+) +[\d.]+ {2}total$/m.exec(stdout)?.[1]) >= 4, stdout);
   });
-
-  it('the test runner reports a file that does not compile, and runs the others', async (t) => {
-    const files = { 'a.integration.test.ts': 'it(;', 'b.integration.test.ts': PASSES };
-    const { stdout } = await new Fixture(t, files).run(INTEGRATION);
-    assert.deepEqual(endsIn(stdout).sort(), ['a FAILED', 'a RETRY', 'b passed']);
-    assert.match(stdout, /a\.integration\.test\.ts:3(:\d+: ERROR: Unexpected|\n[^]*Expression expected)/);
-  });
-
-  const lateErrors = {
-    exception: [`setImmediate(culprit)`, 'Test "leaks"'],
-    rejection: [`setImmediate(async () => culprit())`, 'Test "leaks"'],
-    // By then, node:test no longer tracks the tests.
-    'rejection during the exit': [`process.once('beforeExit', () => setImmediate(async () => culprit()))`, ''],
-  } as const;
-  for (const [name, [code, origin]] of Object.entries(lateErrors)) {
-    it(`the test runner's list of failures shows the stack of an uncaught ${name} that occurs after its test has ended`, async (t) => {
-      const test = `function culprit() { throw new Error('too' + ' late'); } it('leaks', () => { ${code}; });`;
-      const { status, stderr } = await new Fixture(t, { ...numbered(TWO_EACH, PASSES), '1000.test.ts': test }).run();
-      const error = String.raw`Error: too late.* at \S*culprit .*1000\.test\.ts:3:`;
-      assert.match(stderr, new RegExp(`exit code 1\\. An earlier file.*${origin}.*${error}`));
-      assert.equal(status, 1);
-    });
-  }
 
   it("the test runner's --resume runs only the files that failed or have not yet run with the same --size", async (t) => {
     const fixture = new Fixture(t, { 'a.test.ts': PASSES, 'b.test.ts': FAILS });
