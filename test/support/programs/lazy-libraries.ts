@@ -1,4 +1,4 @@
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { machine } from 'node:os';
 import { join } from 'node:path';
 
@@ -30,7 +30,11 @@ const DF_1_NOW = 1;
 export function copyLazyLibraries(root: string, target: string): void {
   mkdirSync(target);
   for (const name of LIBRARIES) {
-    const elf = readFileSync(join(root, LIBRARY_FOLDER, name));
+    const path = join(root, LIBRARY_FOLDER, name);
+    // Another release of Debian may have another version, which then stays as it is.
+    if (!existsSync(path)) continue;
+
+    const elf = readFileSync(path);
     bindLazily(elf);
     writeFileSync(join(target, name), elf);
   }
