@@ -151,7 +151,7 @@ export const Allocation = Type.Object({
   vm_id: Type.String(),
   gateway: Gateway,
   network: Type.String({ description: 'the network in CIDR notation', examples: ['172.16.0.0/24'] }),
-  vrf: Type.Optional(Type.String({ description: 'absent for the default VRF' })),
+  vrf: Type.Optional(Type.String({ description: 'servers up to 0.8.0 omit the default VRF' })),
   prefix_length: Type.Integer({ minimum: 0, maximum: 128 }),
   ...POSITION,
   hostname: Type.Optional(Type.String()),

@@ -108,7 +108,10 @@ function networksOf(
   const named = all.filter(({ id, vrf }) => id === networkId && (id !== 'default' || vrf === (ownVrf ?? vrf)));
   if (named.length > 0) return named;
 
-  const vrf = ownVrf ?? request.vrf;
+  // A response of /ip/allocate has no network ID. If it is from the default VRF, its network may have been added again in another.
+  const isShort = networkId === undefined && cidr !== undefined;
+  const mayHaveMoved = isShort && ownVrf === DEFAULT_VRF && !all.some(({ vrf }) => vrf === ownVrf);
+  const vrf = mayHaveMoved ? request.vrf : (ownVrf ?? request.vrf);
   const candidates = all.filter((network) => network.vrf === (vrf ?? network.vrf));
   if (candidates.length === 0) return all.filter(isRecorded).slice(0, 1);
   if (candidates.length === 1) return candidates;

@@ -36,10 +36,36 @@ describe('what an entry brings back', () => {
     const old = await start(t);
     await old.admin.networks.add({ name: 'red', cidr: '10.9.0.0/29', vrf: 'red' });
     const entry = await old.allocate('a', { network: 'red' });
-    assert.deepEqual([entry.vrf, 'vrf' in (await old.allocate('b'))], ['red', false]);
+    assert.deepEqual([entry.vrf, (await old.allocate('b')).vrf], ['red', 'default']);
 
     const lost = await start(t);
     assert.deepEqual(codesOf(await lost.send([entry])), [`${entry.ip} network_not_found`]);
+  });
+
+  it('the short response from the default VRF is restored there, although another VRF has the same network', async (t) => {
+    const entry = await (await start(t)).allocate('a');
+    const { admin, allocate, send } = await start(t);
+    await admin.networks.add({ name: 'red', cidr: '10.9.0.0/29', vrf: 'red' });
+
+    assert.deepEqual((await send([entry])).restored, [{ vm_id: 'a', ip: entry.ip }]);
+    assert.notEqual((await allocate('b')).ip, entry.ip);
+  });
+
+  it('only the short response from the default VRF is restored in the one other VRF that has its network', async (t) => {
+    const old = await start(t);
+    await old.admin.networks.add({ name: 'web', cidr: '10.8.0.0/29' });
+    const short = await old.allocate('a', { network: 'web' });
+    const full = await old.admin.allocations.create({ network: 'web', vm_id: 'b' });
+
+    const { admin, send, rows } = await start(t);
+    await admin.networks.add({ name: 'web', cidr: '10.8.0.0/29', vrf: 'red' });
+    assert.deepEqual(codesOf(await send([short, { ...full, network_id: 'net_lost' }])), [
+      `${full.ip} network_not_found`,
+    ]);
+    assert.deepEqual(
+      (await rows()).map(({ vm_id, vrf }) => `${vm_id} ${vrf}`),
+      ['a red'],
+    );
   });
 
   it('the network ID default does not outweigh another VRF', async (t) => {

@@ -38,7 +38,7 @@ describe('GET /api/v1/ip/allocations', () => {
   it('GET /ip/allocations responds with an array, ordered by address', async () => {
     const { api } = await start(2);
     const answer = await api.get(LIST).expect(200).expect('Content-Type', 'application/json; charset=utf-8');
-    const shared = { gateway: '172.16.0.1', network: '172.16.0.0/24', prefix_length: 24 };
+    const shared = { gateway: '172.16.0.1', network: '172.16.0.0/24', prefix_length: 24, vrf: 'default' };
     const allocated_at = new Date(NOW).toISOString();
     assert.deepEqual(answer.body, [
       { ip: '172.16.0.2', vm_id: 'even-0', ...shared, index: 2, allocated_at },

@@ -15,6 +15,7 @@ const HELD = {
   network: '172.16.0.0/24',
   prefix_length: 24,
   index: 2,
+  vrf: 'default',
   allocated_at: '2026-01-02T03:04:05.678Z',
 };
 

@@ -68,6 +68,7 @@ describe('/api/v1/ip on a network of IPv6', () => {
       gateway: 'fd00:1::1',
       network: 'fd00:1::/64',
       prefix_length: 64,
+      vrf: 'default',
       allocated_at: new Date(NOW).toISOString(),
     };
     assert.deepEqual([answer.status, answer.body], [201, held]);
