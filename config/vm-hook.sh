@@ -20,8 +20,8 @@
 # is destroyed, so there the default of IPPOOL_RELEASE is stop: the VM still gets the same addresses if it starts again
 # within the --sticky time of the network.
 #
-# The hook saves each response until the VM's release or the host's reboot, and offers all of them to ippool before it
-# allocates. If ippool has lost its data, it thus takes those addresses back before it can give one to another VM.
+# The hook saves each response until the VM's release or the host's reboot, and offers all of them to ippool before it allocates.
+# ippool takes back the addresses that it has lost, and answers with warnings about the others, and with the responses to delete.
 #
 # IPPOOL_URL      URL of ippool, default http://127.0.0.1:8080
 # IPPOOL_CACERT   PEM file with the authority of an https URL; default: those of the system
@@ -40,17 +40,20 @@
 #
 # Requires curl 7.71 or later. Exit codes: 0 success, 1 ippool refused or is unreachable, 2 invalid usage.
 set -eu
-LC_ALL=C
-export LC_ALL
+export LC_ALL=C
 
 url=${IPPOOL_URL:-http://127.0.0.1:8080}
 seconds=${IPPOOL_SECONDS:-15}
 host=${IPPOOL_HOST:-$(uname -n)}
 mac=${IPPOOL_MAC:-}
-body=''
+release_on=${IPPOOL_RELEASE:-destroy}
+answer='' # the body of the response to the offer
 retries=0
 backoff=1
-marker=''
+own_file='' # the offer or the marker of this process, which it removes when it ends
+cr=$(printf '\r')
+lf='
+'
 
 fail() {
   printf 'ippool: %s\n' "$1" >&2
@@ -85,9 +88,15 @@ send() {
   # --disable and --noproxy: ignore .curlrc and proxies, because the request stays on this host.
   # --header @-: the token is on stdin, because every user of this host can read the arguments of curl.
   # --path-as-is: without it, curl would turn release/.. into another route.
-  headers=$(printf %s "${IPPOOL_TOKEN:+Authorization: Bearer $IPPOOL_TOKEN}" | curl --disable --silent --show-error --noproxy '*' --path-as-is --request "$method" \
-    --max-time "$limit" --header @- --output "$response" --dump-header - --write-out '%{http_code}' "$@" "${url%/}/api/v1/$path") || headers=''
-  status=${headers##*[!0-9]} body=$(cat "$response")
+  # --header Expect: prevents an interim response, whose headers would come first.
+  reply=$(printf %s "${IPPOOL_TOKEN:+Authorization: Bearer $IPPOOL_TOKEN}" |
+    curl --disable --silent --show-error --noproxy '*' --path-as-is --include --header Expect: --header @- \
+      --request "$method" --max-time "$limit" "$@" "${url%/}/api/v1/$path") || reply=''
+
+  headers=${reply%%"$cr$lf$cr$lf"*}
+  body=${reply#*"$cr$lf$cr$lf"}
+  status=${headers#* }
+  status=${status%%[!0-9]*}
 }
 
 # Whether a repetition of the last request may succeed. Every request of this script can safely be repeated.
@@ -108,7 +117,10 @@ wait_to_retry() {
   [ "${pause:-0}" -le "$left" ] || return 1
 
   # Only the pauses that the server has not chosen grow.
-  [ -n "$pause" ] || pause=$backoff backoff=$((backoff * 2))
+  if [ -z "$pause" ]; then
+    pause=$backoff
+    backoff=$((backoff * 2))
+  fi
   retries=$((retries + 1))
   sleep "$pause"
 }
@@ -125,12 +137,22 @@ check_response() {
 # inside of a text is escaped, so that no text can look like a member.
 after() {
   case $2 in *"\"$1\":"*) ;; *) return 0 ;; esac
-  printf '%s\n' "${2#*"\"$1\":"}" |
-    sed -e 's/^"\([^"\\]*\(\\.[^"\\]*\)*\)".*/\1/' -e 't text' -e 's/^\([^,}]*\)[,}].*/\1/' -e q \
-      -e ':text' -e 's/\\\(.\)/\1/g' -e q
+  value=${2#*"\"$1\":"}
+  case $value in
+    \"*\\*) printf '%s\n' "$value" | sed -e 's/^"\([^"\\]*\(\\.[^"\\]*\)*\)".*/\1/' -e 's/\\\(.\)/\1/g' -e q ;;
+    \"*) value=${value#\"} && printf %s "${value%%\"*}" ;;
+    *) printf %s "${value%%[,\}]*}" ;;
+  esac
+}
+
+# items NAME: prints the objects of an array in $answer, one on each line. The shell itself would be slow with a long answer.
+items() {
+  case $answer in *"\"$1\":[{"*) ;; *) return 0 ;; esac
+  printf '%s\n' "$answer" | sed -e "s/.*\"$1\":\[//" -e 's/}],".*/}/' -e "s/},{\"/}\\$lf{\"/g"
 }
 
 refused() {
+  print_warnings
   reason=$(after error "$body")
   fail "${reason:-status $status from $url}"
 }
@@ -140,7 +162,7 @@ printable() {
   case $2 in *[!!-~]*) ;; *) return 0 ;; esac
   case $2 in
     *' '*) fault='a space' ;;
-    *"$(printf '\r')"*) fault='a carriage return' ;;
+    *"$cr"*) fault='a carriage return' ;;
     *) fault='a control character or non-ASCII character' ;;
   esac
   # sed's l command escapes unprintable characters, ends each line with $, and folds long lines with a backslash.
@@ -168,6 +190,7 @@ encoded() {
 
 # Prints the nearest valid host name: `My VM_1` becomes My-VM-1. Nothing is left of a name without letters and digits.
 hostname_of() {
+  [ -n "$1" ] || return 0
   printf '%s' "$1" | tr -c 'A-Za-z0-9.-' '-' |
     sed -e 's/\([^.]\{63\}\)[^.]*/\1/g' -e 's/^\(.\{253\}\).*/\1/' -e 's/-*\.[.-]*/./g' -e 's/^[.-]*//' -e 's/[.-]*$//'
 }
@@ -175,7 +198,8 @@ hostname_of() {
 # The files in IPPOOL_RUN_DIR. Later releases must read them too: see test/compatibility/hook.
 #
 #   HOST@BOOT_ID/URL/VM_ID,NICS.json   a response, on one line. NICS is a checksum of the requested NICs and networks.
-#   HOST@BOOT_ID/VM_ID,PID.release     exists while that process releases the VM's addresses
+#   HOST@BOOT_ID/VM_ID,PID.release     a marker that exists while that process releases the VM's addresses
+#   HOST@BOOT_ID/VM_ID,PID.offer       the body of that process's offer, which can be too long for an argument
 #
 # HOST and URL are percent-encoded. The URL keeps the addresses of one service from being offered to another.
 
@@ -206,12 +230,14 @@ open_folders() {
   case $1 in *[!0-9A-Fa-f-]*) ;; ????????-????-????-????-????????????) key=$(printf %s "$1" | tr A-F a-f) ;; esac
 }
 
-# save_response NICS
+# save_response NICS: also prints the offer's warnings, which depend on the file that the response replaces.
 save_response() {
   [ -n "$key" ] || return 0
-  checksum=$(printf %s "$1" | cksum) || return 0
-  file=$service_folder/$key,${checksum%%[!0-9]*}.json
-  { printf '%s\n' "$body" >"$file.$$" && mv -f "$file.$$" "$file" || rm -f "$file.$$" || true; } 2>/dev/null
+  checksum=$(printf %s "$1" | { cksum || md5sum; } 2>/dev/null) || return 0 # Debian's BusyBox has no cksum
+  file=$service_folder/$key,${checksum%%[!0-9a-f]*}.json
+  print_warnings "$file"
+  { printf '%s\n' "$body" >"$file.$$" && mv -f "$file.$$" "$file"; } 2>/dev/null && return 0
+  rm -f "$file.$$" 2>/dev/null || true
 }
 
 # forget_responses [IP]: removes the VM's responses. A late call, with an IP that none of them has, removes nothing.
@@ -227,28 +253,59 @@ offer_responses() {
   set -- "$service_folder"/*.json
   [ $# -gt 1 ] || [ -e "$1" ] || return 0
 
-  # The offer can be too long for an argument, so it is in the file that curl then overwrites with the response. sed leaves out
-  # a truncated file, which would make the whole offer invalid, and goes on if a release has just removed one.
+  # sed leaves out a truncated file, which would make the whole offer invalid, and goes on if a release has just removed one.
+  own_file=$host_folder/$key,$$.offer
   (
     CDPATH='' cd "$service_folder" || exit
     printf '{"host":"%s","allocations":[' "$(json "$host")"
     sed -n 's/]}$/&,/p' ./*.json || true
     printf 'null]}'
-  ) 2>/dev/null >"$response" || return 0
+  ) 2>/dev/null >"$own_file" || return 0
 
   # Near the deadline, an offer that hangs must leave time for the allocation.
   has_time_left || true
-  send $((left > 5 ? 5 : left < 2 ? 2 : left)) POST reconcile/offer "@$response"
-  [ "$status" != 200 ] || warn_of_conflict
+  send $((left > 5 ? 5 : left < 2 ? 2 : left)) POST reconcile/offer "@$own_file"
+  if [ "$status" = 200 ]; then
+    answer=$body
+    forget_ended
+    check_own_address
+  fi
   [ "$status" = 500 ] || ! failed_temporarily
 }
 
-# After a restore, ippool may record an address for this VM that another VM has got since. That is only a warning, because the
-# hook cannot see whether the other VM runs.
-warn_of_conflict() {
-  case $body in *"\"owner\":\"$key\""*) ;; *) return 0 ;; esac
-  problem=$(after problem "${body#*"\"owner\":\"$key\""}")
-  warn "$problem. If both VMs run, stop $key, release that address, and start $key again."
+# Removes the responses that have ended. A file with another time is from a start that has come after the offer.
+forget_ended() {
+  items ended | while read -r item; do
+    for file in "$service_folder/$(after vm_id "$item")",*.json; do
+      if grep -qsF "\"allocated_at\":\"$(after allocated_at "$item")\"" "$file"; then rm -f "$file"; fi
+    done
+  done
+}
+
+# After a restore, ippool may record an address for this VM that another VM has got since. If stopping releases, a stopped VM has
+# no file, so the other VM runs or has crashed, and this one must not start. A migrating VM already runs.
+check_own_address() {
+  case $answer in *"\"owner\":\"$key\""*) ;; *) return 0 ;; esac
+  if [ -z "$(items messages)" ]; then # a server of release 0.8.0
+    problem=$(after problem "${answer#*"\"owner\":\"$key\""}")
+    warn "$problem. If both VMs run, stop $key, release that address, and start $key again."
+  elif [ "$release_on" = stop ] && [ -z "$migrating" ]; then
+    print_warnings
+    fail "$key must not start, because its address is saved for another VM: follow the warning above, and try again"
+  fi
+}
+
+# print_warnings [FILE]: prints the offer's warnings. Their remedies need the saved response, so there is a different one for an
+# address in FILE, which $body is about to replace.
+print_warnings() {
+  items messages | while read -r item; do
+    ip=$(after ip "$item")
+    if [ "$(after vm_id "$item")" != "$key" ] || ! grep -qsF "\"ip\":\"$ip\"" "${1:-/dev/null}"; then
+      warn "$(after text "$item")"
+    elif ! printf %s "$body" | grep -qF "\"ip\":\"$ip\""; then
+      warn "$key has lost $ip, which another VM may have or get. If its guest runs, restart it with the address from this call."
+    fi
+  done
 }
 
 # A release that is still retrying would free the address that this start gets, so wait until its process has ended. At the
@@ -263,13 +320,6 @@ wait_for_releases() {
   done
 }
 
-# Sets $marker to a file for which starts of this VM wait.
-mark_release() {
-  [ -n "$key" ] || return 0
-  marker=$host_folder/$key,$$.release
-  true 2>/dev/null >"$marker" || marker=''
-}
-
 # allocate VM_ID HOSTNAME MIGRATING [MAC…]: an address for each NIC in each of its networks, or none at all. MIGRATING is
 # true, false, or empty.
 allocate() {
@@ -279,20 +329,24 @@ allocate() {
   printable IPPOOL_MAC "$mac"
   open_folders "$1"
 
+  migrating=$3
   name=$(hostname_of "$2")
   vm="\"vm_id\":\"$(json "$1")\",\"host\":\"$(json "$host")\"${3:+,\"migrating\":$3}${name:+,\"hostname\":\"$name\"}"
   shift 3
   [ $# -gt 0 ] || set -- "$mac"
+
   nic=${IPPOOL_NIC:-} number=1 requests='' nics=''
   for address; do
     eval "networks=\${IPPOOL_NETWORK_$number-\${IPPOOL_NETWORK:-default}}"
     nics="$nics $nic=$networks"
+    interface="${nic:+,\"nic\":\"$(json "$nic")\"}${address:+,\"mac\":\"$(json "$address")\"}"
     while [ -n "$networks" ]; do
-      requests="$requests${requests:+,}{\"network\":\"$(json "${networks%%,*}")\",$vm${nic:+,\"nic\":\"$(json "$nic")\"}${address:+,\"mac\":\"$(json "$address")\"}}"
+      requests="$requests${requests:+,}{\"network\":\"$(json "${networks%%,*}")\",$vm$interface}"
       case $networks in *,*) networks=${networks#*,} ;; *) networks='' ;; esac
     done
     shift
-    nic=${1:-} number=$((number + 1))
+    nic=${1:-}
+    number=$((number + 1))
   done
   [ -n "$requests" ] || return 0
 
@@ -327,24 +381,22 @@ variables() {
   while :; do
     case $rest in *'"network_id":'*) rest=${rest#*'"network_id":'} ;; *) break ;; esac
     one=${rest%%'"network_id":'*}
-    ip=$(after ip "$one") gateway=$(after gateway "$one") length=$(after prefix_length "$one") network=$(after network "$one")
+    ip=$(after ip "$one")
+    gateway=$(after gateway "$one")
+    length=$(after prefix_length "$one")
+    network=$(after network "$one")
     [ "$gateway" != null ] || gateway=''
     case $ip$gateway$network in *[!0-9A-Fa-f.:/]*) ip='' ;; esac
     case $length in '' | *[!0-9]*) ip='' ;; esac
     if [ -z "$ip" ] || [ -z "$network" ]; then break; fi
-    output="${output}IP$suffix='$ip'
-GATEWAY$suffix='$gateway'
-PREFIX_LENGTH$suffix=$length
-NETWORK$suffix='$network'
-"
-    if [ "$mac" = auto ]; then
-      output="${output}MAC$suffix='$(after mac "$one" | tr -cd '0-9a-f:')'
-"
-    fi
-    fixed=$(after fixed_mac "${one%%'"description":'*}" | tr -cd '0-9a-f:') # labels come later, and may have any name
-    [ -z "$fixed" ] || output="${output}FIXED_MAC$suffix='$fixed'
-"
-    count=$((count + 1)) suffix=_$((count))
+
+    output="${output}IP$suffix='$ip'${lf}GATEWAY$suffix='$gateway'$lf"
+    output="${output}PREFIX_LENGTH$suffix=$length${lf}NETWORK$suffix='$network'$lf"
+    [ "$mac" != auto ] || output="${output}MAC$suffix='$(after mac "$one" | tr -cd '0-9a-f:')'$lf"
+    fixed=$(after fixed_mac "${one%%'"description":'*}") # labels come later, and may have any name
+    case $fixed in '' | *[!0-9a-f:]*) ;; *) output="${output}FIXED_MAC$suffix='$fixed'$lf" ;; esac
+    count=$((count + 1))
+    suffix=_$count
   done
   [ -n "$output" ] || fail "the response from $url is not from ippool"
   printf %s "$output"
@@ -354,43 +406,35 @@ NETWORK$suffix='$network'
 release() {
   printable VM_ID "$1"
   open_folders "$1"
-  mark_release
+  own_file=${key:+$host_folder/$key,$$.release}
+  true 2>/dev/null >"$own_file" || own_file=''
   forget_responses "$2" # first, or a hook that is killed after the release would leave them to be offered
 
   while :; do
     send 5 DELETE "ip/release/$(encoded "$1")?network=*&host=$(encoded "$host")${2:+&ip=$(encoded "$2")}"
     if ! failed_temporarily || ! wait_to_retry; then break; fi
-    if [ -n "$marker" ] && [ ! -e "$marker" ]; then
+    if [ -n "$own_file" ] && [ ! -e "$own_file" ]; then
       warn "$1 is starting again, so it keeps its addresses"
       return
     fi
   done
 
   check_response
-  case $status in
-    200)
-      forget_responses # the VM may have got this IP after its last start
-      return
+  reason=$(after error "$body")
+  case $status:$(after code "$body") in
+    200:*) forget_responses ;; # the VM may have got this IP after its last start
+    404:allocation_not_found) ;; # already released, or never allocated
+    409:address_mismatch) warn "$reason. If the VM has not started again, release its current address with a call without an IP." ;;
+    409:host_mismatch)
+      warn "$reason. That is normal after a migration. If both names mean this host, set IPPOOL_HOST to $(after host "$body") and repeat this call."
       ;;
-    404) [ "$(after code "$body")" != allocation_not_found ] || return 0 ;; # already released, or never allocated
-    409) # the VM has a newer address, or runs on another host: this call must not release it
-      case $(after code "$body") in
-        address_mismatch)
-          warn "$(after error "$body"). If the VM has not started again, release its current address with a call without an IP."
-          return
-          ;;
-        host_mismatch)
-          warn "$(after error "$body"). That is normal after a migration. If both names mean this host, set IPPOOL_HOST to $(after host "$body") and repeat this call."
-          return
-          ;;
-      esac
-      ;;
+    *) refused ;;
   esac
-  refused
 }
 
 # libvirt OPERATION NAME: the XML of the domain is on stdin. https://libvirt.org/hooks.html
 libvirt() {
+  release_on=${IPPOOL_RELEASE:-stop}
   domain=$(tr '<' '\n') # one element per line
   uuid=$(printf '%s\n' "$domain" | sed -n 's/^uuid>\([0-9A-Fa-f-]*\)$/\1/p' | sed 1q)
   [ -n "$uuid" ] || fail "the definition of $2 has no UUID"
@@ -399,19 +443,18 @@ libvirt() {
   case $1 in
     prepare) allocate "$uuid" "$2" '' $macs ;;
     migrate) allocate "$uuid" "$2" true $macs ;; # libvirt would take any output for a new definition of the domain
-    release) [ "${IPPOOL_RELEASE:-stop}" != stop ] || release "$uuid" '' ;;
+    release) [ "$release_on" != stop ] || release "$uuid" '' ;;
   esac
 }
 
 case $seconds in '' | 0* | *[!0-9]*) fail "IPPOOL_SECONDS is $seconds: it must be a positive number of seconds" 2 ;; esac
-case ${IPPOOL_RELEASE:-destroy} in destroy | stop | never) ;; *) fail "IPPOOL_RELEASE is $IPPOOL_RELEASE: it must be destroy, stop, or never" 2 ;; esac
+case $release_on in destroy | stop | never) ;; *) fail "IPPOOL_RELEASE is $IPPOOL_RELEASE: it must be destroy, stop, or never" 2 ;; esac
 case $# in 2 | 3 | 4) ;; *) usage ;; esac
 [ -n "$2" ] || usage
 check_defaults
 umask 077
 deadline=$(($(date +%s) + seconds))
-response=$(mktemp)
-trap 'rm -f "$response" ${marker:+"$marker"}' EXIT
+trap '[ ! -e "$own_file" ] || rm -f "$own_file" || true' EXIT
 trap 'exit 1' HUP INT TERM
 if [ $# -eq 4 ]; then
   case $3 in begin | end) libvirt "$2" "$1" ;; *) usage ;; esac
@@ -421,9 +464,9 @@ case $1 in
   start) allocate "$2" "${3:-}" '' && variables ;;
   migrate-begin) allocate "$2" "${3:-}" true && variables ;;
   migrate-end) allocate "$2" "${3:-}" false && variables ;;
-  stop) [ "${IPPOOL_RELEASE:-destroy}" != stop ] || release "$2" "${3:-}" ;;
+  stop) [ "$release_on" != stop ] || release "$2" "${3:-}" ;;
   destroy)
-    if [ "${IPPOOL_RELEASE:-destroy}" = never ]; then
+    if [ "$release_on" = never ]; then
       open_folders "$2"
       forget_responses "${3:-}"
     else

@@ -25,10 +25,12 @@ interface Surroundings {
   readonly seconds?: string;
   readonly env?: Env;
   readonly stdin?: string;
+  /** The command that runs the script, instead of /bin/sh. */
+  readonly shell?: string;
 }
 
 export function runHook(
-  { folder, url, seconds = '5', env: settings = {}, stdin = '' }: Surroundings,
+  { folder, url, seconds = '5', env: settings = {}, stdin = '', shell }: Surroundings,
   args: readonly string[],
 ): Promise<Outcome> {
   const env = {
@@ -39,7 +41,7 @@ export function runHook(
     IPPOOL_SECONDS: seconds,
     ...settings,
   };
-  const child = spawn(HOOK, args, { cwd: folder, env, timeout: LIMIT_MS });
+  const child = spawn(shell ?? HOOK, shell ? [HOOK, ...args] : args, { cwd: folder, env, timeout: LIMIT_MS });
   child.stdin.on('error', () => undefined).end(stdin); // an operation that needs no definition does not read it
   const output = { stdout: '', stderr: '' };
   for (const stream of ['stdout', 'stderr'] as const) {

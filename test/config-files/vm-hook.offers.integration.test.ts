@@ -5,10 +5,11 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { json } from 'node:stream/consumers';
 import { describe, it, type TestContext } from 'node:test';
 import { Client } from '../../src/client/client.ts';
 import { missingTools } from '../support/programs/tools.ts';
-import { startServer } from '../support/server.ts';
+import { type Server, startServer } from '../support/server.ts';
 import { until } from '../support/until.ts';
 import { type Env, forward, ipIn, runHook } from './hook-run.ts';
 
@@ -57,9 +58,11 @@ async function makeSite(t: TestContext) {
       assert.deepEqual([code, stderr], [0, '']);
       return ipIn(stdout);
     },
-    async loseData() {
-      await server.kill('SIGKILL');
-      server = await startServer({ args: ['--memory'] });
+    /** @param empty a server that is already running, for a loss that must not outlast a request's time limit */
+    async loseData(empty?: Server) {
+      const old = server;
+      server = empty ?? (await startServer({ args: ['--memory'] }));
+      await old.kill('SIGKILL');
     },
     async pool() {
       const lines = [];
@@ -82,11 +85,40 @@ describe('the saved responses of config/vm-hook.sh', { skip: missingTools({ curl
     await site.hook('start new');
     await site.loseData();
     await site.client().ip.allocate({ vm_id: 'old', host: 'hv1' });
-    await site.hook('start other');
+    await site.attempt('start other');
 
     const { code, stderr } = await site.attempt('start old');
     assert.equal(code, 0);
     assert.match(stderr, /warning: hv1 lists VM new with 172\.16\.0\.2, which is allocated to VM old/);
+  });
+
+  it("with the answer of 0.8.0, a start warns only of its own VM's address, and is not refused", async (t) => {
+    const site = await makeSite(t);
+    await site.hook('start new');
+    const problem = 'hv1 lists VM new with 172.16.0.2, which is allocated to VM old on hv1';
+    const conflict = { vm_id: 'new', ip: '172.16.0.2', vrf: 'default', owner: 'old', problem, remedy: 'Stop new' };
+    site.handlers.offer = (response) =>
+      response.end(JSON.stringify({ restored: [], not_restored: [], conflicts: [conflict] }));
+
+    await site.hook('start other');
+    const { code, stderr } = await site.attempt('start old', { IPPOOL_RELEASE: 'stop' });
+    const remedy = 'If both VMs run, stop old, release that address, and start old again.';
+    assert.deepEqual([code, stderr], [0, `ippool: warning: ${problem}. ${remedy}\n`]);
+  });
+
+  it('a start keeps an ended response if another start has replaced it since the offer', async (t) => {
+    const site = await makeSite(t);
+    await site.hook('start web');
+    await site.client().ip.release('web');
+    site.handlers.offer = async (response, request) => {
+      delete site.handlers.offer;
+      const answer = await site.client().offer(await json(request));
+      assert.equal(answer.ended.length, 1);
+      await site.hook('start web');
+      response.end(JSON.stringify(answer));
+    };
+    await site.hook('start db');
+    assert.equal(site.files('.json').length, 2);
   });
 
   it('after a loss of data, a start first brings back every NIC of the existing VMs, and no destroyed VM', async (t) => {
@@ -109,18 +141,19 @@ describe('the saved responses of config/vm-hook.sh', { skip: missingTools({ curl
 
     await site.loseData();
     await site.hook('start new');
-    assert.deepEqual(await site.pool(), [...before, '172.16.0.5 new hv1']);
+    assert.deepEqual(await site.pool(), [...before, '172.16.0.69 new hv1']);
   });
 
   it('if the data is lost between the offer and the allocation, the retry offers again', async (t) => {
     const site = await makeSite(t);
     await site.hook('start web');
+    const empty = await startServer({ args: ['--memory'] });
     site.handlers.bulk = async (response) => {
       delete site.handlers.bulk;
-      await site.loseData();
+      await site.loseData(empty);
       response.destroy();
     };
-    assert.equal(ipIn((await site.attempt('start new')).stdout), '172.16.0.3');
+    assert.equal(ipIn((await site.attempt('start new')).stdout), '172.16.0.67');
 
     site.calls.length = 0;
     site.handlers.offer = (response) => {
@@ -139,7 +172,7 @@ describe('the saved responses of config/vm-hook.sh', { skip: missingTools({ curl
       const admin = await site.client().tokens.create({ name: 'admin', role: 'admin' });
       const { tokens } = new Client({ server: site.client().server, token: admin.secret });
       const { secret } = await tokens.create({ name: 'hv1', role: 'allocator', own });
-      assert.equal(await site.hook('start new', { IPPOOL_TOKEN: secret }), '172.16.0.3');
+      assert.equal(await site.hook('start new', { IPPOOL_TOKEN: secret }), '172.16.0.67');
       await site.hook('destroy new', { IPPOOL_TOKEN: secret });
     }
   });

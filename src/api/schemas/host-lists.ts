@@ -199,5 +199,15 @@ export const OfferResponse = Type.Object({
   not_restored: Type.Array(NotRestored),
   conflicts: Type.Array(Conflict),
   totals: ReconcileResponse.properties.totals,
+  ended: Type.Optional(
+    Type.Array(Type.Object({ vm_id: Type.String(), allocated_at: Type.Optional(Time) }), {
+      description: 'the offered allocations of the VMs that have given up all of them: delete their saved responses',
+    }),
+  ),
+  messages: Type.Optional(
+    Type.Array(Type.Object({ ...VM_AT_ADDRESS, owner: Conflict.properties.owner, text: Type.String() }), {
+      description: 'conflicts and not_restored, worded for the user; here and in ended, UUIDs are in lower case',
+    }),
+  ),
 });
 export type OfferResponse = Static<typeof OfferResponse>;

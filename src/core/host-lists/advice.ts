@@ -9,7 +9,8 @@ import type { LocatedEntry, ReceivedList } from './list.ts';
 
 type Problem = NonNullable<ListFact['problem']>;
 
-export function noNetworkProblem({ core, scope }: ReceivedList, { entry, fact: { ip, vrf } }: LocatedEntry): Problem {
+export function noNetworkProblem({ core, scope }: ReceivedList, { entry, fact }: LocatedEntry): Problem {
+  const { ip, vrf } = fact;
   const { cidr: text = 'CIDR' } = entry;
   const cidr = parseCidr(text);
 
@@ -19,11 +20,12 @@ export function noNetworkProblem({ core, scope }: ReceivedList, { entry, fact: {
     smaller && core.visibility.canSee(scope, smaller)
       ? command('network resize', smaller.id, '--cidr', text)
       : command('network add', text, ...vrfFlagOf(vrf), ...entry.networkFlags());
-  return { code: 'network_not_found', reason: `No network contains ${ip}: run ${remedy}, and send the list again` };
+  return { code: 'network_not_found', reason: `No network contains ${ip}: run ${remedy}, and ${retryAdvice(fact)}` };
 }
 
 /** Explains that a listed NIC has another address. It advises a release only if no guest seems to have that address. */
-export function mismatchProblem(list: ReceivedList, { vm_id, ip }: ListFact, located: LocatedAllocation): Problem {
+export function mismatchProblem(list: ReceivedList, fact: ListFact, located: LocatedAllocation): Problem {
+  const { vm_id, ip } = fact;
   const { core, scope, source, memory, facts } = list;
   const { network, allocation } = located;
   const { attributes } = allocation;
@@ -46,7 +48,7 @@ export function mismatchProblem(list: ReceivedList, { vm_id, ip }: ListFact, loc
     const isGone = memory.runsNowhereElse(located, source.host) && !memory.isListedElsewhere(located, source.host);
     if (!isGone) return problem(`, on the host ${attributes.host}. ${ifNamesake}`);
   }
-  return problem(`. If the guest uses ${ip}, ${releaseAdvice(located)}`);
+  return problem(`. If the guest uses ${ip}, ${releaseAdvice(located, fact)}`);
 }
 
 export function otherHostProblem({ scope, source }: ReceivedList, fact: ListFact, { attributes }: Allocation): Problem {
@@ -56,7 +58,12 @@ export function otherHostProblem({ scope, source }: ReceivedList, fact: ListFact
   return { code: 'host_mismatch', reason };
 }
 
-export function releaseAdvice({ network, allocation }: LocatedAllocation): string {
+export function releaseAdvice({ network, allocation }: LocatedAllocation, fact: ListFact): string {
   const release = command('release', network.ipAt(allocation.offset), ...vrfFlagOf(network.vrf));
-  return `run ${release}, and send the list again`;
+  return `run ${release}, and ${retryAdvice(fact)}`;
+}
+
+/** Says how to try a repair again. A hook sends its offer with each start. */
+export function retryAdvice({ source, vm_id }: ListFact): string {
+  return source.kind === 'offer' ? `repeat the start of ${vm_id}` : 'send the list again';
 }

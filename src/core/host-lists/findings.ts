@@ -4,7 +4,7 @@ import { TimeSlicer } from '../../base/timing/time-slicer.ts';
 import { isLimited, type Scope } from '../engine/scope/scope.ts';
 import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
 import { isOnHost } from '../pool/decide/host.ts';
-import { releaseAdvice } from './advice.ts';
+import { releaseAdvice, retryAdvice } from './advice.ts';
 import {
   areTwinFacts,
   isRoutineFact,
@@ -134,7 +134,7 @@ export function alarmOf(context: ListContext, scope: Scope, fact: ListFact): Lis
     ip,
     vrf,
     problem: text,
-    remedy: problem.reason ?? 'The address is free now: send the list again',
+    remedy: problem.reason ?? `The address is free now: ${retryAdvice(fact)}`,
     code: problem.code,
   };
 }
@@ -149,7 +149,7 @@ function rivalOf({ core, memory }: ListContext, scope: Scope, fact: ListFact, lo
   const place = host === undefined ? '' : ` on ${host}`;
 
   const restart = `${fact.vm_id}, and start it with a new allocation`;
-  let remedy = `If ${other} no longer uses the address, ${releaseAdvice(located)}`;
+  let remedy = `If ${other} no longer uses the address, ${releaseAdvice(located, fact)}`;
   if (visible && memory.runsOf(located).length > 0) {
     remedy =
       fact.says === 'runs' ? `Stop ${restart}` : `Remove the entry if its VM is gone. Otherwise, stop ${restart}`;

@@ -15,7 +15,7 @@
  * where a guest runs, keep an unrecorded address from other VMs (withheld.ts), and raise alarms (findings.ts). They never write: every
  * change is made by a request, with the rights of its own token.
  *
- * An offer comes from a hook, which has saved responses but cannot see guests. It only passes through repair.ts.
+ * An offer comes from a hook, which has saved responses but cannot see guests. It only passes through repair.ts and offer.ts.
  */
 import { PoolError } from '../../base/errors.ts';
 import { TimeSlicer } from '../../base/timing/time-slicer.ts';
@@ -42,6 +42,7 @@ import {
 } from './findings.ts';
 import type { ListContext, ReceivedList } from './list.ts';
 import { moveRunningGuests } from './move.ts';
+import { answerOffer, type OfferAnswer, skipLostAddresses } from './offer.ts';
 import { cleanUpActionOf, clearMarks, judgeMissing, markOrRelease, type MissingAllocation } from './release.ts';
 import { ListRepair, REPAIR_BATCH } from './repair.ts';
 import type { CleanUpRequest, HostListRequest } from './request.ts';
@@ -163,11 +164,11 @@ export class HostLists {
   }
 
   /**
-   * Brings back the offered addresses that the pool has lost, and changes nothing else in the pool.
+   * Brings back the offered addresses that the pool has lost, and changes no other allocation.
    *
    * @throws PoolError `invalid_request`, `forbidden`; as {@link WorkingMemory.run}
    */
-  async offer(scope: Scope, offered: Pick<HostListRequest, 'hosts' | 'live'>): Promise<ListFindings> {
+  async offer(scope: Scope, offered: Pick<HostListRequest, 'hosts' | 'live'>): Promise<OfferAnswer> {
     const request = { ...offered, hosts: hostsOf(scope, offered) };
     requireHost(request, 'An offer');
 
@@ -175,10 +176,11 @@ export class HostLists {
       const list = await this.#receive(scope, request, 'offer');
       await readList(list, reserve);
       await new ListRepair(list, this.#bulk, list.source.host).run(list.entries);
+      await skipLostAddresses(list);
 
       // The facts of an offer spare nothing and raise no alarm. They withhold addresses, and save the next offer its searches and log lines.
       await list.memory.add(list.source, list.facts, list.ids);
-      return reportFindings(list);
+      return answerOffer(list);
     });
   }
 

@@ -93,10 +93,9 @@ export class ListRepair {
     const owner = ownerAt(network, fact.ip);
     if (ending === 'replaced') return !owner || entry.isFloating || owner.attributes.floating === true;
 
-    // After `vm set --replace`, the guest stays on its former address for a while, and a reservation keeps other VMs away.
     const reservation = network && !owner && reservationAt(network, fact.ip);
     if (!reservation) return false;
-    if (reservation.kind === 'former_address') return isSameVm(reservation.owner?.vm_id ?? '', fact.vm_id);
+    if (reservation.kind === 'former_address') return isFormerAddress(network, fact);
     return ending !== undefined && allocationOfNic(network, entry) !== undefined;
   }
 
@@ -140,6 +139,11 @@ export class ListRepair {
     const network = this.#networkOf(located.fact);
     if (network && this.#isBlocked(network, located)) return;
     this.#refuse(located.fact, { code: error.code, reason: error.message });
+
+    // The address is cooling down, and its last owner would get it back with the next start.
+    if (error.code === 'address_taken' && located.fact.source.kind === 'offer') {
+      located.fact.withheldFor = located.fact.key;
+    }
     if (!network || error.code !== 'mac_taken') return;
 
     // The NIC of a rebuilt VM may still be recorded under the VM's former ID.
@@ -182,6 +186,12 @@ function byPrecedence({ entry: a }: LocatedEntry, { entry: b }: LocatedEntry): n
 
 function allocationOfNic(network: Network, { owner }: ListEntry): Allocation | undefined {
   return network.byOwner(ownerForHook(network, owner));
+}
+
+/** After `vm set --replace`, the guest stays on its former address for a while, and a reservation keeps other VMs away. */
+export function isFormerAddress(network: Network | undefined, { vm_id, ip }: ListFact): boolean {
+  const reservation = network && reservationAt(network, ip);
+  return reservation?.kind === 'former_address' && isSameVm(reservation.owner?.vm_id ?? '', vm_id);
 }
 
 function reservationAt(network: Network, ip: string): Reservation | undefined {

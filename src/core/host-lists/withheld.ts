@@ -1,9 +1,10 @@
 /*
- * A listed address that cannot be recorded yet is withheld from other VMs, as a device's address is, in three cases:
+ * A listed address that cannot be recorded yet is withheld from other VMs, as a device's address is, in four cases:
  *
  * - The VM's NIC, or its unique MAC, is recorded with another address (repair.ts).
  * - The guest runs, but is recorded for another host, which may release the address at any time (move.ts).
  * - A clean-up frees the address from another owner, and the next list is yet to bring it back (release.ts).
+ * - An offered address is cooling down after another owner's release (repair.ts).
  *
  * Each case rests on an allocation, and an allocation justifies only one address. Otherwise a list could block a pool past its quota.
  */

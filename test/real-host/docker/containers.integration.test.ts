@@ -127,8 +127,8 @@ describe('ippool under Docker', { skip: missingDockerHost() }, () => {
     const start = (vm: string) => `IPPOOL_SECONDS=300 config/vm-hook.sh start ${vm}`;
     await site.run(BUILD, RUN, start('web1'), start('web2'));
 
-    assert.match(await site.run(...LOSE_VOLUME, start('web3')), /^IP='172\.16\.0\.4'$/m);
-    await site.assertPool({ web1: '172.16.0.2', web2: '172.16.0.3', web3: '172.16.0.4' });
+    assert.match(await site.run(...LOSE_VOLUME, start('web3')), /^IP='172\.16\.0\.68'$/m);
+    await site.assertPool({ web1: '172.16.0.2', web2: '172.16.0.3', web3: '172.16.0.68' });
   });
 
   it("the manual's line carries a pool from docker run to Compose, so that the next VM gets another address", async () => {

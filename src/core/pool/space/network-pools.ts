@@ -8,6 +8,8 @@ import type { PoolSettings } from '../network/pool-settings.ts';
 import { SearchCursor } from './search-cursor.ts';
 import type { StrategyName } from './strategy.ts';
 
+const MAX_SKIP = 1024n;
+
 /** The members of a network that this file reads. */
 interface Network extends NetworkShape {
   /** The address of offset 0. */
@@ -158,6 +160,15 @@ export function strategyIn({ pools, settings }: Pick<Network, 'pools' | 'setting
 /** Returns the search cursor of the region that contains an offset. */
 export function cursorAt({ pools, cursor }: Pick<Network, 'pools' | 'cursor'>, offset: bigint): SearchCursor {
   return pools ? pools.regionAt(offset).cursor : cursor;
+}
+
+/** Makes the next round-robin search in an offset's region begin a quarter of that region after the offset, or {@link MAX_SKIP} after it. */
+export function skipAhead(network: Network, offset: bigint): void {
+  const { spans } = network.pools?.regionAt(offset) ?? { spans: [network.assignable.space] };
+  const first = spans[0]?.first ?? offset;
+  const size = (spans.at(-1)?.last ?? offset) - first + 1n;
+  const skip = size / 4n < MAX_SKIP ? size / 4n : MAX_SKIP;
+  cursorAt(network, offset).startAt(first + ((offset - first + skip) % size));
 }
 
 /** Returns the `pool` field for an event at this offset, or undefined if the offset is in no pool. */

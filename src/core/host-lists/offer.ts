@@ -1,0 +1,77 @@
+// What follows the repairs of an offer: the search skips ahead, and the hook learns what to delete and what to tell its user.
+import { shellWord } from '../../base/shell-quote.ts';
+import { TimeSlicer } from '../../base/timing/time-slicer.ts';
+import { foldVm } from '../../base/uuid.ts';
+import { isLimited } from '../engine/scope/scope.ts';
+import { skipAhead } from '../pool/space/network-pools.ts';
+import { type ListFindings, reportFindings } from './findings.ts';
+import type { ReceivedList } from './list.ts';
+import { isFormerAddress } from './repair.ts';
+
+/** Under the names of the API. The IDs in `ended` and `messages` are folded, as they are in the names of the hook's files. */
+export interface OfferAnswer extends ListFindings {
+  readonly ended: { readonly vm_id: string; readonly allocated_at?: string }[];
+  readonly messages: OfferMessage[];
+}
+
+interface OfferMessage {
+  readonly vm_id: string;
+  readonly ip: string;
+  readonly owner?: string;
+  readonly text: string;
+}
+
+/** The addresses that other hosts have yet to offer lie next to those that have come back, so new VMs get theirs from further on. */
+export async function skipLostAddresses({ core, restored }: ReceivedList): Promise<void> {
+  // The newest address was restored first, and must have the last word.
+  await new TimeSlicer().each(restored.toReversed(), ({ networkId = '', ip }) => {
+    const network = core.pool.find(networkId);
+    const offset = network?.offsetOf(ip);
+    if (network && offset !== undefined) skipAhead(network, offset);
+  });
+}
+
+export async function answerOffer(list: ReceivedList): Promise<OfferAnswer> {
+  const findings = await reportFindings(list);
+  return { ...findings, ended: await endedOf(list), messages: messagesOf(list, findings) };
+}
+
+/** Returns the entries of the VMs that have given up all their offered addresses. A guest may still use its former address. */
+async function endedOf({ core, entries }: ReceivedList): Promise<OfferAnswer['ended']> {
+  const slicer = new TimeSlicer();
+  const alive = new Set<string>();
+  await slicer.each(entries, ({ fact }) => {
+    const network = core.pool.find(fact.networkId ?? '');
+    if (!fact.history?.ending || isFormerAddress(network, fact)) alive.add(foldVm(fact.vm_id));
+  });
+
+  const ended: OfferAnswer['ended'] = [];
+  await slicer.each(entries, ({ entry: { owner, allocatedAt } }) => {
+    const vm_id = foldVm(owner.vm_id);
+    if (alive.has(vm_id)) return;
+    ended.push({ vm_id, ...(allocatedAt !== undefined && { allocated_at: new Date(allocatedAt).toISOString() }) });
+  });
+  return ended;
+}
+
+function messagesOf({ scope }: ReceivedList, { conflicts, not_restored }: ListFindings): OfferMessage[] {
+  const messages = conflicts.map(({ vm_id, ip, owner, problem, remedy }) => ({
+    ...messageOf(vm_id, ip, problem, remedy),
+    ...(owner !== undefined && { owner: foldVm(owner) }),
+  }));
+
+  for (const { vm_id, ip, code, reason } of not_restored) {
+    // A host may use a different token for each network, and then offers responses that this token cannot see.
+    if (code === 'network_not_found' && isLimited(scope)) continue;
+    const problem = `Cannot bring back ${ip} for ${vm_id}: ${reason}`;
+    const remedy = `A restart of ${vm_id} also ends this warning, but changes its address`;
+    messages.push(messageOf(vm_id, ip, problem, remedy));
+  }
+  return messages;
+}
+
+/** The advised `destroy` has the IP, so it removes the VM's files, but releases no address that the VM has on another host. */
+function messageOf(vmId: string, ip: string, problem: string, remedy: string): OfferMessage {
+  const ifStale = `If ${vmId} is gone or has left this host, run vm-hook.sh destroy ${shellWord(vmId)} ${ip}`;
+  return { vm_id: foldVm(vmId), ip, text: `${problem}. ${remedy}. ${ifStale}` };
+}

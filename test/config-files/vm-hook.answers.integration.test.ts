@@ -1,0 +1,210 @@
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import * as fs from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, it, type TestContext } from 'node:test';
+import { HISTORY_MS, Service } from '../faults/hook/service.ts';
+import { missingTools } from '../support/programs/tools.ts';
+import { type Env, ipIn, runHook } from './hook-run.ts';
+
+const UUID = '0B2F4A0E-1C5D-4E7A-9F3B-6D8C2E1A7B90';
+const ON_STOP = { IPPOOL_RELEASE: 'stop' };
+
+async function makeSite(t: TestContext, { network = {}, env = {}, shell = undefined } = {}) {
+  const folder = fs.mkdtempSync(join(tmpdir(), 'ippool-answers-'));
+  const service = new Service({ cidr: '10.0.1.0/24', strategy: 'lowest', ...network });
+  await service.open();
+  t.after(() => {
+    service.close();
+    fs.rmSync(folder, { recursive: true });
+  });
+
+  /** @param call the host, followed by the hook's arguments */
+  const attempt = (call: string, more: Env = {}, stdin = '') => {
+    const [IPPOOL_HOST, ...args] = call.split(' ');
+    service.pass(1000);
+    return runHook(
+      { folder, url: service.url, seconds: '100', env: { IPPOOL_HOST, ...env, ...more }, stdin, shell },
+      args,
+    );
+  };
+  /** Makes calls that must succeed without a warning, and returns the address that the last one prints. */
+  const hook = async (...calls: string[]) => {
+    let ip = '';
+    for (const call of calls) {
+      const { code, stdout, stderr } = await attempt(call);
+      assert.deepEqual([code, stderr], [0, ''], call);
+      ip = ipIn(stdout);
+    }
+    return ip;
+  };
+  const pool = async () =>
+    (await service.client.allocations.page({}, { limit: 100 })).rows.map(
+      ({ ip, vm_id, host }) => `${ip} ${vm_id} ${host}`,
+    );
+  /** Returns the VM's part of each file's name. */
+  const files = () =>
+    fs
+      .readdirSync(folder, { recursive: true, withFileTypes: true })
+      .flatMap((entry) => (entry.isFile() ? entry.name.split(',')[0] : []))
+      .sort();
+  return { service, attempt, hook, pool, files };
+}
+
+/** The backup has 10.0.1.2 for a VM that has stopped since, and `b` has got that address. */
+async function restoreStoppedVm(t: TestContext, vm: string, options = {}) {
+  const site = await makeSite(t, { env: ON_STOP, ...options });
+  await site.hook(`hv1 start ${vm}`);
+  const backup = [...site.service.events];
+  await site.hook(`hv1 stop ${vm}`);
+  site.service.pass(60_000);
+  assert.equal(await site.hook('hv1 start b'), '10.0.1.2');
+  await site.service.restartWith(backup);
+  return site;
+}
+
+describe('config/vm-hook.sh and the answer to its offer', { skip: missingTools({ curl: 'curl' }) }, () => {
+  it('a start that replaces a saved address says to restart the guest', async (t) => {
+    const site = await makeSite(t, { env: ON_STOP, network: { strategy: 'round-robin' } });
+    await site.hook('hv1 start a');
+    const backup = [...site.service.events];
+    assert.equal(await site.hook('hv1 stop a', 'hv1 start a'), '10.0.1.3');
+    await site.service.restartWith(backup);
+
+    const { code, stdout, stderr } = await site.attempt('hv1 start a');
+    assert.deepEqual([code, ipIn(stdout)], [0, '10.0.1.2']);
+    assert.match(
+      stderr,
+      /^ippool: warning: a has lost 10\.0\.1\.3, .* restart it with the address from this call\.\n$/,
+    );
+    await site.hook('hv1 start other');
+  });
+
+  it("if stopping releases, a start on another VM's saved address is refused before it allocates or saves", async (t) => {
+    const site = await restoreStoppedVm(t, UUID);
+    const before = [...site.service.events];
+    const refusals = [
+      await site.attempt(`hv1 start ${UUID} new-name`),
+      await site.attempt('hv1 web prepare begin -', { IPPOOL_RELEASE: '' }, `<domain><uuid>${UUID}</uuid></domain>`),
+    ];
+    for (const { code, stdout, stderr } of refusals) {
+      assert.deepEqual([code, stdout], [1, '']);
+      assert.match(
+        stderr,
+        /run ippool release 10\.0\.1\.2, .* run vm-hook\.sh destroy b 10\.0\.1\.2\n.* must not start/,
+      );
+    }
+    assert.deepEqual([site.service.events, site.files()], [before, ['b']]);
+
+    assert.equal(await site.hook('hv1 destroy b 10.0.1.2', `hv1 start ${UUID}`), '10.0.1.2');
+  });
+
+  it('after the advised release, the refused VM gets another address, even while the released one cools down', async (t) => {
+    for (const network of [{ sticky_seconds: 30 }, { cooldown_seconds: 30 }]) {
+      const site = await restoreStoppedVm(t, 'a', { network });
+      await site.service.client.ip.releaseByIp('10.0.1.2');
+      assert.equal(ipIn((await site.attempt('hv1 start a')).stdout), '10.0.1.3');
+
+      site.service.pass(60_000);
+      assert.equal(await site.hook('hv1 start b'), '10.0.1.2');
+    }
+  });
+
+  it('a migration, and a start in another release mode, only warn of that address', async (t) => {
+    const site = await restoreStoppedVm(t, 'a');
+    const outcomes = [
+      await site.attempt('hv1 migrate-begin a'),
+      await site.attempt('hv1 start a', { IPPOOL_RELEASE: 'destroy' }),
+    ];
+    for (const { code, stderr } of outcomes) {
+      assert.equal(code, 0);
+      assert.match(stderr, /^ippool: warning: hv1 lists VM b with 10\.0\.1\.2, which is allocated to VM a.*\n$/);
+    }
+  });
+
+  it('a VM that was released by hand, reclaimed, or deleted elsewhere stays gone when the history expires', async (t) => {
+    const { service, hook, files, pool } = await makeSite(t);
+    await hook('hv1 start web', `hv1 start ${UUID}`, 'hv1 start {reclaimed}', 'hv1 start moved');
+    await hook('hv2 start moved', 'hv2 destroy moved');
+    await service.client.ip.release(UUID);
+    for (let run = 0; run < 2; run++) {
+      await service.client.reconcile({ host: 'hv1', live: ['web'], complete: true, grace_seconds: 0, dry_run: false });
+    }
+
+    await hook('hv1 start web');
+    assert.deepEqual(files(), ['web']);
+    service.pass(HISTORY_MS);
+    await hook('hv1 start web');
+    assert.deepEqual(await pool(), ['10.0.1.2 web hv1']);
+  });
+
+  it('after a loss, a repeated start records a migrated VM for its real host again', async (t) => {
+    const { service, hook, pool } = await makeSite(t);
+    await hook('hv1 start web', 'hv1 start db', 'hv2 migrate-begin db', 'hv1 stop db', 'hv2 migrate-end db');
+    await service.restartWith([]);
+    await hook('hv1 start web', 'hv2 start db', 'hv1 start web');
+    assert.deepEqual(await pool(), ['10.0.1.2 web hv1', '10.0.1.3 db hv2']);
+  });
+
+  it("after a loss, any start names a deleted VM that has taken a running guest's address", async (t) => {
+    const { service, attempt, hook } = await makeSite(t);
+    await hook('hv1 start web', 'hv2 start mail', 'hv1 start old', 'hv1 stop old', 'hv2 start old', 'hv2 destroy old');
+    const ip = await hook('hv2 start db');
+    await service.restartWith([]);
+    await hook('hv1 start web');
+
+    const { stderr } = await attempt('hv2 start mail');
+    assert.ok(stderr.includes(`If VM old no longer uses the address, run ippool release ${ip}, and repeat`), stderr);
+    await service.client.ip.releaseByIp(ip);
+    assert.equal(await hook('hv1 start web', 'hv2 start db'), ip);
+  });
+
+  it('a start that ippool refuses after a loss says how to add the network again', async (t) => {
+    const { service, attempt, hook } = await makeSite(t, { env: { IPPOOL_NETWORK: 'lab' } });
+    await service.client.networks.add({ name: 'lab', cidr: '10.7.0.0/24' });
+    await hook('hv1 start web');
+    await service.restartWith([]);
+
+    const { code, stderr } = await attempt('hv1 start web');
+    assert.equal(code, 1);
+    assert.match(stderr, /^ippool: warning: .* run ippool network add 10\.7\.0\.0\/24 /);
+  });
+});
+
+describe(
+  'config/vm-hook.sh in other shells',
+  { skip: missingTools({ curl: 'curl', busybox: 'busybox-static' }) },
+  () => {
+    const pathOf = (program: string) =>
+      execFileSync('sh', ['-c', `command -v ${program}`], { encoding: 'utf8' }).trim();
+
+    /** Returns a folder with curl and BusyBox's programs, but without cksum, which Debian leaves out. */
+    function installBusyBox(t: TestContext): string {
+      const folder = fs.mkdtempSync(join(tmpdir(), 'ippool-busybox-'));
+      t.after(() => fs.rmSync(folder, { recursive: true }));
+      execFileSync(pathOf('busybox'), ['--install', '-s', folder]);
+      fs.rmSync(join(folder, 'cksum'), { force: true });
+      fs.symlinkSync(pathOf('curl'), join(folder, 'curl'));
+      return folder;
+    }
+
+    for (const name of ['dash', 'bash', 'BusyBox']) {
+      it(`in ${name}, and without a folder for temporary files, the hook saves, refuses, warns, and deletes`, async (t) => {
+        const PATH = name === 'BusyBox' ? installBusyBox(t) : process.env.PATH;
+        const shell = name === 'BusyBox' ? join(PATH, 'sh') : name;
+        const site = await restoreStoppedVm(t, 'a', { shell, env: { ...ON_STOP, PATH, TMPDIR: '/dev/null' } });
+        assert.equal((await site.attempt('hv1 start a')).code, 1);
+
+        const { stdout, stderr } = await site.attempt('hv1 start b');
+        assert.equal(stdout, "IP='10.0.1.3'\nGATEWAY='10.0.1.1'\nPREFIX_LENGTH=24\nNETWORK='10.0.1.0/24'\n");
+        assert.match(stderr, /^ippool: warning: b has lost 10\.0\.1\.2, .*\n$/);
+
+        await site.hook('hv1 start a');
+        for (const vm of ['a', 'b']) await site.service.client.ip.release(vm);
+        await site.hook(`hv1 start ${UUID}`);
+        assert.deepEqual(site.files(), [UUID.toLowerCase()]);
+      });
+    }
+  },
+);

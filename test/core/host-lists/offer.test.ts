@@ -1,0 +1,98 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { start } from './site.ts';
+
+const UUID = '0B2F4A0E-1C5D-4E7A-9F3B-6D8C2E1A7B90';
+
+/** Saved responses, the oldest first. */
+const savedAt = (...addresses: string[]) =>
+  addresses.map((ip, index) => ({ vm_id: `lost-${index}`, ip, allocated_at: `${2001 + index}-01-01T00:00:00Z` }));
+
+describe('the search after an offer', () => {
+  const pools = [{ name: 'vms', range: '10.1.0.100-10.1.0.139' }];
+  for (const [title, network, lost, next, pool] of [
+    ['skips a quarter of the network after the newest lost address', {}, ['10.1.0.90', '10.1.0.10'], '10.1.0.75'],
+    ['wraps around', {}, ['10.1.0.250'], '10.1.0.59'],
+    ['skips at most 1,024 addresses', { cidr: '10.1.0.0/16' }, ['10.1.0.10'], '10.1.4.11'],
+    ['skips as many in IPv6', { cidr: 'fd00::/64' }, ['fd00::10'], 'fd00::411'],
+    ['skips a quarter of a pool', { pools }, ['10.1.0.135', '10.1.0.10'], '10.1.0.106', 'vms'],
+    ['stays where it is in another pool', { pools }, ['10.1.0.10'], '10.1.0.100', 'vms'],
+    ['stays at the lowest address with that strategy', { strategy: 'lowest' }, ['10.1.0.10'], '10.1.0.1'],
+  ]) {
+    it(`the search ${title}`, async (t) => {
+      const { admin, allocate } = await start(t);
+      await admin.networks.add({ name: 'web', cidr: '10.1.0.0/24', ...network });
+      await admin.offer({ host: 'hv1', allocations: savedAt(...lost) });
+      assert.equal((await allocate('new', { network: 'web', pool })).ip, next);
+    });
+  }
+
+  it('neither a list nor an offer that brings nothing back moves the search', async (t) => {
+    const { admin, allocate, send } = await start(t);
+    await admin.networks.add({ name: 'web', cidr: '10.1.0.0/24' });
+    await send(savedAt('10.1.0.10'));
+    await admin.offer({ host: 'hv1', allocations: savedAt('10.1.0.10') });
+    assert.equal((await allocate('new', { network: 'web' })).ip, '10.1.0.1');
+  });
+});
+
+describe('the answer to an offer', () => {
+  it('a VM has ended only if all its offered addresses have, in whatever case its UUID is written', async (t) => {
+    const { admin } = await start(t);
+    const first = await admin.allocations.create({ network: 'lan', vm_id: UUID });
+    const second = await admin.allocations.create({ network: 'lan', vm_id: UUID, nic: 'eth1' });
+    const vm_id = UUID.toLowerCase();
+    const allocations = [
+      { ...first, vm_id: UUID },
+      { ...second, vm_id },
+    ];
+    const ended = async () => (await admin.offer({ host: 'hv1', allocations })).ended;
+
+    await admin.allocations.release(first.id);
+    assert.deepEqual(await ended(), []);
+    await admin.allocations.release(second.id);
+    assert.deepEqual(
+      await ended(),
+      [first, second].map(({ allocated_at }) => ({ vm_id, allocated_at })),
+    );
+  });
+
+  it('a response has not ended, and causes no warning, while its VM is on another host or keeps its former address', async (t) => {
+    const { admin, allocate } = await start(t);
+    const allocations = [await allocate('moved'), await allocate('replaced')];
+    await allocate('moved', { host: 'hv2' });
+    await admin.vms.replaceAddresses('replaced', { ips: ['10.9.0.6'] });
+
+    const { ended, messages } = await admin.offer({ host: 'hv1', allocations });
+    assert.deepEqual([ended, messages], [[], []]);
+  });
+
+  it('each warning says how to remove a stale response, and none asks for a list', async (t) => {
+    const { admin, allocate } = await start(t);
+    await allocate('a{1}');
+    const allocations = [
+      { vm_id: 'a{1}', ip: '10.9.0.3' },
+      { vm_id: UUID, ip: '10.9.0.2' },
+      { vm_id: 'far', ip: '10.3.0.2', network: '10.3.0.0/24' },
+    ];
+
+    const { messages } = await admin.offer({ host: 'hv1', allocations });
+    assert.deepEqual(
+      messages.map(({ vm_id, owner, text }) => [vm_id, owner, text.split('run vm-hook.sh ')[1]]),
+      [
+        [UUID.toLowerCase(), 'a{1}', `destroy ${UUID} 10.9.0.2`],
+        ['a{1}', undefined, "destroy 'a{1}' 10.9.0.3"],
+        ['far', undefined, 'destroy far 10.3.0.2'],
+      ],
+    );
+    for (const { text } of messages) assert.match(text, /, and repeat the start of /);
+  });
+
+  it('a token that is limited to one network gets no warning about the responses from another', async (t) => {
+    const { admin, allocate, clientWith } = await start(t);
+    await admin.networks.add({ name: 'web', cidr: '10.1.0.0/24' });
+    const { secret } = await admin.tokens.create({ name: 'web', role: 'allocator', networks: ['web'] });
+    const { messages } = await clientWith(secret).offer({ host: 'hv1', allocations: [await allocate('a')] });
+    assert.deepEqual(messages, []);
+  });
+});

@@ -1,0 +1,31 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { missingTools } from '../../support/programs/tools.ts';
+import { sized } from '../../support/size.ts';
+import { SEED } from '../random.ts';
+import { Run } from './run.ts';
+
+const RUNS = Number(process.env.IPPOOL_RUNS ?? sized(6, 200));
+/** Any 200 seeds reach these. A refusal is too rare, so test/config-files/vm-hook.answers.integration.test.ts has its cases. */
+const CASES = ['a deleted VM is back', 'another address', 'remedy: destroy', 'remedy: release'];
+
+describe('hosts that run config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }), concurrency: 3 }, () => {
+  const counts = new Map<string, number>();
+  const count = (name: string) => counts.set(name, (counts.get(name) ?? 0) + 1);
+
+  for (let seed = SEED; seed < SEED + RUNS; seed++) {
+    it(`no address is shared without a warning, and the remedies work (IPPOOL_SEED=${seed} IPPOOL_RUNS=1)`, async (t) => {
+      const run = new Run(seed, count);
+      await run.run().catch((error) => {
+        t.diagnostic(run.site.steps.join('\n'));
+        throw error;
+      });
+    });
+  }
+
+  if (RUNS < 200) return;
+  it('the seeds reach the common troubles and remedies', (t) => {
+    t.diagnostic(JSON.stringify(Object.fromEntries(counts)));
+    for (const name of CASES) assert.ok(counts.has(name), `no seed has reached: ${name}`);
+  });
+});

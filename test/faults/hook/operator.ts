@@ -1,0 +1,97 @@
+// What an operator does who knows the guests, and has read only docs/operate/backup.md and the hook's warnings.
+import assert from 'node:assert/strict';
+import { ApiError } from '../../../src/client/errors.ts';
+import type { Site, Vm } from './site.ts';
+
+/** The remedies have failed if the warnings outlast this many of them. */
+const MAX_REMEDIES = 40;
+
+/** Follows "After a restore" in backup.md. */
+export async function recover(site: Site, hosts: readonly string[]): Promise<void> {
+  const offered = new Set<string>();
+  for (const host of hosts) {
+    const running = site.running.filter((vm) => vm.host === host);
+    const moved = running.filter(({ hasMoved }) => hasMoved);
+    for (const vm of moved.length > 0 ? moved : running.slice(0, 1)) await site.start(vm);
+    if (running.length > 0) offered.add(host);
+  }
+
+  // Exception: nothing protects a stopped guest after a reboot.
+  if (site.mode === 'stop') return;
+  for (const vm of site.stopped) {
+    if (vm.ip !== undefined && (vm.isForgotten || !offered.has(vm.host))) await allocateByHand(site, vm);
+  }
+}
+
+async function allocateByHand(site: Site, { id, ip, host }: Vm): Promise<void> {
+  site.steps.push(`ippool allocate --vm ${id} --ip ${ip} --host ${host}`);
+  try {
+    await site.service.client.allocations.create({ network: 'default', vm_id: id, ip, host });
+  } catch (error) {
+    if (!(error instanceof ApiError) || error.status !== 409) throw error;
+
+    // The refusal is a warning too, so the operator gives the guest the address of its next start.
+    site.steps.push(`    ${error.message}`);
+    site.find(id).ip = undefined;
+  }
+}
+
+/** Follows the remedies until no start warns. No two running guests may then share an address. */
+export async function followWarnings(site: Site, count: (name: string) => void): Promise<void> {
+  for (let round = 0; site.warnings.size + site.toRestart.size > 0; round++) {
+    assert.ok(round < MAX_REMEDIES, 'the remedies do not end the warnings');
+    const [outdated] = site.toRestart;
+    const [host] = site.warnings.keys();
+    if (outdated) {
+      site.toRestart.delete(outdated);
+      await restart(site, outdated);
+      continue;
+    }
+
+    // An earlier remedy may have changed the situation, so the operator asks again.
+    const onHost = (vm: Vm) => vm.host === host;
+    await site.start(site.running.find(onHost) ?? site.stopped.find(onHost) ?? site.create(host));
+    const warning = site.warnings.get(host)?.find((line) => line.includes('vm-hook.sh destroy'));
+    if (warning) count(await follow(site, host, warning));
+  }
+
+  const addresses = site.running.map(({ ip }) => ip);
+  assert.equal(new Set(addresses).size, addresses.length, 'two guests share an address after the remedies');
+  site.warnedOf.clear();
+}
+
+/** Takes the first remedy of a warning whose condition is true, and returns its name. */
+async function follow(site: Site, host: string, warning: string): Promise<string> {
+  const [, id, ip] = /is gone or has left this host, run vm-hook\.sh destroy (\S+) ([\d.]*\d)/.exec(warning);
+  const vm = site.find(id);
+  if (vm.state === 'gone' || vm.host !== host) {
+    assert.equal((await site.call(host, 'destroy', id, ip)).code, 0);
+    return 'remedy: destroy';
+  }
+
+  const [, condition, released] = /\. If ([^,]*), run ippool release (\S+), and repeat the start/.exec(warning) ?? [];
+  if (condition !== undefined && isTrue(site, condition, vm, ip)) {
+    site.steps.push(`ippool release ${released}`);
+    await site.service.client.ip.releaseByIp(released);
+    await site.start(vm);
+    return 'remedy: release';
+  }
+
+  assert.match(warning, /Otherwise, stop \S+, and start it|A restart of \S+ also ends/);
+  await restart(site, vm);
+  return 'remedy: restart';
+}
+
+function isTrue(site: Site, condition: string, vm: Vm, ip: string): boolean {
+  const uses = ({ state, ip: own }: Vm) =>
+    own === ip && (site.mode === 'stop' ? state === 'running' : state !== 'gone');
+  if (condition === `the guest uses ${ip}`) return uses(vm);
+
+  const [, owner] = /^VM (\S+) no longer uses the address$/.exec(condition);
+  return !uses(site.find(owner));
+}
+
+async function restart(site: Site, vm: Vm): Promise<void> {
+  await site.stop(vm);
+  await site.start(vm);
+}

@@ -1,0 +1,66 @@
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import { Client } from '../../../src/client/client.ts';
+import { matches } from '../../../src/core/store/history.ts';
+import { MemoryStore } from '../../../src/core/store/memory.ts';
+import { type AppOptions, createTestApp, NOW, type TestApp } from '../../support/app.ts';
+
+export const HISTORY_MS = 30 * 86_400_000;
+
+/** The real server behind one URL, with a simulated clock. Its data is a list of events, which a test can copy or lose. */
+export class Service {
+  /** The stored events. A backup is a copy of them. */
+  events = [];
+  now = NOW;
+  url = '';
+  client: Client;
+  #app: TestApp;
+  readonly #network: AppOptions;
+  readonly #listener = createServer((request, response) => this.#app.handler(request, response));
+
+  constructor(network: AppOptions) {
+    this.#network = network;
+  }
+
+  async open(): Promise<void> {
+    await this.restartWith([]);
+    await once(this.#listener.listen(0, '127.0.0.1'), 'listening');
+    this.url = `http://127.0.0.1:${this.#listener.address().port}`;
+    this.client = new Client({ server: this.url });
+  }
+
+  close(): void {
+    this.#listener.close().closeAllConnections();
+  }
+
+  async restartWith(backup): Promise<void> {
+    const store = new MemoryStore();
+    const commit = store.commit.bind(store);
+    store.commit = (events) => {
+      this.events.push(...events);
+      return commit(events);
+    };
+    store.history.search = (query) => this.#search(query);
+
+    this.events = [];
+    this.#app = await createTestApp({ ...this.#network, store });
+    this.#app.pass(this.now - NOW);
+    for (const event of backup) await store.commit([event]);
+  }
+
+  pass(ms: number): void {
+    this.now += ms;
+    this.#app.pass(ms);
+  }
+
+  /** The events that have not expired, as a cluster keeps them. */
+  get history() {
+    return this.events.filter(({ at }) => at > this.now - HISTORY_MS);
+  }
+
+  async *#search(query) {
+    for (const [index, event] of [...this.history.entries()].reverse()) {
+      if (matches(query, event)) yield await Promise.resolve({ id: String(index + 1), event });
+    }
+  }
+}
