@@ -78,6 +78,7 @@ export const USAGE = `npm run bench -- [SUITE…] [flags]
   guard      exits with 1 if these have grown by 3%, a start loads more, a full network costs too much, or a cost grows with the site
   isolation  how long each operation holds up a hook, and what empty networks cost; Linux only
   boot       the libvirt hook against curl, and a storm of 500 starts with real dnsmasq; needs root
+  hook       the CPU time of a start through vm-hook.sh with 40 saved responses, relative to curl; Linux only
   fleet      1,000 agents: starts while they connect, a restart, and what they cost; Linux only
   proxmox    the idle agent of a Proxmox node with 1,000 guests; needs root
   holds      the service's CPU time for adding, replaying, and removing 800 and 8,000 holds
@@ -111,7 +112,7 @@ Without a name: ${USUAL.join(', ')}.
                           The parts of peers are 'calls', with one process for each call, and 'connections'
   --minutes 60            of churn
   --kills 5               of the leader
-  --against DIR           another built checkout, which compare, instructions, guard, cluster, postgres, and fleet measure too
+  --against DIR           another built checkout, which compare, instructions, guard, cluster, postgres, hook, and fleet measure too
   --folder DIR            where the journal is written: choose the disk that is to be measured (default: the system's
                           temporary folder)
   --out DIR               writes SUITE.json and SUITE.md there

@@ -326,6 +326,12 @@ describe('bench', { concurrency: 2 }, () => {
     assertTable(stdout, { heading: 'Resident memory', rows: ['agent', 'server', 'server, restarted'], columns: 4 });
   });
 
+  it('the benchmark compares a start through the generic hook with a bare curl', async () => {
+    const { code, stdout, stderr } = await bench('hook', '--quick', '--markdown');
+    assert.equal(code, 0, stderr);
+    assertTable(stdout, { heading: 'CPU time of a start', rows: ['curl', 'vm-hook.sh'], columns: 4 });
+  });
+
   it("the benchmark of ippool's resource usage produces a value for every row of its table", async () => {
     const { code, stdout, stderr } = await bench('footprint', '--quick', '--markdown');
     assert.equal(code, 0, stderr);

@@ -22,6 +22,7 @@ const SUITES = {
   guard: async () => (await import('./guard/suite.ts')).guard,
   isolation: async () => (await import('./isolation/suite.ts')).isolation,
   boot: async () => (await import('./boot/suite.ts')).boot,
+  hook: async () => (await import('./hook/suite.ts')).hook,
   fleet: async () => (await import('./fleet/suite.ts')).fleet,
   proxmox: async () => (await import('./proxmox/suite.ts')).proxmox,
   holds: async () => (await import('./holds/suite.ts')).holds,
