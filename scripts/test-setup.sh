@@ -104,6 +104,7 @@ install_all() {
     cached real-host-nginx unpack_from_release trixie nginx
     for kind in host guest; do cached "real-$kind" build_system "$kind" "$(cksum <scripts/test-host.sh)"; done
   fi
+  cached release-c472916e build_release c472916e
   cached release-752e8ec9 build_release 752e8ec9
   cached release-159e2ed3 build_release 159e2ed3
   cached release-14017d7e build_release 14017d7e

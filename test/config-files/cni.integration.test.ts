@@ -13,6 +13,7 @@ import { LIMIT_MS } from '../support/limit.ts';
 import { cached } from '../support/programs/cache.ts';
 import { cnitool, condaPlugins, debianPlugins } from '../support/programs/cni.ts';
 import { quoted } from '../support/programs/machine.ts';
+import { commitsSince } from '../support/programs/releases.ts';
 import { missingProgram, missingTools, pathOf } from '../support/programs/tools.ts';
 import { type Server, startServer } from '../support/server.ts';
 
@@ -278,7 +279,7 @@ describe('config/cni/ippool', { skip: missingTools(TOOLS) }, () => {
   });
 });
 
-for (const commit of ['568267cc', '8ca1b2e1', '82748a21', 'b32a0571', '14017d7e', '159e2ed3', '752e8ec9']) {
+for (const commit of commitsSince('0.1.0')) {
   const earlier = (path = '') => join(cached(`release-${commit}`), path);
 
   describe(

@@ -1,19 +1,12 @@
 import assert from 'node:assert/strict';
 import { cached } from '../support/programs/cache.ts';
 import { type Hypervisor, missingHypervisor, PACKAGE } from '../support/programs/hypervisor.ts';
+import { RELEASES } from '../support/programs/releases.ts';
 import { missingProgram } from '../support/programs/tools.ts';
 import { compared, domainOf, macOf, refusal, type Site, uuidOf } from './site.ts';
 
-/** The commits of the releases that have an agent. */
-export const EARLIER = {
-  '0.1.0': '568267cc',
-  '0.2.0': '8ca1b2e1',
-  '0.3.0': '82748a21',
-  '0.4.0': 'b32a0571',
-  '0.5.0': '14017d7e',
-  '0.6.0': '159e2ed3',
-  '0.7.0': '752e8ec9',
-};
+/** The commits of the releases, all of which have an agent. */
+export const EARLIER = RELEASES;
 
 export type Earlier = keyof typeof EARLIER;
 export type Release = Earlier | 'new';
