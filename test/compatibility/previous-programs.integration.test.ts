@@ -11,21 +11,14 @@ import type * as Library from '../../src/library/open.ts';
 import { runHook } from '../config-files/hook-run.ts';
 import { runCli } from '../support/cli.ts';
 import { cached } from '../support/programs/cache.ts';
+import { RELEASES } from '../support/programs/releases.ts';
 import { missingProgram } from '../support/programs/tools.ts';
+import { oldestAndNewest } from '../support/size.ts';
 import { breaksOf } from './breaks.ts';
 import { importExport, withServer } from './surface/checkout.ts';
 import { extract } from './surface/extract.ts';
 import { hookCallsOf } from './surface/hook.ts';
 
-const FIXTURES = {
-  '568267cc': 'fixture-v0.1.0-568267cc',
-  '8ca1b2e1': 'fixture-v0.2.0-8ca1b2e1',
-  '82748a21': 'fixture-v0.3.0-82748a21',
-  b32a0571: 'fixture-v0.4.0-b32a0571',
-  '14017d7e': 'fixture-v0.5.0-14017d7e',
-  '159e2ed3': 'fixture-v0.6.0-159e2ed3',
-  '752e8ec9': 'fixture-v0.7.0-752e8ec9',
-};
 const CURRENT = fileURLToPath(new URL('../..', import.meta.url));
 
 /** A user's program, written for an earlier release. It must work unchanged with a client and with the library. */
@@ -56,7 +49,8 @@ async function provision(ippool: Library.Client, { ApiError }: Pick<typeof Libra
   }
 }
 
-for (const [commit, fixture] of Object.entries(FIXTURES)) {
+for (const [version, commit] of oldestAndNewest(Object.entries(RELEASES))) {
+  const fixture = `fixture-v${version}-${commit}`;
   const previous = () => cached(`release-${commit}`);
 
   describe(`release ${commit} and the current code`, { skip: missingProgram(previous) }, () => {

@@ -1,5 +1,7 @@
-// Mixes of this release and releases 0.2.0 and 0.3.0, with real libvirt. The domains run no system.
+// Mixes of this release and 0.2.0, the oldest whose programs must keep working, with real libvirt. The full size adds 0.3.0.
+// The domains run no system.
+import { sized } from '../support/size.ts';
 import { describeMixes } from './mixes.ts';
+import type { Earlier } from './upgrade.ts';
 
-describeMixes('0.2.0');
-describeMixes('0.3.0');
+for (const release of sized<Earlier[]>(['0.2.0'], ['0.2.0', '0.3.0'])) describeMixes(release);

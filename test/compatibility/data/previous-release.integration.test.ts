@@ -15,14 +15,16 @@ import { missingEtcd } from '../../support/programs/etcd-binary.ts';
 import { startEtcd } from '../../support/programs/etcd.ts';
 import { missingPostgres } from '../../support/programs/postgres-programs.ts';
 import { Postgres } from '../../support/programs/postgres.ts';
+import { commitsSince } from '../../support/programs/releases.ts';
 import { missingProgram } from '../../support/programs/tools.ts';
 import { MAIN, type Server, startServer } from '../../support/server.ts';
+import { oldestAndNewest } from '../../support/size.ts';
 import { asRecorded } from './answers.ts';
 import { answersOf, call, fill as fillScenario, questionsFor } from './scenario.ts';
 
 /** Once there is a newer format, these releases must refuse it. */
-const WITH_CURRENT_FORMATS = ['b32a0571', '14017d7e', '159e2ed3', '752e8ec9'];
-const WITH_FENCED_GROUPS = ['82748a21', ...WITH_CURRENT_FORMATS];
+const WITH_CURRENT_FORMATS = commitsSince('0.4.0');
+const WITH_FENCED_GROUPS = commitsSince('0.3.0');
 
 const mainOf = (commit: string) => join(cached(`release-${commit}`), 'dist/main.js');
 const fixture = (name: string) => fileURLToPath(new URL(`../../core/store/${name}`, import.meta.url));
@@ -160,7 +162,7 @@ for (const [commit, format] of Object.entries({ '568267cc': 6, '8ca1b2e1': 9, '8
   });
 }
 
-for (const commit of WITH_CURRENT_FORMATS) {
+for (const commit of oldestAndNewest(WITH_CURRENT_FORMATS)) {
   describe(`release ${commit}, which has the current formats`, { skip: missingProgram(() => mainOf(commit)) }, () => {
     it(`release ${commit} can open the current server's data folder and its backup, and gives the same API responses`, async (t) => {
       const dir = folder(t);
@@ -182,7 +184,7 @@ for (const commit of WITH_CURRENT_FORMATS) {
   });
 }
 
-for (const commit of ['568267cc', '8ca1b2e1', ...WITH_FENCED_GROUPS]) {
+for (const commit of oldestAndNewest(commitsSince('0.1.0'))) {
   describe(`a node of release ${commit}`, { skip: missingProgram(() => mainOf(commit)) }, () => {
     it(
       'a node of an earlier release works with the data that a current node writes to their shared etcd',

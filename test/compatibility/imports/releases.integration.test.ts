@@ -9,13 +9,14 @@ import { type Run, ippool } from '../../cli/in-process.ts';
 import { startSite } from '../../cli/exchange/site.ts';
 import { Random, SEED } from '../../faults/random.ts';
 import { cached } from '../../support/programs/cache.ts';
+import { commitsSince } from '../../support/programs/releases.ts';
 import { missingProgram } from '../../support/programs/tools.ts';
-import { sized } from '../../support/size.ts';
+import { oldestAndNewest, sized } from '../../support/size.ts';
 import { LAN, type Sheet, sheetOf } from './sheets.ts';
 
-const RELEASES = ['8ca1b2e1', '82748a21', 'b32a0571', '14017d7e', '159e2ed3', '752e8ec9'];
+const COMMITS = oldestAndNewest(commitsSince('0.2.0'));
 const SHEETS = Number(process.env.IPPOOL_ROUNDS ?? sized(60, 2000));
-const roots = () => RELEASES.map((commit) => cached(`release-${commit}`));
+const roots = () => COMMITS.map((commit) => cached(`release-${commit}`));
 
 it(
   'ippool import reads random spreadsheets at least as well as earlier releases, and never misreads one silently',
@@ -49,7 +50,7 @@ it(
       for (const [at, run] of programs.entries()) {
         const earlier = await importWith(sheet, run);
         assert.ok(earlier.code === 0 || earlier.code === 1, earlier.report);
-        if (earlier.isRight && !isRight) faults.push(`Release ${RELEASES[at]} reads this correctly:\n${report}`);
+        if (earlier.isRight && !isRight) faults.push(`Release ${COMMITS[at]} reads this correctly:\n${report}`);
       }
     }
     t.diagnostic(JSON.stringify(counts));
