@@ -4,9 +4,9 @@
  * - The VM's NIC, or its unique MAC, is recorded with another address (repair.ts).
  * - The guest runs, but is recorded for another host, which may release the address at any time (move.ts).
  * - A clean-up frees the address from another owner, and the next list is yet to bring it back (release.ts).
- * - An offered address is cooling down after another owner's release (repair.ts).
+ * - An offered address is cooling down after another owner's release (repair.ts). This case ends with the cool-down.
  *
- * Each case rests on an allocation, and an allocation justifies only one address. Otherwise a list could block a pool past its quota.
+ * The other cases rest on an allocation, which justifies only one address. Otherwise a list could block a pool past its quota.
  */
 import type { Span } from '../../base/collections/span.ts';
 import { parseAddress } from '../../base/net/address.ts';
@@ -15,8 +15,8 @@ import type { Strangers } from '../pool/network/strangers.ts';
 import type { ListFact } from './facts.ts';
 import type { ListMemory } from './memory.ts';
 
-/** The ID of the listed VM, by the network's ID and then by the value of the address. */
-type WithheldIndex = Map<string | undefined, Map<bigint, string>>;
+/** By the network's ID, and then by the value of the address. */
+type WithheldIndex = Map<string | undefined, Map<bigint, ListFact>>;
 
 /** Wraps `strangers` so that the allocator skips the withheld addresses. */
 export function avoidingListed(strangers: Strangers, memory: ListMemory): Strangers {
@@ -27,15 +27,24 @@ export function avoidingListed(strangers: Strangers, memory: ListMemory): Strang
     return cached.index;
   };
 
-  const listedFor = ({ id, origin }: Network, offset: bigint) =>
-    withheld()
+  const listedFor = ({ id, origin, cooldown }: Network, offset: bigint) => {
+    const fact = withheld()
       .get(id)
       ?.get(origin + offset);
-  // The network may have shrunk since the list arrived.
-  const offsetsIn = ({ id, origin, assignable: { space } }: Network) =>
-    Array.from(withheld().get(id) ?? [], ([value]) => value - origin).filter(
-      (at) => space.first <= at && at <= space.last,
+    const restsOnCooldown = fact?.source.kind === 'offer' && fact.withheldFor === fact.key;
+    return restsOnCooldown && !cooldown.at(offset) ? undefined : fact?.vm_id;
+  };
+  const offsetsIn = (network: Network) => {
+    const {
+      id,
+      origin,
+      assignable: { space },
+    } = network;
+    // The network may have shrunk since the list arrived.
+    return Array.from(withheld().get(id) ?? [], ([value]) => value - origin).filter(
+      (at) => space.first <= at && at <= space.last && listedFor(network, at) !== undefined,
     );
+  };
   const findListed = (network: Network, { first, last }: Span) => {
     if (first === last) return listedFor(network, first) === undefined ? undefined : first;
     return offsetsIn(network).find((offset) => first <= offset && offset <= last);
@@ -72,9 +81,9 @@ function indexOf(facts: readonly ListFact[]): WithheldIndex {
   }
 
   const index: WithheldIndex = new Map();
-  for (const { networkId, ip, vm_id } of justified.values()) {
-    const ofNetwork = index.get(networkId) ?? new Map<bigint, string>();
-    index.set(networkId, ofNetwork.set(parseAddress(ip)?.value ?? 0n, vm_id));
+  for (const fact of justified.values()) {
+    const ofNetwork = index.get(fact.networkId) ?? new Map<bigint, ListFact>();
+    index.set(fact.networkId, ofNetwork.set(parseAddress(fact.ip)?.value ?? 0n, fact));
   }
   return index;
 }
