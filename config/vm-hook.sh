@@ -145,7 +145,7 @@ after() {
   esac
 }
 
-# items NAME: prints the objects of an array in $answer, one on each line. The shell itself would be slow with a long answer.
+# items NAME: prints the flat objects of an array in $answer, one on each line. The shell itself would be slow with a long answer.
 items() {
   case $answer in *"\"$1\":[{"*) ;; *) return 0 ;; esac
   printf '%s\n' "$answer" | sed -e "s/.*\"$1\":\[//" -e 's/}],".*/}/' -e "s/},{\"/}\\$lf{\"/g"
@@ -253,16 +253,16 @@ offer_responses() {
   set -- "$service_folder"/*.json
   [ $# -gt 1 ] || [ -e "$1" ] || return 0
 
-  # sed leaves out a truncated file, which would make the whole offer invalid, and goes on if a release has just removed one.
+  # A complete response ends with ]}. sed leaves out a truncated one, and goes on if a release has just removed a file.
   own_file=$host_folder/$key,$$.offer
   (
     CDPATH='' cd "$service_folder" || exit
     printf '{"host":"%s","allocations":[' "$(json "$host")"
     sed -n 's/]}$/&,/p' ./*.json || true
     printf 'null]}'
-  ) 2>/dev/null >"$own_file" || return 0
+  ) 2>/dev/null >"$own_file" || { warn "cannot write $own_file, so lost addresses stay lost: make room in its folder" && return; }
 
-  # Near the deadline, an offer that hangs must leave time for the allocation.
+  # The offer gets 2 to 5 seconds, so that near the deadline one that hangs leaves time for the allocation.
   has_time_left || true
   send $((left > 5 ? 5 : left < 2 ? 2 : left)) POST reconcile/offer "@$own_file"
   if [ "$status" = 200 ]; then
@@ -270,7 +270,7 @@ offer_responses() {
     forget_ended
     check_own_address
   fi
-  [ "$status" = 500 ] || ! failed_temporarily
+  [ "$status" = 500 ] || ! failed_temporarily # the same offer would get the same internal error
 }
 
 # Removes the responses that have ended. A file with another time is from a start that has come after the offer.
@@ -283,20 +283,21 @@ forget_ended() {
 }
 
 # After a restore, ippool may record an address for this VM that another VM has got since. If stopping releases, a stopped VM has
-# no file, so the other VM runs or has crashed, and this one must not start. A migrating VM already runs.
+# no file, so the other VM runs or has crashed, and this one must not start. A migrating VM already runs; libvirt's second call
+# for it does not say so, but the response to the first does.
 check_own_address() {
   case $answer in *"\"owner\":\"$key\""*) ;; *) return 0 ;; esac
-  if [ -z "$(items messages)" ]; then # a server of release 0.8.0
+  if [ -z "$(items messages)" ]; then # a server of release 0.8.0 names the conflict, but sends no messages
     problem=$(after problem "${answer#*"\"owner\":\"$key\""}")
     warn "$problem. If both VMs run, stop $key, release that address, and start $key again."
-  elif [ "$release_on" = stop ] && [ -z "$migrating" ]; then
+  elif [ "$release_on" = stop ] && [ -z "$migrating" ] && ! grep -qsF '"migrating_to":"' "$service_folder/$key",*.json; then
     print_warnings
-    fail "$key must not start, because its address is saved for another VM: follow the warning above, and try again"
+    fail "$key must not start, because its address is saved for a VM that runs or has crashed: follow the warning above, and try again"
   fi
 }
 
-# print_warnings [FILE]: prints the offer's warnings. Their remedies need the saved response, so there is a different one for an
-# address in FILE, which $body is about to replace.
+# print_warnings [FILE]: prints the offer's warnings. Their remedies need the saved response, so an address in FILE, which $body
+# is about to replace, gets a different warning, or none if $body has that address too.
 print_warnings() {
   items messages | while read -r item; do
     ip=$(after ip "$item")

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { HISTORY_MS, Service } from '../faults/hook/service.ts';
+import { runCli } from '../support/cli.ts';
 import { missingTools } from '../support/programs/tools.ts';
 import { type Env, ipIn, runHook } from './hook-run.ts';
 
@@ -90,10 +91,7 @@ describe('config/vm-hook.sh and the answer to its offer', { skip: missingTools({
     ];
     for (const { code, stdout, stderr } of refusals) {
       assert.deepEqual([code, stdout], [1, '']);
-      assert.match(
-        stderr,
-        /run ippool release 10\.0\.1\.2, .* run vm-hook\.sh destroy b 10\.0\.1\.2\n.* must not start/,
-      );
+      assert.match(stderr, /run ippool release \S+, .* run vm-hook\.sh destroy b 10\.0\.1\.2\n.* must not start/);
     }
     assert.deepEqual([site.service.events, site.files()], [before, ['b']]);
 
@@ -108,6 +106,52 @@ describe('config/vm-hook.sh and the answer to its offer', { skip: missingTools({
 
       site.service.pass(60_000);
       assert.equal(await site.hook('hv1 start b'), '10.0.1.2');
+    }
+  });
+
+  it('the advised release frees nothing once the address is back with its guest', async (t) => {
+    const site = await restoreStoppedVm(t, 'a');
+    const [, advised] = /run ippool release (\S+),/.exec((await site.attempt('hv1 start a')).stderr);
+    // libvirt releases after a refused start.
+    await site.hook('hv1 stop a', 'hv1 start a');
+
+    const { code } = await runCli(['release', advised], { env: { IPPOOL_SERVER: site.service.url } });
+    assert.deepEqual([code, await site.pool()], [1, ['10.0.1.2 b hv1', '10.0.1.3 a hv1']]);
+  });
+
+  it('the advised release frees the address while it is recorded for the refused VM', async (t) => {
+    const site = await restoreStoppedVm(t, 'a');
+    const [, advised] = /run ippool release (\S+),/.exec((await site.attempt('hv1 start a')).stderr);
+
+    assert.equal((await runCli(['release', advised], { env: { IPPOOL_SERVER: site.service.url } })).code, 0);
+    assert.equal(await site.hook('hv1 start b'), '10.0.1.2');
+  });
+
+  it('an offered address is withheld only while it cools down', async (t) => {
+    const site = await restoreStoppedVm(t, 'a', { network: { cooldown_seconds: 30 } });
+    await site.service.client.ip.releaseByIp('10.0.1.2');
+    await site.attempt('hv1 start a');
+
+    site.service.pass(60_000);
+    assert.equal(await site.hook('hv2 start c'), '10.0.1.2');
+  });
+
+  it("libvirt's second call on the target of a migration is not refused", async (t) => {
+    const site = await makeSite(t, { env: ON_STOP });
+    await site.hook(`hv2 start ${UUID}`);
+    const backup = [...site.service.events];
+    await site.service.restartWith([]);
+    await site.hook('hv1 start b');
+    await site.service.restartWith(backup);
+
+    for (const operation of ['migrate', 'prepare']) {
+      const { code, stderr } = await site.attempt(
+        `hv1 web ${operation} begin -`,
+        {},
+        `<domain><uuid>${UUID}</uuid></domain>`,
+      );
+      assert.equal(code, 0, stderr);
+      assert.match(stderr, /lists VM b with 10\.0\.1\.2/);
     }
   });
 
@@ -155,8 +199,9 @@ describe('config/vm-hook.sh and the answer to its offer', { skip: missingTools({
     await hook('hv1 start web');
 
     const { stderr } = await attempt('hv2 start mail');
-    assert.ok(stderr.includes(`If VM old no longer uses the address, run ippool release ${ip}, and repeat`), stderr);
-    await service.client.ip.releaseByIp(ip);
+    const [, advised] = /If VM old no longer uses the address, run ippool release (\S+), and repeat/.exec(stderr) ?? [];
+    assert.ok(advised, stderr);
+    await service.client.allocations.release(advised);
     assert.equal(await hook('hv1 start web', 'hv2 start db'), ip);
   });
 

@@ -1,7 +1,10 @@
 // The texts that explain why a listed address is not recorded, and what to do about it.
 import { parseCidr } from '../../base/net/cidr.ts';
+import type { Core } from '../engine/core.ts';
+import type { Scope } from '../engine/scope/scope.ts';
 import { command, vrfFlagOf } from '../engine/wording/remedy.ts';
 import type { Allocation } from '../pool/allocation/allocation.ts';
+import { AllocationIds } from '../pool/allocation/derived-id.ts';
 import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
 import { isOnHost } from '../pool/decide/host.ts';
 import { factKeyOf, type ListFact, statesAddress } from './facts.ts';
@@ -48,7 +51,7 @@ export function mismatchProblem(list: ReceivedList, fact: ListFact, located: Loc
     const isGone = memory.runsNowhereElse(located, source.host) && !memory.isListedElsewhere(located, source.host);
     if (!isGone) return problem(`, on the host ${attributes.host}. ${ifNamesake}`);
   }
-  return problem(`. If the guest uses ${ip}, ${releaseAdvice(located, fact)}`);
+  return problem(`. If the guest uses ${ip}, ${releaseAdvice(core, scope, located, fact)}`);
 }
 
 export function otherHostProblem({ scope, source }: ReceivedList, fact: ListFact, { attributes }: Allocation): Problem {
@@ -58,8 +61,13 @@ export function otherHostProblem({ scope, source }: ReceivedList, fact: ListFact
   return { code: 'host_mismatch', reason };
 }
 
-export function releaseAdvice({ network, allocation }: LocatedAllocation, fact: ListFact): string {
-  const release = command('release', network.ipAt(allocation.offset), ...vrfFlagOf(network.vrf));
+/** Any start can give an offered address back to its guest before the user acts. So the advice then names the allocation, not the address. */
+export function releaseAdvice(core: Core, scope: Scope, located: LocatedAllocation, fact: ListFact): string {
+  const { network, allocation } = located;
+  const release =
+    fact.source.kind === 'offer' && core.visibility.visible(scope, allocation)
+      ? command('release', new AllocationIds().of(located))
+      : command('release', network.ipAt(allocation.offset), ...vrfFlagOf(network.vrf));
   return `run ${release}, and ${retryAdvice(fact)}`;
 }
 

@@ -149,7 +149,7 @@ function rivalOf({ core, memory }: ListContext, scope: Scope, fact: ListFact, lo
   const place = host === undefined ? '' : ` on ${host}`;
 
   const restart = `${fact.vm_id}, and start it with a new allocation`;
-  let remedy = `If ${other} no longer uses the address, ${releaseAdvice(located, fact)}`;
+  let remedy = `If ${other} no longer uses the address, ${releaseAdvice(core, scope, located, fact)}`;
   if (visible && memory.runsOf(located).length > 0) {
     remedy =
       fact.says === 'runs' ? `Stop ${restart}` : `Remove the entry if its VM is gone. Otherwise, stop ${restart}`;

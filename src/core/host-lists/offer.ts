@@ -56,7 +56,7 @@ async function endedOf({ core, entries }: ReceivedList): Promise<OfferAnswer['en
 
 function messagesOf({ scope }: ReceivedList, { conflicts, not_restored }: ListFindings): OfferMessage[] {
   const messages = conflicts.map(({ vm_id, ip, owner, problem, remedy }) => ({
-    ...messageOf(vm_id, ip, problem, remedy),
+    ...messageOf(vm_id, ip, `${problem}. ${remedy}`),
     ...(owner !== undefined && { owner: foldVm(owner) }),
   }));
 
@@ -64,14 +64,17 @@ function messagesOf({ scope }: ReceivedList, { conflicts, not_restored }: ListFi
     // A host may use a different token for each network, and then offers responses that this token cannot see.
     if (code === 'network_not_found' && isLimited(scope)) continue;
     const problem = `Cannot bring back ${ip} for ${vm_id}: ${reason}`;
-    const remedy = `A restart of ${vm_id} also ends this warning, but changes its address`;
-    messages.push(messageOf(vm_id, ip, problem, remedy));
+    // A start in another network leaves the file of the former one.
+    const restart =
+      code === 'network_not_found' ? '' : `. A restart of ${vm_id} also ends this warning, but changes its address`;
+    messages.push(messageOf(vm_id, ip, problem + restart));
   }
   return messages;
 }
 
 /** The advised `destroy` has the IP, so it removes the VM's files, but releases no address that the VM has on another host. */
-function messageOf(vmId: string, ip: string, problem: string, remedy: string): OfferMessage {
-  const ifStale = `If ${vmId} is gone or has left this host, run vm-hook.sh destroy ${shellWord(vmId)} ${ip}`;
-  return { vm_id: foldVm(vmId), ip, text: `${problem}. ${remedy}. ${ifStale}` };
+function messageOf(vmId: string, ip: string, text: string): OfferMessage {
+  const destroy = `vm-hook.sh destroy ${shellWord(vmId)} ${ip}`;
+  const ifStale = `If ${vmId} no longer has ${ip} on this host, take the hook's user and variables, and run ${destroy}`;
+  return { vm_id: foldVm(vmId), ip, text: `${text}. ${ifStale}` };
 }

@@ -62,7 +62,7 @@ export async function followWarnings(site: Site, count: (name: string) => void):
 
 /** Takes the first remedy of a warning whose condition is true, and returns its name. */
 async function follow(site: Site, host: string, warning: string): Promise<string> {
-  const [, id, ip] = /is gone or has left this host, run vm-hook\.sh destroy (\S+) ([\d.]*\d)/.exec(warning);
+  const [, id, ip] = /on this host, .* run vm-hook\.sh destroy (\S+) ([\d.]*\d)/.exec(warning);
   const vm = site.find(id);
   if (vm.state === 'gone' || vm.host !== host) {
     assert.equal((await site.call(host, 'destroy', id, ip)).code, 0);
@@ -72,7 +72,7 @@ async function follow(site: Site, host: string, warning: string): Promise<string
   const [, condition, released] = /\. If ([^,]*), run ippool release (\S+), and repeat the start/.exec(warning) ?? [];
   if (condition !== undefined && isTrue(site, condition, vm, ip)) {
     site.steps.push(`ippool release ${released}`);
-    await site.service.client.ip.releaseByIp(released);
+    await site.service.client.allocations.release(released);
     await site.start(vm);
     return 'remedy: release';
   }
