@@ -4,7 +4,6 @@ import { after, before, describe, it } from 'node:test';
 import { mac } from '../libvirt/checks.ts';
 import { sharedPackage } from '../package/shared.ts';
 import { LIMIT_MS } from '../support/limit.ts';
-import { CHEAPER_STARTS } from '../support/programs/hypervisor.ts';
 import { missingRealHost, RealHost } from './host.ts';
 import { lanFiles, startGuest } from './lan.ts';
 import { failure } from './libvirt.ts';
@@ -32,7 +31,6 @@ describe('the start of the units on a real host', { skip: missingRealHost() }, (
   before(async () => {
     host = await RealHost.make({ 'ippool.deb': await sharedPackage(), ...lanFiles() });
     await host.run(`${BRIDGE}; ${ADDRESS}; mkdir -p /disk ${DATA}; chmod 700 /var/lib/private; mount --bind /disk ${DATA}
-      ${CHEAPER_STARTS}; systemctl restart libvirtd; cp /srv/guest/{vmlinuz,initrd.cpio} /opt
       dpkg --no-triggers --install /srv/ippool.deb
       ippool setup libvirt --bridge br0 --range 10.1.0.100-10.1.0.199 --gateway 10.1.0.11 --keep-dhcp`);
   });

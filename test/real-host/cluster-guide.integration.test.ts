@@ -8,7 +8,7 @@ import { sharedPackage } from '../package/shared.ts';
 import { LIMIT_MS } from '../support/limit.ts';
 import { unwrappedText } from '../support/page.ts';
 import { cached } from '../support/programs/cache.ts';
-import { CHEAPER_STARTS } from '../support/programs/hypervisor.ts';
+import { sized } from '../support/size.ts';
 import { missingRealHost, RealHost } from './host.ts';
 import { lanFiles, startGuest } from './lan.ts';
 import { commandsIn, complaints, define, failure, lease, scriptBelow } from './libvirt.ts';
@@ -56,7 +56,7 @@ describe('three hypervisors as a cluster', { skip: missingRealHost() }, () => {
     );
     hosts[host.name] = host;
     await lan.add(host, number);
-    await host.run(`ln -s /srv/ippool.deb ${basename(deb)}; ${CHEAPER_STARTS}; systemctl try-restart libvirtd`);
+    await host.run(`ln -s /srv/ippool.deb ${basename(deb)}`);
     return host;
   }
 
@@ -105,7 +105,7 @@ describe('three hypervisors as a cluster', { skip: missingRealHost() }, () => {
   }
 
   async function isComplete(host: RealHost): Promise<void> {
-    await host.until('ippool status --json | jq -e .survives_node_loss || { sleep 3; false; }');
+    await host.until('ippool status --json | jq -e .survives_node_loss');
   }
 
   before(async () => {
@@ -116,7 +116,6 @@ describe('three hypervisors as a cluster', { skip: missingRealHost() }, () => {
     for (const host of [hv1, hv2, hv3]) await host.run('dpkg --no-triggers --install /srv/ippool.deb');
     await hv1.run('ippool setup libvirt --bridge br0 --range 10.1.0.100-10.1.0.199; ippool setup server');
     for (const host of [hv2, hv3]) await host.run(await hv1.run(`ippool host add ${host.name} --network 10.1.0.0/24`));
-    await hv3.run('cp /srv/guest/{vmlinuz,initrd.cpio} /opt');
     await startGuest(hv3, 'db1', mac(1));
     await hv2.until(`ping -c 1 ${GUEST_IP}`, 3 * LIMIT_MS);
   });
@@ -133,7 +132,8 @@ describe('three hypervisors as a cluster', { skip: missingRealHost() }, () => {
     assert.equal(await complaints(hv2), '');
   });
 
-  for (const name of ['hv1', 'hv2', 'hv3']) {
+  // The loss of hv1 is the hardest: it has founded the cluster, and the other hosts were set up with its URL.
+  for (const name of sized(['hv1'], ['hv1', 'hv2', 'hv3'])) {
     it(`new VMs start at the first attempt while cluster node ${name} is powered off, and the node rejoins when it boots`, async () => {
       const others = [hv1, hv2, hv3].filter((host) => host.name !== name);
       await lan.cutPower(hosts[name]);
@@ -228,7 +228,7 @@ describe('three hypervisors as a cluster', { skip: missingRealHost() }, () => {
     addresses.set(renumbered, replacement);
     const named = `grep '(vm${renumbered}) has lost the address ${lost}, .* has ${replacement} instead'`;
     await hv3.until(`journalctl -u ippool-agent | ${named}`);
-    await hv1.until(`ippool status | ${named} || { sleep 3; false; }`);
+    await hv1.until(`ippool status | ${named}`);
     await hv1.run(`ippool why vm${renumbered} | ${named}`);
   });
 

@@ -4,20 +4,31 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { machine } from 'node:os';
 import { basename, join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { Cgroup } from '../support/cgroup.ts';
 import type { Finished } from '../support/cli.ts';
 import { discard, evidenceFolder, keepOutput } from '../support/evidence.ts';
 import { LIMIT_MS } from '../support/limit.ts';
 import { cached } from '../support/programs/cache.ts';
+import { CHEAPER_STARTS } from '../support/programs/hypervisor.ts';
 import { missingMachine, quoted } from '../support/programs/machine.ts';
 import { missingProgram } from '../support/programs/tools.ts';
 import { eventually } from '../support/until.ts';
 
 const ENVIRONMENT = ['HOME=/root', 'USER=root', 'LANG=C.UTF-8', 'PATH=/usr/local/bin:/usr/sbin:/usr/bin'];
 
+/**
+ * Lines of shell that make a new host cheaper. systemd runs its generators at each reload of the units, where they take half of the
+ * CPU time, and the tests need only the one for /etc/fstab.
+ */
+const SAVINGS = `${CHEAPER_STARTS}
+  find /usr/lib/systemd/system-generators -type f ! -name systemd-fstab-generator -delete`;
+
+const LONGEST_PAUSE_MS = 3000;
+
 /** For `skip`: why a host cannot be booted, or false. */
 export function missingRealHost(): string | false {
-  return missingMachine() || missingProgram(() => ['real-host-tools', 'real-host', 'real-guest'].map(cached));
+  return missingMachine() || missingProgram(() => ['real-host-tools', 'real-host'].map(cached));
 }
 
 /** What a host needs to run a container engine. */
@@ -98,14 +109,16 @@ export class RealHost {
     return stdout;
   }
 
-  /** Repeats lines of shell until they succeed. */
+  /** Repeats lines of shell until they succeed. The pause grows with the duration of an attempt, so that dear commands run less often. */
   until(lines: string, limitMs = LIMIT_MS): Promise<string> {
     const succeed = async () => {
+      const start = performance.now();
       const { code, stdout, stderr } = await this.attempt(lines);
-      if (code !== 0) throw new Error(`${stderr}${lines}\n${stdout}`);
-      return stdout;
+      if (code === 0) return stdout;
+      await sleep(Math.min(4 * (performance.now() - start), LONGEST_PAUSE_MS));
+      throw new Error(`${stderr}${lines}\n${stdout}`);
     };
-    return eventually(succeed, { everyMs: 500, limitMs, details: () => this.#log() });
+    return eventually(succeed, { everyMs: 250, limitMs, details: () => this.#log() });
   }
 
   async #log(): Promise<string> {
@@ -181,6 +194,8 @@ export class RealHost {
       mkdir -p layers/upper layers/work layers/engine root
       mount -t overlay none -o lowerdir=${lower.join(':')},upperdir=layers/upper,workdir=layers/work root
       sed -i '/^hv1$\\|^127/s/hv1/${this.name}/' root/etc/hostname root/etc/hosts
+      [ -e layers/prepared ] || chroot root sh -ec ${quoted(SAVINGS)}
+      touch layers/prepared
       echo ${this.name} | md5sum | cut -c -32 > root/etc/machine-id
       LD_LIBRARY_PATH=${tools}/usr/lib/${machine()}-linux-gnu/systemd exec ${tools}/usr/bin/systemd-nspawn --quiet --boot \\
         --directory root --machine ${this.name} --register=no --keep-unit --private-network --resolv-conf=off --timezone=off \\

@@ -6,18 +6,20 @@ import { join } from 'node:path';
 import { mac } from '../libvirt/checks.ts';
 import { LIMIT_MS } from '../support/limit.ts';
 import { cached } from '../support/programs/cache.ts';
-import { guestScript, KERNEL_FLAGS } from '../support/programs/guest.ts';
-import { CHEAPER_STARTS, nicXml } from '../support/programs/hypervisor.ts';
+import { guestScript, KERNEL_FLAGS, vmlinux } from '../support/programs/guest.ts';
+import { nicXml } from '../support/programs/hypervisor.ts';
 import { Lan } from '../support/programs/lan.ts';
 import type { RealHost } from './host.ts';
 
 export const GUEST_IP = '10.1.0.50';
+/** Every host that runs a small guest needs these files, also the target of a migration. */
+const COPY_KERNEL = 'cp --update /srv/vmlinux /srv/guest/initrd.cpio /opt';
 
-/** What {@link buildLan} needs in the /srv of both hosts. */
+/** What {@link buildLan} and {@link startGuest} need in the /srv of a host. */
 export function lanFiles(): Record<string, string> {
   const guest = mkdtempSync(join(tmpdir(), 'guest-'));
   execFileSync('sh', ['-ec', guestScript(guest)], { stdio: 'pipe' });
-  return { guest, openssh: cached('real-host-ssh') };
+  return { guest, vmlinux: vmlinux(), openssh: cached('real-host-ssh') };
 }
 
 /** Connects the bridges br0 of two hosts, as 10.1.0.11 and 10.1.0.12, and plugs a router and a laptop into that of hv2. */
@@ -35,8 +37,8 @@ export async function buildLan(hv1: RealHost, hv2: RealHost): Promise<Lan> {
   const lan = await joinBridges(hv1, hv2);
   for (const host of [hv1, hv2]) {
     // libvirt refuses to migrate between hosts with the same DMI UUID.
-    await host.run(`echo 'host_uuid_source = "machine-id"' >> /etc/libvirt/libvirtd.conf; ${CHEAPER_STARTS}; systemctl restart libvirtd
-      cp /srv/guest/{vmlinuz,initrd.cpio} /opt; cp -a /srv/openssh/usr /; mkdir -p .ssh /etc/ssh`);
+    await host.run(`echo 'host_uuid_source = "machine-id"' >> /etc/libvirt/libvirtd.conf; systemctl try-restart libvirtd
+      ${COPY_KERNEL}; cp -a /srv/openssh/usr /; mkdir -p .ssh /etc/ssh`);
   }
   await allowSsh(hv2, hv1);
   await startGuest(hv2, 'db1', mac(9));
@@ -45,16 +47,21 @@ export async function buildLan(hv1: RealHost, hv2: RealHost): Promise<Lan> {
   return lan;
 }
 
-/** Defines and starts a guest that is only a kernel and busybox, which boot many times faster than Debian. */
-export async function startGuest(host: RealHost, name: string, address: string): Promise<void> {
+/**
+ * Defines and starts a guest that is only a kernel and busybox, which boot many times faster than Debian.
+ *
+ * @param network a network of libvirt; without one, the guest is on the bridge br0
+ */
+export async function startGuest(host: RealHost, name: string, address: string, network?: string): Promise<void> {
+  const nic = network === undefined ? nicXml('bridge', 'br0', address) : nicXml('network', network, address);
   await host.write(
     'guest.xml',
     `<domain type="qemu"><name>${name}</name><memory unit="MiB">128</memory>
       <os><type arch="x86_64" machine="pc">hvm</type>
-        <kernel>/opt/vmlinuz</kernel><initrd>/opt/initrd.cpio</initrd><cmdline>${KERNEL_FLAGS}</cmdline></os>
-      <devices>${nicXml('bridge', 'br0', address)}<controller type="usb" model="none"/><memballoon model="none"/></devices></domain>`,
+        <kernel>/opt/vmlinux</kernel><initrd>/opt/initrd.cpio</initrd><cmdline>${KERNEL_FLAGS}</cmdline></os>
+      <devices>${nic}<controller type="usb" model="none"/><memballoon model="none"/></devices></domain>`,
   );
-  await host.run(`virsh define guest.xml; virsh start ${name}`);
+  await host.run(`${COPY_KERNEL}; virsh define guest.xml; virsh start ${name}`);
 }
 
 /** Runs a line of shell in the guest db1. */

@@ -1,18 +1,16 @@
 // The life of the Debian package under real systemd. In each suite, a test continues from the one before.
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
-import { mkdtempSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { basename, join } from 'node:path';
+import { basename } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { mac } from '../libvirt/checks.ts';
 import { sharedPackage } from '../package/shared.ts';
 import { LIMIT_MS } from '../support/limit.ts';
 import { unwrappedText } from '../support/page.ts';
 import { cached } from '../support/programs/cache.ts';
-import { guestScript, KERNEL_FLAGS } from '../support/programs/guest.ts';
-import { nicXml } from '../support/programs/hypervisor.ts';
+import { sized } from '../support/size.ts';
+import { makeNetworkdDisk } from './guest-disk.ts';
 import { missingRealHost, RealHost } from './host.ts';
+import { lanFiles, startGuest } from './lan.ts';
 import { commandsIn, complaints, define, failure, lease, unitsInUse } from './libvirt.ts';
 import { installResolved, nameFindings, resolves } from './resolvers.ts';
 
@@ -29,6 +27,9 @@ const LATE_BRIDGE = String.raw`cd /etc/systemd
   printf '[Match]\nName=lan0\n[Network]\nBridge=br0\n' > network/lan0.network
   systemctl enable --now router systemd-networkd`;
 
+/** At quick size, the guide's guest has only the DHCP client of Debian 13. At full size, it is the whole system. */
+const makeGuestDisk = sized(makeNetworkdDisk, () => `${cached('real-guest')}/disk.raw`);
+
 /**
  * An emulated Debian needs about two minutes of CPU time to boot, while its own time limits follow the wall clock. So it gets priority over
  * the other tests. A kernel that schedules by session ignores `renice` between sessions, and has the file `autogroup` instead.
@@ -40,17 +41,15 @@ const PREFER_GUEST = `cd /proc/$(cat /run/libvirt/qemu/web1.pid)
 describe('the package on a fresh Debian 13', { skip }, () => {
   let host: RealHost;
   before(async () => {
-    const small = mkdtempSync(join(tmpdir(), 'guest-'));
-    execFileSync('sh', ['-ec', guestScript(small)], { stdio: 'ignore' });
     host = await RealHost.make({
       'ippool.deb': deb,
-      guest: cached('real-guest'),
-      small,
+      'disk.raw': makeGuestDisk(),
+      ...lanFiles(),
       resolvers: cached('real-host-resolvers'),
     });
     await installResolved(host);
-    await host.run(`cp /srv/ippool.deb ${basename(deb)}
-      qemu-img create -f qcow2 -F raw -b /srv/guest/disk.raw /var/lib/libvirt/images/web1.qcow2`);
+    await host.run(`ln -s /srv/ippool.deb ${basename(deb)}
+      qemu-img create -f qcow2 -F raw -b /srv/disk.raw /var/lib/libvirt/images/web1.qcow2`);
   });
   after(() => host.stop());
 
@@ -70,15 +69,7 @@ describe('the package on a fresh Debian 13', { skip }, () => {
   });
 
   it('a guest stays reachable when another guest spoofs its address, and ippool reports which two VMs are involved', async () => {
-    const kernel = '/var/lib/libvirt/images';
-    await host.run(`cp /srv/small/{vmlinuz,initrd.cpio} ${kernel}`);
-    await host.write(
-      'clone.xml',
-      `<domain type="qemu"><name>clone</name><memory unit="MiB">192</memory><os><type arch="x86_64" machine="pc">hvm</type>
-      <kernel>${kernel}/vmlinuz</kernel><initrd>${kernel}/initrd.cpio</initrd><cmdline>${KERNEL_FLAGS}</cmdline></os>
-      <devices>${nicXml('network', 'dual', mac(9))}</devices></domain>`,
-    );
-    await host.run('virsh define clone.xml; virsh start clone');
+    await startGuest(host, 'clone', mac(9), 'dual');
     await host.until('ping -c 1 10.21.0.2; ping -c 1 10.21.0.3', 5 * LIMIT_MS);
     // The clone answers no ping, so any that reaches it is lost.
     const take =
