@@ -49,14 +49,24 @@ export async function lease(host: RealHost, number: number, bridge: string): Pro
   return output.trim();
 }
 
-/** The problems and warnings of `ippool doctor`, each as a line `ABOUT: WHAT → REMEDY`. @param prefix lines of shell before it */
-export async function complaints(host: RealHost, prefix = ''): Promise<string> {
+/** The findings of `ippool doctor`. @param prefix lines of shell before it */
+export async function diagnose(host: RealHost, prefix = '') {
   const { stdout, stderr } = await host.attempt(`${prefix}\nippool doctor --json`);
   assert.ok(stdout, stderr);
-  return JSON.parse(stdout)
-    .findings.filter(({ about, level }) => (level === 'problem' || level === 'warning') && !UNCONTROLLED.test(about))
+  return JSON.parse(stdout).findings;
+}
+
+/** The problems and warnings among some findings, each as a line `ABOUT: WHAT → REMEDY`. */
+export function complaintsIn(findings): string {
+  return findings
+    .filter(({ about, level }) => (level === 'problem' || level === 'warning') && !UNCONTROLLED.test(about))
     .map(({ about, what, remedy }) => `${about}: ${what} → ${remedy}`)
     .join('\n');
+}
+
+/** Runs `ippool doctor`, and returns its problems and warnings. @param prefix lines of shell before it */
+export async function complaints(host: RealHost, prefix = ''): Promise<string> {
+  return complaintsIn(await diagnose(host, prefix));
 }
 
 /** The output of lines of shell that must fail. */

@@ -1,5 +1,6 @@
 // The two ways in which a real host resolves the names of its VMs. Both need cached('real-host-resolvers') as /srv/resolvers.
 import type { RealHost } from './host.ts';
+import { diagnose } from './libvirt.ts';
 
 /** Installs and starts systemd-resolved. It has no upstream server, and does not ask its neighbors. */
 export async function installResolved(host: RealHost): Promise<void> {
@@ -16,7 +17,7 @@ export function resolves(name: string, ip: string): string {
 
 /** What doctor says about names, each finding as a line `LEVEL: WHAT → REMEDY`. */
 export async function nameFindings(host: RealHost): Promise<string> {
-  const { findings } = JSON.parse((await host.attempt('ippool doctor --json')).stdout);
+  const findings = await diagnose(host);
   return findings
     .filter(({ about }) => about === 'Names')
     .map(({ level, what, remedy }) => `${level}: ${what}${remedy ? ` → ${remedy}` : ''}`)

@@ -4,14 +4,28 @@ import { after, before, describe, it } from 'node:test';
 import { mac } from '../libvirt/checks.ts';
 import { SOURCE } from '../install/checkout.ts';
 import { cached } from '../support/programs/cache.ts';
+import { eventually } from '../support/until.ts';
 import { missingRealHost, RealHost } from './host.ts';
-import { complaints, define, failure, lease, unitsInUse } from './libvirt.ts';
+import { complaints, complaintsIn, define, diagnose, failure, lease, unitsInUse } from './libvirt.ts';
 import { installResolved, nameFindings, resolves } from './resolvers.ts';
 
 const FOLDER = '/usr/local/lib/node_modules/ippool';
 const NVM = 'PATH=/root/.nvm:$PATH';
 const SETUP = 'ippool setup libvirt';
-const CONNECTED = 'ippool doctor | grep -E "^ok +Agent +running"';
+
+/** Waits until doctor finds the agent running and connected. @returns the findings of that run */
+function untilConnected(host: RealHost) {
+  const check = async () => {
+    const findings = await diagnose(host);
+    const agent = findings.filter(({ about }) => about === 'Agent');
+    assert.ok(
+      agent.some(({ level, what }) => level === 'ok' && what.startsWith('running')),
+      JSON.stringify(agent),
+    );
+    return findings;
+  };
+  return eventually(check, { everyMs: 2000 });
+}
 
 describe('setup and doctor under real systemd', { skip: missingRealHost() }, () => {
   let host: RealHost;
@@ -81,7 +95,7 @@ describe('setup and doctor under real systemd', { skip: missingRealHost() }, () 
     await host.until('journalctl --unit ippool-agent | grep "does not accept that: No network"');
     await host.run(`systemctl stop trial; ${SETUP}`);
     await host.until('nslookup vm1.vm.internal 10.20.0.1 | grep "Address: 10.20.0.2"');
-    await host.until(CONNECTED);
+    await untilConnected(host);
   });
 
   it('the agent\'s warnings appear in the systemd journal with the priority "warning"', async () => {
@@ -109,8 +123,7 @@ describe('setup and doctor under real systemd', { skip: missingRealHost() }, () 
       await host.run(fault);
       assert.match(await complaints(host, NVM), complaint);
       await host.run(repair);
-      await host.until(CONNECTED);
-      assert.equal(await complaints(host), '');
+      assert.equal(complaintsIn(await untilConnected(host)), '');
     });
   }
 
@@ -124,7 +137,7 @@ describe('setup and doctor under real systemd', { skip: missingRealHost() }, () 
     await host.until('journalctl --unit ippool-agent | grep "libvirt has been stopped"');
     await failure(host, 'systemctl is-active libvirtd');
     await host.run('systemctl start libvirtd');
-    await host.until(CONNECTED);
+    await untilConnected(host);
   });
 
   it("setup adds its rules to dnsmasq's AppArmor profile, unless the parser refuses the result", async () => {
