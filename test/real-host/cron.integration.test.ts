@@ -12,8 +12,8 @@ import { nameFindings } from './resolvers.ts';
 
 const [MAIL = ''] = unwrappedText('docs/operate/monitoring.md').match(/(?<=^0 \* \* \* \* root ).*/gm) ?? [];
 const CHANGES = 'docs/guides/changed-addresses.md';
-/** An agent takes up to a minute to notice some faults, and the pause saves CPU time. */
-const FAILS = 'sleep 4; ! ippool status --check';
+/** Waits for an agent, which takes up to a minute to notice some faults. The firewall's probes are most of a check's CPU time. */
+const FAILS = '! ippool status --check --ignore firewall';
 const SILENT = { code: 0, stdout: '', stderr: '' };
 
 /** Runs a line with the shell and the environment of cron. */
@@ -157,9 +157,8 @@ describe('two hosts with the cron line', { skip: missingRealHost() }, () => {
 
   it('the joined host reports its stopped dnsmasq, its stopped agent, and its full disk', async () => {
     await hv2.run('systemctl stop ippool-dnsmasq@br0');
-    await hv2.until(FAILS);
-    assert.match(await alarm(hv2, 'systemctl start ippool-dnsmasq@br0'), /^1 error hosts_not_in_step: .*\n +→ .*\n$/);
     await hv1.until(FAILS);
+    assert.match(await alarm(hv2, 'systemctl start ippool-dnsmasq@br0'), /^1 error hosts_not_in_step: .*\n +→ .*\n$/);
     assert.match(await alarm(hv1, 'hv2: dnsmasq is not running'), /^1 error hosts_not_in_step: /);
     await hv2.run('systemctl start ippool-dnsmasq@br0');
     await hv2.until('ippool status --check');
