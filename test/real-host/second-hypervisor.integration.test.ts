@@ -8,13 +8,16 @@ import { LIMIT_MS } from '../support/limit.ts';
 import { unwrappedText } from '../support/page.ts';
 import { cached } from '../support/programs/cache.ts';
 import type { Lan } from '../support/programs/lan.ts';
+import { sized } from '../support/size.ts';
 import { missingRealHost, RealHost } from './host.ts';
 import { buildLan, GUEST_IP, inGuest, lanFiles, onLaptop, startGuest } from './lan.ts';
 import { commandsIn, complaints, define, failure, lease, unitsInUse } from './libvirt.ts';
 import { nameFindings } from './resolvers.ts';
 
 const INSTALL = 'dpkg --no-triggers --install /srv/ippool.deb 2>&1';
-const NEW_VMS = Array.from({ length: 20 }, (_, index) => 10 + index);
+const NEW_VMS = Array.from({ length: sized(4, 20) }, (_, index) => 10 + index);
+/** The addresses that ippool gives out after those of {@link NEW_VMS}. */
+const laterIp = (index: number) => `10.1.0.${100 + NEW_VMS.length + index}`;
 /** Makes the guest's DHCP client renew its lease, and prints what it has logged about that. */
 const RENEW = ': > /dhcp.log; killall -USR1 udhcpc; until grep event /dhcp.log; do sleep 1; done';
 const AS_NOBODY = 'setpriv --reuid 65534 --regid 65534 --clear-groups env --chdir / HOME=/tmp/nobody';
@@ -81,7 +84,7 @@ describe('two hypervisors with the package', { skip: missingRealHost() }, () => 
     }
   }
 
-  it("on a LAN with a router's DHCP server, twenty new libvirt VMs get addresses from ippool, and existing devices from the router", async () => {
+  it("on a LAN with a router's DHCP server, new libvirt VMs get addresses from ippool, and existing devices from the router", async () => {
     for (const number of NEW_VMS) {
       await define(hostOf(number), number, 'bridge', 'br0');
       await hostOf(number).run(`virsh start --paused vm${number}`);
@@ -94,7 +97,7 @@ describe('two hypervisors with the package', { skip: missingRealHost() }, () => 
     for (const host of [hv1, hv2]) await host.run('ippool setup libvirt --filter enforce');
     await assertServed();
     await startGuest(hv2, 'web1', mac(30));
-    await hv1.until('ping -c 1 10.1.0.120', 3 * LIMIT_MS);
+    await hv1.until(`ping -c 1 ${laterIp(0)}`, 3 * LIMIT_MS);
     await assertUndisturbed();
   });
 
@@ -103,7 +106,7 @@ describe('two hypervisors with the package', { skip: missingRealHost() }, () => 
     await hv2.write('/run/lan/names.conf', [...routerLines].join('\n'));
     await lan.stopDhcp();
     await lan.startDhcp('--conf-file=/run/lan/names.conf', '--no-resolv', '--no-hosts', '--stop-dns-rebind');
-    assert.match(await hv2.run(onLaptop('busybox ping -c 1 -W 60 web1')), /bytes from 10\.1\.0\.120/);
+    assert.match(await hv2.run(onLaptop('busybox ping -c 1 -W 60 web1')), new RegExp(`bytes from ${laterIp(0)}`));
     // hv2 has inherited the setting. Without it, its dnsmasq would ask the router, which would ask back.
     await hv2.run(`echo nameserver ${lan.routerIp} > /etc/resolv.conf`);
     for (const server of ['10.1.0.11', '10.1.0.12']) {
@@ -194,7 +197,7 @@ describe('two hypervisors with the package', { skip: missingRealHost() }, () => 
       await host.run('systemctl restart ippool-agent');
       await define(host, index + 1, 'bridge', 'br0');
       await host.run(`virsh start --paused vm${index + 1}`);
-      assert.equal(await lease(host, index + 1, 'br0'), `10.1.0.${121 + index}`);
+      assert.equal(await lease(host, index + 1, 'br0'), laterIp(1 + index));
     }
   });
 
