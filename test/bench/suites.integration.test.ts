@@ -13,7 +13,7 @@ import { missingChroot } from '../support/programs/chroot.ts';
 import { missingEtcd } from '../support/programs/etcd-binary.ts';
 import { missingHypervisor } from '../support/programs/hypervisor.ts';
 import { missingPostgres } from '../support/programs/postgres-programs.ts';
-import { sized } from '../support/size.ts';
+import { IS_FULL_SIZE, sized } from '../support/size.ts';
 import { PATHS } from './instructions/paths.ts';
 
 const MAIN = fileURLToPath(new URL('main.ts', import.meta.url));
@@ -199,7 +199,7 @@ describe('bench', { concurrency: 2 }, () => {
   });
 
   // The remaining suites take minutes of CPU time even with --quick, so they run only at full size.
-  if (sized(true, false)) return;
+  if (!IS_FULL_SIZE) return;
 
   let sharedRun: ReturnType<typeof bench> | undefined;
   async function reportOf(suite: (typeof SHARING)[number]): Promise<string> {

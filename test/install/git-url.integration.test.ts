@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { sized } from '../support/size.ts';
+import { IS_FULL_SIZE } from '../support/size.ts';
 import { type Checkout, cloneCheckout } from './checkout.ts';
 import { assertLockedDependencies } from './locked.ts';
 import { allocate, assertConsoleLoads, stop } from './serving.ts';
 
 describe('a git URL, installed as a dependency', () => {
   // npm installs every package, and builds. The quick size has the tarball, which npm packs in the same way.
-  if (sized(true, false)) return;
+  if (!IS_FULL_SIZE) return;
 
   let checkout: Checkout;
   /** The folder of the project that depends on ippool. */

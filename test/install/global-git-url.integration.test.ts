@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { sized } from '../support/size.ts';
+import { IS_FULL_SIZE } from '../support/size.ts';
 import { cloneCheckout } from './checkout.ts';
 
 describe('a git URL, installed globally', () => {
-  if (sized(true, false)) return;
+  if (!IS_FULL_SIZE) return;
 
   it('a global npm install from a git URL fails with instructions for installing from a clone, and leaves no broken symlink', async (t) => {
     const checkout = cloneCheckout();

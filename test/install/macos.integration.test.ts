@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { Postgres } from '../support/programs/postgres.ts';
 import { missingPostgres } from '../support/programs/postgres-programs.ts';
-import { sized } from '../support/size.ts';
+import { IS_FULL_SIZE } from '../support/size.ts';
 import { SOURCE } from './checkout.ts';
 import { type Run, spawnRun } from './run.ts';
 import { allocate, assertConsoleLoads, stop } from './serving.ts';
@@ -46,7 +46,7 @@ async function outputOf(run: Run): Promise<string> {
 }
 
 describe('an imitated Mac', () => {
-  if (sized(true, false)) return;
+  if (!IS_FULL_SIZE) return;
 
   it('npm start serves on macOS, and locks its folder until it is killed', async (t) => {
     const { data, spawn, ippool } = imitateMac(t);

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import { cached } from '../support/programs/cache.ts';
 import { missingProgram } from '../support/programs/tools.ts';
-import { sized } from '../support/size.ts';
+import { IS_FULL_SIZE } from '../support/size.ts';
 import { SOURCE } from './checkout.ts';
 import { copyProgram } from './copy-program.ts';
 
@@ -16,7 +16,7 @@ const node24 = () => join(cached('nodejs-org-24'), 'package/bin/node');
 const skip = (process.getuid?.() !== 0 && 'needs root') || missingProgram(node24);
 
 describe("sudo in a user's clone", { skip }, () => {
-  if (sized(true, false)) return;
+  if (!IS_FULL_SIZE) return;
 
   let folder: string;
   beforeEach(() => {

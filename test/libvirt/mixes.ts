@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { sized } from '../support/size.ts';
+import { IS_FULL_SIZE } from '../support/size.ts';
 import { Site } from './site.ts';
 import { assertLifeCycle, EARLIER, type Earlier, folderOf, installHooks, missingUpgrade, switchTo } from './upgrade.ts';
 
@@ -30,7 +30,7 @@ export function describeMixes(release: Earlier): void {
     describe('after hv2 has gone back', () => {
       before(() => switchTo(site.hv2, { agent: release, hook: release }));
 
-      if (sized(false, true)) {
+      if (IS_FULL_SIZE) {
         it("a VM keeps its address through live migrations between two hosts when the service and one host's agent run an older version", () =>
           assertLifeCycle(site, 2));
       }

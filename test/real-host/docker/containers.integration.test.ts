@@ -5,7 +5,7 @@ import { after, before, beforeEach, describe, it } from 'node:test';
 import { pageText, shellBlocks, tableRows, unwrappedText } from '../../support/page.ts';
 import { KERNEL_FLAGS } from '../../support/programs/guest.ts';
 import { quoted } from '../../support/programs/machine.ts';
-import { sized } from '../../support/size.ts';
+import { IS_FULL_SIZE } from '../../support/size.ts';
 import { missingDockerHost } from './engine.ts';
 import { Site } from './site.ts';
 
@@ -252,7 +252,7 @@ describe('ippool under Docker', { skip: missingDockerHost() }, () => {
     assert.match(stderr, /permission denied for table allocation/);
   });
 
-  if (sized(true, false)) return;
+  if (!IS_FULL_SIZE) return;
 
   /** The images that the running containers of ippool use. */
   async function images(): Promise<string[]> {

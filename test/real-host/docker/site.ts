@@ -9,7 +9,7 @@ import type { Finished } from '../../support/cli.ts';
 import { LIMIT_MS } from '../../support/limit.ts';
 import { cached } from '../../support/programs/cache.ts';
 import { guestScript, vmlinux } from '../../support/programs/guest.ts';
-import { sized } from '../../support/size.ts';
+import { IS_FULL_SIZE } from '../../support/size.ts';
 import type { RealHost } from '../host.ts';
 import { makeDockerHost, startDocker } from './engine.ts';
 import { makeLeanManifests } from './manifests.ts';
@@ -63,7 +63,7 @@ export class Site {
       rm -rf ippool; mkdir ippool`);
     await this.checkOut('current');
     // At quick size, only test/container builds the image with all packages of the lock file.
-    if (sized(true, false)) await this.run('cp /srv/manifests/* .');
+    if (!IS_FULL_SIZE) await this.run('cp /srv/manifests/* .');
   }
 
   /** Puts a version's files into the clone. The user's own files in config/ stay. */
