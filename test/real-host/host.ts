@@ -13,16 +13,16 @@ import { cached } from '../support/programs/cache.ts';
 import { CHEAPER_STARTS } from '../support/programs/hypervisor.ts';
 import { missingMachine, quoted } from '../support/programs/machine.ts';
 import { missingProgram } from '../support/programs/tools.ts';
+import { sized } from '../support/size.ts';
 import { eventually } from '../support/until.ts';
 
 const ENVIRONMENT = ['HOME=/root', 'USER=root', 'LANG=C.UTF-8', 'PATH=/usr/local/bin:/usr/sbin:/usr/bin'];
 
-/**
- * Lines of shell that make a new host cheaper. systemd runs its generators at each reload of the units, where they take half of the
- * CPU time, and the tests need only the one for /etc/fstab.
- */
-const SAVINGS = `${CHEAPER_STARTS}
-  find /usr/lib/systemd/system-generators -type f ! -name systemd-fstab-generator -delete`;
+/** systemd's generators take half the CPU time of each reload of the units, and the tests need only the one for /etc/fstab. */
+const REMOVE_GENERATORS = 'find /usr/lib/systemd/system-generators -type f ! -name systemd-fstab-generator -delete';
+
+/** Lines of shell that make a new host cheaper. */
+const SAVINGS = sized(`${CHEAPER_STARTS}\n${REMOVE_GENERATORS}`, CHEAPER_STARTS);
 
 const LONGEST_PAUSE_MS = 3000;
 
