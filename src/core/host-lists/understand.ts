@@ -108,9 +108,14 @@ function networksOf(
   const named = all.filter(({ id, vrf }) => id === networkId && (id !== 'default' || vrf === (ownVrf ?? vrf)));
   if (named.length > 0) return named;
 
-  // A response of /ip/allocate has no network ID. If it is from the default VRF, its network may have been added again in another.
+  // A response of /ip/allocate has no network ID. If it is from the default VRF, its network may have moved to another. A network
+  // of another size in the default VRF counts as resized, unless the VM is recorded in one of the original size.
   const isShort = networkId === undefined && cidr !== undefined;
-  const mayHaveMoved = isShort && ownVrf === DEFAULT_VRF && !all.some(({ vrf }) => vrf === ownVrf);
+  const inOwnVrf = all.find(({ vrf }) => vrf === ownVrf);
+  const isRecordedAsSaved = () => all.some((network) => network.cidrText === cidr && isRecorded(network));
+  const hasLeft = () => !inOwnVrf || (inOwnVrf.cidrText !== cidr && isRecordedAsSaved());
+  const mayHaveMoved = isShort && ownVrf === DEFAULT_VRF && hasLeft();
+
   const vrf = mayHaveMoved ? request.vrf : (ownVrf ?? request.vrf);
   const candidates = all.filter((network) => network.vrf === (vrf ?? network.vrf));
   if (candidates.length === 0) return all.filter(isRecorded).slice(0, 1);

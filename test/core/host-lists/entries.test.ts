@@ -68,6 +68,23 @@ describe('what an entry brings back', () => {
     );
   });
 
+  it('the short response finds its VM in another VRF, although a larger network of the default VRF has the address', async (t) => {
+    const old = await start(t);
+    await old.admin.networks.add({ name: 'web', cidr: '10.8.0.0/29' });
+    const entry = await old.allocate('a', { network: 'web' });
+
+    const { admin, allocate, send, rows } = await start(t);
+    await admin.networks.add({ name: 'web', cidr: '10.8.0.0/29', vrf: 'red' });
+    await admin.networks.add({ name: 'wide', cidr: '10.8.0.0/24' });
+    assert.equal((await allocate('a', { network: 'web' })).ip, entry.ip);
+
+    await send([entry]);
+    assert.deepEqual(
+      (await rows()).map(({ vm_id, vrf }) => `${vm_id} ${vrf}`),
+      ['a red'],
+    );
+  });
+
   it('the network ID default does not outweigh another VRF', async (t) => {
     const { allocate, send } = await start(t);
     const { ip } = await allocate('other', { network: 'default' });
