@@ -2,23 +2,15 @@
 # Allocates an address when a VM starts, keeps it while the VM is stopped, and releases it when the VM is destroyed. Call it
 # from a lifecycle hook of your hypervisor, with an id that is never reused, such as the UUID of the VM:
 #
-#   vm-hook.sh start VM_ID [HOSTNAME]   prints IP, GATEWAY, PREFIX_LENGTH, and NETWORK as shell variables. The same
-#                                       VM always gets the same address. Exit 1: do not start the VM. If the network
-#                                       ties a MAC to the address, it also prints FIXED_MAC, which the NIC must have.
+#   vm-hook.sh start VM_ID [HOSTNAME]   prints IP, GATEWAY, PREFIX_LENGTH, NETWORK, and any FIXED_MAC that the NIC must have, for eval:
+#                                       settings=$(vm-hook.sh start "$uuid") || exit 1; eval "$settings"
 #   vm-hook.sh stop VM_ID [IP]          keeps the address, unless IPPOOL_RELEASE is stop
-#   vm-hook.sh destroy VM_ID [IP]       releases all addresses of the VM; succeeds if there are none. With the IP that
-#                                       `start` printed, a late call cannot release a different address of the VM.
-#   vm-hook.sh migrate-begin VM_ID      on the target of a live migration, before the VM starts there. From then on, the
-#                                       source cannot release the address, even if its `stop` or `destroy` arrives late.
+#   vm-hook.sh destroy VM_ID [IP]       releases the VM's addresses, if any. With its IP, a late call cannot release a newer one.
+#   vm-hook.sh migrate-begin VM_ID      on the target of a live migration, before the VM starts: the source can then release nothing
 #   vm-hook.sh migrate-end VM_ID        on the target, if the source does not call `stop` or `destroy`
 #
-#   settings=$(vm-hook.sh start "$uuid") || exit 1
-#   eval "$settings"
-#
-# libvirt: install this file as /etc/libvirt/hooks/qemu. The id is the UUID of the domain. Each of its interfaces gets an
-# address; the NIC is named after its MAC address, except for the first one, which has no name. libvirt never says that a VM
-# is destroyed, so there the default of IPPOOL_RELEASE is stop: the VM still gets the same addresses if it starts again
-# within the --sticky time of the network.
+# libvirt: install this file as /etc/libvirt/hooks/qemu. Each interface of a domain gets an address, under the domain's UUID.
+# libvirt never says that a VM is destroyed, so there the default of IPPOOL_RELEASE is stop.
 #
 # The hook saves each response until the VM's release or the host's reboot, and offers all of them to ippool before it allocates.
 # ippool takes back the addresses that it has lost, and answers with warnings about the others, and with the responses to delete.
@@ -28,15 +20,12 @@
 # IPPOOL_TOKEN    secret of a token, if ippool requires one; the role allocator suffices
 # IPPOOL_SECONDS  how long to retry while ippool restarts or its pool is exhausted; default 15
 # IPPOOL_RELEASE  when to release: destroy (default), stop, or never
-# IPPOOL_NETWORK  networks by id, name, or CIDR, separated by commas; default: default. The variables of a second
-#                 network are IP_2, GATEWAY_2, and so on: v4,v6 makes a dual-stack VM.
-# IPPOOL_NETWORK_2, IPPOOL_NETWORK_3 …  the same for the second and third interface of a libvirt domain; default:
-#                 IPPOOL_NETWORK. If it is empty, that interface gets no address.
+# IPPOOL_NETWORK  networks by id, name, or CIDR; default: default. With two, as in v4,v6, `start` also prints IP_2, GATEWAY_2, and so on.
+# IPPOOL_NETWORK_2, IPPOOL_NETWORK_3 …  the same for later interfaces of a libvirt domain; default IPPOOL_NETWORK; empty for none
 # IPPOOL_NIC      name of the NIC, if the VM has several
 # IPPOOL_MAC      MAC address of the NIC; auto derives one from the address, which `start` prints as MAC
 # IPPOOL_HOST     name of this hypervisor, default its host name. It must be unique.
-# IPPOOL_RUN_DIR  folder for the saved responses; default /run/ippool-vm-hook, or /dev/shm/ippool-vm-hook-UID if /run is
-#                 not writable
+# IPPOOL_RUN_DIR  folder for the saved responses; default /run/ippool-vm-hook if /run is writable, else /dev/shm/ippool-vm-hook-UID
 #
 # Requires curl 7.71 or later. Exit codes: 0 success, 1 ippool refused or is unreachable, 2 invalid usage.
 set -eu
@@ -145,7 +134,7 @@ after() {
   esac
 }
 
-# items NAME: prints the flat objects of an array in $answer, one on each line. The shell itself would be slow with a long answer.
+# items NAME: cuts an array of flat objects out of $answer, and prints one on each line. The shell would be slow with a long answer.
 items() {
   case $answer in *"\"$1\":[{"*) ;; *) return 0 ;; esac
   printf '%s\n' "$answer" | sed -e "s/.*\"$1\":\[//" -e 's/}],".*/}/' -e "s/},{\"/}\\$lf{\"/g"
@@ -200,7 +189,6 @@ hostname_of() {
 #   HOST@BOOT_ID/URL/VM_ID,NICS.json   a response, on one line. NICS is a checksum of the requested NICs and networks.
 #   HOST@BOOT_ID/VM_ID,PID.release     a marker that exists while that process releases the VM's addresses
 #   HOST@BOOT_ID/VM_ID,PID.offer       the body of that process's offer, which can be too long for an argument
-#
 # HOST and URL are percent-encoded. The URL keeps the addresses of one service from being offered to another.
 
 # open_folders VM_ID: sets $host_folder, $service_folder, and $key, the VM's part of a file name. If the hook cannot keep files,
@@ -233,7 +221,7 @@ open_folders() {
 # save_response NICS: also prints the offer's warnings, which depend on the file that the response replaces.
 save_response() {
   [ -n "$key" ] || return 0
-  checksum=$(printf %s "$1" | { cksum || md5sum; } 2>/dev/null) || return 0 # Debian's BusyBox has no cksum
+  checksum=$(printf %s "$1" | { cksum || md5sum; } 2>/dev/null) || true # Debian's BusyBox has no cksum
   file=$service_folder/$key,${checksum%%[!0-9a-f]*}.json
   print_warnings "$file"
   { printf '%s\n' "$body" >"$file.$$" && mv -f "$file.$$" "$file"; } 2>/dev/null && return 0
@@ -247,24 +235,30 @@ forget_responses() {
   rm -f "$host_folder"/*/"$key",*.json 2>/dev/null || true
 }
 
+# A complete response ends with ]}. sed leaves out a truncated one, and goes on if a release has just removed a file.
+print_offer() (
+  CDPATH='' cd "$service_folder" || exit
+  printf '{"host":"%s","allocations":[' "$(json "$host")"
+  sed -n 's/]}$/&,/p' ./*.json || true
+  printf 'null]}'
+)
+
 # Offers the saved responses to ippool. Fails only if another attempt may succeed: a refusal must not stop a start.
 offer_responses() {
   [ -n "$key" ] || return 0
   set -- "$service_folder"/*.json
   [ $# -gt 1 ] || [ -e "$1" ] || return 0
 
-  # A complete response ends with ]}. sed leaves out a truncated one, and goes on if a release has just removed a file.
   own_file=$host_folder/$key,$$.offer
-  (
-    CDPATH='' cd "$service_folder" || exit
-    printf '{"host":"%s","allocations":[' "$(json "$host")"
-    sed -n 's/]}$/&,/p' ./*.json || true
-    printf 'null]}'
-  ) 2>/dev/null >"$own_file" || { warn "cannot write $own_file, so lost addresses stay lost: make room in its folder" && return; }
+  if ! print_offer 2>/dev/null >"$own_file"; then
+    warn "cannot write $own_file, so lost addresses stay lost: make room in its folder"
+    return 0
+  fi
 
   # The offer gets 2 to 5 seconds, so that near the deadline one that hangs leaves time for the allocation.
   has_time_left || true
-  send $((left > 5 ? 5 : left < 2 ? 2 : left)) POST reconcile/offer "@$own_file"
+  [ "$left" -ge 2 ] || left=2
+  send $((left < 5 ? left : 5)) POST reconcile/offer "@$own_file"
   if [ "$status" = 200 ]; then
     answer=$body
     forget_ended
@@ -273,9 +267,9 @@ offer_responses() {
   [ "$status" = 500 ] || ! failed_temporarily # the same offer would get the same internal error
 }
 
-# Removes the responses that have ended. A file with another time is from a start that has come after the offer.
+# Removes up to 200 responses that have ended, so that a start stays quick. A file with another time is from a later start.
 forget_ended() {
-  items ended | while read -r item; do
+  items ended | sed -n 1,200p | while read -r item; do
     for file in "$service_folder/$(after vm_id "$item")",*.json; do
       if grep -qsF "\"allocated_at\":\"$(after allocated_at "$item")\"" "$file"; then rm -f "$file"; fi
     done
@@ -336,7 +330,10 @@ allocate() {
   shift 3
   [ $# -gt 0 ] || set -- "$mac"
 
-  nic=${IPPOOL_NIC:-} number=1 requests='' nics=''
+  nic=${IPPOOL_NIC:-}
+  number=1
+  requests=''
+  nics=''
   for address; do
     eval "networks=\${IPPOOL_NETWORK_$number-\${IPPOOL_NETWORK:-default}}"
     nics="$nics $nic=$networks"
@@ -360,7 +357,8 @@ allocate() {
 # offer_and_allocate BODY: a retry repeats the offer too, because ippool may have come back without its data.
 offer_and_allocate() {
   while :; do
-    is_offered=true allowed=5
+    is_offered=true
+    allowed=5
     if ! offer_responses; then
       if wait_to_retry; then continue; fi
       is_offered=false
@@ -378,7 +376,10 @@ offer_and_allocate() {
 
 # Prints the variables of each allocation in $body, all of them or nothing.
 variables() {
-  output='' suffix='' count=1 rest=$body
+  output=''
+  suffix=''
+  count=1
+  rest=$body
   while :; do
     case $rest in *'"network_id":'*) rest=${rest#*'"network_id":'} ;; *) break ;; esac
     one=${rest%%'"network_id":'*}

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { HISTORY_MS, Service } from '../faults/hook/service.ts';
 import { runCli } from '../support/cli.ts';
@@ -50,7 +50,7 @@ async function makeSite(t: TestContext, { network = {}, env = {}, shell = undefi
       .readdirSync(folder, { recursive: true, withFileTypes: true })
       .flatMap((entry) => (entry.isFile() ? entry.name.split(',')[0] : []))
       .sort();
-  return { service, attempt, hook, pool, files };
+  return { folder, service, attempt, hook, pool, files };
 }
 
 /** The backup has 10.0.1.2 for a VM that has stopped since, and `b` has got that address. */
@@ -91,7 +91,7 @@ describe('config/vm-hook.sh and the answer to its offer', { skip: missingTools({
     ];
     for (const { code, stdout, stderr } of refusals) {
       assert.deepEqual([code, stdout], [1, '']);
-      assert.match(stderr, /run ippool release \S+, .* run vm-hook\.sh destroy b 10\.0\.1\.2\n.* must not start/);
+      assert.match(stderr, /run ippool release \S+, .* run vm-hook\.sh destroy b 10\.0\.1\.2\. .*\n.* must not start/);
     }
     assert.deepEqual([site.service.events, site.files()], [before, ['b']]);
 
@@ -203,6 +203,54 @@ describe('config/vm-hook.sh and the answer to its offer', { skip: missingTools({
     assert.ok(advised, stderr);
     await service.client.allocations.release(advised);
     assert.equal(await hook('hv1 start web', 'hv2 start db'), ip);
+  });
+
+  it("the remedy for a response from a VM's former network leaves its current address protected", async (t) => {
+    const { service, attempt, hook, pool } = await makeSite(t);
+    await service.client.networks.add({ name: 'lab', cidr: '10.7.0.0/24' });
+    const former = ipIn((await attempt('hv1 start a', { IPPOOL_NETWORK: 'lab' })).stdout);
+    await hook('hv1 start a');
+    await service.restartWith([]);
+
+    const { stderr } = await attempt('hv1 start b');
+    assert.ok(stderr.endsWith(`destroy a ${former}. If a runs here, then repeat its start\n`), stderr);
+    await attempt(`hv1 destroy a ${former}`);
+    await hook('hv1 start a');
+
+    await service.restartWith([]);
+    await hook('hv1 start b');
+    assert.deepEqual((await pool()).sort(), ['10.0.1.2 a hv1', '10.0.1.3 b hv1']);
+  });
+
+  it('a start deletes at most 200 ended responses, and the next start goes on', async (t) => {
+    const { folder, service, hook, files } = await makeSite(t);
+    await hook('hv1 start a');
+    const saved = fs.readdirSync(folder, { recursive: true }).find((path) => path.endsWith('.json'));
+    for (let number = 0; number < 201; number++) {
+      const vm_id = `gone-${number}`;
+      const allocation = await service.client.allocations.create({ network: 'default', vm_id, host: 'hv1' });
+      fs.writeFileSync(join(folder, dirname(saved), `${vm_id},1.json`), `${JSON.stringify({ results: [{ allocation }] })}\n`);
+      service.pass(1000);
+      await service.client.allocations.release(allocation.id);
+    }
+
+    await hook('hv1 start a');
+    assert.equal(files().length, 2);
+    await hook('hv1 start a');
+    assert.deepEqual(files(), ['a']);
+  });
+
+  it('a start warns if it cannot write its offer', async (t) => {
+    const { folder, service, hook } = await makeSite(t);
+    const ip = await hook('hv1 start a');
+
+    // With a size limit of 0 and that signal ignored, each write to a file fails, as on a full disk.
+    const shell = join(folder, 'full-disk');
+    fs.writeFileSync(shell, '#!/bin/sh\ntrap "" XFSZ; ulimit -f 0; exec "$@"\n', { mode: 0o755 });
+    const surroundings = { folder, url: service.url, seconds: '100', env: { IPPOOL_HOST: 'hv1' }, shell };
+    const { code, stdout, stderr } = await runHook(surroundings, ['start', 'a']);
+    assert.deepEqual([code, ipIn(stdout)], [0, ip]);
+    assert.match(stderr, /^ippool: warning: cannot write .*\.offer/);
   });
 
   it('a start that ippool refuses after a loss says how to add the network again', async (t) => {

@@ -76,5 +76,7 @@ function messagesOf({ scope }: ReceivedList, { conflicts, not_restored }: ListFi
 function messageOf(vmId: string, ip: string, text: string): OfferMessage {
   const destroy = `vm-hook.sh destroy ${shellWord(vmId)} ${ip}`;
   const ifStale = `If ${vmId} no longer has ${ip} on this host, take the hook's user and variables, and run ${destroy}`;
-  return { vm_id: foldVm(vmId), ip, text: `${text}. ${ifStale}` };
+  // That also removes the files of the VM's other networks, which a start saves again.
+  const ifRunning = `If ${vmId} runs here, then repeat its start`;
+  return { vm_id: foldVm(vmId), ip, text: `${text}. ${ifStale}. ${ifRunning}` };
 }

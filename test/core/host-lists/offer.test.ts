@@ -78,7 +78,7 @@ describe('the answer to an offer', () => {
 
     const { messages } = await admin.offer({ host: 'hv1', allocations });
     assert.deepEqual(
-      messages.map(({ vm_id, owner, text }) => [vm_id, owner, text.split('run vm-hook.sh ')[1]]),
+      messages.map(({ vm_id, owner, text }) => [vm_id, owner, /run vm-hook\.sh (.*)\. If/.exec(text)[1]]),
       [
         [UUID.toLowerCase(), 'a{1}', `destroy ${UUID} 10.9.0.2`],
         ['a{1}', undefined, "destroy 'a{1}' 10.9.0.3"],
