@@ -92,6 +92,11 @@ describe('the plan of a run', () => {
     assert.equal(initials(plan(tasks, 2, 100)), 'cbade');
   });
 
+  it('the test runner starts the longest of the dear files first if they all fit by their costs', () => {
+    const essential = task('x.faults.test.ts', { ...busy(1400), isEssential: true });
+    assert.equal(initials(plan([...tasks, essential], 2, 2000)), 'xcbaed');
+  });
+
   it('the test runner counts an essential file against the budget, but never leaves it for the end', () => {
     const essential = task('x.faults.test.ts', { ...busy(500), isEssential: true });
     assert.equal(initials(plan([...tasks, essential], 2, 1000)), 'xcbade');

@@ -59,6 +59,7 @@ export function deal(tasks: readonly Task[], count: number, measure: keyof Cost)
  * so that the run does not end with one long file.
  *
  * If the budget may not suffice, the dearest batches wait until the end. It then stops a few of those instead of many cheap ones.
+ * The batches that exceed it even by their costs come last of all, the cheapest first.
  *
  * @param cpuBudget the seconds of the budget, times the cores
  */
@@ -73,15 +74,17 @@ export function plan(tasks: readonly Task[], processes: number, cpuBudget = Infi
   );
 
   const safe: Batch[] = [];
-  const postponed: Batch[] = [];
+  const doubtful: Batch[] = [];
+  const excess: Batch[] = [];
   let cpu = costOfBatch(essential.flat()).cpu;
   for (const batch of others.toSorted((a, b) => costOfBatch(a).cpu - costOfBatch(b).cpu)) {
     cpu += costOfBatch(batch).cpu;
     if (cpu <= SAFE_PART * cpuBudget) safe.push(batch);
-    else postponed.push(batch);
+    else if (cpu <= cpuBudget) doubtful.push(batch);
+    else excess.push(batch);
   }
 
-  return [...longestFirst(essential), ...longestFirst(safe), ...postponed];
+  return [...longestFirst(essential), ...longestFirst(safe), ...longestFirst(doubtful), ...excess];
 }
 
 function longestFirst(batches: readonly Batch[]): Batch[] {
