@@ -229,7 +229,10 @@ describe('config/vm-hook.sh and the answer to its offer', { skip: missingTools({
     for (let number = 0; number < 201; number++) {
       const vm_id = `gone-${number}`;
       const allocation = await service.client.allocations.create({ network: 'default', vm_id, host: 'hv1' });
-      fs.writeFileSync(join(folder, dirname(saved), `${vm_id},1.json`), `${JSON.stringify({ results: [{ allocation }] })}\n`);
+      fs.writeFileSync(
+        join(folder, dirname(saved), `${vm_id},1.json`),
+        `${JSON.stringify({ results: [{ allocation }] })}\n`,
+      );
       service.pass(1000);
       await service.client.allocations.release(allocation.id);
     }
