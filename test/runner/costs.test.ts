@@ -3,7 +3,11 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { limitOf, readCosts, saveCosts } from './costs.ts';
+import { costOf, limitOf, readCosts, saveCosts, totalOf } from './costs.ts';
+import { filesOf, TIERS } from './tiers.ts';
+
+/** With more, `.ci/run` cannot reach every file on two cores. */
+const MAX_CPU_MINUTES = 140;
 
 describe('the costs of the test files', () => {
   it("the test runner's table of recorded durations (costs.json) lists only test files that exist", () => {
@@ -11,6 +15,13 @@ describe('the costs of the test files', () => {
       .flatMap((costs) => Object.keys(costs))
       .filter((file) => !existsSync(file));
     assert.deepEqual(missing, [], `Rename or remove these in test/runner/costs.json: ${missing.join(' ')}`);
+  });
+
+  it(`all test files together cost at most ${MAX_CPU_MINUTES} CPU minutes at quick size`, () => {
+    const costs = readCosts().quick;
+    const files = TIERS.flatMap((tier) => filesOf(tier, 'quick', ['test']));
+    const minutes = totalOf(files.map((file) => costOf(costs, file))).cpu / 60;
+    assert.ok(minutes <= MAX_CPU_MINUTES, `They cost ${minutes.toFixed(1)}. See "CI" in test/README.md.`);
   });
 
   it('saving the durations of a quick test run leaves the recorded durations of other files and of full runs unchanged', (t) => {
