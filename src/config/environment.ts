@@ -31,14 +31,16 @@ export const NEEDLESS: Readonly<Record<string, string>> = {
 
 /**
  * Returns a warning for each variable that looks like a setting but has no effect. Otherwise a misspelled IPPOOL_EXCLUDE would be ignored
- * silently, and its addresses allocated. There is no warning for the variables of the command line, for those of the hook (IPPOOL_URL,
- * IPPOOL_SECONDS), or for those that Kubernetes adds (IPPOOL_SERVICE_…, IPPOOL_PORT_…).
+ * silently, and its addresses allocated. There is no warning for the variables of the command line, for those that a shell
+ * exports for the scripts (IPPOOL_URL, IPPOOL_HYPERVISOR), or for those that Kubernetes adds (IPPOOL_SERVICE_…, IPPOOL_PORT_…).
  */
 export function withoutEffect(env: NodeJS.ProcessEnv, settings: readonly { readonly name: string }[]): string[] {
   const known = new Set([
     'CONFIG',
     'URL',
     'SECONDS',
+    'HYPERVISOR',
+    'VM_NETWORK',
     'SERVER',
     'CACERT',
     'CERT',

@@ -17,6 +17,10 @@ describe('the environment of the service', () => {
     assert.throws(() => read({ IPPOOL_PORT: 'http://10.96.0.5' }), { code: 'usage' });
   });
 
+  it("the scripts' IPPOOL_HYPERVISOR and IPPOOL_VM_NETWORK change no setting, and cause no warning", () => {
+    assert.deepEqual(read({ IPPOOL_HYPERVISOR: 'hv1', IPPOOL_VM_NETWORK: 'lab' }), read({}));
+  });
+
   it('RUST_LOG=debug turns on request logging, for compatibility with the Rust implementation of ippool', () => {
     const table: readonly (readonly [string, boolean])[] = [
       ['debug', true],
