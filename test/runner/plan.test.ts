@@ -101,6 +101,14 @@ describe('the plan of a run', () => {
     const essential = task('x.faults.test.ts', { ...busy(500), isEssential: true });
     assert.equal(initials(plan([...tasks, essential], 2, 1000)), 'xcbade');
   });
+
+  it('the test runner does not end with VM and cluster tests alone, which would leave the cores partly idle', () => {
+    const heavy = tasks.map(
+      (light) => ({ ...light, file: `${light.file[0]!.toUpperCase()}.faults.test.ts`, kind: 'guest' }) as const,
+    );
+    assert.equal(initials(plan([...tasks, ...heavy], 2)), 'EDCBAedcba');
+    assert.equal(initials(plan([...tasks, ...heavy], 2, 1200)), 'DCBAEdcbae');
+  });
 });
 
 describe('the schedule', () => {

@@ -55,11 +55,8 @@ export function deal(tasks: readonly Task[], count: number, measure: keyof Cost)
 }
 
 /**
- * The batches in the order in which they should start: the essential ones before the others, and each group with its longest first,
- * so that the run does not end with one long file.
- *
- * If the budget may not suffice, the dearest batches wait until the end. It then stops a few of those instead of many cheap ones.
- * The batches that exceed it even by their costs come last of all, the cheapest first.
+ * The batches in the order in which they should start: the essential ones, the heavy ones, and then the light ones. Only a few heavy
+ * batches may run at once, so a run that ended with them would leave the cores partly idle. The light ones pass them meanwhile.
  *
  * @param cpuBudget the seconds of the budget, times the cores
  */
@@ -72,19 +69,42 @@ export function plan(tasks: readonly Task[], processes: number, cpuBudget = Infi
     tasks.filter(({ isEssential }) => !isEssential),
     processes,
   );
+  const heavy = others.filter((batch) => batch.some(isHeavy));
+  const light = others.filter((batch) => !batch.some(isHeavy));
 
+  const essentialCpu = cpuOf(essential);
+  const safePart = (SAFE_PART * cpuBudget - essentialCpu) / cpuOf(others);
+  const fittingPart = (cpuBudget - essentialCpu) / cpuOf(others);
+  const ordered = [heavy, light].flatMap((batches) => dearestLast(batches, safePart, fittingPart));
+  return [...longestFirst(essential), ...ordered];
+}
+
+/**
+ * The longest batches start first, so that the run does not end with one long file. But if the budget may not suffice, the dearest
+ * wait until the end, and it stops a few of those instead of many cheap ones. Those that exceed it even by their costs come last of
+ * all, the cheapest first.
+ *
+ * @param safePart the part of the batches' CPU time for which the budget surely suffices
+ * @param fittingPart the part for which it suffices if the costs are right
+ */
+function dearestLast(batches: readonly Batch[], safePart: number, fittingPart: number): Batch[] {
   const safe: Batch[] = [];
   const doubtful: Batch[] = [];
   const excess: Batch[] = [];
-  let cpu = costOfBatch(essential.flat()).cpu;
-  for (const batch of others.toSorted((a, b) => costOfBatch(a).cpu - costOfBatch(b).cpu)) {
+  const total = cpuOf(batches);
+  let cpu = 0;
+  for (const batch of batches.toSorted((a, b) => costOfBatch(a).cpu - costOfBatch(b).cpu)) {
     cpu += costOfBatch(batch).cpu;
-    if (cpu <= SAFE_PART * cpuBudget) safe.push(batch);
-    else if (cpu <= cpuBudget) doubtful.push(batch);
+    if (cpu <= safePart * total) safe.push(batch);
+    else if (cpu <= fittingPart * total) doubtful.push(batch);
     else excess.push(batch);
   }
 
-  return [...longestFirst(essential), ...longestFirst(safe), ...longestFirst(doubtful), ...excess];
+  return [...longestFirst(safe), ...longestFirst(doubtful), ...excess];
+}
+
+function cpuOf(batches: readonly Batch[]): number {
+  return costOfBatch(batches.flat()).cpu;
 }
 
 function longestFirst(batches: readonly Batch[]): Batch[] {
