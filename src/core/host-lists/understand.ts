@@ -108,13 +108,9 @@ function networksOf(
   const named = all.filter(({ id, vrf }) => id === networkId && (id !== 'default' || vrf === (ownVrf ?? vrf)));
   if (named.length > 0) return named;
 
-  // A response of /ip/allocate has no network ID. If it is from the default VRF, its network may have moved to another. A network
-  // of another size in the default VRF counts as resized, unless the VM is recorded in one of the original size.
+  // A response of /ip/allocate has no network ID. If it is from the default VRF, its network may have moved to another.
   const isShort = networkId === undefined && cidr !== undefined;
-  const inOwnVrf = all.find(({ vrf }) => vrf === ownVrf);
-  const isRecordedAsSaved = () => all.some((network) => network.cidrText === cidr && isRecorded(network));
-  const hasLeft = () => !inOwnVrf || (inOwnVrf.cidrText !== cidr && isRecordedAsSaved());
-  const mayHaveMoved = isShort && ownVrf === DEFAULT_VRF && hasLeft();
+  const mayHaveMoved = isShort && ownVrf === DEFAULT_VRF && hasLeftDefaultVrf(all, cidr, isRecorded);
 
   const vrf = mayHaveMoved ? request.vrf : (ownVrf ?? request.vrf);
   const candidates = all.filter((network) => network.vrf === (vrf ?? network.vrf));
@@ -125,6 +121,17 @@ function networksOf(
   if (meant) return [meant];
   const withCidr = candidates.filter(({ cidrText }) => cidrText === cidr);
   return withCidr.length > 0 ? withCidr : candidates;
+}
+
+/** A network of another size in the default VRF counts as the same one, resized, unless the VM is recorded in one of the original size. */
+function hasLeftDefaultVrf(
+  containing: readonly Network[],
+  cidr: string,
+  isRecorded: (network: Network) => boolean,
+): boolean {
+  const inDefault = containing.find(({ vrf }) => vrf === DEFAULT_VRF);
+  if (!inDefault) return true;
+  return inDefault.cidrText !== cidr && containing.some((network) => network.cidrText === cidr && isRecorded(network));
 }
 
 /** Looks up the VMs of a complete list. It also adds to the list's `ids` the VMs that the list names by their host names. */

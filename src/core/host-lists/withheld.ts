@@ -31,8 +31,7 @@ export function avoidingListed(strangers: Strangers, memory: ListMemory): Strang
     const fact = withheld()
       .get(id)
       ?.get(origin + offset);
-    const restsOnCooldown = fact?.source.kind === 'offer' && fact.withheldFor === fact.key;
-    return restsOnCooldown && !cooldown.at(offset) ? undefined : fact?.vm_id;
+    return fact && restsOnCooldown(fact) && !cooldown.at(offset) ? undefined : fact?.vm_id;
   };
   const offsetsIn = (network: Network) => {
     const {
@@ -70,6 +69,11 @@ export function avoidingListed(strangers: Strangers, memory: ListMemory): Strang
     ...(strangers.configured && { configured: strangers.configured }),
     listedFor,
   };
+}
+
+/** A list names its own key for a guest that is recorded for another host. An offer moves nothing, and does so only for a cool-down. */
+function restsOnCooldown({ source, key, withheldFor }: ListFact): boolean {
+  return source.kind === 'offer' && withheldFor === key;
 }
 
 function indexOf(facts: readonly ListFact[]): WithheldIndex {
