@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { cached } from '../support/programs/cache.ts';
+import { versionsSince } from '../support/programs/releases.ts';
 import { missingProgram } from '../support/programs/tools.ts';
 import { oldestAndNewest } from '../support/size.ts';
 import { brokenLinks } from './checks.ts';
@@ -9,7 +10,6 @@ import { domainOf, macOf, refusal, Site, uuidOf } from './site.ts';
 import { EARLIER, missingUpgrade, switchTo } from './upgrade.ts';
 
 const IP = '10.50.0.100';
-const RELEASES = ['0.8.0', '0.7.0', '0.6.0', '0.5.0', '0.4.0', '0.3.0', '0.2.0'] as const;
 const skip = missingUpgrade() || missingProgram(() => cached('resource-agents'));
 
 function virtualDomain(action: 'start' | 'stop' | 'monitor'): string {
@@ -43,7 +43,7 @@ describe('a VM of a fenced group', { skip }, () => {
     await site.hv2.run('virsh autostart --disable vm1');
   });
 
-  for (const release of oldestAndNewest(RELEASES)) {
+  for (const release of oldestAndNewest(versionsSince('0.2.0').reverse())) {
     it(`a running VM under a cluster manager cannot be started a second time on another host, even if its own host runs agent version ${EARLIER[release]}`, async () => {
       await switchTo(site.hv1, { agent: release, hook: 'new' });
       assert.match(await refusal(site.hv2, virtualDomain('start')), /host hv1, where it is still running/);

@@ -10,7 +10,14 @@ export const RELEASES = {
   '0.8.0': 'c472916e',
 };
 
-/** The commits of a release and of all later ones, oldest first. */
-export function commitsSince(version: keyof typeof RELEASES): string[] {
-  return Object.values(RELEASES).slice(Object.keys(RELEASES).indexOf(version));
+type Version = keyof typeof RELEASES;
+
+/** A release and all later ones, oldest first. */
+export function versionsSince(version: Version): Version[] {
+  const versions = Object.keys(RELEASES) as Version[];
+  return versions.slice(versions.indexOf(version));
+}
+
+export function commitsSince(version: Version): string[] {
+  return versionsSince(version).map((since) => RELEASES[since]);
 }
