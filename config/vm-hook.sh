@@ -15,17 +15,17 @@
 # The hook saves each response until the VM's release or the host's reboot, and offers all of them to ippool before it allocates.
 # ippool takes back the addresses that it has lost, and answers with warnings about the others, and with the responses to delete.
 #
-# IPPOOL_URL      URL of ippool, default http://127.0.0.1:8080
-# IPPOOL_CACERT   PEM file with the authority of an https URL; default: those of the system
-# IPPOOL_TOKEN    secret of a token, if ippool requires one; the role allocator suffices
-# IPPOOL_SECONDS  how long to retry while ippool restarts or its pool is exhausted; default 15
-# IPPOOL_RELEASE  when to release: destroy (default), stop, or never
-# IPPOOL_NETWORK  networks by id, name, or CIDR; default: default. With two, as in v4,v6, `start` also prints IP_2, GATEWAY_2, and so on.
-# IPPOOL_NETWORK_2, IPPOOL_NETWORK_3 …  the same for later interfaces of a libvirt domain; default IPPOOL_NETWORK; empty for none
-# IPPOOL_NIC      name of the NIC, if the VM has several
-# IPPOOL_MAC      MAC address of the NIC; auto derives one from the address, which `start` prints as MAC
-# IPPOOL_HOST     name of this hypervisor, default its host name. It must be unique.
-# IPPOOL_RUN_DIR  folder for the saved responses; default /run/ippool-vm-hook if /run is writable, else /dev/shm/ippool-vm-hook-UID
+# IPPOOL_URL         URL of ippool, default http://127.0.0.1:8080
+# IPPOOL_CACERT      PEM file with the authority of an https URL; default: those of the system
+# IPPOOL_TOKEN       secret of a token, if ippool requires one; the role allocator suffices
+# IPPOOL_SECONDS     how long to retry while ippool restarts or its pool is exhausted; default 15
+# IPPOOL_RELEASE     when to release: destroy (default), stop, or never
+# IPPOOL_VM_NETWORK  networks by id, name, or CIDR; default: default. With two, as in v4,v6, `start` also prints IP_2, GATEWAY_2, and so on.
+# IPPOOL_NETWORK_2, IPPOOL_NETWORK_3 …  the same for later interfaces of a libvirt domain; default IPPOOL_VM_NETWORK; empty for none
+# IPPOOL_NIC         name of the NIC, if the VM has several
+# IPPOOL_MAC         MAC address of the NIC; auto derives one from the address, which `start` prints as MAC
+# IPPOOL_HYPERVISOR  name of this hypervisor, default its host name. It must be unique.
+# IPPOOL_RUN_DIR     folder for the saved responses; default /run/ippool-vm-hook if /run is writable, else /dev/shm/ippool-vm-hook-UID
 #
 # Requires curl 7.71 or later. Exit codes: 0 success, 1 ippool refused or is unreachable, 2 invalid usage.
 set -eu
@@ -33,7 +33,8 @@ export LC_ALL=C
 
 url=${IPPOOL_URL:-http://127.0.0.1:8080}
 seconds=${IPPOOL_SECONDS:-15}
-host=${IPPOOL_HOST:-$(uname -n)}
+# IPPOOL_HOST and IPPOOL_NETWORK are older names, which the server reads with other meanings.
+host=${IPPOOL_HYPERVISOR:-${IPPOOL_HOST:-$(uname -n)}}
 mac=${IPPOOL_MAC:-}
 release_on=${IPPOOL_RELEASE:-destroy}
 answer='' # the body of the response to the offer
@@ -63,8 +64,8 @@ check_defaults() {
     warn "this script ignores IPPOOL_SERVER, and uses $url: set IPPOOL_URL to choose the service"
   fi
   case ${url#*://}/ in 127.* | localhost[:/]* | '[::1]'*) return ;; esac
-  case ${IPPOOL_HOST:-}:$host in
-    :localhost | :localhost.*) warn "hosts that share the name $host can release each other's addresses: set IPPOOL_HOST to a unique name" ;;
+  case ${IPPOOL_HYPERVISOR:-}${IPPOOL_HOST:-}:$host in
+    :localhost | :localhost.*) warn "hosts that share the name $host can release each other's addresses: set IPPOOL_HYPERVISOR to a unique name" ;;
   esac
 }
 
@@ -319,7 +320,8 @@ wait_for_releases() {
 # true, false, or empty.
 allocate() {
   printable VM_ID "$1"
-  printable IPPOOL_HOST "$host"
+  [ -n "${IPPOOL_HYPERVISOR:-}" ] || printable IPPOOL_HOST "${IPPOOL_HOST:-}"
+  printable IPPOOL_HYPERVISOR "$host"
   printable IPPOOL_NIC "${IPPOOL_NIC:-}"
   printable IPPOOL_MAC "$mac"
   open_folders "$1"
@@ -335,7 +337,7 @@ allocate() {
   requests=''
   nics=''
   for address; do
-    eval "networks=\${IPPOOL_NETWORK_$number-\${IPPOOL_NETWORK:-default}}"
+    eval "networks=\${IPPOOL_NETWORK_$number-\${IPPOOL_VM_NETWORK:-\${IPPOOL_NETWORK:-default}}}"
     nics="$nics $nic=$networks"
     interface="${nic:+,\"nic\":\"$(json "$nic")\"}${address:+,\"mac\":\"$(json "$address")\"}"
     while [ -n "$networks" ]; do
@@ -428,7 +430,7 @@ release() {
     404:allocation_not_found) ;; # already released, or never allocated
     409:address_mismatch) warn "$reason. If the VM has not started again, release its current address with a call without an IP." ;;
     409:host_mismatch)
-      warn "$reason. That is normal after a migration. If both names mean this host, set IPPOOL_HOST to $(after host "$body") and repeat this call."
+      warn "$reason. That is normal after a migration. If both names mean this host, set IPPOOL_HYPERVISOR to $(after host "$body") and repeat this call."
       ;;
     *) refused ;;
   esac

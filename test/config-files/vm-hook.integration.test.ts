@@ -127,6 +127,23 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
     assert.deepEqual(await list(), []);
   });
 
+  it('vm-hook.sh prefers IPPOOL_HYPERVISOR and IPPOOL_VM_NETWORK to the variables that the server reads too', async () => {
+    const forServer = { IPPOOL_HOST: 'not a name', IPPOOL_NETWORK: '192.0.2.0/24' };
+    const env = { ...forServer, IPPOOL_HYPERVISOR: 'hv1', IPPOOL_VM_NETWORK: 'six' };
+    const { stdout, stderr } = await hookWith(env, 'start', 'vm-new');
+    assert.equal(stderr, '');
+    assert.match(ipIn(stdout), /^fd00:9::/);
+
+    assert.match((await hookWith({ IPPOOL_HOST: 'hv2' }, 'destroy', 'vm-new')).stderr, /IPPOOL_HYPERVISOR to hv1 /);
+    assert.deepEqual(await hookWith(env, 'destroy', 'vm-new'), { code: 0, stdout: '', stderr: '' });
+  });
+
+  it('vm-hook.sh names the variable that has an invalid name of the hypervisor', async () => {
+    assert.match((await hookWith({ IPPOOL_HOST: 'a b' }, 'start', 'a')).stderr, /^ippool: IPPOOL_HOST is invalid/);
+    const both = { IPPOOL_HOST: 'c d', IPPOOL_HYPERVISOR: 'a b' };
+    assert.match((await hookWith(both, 'start', 'a')).stderr, /^ippool: IPPOOL_HYPERVISOR is invalid: "a b"/);
+  });
+
   it('a migrated VM keeps its address when the source host runs "vm-hook.sh destroy" after the migration', async () => {
     const a = { IPPOOL_HOST: 'a' };
     const b = { IPPOOL_HOST: 'b' };
@@ -150,7 +167,7 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
       assert.deepEqual([code, stdout], [0, '']);
       assert.match(
         stderr,
-        /^ippool: warning: Nothing was released: .* not on hv1\.example\.test\. .*IPPOOL_HOST to hv1 /,
+        /^ippool: warning: Nothing was released: .* not on hv1\.example\.test\. .*IPPOOL_HYPERVISOR to hv1 /,
       );
     }
     const late = await hookWith({ IPPOOL_HOST: 'hv1' }, 'destroy', 'vm-h', '10.9.8.1');

@@ -508,7 +508,7 @@ describe('config/vm-run.sh', { skip }, () => {
       );
       assert.match(
         await warningsWith(`IPPOOL_URL=${REMOTE}`),
-        /^ippool: warning: .*localhost\.localdomain.*set IPPOOL_HOST.*\n$/,
+        /^ippool: warning: .*localhost\.localdomain.*set IPPOOL_(HOST|HYPERVISOR).*\n$/,
       );
       assert.equal(await warningsWith(`IPPOOL_SERVER=${REMOTE} IPPOOL_URL=${REMOTE} IPPOOL_HOST=h1`), '');
     });
