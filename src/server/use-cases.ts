@@ -211,7 +211,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
   const { pool, tokens, store, reducers, feed, position, clock, random, applier, log } = options;
   const { installation = new InstallationState(), plans = new PlanTable(), hosts = new HostTable() } = options;
   const { observed = new Observed(), records = new DriftRecords() } = options;
-  const { proposalTable: table = new ProposalTable(), providerAccess: access = {}, hasSignIn = true } = options;
+  const { proposalTable = new ProposalTable(), providerAccess = {}, hasSignIn = true } = options;
   const { localDhcp, siteDns, warn, heapShare, onCommit, timeoutMs, atOnce, keepDeletedMs, defaultGateway } = options;
   const { thresholds = THRESHOLDS, schedules } = options;
 
@@ -234,20 +234,27 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     realms: new Realms(tenants),
   };
 
-  // Every decision passes these checks, so they are created before the transactions.
-  const holding = { ...state, hosts, localDhcp };
-  const agents = new AgentGuard(holding);
-  const growth = new GrowthGuard(holding);
-  const guard = new RealizationGuard(state, { table, observed, records });
+  // Every decision passes the policies, so they are created before the transactions.
+  const stateWithHosts = { ...state, hosts, localDhcp };
+  const agents = new AgentGuard(stateWithHosts);
+  const growth = new GrowthGuard(stateWithHosts);
+  const realizationGuard = new RealizationGuard(state, { table: proposalTable, observed, records });
   const mirror = new RenumberingMirror(pool, visibility, renumberings);
   const finder = new VmFinder(state, renumberings);
   const guestWarnings = new GuestWarnings({ ...state, hosts, finder, growth, siteDns });
-  const checks = new Policies(holding, { mirror, guard, agents, growth, guestWarnings, heapShare });
+  const policies = new Policies(stateWithHosts, {
+    mirror,
+    guard: realizationGuard,
+    agents,
+    growth,
+    guestWarnings,
+    heapShare,
+  });
 
   const batch = Math.min(thresholds.batch, atOnce ?? Infinity);
   const gate = new Gate({ store, reducers, applier, log });
   const transactions = new Transactions(state, {
-    checks,
+    checks: policies,
     gate,
     thresholds: { largeCommit: thresholds.largeCommit, batch },
     onCommit,
@@ -258,11 +265,11 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
   const now = () => transactions.now();
 
   const ownerChanges = new OwnerChanges(feed, observed);
-  const seeing = sightingUseCases({ pool, changes, now, hosts, observed, records, ownerChanges });
-  const { sightings } = seeing;
+  const sightingCases = sightingUseCases({ pool, changes, now, hosts, observed, records, ownerChanges });
+  const { sightings } = sightingCases;
   const { heapLimit = 2 ** 30 } = options;
   const listMemory = new ListMemory(now, heapLimit);
-  const strangers = avoidingListed(avoidingStatic(avoidingDisputes(seeing.strangers, hosts), hosts), listMemory);
+  const strangers = avoidingListed(avoidingStatic(avoidingDisputes(sightingCases.strangers, hosts), hosts), listMemory);
   const rooms = new Rooms({
     transactions,
     quotas: state.quotas,
@@ -273,7 +280,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     ...state,
     transactions,
     changes,
-    checks,
+    checks: policies,
     strangers,
     rooms,
     now,
@@ -287,7 +294,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
   const allocations = new Allocations(core, forwarding);
   const { counters } = allocations;
   const listing = new AllocationListing(core, forwarding);
-  const destructions = new DestructionApprovals(core, table);
+  const destructions = new DestructionApprovals(core, proposalTable);
   const hostLists = new HostLists(core, {
     memory: listMemory,
     agents: hosts,
@@ -305,26 +312,26 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
   const reports = new Reports(core);
   const verification = new Verification(core, options.replicas);
 
-  const { cases: cloud, occupancy } = cloudUseCases(core, {
+  const { cases: cloudCases, occupancy } = cloudUseCases(core, {
     observed,
     records,
-    table,
+    table: proposalTable,
     renumberings,
     sightings,
-    guard,
+    guard: realizationGuard,
     destructions,
     hostLists,
     counters,
-    access,
+    access: providerAccess,
     hasSignIn,
   });
-  const realized = table.realizations.all;
+  const realized = proposalTable.realizations.all;
   const healthChecks = new Checks(core, { occupancy, realized, hosts, settings: options.checks });
 
-  const vms = vmUseCases({ ...core, hosts, finder, agents, forwarding, listing, counters });
-  const { vmChanges, vmDirectory } = vms;
+  const vmCases = vmUseCases({ ...core, hosts, finder, agents, forwarding, listing, counters });
+  const { vmChanges, vmDirectory } = vmCases;
   const { lastHostOf } = sightings;
-  const serving = hostUseCases({
+  const hostCases = hostUseCases({
     ...core,
     hosts,
     renumberings,
@@ -349,10 +356,10 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
   };
 
   return {
-    ...cloud,
-    ...seeing,
-    ...vms,
-    ...serving,
+    ...cloudCases,
+    ...sightingCases,
+    ...vmCases,
+    ...hostCases,
     allocations,
     dryAllocations: new Allocations(core, forwarding, withoutCommit(transactions)),
     bulk: new Bulk(core, { allocations, forwarding, atOnce, batch: thresholds.batch }),
@@ -370,9 +377,9 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
       renumberings,
       finder,
       vmDirectory,
-      statuses: serving.hosts,
+      statuses: hostCases.hosts,
       hostLists,
-      drifts: cloud.drifts,
+      drifts: cloudCases.drifts,
       switches: options.checks?.switches,
       sightings,
       observed,
@@ -384,12 +391,12 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     deleted,
     deletions: new NetworkDeletions({ networks, containers, deleted, destructions }),
     carving: new Carving(core, planning),
-    plans: new Plans(planning, cloud.realizations),
+    plans: new Plans(planning, cloudCases.realizations),
     renumberings: new Renumberings(planning),
     renumberingJob: new RenumberingJob(planning),
     reshaping: new Reshaping(planning),
     search: new SearchService(core),
-    addressList: new AddressLister(core, seeing.deviceDirectory),
+    addressList: new AddressLister(core, sightingCases.deviceDirectory),
     history: new HistoryService(core, listing),
     events,
     webhooks: new Webhooks(core, events),

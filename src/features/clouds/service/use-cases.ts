@@ -41,20 +41,26 @@ export function cloudUseCases(core: Core, parts: Parts): { cases: CloudUseCases 
   const { observed, records, table, renumberings, guard, destructions, hasSignIn } = parts;
   const connections = new ProviderConnections(parts.access, core.now, core.random);
   const cloud = { ...core, observed, records, table, connections };
-  const discovering = discoveryUseCases(cloud, parts.hostLists, parts.counters);
+  const discoveryCases = discoveryUseCases(cloud, parts.hostLists, parts.counters);
 
   const desired = new DesiredPool(core.pool);
   const input = { observed, records, desired, realizations: table.realizations, wire: parts.sightings };
   const drift = { ...cloud, desired, destructions, reports: new DriftReports(core, input) };
-  const drifting = driftUseCases(drift);
+  const driftCases = driftUseCases(drift);
 
-  const findWait = (proposal: Proposal): string | undefined => executing.executor.findWait(proposal);
-  const proposing = proposalUseCases({ ...cloud, hasSignIn, findWait });
-  const { proposals, reviews } = proposing;
-  const realizing = realizationUseCases({ ...drift, renumberings, proposals, guard }, drifting.drifts);
-  const executing = executionUseCases({ ...cloud, proposals, reviews, syncs: discovering.syncs, veto: realizing.veto });
+  const findWait = (proposal: Proposal): string | undefined => executionCases.executor.findWait(proposal);
+  const proposalCases = proposalUseCases({ ...cloud, hasSignIn, findWait });
+  const { proposals, reviews } = proposalCases;
+  const realizationCases = realizationUseCases({ ...drift, renumberings, proposals, guard }, driftCases.drifts);
+  const executionCases = executionUseCases({
+    ...cloud,
+    proposals,
+    reviews,
+    syncs: discoveryCases.syncs,
+    veto: realizationCases.veto,
+  });
   return {
-    cases: { connections, ...discovering, ...drifting, ...proposing, ...realizing, ...executing },
+    cases: { connections, ...discoveryCases, ...driftCases, ...proposalCases, ...realizationCases, ...executionCases },
     occupancy: new OccupiedBlocks(input),
   };
 }
