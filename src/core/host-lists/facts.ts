@@ -114,7 +114,7 @@ export function isRepeatedFact({ since, source }: ListFact): boolean {
  * Whether two facts that say `runs` show two guests. Each host must have said so again after both had begun, because a guest that has just
  * moved is still in the last list of its former host.
  */
-export function areTwinFacts(a: ListFact, b: ListFact): boolean {
+export function showTwoGuests(a: ListFact, b: ListFact): boolean {
   return a.source.host !== b.source.host && Math.max(a.since, b.since) < Math.min(a.source.number, b.source.number);
 }
 

@@ -6,13 +6,13 @@ import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts
 import { isOnHost } from '../pool/decide/host.ts';
 import { releaseAdvice, retryAdvice } from './advice.ts';
 import {
-  areTwinFacts,
   isRoutineFact,
   limitsKeyOf,
   type ListFact,
   ownerAt,
   recordedPlaceOf,
   recordFor,
+  showTwoGuests,
 } from './facts.ts';
 import type { ListContext, ReceivedList } from './list.ts';
 
@@ -122,7 +122,9 @@ export function alarmOf(context: ListContext, scope: Scope, fact: ListFact): Lis
   const allocation = record ?? ownerAt(network, ip);
   if (network && allocation) {
     const located = { network, allocation };
-    const conflict = record ? twinOf(context, scope, fact, located) : problem && rivalOf(context, scope, fact, located);
+    const conflict = record
+      ? secondGuestOf(context, scope, fact, located)
+      : problem && rivalOf(context, scope, fact, located);
     if (conflict) return { vm_id, ip, vrf, ...conflict };
   }
 
@@ -166,7 +168,7 @@ function rivalOf({ core, memory }: ListContext, scope: Scope, fact: ListFact, lo
 }
 
 /** Describes a guest that runs on two hosts. The two sides of a reported migration may both run it. */
-function twinOf(
+function secondGuestOf(
   { memory }: ListContext,
   scope: Scope,
   fact: ListFact,
@@ -176,13 +178,13 @@ function twinOf(
   const { vm_id, ip, source } = fact;
   if (attributes.floating || source.kind !== 'list') return undefined;
 
-  const twin = memory.runsOf(located).find((other) => {
+  const second = memory.runsOf(located).find((other) => {
     const isMigration = isOnHost(attributes, other.source.host) && isOnHost(attributes, source.host);
-    return !isMigration && areTwinFacts(fact, other);
+    return !isMigration && showTwoGuests(fact, other);
   });
-  if (!twin) return undefined;
+  if (!second) return undefined;
 
-  const { host } = twin.source;
+  const { host } = second.source;
   const isNamed = scope.host === undefined;
   const hosts = isNamed ? [source.host, host].sort() : [source.host, 'another host'];
   return {

@@ -5,7 +5,7 @@ import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts
 import { isOnHost } from '../pool/decide/host.ts';
 import { decideUpdate } from '../pool/decide/update.ts';
 import { otherHostProblem } from './advice.ts';
-import { areTwinFacts, factKeyOf, isRepeatedFact, recordFor } from './facts.ts';
+import { factKeyOf, isRepeatedFact, recordFor, showTwoGuests } from './facts.ts';
 import { changeInBatches, type ReceivedList } from './list.ts';
 import { isReleasedByAgent } from './other-programs.ts';
 
@@ -57,8 +57,8 @@ async function findMovable(list: ReceivedList): Promise<LocatedAllocation[]> {
 
     const located = { network, allocation };
     // A move would end the alarm about a second guest that only a refused list runs.
-    const hasTwin = memory.runsOf(located).some((other) => areTwinFacts(fact, other));
-    if (!hasTwin && mayMove(list, located)) {
+    const hasSecondGuest = memory.runsOf(located).some((other) => showTwoGuests(fact, other));
+    if (!hasSecondGuest && mayMove(list, located)) {
       movable.push(located);
       continue;
     }

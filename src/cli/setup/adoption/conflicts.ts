@@ -31,8 +31,8 @@ export function adoptedVmIdOf({ vm }: NicFinding, all: readonly NicFinding[]): s
 
 function amongVms(found: Found, all: readonly Found[]): string | undefined {
   const { vm, mac, ip, recorded } = found;
-  const twin = all.find((each) => each.vm !== vm && each.mac === mac);
-  if (twin) return `${twin.vm.name} has the same MAC`;
+  const withSameMac = all.find((each) => each.vm !== vm && each.mac === mac);
+  if (withSameMac) return `${withSameMac.vm.name} has the same MAC`;
   const rival = all.find((each) => each.ip === ip && each.mac !== mac);
   if (rival) return `${rival.vm.name} has the same address`;
   const owner = adoptedVmIdOf(found, all);

@@ -216,8 +216,8 @@ class Draft {
    * @param network undefined if the event cannot come from such an import
    */
   #ownOwner(event: IpAllocated | IpAdopted, network: Network | undefined): void {
-    const twin = network && otherSpellingOf(network, event);
-    if (twin) this.#requireIntact({ network: event.network, ...twin });
+    const otherSpelling = network && otherSpellingOf(network, event);
+    if (otherSpelling) this.#requireIntact({ network: event.network, ...otherSpelling });
     else this.#own(OWNERS + event.network, ownerKey(event));
   }
 

@@ -109,24 +109,27 @@ export function withNetwork(
 ): NicDraft {
   const [first, ...others] = nic.addresses;
   const chosen = { ...row, network };
-  const suggested = twinOf(row.network, networks);
+  const suggested = otherFamilyOf(row.network, networks);
   if (nic.current || row !== first || others.some((each) => each.network !== suggested || each.ip !== '')) {
     return { ...nic, addresses: nic.addresses.map((each) => (each === row ? chosen : each)) };
   }
-  const twin = twinOf(network, networks);
-  return { ...nic, addresses: twin === undefined ? [chosen] : [chosen, { ...NEW_ADDRESS, network: twin }] };
+  const otherFamily = otherFamilyOf(network, networks);
+  return {
+    ...nic,
+    addresses: otherFamily === undefined ? [chosen] : [chosen, { ...NEW_ADDRESS, network: otherFamily }],
+  };
 }
 
 /** The ID of the only network of the other address family in the same VLAN. Other places may reuse a VLAN's number. */
-function twinOf(id: string, networks: readonly ListedNetwork[]): string | undefined {
+function otherFamilyOf(id: string, networks: readonly ListedNetwork[]): string | undefined {
   const own = networks.find((each) => each.id === id);
   if (own?.vlan === undefined) return undefined;
-  const twins = networks.filter(
+  const candidates = networks.filter(
     (each) =>
       (['vlan', 'vrf', 'site', 'region', 'account'] as const).every((name) => each[name] === own[name]) &&
       each.cidr.includes(':') !== own.cidr.includes(':'),
   );
-  return twins.length === 1 ? twins[0]?.id : undefined;
+  return candidates.length === 1 ? candidates[0]?.id : undefined;
 }
 
 /** The existing addresses in a draft. */
