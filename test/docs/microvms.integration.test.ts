@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
+import { symlinkSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { describe, it } from 'node:test';
-import { installVmRun } from '../config-files/vm-run.ts';
+import { installVmRun, VM_RUN } from '../config-files/vm-run.ts';
 import { Host } from '../features/hypervisors/dnsmasq/host.ts';
 import { installQemu, missingQemu } from '../features/hypervisors/dnsmasq/qemu.ts';
 import { pageText } from '../support/page.ts';
@@ -26,6 +28,7 @@ describe(PAGE, { skip }, () => {
     await installQemu(host);
     installVmRun(host);
     copyShellExample(host.machine.folder);
+    symlinkSync(dirname(VM_RUN), join(host.machine.folder, 'config'));
     await host.run('iptables -P FORWARD DROP; sysctl -w net.bridge.bridge-nf-call-iptables=1');
     const [, flags] = /^npm start -- (.*)/m.exec(pageText('README.md')) ?? [];
     await host.serve(`ippool serve ${flags}`);

@@ -33,7 +33,7 @@ async function makeHost(t: TestContext, qemuFlags = '-S'): Promise<Host> {
 }
 
 async function addBridge(host: Host): Promise<void> {
-  await host.run(shellBlocks(PAGE, '## 3. Boot the guest')[0].join('\n'));
+  await host.run(shellBlocks(PAGE, '## 2. Create a bridge')[0].join('\n'));
 }
 
 /** Runs lines of shell, which must fail, and resolves with their standard error. */
@@ -79,7 +79,7 @@ const skip = missingQemu() || missingTools({ iptables: 'iptables', jq: 'jq' });
 describe(PAGE, { skip }, () => {
   it('the sidecar guide boots a QEMU guest with its address, releases it, and cleans up after a crash', async (t) => {
     const host = await makeHost(t, '');
-    const [serve = ''] = /^ippool serve .*/m.exec(unwrappedText(PAGE)) ?? [];
+    const [serve = ''] = /^ippool serve .*/m.exec(unwrappedText('docs/start/own-program.md')) ?? [];
     await host.serve(serve);
     await followOn(host.machine, scriptOf(PAGE));
     assert.equal(await poolOf(host), '');

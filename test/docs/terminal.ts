@@ -55,6 +55,7 @@ export async function openTerminal(t: TestContext, { flags = [], variables = {} 
   symlinkSync(join(ROOT, 'config'), join(folder, 'config'));
   write('.variables', '');
   const env = {
+    HOME: folder,
     ...variables,
     PATH: [variables.PATH, dirname(process.execPath), process.env.PATH].filter(Boolean).join(':'),
     IPPOOL_SERVER: server.url,

@@ -78,7 +78,7 @@ describe('ippool under Docker', { skip: missingDockerHost() }, () => {
   });
 
   it("after the volume is deleted while the shell example's VMs run, its timer alone brings the pool back, and so does the next start", async (t) => {
-    const [bridge, firewall] = shellBlocks(SIDECAR, '## 3. Boot the guest');
+    const [bridge, firewall] = shellBlocks(SIDECAR, '## 2. Create a bridge');
     const [copy] = shellBlocks(SIDECAR, '## 3. Boot the guest', 'shell');
     const [timer] = shellBlocks(SIDECAR, '## 5. Clean up after a crash', 'shell');
     const pool = `curl -sSf --max-time 10 http://127.0.0.1:8080/api/v1/allocations | jq -c 'map({vm_id, ip, mac, host}) | sort'`;
