@@ -111,15 +111,12 @@ async function readTables(content: FileContent, options: ReadOptions): Promise<F
     warn(`${file} is an export of RVTools, so only its VMs are imported. Skipped the sheets ${skipped.join(', ')}`);
   }
 
-  const rows = await rowsOfTables(joinRvTools(chosen), options, count);
+  const passages =
+    content.format === 'workbook' ? passagesOfSheets(chosen, isExported) : passagesOfText(content.format, content.text);
+  const rows = await rowsOfTables(joinRvTools(chosen), options, count, passages);
   for (const [line, problem] of wideRows) rows.add('allocations', line, { skipped: `it ${problem}` });
 
-  if (!chosen.every(isExported)) {
-    rows.wholeText =
-      content.format === 'workbook'
-        ? passagesOfSheets(chosen, isExported)
-        : passagesOfText(content.format, content.text);
-  }
+  if (!chosen.every(isExported)) rows.wholeText = passages;
   return rows;
 }
 

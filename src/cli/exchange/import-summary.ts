@@ -9,6 +9,7 @@ import { describePlace, type FileRows } from '../../importer/rows/file-rows.ts';
 import { NO_STRICT_REMEDY } from '../../importer/columns/choices.ts';
 import { describeMissing, withoutRepeats } from '../../importer/checks/missing-networks.ts';
 import {
+  condenseNotes,
   describeNothing,
   importOutcomeOf,
   importSentenceOf,
@@ -73,8 +74,10 @@ export async function reportImport(out: Output, summary: PrintedImport): Promise
 
   for (const note of withoutRepeats(refused, source)) out.note(`${file}: ${describe(note)} (${note.code})`);
   if (!out.isJson) {
-    for (const note of changed) await out.line(`Changed ${describe(note)}`);
-    for (const note of withoutRepeats(leftOut, source)) await out.line(`Left out ${describe(note)}`);
+    for (const note of condenseNotes(changed)) await out.line(`Changed ${describe(note)}`);
+    for (const note of condenseNotes(withoutRepeats(leftOut, source))) {
+      await out.line(`Left out ${describe(note)}`);
+    }
   }
   const missing = source && describeMissing(source);
   if (missing !== undefined) {

@@ -4,10 +4,13 @@ import { isObject } from '../../base/input/json.ts';
 import type { Mention } from '../formats/mentions.ts';
 import { addressIn } from '../formats/spelling.ts';
 import { formatAddress } from '../../base/net/address.ts';
-import { type Cidr, firstHost, formatCidr, lastHost } from '../../base/net/cidr.ts';
+import { type Cidr, contains, firstHost, formatCidr, lastHost } from '../../base/net/cidr.ts';
 import { parseRange, type Range } from '../../base/net/range.ts';
 import { DEFAULT_VRF } from '../../base/net/vrf.ts';
 import { networkWordsOf, routerAdviceOf, type RouterAllocation } from '../../base/remedy.ts';
+import { quotedExcerpt } from '../../base/input/file-error.ts';
+import { mapFlag } from '../columns/choices.ts';
+import type { InputColumn } from '../formats/columns.ts';
 import type { FileRows, PossibleRouter } from '../rows/file-rows.ts';
 import type { ImportClient } from '../requests/import-run.ts';
 import type { Totals } from '../requests/totals.ts';
@@ -19,6 +22,8 @@ export interface GatewayGap {
   readonly vrf: string | undefined;
   /** The gateway that the file names. */
   readonly gateway?: string | undefined;
+  /** An unread column that may have the gateway, because it has only one address of the network. */
+  readonly hint?: { readonly column: InputColumn; readonly ip: string };
 }
 
 /** A row with one address. */
@@ -65,29 +70,53 @@ function ownedRangesOf({ allocations }: FileRows): Range[] {
 }
 
 /** Says how to set each gateway, and notes in `rows` which of the file's addresses may be the router's. */
-export function warnOfGateways(rows: FileRows, gaps: readonly GatewayGap[], checked: Totals, warn: Warn): void {
+export function warnOfGateways(rows: FileRows, bareGaps: readonly GatewayGap[], checked: Totals, warn: Warn): void {
+  const gaps = bareGaps.flatMap((gap) => withHints(gap, rows));
   const listed = gaps.length === 0 ? [] : rowsWith(rows, checked, new Set(gaps.flatMap(candidatesOf)));
   const warnings = new Set<string>();
   for (const gap of gaps) {
-    const { vrf, gateway } = gap;
+    const { vrf, gateway, hint } = gap;
     const cidr = formatCidr(gap.cidr);
     const found = candidatesOf(gap).flatMap((ip) =>
       listed.filter((row) => row.ip === ip && (row.vrf === '' || row.vrf === (vrf ?? DEFAULT_VRF))),
     );
     const router =
       found.find(({ vm_id, hostname, description }) => ROUTER_NAME.test(`${vm_id} ${hostname} ${description}`)) ??
-      found.find(({ vm_id }) => vm_id === '' || gateway !== undefined);
-    const plain = `set it with ippool network update ${networkWordsOf(cidr, vrf)} --gateway ${gateway ?? 'ADDRESS'}`;
+      found.find(({ ip, vm_id }) => (hint ? ip === hint.ip : vm_id === '' || gateway !== undefined));
+
+    const flag = hint
+      ? `if ${quotedExcerpt(hint.column.heading)} has it, add ${mapFlag(hint.column, 'gateway')}, or after the import `
+      : '';
+    const remedy = `${flag}set it with ippool network update ${networkWordsOf(cidr, vrf)} --gateway ${gateway ?? hint?.ip ?? 'ADDRESS'}`;
     const problem =
       gateway === undefined
         ? `The file names no gateway for the new network ${cidr}`
         : `The file's gateway ${gateway} is ${rows.vmGateways.has(gateway) ? 'not set, because a VM or a range has that address' : 'not that of the existing network'}`;
-    const warning = `${problem}: ${plain}`;
+    const warning = `${problem}: ${remedy}`;
     if (warnings.has(warning)) continue;
     warnings.add(warning);
     warn(warning);
     if (router) rows.routers.push({ ...router, cidr, vrf: vrf ?? DEFAULT_VRF, warning });
   }
+}
+
+/** Returns the gap once for each column that may have its gateway, or else as it is. */
+function withHints(gap: GatewayGap, { unreadSettings, possibleGatewayColumns }: FileRows): GatewayGap[] {
+  if (gap.gateway !== undefined) return [gap];
+
+  const addresses = new Map<InputColumn, Set<string>>();
+  for (const { column, range } of unreadSettings) {
+    const { family, first, last } = range;
+    if (!possibleGatewayColumns.has(column) || first !== last || !contains(gap.cidr, { family, value: first })) {
+      continue;
+    }
+    addresses.set(column, (addresses.get(column) ?? new Set<string>()).add(formatAddress(family, first)));
+  }
+
+  const hinted = [...addresses].flatMap(([column, [ip = '', other]]) =>
+    other === undefined ? { ...gap, hint: { column, ip } } : [],
+  );
+  return hinted.length > 0 ? hinted : [gap];
 }
 
 /**
@@ -123,9 +152,10 @@ export async function allocationOfRouter(
 }
 
 /** The addresses that the router may have. */
-function candidatesOf({ cidr, gateway }: GatewayGap): string[] {
+function candidatesOf({ cidr, gateway, hint }: GatewayGap): string[] {
   if (gateway !== undefined) return [gateway];
-  return [firstHost(cidr), lastHost(cidr)].map((value) => formatAddress(cidr.family, value));
+  const edges = [firstHost(cidr), lastHost(cidr)].map((value) => formatAddress(cidr.family, value));
+  return hint ? [hint.ip, ...edges] : edges;
 }
 
 /** Returns the rows that have one of the addresses, and that the service will take. */

@@ -3,10 +3,11 @@ import { clipSpans, joinSpans, type Span } from '../../base/collections/span.ts'
 import { isObject } from '../../base/input/json.ts';
 import { type Mention, mentionsIn } from '../formats/mentions.ts';
 import { formatAddress } from '../../base/net/address.ts';
-import { formatCidr, lastAddress } from '../../base/net/cidr.ts';
+import { contains, formatCidr, lastAddress } from '../../base/net/cidr.ts';
 import { formatRange, parseRange, type Range } from '../../base/net/range.ts';
 import { DEFAULT_VRF } from '../../base/net/vrf.ts';
 import { saysInUse } from '../columns/cells.ts';
+import { type PossibleRange, rangesInCells, rangesInText } from '../columns/range-ends.ts';
 import type { FileRows, NetworkOfImport } from '../rows/file-rows.ts';
 import type { ImportClient } from '../requests/import-run.ts';
 import { importOutcomeOf } from '../requests/outcome.ts';
@@ -66,7 +67,14 @@ export async function listUnusedAddresses(
     }
   };
 
-  // The readers' mentions come first, because they complete abbreviations such as `.100`, and join a range's two cells.
+  // A note on each end of a range would leave the addresses between them unprotected.
+  for (const possible of [...rangesInText(rows.mentions), ...rangesInCells(rows.unreadSettings)]) {
+    if (isInOneNetwork(possible, known)) examine(possible);
+    if (!found.has(textOf(possible))) continue;
+    for (const end of possible.ends) seen.add(textOf(end));
+  }
+
+  // The readers' mentions come before the whole text, because they complete abbreviations such as `.100`.
   for (const mention of rows.mentions.toSorted((a, b) => a.line - b.line)) examine(mention);
 
   // A refused file loses nothing, and its invalid rows would be listed twice.
@@ -86,6 +94,12 @@ export async function listUnusedAddresses(
     const reason = `${text} is only mentioned${isInKeptRow ? ' (the row itself is kept)' : ''}: ${remedy}`;
     rows.unused.set({ list: 'allocations', line, reason }, { isInKeptRow });
   }
+}
+
+function isInOneNetwork({ ends }: PossibleRange, known: readonly NetworkOfImport[]): boolean {
+  return known.some(({ cidr }) =>
+    ends.every(({ range }) => contains(cidr, { family: range.family, value: range.first })),
+  );
 }
 
 /** An allocated address cannot be reserved. It is still listed, with its owner, because the file may mean another device. */
@@ -145,10 +159,10 @@ function remedyOf(mention: Mention, { cidr, vrf, gateway }: NetworkOfImport, isP
   if (mention.gateway && !gateway) {
     return `if it is the gateway, set it with ippool network update ${where} --gateway ${text}`;
   }
-  const condition = isPartlyImported
-    ? 'if VMs must not get its other addresses'
-    : 'if it is in use and not yet recorded';
-  return `${condition}, run ippool reservation add ${text} --network ${where}`;
+
+  const reserve = `run ippool reservation add ${text} --network ${where}`;
+  if ('ends' in mention) return `if only its ends are in use, reserve those; if the whole range is, ${reserve}`;
+  return `${isPartlyImported ? 'if VMs must not get its other addresses' : 'if it is in use and not yet recorded'}, ${reserve}`;
 }
 
 /** Whether a mention is the network itself, its usable range, or an address that it never allocates. */

@@ -4,6 +4,9 @@ import { describePlace, type FileRows } from '../rows/file-rows.ts';
 import type { ImportStop } from './import-run.ts';
 import type { RefusedRow, RowNote, Totals } from './totals.ts';
 
+/** More equal notes than this are shown as one. */
+const MAX_EQUAL_NOTES = 3;
+
 /** The rows of a list by their outcome. Those that are stored already and stay as they are do not count. */
 export interface ListOutcome {
   readonly list: ListName;
@@ -38,6 +41,21 @@ export function importOutcomeOf(totals: Totals, source: FileRows | undefined): I
   const leftOut = allLeftOut.filter((note) => source?.skipped.get(note.line) !== 'layout' || source.unused.has(note));
   const wholeLines = leftOut.filter((note) => !source?.unused.get(note)?.isInKeptRow);
   return { lists: linesOf(totals, added, wholeLines, refused), changed, leftOut, allLeftOut, refused };
+}
+
+/** Keeps only the first of many equal notes, which would hide the others. `more` counts those that it stands for. */
+export function condenseNotes(notes: readonly RowNote[]): (RowNote & { readonly more?: number })[] {
+  const counts = new Map<string, number>();
+  for (const { reason } of notes) counts.set(reason, (counts.get(reason) ?? 0) + 1);
+
+  return notes.flatMap((note) => {
+    const count = counts.get(note.reason);
+    if (count === undefined) return [];
+    if (count <= MAX_EQUAL_NOTES) return note;
+
+    counts.delete(note.reason);
+    return { ...note, more: count - 1 };
+  });
 }
 
 /** Says what an import that stopped partway has done, and how to finish it. */

@@ -1,4 +1,5 @@
 import type { RouterAllocation } from '../../base/remedy.ts';
+import type { InputColumn } from '../formats/columns.ts';
 import type { Mention } from '../formats/mentions.ts';
 import type { Passage } from '../formats/whole-text.ts';
 import { type Cidr, formatCidr } from '../../base/net/cidr.ts';
@@ -96,6 +97,10 @@ export class FileRows {
   readonly vlans = new RowList();
   /** The addresses in titles, skipped tables, and options. Unlike the rest of the text, they may give a network its gateway. */
   readonly mentions: Mention[] = [];
+  /** The addresses that unread-settings.ts has found in columns. The text of each is its heading. */
+  readonly unreadSettings: (Mention & { readonly column: InputColumn })[] = [];
+  /** Those of the columns that the user could map to the gateway. */
+  readonly possibleGatewayColumns = new Set<InputColumn>();
   /** The text for unused-addresses.ts, which can be iterated once; undefined for an export of ippool. */
   wholeText: Iterable<Passage> | undefined;
   /** The notes on addresses that are only mentioned. */
@@ -214,7 +219,8 @@ export class FileRows {
   }
 }
 
-/** `line 3`, or `line 3 of sheet "Office"`. */
-export function describePlace({ sheet, line }: RowPosition): string {
-  return sheet === undefined ? `line ${line}` : `line ${line} of sheet "${sheet}"`;
+/** `line 3`, `line 3 of sheet "Office"`, or `line 3 and 29 more`. */
+export function describePlace({ sheet, line, more }: RowPosition & { readonly more?: number }): string {
+  const place = sheet === undefined ? `line ${line}` : `line ${line} of sheet "${sheet}"`;
+  return more === undefined ? place : `${place} and ${more} more`;
 }

@@ -1,9 +1,10 @@
 import { VM_ID } from '../../api/values/vm-id.ts';
 import { saysNoAddress } from '../formats/address-list.ts';
 import { ColumnReader, type Fields, headingKeyOf, type InputColumn } from '../formats/columns.ts';
-import { fileError, quotedExcerpt } from '../../base/input/file-error.ts';
-import { hasAddress, networkIn } from '../formats/spelling.ts';
+import { quotedExcerpt } from '../../base/input/file-error.ts';
+import { addressIn, hasAddress, networkIn } from '../formats/spelling.ts';
 import { type HeadingCounter, type InputRow, type InputTable, isTitleRow } from '../formats/table.ts';
+import type { Passage } from '../formats/whole-text.ts';
 import type { Warn } from '../../base/input/decode.ts';
 import { PoolError } from '../../base/errors.ts';
 import { formatCidr } from '../../base/net/cidr.ts';
@@ -32,7 +33,7 @@ import { conflictingLinesOf, isRvTools, rvToolsColumns } from './rvtools.ts';
 import { type KnownNetwork, Safeguards } from '../columns/safeguards.ts';
 import { splitByAddress } from './split-row.ts';
 import { repeatsHeader, partsOf } from '../columns/table-parts.ts';
-import { checkChoices, headingsOf, tableNameOf, warnOfUnused } from './tables.ts';
+import { checkChoices, tableNameOf, warnOfUnused } from './tables.ts';
 import {
   mentionsOf,
   type TitledNetwork,
@@ -40,6 +41,8 @@ import {
   whyTitle,
   withGatewaysLabeled,
 } from '../columns/titled-network.ts';
+import { noColumnError, whyIgnored } from './unknown-header.ts';
+import { noteSkippedTable, settingsCollector } from './unread-settings.ts';
 
 /** Matches the name of a bridge or port group. Under ippool's own headings, any other unknown network is an error. */
 const BRIDGE_OR_PORT_GROUP = /^(?:vm|vir|lxd|incus|xen|ovs)?br(?:idge)?[\d-]|\s/;
@@ -60,16 +63,22 @@ export interface ReadOptions {
   readonly onLayout?: (table: InputTable, header: InputRow, layout: TableLayout) => void;
 }
 
-/** Reads the networks and allocations of tables. @throws PoolError `import_refused`, `usage` */
+/**
+ * Reads the networks and allocations of tables.
+ *
+ * @param passages the file's text, which is read only to explain a refusal
+ * @throws PoolError `import_refused`, `usage`
+ */
 export async function rowsOfTables(
   tables: readonly InputTable[],
   options: ReadOptions,
   count: HeadingCounter = counterOf(options.choices.columns),
+  passages: Iterable<Passage> = [],
 ): Promise<FileRows> {
   const { file, choices, warn } = options;
   checkChoices(choices.columns, tables, [...MAPPABLE_FIELDS, ANY_LABEL]);
   const known = tables.filter(({ header }) => count(header.cells) > 0);
-  if (known.length === 0) throw noColumnError(tables, file);
+  if (known.length === 0) throw noColumnError(tables, passages, options);
 
   const rows = new FileRows();
   rows.hasLabelColumns = choices.columns.some(({ field }) => labelKeyOf(field) !== undefined);
@@ -97,7 +106,10 @@ export async function rowsOfTables(
     const isRead = known.includes(table) && (await readTable(reading, options, count));
     if (!isRead) {
       if (tables.length > 1) warn(`Ignored ${tableNameOf(table, file)}: ${whyIgnored(table)}`);
-      if (!known.includes(table)) mention(withGatewaysLabeled(table));
+      if (!known.includes(table)) {
+        mention(withGatewaysLabeled(table));
+        noteSkippedTable(rows, table, offset);
+      }
     }
 
     mention(prose?.below ?? []);
@@ -105,7 +117,7 @@ export async function rowsOfTables(
     if (sheet !== undefined) offset += table.lines;
   }
 
-  if (!hasSections) throw noColumnError(tables, file);
+  if (!hasSections) throw noColumnError(tables, passages, options);
   rows.appendSeconds();
   return rows;
 }
@@ -148,17 +160,6 @@ function needsNetworks({ header, sample }: TableSample): boolean {
     !/^(?:end)?ip$|^gateway$/.test(key) &&
     sample.some(({ cells }) => hasAddress(cells[index] ?? ''));
   return keys.some(isNetwork) && keys.some(hasAddresses);
-}
-
-function noColumnError([first]: readonly InputTable[], file: string): Error {
-  const remedy = "add a header, or name the column with --map 'HEADING=ip'";
-  return fileError(file, `needs a column ip, address, prefix, or network (${headingsOf(first)}): ${remedy}`);
-}
-
-function whyIgnored({ header, rows }: InputTable): string {
-  return [header, ...rows].some(({ cells }) => cells.some(hasAddress))
-    ? "it contains addresses, but no known heading: add a header, or name the column with --map 'HEADING=ip'"
-    : 'it has no column of addresses or networks';
 }
 
 /** The text of a file that is not data: titles, headings between rows, and notes. */
@@ -266,6 +267,7 @@ function startSection(
   const safeguards = isImport
     ? new Safeguards({ rows, layout, choices: choices.columns, hypervisor, networks: known })
     : undefined;
+  const collectSettings = isImport ? settingsCollector(rows, layout, sample) : undefined;
   const networks: { line: number; values: Fields }[] = [];
 
   const isVmList = isImport && hasVmNames(layout);
@@ -321,6 +323,8 @@ function startSection(
     const values = safeguards?.withoutPlaceholders(hasOwnIds ? cells : withWholeVmId(cells), line) ?? cells;
     const skipped = whyNoData(row, header, values);
 
+    if (skipped === undefined) collectSettings?.(values, { ...row, line }, text.titled()[0]?.cidr);
+
     if (row.merged) {
       rows.merged.set(
         line,
@@ -352,7 +356,9 @@ function startSection(
 
     const owner = possibleOwnerOf(layout);
     if (owner !== undefined) warn(`If the column ${owner} has the IDs of VMs, add --map '${owner}=vm_id'`);
-    if (isImport) for (const column of reader.ignoredAddresses) warn(`${file}: ${unreadAddresses(column, layout)}`);
+    if (isImport) {
+      for (const column of reader.ignoredAddresses) warn(`${file}: ${unreadAddresses(column, layout, sample)}`);
+    }
     for (const warning of inferred.warnings) warn(`${file}: ${warning}`);
     if (isPlan) warn(`${file} ${readAsPlan(layout)}`);
     addresses.warnOfRows(warn);
@@ -374,7 +380,7 @@ function withoutAddress(values: Fields, hasIps: boolean): Converted | undefined 
   return hasIps && (network ?? network_id ?? cidr) === undefined ? { skipped: `${name} has no address` } : undefined;
 }
 
-function unreadAddresses(column: InputColumn, { list, columns }: TableLayout): string {
+function unreadAddresses(column: InputColumn, { list, columns }: TableLayout, sample: readonly InputRow[]): string {
   const { heading, index, isJudged } = column;
   const name = heading || `#${index + 1}`;
   if (isJudged) {
@@ -382,9 +388,12 @@ function unreadAddresses(column: InputColumn, { list, columns }: TableLayout): s
   }
   const mapTo = (field: string) => `add ${mapFlag(column, field)}`;
   const hasFirst = columns.some(({ field }) => field === 'ip');
+  // As `ranges`, a single address would leave its network with only that address.
+  const hasSingles = sample.some(({ cells }) => addressIn(cells[index] ?? ''));
+  const alternative = hasSingles ? '' : `; if ippool may allocate only these, ${mapTo('ranges')}`;
   const remedy =
     list === 'networks'
-      ? `If VMs must not get them, run ippool reservation add RANGE for each; if ippool may allocate only these, ${mapTo('ranges')}`
+      ? `If VMs must not get them, run ippool reservation add RANGE for each${alternative}`
       : `If they are in use, ${mapTo(hasFirst ? 'second_ip' : 'ip')}`;
   return `the column ${quotedExcerpt(name)} contains addresses, which are not imported. ${remedy}`;
 }

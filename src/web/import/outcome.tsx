@@ -1,6 +1,6 @@
 import { describePlace, type FileRows, type RowListName } from '../../importer/rows/file-rows.ts';
 import { withoutRepeats } from '../../importer/checks/missing-networks.ts';
-import type { ImportOutcome } from '../../importer/requests/outcome.ts';
+import { condenseNotes, type ImportOutcome } from '../../importer/requests/outcome.ts';
 import type { RowNote } from '../../importer/requests/totals.ts';
 import { isObject } from '../../base/input/json.ts';
 import { amount } from '../parts.tsx';
@@ -26,15 +26,18 @@ export function Notes({ outcome, rows }: { readonly outcome: ImportOutcome; read
       {kinds
         .filter(([, notes]) => notes.length > 0)
         .map(([title, all]) => ({ title, count: all.length, notes: withoutRepeats(all, rows) }))
+        // Each refused row must be corrected, so each is listed.
+        .map((kind) => (kind.title === 'Refused' ? kind : { ...kind, notes: condenseNotes(kind.notes) }))
         .map(({ title, count, notes }) => (
           <div key={title} class={title === 'Refused' ? 'notes refused' : 'notes'}>
             <h3>
               {title} <small>{amount(count)}</small>
             </h3>
             <ul class="changes">
-              {notes.slice(0, MAX_NOTES).map(({ line, reason }, index) => (
+              {notes.slice(0, MAX_NOTES).map((note, index) => (
                 <li key={index} class="text">
-                  <span class="hint">{describePlace(rows?.placeOf(line) ?? { line })}:</span> {reworded(reason)}
+                  <span class="hint">{describePlace({ ...note, ...rows?.placeOf(note.line) })}:</span>{' '}
+                  {reworded(note.reason)}
                 </li>
               ))}
             </ul>

@@ -1,0 +1,54 @@
+// Finds ranges whose ends are in two cells or two lines. They are only offered in a note, and never imported.
+
+import type { Mention } from '../formats/mentions.ts';
+import { headingWordsOf } from './column-evidence.ts';
+
+export const RANGE_START = /\b(?:start|first|from|begin|von)\b/;
+export const RANGE_END = /\b(?:end|last|to|stop|bis)\b/;
+export const OF_ROUTER = /\b(?:gateway|gw|router)\b/;
+/** Matches the words of a heading whose address is neither a gateway nor the end of a range. */
+export const OF_SERVER = /\b(?:dns|ns|ntp|servers?|proxy|host|hypervisor|node|broadcast)\b/;
+
+/** A range that may lie between two addresses of a file. */
+export interface PossibleRange extends Mention {
+  readonly ends: readonly Mention[];
+}
+
+/** Joins the addresses of a text that are called a start and an end. */
+export function rangesInText(mentions: readonly Mention[]): PossibleRange[] {
+  return joinNeighbors(mentions, areCalledEnds);
+}
+
+/** Joins neighboring addresses in each row, unless their headings say that they are something else. */
+export function rangesInCells(cells: readonly Mention[]): PossibleRange[] {
+  return joinNeighbors(cells, (start, end) => {
+    if (start.line !== end.line) return false;
+    const isOther =
+      saysAny(start.text, RANGE_END, OF_ROUTER, OF_SERVER) || saysAny(end.text, RANGE_START, OF_ROUTER, OF_SERVER);
+    return !isOther || areCalledEnds(start, end);
+  });
+}
+
+/** Whether the words of a heading, or the first words of a line, match any of the patterns. */
+export function saysAny(text: string, ...patterns: readonly RegExp[]): boolean {
+  const words = headingWordsOf(text);
+  return patterns.some((pattern) => pattern.test(words));
+}
+
+function areCalledEnds(start: Mention, end: Mention): boolean {
+  return saysAny(start.text, RANGE_START) && saysAny(end.text, RANGE_END);
+}
+
+function joinNeighbors(
+  mentions: readonly Mention[],
+  mayBeEnds: (start: Mention, end: Mention) => boolean,
+): PossibleRange[] {
+  const addresses = mentions.filter(({ range }) => range.first === range.last);
+  return addresses.flatMap((start, index) => {
+    const end = addresses[index + 1];
+    if (!end || end.range.first <= start.range.first || !mayBeEnds(start, end)) return [];
+
+    const range = { ...start.range, last: end.range.last };
+    return { line: start.line, range, text: `${start.text} ${end.text}`, ends: [start, end] };
+  });
+}

@@ -1,0 +1,52 @@
+// Explains why a file or a table without a known heading is not imported.
+
+import { fileError } from '../../base/input/file-error.ts';
+import { addressesIn } from '../formats/address-list.ts';
+import { addressIn, completed, endsIn, hasAddress, networkIn } from '../formats/spelling.ts';
+import { type InputTable, isTitleRow } from '../formats/table.ts';
+import type { Passage } from '../formats/whole-text.ts';
+import type { Purpose } from '../columns/layout.ts';
+import { headingsOf } from './tables.ts';
+
+const REMEDY =
+  "add a header, or name the column with --map 'HEADING=ip', or with --map 'HEADING=cidr' if it lists networks";
+/** Matches a heading, a quotation, or an item of a list in Markdown. */
+const MARKED_LINE = /^\s*(?:[-*+>]|#+|\d+\.) /;
+
+export function noColumnError(
+  [first]: readonly InputTable[],
+  passages: Iterable<Passage>,
+  { file, purpose }: { readonly file: string; readonly purpose: Purpose },
+): Error {
+  const problem =
+    purpose === 'import' && isProse(passages, first)
+      ? 'has no table with a column of addresses: put them into a CSV file with a header such as ip,hostname'
+      : `needs a column ip, address, prefix, or network (${headingsOf(first)}): ${REMEDY}`;
+  return fileError(file, problem);
+}
+
+export function whyIgnored({ header, rows }: InputTable): string {
+  return [header, ...rows].some(({ cells }) => cells.some(hasAddress))
+    ? `it contains addresses, but no known heading: ${REMEDY}`
+    : 'it has no column of addresses or networks';
+}
+
+/** Whether --map cannot help, because the addresses are only in sentences, or the file has neither addresses nor columns. */
+function isProse(passages: Iterable<Passage>, table: InputTable | undefined): boolean {
+  let hasAddresses = false;
+  for (const { text } of passages) {
+    if (!hasAddress(text)) continue;
+    hasAddresses = true;
+
+    const cells = text.replaceAll(/["`*]/g, '').split(/[,;|]/);
+    if (!MARKED_LINE.test(text) && cells.some(isAddressCell)) return false;
+  }
+  return hasAddresses || !table || isTitleRow(table.header);
+}
+
+/** Whether a cell has only addresses, a range, or a network. */
+function isAddressCell(cell: string): boolean {
+  const [first = '', last] = endsIn(cell);
+  if (last !== undefined) return addressIn(completed(last, first)) !== undefined;
+  return addressesIn(first).length > 0 || networkIn(first) !== undefined;
+}

@@ -1,0 +1,199 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { workbookOf } from '../../importer/formats/workbook.ts';
+import { startSite } from './site.ts';
+
+type Site = Awaited<ReturnType<typeof startSite>>;
+
+const markdown = (header: string, ...rows: string[]) =>
+  [header, '-|-', ...rows].map((row) => `|${row}|\n`).join('') + '\n';
+
+/** Runs each advised command that has no placeholder, and returns the commands. */
+async function follow(site: Site, output: string, words: string): Promise<string[]> {
+  const commands = output.match(new RegExp(`(?<=ippool )${words} [\\da-f]+[.:].*`, 'g')) ?? [];
+  for (const command of commands) {
+    const { code, stderr } = await site.run(...command.split(' '));
+    assert.equal(code, 0, stderr);
+  }
+  return commands;
+}
+
+/** Allocates every address of 10.7.0.0/28 that a VM can get, and returns their last numbers. */
+async function exhaust(site: Site): Promise<number[]> {
+  const allocateAll = async () => {
+    for (let vm = 0; vm < 16; vm++) await site.client.ip.allocate({ vm_id: `vm-${vm}` }, { network: '10.7.0.0/28' });
+  };
+  await assert.rejects(allocateAll, { code: 'pool_exhausted' });
+  const allocated = (await site.held('vm_id')).filter((each) => each.includes(' vm-'));
+  return allocated.map((each) => Number.parseInt(each.slice('10.7.0.'.length))).sort((a, b) => a - b);
+}
+
+/** Imports a file of 10.7.0.0/28, follows the advice, and checks that VMs get everything but .4 to .12 and the gateway .1. */
+async function assertProtected(site: Site, file: string | Buffer): Promise<void> {
+  const output = await site.import(file);
+  assert.doesNotMatch(output, /=ranges/);
+  assert.equal((await follow(site, output, 'reservation add')).length, 1, output);
+  const held = (await site.held()).map((ip) => Number(ip.slice('10.7.0.'.length)));
+  const expected = [2, 3, 13, 14].filter((last) => !held.includes(last));
+  assert.deepEqual(await exhaust(site), expected);
+}
+
+const NETWORK = '10.7.0.0/28,10.7.0.1';
+const TITLE = 'Subnet: 10.7.0.0/28\nGateway: 10.7.0.1\n\n';
+
+describe('the advice for a range with its ends in two cells protects the whole range', () => {
+  const files = {
+    'a list of networks': `Subnet,Gateway,Pool Start,Pool End\n${NETWORK},10.7.0.4,10.7.0.12`,
+    'headings in another language': `Subnet,Gateway,Début,Bail,Fin\n${NETWORK},10.7.0.4,1h,10.7.0.12`,
+    'abbreviated ends': `Subnet,Gateway,Low,High\n${NETWORK},.4,.12`,
+    'a workbook with a merged heading': workbookOf({
+      Plan: [
+        ['Subnet', 'Gateway', 'DHCP', '', 'Site'],
+        [...NETWORK.split(','), '10.7.0.4', '10.7.0.12', 'lab'],
+      ],
+    }),
+    'a list of machines': `Hostname,IP,Subnet,Gateway,Scope Start,Scope End\nfir,10.7.0.2,${NETWORK},10.7.0.4,10.7.0.12\noak,10.7.0.3,${NETWORK},10.7.0.4,10.7.0.12`,
+    'a table that is skipped':
+      TITLE + markdown('Hostname|IP', 'fir|10.7.0.2') + markdown('For|From|To', 'guests|10.7.0.4|10.7.0.12'),
+    'two lines of a title': `${TITLE}DHCP start,10.7.0.4\nDHCP end,10.7.0.12\n\nHostname,IP\nfir,10.7.0.2`,
+  };
+  for (const [name, file] of Object.entries(files)) {
+    it(`reserves the range in ${name}`, async (t) => assertProtected(await startSite(t), file));
+  }
+});
+
+describe('two addresses in a row', () => {
+  it('lists two ranges, two servers, and an IPv6 range of one file each as what they are', async (t) => {
+    const site = await startSite(t);
+    const output = await site.import(
+      [
+        'Subnet,Gateway,DNS 1,DNS 2,Static From,Static To,DHCP From,DHCP To',
+        '10.7.0.0/24,10.7.0.1,10.7.0.2,10.7.0.9,10.7.0.10,10.7.0.19,10.7.0.50,10.7.0.254',
+        'fd07::/64,fd07::1,,,,,fd07::100,fd07::1ff',
+      ].join('\n'),
+    );
+    const reserved = (await follow(site, output, 'reservation add')).map((command) => command.split(' ')[2]);
+    const expected = ['10.7.0.10-10.7.0.19', '10.7.0.50-10.7.0.254', '10.7.0.2', '10.7.0.9', 'fd07::100-fd07::1ff'];
+    assert.deepEqual(reserved, expected);
+  });
+
+  it('does not advise reserving all that lies between the first and the last usable address', async (t) => {
+    const site = await startSite(t);
+    const output = await site.import(`Subnet,Gateway,First Usable,Last Usable\n${NETWORK},10.7.0.2,10.7.0.14`);
+    assert.doesNotMatch(output, /10.7.0.2-/);
+  });
+});
+
+describe('an abbreviated range in a row is listed with its command', () => {
+  const files = {
+    'with dots': markdown('Subnet|Gateway|Leases', '10.7.0.0/28|10.7.0.1|.4-.12'),
+    'without dots': `Subnet,Gateway,DHCP\n${NETWORK},4 - 12`,
+    'in a note': `Subnet,Gateway,Notes\n${NETWORK},the router leases .4 to .12`,
+    'beside a netmask': 'Network,Netmask,Gateway,DHCP Pool\n10.7.0.0,255.255.255.240,10.7.0.1,.4-.12',
+  };
+  for (const [name, file] of Object.entries(files)) {
+    it(`reserves a range ${name}`, async (t) => assertProtected(await startSite(t), file));
+  }
+
+  it("completes each range from its own row's network, and leaves other numbers and free rows alone", async (t) => {
+    const site = await startSite(t);
+    const output = await site.import(
+      [
+        'Subnet,Gateway,Status,DHCP Range,Ports',
+        '10.7.0.0/24,none,active,.10-.19,20-29',
+        '10.8.0.0/22,none,active,1.10-2.19,',
+        'fd07::/64,none,active,::10-::1f,',
+        '10.6.0.0/24,none,free,.10-.19,',
+      ].join('\n'),
+    );
+    const reserved = (await follow(site, output, 'reservation add')).map((command) => command.split(' ')[2]);
+    assert.deepEqual(reserved, ['10.7.0.10-10.7.0.19', '10.8.1.10-10.8.2.19', 'fd07::10-fd07::1f']);
+  });
+});
+
+describe('a gateway under an unknown heading', () => {
+  const files = {
+    'a list of machines':
+      'Hostname,IP Address,Netmask,Passerelle,DNS\nswitch,10.7.0.1,/24,10.7.0.2,10.7.0.3\nfir,10.7.0.9,/24,10.7.0.2,10.7.0.3',
+    'a list with one machine': markdown('Name|IP|Mask|Gateway-Adresse', 'switch|10.7.0.1|/24|10.7.0.2'),
+    'a list of networks': 'VLAN;Subnet;Puerta de enlace\n7;10.7.0.0/24;10.7.0.2',
+  };
+  for (const [name, file] of Object.entries(files)) {
+    it(`sets the gateway of ${name} with the advised command, and with the advised flag`, async (t) => {
+      const site = await startSite(t);
+      const output = await site.import(file);
+      assert.doesNotMatch(output, /10.7.0.1 is the router/);
+      assert.equal((await follow(site, output, 'network update')).length, 1, output);
+      assert.deepEqual(await site.added('gateway'), ['10.7.0.0/24 10.7.0.2']);
+
+      await site.clear();
+      await site.import(file, '--map', /--map '([^']+=gateway)'/.exec(output)?.[1] ?? '');
+      assert.deepEqual(await site.added('gateway'), ['10.7.0.0/24 10.7.0.2']);
+    });
+  }
+
+  it('suggests the row that has the address of that column as the router', async (t) => {
+    const site = await startSite(t);
+    const output = await site.import('Name,IP,Mask,Brama\nswitch,10.7.0.1,/24,10.7.0.2\ncore,10.7.0.2,/24,10.7.0.2');
+    assert.match(output, /If 10.7.0.2 is the router/);
+  });
+});
+
+describe('a file without a known heading', () => {
+  it('asks for a CSV file if a page has no table, and imports the file that it describes', async (t) => {
+    const site = await startSite(t);
+    for (const page of [
+      '# Lab\n\nTwo machines, both old.\n\n- `10.6.0.10` is fir\n- DNS: 10.6.0.2, 10.6.0.3\n',
+      'Our lab\n10.6.0.10 - fir\nand oak has fd06::11\n',
+      '# Lab\n\nNothing is here yet.\n',
+    ]) {
+      const { code, stderr } = await site.tryImport(page);
+      assert.equal(code, 1);
+      assert.match(stderr, /has no table.*a CSV file with a header such as ip,hostname\n$/, page);
+    }
+
+    await site.import('ip,hostname\n10.6.0.10,fir');
+    assert.deepEqual(await site.held('hostname'), ['10.6.0.10 fir']);
+  });
+
+  it('offers the flag that imports a column of networks in its first message', async (t) => {
+    const site = await startSite(t);
+    for (const file of [
+      'Netze\n10.7.0.0/24\nfd07::/64',
+      'Our site\nOrt;Netze\nlab;10.7.0.0 255.255.255.0\noffice;fd07::/64',
+      markdown('Ort|Netze', 'lab|`10.7.0.0/24`', 'office|`fd07::/64`'),
+      workbookOf({ Plan: [['Netze'], ['10.7.0.0/24'], ['fd07::/64']] }),
+    ]) {
+      const { code, stderr } = await site.tryImport(file);
+      assert.equal(code, 1);
+      assert.match(stderr, /--map 'HEADING=cidr'/);
+
+      await site.import(file, '--map', 'Netze=cidr');
+      assert.deepEqual(await site.added(), ['10.7.0.0/24', 'fd07::/64']);
+      await site.clear();
+    }
+  });
+});
+
+describe('equal notes', () => {
+  it('prints many equal notes once with their number, and keeps them all in JSON', async (t) => {
+    const site = await startSite(t);
+    const rows = (first: number, count: number, status: string) =>
+      Array.from({ length: count }, (_, at) => `host${first + at},10.6.0.${first + at},port${at},${status}`);
+    const file = ['Hostname,IP Address,Interface,Status', ...rows(10, 9, 'used'), ...rows(20, 4, 'free')]
+      .concat(rows(30, 2, 'expired'))
+      .join('\n');
+
+    const { changed, left_out } = JSON.parse((await site.tryImport(file, '--dry-run', '--json')).stdout);
+    assert.deepEqual([changed.length, left_out.length], [9, 6]);
+
+    assert.deepEqual((await site.import(file)).trim().split('\n'), [
+      'Changed line 2 and 8 more: without its NIC: the row names no VM',
+      'Left out line 11 and 3 more: it is free',
+      'Left out line 15: it is expired',
+      'Left out line 16: it is expired',
+      'Imported 0 networks and 9 allocations (6 left out)',
+    ]);
+    assert.equal((await site.held()).length, 9);
+  });
+});
