@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import {
   appendFileSync,
   chmodSync,
+  chownSync,
   lstatSync,
   mkdirSync,
   mkdtempSync,
@@ -111,6 +112,23 @@ describe('ippool doctor', () => {
       assert.match(open[0] ?? '', finds);
     });
   }
+
+  it("doctor accepts the owner and the permissions that Kubernetes gives a pod's volume, but no file that everyone can read", async () => {
+    const db = await folder();
+    chmodSync(db, 0o2775);
+    for (const name of readdirSync(db)) chmodSync(join(db, name), 0o660);
+    if (process.getuid?.() === 0) chownSync(join(db, 'LOCK'), 10001, 10001);
+    const levelsOfFolder = async () => {
+      const env = { KUBERNETES_SERVICE_HOST: '10.96.0.1' };
+      const { stdout } = await ippool(['doctor', '--json', '--data', db, ...NOBODY], { env });
+      const { findings } = JSON.parse(stdout) as { findings: Diagnosis[] };
+      return levels(findings.filter(({ about }) => about === 'Data folder'));
+    };
+    assert.deepEqual(await levelsOfFolder(), ['ok']);
+
+    chmodSync(join(db, 'LOCK'), 0o664);
+    assert.deepEqual(await levelsOfFolder(), ['warning']);
+  });
 
   it('doctor finds expiring tokens, both in the data folder and through the service', async (t) => {
     const db = join(dir, 'tokens');

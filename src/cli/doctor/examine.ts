@@ -94,7 +94,7 @@ export async function checksOf(input: Raw, ownEnv: NodeJS.ProcessEnv, url?: stri
       doctorOnly: 'advice',
       run: () => {
         const { config, isShared, exists } = own();
-        return config.memory || isShared || (isHypervisor && !exists) ? [] : checkFolder(config.data);
+        return config.memory || isShared || (isHypervisor && !exists) ? [] : checkFolder(config.data, ownEnv);
       },
     },
     disks: { code: 'disk_space', mustTell: true, run: () => checkDisks(own().config, localAgent()) },

@@ -8,6 +8,8 @@ import { isLinux } from '../../base/process/platform.ts';
 const ABOUT = 'Data folder';
 const OTHERS_WRITE = 0o022n;
 const OTHERS_READ = 0o044n;
+const OTHERS_USE = OTHERS_READ | OTHERS_WRITE;
+const GROUP = 0o070n;
 const STICKY = 0o1000n;
 /** File systems on which locks or syncs do not work as documented, by the number in statfs(2). */
 const REMOTE: ReadonlyMap<number, string> = new Map([
@@ -22,7 +24,7 @@ const REMOTE: ReadonlyMap<number, string> = new Map([
 const TMPFS = 0x01021994;
 
 /** Checks who can read or change the data, and whether the file system supports locks and durable writes. */
-export async function checkFolder(dir: string): Promise<Diagnosis[]> {
+export async function checkFolder(dir: string, env: NodeJS.ProcessEnv): Promise<Diagnosis[]> {
   let path: string;
   let own: BigIntStats;
   try {
@@ -36,12 +38,17 @@ export async function checkFolder(dir: string): Promise<Diagnosis[]> {
     return [unknown(ABOUT, `${dir} cannot be read (${code})`, 'run ippool doctor as its owner, or as root')];
   }
   if (!own.isDirectory()) return [problem(ABOUT, `${dir} is not a folder`, 'pass a folder with --data')];
+
+  // Kubernetes gives a volume to root, and opens the volume and its files to the pod's group. The server needs that access, and
+  // the users of other pods cannot reach the volume.
+  const isInPod = env.KUBERNETES_SERVICE_HOST !== undefined;
   const findings = [
-    ...(await checkPlace(path, own)),
-    ...(await checkFiles(path, own)),
+    ...(isInPod ? [] : await checkPlace(path, own)),
+    ...(await checkFiles(path, isInPod ? { forbidden: OTHERS_USE & ~GROUP } : { forbidden: OTHERS_USE, owner: own })),
     ...(await checkFileSystem(path)),
   ];
-  return findings.length > 0 ? findings : [ok(ABOUT, `${dir}, which only its owner can read`)];
+  if (findings.length > 0) return findings;
+  return [ok(ABOUT, isInPod ? `${dir}, whose permissions Kubernetes sets` : `${dir}, which only its owner can read`)];
 }
 
 /** Checks the permissions of the folder and of its parent, because a user who can write to a folder can replace everything in it. */
@@ -61,7 +68,14 @@ async function checkPlace(path: string, { mode }: BigIntStats): Promise<Diagnosi
   return findings;
 }
 
-async function checkFiles(path: string, own: BigIntStats): Promise<Diagnosis[]> {
+interface FileRules {
+  /** The permission bits that no file may have. */
+  readonly forbidden: bigint;
+  /** Who must own each file; by default anyone. */
+  readonly owner?: Pick<BigIntStats, 'uid' | 'gid'>;
+}
+
+async function checkFiles(path: string, { forbidden, owner }: FileRules): Promise<Diagnosis[]> {
   const findings: Diagnosis[] = [];
   const names = await readdir(path).catch(() => undefined);
   if (!names) {
@@ -80,15 +94,15 @@ async function checkFiles(path: string, own: BigIntStats): Promise<Diagnosis[]> 
           'find out who made it, and replace it with the file',
         ),
       );
-    } else if (found.uid !== own.uid) {
+    } else if (owner && found.uid !== owner.uid) {
       findings.push(
         warning(
           ABOUT,
           `${file} belongs to another user than its folder`,
-          `chown -R ${own.uid}:${own.gid} ${shellWord(path)}`,
+          `chown -R ${owner.uid}:${owner.gid} ${shellWord(path)}`,
         ),
       );
-    } else if (found.isFile() && (found.mode & (OTHERS_READ | OTHERS_WRITE)) > 0n) {
+    } else if (found.isFile() && (found.mode & forbidden) > 0n) {
       findings.push(warning(ABOUT, `other users may read or change ${file}`, `chmod 600 ${file}`));
     }
   }
