@@ -78,19 +78,27 @@ describe('ippool backup', () => {
     assert.equal(readFileSync(join(dir, 'tee.gz'))[0], 0x1f);
   });
 
-  it('restoring a piped backup advises setting TMPDIR if the temporary folder is not writable', () => {
-    const db = join(dir, 'without-tmp');
-    const restore = (TMPDIR: string) =>
-      spawnSync(process.execPath, [MAIN, 'restore', '-', '--db', db], {
-        input: readFileSync(FIXTURE),
-        env: { ...process.env, TMPDIR },
-        encoding: 'utf8',
-      });
-    const { status, stderr } = restore('/dev/null');
+  it('a piped backup is restored although the temporary folder is not writable', () => {
+    const output = execFileSync(process.execPath, [MAIN, 'restore', '-', '--db', join(dir, 'without-tmp')], {
+      input: readFileSync(FIXTURE),
+      env: { ...process.env, TMPDIR: '/dev/null' },
+      encoding: 'utf8',
+    });
+    assert.match(output, /^Restored Standard input /);
+  });
+
+  it('restoring a piped backup advises setting TMPDIR if no temporary folder is writable', () => {
+    const db = join(dir, 'without-shm');
+    const line = 'mount -t tmpfs -o ro none /dev/shm && exec "$@"';
+    const args = ['--map-root-user', '--mount', 'sh', '-c', line, 'sh', ...node, 'restore', '-', '--db', db];
+    const { status, stderr } = spawnSync('unshare', args, {
+      input: readFileSync(FIXTURE),
+      env: { ...process.env, TMPDIR: '/dev/null' },
+      encoding: 'utf8',
+    });
     assert.equal(status, 1);
     assert.match(stderr, /^ippool: Cannot copy the piped backup to \/dev\/null .* set TMPDIR .*\n$/);
     assert.ok(!existsSync(db));
-    assert.equal(restore(dir).status, 0);
   });
 });
 

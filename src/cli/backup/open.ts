@@ -1,7 +1,7 @@
 import { createReadStream, createWriteStream } from 'node:fs';
 import { mkdtemp, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { PoolError } from '../../base/errors.ts';
 import { isStandardInput } from '../input/file.ts';
@@ -29,20 +29,32 @@ export async function withFile<T>(named: string, work: (name: string, path: stri
     () => false,
   );
   if (!isPipe && !isStandardInput(named)) return work(named, named);
-  const folder = await mkdtemp(join(tmpdir(), 'ippool-restore-')).catch(failCopy);
+  const folder = await makeTemporaryFolder();
   try {
     const path = join(folder, 'backup');
     const input = isStandardInput(named) ? process.stdin : createReadStream(named);
-    await pipeline(input, createWriteStream(path, { mode: 0o600 })).catch(failCopy);
+    await pipeline(input, createWriteStream(path, { mode: 0o600 })).catch((cause: unknown) =>
+      failCopy(dirname(folder), cause),
+    );
     return await work(isStandardInput(named) ? 'Standard input' : named, path);
   } finally {
     await rm(folder, { recursive: true });
   }
 }
 
-function failCopy(cause: unknown): never {
+/** In a container with a read-only root, /tmp is read-only too, but /dev/shm is writable. */
+async function makeTemporaryFolder(): Promise<string> {
+  const makeIn = (parent: string) => mkdtemp(join(parent, 'ippool-restore-'));
+  try {
+    return await makeIn(tmpdir());
+  } catch (cause) {
+    return makeIn('/dev/shm').catch(() => failCopy(tmpdir(), cause));
+  }
+}
+
+function failCopy(parent: string, cause: unknown): never {
   const text =
-    `Cannot copy the piped backup to ${tmpdir()} (${(cause as Error).message}). ` +
+    `Cannot copy the piped backup to ${parent} (${(cause as Error).message}). ` +
     'Specify a backup file instead. If the temporary folder is read-only or full, you can also set TMPDIR to another one';
   throw new PoolError('internal', text, {}, cause);
 }
