@@ -70,6 +70,17 @@ metadata:
     app.kubernetes.io/instance: ippool
 automountServiceAccountToken: false
 ---
+# A member reads this when it starts with an empty volume. In the pod template, a change would restart the healthy members too.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: ippool-etcd
+  labels:
+    app.kubernetes.io/name: ippool-etcd
+    app.kubernetes.io/instance: ippool
+data:
+  initialState: new
+---
 # Gives each member its name, before it is ready: the members look for each other first.
 apiVersion: v1
 kind: Service
@@ -175,7 +186,7 @@ spec:
             - --listen-peer-urls=http://0.0.0.0:2380
             - --initial-advertise-peer-urls=http://$(POD_NAME).ippool-etcd:2380
             - --initial-cluster=ippool-etcd-0=http://ippool-etcd-0.ippool-etcd:2380,ippool-etcd-1=http://ippool-etcd-1.ippool-etcd:2380,ippool-etcd-2=http://ippool-etcd-2.ippool-etcd:2380
-            - --initial-cluster-state=new
+            - --initial-cluster-state=$(INITIAL_STATE)
             - --initial-cluster-token=ippool
             - --listen-metrics-urls=http://0.0.0.0:2381
             - --auto-compaction-mode=periodic
@@ -185,6 +196,8 @@ spec:
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
+            - name: INITIAL_STATE
+              valueFrom: { configMapKeyRef: { name: ippool-etcd, key: initialState } }
           ports:
             - name: client
               containerPort: 2379
@@ -260,7 +273,7 @@ spec:
       # ippool does not call Kubernetes. Clouds add the tokens of their own to the pod.
       automountServiceAccountToken: false
       enableServiceLinks: false
-      # ippool stops within 8 s.
+      # ippool stops within 8 s. As a sidecar, it gets what the hypervisor has left of this time.
       terminationGracePeriodSeconds: 20
       securityContext:
         runAsNonRoot: true
@@ -288,17 +301,6 @@ spec:
             - --etcd=http://ippool-etcd-0.ippool-etcd:2379,http://ippool-etcd-1.ippool-etcd:2379,http://ippool-etcd-2.ippool-etcd:2379
             - --node-id=$(POD_NAME)
             - --advertise-url=http://$(POD_NAME).ippool-nodes.$(NAMESPACE).svc:8080
-          env:
-            # The image sets it to true, for a container that only its host reaches.
-            - name: IPPOOL_INSECURE_NO_AUTH
-              value: 'false'
-            - name: POD_NAME
-              valueFrom: { fieldRef: { fieldPath: metadata.name } }
-            - name: NAMESPACE
-              valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
-          ports:
-            - name: http
-              containerPort: 8080
           # It listens before it has read its data, and is alive from then on. An exhausted network changes neither probe.
           startupProbe:
             httpGet:
@@ -326,6 +328,20 @@ spec:
               # Until no new connections arrive: the others serve them.
               exec:
                 command: [sleep, '5']
+          env:
+            # The image sets it to true, for a container that only its host reaches.
+            - name: IPPOOL_INSECURE_NO_AUTH
+              value: 'false'
+            - name: POD_NAME
+              valueFrom: { fieldRef: { fieldPath: metadata.name } }
+            - name: NAMESPACE
+              valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
+            # For commands in `kubectl exec`.
+            - name: IPPOOL_ETCD
+              value: 'http://ippool-etcd-0.ippool-etcd:2379,http://ippool-etcd-1.ippool-etcd:2379,http://ippool-etcd-2.ippool-etcd:2379'
+          ports:
+            - name: http
+              containerPort: 8080
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

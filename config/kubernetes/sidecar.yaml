@@ -49,8 +49,8 @@ spec:
       # ippool does not call Kubernetes. Clouds add the tokens of their own to the pod.
       automountServiceAccountToken: false
       enableServiceLinks: false
-      # ippool stops within 8 s.
-      terminationGracePeriodSeconds: 20
+      # ippool stops within 8 s. As a sidecar, it gets what the hypervisor has left of this time.
+      terminationGracePeriodSeconds: 120
       securityContext:
         runAsNonRoot: true
         runAsUser: 10001
@@ -68,10 +68,6 @@ spec:
           args:
             - serve
             - --host=127.0.0.1
-          env:
-            # The image sets it to true, for a container that only its host reaches.
-            - name: IPPOOL_INSECURE_NO_AUTH
-              value: 'false'
           # It listens before it has read its data, and is alive from then on. An exhausted network changes neither probe.
           startupProbe:
             exec:
@@ -91,6 +87,10 @@ spec:
             periodSeconds: 5
             timeoutSeconds: 3
             failureThreshold: 2
+          env:
+            # The image sets it to true, for a container that only its host reaches.
+            - name: IPPOOL_INSECURE_NO_AUTH
+              value: 'false'
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
@@ -124,6 +124,12 @@ spec:
               drop:
                 - ALL
             readOnlyRootFilesystem: true
+          volumeMounts:
+            - mountPath: /tmp
+              name: tmp
+      volumes:
+        - emptyDir: {}
+          name: tmp
   volumeClaimTemplates:
     - metadata:
         name: data

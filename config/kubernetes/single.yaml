@@ -52,7 +52,7 @@ spec:
       # ippool does not call Kubernetes. Clouds add the tokens of their own to the pod.
       automountServiceAccountToken: false
       enableServiceLinks: false
-      # ippool stops within 8 s.
+      # ippool stops within 8 s. As a sidecar, it gets what the hypervisor has left of this time.
       terminationGracePeriodSeconds: 20
       securityContext:
         runAsNonRoot: true
@@ -69,13 +69,6 @@ spec:
           args:
             - serve
             - --admin-token-file=/run/secrets/ippool/token
-          env:
-            # The image sets it to true, for a container that only its host reaches.
-            - name: IPPOOL_INSECURE_NO_AUTH
-              value: 'false'
-          ports:
-            - name: http
-              containerPort: 8080
           # It listens before it has read its data, and is alive from then on. An exhausted network changes neither probe.
           startupProbe:
             httpGet:
@@ -98,6 +91,13 @@ spec:
             periodSeconds: 5
             timeoutSeconds: 3
             failureThreshold: 2
+          env:
+            # The image sets it to true, for a container that only its host reaches.
+            - name: IPPOOL_INSECURE_NO_AUTH
+              value: 'false'
+          ports:
+            - name: http
+              containerPort: 8080
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

@@ -1,5 +1,6 @@
 # helm install ippool config/kubernetes/ippool --set image.repository=registry.example.com/ippool
 # docs/operate/kubernetes.md explains it. Refer to Secrets by name; never put a secret in this file.
+# Values in comments have their defaults in the templates, because `helm upgrade --reuse-values` ignores this file.
 
 image:
   repository: ippool
@@ -44,6 +45,11 @@ postgres:
 hypervisor:
   containers: []
   volumes: []
+# How long a pod may take to stop. For a sidecar: the time that the hypervisor needs to stop its VMs, and 10 more for ippool.
+# terminationGracePeriodSeconds: 20
+
+# If true, the pods run neither the server nor a hypervisor, so that you can restore a backup in them.
+# maintenance: false
 
 serviceAccount:
   annotations: {} # eks.amazonaws.com/role-arn, iam.gke.io/gcp-service-account
@@ -57,6 +63,8 @@ resources:
 serviceMonitor:
   token: ''
   labels: {}
+  # How Prometheus verifies the server; by default with ca.crt of tls.secret. With `settings.tls-auto`, name a copy of ippool's CA:
+  # tlsConfig: { ca: { configMap: { name: ippool-ca, key: ca.pem } } }
 service:
   type: ClusterIP
   annotations: {}

@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+import { cpSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { cached } from '../../support/programs/cache.ts';
 import { helm, missingHelm } from '../../support/programs/helm.ts';
 import { faultsOfFields } from './fields.ts';
 import {
@@ -15,12 +18,23 @@ import {
   statefulSets,
 } from './manifest.ts';
 import { violationsOf } from './restricted.ts';
+import type { ServiceMonitor } from './service-monitor.ts';
 
 const manifests = MANIFESTS.map((name) => ({
   name,
   objects: objectsIn(readFileSync(`${FOLDER}${name}.yaml`, 'utf8')),
 }));
 const FULL = fileURLToPath(new URL('./full.yaml', import.meta.url));
+
+/** What the chart makes of the values of a manifest, and of some more. */
+async function objectsOf(name: (typeof MANIFESTS)[number], settings: string): Promise<readonly KubernetesObject[]> {
+  return objectsIn(await render(['--values', `${FOLDER}values/${name}.yaml`, '--set', settings]));
+}
+
+function podOf(objects: readonly KubernetesObject[]) {
+  const set = statefulSets(objects).find(({ metadata }) => metadata?.name === 'ippool');
+  return set?.spec?.template.spec ?? assert.fail();
+}
 
 describe('config/kubernetes', { skip: missingHelm() }, () => {
   it('the Helm chart passes helm lint --strict', async () => {
@@ -90,6 +104,73 @@ describe('config/kubernetes', { skip: missingHelm() }, () => {
     const [set] = statefulSets(objectsIn(await render(['--values', FULL])));
     const { args = [] } = set?.spec?.template.spec?.containers[0] ?? {};
     assert.ok(args.includes('--compact-bytes=33554432'), args.join(' '));
+  });
+
+  it('a change of etcd.initialState reaches a ConfigMap, and restarts no pod', async () => {
+    const before = manifests.find(({ name }) => name === 'cluster')!.objects;
+    const after = await objectsOf('cluster', 'etcd.initialState=existing');
+    assert.deepEqual(statefulSets(after), statefulSets(before));
+    assert.deepEqual(after.find(({ kind }) => kind === 'ConfigMap')?.data, { initialState: 'existing' });
+  });
+
+  it('a value sets how long a pod may take to stop, and the sample sidecar has time to stop its VMs', () => {
+    const seconds = manifests.map(({ objects }) => podOf(objects).terminationGracePeriodSeconds);
+    assert.deepEqual(seconds, [20, 20, 120]);
+  });
+
+  for (const { name, objects } of manifests) {
+    it(`in maintenance, the pod of ${name}.yaml keeps its volumes and variables, but runs no server, probe, or hypervisor`, async () => {
+      const usual = podOf(objects);
+      const [server] = usual.initContainers ?? usual.containers;
+      const pod = podOf(await objectsOf(name, 'maintenance=true'));
+      assert.deepEqual([pod.initContainers, pod.containers.length, violationsOf(pod)], [undefined, 1, []]);
+
+      const [idle] = pod.containers;
+      assert.deepEqual([idle.image, idle.volumeMounts, idle.env], [server.image, server.volumeMounts, server.env]);
+      assert.match(idle.command?.join(' ') ?? '', /sleep/);
+      assert.deepEqual(
+        Object.keys(idle).filter((field) => /Probe|args|restartPolicy/.test(field)),
+        [],
+      );
+    });
+  }
+
+  it("variables lead commands in the pod to the server's TLS and database, and never repeat a name of the value env", async () => {
+    const settings = 'settings.tls-auto=true,settings.etcd-prefix=a,env[0].name=IPPOOL_ETCD_PREFIX,env[0].value=b';
+    const [{ args = [], env = [] }] = podOf(await objectsOf('cluster', settings)).containers;
+    const valuesOf = (variable: string) => env.filter(({ name }) => name === variable).map(({ value }) => value);
+    assert.ok(args.includes(`--etcd=${valuesOf('IPPOOL_ETCD').join()}`));
+    assert.deepEqual(['IPPOOL_TLS_AUTO', 'IPPOOL_ETCD_PREFIX'].map(valuesOf), [['true'], ['b']]);
+  });
+
+  it('the ServiceMonitor uses https whenever the server does, and a value replaces its tlsConfig', async () => {
+    const scrapeWith = async (settings: string) => {
+      const objects = await objectsOf('single', `serviceMonitor.token=viewer,${settings}`);
+      const monitor = objects.find(({ kind }) => kind === 'ServiceMonitor') as ServiceMonitor;
+      const [{ scheme, tlsConfig }] = monitor.spec.endpoints;
+      return [scheme, tlsConfig?.ca];
+    };
+    const ownCa = 'serviceMonitor.tlsConfig.ca.configMap.name=ca';
+
+    assert.deepEqual(await scrapeWith('settings.tls-auto=false'), [undefined, undefined]);
+    assert.deepEqual(await scrapeWith('settings.tls-auto=true'), ['https', undefined]);
+    assert.deepEqual(await scrapeWith(`settings.tls-auto=true,${ownCa}`), ['https', { configMap: { name: 'ca' } }]);
+    assert.deepEqual(await scrapeWith('tls.secret=tls'), ['https', { secret: { name: 'tls', key: 'ca.crt' } }]);
+    assert.deepEqual(await scrapeWith(`tls.secret=tls,${ownCa}`), ['https', { configMap: { name: 'ca' } }]);
+  });
+
+  it('the Helm chart renders the same with the values.yaml of release 0.8.0, which --reuse-values puts in place of its own', async (t) => {
+    const chart = mkdtempSync(join(tmpdir(), 'ippool-chart-'));
+    t.after(() => rmSync(chart, { recursive: true }));
+    cpSync(CHART, chart, { recursive: true });
+    cpSync(join(cached('release-c472916e'), 'config/kubernetes/ippool/values.yaml'), join(chart, 'values.yaml'));
+
+    // A release may update etcd.
+    const sameEtcd = ['--set', 'etcd.image=etcd'];
+    for (const file of [FULL, ...MANIFESTS.map((name) => `${FOLDER}values/${name}.yaml`)]) {
+      const values = ['--values', file, ...sameEtcd];
+      assert.equal(await helm(['template', 'ippool', chart, ...values]), await render(values));
+    }
   });
 
   it('the Helm chart has the same version as ippool', () => {

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
+import type { ConfigMap } from 'kubernetes-types/core/v1.js';
 import { RAISED_LIMITS_ENV } from '../../support/limit.ts';
 import { makeCertificates } from '../../support/programs/certificates.ts';
 import { missingEtcd } from '../../support/programs/etcd-binary.ts';
@@ -16,9 +17,11 @@ const skip = missingEtcd() || missingHelm() || missingMachine({ busybox: 'busybo
 
 /** Starts the pods of a manifest, waits until they pass their probes, and allocates an address in ippool's pod. */
 async function assertServes(t: TestContext, manifest: string, scheme: 'http' | 'https'): Promise<void> {
+  const objects = objectsIn(manifest);
+  const configMaps = objects.filter(({ kind }) => kind === 'ConfigMap') as ConfigMap[];
   // The nodes of a cluster differ in their names only, so one is enough.
-  const containers = statefulSets(objectsIn(manifest)).flatMap((set) =>
-    containersOf(set, set.metadata?.name === 'ippool' ? 1 : undefined),
+  const containers = statefulSets(objects).flatMap((set) =>
+    containersOf(set, configMaps, set.metadata?.name === 'ippool' ? 1 : undefined),
   );
   const machine = await Machine.make([], [], RAISED_LIMITS_ENV);
   t.after(() => machine.stop());

@@ -1,5 +1,5 @@
 import type { StatefulSet } from 'kubernetes-types/apps/v1.js';
-import type { Container, EnvVar, Probe } from 'kubernetes-types/core/v1.js';
+import type { ConfigMap, Container, EnvVar, Probe } from 'kubernetes-types/core/v1.js';
 import type { ComposeService } from '../../support/compose-file.ts';
 import { quoted } from '../../support/programs/machine.ts';
 
@@ -16,9 +16,14 @@ export interface RunnableContainer {
  * The containers of a StatefulSet whose image is known here, with the arguments and variables that Kubernetes gives them. Volumes
  * have the names that the pod gives them, those of claims one for each pod.
  *
+ * @param configMaps those of the manifest
  * @param replicas how many pods; all by default
  */
-export function containersOf({ metadata, spec }: StatefulSet, replicas = spec?.replicas): RunnableContainer[] {
+export function containersOf(
+  { metadata, spec }: StatefulSet,
+  configMaps: readonly ConfigMap[],
+  replicas = spec?.replicas,
+): RunnableContainer[] {
   const { containers = [], initContainers = [], volumes = [] } = spec?.template.spec ?? {};
   const known = [...initContainers, ...containers].filter(({ image = '' }) => /^ippool:|\/etcd:/.test(image));
   return Array.from({ length: replicas ?? 1 }, (_, index) => `${metadata?.name ?? ''}-${index}`).flatMap((pod) =>
@@ -32,7 +37,9 @@ export function containersOf({ metadata, spec }: StatefulSet, replicas = spec?.r
         livenessProbe,
         readinessProbe,
       } = container;
-      const environment = Object.fromEntries(env.map((variable) => [variable.name, valueOf(variable, pod)]));
+      const environment = Object.fromEntries(
+        env.map((variable) => [variable.name, valueOf(variable, pod, configMaps)]),
+      );
       const isShared = (volume: string) => volumes.some(({ name }) => name === volume);
       return {
         name: `${pod}.${spec?.serviceName ?? ''}`,
@@ -66,9 +73,13 @@ export function commandOf({ httpGet, exec }: Probe, { name, container }: Runnabl
   return `curl --silent --fail --insecure --max-time 5 ${quoted(url)}`;
 }
 
-function valueOf({ name, value, valueFrom }: EnvVar, pod: string): string {
-  const field = valueFrom?.fieldRef?.fieldPath;
-  const found = field === undefined ? value : { 'metadata.name': pod, 'metadata.namespace': 'default' }[field];
+function valueOf({ name, value, valueFrom }: EnvVar, pod: string, configMaps: readonly ConfigMap[]): string {
+  const { fieldRef, configMapKeyRef } = valueFrom ?? {};
+  let found = value;
+  if (fieldRef) found = { 'metadata.name': pod, 'metadata.namespace': 'default' }[fieldRef.fieldPath];
+  if (configMapKeyRef) {
+    found = configMaps.find(({ metadata }) => metadata?.name === configMapKeyRef.name)?.data?.[configMapKeyRef.key];
+  }
   if (found === undefined) throw new Error(`${name} has no value here`);
   return found;
 }

@@ -1,4 +1,4 @@
-import type { SecretKeySelector } from 'kubernetes-types/core/v1.js';
+import type { ConfigMapKeySelector, SecretKeySelector } from 'kubernetes-types/core/v1.js';
 import type { LabelSelector, ObjectMeta } from 'kubernetes-types/meta/v1.js';
 
 /** What we use of the objects of the Prometheus operator: https://prometheus-operator.dev/docs/api-reference/api/ */
@@ -12,7 +12,10 @@ export interface ServiceMonitor {
       readonly port: string;
       readonly scheme?: 'http' | 'https';
       readonly authorization?: { readonly credentials: SecretKeySelector };
-      readonly tlsConfig?: { readonly serverName: string; readonly ca: { readonly secret: SecretKeySelector } };
+      readonly tlsConfig?: {
+        readonly serverName?: string;
+        readonly ca: { readonly secret?: SecretKeySelector; readonly configMap?: ConfigMapKeySelector };
+      };
     }[];
   };
 }

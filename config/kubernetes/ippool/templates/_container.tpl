@@ -27,15 +27,51 @@ httpGet:
 {{- end }}
 {{- end }}
 
-{{- define "ippool.container" -}}
-{{- $store := include "ippool.store" . -}}
-{{- $isCluster := include "ippool.isCluster" . -}}
-name: ippool
-image: {{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}
-imagePullPolicy: {{ .Values.image.pullPolicy }}
-{{- if .Values.hypervisor.containers }}
-restartPolicy: Always
+{{- /* The settings for TLS and etcd that follow from the chart's values, by the names of their flags. */ -}}
+{{- define "ippool.connections" -}}
+{{- if .Values.tls.secret }}
+tls-cert: /run/secrets/tls/tls.crt
+tls-key: /run/secrets/tls/tls.key
 {{- end }}
+{{- if .Values.etcd.included }}
+{{- $members := list }}
+{{- range until 3 }}
+{{- $members = append $members (printf "http://%s:2379" (include "ippool.etcd.member" (merge (dict "number" .) $))) }}
+{{- end }}
+etcd: {{ join "," $members }}
+{{- else if .Values.etcd.endpoints }}
+etcd: {{ join "," .Values.etcd.endpoints }}
+{{- end }}
+{{- if .Values.etcd.tls }}
+etcd-ca: /run/secrets/etcd/ca.crt
+etcd-cert: /run/secrets/etcd/tls.crt
+etcd-key: /run/secrets/etcd/tls.key
+{{- end }}
+{{- end }}
+
+{{- /*
+A command in `kubectl exec` does not see the server's flags. These variables repeat the flags with which it finds the server and the
+data. Kubernetes refuses a name that appears twice, so a variable of the value `env` is left out.
+*/ -}}
+{{- define "ippool.commandVariables" -}}
+{{- $taken := list }}
+{{- range .Values.env }}{{ $taken = append $taken .name }}{{ end }}
+{{- $settings := pick .Values.settings "data" "etcd-prefix" "postgres-schema" "tls-auto" "tls-dir" }}
+{{- range $name, $value := merge (include "ippool.connections" . | fromYaml) $settings }}
+{{- $variable := printf "IPPOOL_%s" ($name | upper | replace "-" "_") }}
+{{- if not (has $variable $taken) }}
+- name: {{ $variable }}
+  value: {{ $value | quote }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- /* The fields of the container that start, watch, and stop the server. */ -}}
+{{- define "ippool.server" -}}
+{{- $isCluster := include "ippool.isCluster" . -}}
+{{- if .Values.hypervisor.containers -}}
+restartPolicy: Always
+{{ end -}}
 args:
   - serve
   {{- if .Values.hypervisor.containers }}
@@ -43,23 +79,8 @@ args:
   {{- else }}
   - --admin-token-file=/run/secrets/ippool/{{ .Values.adminToken.key }}
   {{- end }}
-  {{- if .Values.tls.secret }}
-  - --tls-cert=/run/secrets/tls/tls.crt
-  - --tls-key=/run/secrets/tls/tls.key
-  {{- end }}
-  {{- if .Values.etcd.included }}
-  {{- $members := list }}
-  {{- range until 3 }}
-  {{- $members = append $members (printf "http://%s:2379" (include "ippool.etcd.member" (merge (dict "number" .) $))) }}
-  {{- end }}
-  - --etcd={{ join "," $members }}
-  {{- else if .Values.etcd.endpoints }}
-  - --etcd={{ join "," .Values.etcd.endpoints }}
-  {{- end }}
-  {{- if .Values.etcd.tls }}
-  - --etcd-ca=/run/secrets/etcd/ca.crt
-  - --etcd-cert=/run/secrets/etcd/tls.crt
-  - --etcd-key=/run/secrets/etcd/tls.key
+  {{- range $name, $value := include "ippool.connections" . | fromYaml }}
+  - --{{ $name }}={{ $value }}
   {{- end }}
   {{- if $isCluster }}
   - --node-id=$(POD_NAME)
@@ -69,28 +90,6 @@ args:
   {{- /* Helm reads a number in a values file as a float, which %v prints with an exponent. */}}
   - {{ printf "--%s=%s" $name (kindIs "string" $value | ternary $value (toJson $value)) | quote }}
   {{- end }}
-env:
-  # The image sets it to true, for a container that only its host reaches.
-  - name: IPPOOL_INSECURE_NO_AUTH
-    value: 'false'
-  {{- if $isCluster }}
-  - name: POD_NAME
-    valueFrom: { fieldRef: { fieldPath: metadata.name } }
-  - name: NAMESPACE
-    valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
-  {{- end }}
-  {{- if .Values.postgres.secret }}
-  - name: IPPOOL_POSTGRES
-    valueFrom: { secretKeyRef: { name: {{ .Values.postgres.secret }}, key: {{ .Values.postgres.key }} } }
-  {{- end }}
-  {{- with .Values.env }}
-  {{- toYaml . | nindent 2 }}
-  {{- end }}
-{{- if not .Values.hypervisor.containers }}
-ports:
-  - name: http
-    containerPort: 8080
-{{- end }}
 # It listens before it has read its data, and is alive from then on. An exhausted network changes neither probe.
 startupProbe:
   {{- include "ippool.probe" (merge (dict "path" "/livez") .) | nindent 2 }}
@@ -113,6 +112,46 @@ lifecycle:
     # Until no new connections arrive: the others serve them.
     exec:
       command: [sleep, '5']
+{{- end }}
+{{- end }}
+
+{{- define "ippool.container" -}}
+{{- $store := include "ippool.store" . -}}
+{{- $isCluster := include "ippool.isCluster" . -}}
+name: ippool
+image: {{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}
+imagePullPolicy: {{ .Values.image.pullPolicy }}
+{{- if .Values.maintenance }}
+# It has the server's volumes and variables, and only waits for `kubectl exec`. Without the trap, process 1 would ignore SIGTERM.
+command: [sh, -c, 'trap exit TERM; while :; do sleep 3600 & wait; done']
+{{- else }}
+{{ include "ippool.server" . }}
+{{- end }}
+env:
+  # The image sets it to true, for a container that only its host reaches.
+  - name: IPPOOL_INSECURE_NO_AUTH
+    value: 'false'
+  {{- if $isCluster }}
+  - name: POD_NAME
+    valueFrom: { fieldRef: { fieldPath: metadata.name } }
+  - name: NAMESPACE
+    valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
+  {{- end }}
+  {{- if .Values.postgres.secret }}
+  - name: IPPOOL_POSTGRES
+    valueFrom: { secretKeyRef: { name: {{ .Values.postgres.secret }}, key: {{ .Values.postgres.key }} } }
+  {{- end }}
+  {{- with .Values.env }}
+  {{- toYaml . | nindent 2 }}
+  {{- end }}
+  {{- with include "ippool.commandVariables" . | trim }}
+  # For commands in `kubectl exec`.
+  {{- . | nindent 2 }}
+  {{- end }}
+{{- if not .Values.hypervisor.containers }}
+ports:
+  - name: http
+    containerPort: 8080
 {{- end }}
 securityContext:
   {{- include "ippool.containerSecurity" . | nindent 2 }}

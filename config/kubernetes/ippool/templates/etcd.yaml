@@ -6,6 +6,16 @@
 {{- $host := include "ippool.etcd.member" (merge (dict "number" .) $) }}
 {{- $members = append $members (printf "%s-%d=http://%s:2380" $name . $host) }}
 {{- end }}
+# A member reads this when it starts with an empty volume. In the pod template, a change would restart the healthy members too.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $name }}
+  labels:
+    {{- $labels | nindent 4 }}
+data:
+  initialState: {{ .Values.etcd.initialState }}
+---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -52,7 +62,7 @@ spec:
             - --listen-peer-urls=http://0.0.0.0:2380
             - --initial-advertise-peer-urls=http://$(POD_NAME).{{ $name }}:2380
             - --initial-cluster={{ join "," $members }}
-            - --initial-cluster-state={{ .Values.etcd.initialState }}
+            - --initial-cluster-state=$(INITIAL_STATE)
             - --initial-cluster-token={{ .Release.Name }}
             - --listen-metrics-urls=http://0.0.0.0:2381
             - --auto-compaction-mode=periodic
@@ -62,6 +72,8 @@ spec:
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
+            - name: INITIAL_STATE
+              valueFrom: { configMapKeyRef: { name: {{ $name }}, key: initialState } }
           ports:
             - name: client
               containerPort: 2379

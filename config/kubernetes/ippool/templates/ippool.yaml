@@ -30,8 +30,8 @@ spec:
       # ippool does not call Kubernetes. Clouds add the tokens of their own to the pod.
       automountServiceAccountToken: false
       enableServiceLinks: false
-      # ippool stops within 8 s.
-      terminationGracePeriodSeconds: 20
+      # ippool stops within 8 s. As a sidecar, it gets what the hypervisor has left of this time.
+      terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds | default 20 | int }}
       securityContext:
         {{- include "ippool.podSecurity" . | nindent 8 }}
       {{- with .Values.image.pullSecrets }}
@@ -52,7 +52,7 @@ spec:
       tolerations:
         {{- toYaml . | nindent 8 }}
       {{- end }}
-      {{- if .Values.hypervisor.containers }}
+      {{- if and .Values.hypervisor.containers (not .Values.maintenance) }}
       # With `restartPolicy: Always`, it starts before the other containers and stops after them.
       initContainers:
         - {{ include "ippool.container" . | nindent 10 | trim }}

@@ -18,8 +18,13 @@ spec:
         credentials:
           name: {{ .Values.serviceMonitor.token }}
           key: token
-      {{- if .Values.tls.secret }}
+      {{- if include "ippool.hasTls" . }}
       scheme: https
+      {{- end }}
+      {{- if .Values.serviceMonitor.tlsConfig }}
+      tlsConfig:
+        {{- toYaml .Values.serviceMonitor.tlsConfig | nindent 8 }}
+      {{- else if .Values.tls.secret }}
       tlsConfig:
         # The certificate names the Service, not the address of each pod.
         serverName: {{ .Release.Name }}.{{ .Release.Namespace }}.svc
