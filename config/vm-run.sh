@@ -11,14 +11,14 @@
 #
 # COMMAND gets VM_TAP, VM_MAC, VM_IP, VM_PREFIX_LENGTH, VM_GATEWAY, VM_MTU, VM_INDEX, and VM_KERNEL_IP (the kernel parameter ip=…).
 #
-# IPPOOL_URL      URL of ippool, default http://127.0.0.1:8080
-# IPPOOL_CACERT   PEM file with the authority of an https URL; default: those of the system
-# IPPOOL_TOKEN    secret of a token, if ippool requires one; the role allocator suffices. COMMAND does not get it.
-# IPPOOL_SECONDS  how long to retry while ippool restarts or its pool is exhausted; default 15
-# IPPOOL_RELEASE  never has the effect of --keep
-# IPPOOL_NETWORK  one network by id, name, or CIDR; default: default
-# IPPOOL_MAC      MAC address of the guest; the default, auto, derives one from the address
-# IPPOOL_HOST     name of this hypervisor, default its host name. It must be unique: reap releases what that host does not run.
+# IPPOOL_URL         URL of ippool, default http://127.0.0.1:8080
+# IPPOOL_CACERT      PEM file with the authority of an https URL; default: those of the system
+# IPPOOL_TOKEN       secret of a token, if ippool requires one; the role allocator suffices. COMMAND does not get it.
+# IPPOOL_SECONDS     how long to retry while ippool restarts or its pool is exhausted; default 15
+# IPPOOL_RELEASE     never has the effect of --keep
+# IPPOOL_VM_NETWORK  one network by id, name, or CIDR; default: default
+# IPPOOL_MAC         MAC address of the guest; the default, auto, derives one from the address
+# IPPOOL_HYPERVISOR  name of this hypervisor, default its host name. It must be unique: reap releases what that host does not run.
 #
 # Requires root, iproute2, flock, and curl 7.71 or later. `run` passes on signals and the exit code of COMMAND, and exits with 125
 # if it cannot set up the VM. `reap` exits with 1 if it cannot finish. Invalid usage is 2.
@@ -37,7 +37,8 @@ environment=$(
 
 url=${IPPOOL_URL:-http://127.0.0.1:8080}
 seconds=${IPPOOL_SECONDS:-15}
-host=${IPPOOL_HOST:-$(uname -n)}
+# IPPOOL_HOST and IPPOOL_NETWORK are older names, which the server reads with other meanings.
+host=${IPPOOL_HYPERVISOR:-${IPPOOL_HOST:-$(uname -n)}}
 locks=/run/ippool-vm-run
 # For each IPv4 address on a bridge, a link BRIDGE-ADDRESS to the name of the last tap that has had it.
 last_taps=/var/lib/ippool-vm-run
@@ -72,8 +73,8 @@ check_defaults() {
     warn "this script ignores IPPOOL_SERVER, and uses $url: set IPPOOL_URL to choose the service"
   fi
   case ${url#*://}/ in 127.* | localhost[:/]* | '[::1]'*) return ;; esac
-  case ${IPPOOL_HOST:-}:$host in
-    :localhost | :localhost.*) warn "hosts that share the name $host can release each other's addresses: set IPPOOL_HOST to a unique name" ;;
+  case ${IPPOOL_HYPERVISOR:-}${IPPOOL_HOST:-}:$host in
+    :localhost | :localhost.*) warn "hosts that share the name $host can release each other's addresses: set IPPOOL_HYPERVISOR to a unique name" ;;
   esac
 }
 
@@ -127,7 +128,7 @@ json() {
 list() {
   request allocations --get --header 'Accept: application/x-ndjson' --data-urlencode "host=$host" --data lifetime=run "$@"
   [ "$status" != 200 ] || return 0
-  case $body in *'"field":"host"'*) refused 'Check IPPOOL_HOST, and that the service is ippool 0.4.0 or later' ;; *) refused ;; esac
+  case $body in *'"field":"host"'*) refused 'Check IPPOOL_HYPERVISOR, and that the service is ippool 0.4.0 or later' ;; *) refused ;; esac
 }
 
 # Releases $ip, unless the allocation has changed its address, host, or lifetime meanwhile.
@@ -397,7 +398,8 @@ finish() {
 }
 
 run() {
-  failure=125 bridge='' bridge_mtu='' user='' wanted=run take_over=false network=${IPPOOL_NETWORK:-default} ip='' lifetime=''
+  failure=125 bridge='' bridge_mtu='' user='' wanted=run take_over=false ip='' lifetime=''
+  network=${IPPOOL_VM_NETWORK:-${IPPOOL_NETWORK:-default}}
   [ "${IPPOOL_RELEASE:-}" != never ] || wanted=kept
   id=${1:-}
   case $id in
@@ -419,7 +421,7 @@ run() {
   done
   [ $# -gt 1 ] || usage 'the command is missing'
   shift
-  case $network in *,*) fail "IPPOOL_NETWORK is $network: vm-run.sh takes only one network" 2 ;; esac
+  case $network in *,*) fail "vm-run.sh takes only one network, not $network: set IPPOOL_VM_NETWORK to one of them" 2 ;; esac
   [ -z "${IPPOOL_NIC:-}" ] || fail "IPPOOL_NIC is $IPPOOL_NIC: unset it, because vm-run.sh gives a VM only one NIC" 2
   prepare
   case $user in *[!0-9]*) id -u -- "$user" >/dev/null 2>&1 || fail "the user \"$user\" does not exist: create it, or give --user a number" ;; esac
@@ -510,7 +512,7 @@ reap() {
 
 case $seconds in '' | 0* | *[!0-9]*) fail "IPPOOL_SECONDS is $seconds: it must be a positive number of seconds" 2 ;; esac
 case ${IPPOOL_RELEASE:-destroy} in destroy | stop | never) ;; *) fail "IPPOOL_RELEASE is $IPPOOL_RELEASE: it must be destroy, stop, or never" 2 ;; esac
-case $host in *[[:space:][:cntrl:]]*) fail "the host name \"$host\" has a space or a control character: set IPPOOL_HOST to another" 2 ;; esac
+case $host in *[[:space:][:cntrl:]]*) fail "the host name \"$host\" has a space or a control character: set IPPOOL_HYPERVISOR to another" 2 ;; esac
 case ${1:-}:$# in
   run:*) shift && run "$@" ;;
   reap:1) reap ;;

@@ -6,8 +6,12 @@
 #   vms/ID/pid               the process ID of the VM's QEMU
 #
 # They read IPPOOL_URL, and IPPOOL_TOKEN and IPPOOL_CACERT if the server needs
-# them. IPPOOL_HOST chooses the host name at the first start.
+# them. IPPOOL_HYPERVISOR chooses the host name at the first start.
 url=${IPPOOL_URL:-http://127.0.0.1:8080}
+# IPPOOL_HOST is an older name, which the server reads with another meaning.
+chosen=${IPPOOL_HYPERVISOR:-${IPPOOL_HOST:-}}
+variable=IPPOOL_HYPERVISOR
+[ -n "${IPPOOL_HYPERVISOR:-}" ] || variable=IPPOOL_HOST
 
 warn() {
   printf '%s\n' "$*" >&2
@@ -70,31 +74,31 @@ from_reply() {
 create_host_name() {
   [ ! -e vms/.host ] || return 0
   mkdir -p vms
-  [ -z "${IPPOOL_HOST:-}" ] || refuse_used_host_name
+  [ -z "$chosen" ] || refuse_used_host_name
   draft=$(mktemp vms/.host.XXXXXX)
   suffix=$(od -An -N4 -tx1 /dev/urandom | tr -d ' ')
-  printf '%s\n' "${IPPOOL_HOST:-$(uname -n)-$suffix}" >"$draft"
+  printf '%s\n' "${chosen:-$(uname -n)-$suffix}" >"$draft"
   sync "$draft"
   ln "$draft" vms/.host 2>/dev/null || true
   rm "$draft"
 }
 
-# If vms/ is not mounted, its list would release the running VMs of IPPOOL_HOST.
+# If vms/ is not mounted, its list would release the chosen host's running VMs.
 refuse_used_host_name() {
-  query=$(jq -rn --arg host "$IPPOOL_HOST" '@uri "host=\($host)&limit=1"')
+  query=$(jq -rn --arg host "$chosen" '@uri "host=\($host)&limit=1"')
   retry request GET "allocations?$query" || fail "$(from_reply .error)"
   # Another first start may have been faster.
   if [ "$(from_reply length)" = 0 ] || [ -e vms/.host ]; then return; fi
-  fail "ippool has VMs of $IPPOOL_HOST, but $PWD/vms/.host is missing." \
+  fail "ippool has VMs of $chosen, but $PWD/vms/.host is missing." \
     'Mount vms/. Only if none of those VMs runs, create the file:' \
-    "echo $IPPOOL_HOST > $PWD/vms/.host"
+    "echo $chosen > $PWD/vms/.host"
 }
 
 host_name() {
   name=$(grep -s . vms/.host) ||
     fail "$PWD/vms/.host is missing or empty. Start a VM first, or mount vms/."
-  [ "${IPPOOL_HOST:-$name}" = "$name" ] ||
-    warn "IPPOOL_HOST is ignored, because $PWD/vms/.host names the host $name."
+  [ "${chosen:-$name}" = "$name" ] ||
+    warn "$variable is ignored, because $PWD/vms/.host names the host $name."
   printf '%s\n' "$name"
 }
 

@@ -4,17 +4,20 @@ import { link, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 
-const chosen = process.env.IPPOOL_HOST ?? '';
+// IPPOOL_HOST is an older name, which the server reads with another meaning.
+const [variable, chosen] = process.env.IPPOOL_HYPERVISOR
+  ? ['IPPOOL_HYPERVISOR', process.env.IPPOOL_HYPERVISOR]
+  : ['IPPOOL_HOST', process.env.IPPOOL_HOST];
 
 /**
  * Stores the name under which ippool records the VMs of a folder, unless it has one. A new container thus keeps the name. It is
- * IPPOOL_HOST, or else has a random part, which makes it differ for each copy of this program.
+ * IPPOOL_HYPERVISOR, or else has a random part, which makes it differ for each copy of this program.
  */
 export async function createHostName(folder: string, hasVms?: (host: string) => Promise<boolean>): Promise<void> {
   const file = join(folder, '.host');
   if (existsSync(file)) return;
 
-  // If the folder is not mounted, its list would release IPPOOL_HOST's running VMs. But another first start may just have been faster.
+  // If the folder is not mounted, its list would release that host's running VMs. But another first start may just have been faster.
   if (chosen && (await hasVms?.(chosen)) && !existsSync(file)) {
     throw new Error(
       `ippool has VMs of ${chosen}, but ${file} is missing. Mount its folder. Only if none of those VMs runs, write ${chosen} to that file.`,
@@ -36,11 +39,11 @@ export async function createHostName(folder: string, hasVms?: (host: string) => 
 
 export async function loadHostName(folder: string): Promise<string> {
   const file = join(folder, '.host');
-  // The list of a folder that is not mounted is empty. That is harmless under a new random name, but would release IPPOOL_HOST's VMs.
+  // The list of a folder that is not mounted is empty. That is harmless under a new random name, but would release a chosen host's VMs.
   if (chosen && !existsSync(file)) throw new Error(`${file} is missing. Start a VM first, or mount its folder.`);
   await createHostName(folder);
 
   const name = (await readFile(file, 'utf8')).trim();
-  if (chosen && chosen !== name) console.warn(`IPPOOL_HOST is ignored, because ${file} names the host ${name}.`);
+  if (chosen && chosen !== name) console.warn(`${variable} is ignored, because ${file} names the host ${name}.`);
   return name;
 }

@@ -353,7 +353,7 @@ describe('the problems of ippool status', () => {
     }
   });
 
-  it("if a script calls an agent's host by another name, status, check, and why advise IPPOOL_HOST instead of moving its VMs", async (t) => {
+  it("if a script calls an agent's host by another name, status, check, and why advise both names of its variable instead of moving its VMs", async (t) => {
     const { run, admin } = await start(t);
     await admin.ip.allocate({
       network: 'lan',
@@ -364,7 +364,7 @@ describe('the problems of ippool status', () => {
     });
     for (const line of ['status --check', 'check --severity info --json', 'why micro2']) {
       const { stdout } = await run(line);
-      assert.match(stdout, /set IPPOOL_HOST=hv1 /, line);
+      assert.match(stdout, /set IPPOOL_HYPERVISOR=hv1 .*\(IPPOOL_HOST for /, line);
       assert.doesNotMatch(stdout, /vm move/, line);
     }
   });

@@ -224,6 +224,19 @@ describe('config/vm-run.sh', { skip }, () => {
     await assertNothingLeft();
   });
 
+  it('IPPOOL_HYPERVISOR and IPPOOL_VM_NETWORK win over the older names, unless they are empty', async () => {
+    for (const variables of [
+      'IPPOOL_HYPERVISOR=h1 IPPOOL_VM_NETWORK=shared IPPOOL_HOST=0.0.0.0 IPPOOL_NETWORK=10.200.0.0/25',
+      'IPPOOL_HYPERVISOR= IPPOOL_VM_NETWORK= IPPOOL_HOST=h1 IPPOOL_NETWORK=shared',
+    ]) {
+      await start('a --bridge br0', variables); // only the network "shared" works with a bridge
+      assert.deepEqual(await allocated('host'), ['h1']);
+      await reboot();
+      assert.equal(await run(`${variables} vm-run.sh reap 2>&1 >/dev/null`), '');
+      await assertNothingLeft();
+    }
+  });
+
   it('after a reboot, "vm-run.sh reap" releases the addresses of only the VMs that vm-run.sh started on this host', async () => {
     await api('POST', 'ip/allocate', { vm_id: 'elsewhere', host: 'h2', lifetime: 'run' });
     await api('POST', 'ip/allocate', { vm_id: 'hooked', host: await run('uname -n') });
@@ -508,9 +521,11 @@ describe('config/vm-run.sh', { skip }, () => {
       );
       assert.match(
         await warningsWith(`IPPOOL_URL=${REMOTE}`),
-        /^ippool: warning: .*localhost\.localdomain.*set IPPOOL_(HOST|HYPERVISOR).*\n$/,
+        /^ippool: warning: .*localhost\.localdomain.*set IPPOOL_HYPERVISOR.*\n$/,
       );
-      assert.equal(await warningsWith(`IPPOOL_SERVER=${REMOTE} IPPOOL_URL=${REMOTE} IPPOOL_HOST=h1`), '');
+      for (const name of ['IPPOOL_HYPERVISOR', 'IPPOOL_HOST']) {
+        assert.equal(await warningsWith(`IPPOOL_SERVER=${REMOTE} IPPOOL_URL=${REMOTE} ${name}=h1`), '');
+      }
     });
   }
 
@@ -536,7 +551,7 @@ describe('config/vm-run.sh', { skip }, () => {
       ['vm-run.sh run a --bridge -- true', 2, /--bridge needs/],
       ["vm-run.sh run 'a\"b' -- true", 2, /"a"b" is invalid/],
       ['IPPOOL_NETWORK=a,b vm-run.sh run a -- true', 2, /only one network/],
-      ["IPPOOL_HOST='a b' vm-run.sh reap", 2, /set IPPOOL_HOST/],
+      ["IPPOOL_HOST='a b' vm-run.sh reap", 2, /set IPPOOL_HYPERVISOR/],
       ['IPPOOL_NIC=eth1 vm-run.sh run a -- true', 2, /IPPOOL_NIC/],
       [`busybox sh ${quoted(VM_RUN)} reap`, 1, /install iproute2/], // that shell prefers its own ip
       ['vm-run.sh run a --user -- true', 2, /--user needs/],

@@ -217,12 +217,13 @@ describe(PAGE, () => {
     await assert.rejects(main('start', 'old'), /Cannot start old/);
   });
 
-  it('in an empty folder, the orchestrator takes IPPOOL_HOST only if that host has no VMs', async (t) => {
+  it('in an empty folder, the orchestrator takes IPPOOL_HYPERVISOR, or else IPPOOL_HOST, only if that host has no VMs', async (t) => {
     const server = await startServer({ args: ['--memory'] });
     t.after(() => server.kill('SIGKILL'));
     const mounted = makeHost(t, server.url);
     const unmounted = makeHost(t, server.url);
-    for (const { options } of [mounted, unmounted]) options.env.IPPOOL_HOST = 'hv1';
+    Object.assign(mounted.options.env, { IPPOOL_HYPERVISOR: 'hv1', IPPOOL_HOST: '0.0.0.0' });
+    Object.assign(unmounted.options.env, { IPPOOL_HYPERVISOR: '', IPPOOL_HOST: 'hv1' });
 
     await mounted.main('create');
     await assert.rejects(unmounted.main('create'), /ippool has VMs of hv1/);

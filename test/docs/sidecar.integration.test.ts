@@ -71,7 +71,7 @@ async function serveForProduction(host: Host): Promise<string> {
   const settings = `export IPPOOL_URL=${url} IPPOOL_SERVER=${url} IPPOOL_CACERT=${ca} NODE_EXTRA_CA_CERTS=${ca}`;
   const token = await host.run(`${settings}; ippool token create admin --role admin --quiet > admin.token
     IPPOOL_TOKEN=$(cat admin.token) ${create}`);
-  return `${settings} IPPOOL_HOST=hv-1 IPPOOL_TOKEN=${token.trim()}`;
+  return `${settings} IPPOOL_HYPERVISOR=hv-1 IPPOOL_TOKEN=${token.trim()}`;
 }
 
 const skip = missingQemu() || missingTools({ iptables: 'iptables', jq: 'jq' });
@@ -161,7 +161,10 @@ describe(PAGE, { skip }, () => {
       await run('./start-vm.sh web1; ./clean-up.sh; ./delete-vm.sh web1'),
       /^Started web1 .*\nDeleted web1\n$/,
     );
-    assert.match(await run('IPPOOL_HOST=hv-2 ./clean-up.sh'), /IPPOOL_HOST is ignored, .* hv-1/);
+    assert.match(await run('IPPOOL_HYPERVISOR=hv-2 ./clean-up.sh'), /IPPOOL_HYPERVISOR is ignored, .* hv-1/);
+    // The older name counts only if the newer one is empty or not set.
+    assert.equal(await run('IPPOOL_HOST=hv-2 ./clean-up.sh'), '');
+    assert.match(await run('IPPOOL_HYPERVISOR= IPPOOL_HOST=hv-2 ./clean-up.sh'), /IPPOOL_HOST is ignored, .* hv-1/);
 
     const plain = 'IPPOOL_TOKEN=$(cat admin.token) ippool token create plain --role allocator --quiet';
     assert.match(await run(`IPPOOL_TOKEN=$(${plain}) ./start-vm.sh web2`), /did not accept the list.*\nStarted web2/);
