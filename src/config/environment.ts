@@ -13,6 +13,15 @@ function isServiceLink(env: NodeJS.ProcessEnv, name: string): boolean {
   return name.endsWith('_PORT') && /^(?:tcp|udp|sctp):\/\//.test(env[name] ?? '');
 }
 
+/**
+ * Removes the two settings whose variables the scripts also read, with other meanings: a shell that calls the hook may have
+ * IPPOOL_NETWORK=default. This is for commands that read the server's settings only to find its files or its database.
+ */
+export function withoutScriptVariables(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+  const { IPPOOL_HOST: _host, IPPOOL_NETWORK: _network, ...others } = env;
+  return others;
+}
+
 /** Whether RUST_LOG, the variable of the Rust ippool, asks for the log of requests: `debug`, or `ippool=debug,info`. */
 export function isRustDebug({ RUST_LOG = '' }: NodeJS.ProcessEnv): boolean {
   return /(?:^|[,=])(?:debug|trace)(?:,|$)/i.test(RUST_LOG);

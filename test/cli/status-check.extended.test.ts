@@ -50,6 +50,16 @@ describe('ippool status --check', () => {
     }
   });
 
+  it("status --check is silent in a shell with the scripts' variables, under their older names too", async (t) => {
+    const { check } = await start(t);
+    const shells = [
+      { IPPOOL_NETWORK: 'default' },
+      { IPPOOL_NETWORK: 'v4,v6', IPPOOL_HOST: 'rack1/hv1' },
+      { IPPOOL_VM_NETWORK: 'default', IPPOOL_HYPERVISOR: 'hv1' },
+    ];
+    for (const env of shells) assert.deepEqual(await check('', env), { code: 0, stdout: '', stderr: '' });
+  });
+
   it("status --check reports a node's full disk, even while the service is unreachable", async (t) => {
     const { dir, check } = await stoppedNode(t);
     const { bavail, bsize } = statfsSync(dir);

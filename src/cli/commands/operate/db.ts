@@ -3,6 +3,7 @@ import { PoolError } from '../../../base/errors.ts';
 import type { Command, Context } from '../../command.ts';
 import type { Flag } from '../../parse/flag.ts';
 import { defined } from '../../parse/input.ts';
+import { withoutScriptVariables } from '../../../config/environment.ts';
 import { settingsNamed } from '../../../config/settings.ts';
 
 const FLAGS: readonly Flag[] = [
@@ -23,7 +24,8 @@ async function runOn({ input, out, env }: Context, work: Work = () => Promise.re
     import('../../../server/wiring/postgres-node.ts'),
   ]);
   const names = ['postgres', 'postgres-schema'] as const;
-  const config = loadConfig(defined(Object.fromEntries(names.map((name) => [name, input.text(name)]))), undefined, env);
+  const flags = defined(Object.fromEntries(names.map((name) => [name, input.text(name)])));
+  const config = loadConfig(flags, undefined, withoutScriptVariables(env));
   if (config.postgres === undefined) throw new PoolError('usage', MISSING, { field: '--postgres' });
   const newest = parts.NEWEST_SCHEMA;
   return parts.withSchema(config, async (session, schema, own) => {
