@@ -8,6 +8,8 @@ const STDOUT = 1;
 /** The syslog priorities for pino's levels info, warn, error, and fatal. */
 const PRIORITIES: Readonly<Record<string, number>> = { 30: 6, 40: 4, 50: 3, 60: 2 };
 const DEBUG = 7;
+/** The keys that pino writes itself, or that readers of its format take for the process and the machine that have logged the line. */
+const RESERVED_KEYS: readonly string[] = ['level', 'time', 'msg', 'pid', 'hostname'];
 
 /**
  * The log of the service: one JSON object per line, or short lines for people.
@@ -41,8 +43,18 @@ export async function createLog(
     output.write(hasPriority ? line.replaceAll(/[^\n]+/g, `<${priorityOf(json)}>$&`) : line);
   };
 
-  const log: Logger = pino({ base: null, level, timestamp: pino.stdTimeFunctions.isoTime }, { write });
+  const formatters = { log: withoutReservedKeys };
+  const log: Logger = pino({ base: null, level, timestamp: pino.stdTimeFunctions.isoTime, formatters }, { write });
   return log;
+}
+
+/** Renames a fact such as `level` to `fact_level`. pino would write the key twice, and a parser would read the fact as the line's level. */
+function withoutReservedKeys(facts: Record<string, unknown>): Record<string, unknown> {
+  if (!RESERVED_KEYS.some((key) => key in facts)) return facts;
+  const renamed = Object.entries(facts).map(
+    ([key, value]) => [RESERVED_KEYS.includes(key) ? `fact_${key}` : key, value] as const,
+  );
+  return Object.fromEntries(renamed);
 }
 
 /** Returns a function that turns a JSON line into a short line for people. */

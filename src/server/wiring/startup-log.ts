@@ -44,8 +44,8 @@ export function logClock(log: Logger, clock: Clock, latest: number, config: Conf
 /** Logs that the clock was set while ippool was running. @param set.begun how many leases, reservations, and cool-downs start now */
 export function logClockSet(log: Logger, set: { readonly now: number; readonly begun: number } | undefined): void {
   if (!set) return;
-  const time = new Date(set.now).toISOString();
-  log.info({ time, begun: set.begun }, `the system clock was set; ${set.begun} leases and reservations start now`);
+  const facts = { set_to: new Date(set.now).toISOString(), begun: set.begun };
+  log.info(facts, `the system clock was set; ${set.begun} leases and reservations start now`);
 }
 
 /** Returns a warning for each network that could give a VM one of this machine's own addresses. */

@@ -74,9 +74,9 @@ export class FillLevels {
     const now = levelAfter(before, percent);
     if (now === before) return;
     this.#passed.set(id, now);
-    const level = Math.max(now, before);
-    const change = now > before ? `has reached ${level} %` : `is below ${level} % again`;
-    const facts = { network: id, vrf, cidr, level, percent, allocated: countOf(allocated) };
+    const threshold = Math.max(now, before);
+    const change = now > before ? `has reached ${threshold} %` : `is below ${threshold} % again`;
+    const facts = { network: id, vrf, cidr, threshold, percent, allocated: countOf(allocated) };
     this.#log.warn(facts, `network ${id} (${cidr}) ${change}: ${allocated} of ${total} addresses are allocated`);
   }
 }

@@ -13,8 +13,8 @@ describe('FillLevels', () => {
     const network = setting.add('n', '10.0.0.0/25'); // 126 addresses
     const lines: [level: number, allocated: number][] = [];
     const warn = (facts: object) => {
-      const { level, allocated } = facts as { level: number; allocated: number };
-      lines.push([level, allocated]);
+      const { threshold, allocated } = facts as { threshold: number; allocated: number };
+      lines.push([threshold, allocated]);
     };
     const levels = new FillLevels(setting.pool, { warn });
     const deliver = (events: readonly PoolEvent[]) => {
