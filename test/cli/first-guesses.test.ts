@@ -121,12 +121,24 @@ describe('a first guess', () => {
     it("ippool history accepts a VM's host name, and identifies VMs by name in a terminal but by ID in a pipe", async () => {
       assert.equal(await output('history web1'), await output(`history --vm ${uuid(1)}`));
       assert.equal((await run('history nobody')).code, 2);
-      assert.match(await onTerminal('history 10.1.0.11'), / Name +From .*\n.* web1\/eth0 /);
+      assert.match(await onTerminal('history 10.1.0.11'), / Name +Host +From .*\n.* web1\/eth0 /);
       assert.match(await onTerminal('history 10.1.0.11 -o wide'), new RegExp(uuid(1)));
       assert.match(await output('history 10.1.0.11'), new RegExp(`^IP +VM +Hostname .*\n10.1.0.11 +${uuid(1)}/eth0 `));
       assert.match(await onTerminal('address 10.1.0.11'), /History: .* to now: web1\n/);
       assert.match(await output('address 10.1.0.11'), new RegExp(`to now: ${uuid(1)}\n`));
       assert.match(await onTerminal('search 10.1.0.11'), /\nweb1 +10\.1\.0\.11 /);
+    });
+
+    it("ippool history shows a VM's last hypervisor in a terminal, also after the release, and adds no column to a pipe", async () => {
+      await output('vm set passing -n lan --ip 10.1.0.201 --mac auto --host hv1');
+      assert.match(await onTerminal('history passing'), / Host .*\n.* hv1 /);
+
+      await output('vm set passing -n lan --host hv2 --force');
+      await output('vm delete passing');
+      assert.match(await onTerminal('history 10.1.0.201'), / Host .*\n.* hv2 /);
+      for (const format of ['table', 'wide', 'csv']) {
+        assert.doesNotMatch(await output(`history 10.1.0.201 -o ${format}`), /hv2|\bhost\b/i);
+      }
     });
   });
 

@@ -43,12 +43,21 @@ const NAME: OutputColumn<Tenure> = {
   cell: formatOwnerName,
 };
 
+/** Only a terminal shows the hypervisor, because scripts rely on the columns of a pipe. */
+const HOST: OutputColumn<Tenure> = {
+  name: 'host',
+  head: 'Host',
+  rank: 6,
+  shrinksTo: 6,
+  cell: ({ host }) => host ?? '',
+};
+
 /** A narrow terminal drops the column of the queried address or VM first, because it has the same value in every row. */
 function layoutFor(known: 'ip' | 'name'): ListLayout<Tenure> {
   const { columns } = TENURES;
   const others = columns.filter(({ name }) => name === 'vm_id');
   const usual = columns
-    .flatMap((column) => (column.name === 'hostname' ? [] : others.includes(column) ? NAME : column))
+    .flatMap((column) => (column.name === 'hostname' ? HOST : others.includes(column) ? NAME : column))
     .map((column) => (column.name === known ? { ...column, rank: Infinity } : column));
   return { ...TENURES, terminal: { usual, others } };
 }

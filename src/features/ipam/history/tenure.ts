@@ -17,6 +17,8 @@ export interface Tenure {
   readonly nic: string;
   readonly hostname: string | undefined;
   readonly mac: string | undefined;
+  /** The hypervisor that the VM was last on. */
+  readonly host: string | undefined;
   /** Milliseconds since 1970. */
   readonly from: number;
   /** When the tenure ended, or undefined if the owner still has the address. */
@@ -73,6 +75,8 @@ export function tenureOf(began: IpAllocated | undefined, ended: IpReleased | und
     // A release event in format 1 lacks the allocation's attributes, so the host name then comes from the allocation event.
     hostname: event.hostname ?? (ended && ended.allocated_at === undefined ? began?.hostname : undefined),
     mac: event.mac,
+    // An adoption carries the attributes of the next owner.
+    host: ended?.reason === 'adopted' ? began?.host : event.host,
     from: began?.at ?? ended?.allocated_at ?? 0,
     until: ended && releaseTimeOf(ended),
     reason: ended && (ended.reason ?? 'released'),
@@ -94,6 +98,7 @@ export function currentTenure(current: Current): Tenure {
     nic,
     hostname: attributes.hostname,
     mac: attributes.mac,
+    host: attributes.host,
     from: allocated_at,
     until,
     reason: until === undefined ? undefined : 'expired',

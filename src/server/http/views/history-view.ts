@@ -14,6 +14,7 @@ export function viewHistory(tenure: Tenure): TenureResponse {
     nic: tenure.nic,
     hostname: tenure.hostname ?? '',
     mac: tenure.mac ?? null,
+    ...(tenure.host === undefined ? {} : { host: tenure.host }),
     from: time(tenure.from),
     until: tenure.until === undefined ? null : time(tenure.until),
     reason: tenure.reason ?? null,

@@ -82,6 +82,7 @@ describe('history.tenures of allocations that are older than the history', () =>
       nic: '',
       hostname: 'web',
       mac: undefined,
+      host: undefined,
       from: NOW + 2000,
       until: undefined,
       reason: undefined,
