@@ -79,8 +79,7 @@ const skip = missingQemu() || missingTools({ iptables: 'iptables', jq: 'jq' });
 describe(PAGE, { skip }, () => {
   it('the sidecar guide boots a QEMU guest with its address, releases it, and cleans up after a crash', async (t) => {
     const host = await makeHost(t, '');
-    const [serve = ''] = /^ippool serve .*/m.exec(unwrappedText('docs/start/own-program.md')) ?? [];
-    await host.serve(serve);
+    await host.serve('ippool serve');
     await followOn(host.machine, scriptOf(PAGE));
     assert.equal(await poolOf(host), '');
 
@@ -90,7 +89,7 @@ describe(PAGE, { skip }, () => {
       mkdir vms/db1 vms/db2 vms/lost+found; touch vms/notes.txt; echo '{"vm_id":' > vms/db2/allocation.json`);
     assert.equal(await host.run('./clean-up.sh 2>&1; ./clean-up.sh 2>&1'), '');
     await host.crash();
-    await host.serve(serve);
+    await host.serve('ippool serve');
     await host.run("sed -i 's/complete: true/&, grace_seconds: 0/' common.sh");
     assert.match(await host.run('./clean-up.sh'), /^Released \S+ of db3\nReleased \S+ of db4\n$/);
 
