@@ -8,12 +8,14 @@ import { SERVE_SETTINGS } from '../../src/config/settings.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 
+const fileAt = (name: string) => ({ name, text: readFileSync(join(ROOT, name), 'utf8') });
+
 /** Returns the path and the text of each file below these folders whose path matches. */
 function filesIn(folders: readonly string[], path: RegExp) {
   return folders
     .flatMap((folder) => readdirSync(join(ROOT, folder), { recursive: true }).map((name) => join(folder, name)))
     .filter((name) => path.test(name))
-    .map((name) => ({ name, text: readFileSync(join(ROOT, name), 'utf8') }));
+    .map(fileAt);
 }
 
 function variablesIn(folders: readonly string[], path: RegExp, pattern: RegExp): string[] {
@@ -50,5 +52,17 @@ describe('the meanings of a variable', () => {
   it("the commands connect with the server's variables only where those say how the server listens", () => {
     const expected = ['IPPOOL_HOST', 'IPPOOL_PORT', 'IPPOOL_SOCKET', 'IPPOOL_TLS_AUTO', 'IPPOOL_TLS_CERT'];
     assert.deepEqual(shared(commands(), server()), expected);
+  });
+
+  it('only the reference tells of a script that reads a variable of the server', () => {
+    const pages = [...filesIn(['docs'], /^docs\/(?!reference\/).*\.md$/), fileAt('README.md')];
+    const ambiguous = new RegExp(`\\b(?:${shared(scripts(), server()).join('|')})\\b`);
+    const advice = pages.flatMap(({ name, text }) =>
+      text
+        .split(/\n\n|\n(?=[|-] )/)
+        .filter((passage) => ambiguous.test(passage) && /\bhook\b|\bscripts?\b|\.sh\b|vms\//.test(passage))
+        .map((passage) => `${name}: ${passage}`),
+    );
+    assert.deepEqual(advice, []);
   });
 });
