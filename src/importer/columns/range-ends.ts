@@ -21,12 +21,19 @@ export function rangesInText(mentions: readonly Mention[]): PossibleRange[] {
 
 /** Joins neighboring addresses in each row, unless their headings say that they are something else. */
 export function rangesInCells(cells: readonly Mention[]): PossibleRange[] {
-  return joinNeighbors(cells, (start, end) => {
-    if (start.line !== end.line) return false;
-    const isOther =
-      saysAny(start.text, RANGE_END, OF_ROUTER, OF_SERVER) || saysAny(end.text, RANGE_START, OF_ROUTER, OF_SERVER);
-    return !isOther || areCalledEnds(start, end);
-  });
+  const ranges = joinNeighbors(cells, mayBeEndsInRow);
+
+  // The column of the end may stand before that of the start.
+  const joined = new Set(ranges.flatMap(({ ends }) => ends));
+  const others = cells.filter((cell) => !joined.has(cell)).reverse();
+  return [...ranges, ...joinNeighbors(others, mayBeEndsInRow)];
+}
+
+function mayBeEndsInRow(start: Mention, end: Mention): boolean {
+  if (start.line !== end.line) return false;
+  const isOther =
+    saysAny(start.text, RANGE_END, OF_ROUTER, OF_SERVER) || saysAny(end.text, RANGE_START, OF_ROUTER, OF_SERVER);
+  return !isOther || areCalledEnds(start, end);
 }
 
 /** Whether the words of a heading, or the first words of a line, match any of the patterns. */

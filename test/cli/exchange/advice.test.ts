@@ -45,6 +45,7 @@ describe('the advice for a range with its ends in two cells protects the whole r
   const files = {
     'a list of networks': `Subnet,Gateway,Pool Start,Pool End\n${NETWORK},10.7.0.4,10.7.0.12`,
     'headings in another language': `Subnet,Gateway,Début,Bail,Fin\n${NETWORK},10.7.0.4,1h,10.7.0.12`,
+    'columns in reverse order': `Subnet,Gateway,Pool End,Pool Start\n${NETWORK},10.7.0.12,10.7.0.4`,
     'abbreviated ends': `Subnet,Gateway,Low,High\n${NETWORK},.4,.12`,
     'a workbook with a merged heading': workbookOf({
       Plan: [
