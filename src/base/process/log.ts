@@ -8,8 +8,8 @@ const STDOUT = 1;
 /** The syslog priorities for pino's levels info, warn, error, and fatal. */
 const PRIORITIES: Readonly<Record<string, number>> = { 30: 6, 40: 4, 50: 3, 60: 2 };
 const DEBUG = 7;
-/** The keys that pino writes itself, or that readers of its format take for the process and the machine that have logged the line. */
-const RESERVED_KEYS: readonly string[] = ['level', 'time', 'msg', 'pid', 'hostname'];
+/** The keys that pino writes itself. */
+const RESERVED_KEYS: readonly string[] = ['level', 'time', 'msg'];
 
 /**
  * The log of the service: one JSON object per line, or short lines for people.
@@ -90,4 +90,4 @@ function messageOf({ msg, change, network, ms }: Readonly<Record<string, unknown
 
 /** The fields that text lines omit, because the message repeats them or only programs need them. */
 const FACTS =
-  'url,networks,network,gateway,excluded,strategy,allocated,available,data,version,dir,records,ms,change,ip,end_ip,cidr,vm_id,name,omitted,dropped';
+  'url,networks,network,gateway,excluded,strategy,allocated,available,data,version,dir,records,ms,change,ip,end_ip,cidr,vm_id,name,hostname,omitted,dropped';

@@ -8,7 +8,7 @@ import { NonblockingOutput } from '../../../src/base/process/nonblocking-output.
 async function warningAs(t: TestContext, format: 'json' | 'text'): Promise<string> {
   const log = await createLog('info', format);
   const write = t.mock.method(NonblockingOutput.prototype, 'write', () => undefined);
-  log.warn({ level: 80, time: 'noon', msg: 'fact', pid: 7, hostname: 'web1', percent: 81 }, 'nearly full');
+  log.warn({ level: 80, time: 'noon', msg: 'fact', hostname: 'web1', percent: 81 }, 'nearly full');
   write.mock.restore();
   return String(write.mock.calls[0]?.arguments[0]);
 }
@@ -24,13 +24,12 @@ describe("a logged fact with the name of one of pino's keys", () => {
       fact_level: 80,
       fact_time: 'noon',
       fact_msg: 'fact',
-      fact_pid: 7,
-      fact_hostname: 'web1',
+      hostname: 'web1',
     });
   });
 
   it('a text line begins with its own time and level', async (t) => {
     const line = stripVTControlCharacters(await warningAs(t, 'text'));
-    assert.match(line, /^\[[\d:]{8}\] WARN: nearly full .*web1/);
+    assert.match(line, /^\[[\d:]{8}\] WARN: nearly full /);
   });
 });

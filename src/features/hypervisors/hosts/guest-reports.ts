@@ -62,7 +62,7 @@ export class GuestReports {
     // reports the refusal itself.
     const peers = this.#options.hosts.all.get(agent.host)?.report.peers ?? [];
     if (reason === 'start' && code === 'host_mismatch' && peers.some((peer) => peer === details.host)) return;
-    const facts = { host: agent.host, vm_id, vm_name: hostname, code, request_id: scope.requestId };
+    const facts = { host: agent.host, vm_id, hostname, code, request_id: scope.requestId };
     this.#options.warn?.(facts, `refused the start of a VM: ${text}`);
     const macs = nics.map(({ mac }) => mac);
     const refusals = [{ vm_id, ...(hostname !== undefined && { hostname }), macs, text, age: 0 }];
