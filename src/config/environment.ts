@@ -50,6 +50,7 @@ export function withoutEffect(env: NodeJS.ProcessEnv, settings: readonly { reado
     'SECONDS',
     'HYPERVISOR',
     'VM_NETWORK',
+    'RUN_DIR',
     'SERVER',
     'CACERT',
     'CERT',

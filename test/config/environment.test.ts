@@ -21,6 +21,10 @@ describe('the environment of the service', () => {
     assert.deepEqual(read({ IPPOOL_HYPERVISOR: 'hv1', IPPOOL_VM_NETWORK: 'lab' }), read({}));
   });
 
+  it("IPPOOL_RUN_DIR, which the README's recipe exports, causes no warning", () => {
+    assert.deepEqual(read({ IPPOOL_RUN_DIR: '/home/a/.ippool-hook' }), read({}));
+  });
+
   it('RUST_LOG=debug turns on request logging, for compatibility with the Rust implementation of ippool', () => {
     const table: readonly (readonly [string, boolean])[] = [
       ['debug', true],
