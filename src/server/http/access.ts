@@ -76,6 +76,22 @@ export interface TokenOptions {
   readonly store?: { barrier(): Promise<void> } | undefined;
 }
 
+/** Names `--own` if the same role would be enough with it, or without it. */
+function notPermittedError(
+  caller: Omit<Scope, 'requestId'> & { readonly role: Role },
+  operation: OperationId,
+): PoolError {
+  const { actor, role, host } = caller;
+  const hasOwn = host !== undefined;
+  let text = `The role ${role} of ${actor} does not permit ${operation}`;
+  if (isPermitted({ ...caller, host: hasOwn ? undefined : actor }, OPERATIONS_BY_ID[operation])) {
+    text += hasOwn
+      ? ' with --own: use a token that was created without --own'
+      : ` without --own: use a token from ippool token create HOST --role ${role} --own`;
+  }
+  return new PoolError('forbidden', text, { role });
+}
+
 /** Requires authentication if any token exists or OIDC is configured. Otherwise, every caller is {@link anonymous}. */
 export function byToken({ tokens, now, authenticator, store }: TokenOptions): Identify {
   return (request, requestId, operation) => {
@@ -87,7 +103,7 @@ export function byToken({ tokens, now, authenticator, store }: TokenOptions): Id
       if (isPermitted(caller, OPERATIONS_BY_ID[operation])) {
         return { actor, requestId, person, behind, role, isApprover, networks, tenant, host };
       }
-      throw new PoolError('forbidden', `The role ${role} of ${actor} does not permit ${operation}`, { role });
+      throw notPermittedError(caller, operation);
     };
 
     const secret = sent ?? sessionOf(request);

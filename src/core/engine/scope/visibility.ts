@@ -259,7 +259,7 @@ export class Visibility {
    */
   resolveBlock(scope: Scope, text: string, vrf?: string): Block {
     const block = this.findBlock(scope, text, vrf);
-    if (!block) throw networkNotFoundError(text, vrf);
+    if (!block) throw networkNotFoundError(scope, text, vrf);
     return block;
   }
 
@@ -304,7 +304,7 @@ export class Visibility {
     const network = this.findNetwork(scope, text, vrf);
     if (network) return network;
     const container = this.#findContainer(scope, text, vrf);
-    throw container ? containerError(container) : networkNotFoundError(text, vrf);
+    throw container ? containerError(container) : networkNotFoundError(scope, text, vrf);
   }
 
   /** As {@link resolveNetwork}; undefined when there is none. @throws PoolError `ambiguous_vrf` */

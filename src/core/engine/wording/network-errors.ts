@@ -1,6 +1,7 @@
 import { PoolError } from '../../../base/errors.ts';
 import type { Container } from '../../pool/tree/container.ts';
 import type { Block } from '../../pool/tree/tree.ts';
+import type { Scope } from '../scope/scope.ts';
 
 /** Returns the error for a request that needs a network with addresses, but names a container. */
 export function containerError({ id, cidrText }: Container): PoolError {
@@ -9,17 +10,21 @@ export function containerError({ id, cidrText }: Container): PoolError {
 }
 
 /** @param network the ID, name, or CIDR as the request gave it */
-export function networkNotFoundError(network: string, vrf?: string): PoolError {
+export function networkNotFoundError(scope: Scope, network: string, vrf?: string): PoolError {
   const text = network.slice(0, 64);
   const where = vrf === undefined ? '' : ` in VRF ${vrf}`;
-  const remedy =
-    text === 'default'
-      ? 'start the server with --network to create it, or specify another network (?network=, or -n)'
-      : 'see GET /api/v1/networks or ippool network list';
+  const remedy = text === 'default' ? defaultNetworkRemedy(scope) : 'see GET /api/v1/networks or ippool network list';
   return new PoolError('network_not_found', `No network${where} has the id, name or CIDR ${text}: ${remedy}`, {
     network: text,
     ...(vrf === undefined ? {} : { vrf }),
   });
+}
+
+/** A request that names no network means `default`, which may exist although a limited token cannot see it. */
+function defaultNetworkRemedy({ networks, tenant }: Scope): string {
+  return (networks ?? tenant) === undefined
+    ? 'start the server with --network to create it, or specify another network (?network=, or -n)'
+    : 'this token is limited to certain networks, so specify one of them (?network=, or -n). To release a VM in all of them, use ?network=*';
 }
 
 /** How many networks an `ambiguous_vrf` error lists at most. */

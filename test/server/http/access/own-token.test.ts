@@ -12,15 +12,15 @@ async function start() {
     const call = site.api[method](`/api/v1${path}`).set('Authorization', `Bearer ${secrets.get(name) ?? ''}`);
     return body === undefined ? call : call.send(body);
   };
-  for (const [name, role, own] of [
-    ['root', 'admin', false],
-    ['a', 'allocator', true],
-    ['b', 'allocator', true],
-  ]) {
-    const response = await send('root', 'post', '/tokens', { name, role, own });
+  const createToken = async (token: { name: string; role: string; own?: boolean; networks?: string[] }) => {
+    const response = await send('root', 'post', '/tokens', token);
     assert.equal(response.status, 201, response.text);
-    secrets.set(String(name), (response.body as NewToken).secret);
-  }
+    secrets.set(token.name, (response.body as NewToken).secret);
+  };
+  await createToken({ name: 'root', role: 'admin' });
+  await createToken({ name: 'a', role: 'allocator', own: true });
+  await createToken({ name: 'b', role: 'allocator', own: true });
+
   const allocate = async (name: string, body: object) =>
     send(name, 'post', '/allocations', { network: 'default', ...body });
   const ids = new Map<string, string>();
@@ -33,8 +33,53 @@ async function start() {
   }
   const vmsOf = async (name: string, query = '') =>
     ((await send(name, 'get', `/allocations${query}`)).body as NetworkAllocation[]).map(({ vm_id }) => vm_id);
-  return { ...site, send, allocate, ids, vmsOf };
+  return { ...site, send, createToken, allocate, ids, vmsOf };
 }
+
+describe('the advice for a limited token', () => {
+  async function startWithLab() {
+    const site = await start();
+    await site.send('root', 'post', '/networks', { cidr: '10.1.0.0/24', name: 'lab' });
+    const create = (name: string, own: boolean) =>
+      site.createToken({ name, role: 'allocator', networks: ['lab'], own });
+    await create('lab', false);
+    return { ...site, create };
+  }
+
+  it('a request without a network is told to name one, or to release with network=*, and both work', async () => {
+    const { send, vmsOf } = await startWithLab();
+    const advice = /limited to certain networks.*\?network=.*\?network=\*/;
+    assert.match((await send('lab', 'post', '/ip/allocate', { vm_id: 'web' })).body.error, advice);
+
+    for (const network of ['lab', '*']) {
+      assert.equal((await send('lab', 'post', '/ip/allocate?network=lab', { vm_id: 'web' })).status, 201);
+      assert.match((await send('lab', 'delete', '/ip/release/web')).body.error, advice);
+      assert.equal((await send('lab', 'delete', `/ip/release/web?network=${network}`)).status, 200);
+      assert.deepEqual(await vmsOf('lab'), []);
+    }
+  });
+
+  it("a refused list names --own, and that token's list releases what the first token has leaked", async () => {
+    const { send, create, vmsOf } = await startWithLab();
+    await send('lab', 'post', '/ip/allocate?network=lab', { vm_id: 'web', host: 'hv1' });
+    const list = { host: 'hv1', live: [], complete: true, grace_seconds: 0, dry_run: false };
+    const refusal = await send('lab', 'post', '/reconcile', list);
+    assert.equal(refusal.status, 403);
+    assert.match(refusal.body.error, /ippool token create HOST --role allocator --own$/);
+
+    await create('hv1', true);
+    await send('hv1', 'post', '/reconcile', list);
+    await send('hv1', 'post', '/reconcile', list);
+    assert.deepEqual(await vmsOf('lab'), []);
+  });
+
+  it('a refusal blames --own only if the role would be enough without it', async () => {
+    const { send } = await startWithLab();
+    assert.match((await send('a', 'get', '/ip/stats?network=lab')).body.error, /created without --own$/);
+    assert.equal((await send('lab', 'get', '/ip/stats?network=lab')).status, 200);
+    for (const name of ['a', 'lab']) assert.doesNotMatch((await send(name, 'get', '/tokens')).body.error, /--own/);
+  });
+});
 
 describe('the own token of a hypervisor', () => {
   it("POST /reconcile with a host's token checks and releases only the VMs of that host", async () => {
