@@ -139,11 +139,10 @@ export function ioError(what: string, cause: unknown): PoolError {
   return new PoolError('data_io', `Cannot ${what}: ${why}`, { errno: code }, cause);
 }
 
-/** The error for a folder that should contain a journal but does not. */
-export function noDataError(dir: string): PoolError {
-  return new PoolError('data_mismatch', `${dir} contains no ippool data: mount its volume, or correct the path`, {
-    dir,
-  });
+/** The error for a folder that should contain a journal but does not. @param advice a further sentence */
+export function noDataError(dir: string, advice?: string): PoolError {
+  const text = `${dir} contains no ippool data: mount its volume, or correct the path`;
+  return new PoolError('data_mismatch', advice === undefined ? text : `${text}. ${advice}`, { dir });
 }
 
 /** The error for a folder with an interrupted repair, where some files are from before the repair and some from after it. */

@@ -110,7 +110,9 @@ export class Journal implements Store {
     const { dir, requireExisting, lockWaitMs } = this.#options;
     this.#deliver = deliver;
 
-    if (requireExisting) await refuseEmpty(dir);
+    if (requireExisting) {
+      await refuseEmpty(dir, 'To begin with an empty pool, turn --require-existing off for one start');
+    }
     await makeFolder(dir);
     const lock = await lockDataFolder(dir, LOCKING, lockWaitMs);
 

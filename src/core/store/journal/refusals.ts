@@ -29,8 +29,8 @@ export function openError(dir: string, error: unknown): PoolError {
 }
 
 /** @throws PoolError `data_mismatch` for a folder without journals and snapshots */
-export async function refuseEmpty(dir: string): Promise<void> {
-  if (!hasData(await listFolder(dir))) throw noDataError(dir);
+export async function refuseEmpty(dir: string, advice?: string): Promise<void> {
+  if (!hasData(await listFolder(dir))) throw noDataError(dir, advice);
 }
 
 /** The error for a used folder that has only its LOCK file left. Starting with an empty pool would allocate addresses twice. */
