@@ -19,8 +19,8 @@ export const AREAS: readonly Area[] = [
     name: 'hook',
     title: 'Hook calls',
     intro:
-      "The short calls that a hypervisor's [hook](../../guides/hook.md) uses. See also [Allocation rules](../allocations.md).",
-    paths: /^ip\//,
+      'The calls of a [hook](../../guides/hook.md), or of [your own program](../../start/own-program.md). See also [Allocation rules](../allocations.md).',
+    paths: /^(ip\/|reconcile)/,
   },
   {
     name: 'vms',
@@ -40,7 +40,7 @@ export const AREAS: readonly Area[] = [
     name: 'allocations',
     title: 'Allocations and reservations',
     intro: '[Allocation rules](../allocations.md) explains ranges, leases, waiting, claims, and floating addresses.',
-    paths: /^(allocations|reservations|reconcile)/,
+    paths: /^(allocations|reservations)/,
   },
   {
     name: 'networks',

@@ -87,9 +87,11 @@ describe('GET /api/v1/openapi-hook.json', () => {
     assert.equal(valid, true, JSON.stringify(errors, null, 1));
     assert.equal(validator.version, '3.0');
     const idsOf = (operations) => operations.map(({ name, operation }) => `${name} ${operation.operationId}`);
-    const usual = operationsOf(await documentOf(handler)).filter(({ path }) => /^\/api\/v1\/(ip\/|health)/.test(path));
+    const usual = operationsOf(await documentOf(handler)).filter(({ path }) =>
+      /^\/api\/v1\/(ip\/|reconcile|health)/.test(path),
+    );
     assert.deepEqual(idsOf(operationsOf(document)), idsOf(usual));
-    assert.equal(usual.length, 7);
+    assert.equal(usual.length, 9);
     assert.doesNotMatch(text, /"null"|"pattern"/);
     const { gateway } = document.components.schemas.Allocation.properties;
     assert.deepEqual([gateway.type, gateway.nullable], ['string', true]);

@@ -9,6 +9,10 @@ describe('the page of the API', () => {
     const { open } = await consoleSite();
     const { page, problems } = await open('#/api');
     const { shows, search, expand } = apiPage(page);
+    const first = page.locator('section.topic').first();
+    await first.getByText('/api/v1/reconcile/offer').first().waitFor();
+    assert.match(await first.innerText(), /\/api\/v1\/ip\/allocate/);
+
     await search('post split');
     await expand('Split a network into smaller ones');
     await shows('the prefix length of each part');

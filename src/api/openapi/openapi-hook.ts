@@ -2,6 +2,7 @@
 import * as Type from 'typebox';
 import { finish } from '../../base/collections/steps.ts';
 import { describeOperations } from './openapi.ts';
+import { HOST_LIST_OPERATIONS } from '../operations/host-lists.ts';
 import { IP_OPERATIONS } from '../operations/ip.ts';
 import { SERVICE_OPERATIONS } from '../operations/service.ts';
 import { type Json, SchemaNames } from './schema-names.ts';
@@ -18,6 +19,7 @@ const OPERATIONS = {
   '/api/v1/ip/allocate': {
     post: { ...IP_OPERATIONS['/api/v1/ip/allocate'].post, responses: { 200: AllocateResponse, 201: AllocateResponse } },
   },
+  ...HOST_LIST_OPERATIONS,
   '/api/v1/health': SERVICE_OPERATIONS['/api/v1/health'],
 } as const;
 
@@ -71,11 +73,14 @@ function asOlder(schema: unknown): Json {
   };
 }
 
-/** Version 3.0 has `nullable` instead of the type null. A union of constants becomes an `enum`. */
+/**
+ * Version 3.0 has `nullable` instead of the type null. A union of constants becomes an `enum`. An empty member stands for the values that
+ * the server merely tolerates. It is left out, because a generator would make the whole union untyped.
+ */
 function asOlderUnion(members: readonly Json[]): Json {
-  const others = members.filter(({ type }) => type !== 'null');
+  const others = members.filter((member) => member.type !== 'null' && Object.keys(member).length > 0);
   const [first] = others;
-  const nullable = others.length < members.length && { nullable: true };
+  const nullable = members.some(({ type }) => type === 'null') && { nullable: true };
   if (others.every((each) => each.enum !== undefined && each.type === first?.type)) {
     return { ...first, enum: others.flatMap((each) => each.enum), ...nullable };
   }

@@ -24,7 +24,7 @@ export const LiveVm = Type.Object(
   {
     ...LISTED,
     // Any other value is ignored, as it is in every further field.
-    running: Type.Optional(Type.Unknown({ description: 'true if the guest runs now' })),
+    running: Type.Optional(Type.Union([Type.Boolean(), Type.Unknown()], { description: 'true if the guest runs now' })),
     addresses: Type.Optional(
       Type.Array(LiveAddress, { maxItems: 1000, description: 'a list of at most 1000 objects with vm_id and ip' }),
     ),
@@ -77,7 +77,7 @@ export const ReconcileRequest = Type.Object(
       {
         maxItems: 200_000,
         description:
-          'a list of the vm_id of every existing VM, at most 200000; with complete, an entry may be an object with vm_id and ip, such as the response to an allocation',
+          'a list of the vm_id of every existing VM, at most 200000; with complete, an entry may be an object with vm_id and ip, such as the response to an allocation, and with "running":true if its guest runs',
       },
     ),
     grace_seconds: Type.Optional(
@@ -184,7 +184,7 @@ export type ReconcileResponse = Static<typeof ReconcileResponse>;
 export const OfferRequest = Type.Object(
   {
     host: Type.Optional(Type.String({ pattern: HOST_PATTERN, description: `the host of the VMs: ${HOST_RULE}` })),
-    allocations: Type.Array(Type.Unknown(), {
+    allocations: Type.Array(Type.Union([LiveVm, Type.Unknown()]), {
       maxItems: 200_000,
       description:
         'a list of at most 200000 saved responses of /ip/allocate, /allocations, or /allocations/bulk; other items are skipped',

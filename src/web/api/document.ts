@@ -65,11 +65,16 @@ export function callsByTopic({ paths }: ApiDocument, text: string): ReadonlyMap<
       const method = name.toUpperCase();
       const all = `${method} ${path} ${operation.summary}`.toLowerCase();
       if (!words.every((word) => all.includes(word))) continue;
-      const topic = /^\/api\/v1\/([\w-]+)/.exec(path)?.[1] ?? 'probes';
+      const topic = topicOf(path);
       topics.set(topic, [...(topics.get(topic) ?? []), { method, path, operation }]);
     }
   }
   return topics;
+}
+
+function topicOf(path: string): string {
+  const word = /^\/api\/v1\/([\w-]+)/.exec(path)?.[1] ?? 'probes';
+  return word === 'ip' || word === 'reconcile' ? 'hook calls' : word;
 }
 
 /** The type of a value in a few words, such as `text or null`. */
@@ -77,7 +82,11 @@ export function typeOf(schema: Schema): string {
   const { type, anyOf, items } = schema;
   const values = 'const' in schema ? [schema.const] : schema.enum;
   if (values) return values.map((value) => JSON.stringify(value)).join(' or ');
-  if (anyOf) return [...new Set(anyOf.map(typeOf))].join(' or ');
+  if (anyOf) {
+    // An empty alternative stands for the values that the server merely tolerates.
+    const meant = anyOf.filter((each) => Object.keys(each).length > 0);
+    return [...new Set(meant.map(typeOf))].join(' or ');
+  }
   if (type === 'array') return items ? `list of ${typeOf(items)}` : 'list';
   return { string: 'text', integer: 'whole number', boolean: 'true or false' }[type ?? ''] ?? type ?? 'any value';
 }

@@ -37,7 +37,7 @@ export function ApiPage({ client, route }: PageProps) {
       )}
       {topics.map(([topic, calls]) => (
         <section key={topic} class="topic">
-          <h2>{topic === 'ip' ? 'IP' : topic}</h2>
+          <h2>{topic}</h2>
           {calls.map((call) => (
             <OperationView key={call.operation.operationId} call={call} />
           ))}
