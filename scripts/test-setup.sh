@@ -5,7 +5,7 @@
 # starts. Whatever is already there is skipped. A program that cannot be installed does not stop the others: the failures are listed at
 # the end.
 #
-#   scripts/test-setup.sh                  everything
+#   scripts/test-setup.sh                  everything but Kubernetes
 #   scripts/test-setup.sh test/FOLDER...   what the tests in these folders or files need
 #   scripts/test-setup.sh .ci              what CI's checks need: ShellCheck, actionlint, and Node 24
 #   scripts/test-setup.sh --cache          prints the cache folder
@@ -102,6 +102,9 @@ install_all() {
     cached real-host-etcd unpack_from_release trixie etcd-server etcd-client
     cached real-host-docker unpack_from_release trixie docker.io docker-cli docker-buildx docker-compose containerd runc tini
     cached real-host-nginx unpack_from_release trixie nginx
+    # Only the full size uses Kubernetes, which is large, so its test must be named.
+    [ "${#paths[@]}" -eq 0 ] ||
+      cached real-host-kubernetes from_conda_forge kubernetes-server=1.34.3 kubernetes-node=1.34.3 kubernetes-client=1.34.3
     for kind in host guest; do cached "real-$kind" build_system "$kind" "$(cksum <scripts/test-host.sh)"; done
   fi
   cached release-c472916e build_release c472916e

@@ -89,7 +89,8 @@ jobs:
       - *trust
       - *micromamba
       - run: npm ci --no-audit --no-fund
-      - run: npm run test:setup
+      # With named folders, it installs Kubernetes too.
+      - run: npm run test:setup -- test .ci
       # A test uses up to 10,000 consecutive seeds. If a program could not be installed, the other tests still run.
       - if: ${{ !cancelled() }}
         run: |

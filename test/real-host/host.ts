@@ -37,6 +37,8 @@ interface Engine {
   readonly packages: string;
   /** The engine mounts overlays in this folder, so it cannot be on the host's own overlay. */
   readonly dataFolder: string;
+  /** A folder of this machine that the host can write to as /mnt, for data that must not be in memory. */
+  readonly disk?: string;
 }
 
 /**
@@ -184,6 +186,7 @@ export class RealHost {
       lower.push(this.#engine.packages);
       // runc gives each container a keyring.
       flags.push(`--bind="$PWD"/layers/engine:${this.#engine.dataFolder}`, '--system-call-filter=@keyring');
+      if (this.#engine.disk !== undefined) flags.push(quoted(`--bind=${this.#engine.disk}:/mnt`));
     }
     this.#cgroup = new Cgroup(basename(this.#folder));
     // The second mount hides a hierarchy of cgroup v1, on which systemd refuses to boot.

@@ -138,11 +138,17 @@ describe('the programs that scripts/test-setup.sh chooses', () => {
     );
   });
 
-  it('every program that test-setup.sh installs is needed by a test or by CI', () =>
-    assert.deepEqual(programsFor('test', '.ci'), programsFor()));
+  it('every program that test-setup.sh installs is needed by a test or by CI, and it installs Kubernetes only for a named test', () => {
+    const all = programsFor('test', '.ci');
+    assert.ok(all.includes('real-host-kubernetes'));
+    assert.deepEqual(
+      all.filter((name) => name !== 'real-host-kubernetes'),
+      programsFor(),
+    );
+  });
 
   it('test-setup.sh can install every external program that a test expects to find in the download cache', () => {
-    const known = [...programsFor(), ...Object.keys(COMPUTED)];
+    const known = [...programsFor(), 'real-host-kubernetes', ...Object.keys(COMPUTED)];
     const reached = wordsOf('sources_of test', []);
     const files = readdirSync('test', { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.ts'));
     for (const file of files.map((name) => join('test', name))) {

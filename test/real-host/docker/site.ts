@@ -105,7 +105,7 @@ export class Site {
 }
 
 /** Creates a folder with a guest's `vmlinuz` and `initrd.cpio`, and returns its path. */
-function makeGuest(folder: string): string {
+export function makeGuest(folder: string): string {
   execFileSync('sh', ['-ec', guestScript(folder)], { stdio: 'pipe' });
   copyFileSync(vmlinux(), join(folder, 'vmlinuz'));
   return folder;

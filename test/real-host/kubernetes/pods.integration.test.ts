@@ -1,0 +1,137 @@
+// Runs the commands of kubernetes.md in real pods. test/config-files/kubernetes has the cheap checks of the chart.
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { shellBlocks } from '../../support/page.ts';
+import { IS_FULL_SIZE } from '../../support/size.ts';
+import { Cluster, missingCluster } from './cluster.ts';
+import { RELEASED_TAG } from './images.ts';
+import { type Form, Installation, PAGE } from './installation.ts';
+
+const [, [INSTALL], [APPLY]] = shellBlocks(PAGE, '## Start');
+const [BACK_UP, STOP, RESTORE_VOLUME, RESTORE_ETCD, START] = shellBlocks(PAGE, '## Back up and restore');
+const [[LIST_MEMBERS, ...REPLACE_MEMBER]] = shellBlocks(PAGE, '## Replace an etcd member');
+const FORMS = ['single', 'cluster', 'sidecar'] as const;
+const CREATE_CERTIFICATE =
+  'openssl req -x509 -newkey rsa:2048 -nodes -days 365 -subj /CN=ippool -keyout tls.key -out tls.crt' +
+  ' && kubectl create secret tls certificate --cert=tls.crt --key=tls.key';
+
+/** The manual's installation, in the form for one machine. */
+const installOf = (form: Form) => `${INSTALL.replace('cluster.yaml', `${form}.yaml`)} --set antiAffinity=preferred`;
+
+if (IS_FULL_SIZE) describe('ippool in Kubernetes', { skip: missingCluster() }, testInPods);
+
+function testInPods(): void {
+  let cluster: Cluster;
+  let site: Installation;
+  before(async () => {
+    cluster = await Cluster.make();
+  });
+  after(() => cluster?.stop());
+
+  for (const form of FORMS) {
+    describe(`the chart with values/${form}.yaml`, () => {
+      before(async () => {
+        site = await Installation.make(cluster, form, form, installOf(form));
+        await site.startVm();
+      });
+
+      it(`doctor and status --check find nothing wrong in the pod (${form})`, () => site.assertHealthy());
+
+      if (form === 'cluster') testMemberReplacement();
+      if (form === 'sidecar') testHypervisor();
+
+      it(`a restore brings back the state of the backup, and VMs start again (${form})`, async () => {
+        await site.run(...BACK_UP);
+        const saved = { ...site.addresses };
+        await site.startVm();
+
+        await site.run(...STOP, ...(form === 'cluster' ? RESTORE_ETCD : RESTORE_VOLUME), ...START);
+        site.addresses = saved;
+        await site.startVm();
+        await site.assertPool();
+      });
+    });
+
+    it(`an upgrade from the chart of release 0.8.0 with --reuse-values keeps every address (${form})`, async () => {
+      const install = `cd /srv/released; ${installOf(form)} --set image.tag=${RELEASED_TAG}`;
+      site = await Installation.make(cluster, form, `released-${form}`, install);
+      await site.startVm();
+
+      const upgrade = async () => {
+        await site.run('helm upgrade ippool config/kubernetes/ippool --reuse-values --set image.tag=');
+        await site.untilRolledOut();
+      };
+      await (form === 'cluster' ? site.whileVmsStart(upgrade) : upgrade());
+      assert.ok(!(await site.run(`kubectl get pods -o 'jsonpath={..spec..image}'`)).includes(RELEASED_TAG));
+
+      await site.startVm();
+      await site.assertPool();
+    });
+  }
+
+  it('a manifest installs ippool without Helm, and its volume outlasts the pod', async () => {
+    site = await Installation.make(cluster, 'single', 'manifest', APPLY.replace('cluster.yaml', 'single.yaml'));
+    await site.startVm();
+
+    await site.run('kubectl rollout restart statefulset ippool');
+    await site.untilRolledOut();
+    await site.startVm();
+    await site.assertPool();
+  });
+
+  for (const setting of ['settings.tls-auto=true', 'tls.secret=certificate']) {
+    it(`doctor, status --check, and a backup reach a server with TLS (${setting})`, async () => {
+      const install = `${CREATE_CERTIFICATE} && ${installOf('single')} --set ${setting}`;
+      site = await Installation.make(cluster, 'single', setting.replaceAll(/\W/g, '-'), install);
+      await site.assertHealthy();
+      await site.run(...BACK_UP);
+    });
+  }
+
+  function testMemberReplacement(): void {
+    it('etcd member 0 is replaced after it has lost its volume, while VMs start and the other members keep running', async () => {
+      const containers = `kubectl get pod ippool-etcd-{1,2} -o 'jsonpath={..containerID}'`;
+      const healthy = await site.run(containers);
+      await site.run('kubectl delete pvc/data-ippool-etcd-0 pod/ippool-etcd-0');
+      await cluster.until(`kubectl get pod ippool-etcd-0 -o 'jsonpath={..exitCode}' | grep '[1-9]'`);
+
+      await site.whileVmsStart(async () => {
+        const [, id] = /^(\w+), started, ippool-etcd-0,/m.exec(await site.run(LIST_MEMBERS))!;
+        for (const line of REPLACE_MEMBER) {
+          await site.run(line.replace(/ ID$/, ` ${id}`));
+          assert.equal(await site.run(containers), healthy, `A healthy member has restarted after: ${line}`);
+        }
+      });
+      assert.equal((await site.run(LIST_MEMBERS)).match(/, started, /g)?.length, 3);
+      await site.run('kubectl exec ippool-etcd-0 -- etcdctl endpoint health --cluster');
+      await site.assertPool();
+    });
+  }
+
+  function testHypervisor(): void {
+    /** Waits until the guest answers, and returns its allocation. */
+    async function bootedGuest() {
+      const pod = await site.run(`kubectl get pod ippool-0 -o 'jsonpath={.status.podIP}'`);
+      const shown = await cluster.until(`echo ip address show eth0 | timeout 10 busybox nc ${pod} 2323 | grep 'inet '`);
+      const allocation = (await site.allocations()).find(({ vm_id }) => vm_id === 'guest');
+      assert.equal(/inet ([\d.]+)/.exec(shown)?.[1], allocation?.ip);
+      return allocation!;
+    }
+
+    it("the sample sidecar's hypervisor boots a guest with the address from the hook, which saves its response", async () => {
+      await bootedGuest();
+      await site.run(`kubectl exec ippool-0 -c hypervisor -- find /dev/shm -name 'guest,*.json' | grep .`);
+    });
+
+    it("the sample sidecar's hypervisor can write temporary files", async () => {
+      await site.run('kubectl exec ippool-0 -c hypervisor -- mktemp');
+    });
+
+    it("the sample sidecar's hypervisor has time to stop its guest, and can still release the address", async () => {
+      const earlier = await bootedGuest();
+      await site.run('kubectl rollout restart statefulset ippool');
+      await site.untilRolledOut();
+      assert.notEqual((await bootedGuest()).allocated_at, earlier.allocated_at);
+    });
+  }
+}
