@@ -26,6 +26,17 @@ describe('the form of a served network', () => {
     await shows('On hv2, restart dnsmasq');
   });
 
+  it("the console's network form says what the bridge needs if a network grows that ippool does not serve", async () => {
+    const { client, open } = await consoleSite();
+    const { id } = await client.networks.add({ cidr: '10.175.0.0/24', unique_mac: false });
+    await client.allocations.create({ network: id, vm_id: 'micro' });
+    const { page } = await open(`#/networks/${id}?tab=settings`);
+    const { form, press } = networkPage(page);
+    await press('Edit');
+    await form.fill({ CIDR: '10.175.0.0/23' });
+    await form.dialog.getByText('change the prefix length to /23 on the bridge and the router').waitFor();
+  });
+
   it("the console's network form warns before saving a CIDR that is too large for DHCP", async () => {
     const { client, open } = await consoleSite();
     const { id } = await client.networks.add({ cidr: 'fd00:174::/64', gateway: 'none', unique_mac: true });

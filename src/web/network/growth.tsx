@@ -12,7 +12,7 @@ interface GrowthProps {
 }
 
 /**
- * Lists the steps that the operator must take if a network that DHCP serves grows to this CIDR, or the remaining steps if it has already
+ * Lists the steps that the operator must take if a network grows to this CIDR, or the remaining steps if it has already
  * grown.
  */
 export function GrowthSteps({ network, cidr }: GrowthProps) {
@@ -20,8 +20,11 @@ export function GrowthSteps({ network, cidr }: GrowthProps) {
   const isSaved = cidr === network.cidr;
 
   const preview = async () => {
-    // DHCP serves only networks with unique MACs. If the dry run is refused, saving shows the reason.
-    if (!store || !network.unique_mac || !parseCidr(cidr)) return undefined;
+    if (!store || network.kind === 'container' || !parseCidr(cidr)) return undefined;
+    // Only a network that DHCP serves can have steps left, and that needs unique MACs.
+    if (isSaved && !network.unique_mac) return undefined;
+
+    // If the dry run is refused, saving shows the reason.
     const warnings: string[] = [];
     const { networks } = store.createClient((text) => warnings.push(text));
     const { growth } = await networks.resize(network.id, { cidr, dry_run: true });

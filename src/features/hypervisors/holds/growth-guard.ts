@@ -18,7 +18,7 @@ import { isAddedRange } from '../../../core/pool/reservation/growth.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
 import { REASONS } from '../../../core/pool/reservation/reservation-kind.ts';
 import { supports } from '../../../core/store/formats.ts';
-import { dhcpServersOf, isDhcpReady } from './dhcp-servers.ts';
+import { dhcpServersOf, isDhcpReady, isRouted } from './dhcp-servers.ts';
 import { newId, numbersFrom } from '../../../core/engine/id.ts';
 import type { HoldOptions } from './options.ts';
 
@@ -63,9 +63,11 @@ export class GrowthGuard {
 
   /**
    * Returns a warning if an import enlarges a served network, or a merge joins networks whose DHCP servers differ. The added range cannot
-   * be reserved in these cases, because it may already contain allocations. Call this before the event is applied.
+   * be reserved in these cases, because it may already contain allocations. It also warns if a network that is in use grows, and ippool
+   * does not serve it. Call this before the event is applied.
    */
   warningOf(event: PoolEvent): string | undefined {
+    if (event.type === 'network_updated') return this.#warningOfUnserved(event);
     if (event.type === 'network_added' && this.#enlargesServed(event)) return unservedWarning(event.cidr);
     const [merged] = event.type === 'networks_reshaped' && this.#mergesAcrossHosts(event) ? event.parts : [];
     return merged && unservedWarning(merged.cidr);
@@ -139,6 +141,23 @@ export class GrowthGuard {
     const ends = endsOf(network.cidr).filter(({ first }) => isTaken(network, first - network.origin));
     if (ends.length === 0 || this.#namesOf(network).length === 0) return update;
     return { ...update, excluded: withEnds(update.excluded, ends, cidr) };
+  }
+
+  /** Without a dnsmasq of ippool, no host reports its netmask. So nothing is reserved, and the operator gets only this warning. */
+  #warningOfUnserved({ network: id, cidr: cidrText }: NetworkUpdated): string | undefined {
+    const network = this.#options.pool.find(id);
+    const cidr = parseCidr(cidrText ?? '');
+    if (!network || !cidr || cidrText === network.cidrText || !contains(cidr, network.cidr)) return undefined;
+    if (network.count === 0 || this.#namesOf(network).length > 0) return undefined;
+
+    const start = `${cidrText}: Before new VMs get the added addresses,`;
+    if (network.subnets || isRouted(network)) {
+      return `${start} route those to the guests, and widen firewall rules and NAT`;
+    }
+    return (
+      `${start} change the prefix length to /${cidr.prefixLength} on the bridge and the router, and widen routes, firewall rules, and NAT. ` +
+      'Running guests need the new prefix length too; until then, they reach the added addresses only through the router'
+    );
   }
 
   /** Whether an import enlarges a served network. An import does that by replacing an unused network under the same ID. */

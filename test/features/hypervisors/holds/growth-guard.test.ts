@@ -287,3 +287,35 @@ describe('a served network that grows', () => {
     assert.deepEqual(await reserved(), [END]);
   });
 });
+
+describe('a network that grows while ippool does not serve it', () => {
+  it('enlarging a network with VMs warns of what the bridge, the router, and running guests need', async (t) => {
+    const { admin, reserved, warningsOf } = await setUp(t);
+    const grow = (cidr: string, dry_run = false) =>
+      warningsOf(({ networks }) => networks.resize('lan', { cidr, dry_run }));
+    assert.equal(await grow(LARGE, true), '', 'the network has no VM yet');
+
+    await admin.allocations.create({ network: 'lan', vm_id: 'vm1' });
+    for (const isDryRun of [true, false]) {
+      assert.match(
+        await grow(LARGE, isDryRun),
+        /^10\.9\.0\.0\/28: .* to \/28 on the bridge and the router.* Running guests/,
+      );
+    }
+    assert.deepEqual(await reserved(), []);
+    assert.equal(await grow(LARGE), '');
+    assert.equal(await grow(SMALL), '');
+    assert.match(await warningsOf(({ networks }) => networks.update('lan', { cidr: LARGER })), /to \/27 on the bridge/);
+  });
+
+  it('a routed network needs routes instead of a netmask, and a served network gets steps instead of the warning', async (t) => {
+    const { admin, register, warningsOf } = await setUp(t);
+    const preview = () => warningsOf(({ networks }) => networks.resize('lan', { cidr: LARGE, dry_run: true }));
+    await admin.allocations.create({ network: 'lan', vm_id: 'vm1' });
+    await admin.networks.update('lan', { point_to_point: true });
+    assert.match(await preview(), /added addresses, route those to the guests/);
+
+    await register(1);
+    assert.doesNotMatch(await preview(), /added addresses/);
+  });
+});
