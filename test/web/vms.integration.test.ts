@@ -92,6 +92,12 @@ describe('the pages of VMs', () => {
     await act('Release all addresses', 'Release');
     await shows('No VM with this ID has an address');
     await history.getByText('released by').waitFor();
+    await page.locator('button:focus', { hasText: 'Restore' }).waitFor();
+    assert.equal(await page.locator('.why').count(), 0, 'a release is not a fault to diagnose');
+
+    await page.keyboard.press('Enter');
+    await page.getByRole('button', { name: 'Cancel' }).click();
+    await page.locator('button:focus', { hasText: 'Restore' }).waitFor();
     await assertAccessible(page);
   });
 

@@ -31,5 +31,9 @@ describe("the diagnosis on a VM's page", () => {
     await shows('The VM is running');
     await shows('Latest refused start');
     assert.deepEqual(problems, []);
+
+    await client.vms.delete('vm1');
+    await page.getByText('No VM with this ID has an address').waitFor();
+    await shows('First broken link: Allocation.');
   });
 });

@@ -4,7 +4,7 @@
  * refuses a save that would do something other than what the dialog shows.
  */
 
-import { useState } from 'preact/hooks';
+import { useEffect, useRef, useState } from 'preact/hooks';
 import type { Vm } from '../../client/client.ts';
 import { Timeline } from '../allocations/timeline.tsx';
 import { FactList } from '../facts.tsx';
@@ -21,7 +21,7 @@ import { MoveVm } from './move.tsx';
 import { DnsNames, Nics } from './nics.tsx';
 import { vmPath } from './path.ts';
 import { RestoreVm } from './restore.tsx';
-import { Why, useChain } from './why.tsx';
+import { hasFindings, Why, useChain } from './why.tsx';
 
 /** The maximum number of addresses whose labels are loaded. */
 const MAX_LABELED = 200;
@@ -45,6 +45,16 @@ export function VmPage({ client, live, route, can, id }: PageProps & { readonly 
 
   const [form, setForm] = useState<'edit' | 'move' | 'release' | 'restore'>();
   const dialog = { client, vrf, onClose: () => setForm(undefined) };
+
+  // A release or a restore replaces the buttons, including the one that had the focus.
+  const primary = useRef<HTMLButtonElement>(null);
+  const existed = useRef<boolean>(undefined);
+  const exists = vm === undefined ? undefined : vm !== null;
+  useEffect(() => {
+    if (existed.current !== undefined && document.activeElement === document.body) primary.current?.focus();
+    existed.current = exists;
+  }, [exists]);
+
   if (vm === undefined) return <Pending error={error} />;
 
   const why = <Why {...chain} />;
@@ -65,13 +75,13 @@ export function VmPage({ client, live, route, can, id }: PageProps & { readonly 
                 ['Release all addresses', () => setForm('release'), 'danger'],
               ]}
             />
-            <button class="primary" onClick={() => setForm('edit')}>
+            <button class="primary" ref={primary} onClick={() => setForm('edit')}>
               Edit
             </button>
           </>
         )}
         {!vm && can('allocate') && (
-          <button class="primary" onClick={() => setForm('restore')}>
+          <button class="primary" ref={primary} onClick={() => setForm('restore')}>
             Restore
           </button>
         )}
@@ -111,7 +121,7 @@ export function VmPage({ client, live, route, can, id }: PageProps & { readonly 
       ) : (
         <>
           <p class="empty">No VM with this ID has an address.</p>
-          {why}
+          {hasFindings(chain) && why}
           {form === 'restore' && <RestoreVm {...dialog} id={id} />}
           {history}
         </>

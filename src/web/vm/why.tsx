@@ -32,6 +32,14 @@ export function useChain({ client, live, id, vrf }: WhyProps): Loaded<Chain> {
   );
 }
 
+/**
+ * Whether the diagnosis of a VM without an address has more to say than that, such as a refused start or a guest that still runs. A missing
+ * address alone is no fault, so its link has no code.
+ */
+export function hasFindings({ value: chain, error }: Loaded<Chain>): boolean {
+  return chain ? chain.links.some(({ code }) => code !== undefined) : error !== undefined;
+}
+
 /** Shows the chain of checks from a VM's allocation to its DHCP lease. Only the checks that have found a problem are expanded. */
 export function Why({ value: chain, error }: Loaded<Chain>) {
   return (
