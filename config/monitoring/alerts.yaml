@@ -26,7 +26,7 @@ groups:
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: 'Only {{ $value | humanizePercentage }} of {{ $labels.cidr }}{{ with $labels.pool }} (pool {{ . }}){{ end }} is free'
+          summary: '{{ $labels.cidr }}{{ with $labels.pool }} (pool {{ . }}){{ end }} has only {{ $value | humanizePercentage }} of its room left'
           runbook_url: file:///usr/local/lib/node_modules/ippool/docs/operate/runbooks.md#ippoolnetworknearlyexhausted
 
       - alert: IppoolNetworkFullSoon

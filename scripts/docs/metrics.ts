@@ -21,7 +21,7 @@ const DETAILS: Readonly<Record<string, { readonly labels?: readonly string[]; re
   ippool_allocated_outside_ranges: { labels: ['network', 'vrf', 'cidr', 'family'] },
   ippool_fits: {
     labels: ['network', 'vrf', 'cidr', 'family', 'pool', 'limit'],
-    note: 'A series without `pool` is for requests that name none. `limit` is [`limited_by`](reports.md#how-many-vms-fit). With more than 1,000 networks, only shortages are listed, up to 1,000.',
+    note: 'A series without `pool` is for requests that name none. `limit` is [`limited_by`](reports.md#room). With more than 1,000 networks, only shortages are listed, up to 1,000.',
   },
   ippool_fits_ratio: {
     labels: ['network', 'vrf', 'cidr', 'family', 'pool'],

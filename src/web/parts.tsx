@@ -103,9 +103,9 @@ export function percent(value: number): string {
   return `${roundPercent(value)} %`;
 }
 
-/** Formats how many new VMs fit into a network or a pool. */
-export function freeAmount({ fits = 0, allocated_ips }: Pick<NetworkStats, 'fits' | 'allocated_ips'>): string {
-  return isPlenty(fits) ? describeHuge(fits, allocated_ips) : amount(fits);
+/** Formats a number of free addresses, or the room. @param allocated the allocated addresses of the same network */
+export function addressAmount(count: number | string, allocated: number | string): string {
+  return isPlenty(count) ? describeHuge(count, allocated) : amount(count);
 }
 
 /** Whether a network is so large and so empty that a percentage tells the user nothing. */
@@ -121,26 +121,22 @@ export function fullness(stats: NetworkStats): string {
   return hasPlenty(stats) ? `${amount(stats.allocated_ips)} used` : percent(stats.full_percent ?? 0);
 }
 
-/** Returns a network's addresses by state. Its status, its quota, or its tenant's quota withholds all that do not fit. */
+/** Returns a network's addresses by state: the CSS class, the count, and the states that it stands for. The counts add up to the total. */
 export function addressStatesOf(stats: NetworkStats) {
-  const { available_ips, withheld_ips = 0, fits = 0, limited_by = '' } = stats;
-  const isCapped = ['inactive', 'network_quota', 'tenant_quota'].includes(limited_by);
-  const withheld = Math.max(withheld_ips, isCapped ? Number(available_ips) - Number(fits) : 0);
   return [
     ['used', stats.allocated_ips, 'allocated'],
-    ['withheld', withheld, 'withheld'],
     ['cooling', stats.cooling_ips, 'cooling'],
     ['reserved', stats.reserved_ips, 'reserved', 'excluded'],
-    ['free', withheld === 0 ? available_ips : Number(available_ips) - withheld, 'free'],
+    ['free', stats.available_ips, 'free'],
   ] as const;
 }
 
 /** Formats the count of one of {@link addressStatesOf}. */
 export function stateAmount(stats: NetworkStats, name: string, count: number | string): string {
-  return name === 'free' ? freeAmount({ ...stats, fits: count }) : amount(count);
+  return name === 'free' ? addressAmount(count, stats.allocated_ips) : amount(count);
 }
 
-/** How the addresses of a network are used. */
+/** How the addresses of a network are used. The withheld addresses are drawn at the start of the free ones. */
 export function UseBar({ stats }: { readonly stats: NetworkStats }) {
   const total = Number(stats.total_ips);
   const parts = addressStatesOf(stats);
@@ -148,10 +144,11 @@ export function UseBar({ stats }: { readonly stats: NetworkStats }) {
     .filter(([, value]) => Number(value) > 0)
     .map(([name, value]) => `${stateAmount(stats, name, value)} ${name}`)
     .join(', ');
+  const drawn = [...parts.slice(0, -1), ['withheld', stats.withheld_ips ?? 0] as const];
 
   return (
     <span class="bar" role="img" aria-label={label} title={label}>
-      {parts.slice(0, -1).map(([name, value]) => (
+      {drawn.map(([name, value]) => (
         <span class={name} style={{ width: `${(Number(value) / total) * 100}%` }} />
       ))}
     </span>
@@ -186,8 +183,12 @@ export function Dialog(props: {
   const [isBusy, setBusy] = useState(false);
 
   useEffect(() => {
+    const opener = document.activeElement;
     dialog.current?.showModal();
     dialog.current?.querySelector<HTMLElement>(':is(input, textarea):invalid')?.focus(); // the first field that needs input
+
+    // The browser returns the focus only if it closes the dialog itself, but a button removes the dialog from the page.
+    return () => queueMicrotask(() => document.activeElement === document.body && (opener as HTMLElement).focus());
   }, []);
   useEffect(() => setError(undefined), [props.input]);
 

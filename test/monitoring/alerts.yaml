@@ -104,7 +104,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, network: nearly, cidr: 10.1.0.0/24 }
             exp_annotations:
-              summary: 'Only 5% of 10.1.0.0/24 is free'
+              summary: '10.1.0.0/24 has only 5% of its room left'
               runbook_url: file:///usr/local/lib/node_modules/ippool/docs/operate/runbooks.md#ippoolnetworknearlyexhausted
       - alertname: IppoolNetworkFullSoon
         eval_time: 10h
@@ -132,7 +132,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, cidr: 10.1.0.0/24, pool: vms }
             exp_annotations:
-              summary: 'Only 0% of 10.1.0.0/24 (pool vms) is free'
+              summary: '10.1.0.0/24 (pool vms) has only 0% of its room left'
               runbook_url: file:///usr/local/lib/node_modules/ippool/docs/operate/runbooks.md#ippoolnetworknearlyexhausted
 
   - name: a single contradiction raises an alert for one hour, and a restart raises none

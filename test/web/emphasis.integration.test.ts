@@ -15,11 +15,11 @@ describe('what the console shows first', () => {
   it("the console's network lists highlight a full network, and the network tree shows its VLAN, site, and description", async (t) => {
     const { client, open } = await consoleSite();
     const details = { vlan: 182, site: 'fra2', description: 'the last rack' };
-    const { id: network } = await client.networks.add({ cidr: '10.182.0.0/29', name: 'brim-full', ...details });
+    const { id: network } = await client.networks.add({ cidr: '10.182.0.0/28', name: 'brim-full', ...details });
     await client.networks.add({ cidr: '10.182.1.0/28', name: 'brim-nearly' });
     await client.networks.add({ cidr: '10.182.2.0/28', name: 'brim-roomy' });
     for (const [name, count] of [
-      [network, 6],
+      [network, 14],
       ['brim-nearly', 13],
       ['brim-roomy', 2],
     ] as const) {
@@ -42,7 +42,7 @@ describe('what the console shows first', () => {
     }
     await assertAccessible(page);
     await visit(`#/networks/${network}`);
-    await heading('brim-full (VLAN 182) 10.182.0.0/29 Full').waitFor();
+    await heading('brim-full (VLAN 182) 10.182.0.0/28 Full').waitFor();
     assert.deepEqual(problems, []);
   });
 

@@ -67,7 +67,10 @@ describe('what agents have seen', () => {
     const { page, problems } = await open(`#/networks/${network}`);
     const { row, rows, press, tab, point, says, countImages } = networkPage(page);
     assert.match(await row('camera').innerText(), /Unknown device\s+52:54:00:19:00:07\s+Withheld/);
-    assert.match(await page.locator('.states').innerText(), /^\s*1 withheld\s+10 reserved or excluded\s+5 free$/);
+    assert.match(
+      await page.locator('.states').innerText(),
+      /^\s*10 reserved or excluded\s+6 free\s+1 of them withheld$/,
+    );
     assert.doesNotMatch(await page.locator('main').innerText(), /cooling|Hypervisor|VRF/i);
     assert.equal(await countImages(), 0);
     await press('Free');

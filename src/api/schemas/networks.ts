@@ -245,6 +245,10 @@ export const FullPercent = Type.Optional(
   Type.Number({ description: 'like `utilization_percent`, but it also counts whatever limits `fits`' }),
 );
 
+export const Shortage = Type.Optional(
+  Type.Enum(['full', 'nearly_full'], { description: 'present while `ippool status` warns about the network' }),
+);
+
 export const NetworkStats = Type.Object({
   network_id: Type.String(),
   cidr: Type.String(),
@@ -267,6 +271,7 @@ export const NetworkStats = Type.Object({
   }),
   ...ROOM_FIELDS,
   full_percent: FullPercent,
+  shortage: Shortage,
   first_available: Type.Union([Type.String(), Type.Null()]),
   last_allocated: Type.Union([Type.String(), Type.Null()]),
   pools: Type.Optional(

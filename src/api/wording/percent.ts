@@ -1,4 +1,4 @@
-/** The percentage from which `ippool status` and the console call a network nearly full. The summary counts networks at this level. */
+/** The percentage of allocated addresses from which a network is nearly full. The summary counts networks at this level. */
 export const NEARLY_FULL = 80;
 
 /** Formats a percentage with one decimal and without the % sign. Only exactly 0 becomes 0.0, and only exactly 100 becomes 100.0. */

@@ -1,4 +1,5 @@
-// Words how many new VMs fit, for the server's findings, the terminal, and the console.
+// Words the room, which is the number of new VMs that fit, for the server's findings, the terminal, and the console. "Free" and
+// "available" never mean this number: they count the addresses that are neither allocated, cooling, nor reserved.
 
 /** What can limit the number of new VMs, with the words that follow "limited by". */
 export const ROOM_LIMITS = {
@@ -23,10 +24,80 @@ export interface ReportedRoom {
   readonly full_percent?: number;
 }
 
+/** The statistics of a network or a pool. A report's rows say nothing about withheld addresses and pools. */
+export interface RoomStats extends ReportedRoom {
+  readonly allocated_ips: number | string;
+  readonly available_ips: number | string;
+  readonly cooling_ips: number | string;
+  readonly withheld_ips?: number | undefined;
+  readonly pools?: readonly unknown[];
+}
+
+/** Counts that are always numbers. Above 2^53, the `_exact` fields have all digits. */
+interface RoundedCounts extends ReportedRoom, Readonly<Record<'allocated' | 'available' | 'cooling', number>> {
+  readonly available_exact?: string;
+  readonly fits_exact?: string;
+}
+
+/** A room that differs from the number of free addresses. */
+interface DifferentRoom {
+  /** The formatted number, such as `3`. */
+  readonly count: string;
+  /** Such as `3 more VMs`. */
+  readonly vms: string;
+  /** Such as `unknown devices`. */
+  readonly cause: string;
+  /** Such as `limited by unknown devices`. */
+  readonly reason: string;
+}
+
+/** Formats a number of addresses, as the terminal or the console does. */
+type FormatCount = (count: number | string, allocated: number | string) => string;
+
 /** Returns words such as `room for 3 more VMs, limited by unknown devices`. */
 export function describeRoom({ fits = 0, limited_by = 'addresses' }: ReportedRoom): string {
   const limit = ROOM_LIMITS[limited_by];
-  return `room for ${fits} more ${fits === 1 ? 'VM' : 'VMs'}${limit && `, limited by ${limit}`}`;
+  return `room for ${moreVms(String(fits))}${limit && `, limited by ${limit}`}`;
+}
+
+/** Words the room and its cause. Returns undefined if the reader would see the same number as for the free addresses. */
+export function differentRoomOf(stats: RoomStats, format: FormatCount): DifferentRoom | undefined {
+  const { allocated_ips, available_ips, cooling_ips, fits = available_ips } = stats;
+  const count = format(fits, allocated_ips);
+  if (count === format(available_ips, allocated_ips)) return undefined;
+
+  const vms = moreVms(count);
+  if (Number(fits) > Number(available_ips)) {
+    const cause = cooling_ips === 0 ? 'addresses given only on request' : 'cooling addresses';
+    return { count, vms, cause, reason: `including ${cause}` };
+  }
+
+  const cause = ROOM_LIMITS[stats.limited_by ?? 'addresses'] || minorLimitOf(stats);
+  return { count, vms, cause, reason: `limited by ${cause}` };
+}
+
+/** Renames the counts of a row of the utilization report, or of the sum of an address family. */
+export function roomStatsOf(row: RoundedCounts): RoomStats {
+  const { allocated, available, available_exact = available, cooling, fits, fits_exact = fits, limited_by } = row;
+  return {
+    allocated_ips: allocated,
+    available_ips: available_exact,
+    cooling_ips: cooling,
+    fits: fits_exact,
+    limited_by,
+  };
+}
+
+/** `limited_by` names only an obstacle that keeps back more addresses than still fit. This finds a smaller one from the counts. */
+function minorLimitOf({ available_ips, fits, withheld_ips = 0, pools }: RoomStats): string {
+  const keptBack = Number(available_ips) - Number(fits);
+  if (withheld_ips > 0 && 2 * withheld_ips >= keptBack) return 'devices or pins';
+  return pools ? ROOM_LIMITS.pools : 'pools or withheld addresses';
+}
+
+function moreVms(count: string): string {
+  if (count === 'plenty') return 'plenty of VMs';
+  return count.includes('×') ? count : `${count} more ${count === '1' ? 'VM' : 'VMs'}`;
 }
 
 /**

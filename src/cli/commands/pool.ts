@@ -10,8 +10,8 @@ import { IGNORE_FLAG, removeEach } from '../actions/remove.ts';
 import type { ListLayout, OutputColumn } from '../output/table.ts';
 import { readableCount } from '../output/count.ts';
 import { sortColumnsOf, viewFlags } from '../output/view.ts';
-import { LIMIT_COLUMN } from '../views/room-columns.ts';
-import type { ReportedRoom } from '../../api/wording/room.ts';
+import { roomColumns } from '../views/room-columns.ts';
+import type { ReportedRoom, RoomStats } from '../../api/wording/room.ts';
 
 const STRATEGIES = ['round-robin', 'lowest', 'random'] as const;
 
@@ -24,7 +24,16 @@ type Row = Pool &
     readonly network_id: string;
     readonly allocated: number | string;
     readonly total: number | string;
+    readonly stats: RoomStats;
   };
+
+/** The counts of a pool that was deleted between two requests. */
+const NO_COUNTS: RoomStats & { readonly total_ips: number } = {
+  total_ips: 0,
+  allocated_ips: 0,
+  available_ips: 0,
+  cooling_ips: 0,
+};
 
 const ttlText = ({ min_ttl, ttl, max_ttl }: Pool) =>
   [min_ttl && `at least ${min_ttl} s`, ttl && `${ttl} s`, max_ttl && `at most ${max_ttl} s`].filter(Boolean).join(', ');
@@ -47,21 +56,21 @@ const COLUMNS: readonly OutputColumn<Row>[] = [
   { name: 'lease', head: 'Lease', rank: 6, cell: ttlText },
 ];
 
-const FREE: OutputColumn<Row> = {
-  name: 'fits',
-  head: 'Free',
+const AVAILABLE: OutputColumn<Row> = {
+  name: 'available',
+  head: 'Available',
   rank: 4,
   right: true,
-  cell: ({ fits = '', allocated }) => readableCount(fits, allocated),
-  exact: ({ fits = '' }) => String(fits),
+  cell: ({ stats, allocated }) => readableCount(stats.available_ips, allocated),
+  exact: ({ stats }) => String(stats.available_ips),
 };
 
 const POOLS: ListLayout<Row> = {
   none: 'No pools found.',
   nameOf: ({ name }) => name,
-  jsonOf: (row) => ({ ...row, network_id: undefined }),
+  jsonOf: (row) => ({ ...row, network_id: undefined, stats: undefined }),
   columns: COLUMNS,
-  terminal: { usual: COLUMNS.toSpliced(4, 0, FREE, LIMIT_COLUMN), others: [] },
+  terminal: { usual: COLUMNS.toSpliced(4, 0, AVAILABLE, ...roomColumns(({ stats }: Row) => stats)), others: [] },
 };
 
 const FLAGS: readonly Flag[] = [
@@ -186,22 +195,18 @@ export const poolList: Command = {
 };
 
 async function rowsOf(networks: Client['networks'], { id, name, cidr, pools = [] }: Network): Promise<Row[]> {
-  const stats = await networks.stats(id);
+  const { withheld_ips, pools: counted = [] } = await networks.stats(id);
   return pools.map((pool) => {
-    const {
-      allocated_ips = 0,
-      total_ips = 0,
-      fits,
-      limited_by,
-    } = stats.pools?.find((other) => other.name === pool.name) ?? {};
+    const stats = counted.find((other) => other.name === pool.name) ?? NO_COUNTS;
     return {
       ...pool,
       network: name === '' ? cidr : name,
       network_id: id,
-      allocated: allocated_ips,
-      total: total_ips,
-      fits,
-      limited_by,
+      allocated: stats.allocated_ips,
+      total: stats.total_ips,
+      fits: stats.fits,
+      limited_by: stats.limited_by,
+      stats: { ...stats, withheld_ips },
     };
   });
 }

@@ -29,9 +29,10 @@ const COLUMNS: readonly OutputColumn<NetworkStats>[] = [
   {
     name: 'available_ips',
     head: 'Available',
-    rank: 5,
+    rank: 4,
     right: true,
     cell: ({ available_ips }) => shortCount(available_ips),
+    readable: ({ available_ips, allocated_ips }) => readableCount(available_ips, allocated_ips),
     exact: ({ available_ips }) => String(available_ips),
   },
   {
@@ -86,7 +87,7 @@ const STATS: ListLayout<NetworkStats> = {
       COLUMNS.toSpliced(1, 0, NAME, VRF),
       vlanColumnBy(({ network_id }) => network_id),
     ),
-    ({ allocated_ips, available_ips }) => ({ allocated: allocated_ips, available: available_ips }),
+    (row) => row,
   ),
 };
 

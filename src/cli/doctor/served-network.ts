@@ -1,4 +1,4 @@
-import { describeRoom } from '../../api/wording/room.ts';
+import { describeRoom, differentRoomOf } from '../../api/wording/room.ts';
 import { remedyText } from '../../base/remedy.ts';
 import { ApiError, type Client } from '../../client/client.ts';
 import { readableCount } from '../output/count.ts';
@@ -49,7 +49,10 @@ export async function checkServedNetwork(
     if (fits === 0 && stats.full_percent === 100) {
       return problem(about, `${name} has ${describeRoom(stats)}`, 'ippool check');
     }
-    return ok(about, `${name} has ${readableCount(fits, allocated_ips)} free`);
+
+    const free = `${name} has ${readableCount(available_ips, allocated_ips)} free`;
+    const room = differentRoomOf(stats, readableCount);
+    return ok(about, room ? `${free}, and room for ${room.vms}, ${room.reason}` : free);
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
     return problem(about, `${name} in the VRF ${vrf}: ${error.message}`, repair);

@@ -2,7 +2,7 @@ import { describeDifference, hostDifferencesOf } from '../../api/wording/host-se
 import { roundPercent } from '../../api/wording/percent.ts';
 import { describeSurvival, SINGLE_SERVER, survivalOf } from '../../api/wording/survival.ts';
 import { attentionOf, causesOf } from '../../client/attention.ts';
-import type { ApiError, ClusterStatus, NetworkStats, Summary } from '../../client/client.ts';
+import type { ApiError, ClusterStatus, Summary } from '../../client/client.ts';
 import { plural } from '../../base/plural.ts';
 import { DAY_SECONDS, HOUR_SECONDS } from '../../base/time-units.ts';
 import { AdvisedNames } from '../advice/advised-names.ts';
@@ -13,7 +13,10 @@ import { wrap } from '../help/wrap.ts';
 import { readableCount, shortCount } from '../output/count.ts';
 import { printable } from '../output/printable.ts';
 import { readSite, type ServiceHealth } from './site-state.ts';
-import { describeRoom } from '../../api/wording/room.ts';
+import { differentRoomOf, ROOM_LIMITS, roomStatsOf } from '../../api/wording/room.ts';
+
+/** The maximum number of networks whose room is explained. */
+const MAX_ROOMS = 3;
 
 type Fact = readonly [name: string, text: string | undefined];
 
@@ -108,20 +111,12 @@ function durationText(seconds: number): string {
     : `${Math.floor(seconds / DAY_SECONDS)} days`;
 }
 
-function networkFacts({ networks, addresses, fullest: [fullest], expiring }: Summary, isForPeople: boolean): Fact[] {
-  const countText = isForPeople ? readableCount : shortCount;
-  const name =
-    fullest && [fullest.name, fullest.vrf === 'default' ? '' : `VRF ${fullest.vrf}`].filter(Boolean).join(', ');
+function networkFacts({ networks, addresses, fullest, expiring }: Summary, isForPeople: boolean): Fact[] {
   return [
     ['Networks', networks === 0 ? 'none; add one with ippool network add' : String(networks)],
-    ...addresses.map(({ family, allocated, available, fits = available, fits_exact }): Fact => [
-      `IPv${family}`,
-      `${countText(allocated, allocated)} allocated, ${countText(isForPeople ? (fits_exact ?? fits) : available, allocated)} available`,
-    ]),
-    [
-      'Fullest',
-      fullest && `${fullest.stats.cidr}${name === '' ? '' : ` (${name})`}, ${fillOf(fullest.stats, isForPeople)}`,
-    ],
+    ...addresses.map((sum): Fact => [`IPv${sum.family}`, sumText(sum, isForPeople)]),
+    ['Fullest', fullest[0] && fullestText(fullest[0], isForPeople)],
+    ...(isForPeople ? roomFacts({ networks, addresses, fullest }) : []),
     [
       'Expiring',
       expiring === 0 ? undefined : `${expiring >= 1000 ? 'at least ' : ''}${plural(expiring, 'lease')} within 24 hours`,
@@ -129,8 +124,33 @@ function networkFacts({ networks, addresses, fullest: [fullest], expiring }: Sum
   ];
 }
 
-function fillOf(stats: NetworkStats, isForPeople: boolean): string {
-  const { utilization_percent, full_percent = utilization_percent, limited_by = 'addresses' } = stats;
-  const percent = `${roundPercent(isForPeople ? full_percent : utilization_percent)}%`;
-  return isForPeople && limited_by !== 'addresses' ? `${percent}, ${describeRoom(stats)}` : percent;
+function sumText(sum: Summary['addresses'][number], isForPeople: boolean): string {
+  const { allocated, available, available_exact = available } = sum;
+  if (!isForPeople) return `${shortCount(allocated)} allocated, ${shortCount(available)} available`;
+
+  const counts = `${readableCount(allocated, allocated)} allocated, ${readableCount(available_exact, allocated)} available`;
+  const room = differentRoomOf(roomStatsOf(sum), readableCount);
+  return room ? `${counts}, room for ${room.vms}` : counts;
+}
+
+function fullestText({ name, vrf, stats }: Summary['fullest'][number], isForPeople: boolean): string {
+  const { cidr, utilization_percent, full_percent = utilization_percent } = stats;
+  const title = [name, vrf === 'default' ? '' : `VRF ${vrf}`].filter(Boolean).join(', ');
+  return `${cidr}${title === '' ? '' : ` (${title})`}, ${roundPercent(isForPeople ? full_percent : utilization_percent)}%`;
+}
+
+/** Explains the room where it differs from the available addresses. The summary has the statistics of only the fullest networks. */
+function roomFacts({ networks, addresses, fullest }: Pick<Summary, 'networks' | 'addresses' | 'fullest'>): Fact[] {
+  const texts = fullest.flatMap(({ name, stats }) => {
+    const room = differentRoomOf(stats, readableCount);
+    return room ? `${room.vms} in ${name || stats.cidr}, ${room.reason}` : [];
+  });
+
+  const facts = texts.slice(0, MAX_ROOMS).map((text): Fact => ['Room', text]);
+  const sumDiffers = addresses.some((sum) => differentRoomOf(roomStatsOf(sum), readableCount));
+  const mayOmitSome = texts.length > MAX_ROOMS || (sumDiffers && networks > fullest.length);
+  if (mayOmitSome) return [...facts, ['Room', 'see ippool stats for all networks']];
+
+  // Each network has room for all its available addresses, so only a quota that they share can limit the sum.
+  return sumDiffers && facts.length === 0 ? [['Room', `limited by ${ROOM_LIMITS.tenant_quota}`]] : facts;
 }

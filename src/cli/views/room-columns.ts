@@ -1,36 +1,41 @@
 import { NEARLY_FULL, roundPercent } from '../../api/wording/percent.ts';
-import { type ReportedRoom, ROOM_LIMITS } from '../../api/wording/room.ts';
+import { differentRoomOf, type ReportedRoom, ROOM_LIMITS, type RoomStats } from '../../api/wording/room.ts';
 import { readableCount } from '../output/count.ts';
 import type { ListLayout, OutputColumn } from '../output/table.ts';
 
 /** The percentage from which a network is shown in red. */
 const CRITICAL = 95;
 
-/** Returns a row's released counts. `available` stands in for `fits` if the service is older than 0.8.0. */
-type CountsOf<T> = (row: T) => Readonly<Record<'allocated' | 'available', number | string>>;
+/** Returns the columns of the room and its cause. Their cells are empty where the room equals the available addresses. */
+export function roomColumns<T>(statsOf: (row: T) => RoomStats): OutputColumn<T>[] {
+  const roomOf = (row: T) => differentRoomOf(statsOf(row), readableCount);
+  return [
+    {
+      name: 'fits',
+      head: 'Room',
+      rank: 4,
+      right: true,
+      cell: (row) => roomOf(row)?.count ?? '',
+      exact: (row) => String(statsOf(row).fits ?? statsOf(row).available_ips),
+    },
+    {
+      name: 'limited_by',
+      head: 'Because of',
+      rank: 5,
+      shrinksTo: 19,
+      wraps: true,
+      cell: (row) => roomOf(row)?.cause ?? '',
+      exact: (row) => ROOM_LIMITS[statsOf(row).limited_by ?? 'addresses'],
+    },
+  ];
+}
 
-export const LIMIT_COLUMN: OutputColumn<ReportedRoom> = {
-  name: 'limited_by',
-  head: 'Limited by',
-  rank: 6,
-  cell: ({ limited_by = 'addresses' }) => ROOM_LIMITS[limited_by],
-};
-
-/** Replaces the columns of available addresses and of utilization with what new VMs would find. `-o wide` still shows them. */
+/** Replaces the column of the utilization with how full a network is for new VMs, and the room. `-o wide` still shows it. */
 export function showingRoom<T extends ReportedRoom & { readonly utilization_percent: number }>(
   columns: readonly OutputColumn<T>[],
-  countsOf: CountsOf<T>,
+  statsOf: (row: T) => RoomStats,
 ): NonNullable<ListLayout<T>['terminal']> {
-  const fitsOf = (row: T) => row.fits ?? countsOf(row).available;
   const percentOf = (row: T) => row.full_percent ?? row.utilization_percent;
-  const fits: OutputColumn<T> = {
-    name: 'fits',
-    head: 'Free',
-    rank: 4,
-    right: true,
-    cell: (row) => readableCount(fitsOf(row), countsOf(row).allocated),
-    exact: (row) => String(fitsOf(row)),
-  };
   const full: OutputColumn<T> = {
     name: 'full_percent',
     head: 'Full',
@@ -41,13 +46,9 @@ export function showingRoom<T extends ReportedRoom & { readonly utilization_perc
     color: (row) => (percentOf(row) >= CRITICAL ? 'red' : percentOf(row) >= NEARLY_FULL ? 'yellow' : 'green'),
   };
 
-  const instead: Partial<Record<string, OutputColumn<T>[]>> = {
-    available: [fits],
-    available_ips: [fits],
-    utilization_percent: [full, LIMIT_COLUMN],
-  };
+  const isUtilization = ({ name }: OutputColumn<T>) => name === 'utilization_percent';
   return {
-    usual: columns.flatMap((column) => instead[column.name] ?? column),
-    others: columns.filter(({ name }) => name in instead),
+    usual: columns.flatMap((column) => (isUtilization(column) ? [full, ...roomColumns(statsOf)] : column)),
+    others: columns.filter(isUtilization),
   };
 }

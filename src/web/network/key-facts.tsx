@@ -2,15 +2,15 @@ import { DEFAULT_VRF } from '../../base/net/vrf.ts';
 import type { Network, NetworkStats } from '../../client/client.ts';
 import { type Fact, FactList } from '../facts.tsx';
 import { fillLook } from '../fill.tsx';
-import { addressStatesOf, amount, freeAmount, hasPlenty, percent, stateAmount, UseBar } from '../parts.tsx';
+import { addressAmount, addressStatesOf, amount, hasPlenty, percent, stateAmount, UseBar } from '../parts.tsx';
 import { explainStates, SHOWN_STATES } from './addresses/states.ts';
-import { ROOM_LIMITS } from '../../api/wording/room.ts';
+import { differentRoomOf } from '../../api/wording/room.ts';
 
 /** Shows the most important facts about a network or a container at the top of its page. */
 export function KeyFacts({ network, stats }: { readonly network: Network; readonly stats: NetworkStats | undefined }) {
   const { vrf, gateway, subnet_length, site, domain, dns_servers = [] } = network;
   const isVast = stats && hasPlenty(stats);
-  const limit = ROOM_LIMITS[stats?.limited_by ?? 'addresses'];
+  const room = stats && differentRoomOf(stats, addressAmount);
   const facts: readonly Fact[] = [
     subnet_length === undefined
       ? ['Gateway', stats && (gateway === null ? 'none' : <span class="address">{gateway}</span>)]
@@ -19,7 +19,7 @@ export function KeyFacts({ network, stats }: { readonly network: Network; readon
     ['Site', site],
     ['Domain', domain],
     ['DNS servers', dns_servers.length > 0 && <span class="address">{dns_servers.join(', ')}</span>],
-    ['Room for VMs', stats && limit && `${freeAmount(stats)}, limited by ${limit}`],
+    ['Room', room && `${room.vms}, ${room.reason}`],
     ['Addresses in use', isVast && stats.allocated_ips !== 0 && amount(stats.allocated_ips)],
   ];
   return (
@@ -31,8 +31,9 @@ export function KeyFacts({ network, stats }: { readonly network: Network; readon
 }
 
 function Use({ stats }: { readonly stats: NetworkStats }) {
+  const { withheld_ips = 0 } = stats;
   return (
-    <div class={`network-use ${fillLook(stats.full_percent)}`}>
+    <div class={`network-use ${fillLook(stats.shortage)}`}>
       <strong class="share" title="Of the addresses that VMs can get">
         {percent(stats.full_percent ?? 0)} <small>full</small>
       </strong>
@@ -49,6 +50,11 @@ function Use({ stats }: { readonly stats: NetworkStats }) {
                   .toLowerCase()}
               </span>
             ),
+        )}
+        {withheld_ips > 0 && (
+          <span title={explainStates('withheld')}>
+            <i class="withheld" /> {amount(withheld_ips)} of them withheld
+          </span>
         )}
       </small>
     </div>

@@ -76,7 +76,7 @@ export function NetworkPage(props: PageProps & { readonly id: string }) {
       <div class="tools network-title">
         <h1>
           <NetworkName network={network} /> {kind === 'container' && <small class="pill">Container</small>}
-          <FillTag percent={stats?.full_percent} />
+          <FillTag shortage={stats?.shortage} />
         </h1>
         {selection.canChange && (
           <>

@@ -3,7 +3,8 @@ import type { Network, NetworkStats, Reservation } from '../../client/client.ts'
 import { userLabelsOf } from '../../core/own-labels.ts';
 import { useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
-import { amount, CurlCommand, ErrorMessage, freeAmount } from '../parts.tsx';
+import { amount, CurlCommand, ErrorMessage } from '../parts.tsx';
+import { FreeCount } from '../fill.tsx';
 import { NETWORK_FORM_SETTINGS } from '../settings/network-settings.ts';
 import { textsOf } from '../settings/setting.ts';
 
@@ -63,7 +64,9 @@ export function Pools({ network, stats }: { readonly network: Network; readonly 
                 </td>
                 <td class="address">{range}</td>
                 <td class="number">{amount(counts?.allocated_ips ?? 0)}</td>
-                <td class="number">{counts && freeAmount(counts)}</td>
+                <td class="number">
+                  {counts && <FreeCount stats={{ ...counts, withheld_ips: stats.withheld_ips }} />}
+                </td>
               </tr>
             );
           })}

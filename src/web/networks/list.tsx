@@ -4,10 +4,10 @@ import { SORT_FIELDS } from '../../api/values/network-order.ts';
 import type { ListedNetwork } from '../../client/client.ts';
 import { userLabelsOf } from '../../core/own-labels.ts';
 import { networkTitleOf } from '../../api/wording/network-title.ts';
-import { fillLook, FillTag } from '../fill.tsx';
+import { fillLook, FillTag, FreeCount } from '../fill.tsx';
 import { closeOnEscape, type MenuAction } from '../menu.tsx';
 import type { PageProps } from '../page.ts';
-import { freeAmount, fullness, LocalTime, UseBar, formatLabels } from '../parts.tsx';
+import { fullness, LocalTime, UseBar, formatLabels } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import type { TableColumn } from '../table/column.ts';
 import { changeQuery } from '../table/filter-bar.tsx';
@@ -52,7 +52,7 @@ export const NETWORK_LIST_COLUMNS: readonly TableColumn<Row>[] = [
         <a href={linkTo('networks', network.id)}>{networkTitleOf(network)}</a>{' '}
         {network.kind === 'container' && <small class="tag">container</small>}{' '}
         {network.status !== 'active' && <small class="tag">{network.status}</small>}{' '}
-        <FillTag percent={network.stats?.full_percent} />
+        <FillTag shortage={network.stats?.shortage} />
       </span>
     ),
   },
@@ -87,11 +87,10 @@ export const NETWORK_LIST_COLUMNS: readonly TableColumn<Row>[] = [
   {
     name: 'available_ips',
     title: 'Free',
-    sortKey: 'fits',
     look: 'number medium',
     canSort: true,
     value: ({ stats }) => stats?.available_ips,
-    cell: ({ stats }) => stats && freeAmount(stats),
+    cell: ({ stats }) => stats && <FreeCount stats={stats} />,
   },
   {
     name: 'utilization_percent',
@@ -143,7 +142,7 @@ export function NetworkTable({ client, live, route, selection, menu, children }:
       filters={FILTERS}
       load={({ filters, ...place }) => client.networks.page({ ...toQuery(filters), ...place })}
       keyOf={({ id }) => id}
-      lookOf={({ stats }) => fillLook(stats?.full_percent)}
+      lookOf={({ stats }) => fillLook(stats?.shortage)}
       path={networksPathOf(filtersIn(route.query, FILTERS))}
       empty="There is no network yet."
       menu={menu}

@@ -2,8 +2,8 @@ import type { ListedNetwork } from '../../client/client.ts';
 import { formatCidr } from '../../base/net/cidr.ts';
 import { formatRange } from '../../base/net/range.ts';
 import { networkTitleOf } from '../../api/wording/network-title.ts';
-import { fillLook, FillTag } from '../fill.tsx';
-import { freeAmount, fullness, percent, UseBar } from '../parts.tsx';
+import { fillLook, FillTag, FreeCount } from '../fill.tsx';
+import { fullness, percent, UseBar } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import { siteUses } from '../session.ts';
 import { useSession } from '../store.ts';
@@ -97,7 +97,7 @@ function Row({ network, details, closed, selection, onToggle, onCarve }: RowProp
 
   return (
     <tr
-      class={`${isContainer ? 'container' : ''} ${selection.networks.has(id) ? 'selected' : ''} ${fillLook(stats?.full_percent)}`}
+      class={`${isContainer ? 'container' : ''} ${selection.networks.has(id) ? 'selected' : ''} ${fillLook(stats?.shortage)}`}
     >
       <td class="pick">
         <Pick network={network} selection={selection} />
@@ -120,7 +120,7 @@ function Row({ network, details, closed, selection, onToggle, onCarve }: RowProp
           )}
           <span class="text" data-name={name && cidr}>
             <a href={linkTo('networks', id)}>{networkTitleOf(network)}</a>{' '}
-            {status !== 'active' && <small class="tag">{status}</small>} <FillTag percent={stats?.full_percent} />
+            {status !== 'active' && <small class="tag">{status}</small>} <FillTag shortage={stats?.shortage} />
           </span>
           {isContainer && selection.canChange && (
             <button type="button" class="small" aria-label={`Carve from ${cidr}`} onClick={() => onCarve(network)}>
@@ -136,7 +136,7 @@ function Row({ network, details, closed, selection, onToggle, onCarve }: RowProp
         </td>
       ))}
       <td class="medium space">{space ? <PlaceBar space={space} /> : stats && <UseBar stats={stats} />}</td>
-      <td class="number medium">{stats && freeAmount(stats)}</td>
+      <td class="number medium">{stats && <FreeCount stats={stats} />}</td>
       <td class="number share" title={space && 'Includes subnets that only a provider has'}>
         {space && percent(space.share)}
         {stats && fullness(stats)}

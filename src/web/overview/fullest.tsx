@@ -1,10 +1,10 @@
 import type { Summary, SummaryForecast } from '../../client/client.ts';
 import { DAY_MS } from '../../base/time-units.ts';
 import { formatDay } from '../dates.ts';
-import { fillLook } from '../fill.tsx';
+import { fillLook, RoomNote } from '../fill.tsx';
 import type { Loaded } from '../live.ts';
 import { NetworkLink } from '../networks/names.tsx';
-import { amount, counted, ErrorMessage, freeAmount, fullness, isPlenty, UseBar } from '../parts.tsx';
+import { addressAmount, amount, counted, ErrorMessage, fullness, isPlenty, UseBar } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import type { FacetSelection } from './facets.tsx';
 import { Panel } from './panels.tsx';
@@ -77,14 +77,15 @@ export function FullestTable({ fullest }: Pick<Summary, 'fullest'>) {
       </thead>
       <tbody>
         {fullest.map(({ id, name, stats }) => (
-          <tr key={id} class={fillLook(stats.full_percent)}>
+          <tr key={id} class={fillLook(stats.shortage)}>
             <td class="named">
               <NetworkLink id={id} cidr={stats.cidr} name={name} />
+              <RoomNote stats={stats} />
             </td>
             <td class="use">
               <UseBar stats={stats} />
             </td>
-            <td class="number free">{freeAmount(stats)}</td>
+            <td class="number free">{addressAmount(stats.available_ips, stats.allocated_ips)}</td>
             <td class="number share">{fullness(stats)}</td>
           </tr>
         ))}

@@ -1,4 +1,5 @@
 import type { ComponentChildren } from 'preact';
+import { differentRoomOf, roomStatsOf } from '../../api/wording/room.ts';
 import type { Summary } from '../../client/client.ts';
 import type { FacetSelection } from '../overview/facets.tsx';
 import { countShortages, fullestLinkOf } from '../overview/fullest.tsx';
@@ -86,28 +87,21 @@ export function SummaryTiles({ summary, selection, perMinute }: TilesProps) {
   );
 }
 
-function Space({
-  family,
-  networks,
-  total,
-  allocated,
-  cooling,
-  reserved,
-  available,
-  fits = 0,
-}: Summary['addresses'][number]) {
+function Space(sum: Summary['addresses'][number]) {
+  const { family, networks, total, allocated, cooling, reserved, available } = sum;
   if (isPlenty(available)) {
     return (
       <Tile name={`IPv${family} addresses`} value={amount(allocated)} note={`in ${counted(networks, 'network')}`} />
     );
   }
 
+  const room = differentRoomOf(roomStatsOf(sum), amount);
   const capacity = allocated + cooling + available;
   const parts = [
     ['used', allocated],
     ['cooling', cooling],
     ['reserved', reserved],
-    ['free', fits],
+    ['free', available],
   ] as const;
   return (
     <div class="space">
@@ -131,6 +125,7 @@ function Space({
                 <i class={name} /> {amount(value)} {name}
               </span>
             ))}
+          {room && <span>room for {room.vms}</span>}
         </small>
       </dd>
     </div>

@@ -1,18 +1,21 @@
 import type { UseOfNetwork } from '../../client/client.ts';
-import { fillLook, FillTag } from '../fill.tsx';
+import { fillLook, FillTag, FreeCount } from '../fill.tsx';
 import { useLoaded } from '../live.ts';
 import { idsMatching } from '../networks/matching.ts';
 import { NetworkLink } from '../networks/names.tsx';
 import { FORECAST_ACTION } from '../overview/forecast-action.ts';
 import type { PageProps } from '../page.ts';
-import { amount, freeAmount, hasPlenty, Pending, percent } from '../parts.tsx';
+import { amount, hasPlenty, Pending, percent } from '../parts.tsx';
 import type { TableColumn } from '../table/column.ts';
 import { pageOf, type RowsRequest } from '../table/rows.ts';
 import { Table } from '../table/table.tsx';
 import { NETWORK_FILTERS, splitFilters, TEXT_FILTER } from '../table/filter.ts';
-import type { ReportedRoom } from '../../api/wording/room.ts';
+import { type ReportedRoom, roomStatsOf } from '../../api/wording/room.ts';
 
-type Count = Exclude<keyof UseOfNetwork, `${string}_exact` | 'allocated_outside_ranges' | keyof ReportedRoom>;
+type Count = Exclude<
+  keyof UseOfNetwork,
+  `${string}_exact` | 'allocated_outside_ranges' | 'shortage' | keyof ReportedRoom
+>;
 
 function count(name: Count, title: string): TableColumn<UseOfNetwork> {
   return {
@@ -35,7 +38,7 @@ const COLUMNS: readonly TableColumn<UseOfNetwork>[] = [
     sortKey: 'name',
     cell: (row) => (
       <>
-        <NetworkLink id={row.network_id} cidr={row.cidr} name={row.name} /> <FillTag percent={row.full_percent} />
+        <NetworkLink id={row.network_id} cidr={row.cidr} name={row.name} /> <FillTag shortage={row.shortage} />
       </>
     ),
   },
@@ -48,8 +51,7 @@ const COLUMNS: readonly TableColumn<UseOfNetwork>[] = [
   count('reserved', 'Reserved or excluded'),
   {
     ...count('available', 'Free'),
-    sortKey: 'fits',
-    cell: (row) => freeAmount({ ...row, allocated_ips: row.allocated }),
+    cell: (row) => <FreeCount stats={roomStatsOf(row)} />,
   },
   count('recent_allocations', 'New in 24 h'),
   count('expiring_soon', 'Expire in 7 d'),
@@ -92,7 +94,7 @@ export function Utilization({ client, route }: PageProps) {
       columns={COLUMNS}
       filters={FILTERS}
       keyOf={({ network_id }) => network_id}
-      lookOf={(row) => fillLook(row.full_percent)}
+      lookOf={(row) => fillLook(row.shortage)}
       path="/api/v1/report"
       menu={[FORECAST_ACTION]}
       empty="There is no network yet."

@@ -15,5 +15,6 @@ it('doctor reports a full network that the summary omits, but not a quota of 0',
 
   const text = "net11 has room for 0 more VMs, limited by the network's quota";
   assert.deepEqual(await check('net11'), problem('Addresses', text, 'ippool check'));
-  assert.deepEqual(await check('closed'), ok('Addresses', 'closed has 0 free'));
+  const closed = "closed has 254 free, and room for 0 more VMs, limited by the network's quota";
+  assert.deepEqual(await check('closed'), ok('Addresses', closed));
 });

@@ -4,6 +4,7 @@ import type { ListLayout, OutputColumn } from '../../output/table.ts';
 import { sortColumnsOf, viewFlags } from '../../output/view.ts';
 import { nameFirst, vlanColumnBy } from '../../views/network-columns.ts';
 import { readableCount } from '../../output/count.ts';
+import { roomStatsOf } from '../../../api/wording/room.ts';
 import { showingRoom } from '../../views/room-columns.ts';
 
 const countsText = (counts: Readonly<Record<string, number>> = {}) =>
@@ -103,7 +104,7 @@ const REPORT: ListLayout<UseOfNetwork> = {
       COLUMNS,
       vlanColumnBy(({ network_id }) => network_id),
     ),
-    (row) => row,
+    roomStatsOf,
   ),
 };
 

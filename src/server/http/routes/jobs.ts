@@ -7,8 +7,7 @@ import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
 import { pageRequestOf, respondAll, respondList, toSlices } from '../pagination.ts';
 import { respondJson } from '../respond.ts';
-import { viewRoom } from '../views/stats-view.ts';
-import { fullPercentOf } from '../../../core/pool/decide/choice/room.ts';
+import { viewFullness, viewRoom } from '../views/stats-view.ts';
 
 interface Services {
   readonly jobs: Jobs;
@@ -58,6 +57,6 @@ function viewReport(report: NetworkReport): UseOfNetwork {
     recent_allocations: recent,
     expiring_soon: expiring,
     ...viewRoom(report.room),
-    full_percent: fullPercentOf(report.room),
+    ...viewFullness(report.room),
   };
 }

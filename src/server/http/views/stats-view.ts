@@ -1,7 +1,9 @@
 import type { NetworkStats } from '../../../api/schemas/networks.ts';
+import { NEARLY_FULL } from '../../../api/wording/percent.ts';
+import { shortagesOf } from '../../../features/checks/fill.ts';
 import { countOf } from '../../../base/net/count.ts';
 import type { CountsAndRoom } from '../../../features/ipam/networks/network-stats.ts';
-import { fullPercentOf, type Room } from '../../../core/pool/decide/choice/room.ts';
+import { fullPercentOf, type NetworkRoom, type Room } from '../../../core/pool/decide/choice/room.ts';
 import { fullnessOf } from '../../../core/pool/space/counts.ts';
 
 /** Converts a network's address counts to the body of a response. */
@@ -32,7 +34,7 @@ export function viewStats(stats: CountsAndRoom): NetworkStats {
     ...(used < allocated && { allocated_outside_ranges: countOf(allocated - used) }),
     utilization_percent: fullnessOf(stats) * 100,
     ...viewRoom(room),
-    full_percent: fullPercentOf(room),
+    ...viewFullness(room),
     first_available: room.lowest === undefined ? null : network.ipAt(room.lowest),
     last_allocated: stats.last_allocated ?? null,
     ...(stats.pools.length > 0 && { pools: stats.pools.map((pool) => viewPoolStats(pool, room)) }),
@@ -51,4 +53,11 @@ function viewPoolStats(
 
 export function viewRoom({ fits, limit }: Room): Pick<NetworkStats, 'fits' | 'limited_by'> {
   return { fits: countOf(fits), limited_by: limit };
+}
+
+/** Says how full a network is, and whether the summary lists it as a shortage. A shortage in one of its pools does not count. */
+export function viewFullness(room: NetworkRoom): Pick<NetworkStats, 'full_percent' | 'shortage'> {
+  const full_percent = fullPercentOf(room);
+  const isShort = shortagesOf(room, NEARLY_FULL).some((shortage) => shortage.room === room);
+  return isShort ? { full_percent, shortage: room.fits === 0n ? 'full' : 'nearly_full' } : { full_percent };
 }

@@ -11,7 +11,7 @@ export const SHOWN_STATES = {
 } as const;
 export type ShownState = keyof typeof SHOWN_STATES;
 
-/** The API counts a withheld address as free, but the console does not. */
+/** A withheld address counts as free, but its row has to say that no new VM gets it. */
 export const shownStateOf = ({ state, withheld }: ListedAddress): ShownState => (withheld ? 'withheld' : state);
 
 /** Returns a text such as `Cooling: released, and not reused yet`. */

@@ -31,9 +31,17 @@ describe('how many VMs fit', () => {
         answers.push(await (await get('/api/v1/ip/stats')).json(), (await admin.jobs.report())[0]);
         const withRoom = await (await get('/api/v1/networks?stats=true&has_room=true')).text();
         assert.equal(withRoom.includes('10.9.0.0/24'), fits > 0);
-        assert.match((await run('status', 200)).stdout, new RegExp(`allocated, ${fits} available`));
+        const { available_ips, shortage } = await admin.networks.stats('lan');
+        assert.equal(shortage, warning && 'nearly_full');
+        assert.equal((await admin.jobs.report())[0].shortage, shortage);
+
+        const differs = available_ips !== fits;
+        const counts = `allocated, ${available_ips} available${differs ? `, room for ${fits} more VMs` : ''}\n`;
+        assert.match((await run('status', 200)).stdout, new RegExp(counts));
         for (const command of ['stats', 'report']) {
-          assert.match((await run(command, 200)).stdout, new RegExp(`10\\.9\\.0\\.0/24 .* 256 +\\d+ +${fits} `));
+          const { stdout } = await run(command, 200);
+          assert.match(stdout, new RegExp(`10\\.9\\.0\\.0/24 .* 256 +\\d+ +${available_ips} `));
+          assert.match(stdout, differs ? new RegExp(`% +${fits} +[a-z]`) : /Full +(?:ID|New)/);
         }
       }
       for (const answer of answers) assert.deepEqual([answer.fits, answer.limited_by], [fits, limit]);
@@ -74,7 +82,7 @@ describe('how many VMs fit', () => {
     await must('pool add web --range 10.9.0.101-10.9.0.150', 'allocate -k 2 --pool web');
     await lease(ipsFrom(106, 45));
 
-    assert.match((await run('pool list', 120)).stdout, / 2 of 50 +3 +unknown devices\n/);
+    assert.match((await run('pool list', 120)).stdout, / 2 of 50 +48 +3 +unknown devices\n/);
     assert.match((await run('pool list')).stdout, / Used +Purpose /);
   });
 

@@ -1,6 +1,6 @@
 /*
  * Counts how many new VMs fit into a network and its pools: how many requests for any one address, without a MAC, would succeed in a row.
- * Everything that says "free" or "full" to people asks here, through engine/limits/rooms.ts, so that it agrees with what a request gets.
+ * Everything that says "room" or "full" to people asks here, through engine/limits/rooms.ts, so that it agrees with what a request gets.
  */
 import { spanAt, subtractSpans } from '../../../../base/collections/span.ts';
 import type { Steps } from '../../../../base/collections/steps.ts';
