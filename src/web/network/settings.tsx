@@ -48,7 +48,7 @@ export function Pools({ network, stats }: { readonly network: Network; readonly 
       <table>
         <thead>
           <tr>
-            <th>Pool</th>
+            <th class="pool-name">Pool</th>
             <th>Addresses</th>
             <th class="number">Used</th>
             <th class="number">Free</th>
