@@ -38,7 +38,6 @@ host=${IPPOOL_HYPERVISOR:-${IPPOOL_HOST:-$(uname -n)}}
 mac=${IPPOOL_MAC:-}
 release_on=${IPPOOL_RELEASE:-destroy}
 answer='' # the body of the response to the offer
-retries=0
 backoff=1
 own_file='' # the offer or the marker of this process, which it removes when it ends
 cr=$(printf '\r')
@@ -100,19 +99,20 @@ has_time_left() {
   [ "$left" -gt 0 ]
 }
 
-# Waits 1, 2, 4 … seconds, or as long as Retry-After says. Fails at once if there is no time for another attempt.
+# Waits 1, 2, 4 … seconds, or as long as Retry-After says, but at most 5, and not beyond the deadline. Fails at once if the deadline
+# has passed, or comes before Retry-After.
 wait_to_retry() {
-  has_time_left && [ "$retries" -lt 10 ] || return 1
+  has_time_left || return 1
   pause=$(printf '%s\n' "$headers" | sed -n 's/^[Rr]etry-[Aa]fter: *\([1-9][0-9]*\).*/\1/p' | sed 1q)
   [ "${pause:-0}" -le "$left" ] || return 1
 
   # Only the pauses that the server has not chosen grow.
   if [ -z "$pause" ]; then
     pause=$backoff
-    backoff=$((backoff * 2))
+    [ "$backoff" -ge 5 ] || backoff=$((backoff * 2))
   fi
-  retries=$((retries + 1))
-  sleep "$pause"
+  [ "$pause" -le 5 ] || pause=5
+  sleep $((pause < left ? pause : left))
 }
 
 # Fails if the last request got no response, and otherwise prints the server's warnings.

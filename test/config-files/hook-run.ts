@@ -1,3 +1,4 @@
+import { readFileSync, writeFileSync } from 'node:fs';
 import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,7 +9,7 @@ import { fileURLToPath } from 'node:url';
 import { LIMIT_MS } from '../support/limit.ts';
 import { freePorts } from '../support/programs/etcd.ts';
 
-const HOOK = fileURLToPath(new URL('../../config/vm-hook.sh', import.meta.url));
+export const HOOK = fileURLToPath(new URL('../../config/vm-hook.sh', import.meta.url));
 
 interface Outcome {
   readonly code: number | null;
@@ -27,10 +28,12 @@ interface Surroundings {
   readonly stdin?: string;
   /** The command that runs the script, instead of /bin/sh. */
   readonly shell?: string;
+  /** A script that calls the hook. */
+  readonly wrapper?: string;
 }
 
 export function runHook(
-  { folder, url, seconds = '5', env: settings = {}, stdin = '', shell }: Surroundings,
+  { folder, url, seconds = '5', env: settings = {}, stdin = '', shell, wrapper }: Surroundings,
   args: readonly string[],
 ): Promise<Outcome> {
   const env = {
@@ -41,7 +44,8 @@ export function runHook(
     IPPOOL_SECONDS: seconds,
     ...settings,
   };
-  const child = spawn(shell ?? HOOK, shell ? [HOOK, ...args] : args, { cwd: folder, env, timeout: LIMIT_MS });
+  const script = wrapper ?? HOOK;
+  const child = spawn(shell ?? script, shell ? [script, ...args] : args, { cwd: folder, env, timeout: LIMIT_MS });
   child.stdin.on('error', () => undefined).end(stdin); // an operation that needs no definition does not read it
   const output = { stdout: '', stderr: '' };
   for (const stream of ['stdout', 'stderr'] as const) {
@@ -51,6 +55,26 @@ export function runHook(
     child.on('error', reject);
     child.on('close', (code) => resolve({ code, ...output }));
   });
+}
+
+/**
+ * Puts a `date` and a `sleep` into the hook's folder, which keep the time in a file, and a `curl` that runs the given line of shell.
+ * They take effect with `path` as the hook's PATH.
+ */
+export function fakeClock(folder: string, curl: string) {
+  const programs = { date: 'cat clock', sleep: 'echo $(($(date) + $1)) >clock; echo $1 >>pauses', curl };
+  for (const [name, line] of Object.entries(programs)) {
+    writeFileSync(join(folder, name), `#!/bin/sh\n${line}\n`, { mode: 0o755 });
+  }
+  writeFileSync(join(folder, 'clock'), '0');
+  writeFileSync(join(folder, 'pauses'), '');
+
+  const numbersIn = (name: string) => readFileSync(join(folder, name), 'utf8').match(/\d+/g)?.map(Number) ?? [];
+  return {
+    path: `${folder}:${process.env.PATH}`,
+    seconds: () => numbersIn('clock')[0],
+    longestPause: () => Math.max(0, ...numbersIn('pauses')),
+  };
 }
 
 export function ipIn(stdout: string): string {

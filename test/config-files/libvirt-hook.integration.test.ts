@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
-import { rm } from 'node:fs/promises';
+import { rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
+import { pageText } from '../support/page.ts';
 import type { Server } from '../support/server.ts';
 import { missingTools } from '../support/programs/tools.ts';
-import { type Env, runHook, startHookSite } from './hook-run.ts';
+import { type Env, fakeClock, HOOK, runHook, startHookSite } from './hook-run.ts';
 
 describe('config/vm-hook.sh as a hook of libvirt', { skip: missingTools({ curl: 'curl' }) }, () => {
   let folder: string;
@@ -85,5 +87,38 @@ describe('config/vm-hook.sh as a hook of libvirt', { skip: missingTools({ curl: 
     assert.deepEqual(await found(), all);
     assert.deepEqual(await libvirt('release', interfaces(1, 2, 3, 4)), silent);
     assert.deepEqual(await found(), []);
+  });
+
+  /** Calls the manual's wrapper with a fake clock. @param curl a line of shell that responds in place of the server */
+  async function callWrapper(operation: string, curl: string) {
+    const [, text] = /<<'EOF'\n([^]*?)^EOF$/m.exec(pageText('docs/reference/generic-hook.md'))!;
+    const wrapper = join(folder, 'qemu');
+    await writeFile(wrapper, text.replace('/usr/local/bin/vm-hook.sh', `'${HOOK}'`), { mode: 0o755 });
+
+    const clock = fakeClock(folder, curl);
+    const stdin = '<domain><uuid>3c9f6a0e-6f3c-4a6e-9d0e-6f1f7d1b2c3d</uuid></domain>';
+    const surroundings = { folder, url: server.url, env: { PATH: clock.path }, stdin, wrapper };
+    const { code, stdout } = await runHook(surroundings, ['web', operation, 'begin', '-']);
+    assert.equal(stdout, '');
+    return { code, seconds: clock.seconds(), longestPause: clock.longestPause() };
+  }
+
+  it("while the server is down, the manual's wrapper retries for three minutes only before a start", async () => {
+    const down = 'exit 7';
+    assert.deepEqual(await callWrapper('prepare', down), { code: 1, seconds: 180, longestPause: 5 });
+    for (const operation of ['migrate', 'release']) {
+      assert.deepEqual(await callWrapper(operation, down), { code: 1, seconds: 15, longestPause: 5 });
+    }
+    // libvirt kills a running domain if `reconnect` fails.
+    for (const operation of ['start', 'started', 'stopped', 'restore', 'reconnect', 'attach']) {
+      assert.deepEqual(await callWrapper(operation, down), { code: 0, seconds: 0, longestPause: 0 });
+    }
+  });
+
+  it('vm-hook.sh pauses for at most 5 seconds, and gives up as soon as Retry-After is beyond its deadline', async () => {
+    const busy = (seconds: number) => `printf 'HTTP/1.1 503 Busy\\r\\nRetry-After: ${seconds}\\r\\n\\r\\n{}'`;
+    assert.deepEqual(await callWrapper('release', busy(1)), { code: 1, seconds: 15, longestPause: 1 });
+    assert.deepEqual(await callWrapper('release', busy(10)), { code: 1, seconds: 10, longestPause: 5 });
+    assert.deepEqual(await callWrapper('prepare', busy(181)), { code: 1, seconds: 0, longestPause: 0 });
   });
 });

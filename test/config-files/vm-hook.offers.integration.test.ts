@@ -11,7 +11,7 @@ import { Client } from '../../src/client/client.ts';
 import { missingTools } from '../support/programs/tools.ts';
 import { type Server, startServer } from '../support/server.ts';
 import { until } from '../support/until.ts';
-import { type Env, forward, ipIn, runHook } from './hook-run.ts';
+import { type Env, fakeClock, forward, ipIn, runHook } from './hook-run.ts';
 
 const FIXTURE = new URL('../compatibility/hook/fixture-v1', import.meta.url);
 const UUID = '0b2f4a0e-1c5d-4e7a-9f3b-6d8c2e1a7b90';
@@ -215,20 +215,9 @@ describe('the saved responses of config/vm-hook.sh', { skip: missingTools({ curl
     const site = await makeSite(t);
     await site.hook('start web');
 
-    // These programs keep the time in a file, and each request takes as long as it may.
-    const folder = dirname(site.runDir);
-    const programs = {
-      date: 'cat clock',
-      sleep: 'echo $(($(date) + $1)) >clock',
-      curl: 'until [ "$1" = --max-time ]; do shift; done; sleep "$2"; exit 28',
-    };
-    for (const [name, line] of Object.entries(programs)) {
-      fs.writeFileSync(join(folder, name), `#!/bin/sh\n${line}\n`, { mode: 0o755 });
-    }
-    fs.writeFileSync(join(folder, 'clock'), '0');
-
-    const { code } = await site.attempt('start db', { PATH: `${folder}:${process.env.PATH}`, IPPOOL_SECONDS: '' });
-    assert.deepEqual([code, fs.readFileSync(join(folder, 'clock'), 'utf8')], [1, '18\n']);
+    const clock = fakeClock(dirname(site.runDir), 'until [ "$1" = --max-time ]; do shift; done; sleep "$2"; exit 28');
+    const { code } = await site.attempt('start db', { PATH: clock.path, IPPOOL_SECONDS: '' });
+    assert.deepEqual([code, clock.seconds()], [1, 18]);
   });
 
   it('a start waits for a release of the same VM that is still retrying', async (t) => {

@@ -6,6 +6,7 @@ import { pageText, shellBlocks, tableRows, unwrappedText } from '../../support/p
 import { KERNEL_FLAGS } from '../../support/programs/guest.ts';
 import { quoted } from '../../support/programs/machine.ts';
 import { IS_FULL_SIZE } from '../../support/size.ts';
+import { define, scriptBelow } from '../libvirt.ts';
 import { missingDockerHost } from './engine.ts';
 import { Site } from './site.ts';
 
@@ -33,6 +34,15 @@ const CLUSTERS = ['compose.cluster.yaml', 'compose.postgres.yaml'];
 const NODES = ['ippool-1', 'ippool-2', 'ippool-3'];
 const PORTS = [8081, 8082, 8083, 8080];
 const ONE_VM = { 'vm-1': '172.16.0.2' };
+
+/** Holds up Docker, but not libvirt, for longer than the hook retries by default. The hook creates this folder at its first call. */
+const LATE_NETWORK = `[Unit]
+Before=network-online.target
+[Service]
+Type=oneshot
+ExecStart=sh -c 'until [ -d /run/ippool-vm-hook ]; do sleep 0.2; done; sleep 17'
+[Install]
+WantedBy=network-online.target`;
 
 /** The commands in the comment at the top of a Compose file. */
 function commandsOf(file: string): { start: string[]; request: string } {
@@ -129,6 +139,30 @@ describe('ippool under Docker', { skip: missingDockerHost() }, () => {
 
     assert.match(await site.run(...LOSE_VOLUME, start('web3')), /^IP='172\.16\.0\.68'$/m);
     await site.assertPool({ web1: '172.16.0.2', web2: '172.16.0.3', web3: '172.16.0.68' });
+  });
+
+  it("after a reboot with a late network, the manual's libvirt wrapper starts an autostart guest on its old address", async (t) => {
+    const { host } = site;
+    t.after(() =>
+      host.attempt(`set +e; rm /etc/libvirt/hooks/qemu; systemctl disable late-network; systemctl restart libvirtd
+        virsh destroy vm1; virsh undefine vm1; virsh net-autostart --disable default; virsh net-destroy default`),
+    );
+    await site.run(BUILD, RUN, scriptBelow('Use the hook with libvirt', 'docs/reference/generic-hook.md'));
+    await define(host, 1, 'network', 'default');
+    // The gap at 172.16.0.2 tells the old address from a new one.
+    await site.allocate('vm-1');
+    await host.run('virsh net-start default; virsh net-autostart default; virsh start vm1; virsh autostart vm1');
+    await host.run('docker exec ippool ippool release --vm vm-1');
+    const pool = { [(await host.run('virsh domuuid vm1')).trim()]: '172.16.0.3' };
+    await site.assertPool(pool);
+
+    await host.write('/etc/systemd/system/late-network.service', LATE_NETWORK);
+    await host.run('systemctl enable late-network');
+    await host.reboot();
+
+    // libvirt responds only after it has tried to start its autostart guests.
+    assert.match(await host.run('virsh domstate vm1'), /^running$/m);
+    await site.assertPool(pool);
   });
 
   it("the manual's line carries a pool from docker run to Compose, so that the next VM gets another address", async () => {

@@ -56,11 +56,11 @@ export class Site {
     rmSync(this.#bases, { recursive: true });
   }
 
-  /** Removes all containers with their data and ippool's image, and makes a new clone. Docker's build cache stays. */
+  /** Removes all containers with their data, ippool's image, and the hook's files, and makes a new clone. Docker's build cache stays. */
   async reset(): Promise<void> {
     await this.host.run(`docker ps --all --quiet | xargs -r docker rm --force
       docker volume prune --all --force; docker network prune --force; docker image rm --force ippool
-      rm -rf ippool; mkdir ippool`);
+      rm -rf /run/ippool-vm-hook ippool; mkdir ippool`);
     await this.checkOut('current');
     // At quick size, only test/container builds the image with all packages of the lock file.
     if (!IS_FULL_SIZE) await this.run('cp /srv/manifests/* .');
