@@ -14,6 +14,11 @@ import type { Page, Query, Transport } from './transport.ts';
 const PAGE = 1000;
 const DRY_RUN = { dry_run: true } as const;
 
+interface ReleaseOptions {
+  /** A VM's releases with the same request ID count as one deletion, which `vm restore` can undo. @internal */
+  readonly requestId?: string | undefined;
+}
+
 /** Selects the allocations that match every field that is set. */
 export interface AllocationFilter {
   /** Id, name, or CIDR. */
@@ -123,8 +128,9 @@ export class AllocationsClient {
     return this.#transport.json('PATCH /api/v1/allocations/{id}', { params: { id }, body: change });
   }
 
-  async release(id: string): Promise<void> {
-    await this.#transport.json('POST /api/v1/allocations/{id}/release', { params: { id } });
+  async release(id: string, options?: ReleaseOptions): Promise<void> {
+    const headers = options?.requestId === undefined ? {} : { 'X-Request-Id': options.requestId };
+    await this.#transport.json('POST /api/v1/allocations/{id}/release', { params: { id }, headers });
   }
 
   /** Gives a device, which is an allocation without a VM, another address. The result has a new ID, and the same attributes. */

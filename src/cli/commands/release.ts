@@ -1,10 +1,12 @@
 import type { Client, NetworkAllocation } from '../../client/client.ts';
 import { PoolError } from '../../base/errors.ts';
 import { confirmByName } from '../actions/release-by-name.ts';
+import { GuestReleases } from '../actions/running-guests.ts';
 import { commandLine } from '../advice/command-line.ts';
 import { formatSpan } from '../views/allocation.ts';
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
 import { findWhole, type SearchArea, searchAreaOf } from '../find/find-allocation.ts';
+import { isOnTerminal } from '../find/find-vm.ts';
 import { missingInputError, flagError } from '../parse/input.ts';
 import { IGNORE_FLAG, removeEach } from '../actions/remove.ts';
 
@@ -39,10 +41,10 @@ export const release: Command = {
     if (operands.length === 0 && vm_id === undefined) throw missingInputError('the address', 'release 192.168.1.1');
 
     const service = await client();
-    const { allocations } = service;
+    const releases = new GuestReleases(service);
     const removalOf = (one: NetworkAllocation) => ({
       name: formatSpan(one),
-      remove: () => allocations.release(one.id),
+      remove: () => releases.release(one),
     });
     const byName = (name: string) => async (error: unknown) => {
       const lineFor = (vm: string | undefined, { id }: NetworkAllocation) =>
@@ -54,11 +56,18 @@ export const release: Command = {
       return (await confirmByName(context, error, { name, question, lineFor })).map(removalOf);
     };
 
+    // A script gets its operand back in the report, even if that is an ID. A person gets the address.
+    const removalNamed = (name: string, one: NetworkAllocation) =>
+      name === one.id && isOnTerminal(context) ? removalOf(one) : { ...removalOf(one), name };
     const ofOperand = (name: string) => () =>
-      findWhole(service, name, place).then((one) => [{ ...removalOf(one), name }], byName(name));
+      findWhole(service, name, place).then((one) => [removalNamed(name, one)], byName(name));
     const ofVm = (id: string) => () =>
       allocationsOf(service, place, { vm_id: id, nic }).then((all) => all.map(removalOf), byName(id));
-    return removeEach(context, ['IP', 'released'], ...(vm_id === undefined ? operands.map(ofOperand) : [ofVm(vm_id)]));
+    const finders = vm_id === undefined ? operands.map(ofOperand) : [ofVm(vm_id)];
+
+    const code = await removeEach(context, ['IP', 'released'], ...finders);
+    await releases.warn(context);
+    return code;
   },
 };
 

@@ -5,6 +5,7 @@ import { PoolError } from '../../base/errors.ts';
 import { type Command, type Context, NETWORK_FLAG } from '../command.ts';
 import { confirmOmittedNics, refuseNameOfVm } from '../actions/declare-by-name.ts';
 import { confirmByName } from '../actions/release-by-name.ts';
+import { askIfGuestRuns, warnOfRunningGuest } from '../actions/running-guests.ts';
 import { commandLine, didYouMeanLines, lineInVrf } from '../advice/command-line.ts';
 import { warnOfRouterAddresses } from '../advice/router-address.ts';
 import { exitCodeOf } from '../exit.ts';
@@ -303,16 +304,21 @@ const vmDelete: Command = {
   run: async (context) => {
     const { input } = context;
     const options = { host: input.text('host'), vrf: input.text('vrf'), all_vrfs: input.switch('all-vrfs') };
-    const { vms } = await context.client();
+    const service = await context.client();
+    const removeById = async (id: string) => {
+      const isRunning = await askIfGuestRuns(service, id, options.vrf);
+      await service.vms.delete(id, options);
+      if (isRunning) warnOfRunningGuest(context, id, lineInVrf(input, 'vm restore', id));
+    };
     const remove = (name: string) =>
-      vms.delete(name, options).catch(async (error: unknown) => {
+      removeById(name).catch(async (error: unknown) => {
         const lineFor = (vm_id: string | undefined) =>
           vm_id === undefined || vm_id === name
             ? undefined
             : commandLine('vm delete', { operands: [vm_id], flags: input.flags });
         const question = 'Delete this VM, and release its addresses?';
         const [{ vm_id }] = await confirmByName(context, error, { name, question, lineFor });
-        return vms.delete(vm_id ?? name, options);
+        return removeById(vm_id ?? name);
       });
     const removals = input.operands.map((name) => ({ name, remove: () => remove(name) }));
     return removeEach(context, ['VM', 'deleted'], () => Promise.resolve(removals));

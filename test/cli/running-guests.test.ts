@@ -1,0 +1,87 @@
+import assert from 'node:assert/strict';
+import { describe, it, type TestContext } from 'node:test';
+import { macOf, nicOf, startSite } from '../features/hypervisors/hosts/site.ts';
+import { ippool } from './in-process.ts';
+
+const UUID = '6f1c2a90-3b7d-4e15-9c48-d2a07be5f301';
+const IPS = ['10.9.0.2', '10.9.0.3'];
+
+/** A site on which the guest UUID has NICs on hv1. With `declaredAs`, the guest is linked to a VM that has that ID. */
+async function start(t: TestContext, { count = 1, guest = 'running', declaredAs = '' } = {}) {
+  const site = await startSite(t);
+  const { admin } = site;
+  const hv1 = await site.register(1);
+  await hv1.report({ reports_guests: true });
+
+  const ips = IPS.slice(0, count);
+  const nics = ips.map((_, index) => nicOf(index + 1));
+  if (declaredAs) {
+    await admin.vms.set(declaredAs, { hostname: 'web1', nics: nics.map((nic, at) => ({ name: `eth${at}`, ...nic })) });
+  }
+  await hv1.client.hosts.declareVm('hv1', UUID, { reason: 'start', hostname: 'web1', nics });
+  await admin.vms.update(declaredAs || UUID, { aliases: ['shop'] });
+  const addresses = ips.map((ip, index) => ({ vrf: 'default', ip, mac: macOf(index + 1), guest }));
+  await hv1.client.hosts.reportGuests('hv1', { addresses });
+
+  const { secret } = await admin.tokens.create({ name: 'user', role: 'admin' });
+  const env = { IPPOOL_SERVER: site.url, IPPOOL_TOKEN: secret };
+  const run = (line: string, options = {}) => ippool(line.replaceAll("'", '').split(' '), { env, ...options });
+  /** What hv1's dnsmasq serves. */
+  const served = async () => new Set((await hv1.client.hosts.getVm('hv1', UUID)).dhcp);
+  return { admin, run, served };
+}
+
+describe('releasing the addresses of a running guest', () => {
+  const CASES = [
+    [`release --vm ${UUID}`, { count: 1 }],
+    [`release --vm ${UUID}`, { count: 2 }],
+    [`release ${IPS[0]}`, { count: 2 }],
+    ['release --vm declared', { count: 2, declaredAs: 'declared' }],
+    [`vm delete ${UUID}`, { count: 2 }],
+  ] as const;
+  for (const [line, vm] of CASES) {
+    it(`"${line}" warns that a guest with ${vm.count === 1 ? 'one NIC' : 'two NICs'} still runs, and the advised command undoes the release`, async (t) => {
+      const { run, served } = await start(t, vm);
+      const before = await served();
+      assert.equal(before.size, vm.count);
+
+      const { code, stdout, stderr } = await run(line);
+      assert.equal(code, 0);
+      assert.match(stdout, /^(?:(?:IP \S+ released|VM \S+ deleted) successfully\.\n)+$/);
+      const [, undo] = /^Warning: The guest of VM \S+ still runs.* run: (.*)\n$/.exec(stderr) ?? assert.fail(stderr);
+      assert.notDeepEqual(await served(), before);
+
+      for (const command of undo.split(' && ')) {
+        const outcome = await run(command.replace(/^ippool /, ''));
+        assert.equal(outcome.code, 0, `${command}: ${outcome.stderr}`);
+      }
+      assert.deepEqual(await served(), before);
+    });
+  }
+
+  it('a linked VM gets one released address back when it is declared again, as the warning says', async (t) => {
+    const { run, served } = await start(t, { count: 2, declaredAs: 'declared' });
+    const before = await served();
+    assert.match((await run(`release ${IPS[0]}`)).stderr, /still runs.* declare the VM again/);
+
+    const nics = IPS.map((ip, at) => `--nic eth${at},network=lan,mac=${macOf(at + 1)},ip=${ip}`);
+    const { code, stderr } = await run(`vm set declared --hostname web1 ${nics.join(' ')}`);
+    assert.equal(code, 0, stderr);
+    assert.deepEqual(await served(), before);
+  });
+
+  it('release and vm delete do not warn if the guest is stopped', async (t) => {
+    for (const line of [`release --vm ${UUID}`, `vm delete ${UUID}`]) {
+      const { run } = await start(t, { guest: 'stopped' });
+      const { code, stderr } = await run(line);
+      assert.deepEqual([code, stderr], [0, '']);
+    }
+  });
+
+  it("given an allocation's ID, release prints the address on a terminal, and the ID in a pipe", async (t) => {
+    const { admin, run } = await start(t, { count: 2, guest: 'stopped' });
+    const [first, second] = (await admin.allocations.page({ vm_id: UUID }, { limit: 2 })).rows;
+    assert.equal((await run(`release ${first.id}`, { columns: 80 })).stdout, `IP ${first.ip} released successfully.\n`);
+    assert.equal((await run(`release ${second.id}`)).stdout, `IP ${second.id} released successfully.\n`);
+  });
+});
