@@ -319,7 +319,9 @@ function checkDnsmasq(binding: Binding, status: AgentSocketStatus | undefined, r
     return problem(about, `${name}: ${served.problem.replace(`. ${remedy}`, '')}`, remedy);
   }
   // Check the process too, because the agent notices a crash of dnsmasq only at its next change or repair.
-  if (!isDnsmasqRunning(binding)) return problem(about, `${name}: it is not running`, repair);
+  if (!isDnsmasqRunning(binding)) {
+    return problem(about, `${name}: it is not running, or has lost its pid file and needs a restart`, repair);
+  }
   return ok(about, `${name}: it serves ${served.networks.join(' and ')}`);
 }
 

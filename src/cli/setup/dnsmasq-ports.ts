@@ -3,7 +3,7 @@ import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { createServer, isIPv6 } from 'node:net';
 import { parseCidr } from '../../base/net/cidr.ts';
-import { isDnsmasqRunning } from './dnsmasq.ts';
+import { dnsmasqUnit, isDnsmasqRunning } from './dnsmasq.ts';
 import { readTextIfExists } from './files.ts';
 import { readHostInterfaces } from '../../base/linux/links.ts';
 import type { Programs } from './programs.ts';
@@ -23,6 +23,8 @@ const WILDCARDS: readonly string[] = ['0.0.0.0', '::', '*'];
 export async function findPortConflict(segment: SetupSegment, programs: Programs): Promise<string | undefined> {
   const { bridge, libvirt_network, networks } = segment;
   if (libvirt_network !== undefined || !hasSystemd() || isDnsmasqRunning(bindingOf(segment))) return undefined;
+  // Our own dnsmasq has the ports, but has lost its pid file. Setup restarts it.
+  if (await dnsmasqUnit(bridge, programs).isActive()) return undefined;
 
   const { addresses = [] } = (await readHostInterfaces(programs)).find(({ name }) => name === bridge) ?? {};
   const ports = [
