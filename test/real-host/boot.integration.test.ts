@@ -6,7 +6,7 @@ import { sharedPackage } from '../package/shared.ts';
 import { LIMIT_MS } from '../support/limit.ts';
 import { missingRealHost, RealHost } from './host.ts';
 import { lanFiles, startGuest } from './lan.ts';
-import { failure } from './libvirt.ts';
+import { complaints, failure } from './libvirt.ts';
 
 const DATA = '/var/lib/private/ippool';
 /** The bridge always has an address in another subnet, so dnsmasq needs port 53 as soon as it starts. */
@@ -68,8 +68,30 @@ describe('the start of the units on a real host', { skip: missingRealHost() }, (
     await host.until('systemctl is-active ippool-dnsmasq@br0');
   });
 
+  it('if the pid file of dnsmasq is deleted, the check advises a restart, and setup performs it', async () => {
+    await host.run('rm /var/lib/ippool-dnsmasq/bridge-br0/pid');
+    const findings = await complaints(host);
+    assert.match(findings, /^dnsmasq: .*pid.* restart/m);
+    assert.doesNotMatch(findings, /has port/);
+
+    assert.match(await host.run('ippool setup libvirt'), /Restart ippool-dnsmasq@br0/);
+    await host.until('ippool status --check --ignore disk_space');
+  });
+
+  it('setup refuses a disk on /var/lib/ippool, and succeeds after the disk is mounted where it says', async () => {
+    await host.run(`ippool allocate --network br0 --vm scanner --ip 10.1.0.150
+      systemctl stop ippool; umount ${DATA}; rmdir ${DATA}; rm /var/lib/ippool
+      mount --mkdir --bind /disk /var/lib/ippool`);
+    assert.match(await failure(host, 'ippool setup libvirt'), /mount the disk on \/var\/lib\/private\/ippool$/m);
+
+    await host.run(`umount /var/lib/ippool; rmdir /var/lib/ippool; mount --mkdir --bind /disk ${DATA}
+      ippool setup libvirt`);
+    assert.match(await host.run('ippool show scanner'), /10\.1\.0\.150/);
+  });
+
   it('a service from setup libvirt does not begin with an empty folder, until setup libvirt tells it to', async () => {
-    const refusal = /contains no ippool data.* mount it.* --start-empty to ippool setup libvirt/;
+    const refusal =
+      /\/var\/lib\/private\/ippool contains no ippool data.* mount it.* --start-empty to ippool setup libvirt/;
     await failure(host, 'systemctl stop ippool; rm -r /disk/*; systemctl start ippool');
     assert.equal(await host.run('systemctl show -P ExecMainStatus ippool; ls /disk'), '78\n');
     assert.match(await host.run('systemctl is-failed ippool; journalctl --sync; journalctl --unit ippool'), refusal);

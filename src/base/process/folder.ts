@@ -1,4 +1,4 @@
-import { closeSync, constants, lstatSync, openSync, statSync } from 'node:fs';
+import { closeSync, constants, lstatSync, openSync, readlinkSync, statSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { shellWord } from '../shell-quote.ts';
@@ -8,6 +8,18 @@ import { flock } from './flock.ts';
 export async function syncFolder(dir: string): Promise<void> {
   const handle = await open(dir, constants.O_RDONLY | constants.O_DIRECTORY);
   await handle.sync().finally(() => handle.close());
+}
+
+/**
+ * Returns the target of a symbolic link, even a missing one, or else the path itself. systemd makes /var/lib/ippool a link, and a disk must
+ * be mounted on its target.
+ */
+export function followLink(path: string): string {
+  try {
+    return resolve(dirname(path), readlinkSync(path));
+  } catch {
+    return path;
+  }
 }
 
 interface LockOptions {

@@ -14,12 +14,15 @@ import { environmentOf, planDataCopy, serviceConfigOf } from './service-data.ts'
 import type { Service } from './service.ts';
 import { SERVICE_UNIT } from './shipped.ts';
 import { joinPlans, planOf, setupRefusal, type SetupStep, type StepPlan } from './steps.ts';
-import { hasSystemd, SystemdUnit } from './systemd.ts';
+import { hasSystemd, SystemdUnit, valuesIn } from './systemd.ts';
 import { requireRunnable } from './unit-program.ts';
 
 export const SERVICE_ENV_FILE = '/etc/default/ippool';
 const PORT_LINES = '# From ippool setup --port.\nIPPOOL_PORT=';
 const DEFAULT_PORT = 8080;
+/** For a unit with `DynamicUser`, systemd keeps the state in the second folder, and makes the first a link to it. */
+const STATE_LINK = '/var/lib/ippool';
+const STATE_FOLDER = '/var/lib/private/ippool';
 
 export function serviceUnit(programs: Programs): SystemdUnit {
   return new SystemdUnit('ippool.service', SERVICE_UNIT, programs);
@@ -34,7 +37,12 @@ export function isOurService(programs: Programs): boolean {
 export async function refuseEmptyRestart(unit: SystemdUnit): Promise<void> {
   const { server, has_service, segments } = readRecord();
   const hasRun = server !== undefined || (has_service && (segments.length > 0 || (await unit.isEnabled())));
-  if (hasRun) requireServerData(serviceConfigOf(unit, environmentOf(unit)));
+  if (!hasRun) return;
+
+  // A missing link does not mean that the data is lost: systemd creates the link at the next start.
+  const config = serviceConfigOf(unit, environmentOf(unit));
+  const lacksLink = config.data === STATE_LINK && hasDynamicUser(unit) && !existsSync(STATE_LINK);
+  requireServerData(lacksLink ? { ...config, data: STATE_FOLDER } : config);
 }
 
 /**
@@ -107,6 +115,7 @@ export async function planServiceLaunch(port: number, programs: Programs, env: N
       `Port ${port} belongs to ${listener.name} (process ${listener.pid}), which does not answer as ippool. Stop it, or choose another port with --port`,
     );
   }
+  refuseMountOnLink(unit);
   await requireRunnable(unit, programs);
 
   // If the user has enabled the service, setup does not record it as its own, so an undo will not stop it.
@@ -118,6 +127,18 @@ export async function planServiceLaunch(port: number, programs: Programs, env: N
   ];
   const starts = (await unit.startSteps(false)).map(allowingEmptyStart);
   return joinPlans(planOf(preparations), await planDataCopy(unit, programs, env), planOf(starts));
+}
+
+function hasDynamicUser(unit: SystemdUnit): boolean {
+  return valuesIn(unit.text('planned'), 'DynamicUser').at(-1) === 'yes';
+}
+
+/** systemd cannot replace a mount point with its link, and says only "Device or resource busy". */
+function refuseMountOnLink(unit: SystemdUnit): void {
+  if (!hasDynamicUser(unit) || !readTextIfExists('/proc/self/mounts')?.includes(` ${STATE_LINK} `)) return;
+  throw setupRefusal(
+    `A disk is mounted on ${STATE_LINK}, where systemd must create a link. Unmount it, remove that empty folder, and mount the disk on ${STATE_FOLDER}`,
+  );
 }
 
 function portStep(port: number): SetupStep {

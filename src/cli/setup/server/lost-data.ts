@@ -1,6 +1,7 @@
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { PoolError } from '../../../base/errors.ts';
+import { followLink } from '../../../base/process/folder.ts';
 import { clusterBackend } from '../../../config/cluster-backend.ts';
 import type { Config } from '../../../config/config.ts';
 import { BACKUP_FOLDER } from '../../backup/series.ts';
@@ -30,7 +31,7 @@ export function requireServerData(config: Config): void {
     ? 'run: ippool setup server --start-empty'
     : 'add --start-empty to ippool setup libvirt or ippool setup proxmox';
   const text =
-    `${dir} contains no ippool data, although the service has been set up. If its disk is not mounted, mount it, and start the service. ` +
+    `${followLink(dir)} contains no ippool data, although the service has been set up. If its disk is not mounted, mount it, and start the service. ` +
     `If the data is lost, ${restore}. To begin anew, and give out addresses again that VMs may still use, ${begin}`;
   throw new PoolError('data_mismatch', text, { dir });
 }

@@ -3,7 +3,7 @@ import { mkdir, open, readdir, rename, unlink } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { PoolError } from '../../../base/errors.ts';
 import { shellWord } from '../../../base/shell-quote.ts';
-import { foreignFileAdvice, syncFolder } from '../../../base/process/folder.ts';
+import { followLink, foreignFileAdvice, syncFolder } from '../../../base/process/folder.ts';
 
 /*
  *   ippool-data/
@@ -141,7 +141,7 @@ export function ioError(what: string, cause: unknown): PoolError {
 
 /** The error for a folder that should contain a journal but does not. @param advice a further sentence */
 export function noDataError(dir: string, advice?: string): PoolError {
-  const text = `${dir} contains no ippool data: mount its volume, or correct the path`;
+  const text = `${followLink(dir)} contains no ippool data: mount its volume, or correct the path`;
   return new PoolError('data_mismatch', advice === undefined ? text : `${text}. ${advice}`, { dir });
 }
 

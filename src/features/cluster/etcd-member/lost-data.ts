@@ -1,19 +1,21 @@
 // A member whose folder is lost, or is an older copy, has forgotten its votes. It can only return as a new member.
 import { existsSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { isAlone } from '../../../config/cluster-backend.ts';
 import type { MemberSettings } from '../../../config/member-settings.ts';
 import { PoolError } from '../../../base/errors.ts';
+import { followLink } from '../../../base/process/folder.ts';
 import { notedApiUrl } from './api-url.ts';
 import { folderOf } from './arguments.ts';
 
 export function lostDataError(settings: MemberSettings): PoolError {
-  const { node_id, tls_auto } = settings.file;
+  const { node_id, tls_auto, data_dir } = settings.file;
   const rejoin = tls_auto
     ? `, and then ippool cluster invite ${node_id}. Run the printed line here: ippool setup server --join SECRET`
     : '. Then delete that folder, and follow the steps for a new node in docs/operate/etcd.md';
+  const folder = join(followLink(data_dir), basename(folderOf(settings)));
   const text =
-    `The data in ${folderOf(settings)} is missing, or is an older copy. If its disk is not mounted, mount it, and restart the service. ` +
+    `The data in ${folder} is missing, or is an older copy. If its disk is not mounted, mount it, and restart the service. ` +
     `Otherwise, run this on another node: ippool cluster remove-node ${node_id}${rejoin}. ` +
     'If too few nodes are left, see docs/guides/host-failure.md';
   return new PoolError('member_ended', text, { node_id });
