@@ -10,7 +10,7 @@ import { ippool } from './in-process.ts';
 describe("commands in a shell with the scripts' older variables", () => {
   const dir = mkdtempSync(join(tmpdir(), 'ippool-variables-'));
   after(() => rmSync(dir, { recursive: true }));
-  const env = { IPPOOL_NETWORK: 'default', IPPOOL_HOST: 'rack1/hv1' };
+  const env = { IPPOOL_NETWORK: 'default', IPPOOL_HOST: 'hv1' };
 
   it('commands that look for a data folder or a database give the same result as without the variables', async () => {
     const missing = join(dir, 'missing');
@@ -24,18 +24,13 @@ describe("commands in a shell with the scripts' older variables", () => {
     }
   });
 
-  it("the service's file decides where doctor looks for the service, and its own mistakes are still found", async () => {
+  it('doctor still reads them as the server would', async () => {
     const file = join(dir, 'settings');
-    writeFileSync(file, 'IPPOOL_HOST=127.0.0.2\nIPPOOL_NETWORK=lab\n');
-    assert.equal(withServiceSettings(file, {}, { IPPOOL_HOST: 'hv1' }).env.IPPOOL_HOST, '127.0.0.2');
+    writeFileSync(file, 'IPPOOL_HOST=127.0.0.2\n');
+    assert.equal(withServiceSettings(file, {}, { IPPOOL_HOST: '127.0.0.3' }).env.IPPOOL_HOST, '127.0.0.3');
 
     const { code, stderr } = await ippool(['doctor', '--settings', file], { env });
     assert.equal(code, 2);
-    assert.match(stderr, /IPPOOL_NETWORK "lab"/);
-  });
-
-  it('without a file, IPPOOL_HOST still says where a server from this shell listens', () => {
-    const shell = { IPPOOL_HOST: '127.0.0.2', IPPOOL_NETWORK: 'default' };
-    assert.deepEqual(withServiceSettings(undefined, { memory: true }, shell).env, { IPPOOL_HOST: '127.0.0.2' });
+    assert.match(stderr, /IPPOOL_NETWORK "default"/);
   });
 });

@@ -1,9 +1,7 @@
 import { existsSync, lstatSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { parseEnv } from 'node:util';
-import { withoutScriptVariables } from '../../config/environment.ts';
 import type { Raw } from '../../config/load.ts';
-import { PARSERS } from '../../config/setting-parsers.ts';
 import { readText } from '../input/file.ts';
 import { type Diagnosis, ok } from './diagnosis.ts';
 
@@ -24,8 +22,7 @@ export function hasServiceUnit(): boolean {
 }
 
 /**
- * Merges the variables that systemd gives the service into the command's environment, unless the flags describe another service. The
- * command's own IPPOOL_NETWORK and IPPOOL_HOST may be meant for a script, so they never replace the service's.
+ * Merges the variables that systemd gives the service into the command's environment, unless the flags describe another service.
  *
  * @param file the value of --settings
  *
@@ -34,21 +31,15 @@ export function hasServiceUnit(): boolean {
 export function withServiceSettings(
   file: string | undefined,
   flags: Raw,
-  ownEnv: NodeJS.ProcessEnv,
+  env: NodeJS.ProcessEnv,
 ): { env: NodeJS.ProcessEnv; findings: Diagnosis[] } {
   const read = (path: string) => parseEnv(readText(path, '--settings')) as NodeJS.ProcessEnv;
-  const env = withoutScriptVariables(ownEnv);
   if (file !== undefined) return { env: { ...read(file), ...env }, findings: [ok('Settings', `from ${file}`)] };
-
-  // Without a file, the service is one that was started from this shell, and listens where IPPOOL_HOST says.
-  const host = PARSERS.host.parse(ownEnv.IPPOOL_HOST ?? '');
-  const fromShell = { env: host === undefined ? env : { ...env, IPPOOL_HOST: host }, findings: [] };
-  if (!hasServiceUnit() || OTHER_SERVICE.some((flag) => flags[flag] !== undefined)) return fromShell;
-
+  if (!hasServiceUnit() || OTHER_SERVICE.some((flag) => flags[flag] !== undefined)) return { env, findings: [] };
   const hasFile = existsSync(FILE);
   const service = { IPPOOL_DATA: DATA, ...(hasFile && read(FILE)) };
   const data = flags.data ?? env.IPPOOL_DATA;
-  if (typeof data === 'string' && resolve(data) !== resolve(service.IPPOOL_DATA)) return fromShell;
+  if (typeof data === 'string' && resolve(data) !== resolve(service.IPPOOL_DATA)) return { env, findings: [] };
   return {
     env: { ...service, ...env },
     findings: [ok('Settings', `from ${[FILE, UNIT].find((path) => existsSync(path)) ?? 'the unit of the package'}`)],
