@@ -81,13 +81,14 @@ function notPermittedError(
   caller: Omit<Scope, 'requestId'> & { readonly role: Role },
   operation: OperationId,
 ): PoolError {
-  const { actor, role, host } = caller;
+  const { actor, role, host, networks, tenant } = caller;
+  const limits = (networks ?? tenant) === undefined ? '' : ', with the same --network or --tenant';
   const hasOwn = host !== undefined;
   let text = `The role ${role} of ${actor} does not permit ${operation}`;
   if (isPermitted({ ...caller, host: hasOwn ? undefined : actor }, OPERATIONS_BY_ID[operation])) {
     text += hasOwn
       ? ' with --own: use a token that was created without --own'
-      : ` without --own: use a token from ippool token create HOST --role ${role} --own`;
+      : ` without --own: use a token from ippool token create HOST --role ${role} --own${limits}`;
   }
   return new PoolError('forbidden', text, { role });
 }

@@ -65,7 +65,10 @@ describe('the advice for a limited token', () => {
     const list = { host: 'hv1', live: [], complete: true, grace_seconds: 0, dry_run: false };
     const refusal = await send('lab', 'post', '/reconcile', list);
     assert.equal(refusal.status, 403);
-    assert.match(refusal.body.error, /ippool token create HOST --role allocator --own$/);
+    assert.match(
+      refusal.body.error,
+      /ippool token create HOST --role allocator --own, with the same --network or --tenant$/,
+    );
 
     await create('hv1', true);
     await send('hv1', 'post', '/reconcile', list);
