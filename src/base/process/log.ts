@@ -90,4 +90,4 @@ function messageOf({ msg, change, network, ms }: Readonly<Record<string, unknown
 
 /** The fields that text lines omit, because the message repeats them or only programs need them. */
 const FACTS =
-  'url,networks,network,gateway,excluded,strategy,allocated,available,data,version,dir,records,ms,change,ip,end_ip,cidr,vm_id,name,hostname,omitted,dropped';
+  'url,networks,network,gateway,excluded,strategy,allocated,available,data,version,dir,records,ms,change,ip,end_ip,cidr,vm_id,name,omitted,dropped';

@@ -30,6 +30,6 @@ describe("a logged fact with the name of one of pino's keys", () => {
 
   it('a text line begins with its own time and level', async (t) => {
     const line = stripVTControlCharacters(await warningAs(t, 'text'));
-    assert.match(line, /^\[[\d:]{8}\] WARN: nearly full /);
+    assert.match(line, /^\[[\d:]{8}\] WARN.*: nearly full /);
   });
 });
