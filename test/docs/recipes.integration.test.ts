@@ -199,7 +199,10 @@ describe('the recipes that users copy', { skip: missingTools({ bash: 'bash', cur
     await site.assertPoolMatchesGuests();
 
     // An empty list would release every VM.
-    assert.throws(() => site.run(`mv vms unmounted; ${listWithoutGrace}; ${listWithoutGrace}`), /find: /);
+    const listTwice = `${listWithoutGrace}; ${listWithoutGrace}`;
+    assert.throws(() => site.run(`mv vms volume; ${listTwice}`), /ls: /);
+    assert.throws(() => site.run(`mkdir vms; ${listTwice}`), /ls: /);
+    site.run(`rmdir vms; ln -s volume vms; ${listTwice}`);
     await site.assertPoolMatchesGuests();
   });
 });
