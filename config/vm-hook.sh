@@ -39,6 +39,7 @@ mac=${IPPOOL_MAC:-}
 release_on=${IPPOOL_RELEASE:-destroy}
 answer='' # the body of the response to the offer
 backoff=1
+has_waited=''
 own_file='' # the offer or the marker of this process, which it removes when it ends
 cr=$(printf '\r')
 lf='
@@ -100,11 +101,12 @@ has_time_left() {
 }
 
 # Waits 1, 2, 4 … seconds, or as long as Retry-After says, but at most 5, and not beyond the deadline. Fails at once if the deadline
-# has passed, or comes before Retry-After.
+# has passed, or if the first failure has a Retry-After of more than IPPOOL_SECONDS.
 wait_to_retry() {
   has_time_left || return 1
   pause=$(printf '%s\n' "$headers" | sed -n 's/^[Rr]etry-[Aa]fter: *\([1-9][0-9]*\).*/\1/p' | sed 1q)
-  [ "${pause:-0}" -le "$left" ] || return 1
+  [ -n "$has_waited" ] || [ "${pause:-0}" -le "$seconds" ] || return 1
+  has_waited=true
 
   # Only the pauses that the server has not chosen grow.
   if [ -z "$pause" ]; then

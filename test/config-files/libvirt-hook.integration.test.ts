@@ -115,10 +115,12 @@ describe('config/vm-hook.sh as a hook of libvirt', { skip: missingTools({ curl: 
     }
   });
 
-  it('vm-hook.sh pauses for at most 5 seconds, and gives up as soon as Retry-After is beyond its deadline', async () => {
+  it('vm-hook.sh pauses for at most 5 seconds, and gives up early only if the first Retry-After is beyond its deadline', async () => {
     const busy = (seconds: number) => `printf 'HTTP/1.1 503 Busy\\r\\nRetry-After: ${seconds}\\r\\n\\r\\n{}'`;
     assert.deepEqual(await callWrapper('release', busy(1)), { code: 1, seconds: 15, longestPause: 1 });
-    assert.deepEqual(await callWrapper('release', busy(10)), { code: 1, seconds: 10, longestPause: 5 });
+    assert.deepEqual(await callWrapper('release', busy(10)), { code: 1, seconds: 15, longestPause: 5 });
+    const downAtFirst = `[ "$(date)" -gt 0 ] || exit 7; ${busy(60)}`;
+    assert.deepEqual(await callWrapper('release', downAtFirst), { code: 1, seconds: 15, longestPause: 5 });
     assert.deepEqual(await callWrapper('prepare', busy(181)), { code: 1, seconds: 0, longestPause: 0 });
   });
 });
