@@ -36,6 +36,11 @@ interface VmOptions {
   readonly vrf?: string | undefined;
 }
 
+interface WhyOptions extends VmOptions {
+  /** Milliseconds to wait for the response, instead of the client's `timeout`. @internal */
+  readonly timeout?: number | undefined;
+}
+
 interface DryRunOptions extends VmOptions {
   readonly dry_run?: boolean | undefined;
 }
@@ -102,8 +107,9 @@ export class VmsClient {
   }
 
   /** Follows the chain from the VM's allocation to its lease and DNS name, and names the first broken link. */
-  why(vmId: string, options: VmOptions = {}): Promise<Chain> {
-    return this.#transport.json('GET /api/v1/vms/{vm_id}/why', { params: { vm_id: vmId }, query: { ...options } });
+  why(vmId: string, options: WhyOptions = {}): Promise<Chain> {
+    const { timeout, ...query } = { ...options };
+    return this.#transport.json('GET /api/v1/vms/{vm_id}/why', { params: { vm_id: vmId }, query, timeout });
   }
 
   /** Returns the network configuration for the VM's guest. `onWarning` is told about settings that the format cannot express. */

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
+import { VmsClient } from '../../src/client/vms.ts';
 import { macOf, nicOf, startSite } from '../features/hypervisors/hosts/site.ts';
 import { ippool } from './in-process.ts';
 
@@ -28,7 +29,19 @@ async function start(t: TestContext, { count = 1, guest = 'running', declaredAs 
   const run = (line: string, options = {}) => ippool(line.replaceAll("'", '').split(' '), { env, ...options });
   /** What hv1's dnsmasq serves. */
   const served = async () => new Set((await hv1.client.hosts.getVm('hv1', UUID)).dhcp);
-  return { admin, run, served };
+  /** Runs the commands that a warning advises. */
+  const undo = async (stderr: string) => {
+    const [, line] = /^Warning: The guest of VM \S+ still runs.* run: (.*)\n$/.exec(stderr) ?? assert.fail(stderr);
+    for (const command of line.split(' && ')) {
+      const outcome = await run(command.replace(/^ippool /, ''));
+      assert.equal(outcome.code, 0, `${command}: ${outcome.stderr}`);
+    }
+  };
+  const spans = async () => {
+    const { rows } = await admin.allocations.page({ vm_id: UUID }, { limit: 10 });
+    return rows.map(({ ip, end_ip, prefix }) => [ip, end_ip, prefix]);
+  };
+  return { admin, run, served, undo, spans };
 }
 
 describe('releasing the addresses of a running guest', () => {
@@ -41,23 +54,65 @@ describe('releasing the addresses of a running guest', () => {
   ] as const;
   for (const [line, vm] of CASES) {
     it(`"${line}" warns that a guest with ${vm.count === 1 ? 'one NIC' : 'two NICs'} still runs, and the advised command undoes the release`, async (t) => {
-      const { run, served } = await start(t, vm);
+      const { run, served, undo } = await start(t, vm);
       const before = await served();
       assert.equal(before.size, vm.count);
 
       const { code, stdout, stderr } = await run(line);
       assert.equal(code, 0);
       assert.match(stdout, /^(?:(?:IP \S+ released|VM \S+ deleted) successfully\.\n)+$/);
-      const [, undo] = /^Warning: The guest of VM \S+ still runs.* run: (.*)\n$/.exec(stderr) ?? assert.fail(stderr);
       assert.notDeepEqual(await served(), before);
 
-      for (const command of undo.split(' && ')) {
-        const outcome = await run(command.replace(/^ippool /, ''));
-        assert.equal(outcome.code, 0, `${command}: ${outcome.stderr}`);
-      }
+      await undo(stderr);
       assert.deepEqual(await served(), before);
     });
   }
+
+  for (const line of [`release --vm ${UUID}`, `release 10.9.0.5 ${IPS[0]}`]) {
+    it(`after "${line}", vm restore also brings back an address that has no host`, async (t) => {
+      const { run, undo, spans } = await start(t);
+      assert.equal((await run(`allocate --vm ${UUID} --nic extra --ip 10.9.0.5`)).code, 0);
+      const before = await spans();
+
+      const { stderr } = await run(line);
+      assert.match(stderr, /run: ippool vm restore/);
+      await undo(stderr);
+      assert.deepEqual(await spans(), before);
+    });
+  }
+
+  for (const [kind, flags] of [
+    ['range', '--ip 10.9.0.3 --count 4'],
+    ['prefix', '--network six --ip fd00:9:0:4:: --prefix-length 64'],
+  ]) {
+    it(`the advised allocate takes back a whole ${kind}, and the warning says what stays lost`, async (t) => {
+      const { admin, run, undo, spans } = await start(t);
+      await admin.networks.add({ cidr: 'fd00:9::/48', name: 'six' });
+      assert.equal((await run(`allocate --vm ${UUID} --nic extra --host hv1 ${flags}`)).code, 0);
+      const before = await spans();
+
+      const { stderr } = await run(`release --vm ${UUID} --nic extra`);
+      await undo(stderr);
+      assert.deepEqual(await spans(), before);
+      assert.match(stderr, /without the description, tags, labels/);
+    });
+  }
+
+  it('release does not try a restore, which would count against the rate limit for allocations', async (t) => {
+    const { run } = await start(t);
+    const restore = t.mock.method(VmsClient.prototype, 'restore');
+    assert.match((await run(`release --vm ${UUID}`)).stderr, /run: ippool vm restore/);
+    assert.equal(restore.mock.callCount(), 0);
+  });
+
+  it('vm delete goes on without a warning if it cannot learn within 5 seconds whether the guest runs', async (t) => {
+    const { run } = await start(t);
+    t.mock.method(AbortSignal, 'timeout', (ms: number) =>
+      ms <= 5000 ? AbortSignal.abort() : new AbortController().signal,
+    );
+    const { code, stderr } = await run(`vm delete ${UUID}`);
+    assert.deepEqual([code, stderr], [0, '']);
+  });
 
   it('a linked VM gets one released address back when it is declared again, as the warning says', async (t) => {
     const { run, served } = await start(t, { count: 2, declaredAs: 'declared' });

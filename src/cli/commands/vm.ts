@@ -308,7 +308,7 @@ const vmDelete: Command = {
     const removeById = async (id: string) => {
       const isRunning = await askIfGuestRuns(service, id, options.vrf);
       await service.vms.delete(id, options);
-      if (isRunning) warnOfRunningGuest(context, id, lineInVrf(input, 'vm restore', id));
+      if (isRunning) warnOfRunningGuest(context, id, `run: ${lineInVrf(input, 'vm restore', id)}`);
     };
     const remove = (name: string) =>
       removeById(name).catch(async (error: unknown) => {
