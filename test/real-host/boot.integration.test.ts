@@ -82,7 +82,10 @@ describe('the start of the units on a real host', { skip: missingRealHost() }, (
     await host.run(`ippool allocate --network br0 --vm scanner --ip 10.1.0.150
       systemctl stop ippool; umount ${DATA}; rmdir ${DATA}; rm /var/lib/ippool
       mount --mkdir --bind /disk /var/lib/ippool`);
-    assert.match(await failure(host, 'ippool setup libvirt'), /mount the disk on \/var\/lib\/private\/ippool$/m);
+    assert.match(
+      await failure(host, 'ippool setup libvirt'),
+      /create \/var\/lib\/private\/ippool, mount the disk there, and update \/etc\/fstab$/m,
+    );
 
     await host.run(`umount /var/lib/ippool; rmdir /var/lib/ippool; mount --mkdir --bind /disk ${DATA}
       ippool setup libvirt`);

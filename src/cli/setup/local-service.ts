@@ -137,7 +137,7 @@ function hasDynamicUser(unit: SystemdUnit): boolean {
 function refuseMountOnLink(unit: SystemdUnit): void {
   if (!hasDynamicUser(unit) || !readTextIfExists('/proc/self/mounts')?.includes(` ${STATE_LINK} `)) return;
   throw setupRefusal(
-    `A disk is mounted on ${STATE_LINK}, where systemd must create a link. Unmount it, remove that empty folder, and mount the disk on ${STATE_FOLDER}`,
+    `A disk is mounted on ${STATE_LINK}, where systemd must create a link. Unmount it, remove that empty folder, create ${STATE_FOLDER}, mount the disk there, and update /etc/fstab`,
   );
 }
 

@@ -126,6 +126,12 @@ describe('journal.open', () => {
     await place.restore(new Map());
     await assert.rejects(place.open({ requireExisting: true }), { code: 'data_mismatch' });
     assert.deepEqual(await readdir(place.dir), []);
+
+    // Under the unit, /var/lib/ippool is such a link, and a disk belongs on its target.
+    const dir = place.path('ippool');
+    await symlink('private/ippool', dir);
+    const message = /\/private\/ippool contains no ippool data/;
+    await assert.rejects(place.open({ dir, requireExisting: true }), { message });
   });
 
   it('journal.open with requireExisting accepts a folder that has data', async (t) => {
