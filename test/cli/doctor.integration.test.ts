@@ -130,6 +130,25 @@ describe('ippool doctor', () => {
     assert.deepEqual(await levelsOfFolder(), ['warning']);
   });
 
+  it('in a pod, doctor finds an open folder without the fsGroup, and its advice leaves the folder to the server', async () => {
+    const db = await folder();
+    const findingsWith = async (mode: number) => {
+      chmodSync(db, mode);
+      const env = { KUBERNETES_SERVICE_HOST: '10.96.0.1' };
+      const { stdout } = await ippool(['doctor', '--json', '--data', db, ...NOBODY], { env });
+      const { findings } = JSON.parse(stdout) as { findings: Diagnosis[] };
+      return findings.filter(({ about }) => about === 'Data folder');
+    };
+    assert.deepEqual(levels(await findingsWith(0o2777)), ['ok']); // an emptyDir
+    assert.deepEqual(levels(await findingsWith(0o777)), ['problem']);
+    if (process.getuid?.() !== 0) return;
+
+    chownSync(db, 10001, 10001);
+    const ofAnotherUser = await findingsWith(0o2777);
+    assert.deepEqual(levels(ofAnotherUser), ['problem']);
+    assert.match(JSON.stringify(ofAnotherUser), /give the folder to user 0 /);
+  });
+
   it('doctor finds expiring tokens, both in the data folder and through the service', async (t) => {
     const db = join(dir, 'tokens');
     const create = async (...words: string[]) => {

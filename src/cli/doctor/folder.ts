@@ -10,6 +10,7 @@ const OTHERS_WRITE = 0o022n;
 const OTHERS_READ = 0o044n;
 const OTHERS_USE = OTHERS_READ | OTHERS_WRITE;
 const GROUP = 0o070n;
+const SETGID = 0o2000n;
 const STICKY = 0o1000n;
 /** File systems on which locks or syncs do not work as documented, by the number in statfs(2). */
 const REMOTE: ReadonlyMap<number, string> = new Map([
@@ -39,25 +40,38 @@ export async function checkFolder(dir: string, env: NodeJS.ProcessEnv): Promise<
   }
   if (!own.isDirectory()) return [problem(ABOUT, `${dir} is not a folder`, 'pass a folder with --data')];
 
-  // Kubernetes gives a volume to root, and opens the volume and its files to the pod's group. The server needs that access, and
-  // the users of other pods cannot reach the volume.
   const isInPod = env.KUBERNETES_SERVICE_HOST !== undefined;
+  const isOpened = isInPod && hasFsGroup(own);
+  // In a pod, doctor runs as the server's user, who may not own the folder.
+  const owner = isInPod ? { uid: BigInt(process.getuid?.() ?? 0), gid: BigInt(process.getgid?.() ?? 0) } : own;
   const findings = [
-    ...(isInPod ? [] : await checkPlace(path, own)),
-    ...(await checkFiles(path, isInPod ? { forbidden: OTHERS_USE & ~GROUP } : { forbidden: OTHERS_USE, owner: own })),
+    ...(isOpened ? [] : await checkPlace(path, own, owner)),
+    ...(await checkFiles(path, isOpened ? { forbidden: OTHERS_USE & ~GROUP } : { forbidden: OTHERS_USE, owner })),
     ...(await checkFileSystem(path)),
   ];
   if (findings.length > 0) return findings;
-  return [ok(ABOUT, isInPod ? `${dir}, whose permissions Kubernetes sets` : `${dir}, which only its owner can read`)];
+  return [ok(ABOUT, isOpened ? `${dir}, whose permissions Kubernetes sets` : `${dir}, which only its owner can read`)];
+}
+
+/**
+ * Whether Kubernetes has opened a folder and its files to the pod's `fsGroup`. The server needs that access, and the users of other pods
+ * cannot reach such a volume. A hostPath volume gets no such treatment.
+ */
+function hasFsGroup({ mode, gid }: BigIntStats): boolean {
+  return (mode & SETGID) > 0n && process.getgroups?.().includes(Number(gid)) === true;
 }
 
 /** Checks the permissions of the folder and of its parent, because a user who can write to a folder can replace everything in it. */
-async function checkPlace(path: string, { mode }: BigIntStats): Promise<Diagnosis[]> {
+async function checkPlace(path: string, { mode, uid }: BigIntStats, owner: Owner): Promise<Diagnosis[]> {
   const findings: Diagnosis[] = [];
+  const close =
+    uid === owner.uid
+      ? `chmod 700 ${path}`
+      : `set the pod's fsGroup; for a hostPath volume, give the folder to user ${owner.uid} on its machine, and then mode 700`;
   if ((mode & OTHERS_WRITE) > 0n) {
-    findings.push(problem(ABOUT, `other users can change ${path}`, `chmod 700 ${path}`));
+    findings.push(problem(ABOUT, `other users can change ${path}`, close));
   } else if ((mode & OTHERS_READ) > 0n) {
-    findings.push(warning(ABOUT, `other users can read ${path}`, `chmod 700 ${path}`));
+    findings.push(warning(ABOUT, `other users can read ${path}`, close));
   }
   const parent = dirname(path);
   const above = await stat(parent, { bigint: true }).catch(() => undefined);
@@ -68,11 +82,13 @@ async function checkPlace(path: string, { mode }: BigIntStats): Promise<Diagnosi
   return findings;
 }
 
+type Owner = Pick<BigIntStats, 'uid' | 'gid'>;
+
 interface FileRules {
   /** The permission bits that no file may have. */
   readonly forbidden: bigint;
   /** Who must own each file; by default anyone. */
-  readonly owner?: Pick<BigIntStats, 'uid' | 'gid'>;
+  readonly owner?: Owner;
 }
 
 async function checkFiles(path: string, { forbidden, owner }: FileRules): Promise<Diagnosis[]> {
@@ -98,7 +114,7 @@ async function checkFiles(path: string, { forbidden, owner }: FileRules): Promis
       findings.push(
         warning(
           ABOUT,
-          `${file} belongs to another user than its folder`,
+          `${file} does not belong to the service's user`,
           `chown -R ${owner.uid}:${owner.gid} ${shellWord(path)}`,
         ),
       );
