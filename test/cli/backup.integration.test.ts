@@ -78,27 +78,38 @@ describe('ippool backup', () => {
     assert.equal(readFileSync(join(dir, 'tee.gz'))[0], 0x1f);
   });
 
-  it('a piped backup is restored although the temporary folder is not writable', () => {
-    const output = execFileSync(process.execPath, [MAIN, 'restore', '-', '--db', join(dir, 'without-tmp')], {
-      input: readFileSync(FIXTURE),
-      env: { ...process.env, TMPDIR: '/dev/null' },
-      encoding: 'utf8',
-    });
-    assert.match(output, /^Restored Standard input /);
+  it('a piped backup is restored although /tmp is read-only', () => {
+    const line = 'mount --rbind /tmp /tmp && mount -o remount,bind,ro /tmp && exec "$@"';
+    const args = ['--map-root-user', '--mount', 'sh', '-c', line, 'sh', ...node, 'restore', '-', '--dry-run'];
+    const options = { input: readFileSync(FIXTURE), env: { PATH: process.env.PATH } };
+    assert.match(execFileSync('unshare', args, options).toString(), /^Standard input is sound/);
   });
 
-  it('restoring a piped backup advises setting TMPDIR if no temporary folder is writable', () => {
-    const db = join(dir, 'without-shm');
-    const line = 'mount -t tmpfs -o ro none /dev/shm && exec "$@"';
-    const args = ['--map-root-user', '--mount', 'sh', '-c', line, 'sh', ...node, 'restore', '-', '--db', db];
-    const { status, stderr } = spawnSync('unshare', args, {
-      input: readFileSync(FIXTURE),
-      env: { ...process.env, TMPDIR: '/dev/null' },
-      encoding: 'utf8',
-    });
+  it('restoring a piped backup refuses a TMPDIR that is not writable, and accepts the data folder that it replaces', () => {
+    const db = join(dir, 'without-tmp');
+    const restore = (TMPDIR: string) =>
+      spawnSync(process.execPath, [MAIN, 'restore', '-', '--db', db, '--replace'], {
+        input: readFileSync(FIXTURE),
+        env: { ...process.env, TMPDIR },
+        encoding: 'utf8',
+      });
+    const { status, stderr } = restore('/dev/null');
     assert.equal(status, 1);
     assert.match(stderr, /^ippool: Cannot copy the piped backup to \/dev\/null .* set TMPDIR .*\n$/);
     assert.ok(!existsSync(db));
+
+    assert.equal(restore(dir).status, 0);
+    assert.equal(restore(db).status, 0);
+  });
+
+  it('a restore that is ended by a signal leaves no copy of the piped backup', async () => {
+    const TMPDIR = mkdtempSync(join(dir, 'tmp-'));
+    const child = spawn(process.execPath, [MAIN, 'restore', '-', '--dry-run'], { env: { ...process.env, TMPDIR } });
+    // More than a pipe holds, so the copy has begun when the write ends.
+    await new Promise((resolve) => child.stdin.write(Buffer.alloc(4 << 20), resolve));
+    child.kill('SIGTERM');
+    await once(child, 'exit');
+    assert.deepEqual(readdirSync(TMPDIR), []);
   });
 });
 

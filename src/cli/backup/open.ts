@@ -1,5 +1,5 @@
-import { createReadStream, createWriteStream } from 'node:fs';
-import { mkdtemp, rm, stat } from 'node:fs/promises';
+import { createReadStream, createWriteStream, existsSync } from 'node:fs';
+import { mkdtemp, open, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
@@ -29,25 +29,37 @@ export async function withFile<T>(named: string, work: (name: string, path: stri
     () => false,
   );
   if (!isPipe && !isStandardInput(named)) return work(named, named);
+
+  return withTemporaryFile(async (path, parent) => {
+    const input = isStandardInput(named) ? process.stdin : createReadStream(named);
+    await pipeline(input, createWriteStream(path)).catch((cause: unknown) => failCopy(parent, cause));
+    return work(isStandardInput(named) ? 'Standard input' : named, path);
+  });
+}
+
+/** Where /proc can reopen a deleted file, the file is deleted at once, so that not even a killed process leaves it behind. */
+async function withTemporaryFile<T>(work: (path: string, parent: string) => Promise<T>): Promise<T> {
   const folder = await makeTemporaryFolder();
+  const remove = () => rm(folder, { recursive: true, force: true });
   try {
     const path = join(folder, 'backup');
-    const input = isStandardInput(named) ? process.stdin : createReadStream(named);
-    await pipeline(input, createWriteStream(path, { mode: 0o600 })).catch((cause: unknown) =>
-      failCopy(dirname(folder), cause),
-    );
-    return await work(isStandardInput(named) ? 'Standard input' : named, path);
+    const file = await open(path, 'wx', 0o600).catch((cause: unknown) => failCopy(dirname(folder), cause));
+    const link = `/proc/self/fd/${file.fd}`;
+    const hasLink = existsSync(link);
+    if (hasLink) await remove();
+    return await work(hasLink ? link : path, dirname(folder)).finally(() => file.close());
   } finally {
-    await rm(folder, { recursive: true });
+    await remove();
   }
 }
 
-/** In a container with a read-only root, /tmp is read-only too, but /dev/shm is writable. */
+/** In a container with a read-only root, /tmp is read-only too, but /dev/shm is writable. Another folder is the user's choice. */
 async function makeTemporaryFolder(): Promise<string> {
   const makeIn = (parent: string) => mkdtemp(join(parent, 'ippool-restore-'));
   try {
     return await makeIn(tmpdir());
   } catch (cause) {
+    if (tmpdir() !== '/tmp') failCopy(tmpdir(), cause);
     return makeIn('/dev/shm').catch(() => failCopy(tmpdir(), cause));
   }
 }
