@@ -298,7 +298,7 @@ spec:
           args:
             - serve
             - --admin-token-file=/run/secrets/ippool/token
-            - --etcd=http://ippool-etcd-0.ippool-etcd:2379,http://ippool-etcd-1.ippool-etcd:2379,http://ippool-etcd-2.ippool-etcd:2379
+            - '--etcd=http://ippool-etcd-0.ippool-etcd:2379,http://ippool-etcd-1.ippool-etcd:2379,http://ippool-etcd-2.ippool-etcd:2379'
             - --node-id=$(POD_NAME)
             - --advertise-url=http://$(POD_NAME).ippool-nodes.$(NAMESPACE).svc:8080
           # It listens before it has read its data, and is alive from then on. An exhausted network changes neither probe.

@@ -135,12 +135,27 @@ describe('config/kubernetes', { skip: missingHelm() }, () => {
     });
   }
 
-  it("variables lead commands in the pod to the server's TLS and database, and never repeat a name of the value env", async () => {
+  it("variables lead commands in the pod to the server's TLS and database, and a flag wins over the value env", async () => {
     const settings = 'settings.tls-auto=true,settings.etcd-prefix=a,env[0].name=IPPOOL_ETCD_PREFIX,env[0].value=b';
     const [{ args = [], env = [] }] = podOf(await objectsOf('cluster', settings)).containers;
     const valuesOf = (variable: string) => env.filter(({ name }) => name === variable).map(({ value }) => value);
     assert.ok(args.includes(`--etcd=${valuesOf('IPPOOL_ETCD').join()}`));
-    assert.deepEqual(['IPPOOL_TLS_AUTO', 'IPPOOL_ETCD_PREFIX'].map(valuesOf), [['true'], ['b']]);
+    assert.deepEqual(['IPPOOL_TLS_AUTO', 'IPPOOL_ETCD_PREFIX'].map(valuesOf), [['true'], ['a']]);
+  });
+
+  it('a certificate and an etcd in the value settings reach commands in the pod too', async () => {
+    const settings = 'settings.tls-cert=/cert,settings.tls-key=/key,settings.etcd=http://etcd:2379';
+    const [{ env = [] }] = podOf(await objectsOf('single', settings)).containers;
+    assert.deepEqual(env.slice(1), [
+      { name: 'IPPOOL_ETCD', value: 'http://etcd:2379' },
+      { name: 'IPPOOL_TLS_CERT', value: '/cert' },
+      { name: 'IPPOOL_TLS_KEY', value: '/key' },
+    ]);
+  });
+
+  it('endpoints of etcd stay text, even if they look like YAML', async () => {
+    const [{ args = [] }] = podOf(await objectsOf('single', 'etcd.endpoints[0]=http://etcd:2379 #a')).containers;
+    assert.ok(args.includes('--etcd=http://etcd:2379 #a'), args.join(' '));
   });
 
   it('the ServiceMonitor uses https whenever the server does, and a value replaces its tlsConfig', async () => {

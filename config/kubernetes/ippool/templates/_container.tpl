@@ -40,7 +40,7 @@ tls-key: /run/secrets/tls/tls.key
 {{- end }}
 etcd: {{ join "," $members }}
 {{- else if .Values.etcd.endpoints }}
-etcd: {{ join "," .Values.etcd.endpoints }}
+etcd: {{ join "," .Values.etcd.endpoints | quote }}
 {{- end }}
 {{- if .Values.etcd.tls }}
 etcd-ca: /run/secrets/etcd/ca.crt
@@ -51,18 +51,12 @@ etcd-key: /run/secrets/etcd/tls.key
 
 {{- /*
 A command in `kubectl exec` does not see the server's flags. These variables repeat the flags with which it finds the server and the
-data. Kubernetes refuses a name that appears twice, so a variable of the value `env` is left out.
+data.
 */ -}}
 {{- define "ippool.commandVariables" -}}
-{{- $taken := list }}
-{{- range .Values.env }}{{ $taken = append $taken .name }}{{ end }}
-{{- $settings := pick .Values.settings "data" "etcd-prefix" "postgres-schema" "tls-auto" "tls-dir" }}
-{{- range $name, $value := merge (include "ippool.connections" . | fromYaml) $settings }}
-{{- $variable := printf "IPPOOL_%s" ($name | upper | replace "-" "_") }}
-{{- if not (has $variable $taken) }}
-- name: {{ $variable }}
-  value: {{ $value | quote }}
-{{- end }}
+{{- $settings := pick .Values.settings "data" "etcd" "etcd-ca" "etcd-cert" "etcd-key" "etcd-prefix" "postgres-schema" "tls-auto" "tls-cert" "tls-dir" "tls-key" }}
+{{- range $name, $value := merge $settings (include "ippool.connections" . | fromYaml) }}
+IPPOOL_{{ $name | upper | replace "-" "_" }}: {{ $value | quote }}
 {{- end }}
 {{- end }}
 
@@ -80,7 +74,7 @@ args:
   - --admin-token-file=/run/secrets/ippool/{{ .Values.adminToken.key }}
   {{- end }}
   {{- range $name, $value := include "ippool.connections" . | fromYaml }}
-  - --{{ $name }}={{ $value }}
+  - {{ printf "--%s=%s" $name $value | quote }}
   {{- end }}
   {{- if $isCluster }}
   - --node-id=$(POD_NAME)
@@ -141,12 +135,19 @@ env:
   - name: IPPOOL_POSTGRES
     valueFrom: { secretKeyRef: { name: {{ .Values.postgres.secret }}, key: {{ .Values.postgres.key }} } }
   {{- end }}
-  {{- with .Values.env }}
-  {{- toYaml . | nindent 2 }}
+  {{- $commandVariables := include "ippool.commandVariables" . | fromYaml }}
+  {{- /* Kubernetes refuses a name that appears twice. The flag's value wins, as it does in the server. */}}
+  {{- range .Values.env }}
+  {{- if not (hasKey $commandVariables .name) }}
+  {{- list . | toYaml | nindent 2 }}
   {{- end }}
-  {{- with include "ippool.commandVariables" . | trim }}
+  {{- end }}
+  {{- with $commandVariables }}
   # For commands in `kubectl exec`.
-  {{- . | nindent 2 }}
+  {{- range $name, $value := . }}
+  - name: {{ $name }}
+    value: {{ $value | quote }}
+  {{- end }}
   {{- end }}
 {{- if not .Values.hypervisor.containers }}
 ports:
