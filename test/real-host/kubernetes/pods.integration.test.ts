@@ -8,8 +8,8 @@ import { RELEASED_TAG } from './images.ts';
 import { type Form, Installation, PAGE } from './installation.ts';
 
 const [, [INSTALL], [APPLY]] = shellBlocks(PAGE, '## Start');
-const [BACK_UP, STOP, RESTORE_VOLUME, RESTORE_ETCD, START] = shellBlocks(PAGE, '## Back up and restore');
-const [[LIST_MEMBERS, ...REPLACE_MEMBER]] = shellBlocks(PAGE, '## Replace an etcd member');
+const [BACK_UP, RESTORE_VOLUME, RESTORE_ETCD, START] = shellBlocks(PAGE, '## Back up and restore');
+const [[NAME_MEMBERS, REPLACE_MEMBER]] = shellBlocks(PAGE, '## Replace an etcd member');
 const FORMS = ['single', 'cluster', 'sidecar'] as const;
 const CREATE_CERTIFICATE =
   'openssl req -x509 -newkey rsa:2048 -nodes -days 365 -subj /CN=ippool -keyout tls.key -out tls.crt' +
@@ -17,6 +17,7 @@ const CREATE_CERTIFICATE =
 
 /** The manual's installation, in the form for one machine. */
 const installOf = (form: Form) => `${INSTALL.replace('cluster.yaml', `${form}.yaml`)} --set antiAffinity=preferred`;
+const releasedInstallOf = (form: Form) => `cd /srv/released; ${installOf(form)} --set image.tag=${RELEASED_TAG}`;
 
 if (IS_FULL_SIZE) describe('ippool in Kubernetes', { skip: missingCluster() }, testInPods);
 
@@ -31,7 +32,8 @@ function testInPods(): void {
   for (const form of FORMS) {
     describe(`the chart with values/${form}.yaml`, () => {
       before(async () => {
-        site = await Installation.make(cluster, form, form, installOf(form));
+        const folder = form === 'single' ? '--set settings.data=/var/lib/ippool/db' : '';
+        site = await Installation.make(cluster, form, form, `${installOf(form)} ${folder}`);
         await site.startVm();
       });
 
@@ -45,7 +47,7 @@ function testInPods(): void {
         const saved = { ...site.addresses };
         await site.startVm();
 
-        await site.run(...STOP, ...(form === 'cluster' ? RESTORE_ETCD : RESTORE_VOLUME), ...START);
+        await site.run(...(form === 'cluster' ? RESTORE_ETCD : RESTORE_VOLUME), ...START);
         site.addresses = saved;
         await site.startVm();
         await site.assertPool();
@@ -53,8 +55,7 @@ function testInPods(): void {
     });
 
     it(`an upgrade from the chart of release 0.8.0 with --reuse-values keeps every address (${form})`, async () => {
-      const install = `cd /srv/released; ${installOf(form)} --set image.tag=${RELEASED_TAG}`;
-      site = await Installation.make(cluster, form, `released-${form}`, install);
+      site = await Installation.make(cluster, form, `released-${form}`, releasedInstallOf(form));
       await site.startVm();
 
       const upgrade = async () => {
@@ -68,6 +69,18 @@ function testInPods(): void {
       await site.assertPool();
     });
   }
+
+  it('a dead etcd member of the chart of release 0.8.0 is replaced while VMs start', async () => {
+    site = await Installation.make(cluster, 'cluster', 'released-member', releasedInstallOf('cluster'));
+    await site.startVm();
+    await loseMember();
+
+    await site.whileVmsStart(async () => {
+      await site.run(NAME_MEMBERS, REPLACE_MEMBER);
+      await site.untilRolledOut();
+    });
+    await assertThreeMembers();
+  });
 
   it('a manifest installs ippool without Helm, and its volume outlasts the pod', async () => {
     site = await Installation.make(cluster, 'single', 'manifest', APPLY.replace('cluster.yaml', 'single.yaml'));
@@ -88,23 +101,32 @@ function testInPods(): void {
     });
   }
 
+  async function loseMember(): Promise<void> {
+    await site.run('kubectl delete pvc/data-ippool-etcd-0 pod/ippool-etcd-0');
+    await cluster.until(`kubectl get pod ippool-etcd-0 -o 'jsonpath={..exitCode}' | grep '[1-9]'`);
+  }
+
+  async function assertThreeMembers(): Promise<void> {
+    const members = await site.run('kubectl exec ippool-etcd-0 -- etcdctl member list');
+    assert.equal(members.match(/, started, /g)?.length, 3);
+    await site.run('kubectl exec ippool-etcd-0 -- etcdctl endpoint health --cluster');
+    await site.assertPool();
+  }
+
   function testMemberReplacement(): void {
     it('etcd member 0 is replaced after it has lost its volume, while VMs start and the other members keep running', async () => {
       const containers = `kubectl get pod ippool-etcd-{1,2} -o 'jsonpath={..containerID}'`;
       const healthy = await site.run(containers);
-      await site.run('kubectl delete pvc/data-ippool-etcd-0 pod/ippool-etcd-0');
-      await cluster.until(`kubectl get pod ippool-etcd-0 -o 'jsonpath={..exitCode}' | grep '[1-9]'`);
+      await loseMember();
 
       await site.whileVmsStart(async () => {
-        const [, id] = /^(\w+), started, ippool-etcd-0,/m.exec(await site.run(LIST_MEMBERS))!;
-        for (const line of REPLACE_MEMBER) {
-          await site.run(line.replace(/ ID$/, ` ${id}`));
-          assert.equal(await site.run(containers), healthy, `A healthy member has restarted after: ${line}`);
-        }
+        const wrongNames = 'lost=ippool-etcd-2 healthy=ippool-etcd-1';
+        await assert.rejects(site.run(wrongNames, REPLACE_MEMBER), /unhealthy cluster/);
+        await site.run(NAME_MEMBERS, REPLACE_MEMBER);
+        await site.untilRolledOut();
       });
-      assert.equal((await site.run(LIST_MEMBERS)).match(/, started, /g)?.length, 3);
-      await site.run('kubectl exec ippool-etcd-0 -- etcdctl endpoint health --cluster');
-      await site.assertPool();
+      assert.equal(await site.run(containers), healthy);
+      await assertThreeMembers();
     });
   }
 
