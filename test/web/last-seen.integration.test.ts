@@ -53,7 +53,7 @@ describe('what agents have seen', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('the console names a device from a lease file, does not list it as free, finds it, and records it with one click', async () => {
+  it('the console names a device from a lease file, lists it as withheld, finds it, and records it with one click', async () => {
     const { client, open } = await consoleSite();
     const { id: network } = await client.networks.add({ cidr: '10.191.0.0/28', ranges: ['10.191.0.1-10.191.0.9'] });
     await client.networks.reserve(network, { range: '10.191.0.1-10.191.0.3', reason: 'router' });
@@ -74,8 +74,10 @@ describe('what agents have seen', () => {
     assert.doesNotMatch(await page.locator('main').innerText(), /cooling|Hypervisor|VRF/i);
     assert.equal(await countImages(), 0);
     await press('Free');
-    await row('camera').waitFor({ state: 'detached' });
-    assert.equal(await rows.count(), 2);
+    await row('outside-ranges').waitFor({ state: 'detached' });
+    await row('camera').waitFor();
+    assert.equal(await rows.count(), 3);
+    assert.deepEqual(await row('camera').getByRole('button').allInnerTexts(), ['Record', 'Reserve']);
     await tab('Map');
     await point(7);
     await says(/camera.*52:54:00:19:00:07/);

@@ -60,6 +60,7 @@ export const UseOfNetwork = Type.Object({
   }),
   ...ROOM_FIELDS,
   full_percent: FullPercent,
+  kept_by: ROOM_FIELDS.limited_by,
   shortage: Shortage,
   recent_allocations: Type.Integer({ description: 'allocations in the last 24 hours' }),
   expiring_soon: Type.Integer({ description: 'leases that expire within 7 days' }),

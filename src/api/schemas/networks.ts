@@ -271,6 +271,7 @@ export const NetworkStats = Type.Object({
   }),
   ...ROOM_FIELDS,
   full_percent: FullPercent,
+  kept_by: ROOM_FIELDS.limited_by,
   shortage: Shortage,
   first_available: Type.Union([Type.String(), Type.Null()]),
   last_allocated: Type.Union([Type.String(), Type.Null()]),
@@ -283,6 +284,7 @@ export const NetworkStats = Type.Object({
         available_ips: Count,
         cooling_ips: Count,
         ...ROOM_FIELDS,
+        kept_by: ROOM_FIELDS.limited_by,
       }),
       {
         description:

@@ -21,16 +21,15 @@ export const ROOM_LIMITS = {
 export interface ReportedRoom {
   readonly fits?: number | string | undefined;
   readonly limited_by?: keyof typeof ROOM_LIMITS | undefined;
+  readonly kept_by?: keyof typeof ROOM_LIMITS | undefined;
   readonly full_percent?: number;
 }
 
-/** The statistics of a network or a pool. A report's rows say nothing about withheld addresses and pools. */
+/** The statistics of a network or a pool. */
 export interface RoomStats extends ReportedRoom {
   readonly allocated_ips: number | string;
   readonly available_ips: number | string;
   readonly cooling_ips: number | string;
-  readonly withheld_ips?: number | undefined;
-  readonly pools?: readonly unknown[];
 }
 
 /** Counts that are always numbers. Above 2^53, the `_exact` fields have all digits. */
@@ -39,7 +38,7 @@ interface RoundedCounts extends ReportedRoom, Readonly<Record<'allocated' | 'ava
   readonly fits_exact?: string;
 }
 
-/** A room that differs from the number of free addresses. */
+/** A room that the number of free addresses does not explain. */
 interface DifferentRoom {
   /** The formatted number, such as `3`. */
   readonly count: string;
@@ -60,39 +59,29 @@ export function describeRoom({ fits = 0, limited_by = 'addresses' }: ReportedRoo
   return `room for ${moreVms(String(fits))}${limit && `, limited by ${limit}`}`;
 }
 
-/** Words the room and its cause. Returns undefined if the reader would see the same number as for the free addresses. */
+/** Words the room and its cause. Returns undefined if it reads the same as the free addresses, unless a quota or the status sets it. */
 export function differentRoomOf(stats: RoomStats, format: FormatCount): DifferentRoom | undefined {
   const { allocated_ips, available_ips, cooling_ips, fits = available_ips } = stats;
+  const { limited_by = 'addresses', kept_by = limited_by } = stats;
   const count = format(fits, allocated_ips);
-  if (count === format(available_ips, allocated_ips)) return undefined;
+  const isCapped = /quota|inactive/.test(limited_by);
+  if (!isCapped && count === format(available_ips, allocated_ips)) return undefined;
 
   const vms = moreVms(count);
-  if (Number(fits) > Number(available_ips)) {
+  if (!isCapped && Number(fits) > Number(available_ips)) {
     const cause = cooling_ips === 0 ? 'addresses given only on request' : 'cooling addresses';
     return { count, vms, cause, reason: `including ${cause}` };
   }
 
-  const cause = ROOM_LIMITS[stats.limited_by ?? 'addresses'] || minorLimitOf(stats);
+  // A service of 0.8.0 sends no `kept_by`.
+  const cause = ROOM_LIMITS[isCapped ? limited_by : kept_by] || 'pools or devices';
   return { count, vms, cause, reason: `limited by ${cause}` };
 }
 
 /** Renames the counts of a row of the utilization report, or of the sum of an address family. */
 export function roomStatsOf(row: RoundedCounts): RoomStats {
-  const { allocated, available, available_exact = available, cooling, fits, fits_exact = fits, limited_by } = row;
-  return {
-    allocated_ips: allocated,
-    available_ips: available_exact,
-    cooling_ips: cooling,
-    fits: fits_exact,
-    limited_by,
-  };
-}
-
-/** `limited_by` names only an obstacle that keeps back more addresses than still fit. This finds a smaller one from the counts. */
-function minorLimitOf({ available_ips, fits, withheld_ips = 0, pools }: RoomStats): string {
-  const keptBack = Number(available_ips) - Number(fits);
-  if (withheld_ips > 0 && 2 * withheld_ips >= keptBack) return 'devices or pins';
-  return pools ? ROOM_LIMITS.pools : 'pools or withheld addresses';
+  const { allocated, available, available_exact = available, cooling, fits, fits_exact = fits } = row;
+  return { ...row, allocated_ips: allocated, available_ips: available_exact, cooling_ips: cooling, fits: fits_exact };
 }
 
 function moreVms(count: string): string {

@@ -61,7 +61,7 @@ export const allocate: Command = {
     { name: 'pool', kind: 'text', help: 'Pool to allocate from (default: the addresses outside all pools)' },
     { name: 'prefix-length', kind: 'text', help: 'Delegate a prefix of this length, such as 64' },
     { name: 'ttl', short: 'T', kind: 'text', help: 'Lease: seconds, 90m, 12h, 7d (default: until released)' },
-    { name: 'wait', kind: 'text', help: `Seconds to wait if no address is free; at most ${WAIT_LIMIT}` },
+    { name: 'wait', kind: 'text', help: `Seconds to wait for an address; at most ${WAIT_LIMIT}` },
     ...ATTRIBUTE_FLAGS,
     ...NAME_FLAGS,
     ...ALLOCATION_METADATA_FLAGS,

@@ -19,7 +19,7 @@ export const list: Command = {
   group: 'Addresses',
   operand: '[network]',
   operandCompletes: 'network',
-  help: 'List allocations, or the free addresses',
+  help: 'List allocations, or what new VMs can get',
   flags: [
     NETWORK_FLAG,
     VRF_FLAG,
@@ -104,7 +104,8 @@ async function listFree(context: Context): Promise<number> {
   const networks =
     name === undefined ? await service.networks.list({ vrf: input.text('vrf') }) : [await networkNamed(context, name)];
   const found: FreeFindings = { ranges: 0, withheld: new Set() };
-  await out.list(freeRangesIn(service, networks, found), FREE_RANGES);
+  const none = out.isForPeople ? 'No new VM can get an address.' : FREE_RANGES.none;
+  await out.list(freeRangesIn(service, networks, found), { ...FREE_RANGES, none });
   const causes = Array.from(found.withheld, (cause) => WITHHELD_TITLES[cause]).join('; ');
   if (causes !== '' && (found.ranges === 0 || out.isForPeople)) {
     out.note(`Left out, because no new VM gets them: ${causes}.`);

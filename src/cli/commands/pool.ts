@@ -195,7 +195,7 @@ export const poolList: Command = {
 };
 
 async function rowsOf(networks: Client['networks'], { id, name, cidr, pools = [] }: Network): Promise<Row[]> {
-  const { withheld_ips, pools: counted = [] } = await networks.stats(id);
+  const { pools: counted = [] } = await networks.stats(id);
   return pools.map((pool) => {
     const stats = counted.find((other) => other.name === pool.name) ?? NO_COUNTS;
     return {
@@ -206,7 +206,7 @@ async function rowsOf(networks: Client['networks'], { id, name, cidr, pools = []
       total: stats.total_ips,
       fits: stats.fits,
       limited_by: stats.limited_by,
-      stats: { ...stats, withheld_ips },
+      stats,
     };
   });
 }

@@ -19,7 +19,7 @@ const FEATURED: Readonly<Record<string, readonly HelpRow[]>> = {
   'Common commands': [
     ['allocate', 'Allocate an address: ippool allocate app1'],
     ['release', 'Release addresses, or those of a VM'],
-    ['list', 'List allocations, or with --free the free addresses'],
+    ['list', 'List allocations, or with --free what new VMs can get'],
     ['vm', 'Show, change (vm set), move, delete, and restore VMs'],
     ['network', 'Add, list, change, and delete networks'],
   ],

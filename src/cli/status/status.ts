@@ -13,7 +13,7 @@ import { wrap } from '../help/wrap.ts';
 import { readableCount, shortCount } from '../output/count.ts';
 import { printable } from '../output/printable.ts';
 import { readSite, type ServiceHealth } from './site-state.ts';
-import { differentRoomOf, ROOM_LIMITS, roomStatsOf } from '../../api/wording/room.ts';
+import { differentRoomOf, roomStatsOf } from '../../api/wording/room.ts';
 
 /** The maximum number of networks whose room is explained. */
 const MAX_ROOMS = 3;
@@ -146,11 +146,20 @@ function roomFacts({ networks, addresses, fullest }: Pick<Summary, 'networks' | 
     return room ? `${room.vms} in ${name || stats.cidr}, ${room.reason}` : [];
   });
 
-  const facts = texts.slice(0, MAX_ROOMS).map((text): Fact => ['Room', text]);
+  const lines = texts.slice(0, MAX_ROOMS);
+  if (addresses.some((sum) => sharesQuota(sum, fullest))) lines.push("a tenant's quota limits the total");
+
   const sumDiffers = addresses.some((sum) => differentRoomOf(roomStatsOf(sum), readableCount));
   const mayOmitSome = texts.length > MAX_ROOMS || (sumDiffers && networks > fullest.length);
-  if (mayOmitSome) return [...facts, ['Room', 'see ippool stats for all networks']];
+  if (mayOmitSome) lines.push('see ippool stats for all networks');
+  return lines.map((text) => ['Room', text]);
+}
 
-  // Each network has room for all its available addresses, so only a quota that they share can limit the sum.
-  return sumDiffers && facts.length === 0 ? [['Room', `limited by ${ROOM_LIMITS.tenant_quota}`]] : facts;
+/** Whether a family has less room than its networks add up to. Only a quota that they share can cause that. */
+function sharesQuota(
+  { family, fits = 0, fits_exact }: Summary['addresses'][number],
+  fullest: Summary['fullest'],
+): boolean {
+  const own = fullest.filter(({ stats }) => stats.cidr.includes(':') === (family === 6));
+  return BigInt(fits_exact ?? fits) < own.reduce((sum, { stats }) => sum + BigInt(stats.fits ?? 0), 0n);
 }

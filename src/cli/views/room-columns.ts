@@ -1,12 +1,12 @@
-import { NEARLY_FULL, roundPercent } from '../../api/wording/percent.ts';
+import { roundPercent } from '../../api/wording/percent.ts';
 import { differentRoomOf, type ReportedRoom, ROOM_LIMITS, type RoomStats } from '../../api/wording/room.ts';
+import type { NetworkStats } from '../../client/client.ts';
 import { readableCount } from '../output/count.ts';
 import type { ListLayout, OutputColumn } from '../output/table.ts';
 
-/** The percentage from which a network is shown in red. */
-const CRITICAL = 95;
+const COLORS = { full: 'red', nearly_full: 'yellow' } as const;
 
-/** Returns the columns of the room and its cause. Their cells are empty where the room equals the available addresses. */
+/** Returns the columns of the room and its cause. Their cells are empty where the available addresses explain the room. */
 export function roomColumns<T>(statsOf: (row: T) => RoomStats): OutputColumn<T>[] {
   const roomOf = (row: T) => differentRoomOf(statsOf(row), readableCount);
   return [
@@ -31,7 +31,7 @@ export function roomColumns<T>(statsOf: (row: T) => RoomStats): OutputColumn<T>[
 }
 
 /** Replaces the column of the utilization with how full a network is for new VMs, and the room. `-o wide` still shows it. */
-export function showingRoom<T extends ReportedRoom & { readonly utilization_percent: number }>(
+export function showingRoom<T extends ReportedRoom & Pick<NetworkStats, 'utilization_percent' | 'shortage'>>(
   columns: readonly OutputColumn<T>[],
   statsOf: (row: T) => RoomStats,
 ): NonNullable<ListLayout<T>['terminal']> {
@@ -43,7 +43,7 @@ export function showingRoom<T extends ReportedRoom & { readonly utilization_perc
     right: true,
     cell: (row) => `${roundPercent(percentOf(row))}%`,
     exact: (row) => percentOf(row).toFixed(3),
-    color: (row) => (percentOf(row) >= CRITICAL ? 'red' : percentOf(row) >= NEARLY_FULL ? 'yellow' : 'green'),
+    color: ({ shortage }) => (shortage ? COLORS[shortage] : 'green'),
   };
 
   const isUtilization = ({ name }: OutputColumn<T>) => name === 'utilization_percent';

@@ -64,9 +64,7 @@ export function Pools({ network, stats }: { readonly network: Network; readonly 
                 </td>
                 <td class="address">{range}</td>
                 <td class="number">{amount(counts?.allocated_ips ?? 0)}</td>
-                <td class="number">
-                  {counts && <FreeCount stats={{ ...counts, withheld_ips: stats.withheld_ips }} />}
-                </td>
+                <td class="number">{counts && <FreeCount stats={counts} />}</td>
               </tr>
             );
           })}

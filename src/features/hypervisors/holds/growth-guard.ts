@@ -150,9 +150,9 @@ export class GrowthGuard {
     if (!network || !cidr || cidrText === network.cidrText || !contains(cidr, network.cidr)) return undefined;
     if (network.count === 0 || this.#namesOf(network).length > 0) return undefined;
 
-    const start = `${cidrText}: Before new VMs get the added addresses,`;
+    const start = `${cidrText}: To make the added addresses work,`;
     if (network.subnets || isRouted(network)) {
-      return `${start} route those to the guests, and widen firewall rules and NAT`;
+      return `${start} route them to the guests, and widen firewall rules and NAT`;
     }
     return (
       `${start} change the prefix length to /${cidr.prefixLength} on the bridge and the router, and widen routes, firewall rules, and NAT. ` +

@@ -46,18 +46,24 @@ function viewPoolStats(
   { name, total, allocated, available, cooling }: CountsAndRoom['pools'][number],
   room: CountsAndRoom['room'],
 ) {
-  const own = room.pools.find(({ pool }) => pool?.settings.name === name) ?? room;
+  const own = room.pools.find(({ pool }) => pool?.settings.name === name);
   const counts = { total_ips: countOf(total), allocated_ips: countOf(allocated), available_ips: countOf(available) };
-  return { name, ...counts, cooling_ips: countOf(cooling), ...viewRoom(own) };
+  return {
+    name,
+    ...counts,
+    cooling_ips: countOf(cooling),
+    ...viewRoom(own ?? room),
+    ...(own?.keptBy && { kept_by: own.keptBy }),
+  };
 }
 
 export function viewRoom({ fits, limit }: Room): Pick<NetworkStats, 'fits' | 'limited_by'> {
   return { fits: countOf(fits), limited_by: limit };
 }
 
-/** Says how full a network is, and whether the summary lists it as a shortage. A shortage in one of its pools does not count. */
-export function viewFullness(room: NetworkRoom): Pick<NetworkStats, 'full_percent' | 'shortage'> {
-  const full_percent = fullPercentOf(room);
+/** Says how full a network is and why, and whether the summary lists it as a shortage. A shortage in one of its pools does not count. */
+export function viewFullness(room: NetworkRoom): Pick<NetworkStats, 'full_percent' | 'kept_by' | 'shortage'> {
+  const fullness = { full_percent: fullPercentOf(room), ...(room.keptBy && { kept_by: room.keptBy }) };
   const isShort = shortagesOf(room, NEARLY_FULL).some((shortage) => shortage.room === room);
-  return isShort ? { full_percent, shortage: room.fits === 0n ? 'full' : 'nearly_full' } : { full_percent };
+  return isShort ? { ...fullness, shortage: room.fits === 0n ? 'full' : 'nearly_full' } : fullness;
 }

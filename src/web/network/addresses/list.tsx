@@ -136,12 +136,13 @@ export function AddressTable({ client, live, route, can, network, stats, reserva
 
 /** Whether the user can record the first address of a row. An operator can also record one that is reserved for nobody in particular. */
 function mayAllocate(
-  { state, withheld = 'device', reservation, exclusion, device }: ListedAddress,
+  { state, withheld, reservation, exclusion, device }: ListedAddress,
   can: PageProps['can'],
 ): boolean {
   if (state === 'reserved') return reservation?.kind === 'user' && reservation.vm_id === null && can('operate');
   if (device && exclusion === 'outside_the_ranges') return can('operate');
-  return state === 'free' && withheld === 'device' && can('allocate');
+  if (withheld && !(withheld === 'device' && device)) return false;
+  return state === 'free' && can('allocate');
 }
 
 /** Converts the filters to the parameters of the API, for which a withheld address is free. */
@@ -149,7 +150,7 @@ function queryOf(filters: Readonly<Record<string, string>>): Record<string, stri
   const { state } = filters;
   return {
     ...searchQuery(filters),
-    ...((state === 'free' || state === 'withheld') && { state: 'free', withheld: String(state === 'withheld') }),
+    ...(state === 'withheld' && { state: 'free', withheld: 'true' }),
     devices: 'true',
   };
 }

@@ -308,12 +308,22 @@ describe('a network that grows while ippool does not serve it', () => {
     assert.match(await warningsOf(({ networks }) => networks.update('lan', { cidr: LARGER })), /to \/27 on the bridge/);
   });
 
+  it('the warning does not claim that new VMs get the added addresses, which the ranges may rule out', async (t) => {
+    const { admin, warningsOf } = await setUp(t);
+    await admin.networks.update('lan', { ranges: ['10.9.0.2-10.9.0.5'] });
+    await admin.allocations.create({ network: 'lan', vm_id: 'vm1' });
+
+    const warning = await warningsOf(({ networks }) => networks.resize('lan', { cidr: LARGE }));
+    assert.match(warning, /: To make the added addresses work, change the prefix length/);
+    assert.doesNotMatch(warning, /new VMs/i);
+  });
+
   it('a routed network needs routes instead of a netmask, and a served network gets steps instead of the warning', async (t) => {
     const { admin, register, warningsOf } = await setUp(t);
     const preview = () => warningsOf(({ networks }) => networks.resize('lan', { cidr: LARGE, dry_run: true }));
     await admin.allocations.create({ network: 'lan', vm_id: 'vm1' });
     await admin.networks.update('lan', { point_to_point: true });
-    assert.match(await preview(), /added addresses, route those to the guests/);
+    assert.match(await preview(), /added addresses work, route them to the guests/);
 
     await register(1);
     assert.doesNotMatch(await preview(), /added addresses/);

@@ -39,6 +39,8 @@ export interface Room {
   /** The number of which `fits` is the rest: the quota if that is the limit, or else the capacity of `region`. */
   readonly outOf: bigint;
   readonly limit: 'addresses' | RoomObstacle | `${RemainingQuota['kind']}_quota` | 'inactive';
+  /** What keeps the most of the available addresses from these requests, even if they are few. */
+  readonly keptBy: RoomObstacle | undefined;
   /** The quota that is the limit, if one is. */
   readonly quota?: RemainingQuota;
   /** One of the pins that keep addresses from these requests. */
@@ -179,12 +181,19 @@ function roomOfRegion(survey: Survey, { strangers }: RoomContext, pool: NetworkP
   if (cooling > 0n) cooling -= coolingIn(network, subtractSpans(spans, network.requestable.spans));
 
   const kept: Partial<Record<RoomObstacle, bigint>> = {};
+  const keptFree: typeof kept = {};
   let pin: Pin | undefined;
   for (const [offset, obstacle] of skipped) {
     if (obstacle === 'doubtful' || !spanAt(spans, offset)) continue;
-    if ((onRequest ?? network.freeSpace).has(offset)) free--;
-    else if (network.released?.at(offset) && spanAt(network.requestable.spans, offset)) cooling--;
-    else continue;
+    if ((onRequest ?? network.freeSpace).has(offset)) {
+      free--;
+      // Static addresses already count as allocated.
+      if (obstacle !== 'static_addresses') keptFree[obstacle] = (keptFree[obstacle] ?? 0n) + 1n;
+    } else if (network.released?.at(offset) && spanAt(network.requestable.spans, offset)) {
+      cooling--;
+    } else {
+      continue;
+    }
 
     kept[obstacle] = (kept[obstacle] ?? 0n) + 1n;
     if (obstacle === 'pins') pin ??= strangers.pins?.at(network, offset)[0];
@@ -198,10 +207,13 @@ function roomOfRegion(survey: Survey, { strangers }: RoomContext, pool: NetworkP
   kept.pools = pool ? 0n : whole.available - region.available;
   const limit = OBSTACLES.find((obstacle) => (kept[obstacle] ?? 0n) > fits) ?? 'addresses';
 
+  keptFree.pools = kept.pools;
+  const [keptBy] = OBSTACLES.filter((each) => keptFree[each]).sort((a, b) => Number(keptFree[b]) - Number(keptFree[a]));
+
   // A pool whose addresses are all reserved or excluded only documents them.
   const isExempt = pool && (onRequest !== undefined || region.capacity === 0n || pool === network.pools?.usual);
   const isWatched = survey.isWatched && !isExempt;
-  return { network, pool, fits, outOf: region.capacity, limit, pin, fitsLater, region, isWatched };
+  return { network, pool, fits, outOf: region.capacity, limit, keptBy, pin, fitsLater, region, isWatched };
 }
 
 function limited<R extends Room>(room: R, quotasOf: FindQuotas): R {
