@@ -74,10 +74,9 @@ export async function reportImport(out: Output, summary: PrintedImport): Promise
 
   for (const note of withoutRepeats(refused, source)) out.note(`${file}: ${describe(note)} (${note.code})`);
   if (!out.isJson) {
-    for (const note of condenseNotes(changed)) await out.line(`Changed ${describe(note)}`);
-    for (const note of condenseNotes(withoutRepeats(leftOut, source))) {
-      await out.line(`Left out ${describe(note)}`);
-    }
+    const shown = (notes: readonly RowNote[]) => (out.isForPeople ? condenseNotes(notes) : notes);
+    for (const note of shown(changed)) await out.line(`Changed ${describe(note)}`);
+    for (const note of shown(withoutRepeats(leftOut, source))) await out.line(`Left out ${describe(note)}`);
   }
   const missing = source && describeMissing(source);
   if (missing !== undefined) {

@@ -10,6 +10,7 @@ import { DEFAULT_VRF } from '../../base/net/vrf.ts';
 import { networkWordsOf, routerAdviceOf, type RouterAllocation } from '../../base/remedy.ts';
 import { quotedExcerpt } from '../../base/input/file-error.ts';
 import { mapFlag } from '../columns/choices.ts';
+import { OF_ROUTER, saysAny } from '../columns/range-ends.ts';
 import type { InputColumn } from '../formats/columns.ts';
 import type { FileRows, PossibleRouter } from '../rows/file-rows.ts';
 import type { ImportClient } from '../requests/import-run.ts';
@@ -22,8 +23,12 @@ export interface GatewayGap {
   readonly vrf: string | undefined;
   /** The gateway that the file names. */
   readonly gateway?: string | undefined;
-  /** An unread column that may have the gateway, because it has only one address of the network. */
-  readonly hint?: { readonly column: InputColumn; readonly ip: string };
+}
+
+/** An unread column that may have a network's gateway, because it has only one address of that network. */
+interface GatewayColumn {
+  readonly column: InputColumn;
+  readonly ip: string;
 }
 
 /** A row with one address. */
@@ -70,24 +75,25 @@ function ownedRangesOf({ allocations }: FileRows): Range[] {
 }
 
 /** Says how to set each gateway, and notes in `rows` which of the file's addresses may be the router's. */
-export function warnOfGateways(rows: FileRows, bareGaps: readonly GatewayGap[], checked: Totals, warn: Warn): void {
-  const gaps = bareGaps.flatMap((gap) => withHints(gap, rows));
+export function warnOfGateways(rows: FileRows, gaps: readonly GatewayGap[], checked: Totals, warn: Warn): void {
   const listed = gaps.length === 0 ? [] : rowsWith(rows, checked, new Set(gaps.flatMap(candidatesOf)));
   const warnings = new Set<string>();
   for (const gap of gaps) {
-    const { vrf, gateway, hint } = gap;
+    const { vrf, gateway } = gap;
     const cidr = formatCidr(gap.cidr);
-    const found = candidatesOf(gap).flatMap((ip) =>
-      listed.filter((row) => row.ip === ip && (row.vrf === '' || row.vrf === (vrf ?? DEFAULT_VRF))),
-    );
+    const columns = gateway === undefined ? gatewayColumnsOf(gap.cidr, rows) : [];
+    const named = columns.filter(({ column }) => saysAny(column.heading, OF_ROUTER));
+
+    // A column never adds a candidate, because the advice releases the address. If it is called a gateway, it rules out the others.
+    const found = candidatesOf(gap)
+      .filter((ip) => named.length === 0 || named.some((each) => each.ip === ip))
+      .flatMap((ip) => listed.filter((row) => row.ip === ip && (row.vrf === '' || row.vrf === (vrf ?? DEFAULT_VRF))));
     const router =
       found.find(({ vm_id, hostname, description }) => ROUTER_NAME.test(`${vm_id} ${hostname} ${description}`)) ??
-      found.find(({ ip, vm_id }) => (hint ? ip === hint.ip : vm_id === '' || gateway !== undefined));
+      found.find(({ vm_id }) => vm_id === '' || gateway !== undefined);
 
-    const flag = hint
-      ? `if ${quotedExcerpt(hint.column.heading)} has it, add ${mapFlag(hint.column, 'gateway')}, or after the import `
-      : '';
-    const remedy = `${flag}set it with ippool network update ${networkWordsOf(cidr, vrf)} --gateway ${gateway ?? hint?.ip ?? 'ADDRESS'}`;
+    const flag = flagAdviceOf(named.length > 0 ? named : columns);
+    const remedy = `${flag}set it with ippool network update ${networkWordsOf(cidr, vrf)} --gateway ${gateway ?? 'ADDRESS'}`;
     const problem =
       gateway === undefined
         ? `The file names no gateway for the new network ${cidr}`
@@ -100,23 +106,24 @@ export function warnOfGateways(rows: FileRows, bareGaps: readonly GatewayGap[], 
   }
 }
 
-/** Returns the gap once for each column that may have its gateway, or else as it is. */
-function withHints(gap: GatewayGap, { unreadSettings, possibleGatewayColumns }: FileRows): GatewayGap[] {
-  if (gap.gateway !== undefined) return [gap];
-
+function gatewayColumnsOf(cidr: Cidr, { unreadSettings, possibleGatewayColumns }: FileRows): GatewayColumn[] {
   const addresses = new Map<InputColumn, Set<string>>();
   for (const { column, range } of unreadSettings) {
     const { family, first, last } = range;
-    if (!possibleGatewayColumns.has(column) || first !== last || !contains(gap.cidr, { family, value: first })) {
+    if (!possibleGatewayColumns.has(column) || first !== last || !contains(cidr, { family, value: first })) {
       continue;
     }
     addresses.set(column, (addresses.get(column) ?? new Set<string>()).add(formatAddress(family, first)));
   }
 
-  const hinted = [...addresses].flatMap(([column, [ip = '', other]]) =>
-    other === undefined ? { ...gap, hint: { column, ip } } : [],
-  );
-  return hinted.length > 0 ? hinted : [gap];
+  return [...addresses].flatMap(([column, [ip = '', other]]) => (other === undefined ? { column, ip } : []));
+}
+
+/** Offers --map, and names the column if there is only one. */
+function flagAdviceOf([first, second]: readonly GatewayColumn[]): string {
+  if (!first) return '';
+  if (second) return "if a column has it, add --map 'HEADING=gateway', or after the import ";
+  return `if ${quotedExcerpt(first.column.heading)} has it, add ${mapFlag(first.column, 'gateway')}, or after the import `;
 }
 
 /**
@@ -152,10 +159,9 @@ export async function allocationOfRouter(
 }
 
 /** The addresses that the router may have. */
-function candidatesOf({ cidr, gateway, hint }: GatewayGap): string[] {
+function candidatesOf({ cidr, gateway }: GatewayGap): string[] {
   if (gateway !== undefined) return [gateway];
-  const edges = [firstHost(cidr), lastHost(cidr)].map((value) => formatAddress(cidr.family, value));
-  return hint ? [hint.ip, ...edges] : edges;
+  return [firstHost(cidr), lastHost(cidr)].map((value) => formatAddress(cidr.family, value));
 }
 
 /** Returns the rows that have one of the addresses, and that the service will take. */

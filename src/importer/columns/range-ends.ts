@@ -6,8 +6,6 @@ import { headingWordsOf } from './column-evidence.ts';
 export const RANGE_START = /\b(?:start|first|from|begin|von)\b/;
 export const RANGE_END = /\b(?:end|last|to|stop|bis)\b/;
 export const OF_ROUTER = /\b(?:gateway|gw|router)\b/;
-/** Matches the words of a heading whose address is neither a gateway nor the end of a range. */
-export const OF_SERVER = /\b(?:dns|ns|ntp|servers?|proxy|host|hypervisor|node|broadcast)\b/;
 
 /** A range that may lie between two addresses of a file. */
 export interface PossibleRange extends Mention {
@@ -19,21 +17,15 @@ export function rangesInText(mentions: readonly Mention[]): PossibleRange[] {
   return joinNeighbors(mentions, areCalledEnds);
 }
 
-/** Joins neighboring addresses in each row, unless their headings say that they are something else. */
+/** Joins neighboring addresses in a row whose headings call them a start and an end. */
 export function rangesInCells(cells: readonly Mention[]): PossibleRange[] {
-  const ranges = joinNeighbors(cells, mayBeEndsInRow);
+  const areEnds = (start: Mention, end: Mention) => start.line === end.line && areCalledEnds(start, end);
+  const ranges = joinNeighbors(cells, areEnds);
 
   // The column of the end may stand before that of the start.
   const joined = new Set(ranges.flatMap(({ ends }) => ends));
   const others = cells.filter((cell) => !joined.has(cell)).reverse();
-  return [...ranges, ...joinNeighbors(others, mayBeEndsInRow)];
-}
-
-function mayBeEndsInRow(start: Mention, end: Mention): boolean {
-  if (start.line !== end.line) return false;
-  const isOther =
-    saysAny(start.text, RANGE_END, OF_ROUTER, OF_SERVER) || saysAny(end.text, RANGE_START, OF_ROUTER, OF_SERVER);
-  return !isOther || areCalledEnds(start, end);
+  return [...ranges, ...joinNeighbors(others, areEnds)];
 }
 
 /** Whether the words of a heading, or the first words of a line, match any of the patterns. */

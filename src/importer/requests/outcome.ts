@@ -4,8 +4,8 @@ import { describePlace, type FileRows } from '../rows/file-rows.ts';
 import type { ImportStop } from './import-run.ts';
 import type { RefusedRow, RowNote, Totals } from './totals.ts';
 
-/** More equal notes than this are shown as one. */
-const MAX_EQUAL_NOTES = 3;
+/** More similar notes than this are shown as one. */
+const MAX_SIMILAR_NOTES = 3;
 
 /** The rows of a list by their outcome. Those that are stored already and stay as they are do not count. */
 export interface ListOutcome {
@@ -43,17 +43,18 @@ export function importOutcomeOf(totals: Totals, source: FileRows | undefined): I
   return { lists: linesOf(totals, added, wholeLines, refused), changed, leftOut, allLeftOut, refused };
 }
 
-/** Keeps only the first of many equal notes, which would hide the others. `more` counts those that it stands for. */
+/** Keeps only the first of many notes that differ at most in their quoted values. `more` counts the others. */
 export function condenseNotes(notes: readonly RowNote[]): (RowNote & { readonly more?: number })[] {
+  const kindOf = ({ reason }: RowNote) => reason.replaceAll(/"[^"]*"/g, '""');
   const counts = new Map<string, number>();
-  for (const { reason } of notes) counts.set(reason, (counts.get(reason) ?? 0) + 1);
+  for (const kind of notes.map(kindOf)) counts.set(kind, (counts.get(kind) ?? 0) + 1);
 
   return notes.flatMap((note) => {
-    const count = counts.get(note.reason);
+    const count = counts.get(kindOf(note));
     if (count === undefined) return [];
-    if (count <= MAX_EQUAL_NOTES) return note;
+    if (count <= MAX_SIMILAR_NOTES) return note;
 
-    counts.delete(note.reason);
+    counts.delete(kindOf(note));
     return { ...note, more: count - 1 };
   });
 }

@@ -116,8 +116,9 @@ export class AddressRows {
     }
     if (block.end_ip !== undefined) this.#noteRange(values, row);
 
-    // This note omits the NIC's name, so that it is equal for all rows, and is printed once.
-    if (nic !== undefined && vm_id === undefined) changes.push('without its NIC: the row names no VM');
+    if (nic !== undefined && vm_id === undefined) {
+      changes.push(`without the NIC ${quotedExcerpt(nic)}: the row names no VM`);
+    }
     const [firstMac = mac, secondMac] = mac === undefined ? [] : macsIn(mac);
     if (secondMac !== undefined) changes.push('without a MAC, because it has several: give each NIC its own row');
     const primary = flagOf(values.primary);

@@ -390,10 +390,12 @@ function unreadAddresses(column: InputColumn, { list, columns }: TableLayout, sa
   const hasFirst = columns.some(({ field }) => field === 'ip');
   // As `ranges`, a single address would leave its network with only that address.
   const hasSingles = sample.some(({ cells }) => addressIn(cells[index] ?? ''));
-  const alternative = hasSingles ? '' : `; if ippool may allocate only these, ${mapTo('ranges')}`;
+  const alternative = hasSingles
+    ? "if two columns are a range's ends, reserve FIRST-LAST"
+    : `if ippool may allocate only these, ${mapTo('ranges')}`;
   const remedy =
     list === 'networks'
-      ? `If VMs must not get them, run ippool reservation add RANGE for each${alternative}`
+      ? `If VMs must not get them, run ippool reservation add RANGE for each; ${alternative}`
       : `If they are in use, ${mapTo(hasFirst ? 'second_ip' : 'ip')}`;
   return `the column ${quotedExcerpt(name)} contains addresses, which are not imported. ${remedy}`;
 }

@@ -5,7 +5,7 @@ import { parseRange, type Range } from '../../base/net/range.ts';
 import { cidrOf, FREE, saysInUse } from '../columns/cells.ts';
 import { evidenceOf, repeats } from '../columns/column-evidence.ts';
 import type { TableLayout } from '../columns/layout.ts';
-import { OF_ROUTER, OF_SERVER, RANGE_END, RANGE_START, saysAny } from '../columns/range-ends.ts';
+import { OF_ROUTER, RANGE_END, RANGE_START, saysAny } from '../columns/range-ends.ts';
 import { networkOfRow } from '../columns/safeguards.ts';
 import { mentionsOf } from '../columns/titled-network.ts';
 import { type Fields, type InputColumn, matchColumns } from '../formats/columns.ts';
@@ -31,7 +31,7 @@ export function settingsCollector(
 
   const hasGateway = all.some(({ field }) => field === 'gateway');
   for (const column of columns) {
-    const isTaken = column.isChosen || saysAny(column.heading, OF_SERVER, RANGE_START, RANGE_END);
+    const isTaken = column.isChosen || saysAny(column.heading, RANGE_START, RANGE_END);
     if (!hasGateway && !isTaken) rows.possibleGatewayColumns.add(column);
   }
 
@@ -67,7 +67,9 @@ function noteSettings(
 ): void {
   for (const column of columns) {
     const cell = cells[column.index] ?? '';
-    const short = network && !hasAddress(cell) ? abbreviationsIn(cell, column, network) : [];
+    const found = network && !hasAddress(cell) ? abbreviationsIn(cell, column, network) : [];
+    // In a description, a single `.15` may be any number, such as a version.
+    const short = found.filter(({ first, last }) => column.field !== 'description' || first !== last);
     for (const range of short) rows.mentions.push({ line, range, text: `${column.heading} ${cell}` });
 
     const range = parseRange(addressIn(cell) ?? '') ?? short[0];

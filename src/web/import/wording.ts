@@ -37,6 +37,7 @@ export function fieldTitleOf(field: string): string {
 const REMEDIES: readonly (readonly [RegExp, (...found: string[]) => string])[] = [
   [/name the column with --map 'HEADING=ip'.*=cidr'/, () => 'set the column of addresses to "Address", or to "CIDR"'],
   [/add --map 'HEADING=cidr'/, () => 'set its column to "CIDR"'],
+  [/add --map 'HEADING=gateway'/, () => `set that column to "${fieldTitleOf('gateway')}"`],
   [
     /add --map '(.+?)=(\w+)' or --map '.+?=ignore'/g,
     (_, column, field) => `set "${column}" to "${fieldTitleOf(field)}" or "Ignore"`,

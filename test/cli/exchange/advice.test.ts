@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { workbookOf } from '../../importer/formats/workbook.ts';
+import { ippool } from '../in-process.ts';
 import { startSite } from './site.ts';
 
 type Site = Awaited<ReturnType<typeof startSite>>;
@@ -44,12 +45,11 @@ const TITLE = 'Subnet: 10.7.0.0/28\nGateway: 10.7.0.1\n\n';
 describe('the advice for a range with its ends in two cells protects the whole range', () => {
   const files = {
     'a list of networks': `Subnet,Gateway,Pool Start,Pool End\n${NETWORK},10.7.0.4,10.7.0.12`,
-    'headings in another language': `Subnet,Gateway,Début,Bail,Fin\n${NETWORK},10.7.0.4,1h,10.7.0.12`,
     'columns in reverse order': `Subnet,Gateway,Pool End,Pool Start\n${NETWORK},10.7.0.12,10.7.0.4`,
-    'abbreviated ends': `Subnet,Gateway,Low,High\n${NETWORK},.4,.12`,
-    'a workbook with a merged heading': workbookOf({
+    'abbreviated ends': `Subnet,Gateway,From,To\n${NETWORK},.4,.12`,
+    'a workbook': workbookOf({
       Plan: [
-        ['Subnet', 'Gateway', 'DHCP', '', 'Site'],
+        ['Subnet', 'Gateway', 'DHCP Start', 'DHCP End', 'Site'],
         [...NETWORK.split(','), '10.7.0.4', '10.7.0.12', 'lab'],
       ],
     }),
@@ -78,6 +78,20 @@ describe('two addresses in a row', () => {
     assert.deepEqual(reserved, expected);
   });
 
+  it('lists addresses singly unless their headings call them a start and an end', async (t) => {
+    const site = await startSite(t);
+    const output = await site.import('Subnet,Gateway,Switch,Printer\n10.7.0.0/24,10.7.0.1,10.7.0.2,10.7.0.250');
+    const reserved = (await follow(site, output, 'reservation add')).map((command) => command.split(' ')[2]);
+    assert.deepEqual(reserved, ['10.7.0.2', '10.7.0.250']);
+  });
+
+  it('says how to reserve a range whose ends have unknown headings', async (t) => {
+    const site = await startSite(t);
+    const output = await site.import(`Subnet,Gateway,Firewall,Début,Fin\n${NETWORK},10.7.0.2,10.7.0.4,10.7.0.12`);
+    assert.match(output, /"Début".*if two columns are a range's ends, reserve FIRST-LAST/);
+    assert.doesNotMatch(output, /\d-10\.7|=ranges/);
+  });
+
   it('does not advise reserving all that lies between the first and the last usable address', async (t) => {
     const site = await startSite(t);
     const output = await site.import(`Subnet,Gateway,First Usable,Last Usable\n${NETWORK},10.7.0.2,10.7.0.14`);
@@ -95,6 +109,12 @@ describe('an abbreviated range in a row is listed with its command', () => {
   for (const [name, file] of Object.entries(files)) {
     it(`reserves a range ${name}`, async (t) => assertProtected(await startSite(t), file));
   }
+
+  it('does not take a single number in a note for an address', async (t) => {
+    const site = await startSite(t);
+    const output = await site.import('Subnet,Gateway,Notes\n10.7.0.0/24,10.7.0.1,firmware .15 since May');
+    assert.doesNotMatch(output, /10.7.0.15/);
+  });
 
   it("completes each range from its own row's network, and leaves other numbers and free rows alone", async (t) => {
     const site = await startSite(t);
@@ -115,17 +135,16 @@ describe('an abbreviated range in a row is listed with its command', () => {
 describe('a gateway under an unknown heading', () => {
   const files = {
     'a list of machines':
-      'Hostname,IP Address,Netmask,Passerelle,DNS\nswitch,10.7.0.1,/24,10.7.0.2,10.7.0.3\nfir,10.7.0.9,/24,10.7.0.2,10.7.0.3',
+      'Hostname,IP Address,Netmask,Gateway-Adresse,DNS\nswitch,10.7.0.1,/24,10.7.0.2,10.7.0.3\nfir,10.7.0.9,/24,10.7.0.2,10.7.0.3',
     'a list with one machine': markdown('Name|IP|Mask|Gateway-Adresse', 'switch|10.7.0.1|/24|10.7.0.2'),
     'a list of networks': 'VLAN;Subnet;Puerta de enlace\n7;10.7.0.0/24;10.7.0.2',
   };
   for (const [name, file] of Object.entries(files)) {
-    it(`sets the gateway of ${name} with the advised command, and with the advised flag`, async (t) => {
+    it(`sets the gateway of ${name} with the advised flag`, async (t) => {
       const site = await startSite(t);
       const output = await site.import(file);
       assert.doesNotMatch(output, /10.7.0.1 is the router/);
-      assert.equal((await follow(site, output, 'network update')).length, 1, output);
-      assert.deepEqual(await site.added('gateway'), ['10.7.0.0/24 10.7.0.2']);
+      assert.match(output, /--gateway ADDRESS/);
 
       await site.clear();
       await site.import(file, '--map', /--map '([^']+=gateway)'/.exec(output)?.[1] ?? '');
@@ -133,10 +152,27 @@ describe('a gateway under an unknown heading', () => {
     });
   }
 
-  it('suggests the row that has the address of that column as the router', async (t) => {
+  for (const heading of ['Nameserver', 'Backup Target']) {
+    it(`suggests the first address as the router, and not the machine in the column ${heading}`, async (t) => {
+      const site = await startSite(t);
+      const output = await site.import(
+        `Hostname,IP,Mask,${heading}\nedge,10.7.0.1,/24,10.7.0.5\nad,10.7.0.5,/24,10.7.0.5`,
+      );
+      assert.match(output, /If 10.7.0.1 is the router/);
+      assert.doesNotMatch(output, /(?:release|--gateway) 10.7.0.5/);
+    });
+  }
+
+  it('suggests the first address as the router if the column of the gateway has that address', async (t) => {
     const site = await startSite(t);
-    const output = await site.import('Name,IP,Mask,Brama\nswitch,10.7.0.1,/24,10.7.0.2\ncore,10.7.0.2,/24,10.7.0.2');
-    assert.match(output, /If 10.7.0.2 is the router/);
+    const output = await site.import('Name,IP,Mask,Gateway-Adresse\nedge,10.7.0.1,/24,10.7.0.1');
+    assert.match(output, /If 10.7.0.1 is the router/);
+  });
+
+  it('names no column if several could have the gateway', async (t) => {
+    const site = await startSite(t);
+    const output = await site.import('Subnet,Début,Fin\n10.7.0.0/24,10.7.0.100,10.7.0.199');
+    assert.deepEqual(output.match(/\S+=gateway'|--gateway \S+/g), ["'HEADING=gateway'", '--gateway ADDRESS']);
   });
 });
 
@@ -176,8 +212,8 @@ describe('a file without a known heading', () => {
   });
 });
 
-describe('equal notes', () => {
-  it('prints many equal notes once with their number, and keeps them all in JSON', async (t) => {
+describe('similar notes', () => {
+  it('prints many similar notes once on a terminal, and keeps them all in a pipe and in JSON', async (t) => {
     const site = await startSite(t);
     const rows = (first: number, count: number, status: string) =>
       Array.from({ length: count }, (_, at) => `host${first + at},10.6.0.${first + at},port${at},${status}`);
@@ -187,9 +223,14 @@ describe('equal notes', () => {
 
     const { changed, left_out } = JSON.parse((await site.tryImport(file, '--dry-run', '--json')).stdout);
     assert.deepEqual([changed.length, left_out.length], [9, 6]);
+    assert.equal(changed[1].reason, 'without the NIC "port1": the row names no VM');
 
-    assert.deepEqual((await site.import(file)).trim().split('\n'), [
-      'Changed line 2 and 8 more: without its NIC: the row names no VM',
+    const piped = await site.import(file, '--dry-run');
+    assert.equal(piped.match(/^(?:Changed|Left out) line \d+: /gm)?.length, 15);
+
+    const { stdout } = await ippool(['import', site.write(file), '--server', site.url], { columns: 120 });
+    assert.deepEqual(stdout.trim().split('\n'), [
+      'Changed line 2 and 8 more: without the NIC "port0": the row names no VM',
       'Left out line 11 and 3 more: it is free',
       'Left out line 15: it is expired',
       'Left out line 16: it is expired',

@@ -26,6 +26,7 @@ export async function startSite(t: { after: (hook: () => Promise<void>) => unkno
       .filter((text) => text !== '')
       .join(' ');
   return {
+    url: server.url,
     client,
     write,
     run,
