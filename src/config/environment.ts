@@ -14,11 +14,11 @@ function isServiceLink(env: NodeJS.ProcessEnv, name: string): boolean {
 }
 
 /**
- * Removes IPPOOL_NETWORK, because a shell that calls the hook may have a network's name there, which the server refuses. This is for
- * commands that read the server's settings only to find its files or its database.
+ * Removes the two settings whose variables the scripts also read, with values that the server may refuse, such as IPPOOL_NETWORK=default.
+ * This is for commands that read the server's settings only to find its files or its database.
  */
-export function withoutInitialNetwork(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
-  const { IPPOOL_NETWORK: _network, ...others } = env;
+export function withoutScriptVariables(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+  const { IPPOOL_HOST: _host, IPPOOL_NETWORK: _network, ...others } = env;
   return others;
 }
 

@@ -10,7 +10,7 @@ import { ippool } from './in-process.ts';
 describe("commands in a shell with the scripts' older variables", () => {
   const dir = mkdtempSync(join(tmpdir(), 'ippool-variables-'));
   after(() => rmSync(dir, { recursive: true }));
-  const env = { IPPOOL_NETWORK: 'default', IPPOOL_HOST: 'hv1' };
+  const env = { IPPOOL_NETWORK: 'default', IPPOOL_HOST: 'rack1/hv1' };
 
   it('commands that look for a data folder or a database give the same result as without the variables', async () => {
     const missing = join(dir, 'missing');
@@ -29,7 +29,7 @@ describe("commands in a shell with the scripts' older variables", () => {
     writeFileSync(file, 'IPPOOL_HOST=127.0.0.2\n');
     assert.equal(withServiceSettings(file, {}, { IPPOOL_HOST: '127.0.0.3' }).env.IPPOOL_HOST, '127.0.0.3');
 
-    const { code, stderr } = await ippool(['doctor', '--settings', file], { env });
+    const { code, stderr } = await ippool(['doctor', '--settings', file], { env: { IPPOOL_NETWORK: 'default' } });
     assert.equal(code, 2);
     assert.match(stderr, /IPPOOL_NETWORK "default"/);
   });

@@ -54,7 +54,7 @@ describe('ippool status --check', () => {
     const { check } = await start(t);
     const shells = [
       { IPPOOL_NETWORK: 'default' },
-      { IPPOOL_NETWORK: 'v4,v6', IPPOOL_HOST: 'hv1' },
+      { IPPOOL_NETWORK: 'v4,v6', IPPOOL_HOST: 'rack1/hv1' },
       { IPPOOL_VM_NETWORK: 'default', IPPOOL_HYPERVISOR: 'hv1' },
     ];
     for (const env of shells) assert.deepEqual(await check('', env), { code: 0, stdout: '', stderr: '' });

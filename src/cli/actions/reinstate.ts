@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { forgetNodes } from '../../features/hypervisors/agent/nodes.ts';
-import { withoutInitialNetwork } from '../../config/environment.ts';
+import { withoutScriptVariables } from '../../config/environment.ts';
 import { loadConfig } from '../../config/load.ts';
 import { successionFolder } from '../../config/succession.ts';
 import { PoolError } from '../../base/errors.ts';
@@ -16,7 +16,7 @@ import { agentOfLocalService } from '../setup/server/local-agent.ts';
 /** Runs `ippool reinstate`, and returns the exit code. The service notices the change by itself. */
 export async function runReinstate({ input, out, env: ownEnv }: Context): Promise<number> {
   const flags = defined({ data: input.text('data') });
-  const { env, findings } = withServiceSettings(undefined, flags, withoutInitialNetwork(ownEnv));
+  const { env, findings } = withServiceSettings(undefined, flags, withoutScriptVariables(ownEnv));
   const isUnit = findings.length > 0;
   if (isUnit && process.getuid?.() !== 0) throw new PoolError('usage', 'Run ippool reinstate as root');
   const { config: file, ...settings } = serveFlags(flags, env);

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import type { Config } from '../../config/config.ts';
-import { withoutInitialNetwork } from '../../config/environment.ts';
+import { withoutScriptVariables } from '../../config/environment.ts';
 import { settingsNamed } from '../../config/settings.ts';
 import type { Context } from '../command.ts';
 import type { Flag } from '../parse/flag.ts';
@@ -32,7 +32,7 @@ export async function databaseConfigOf({ input, env }: Context, { kind, value }:
   const { loadConfig } = await import('../../config/load.ts');
   const settings = defined(Object.fromEntries(NODE_FLAGS.map(({ name }) => [name, input.text(name)])));
   const setting = kind === 'node' ? { cluster: join(value, 'cluster.json') } : { [kind]: value };
-  return loadConfig({ ...settings, ...setting }, undefined, withoutInitialNetwork(env));
+  return loadConfig({ ...settings, ...setting }, undefined, withoutScriptVariables(env));
 }
 
 /** The name of the flag for each kind of {@link DataLocation}. */

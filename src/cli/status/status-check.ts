@@ -3,7 +3,7 @@ import { type Attention, ATTENTION_SEVERITIES } from '../../client/attention.ts'
 import { remedyText } from '../../base/remedy.ts';
 import { ApiError, type Client, type Host, Unreachable } from '../../client/client.ts';
 import { sleep, within } from '../../base/timing/retry.ts';
-import { withoutInitialNetwork } from '../../config/environment.ts';
+import { withoutScriptVariables } from '../../config/environment.ts';
 import type { Context } from '../command.ts';
 import { localAgent } from '../connect/agent-target.ts';
 import { targetOf } from '../connect/target.ts';
@@ -56,7 +56,7 @@ async function checkOnce(context: Context, ignored: readonly string[]): Promise<
   const { server } = service;
   const refuseSilence = watchForSilence(service);
 
-  const faults = await findFaults(() => checksOf({}, withoutInitialNetwork(context.env), server), ignored);
+  const faults = await findFaults(() => checksOf({}, withoutScriptVariables(context.env), server), ignored);
   const local = faults.map(({ code, level, about, what, remedy }): Alarm => {
     return { kind: code, severity: level === 'problem' ? 'error' : 'warning', problem: `${about}: ${what}`, remedy };
   });

@@ -3,7 +3,7 @@ import { PoolError } from '../../../base/errors.ts';
 import type { Command, Context } from '../../command.ts';
 import type { Flag } from '../../parse/flag.ts';
 import { defined } from '../../parse/input.ts';
-import { withoutInitialNetwork } from '../../../config/environment.ts';
+import { withoutScriptVariables } from '../../../config/environment.ts';
 import { settingsNamed } from '../../../config/settings.ts';
 
 const FLAGS: readonly Flag[] = [
@@ -25,7 +25,7 @@ async function runOn({ input, out, env }: Context, work: Work = () => Promise.re
   ]);
   const names = ['postgres', 'postgres-schema'] as const;
   const flags = defined(Object.fromEntries(names.map((name) => [name, input.text(name)])));
-  const config = loadConfig(flags, undefined, withoutInitialNetwork(env));
+  const config = loadConfig(flags, undefined, withoutScriptVariables(env));
   if (config.postgres === undefined) throw new PoolError('usage', MISSING, { field: '--postgres' });
   const newest = parts.NEWEST_SCHEMA;
   return parts.withSchema(config, async (session, schema, own) => {
