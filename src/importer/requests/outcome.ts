@@ -43,9 +43,9 @@ export function importOutcomeOf(totals: Totals, source: FileRows | undefined): I
   return { lists: linesOf(totals, added, wholeLines, refused), changed, leftOut, allLeftOut, refused };
 }
 
-/** Keeps only the first of many notes that differ at most in their quoted values. `more` counts the others. */
+/** Keeps only the first of many notes that are equal, apart from a NIC's name. `more` counts the others. */
 export function condenseNotes(notes: readonly RowNote[]): (RowNote & { readonly more?: number })[] {
-  const kindOf = ({ reason }: RowNote) => reason.replaceAll(/"[^"]*"/g, '""');
+  const kindOf = ({ reason }: RowNote) => reason.replace(/the NIC "[^"]*"/, 'the NIC');
   const counts = new Map<string, number>();
   for (const kind of notes.map(kindOf)) counts.set(kind, (counts.get(kind) ?? 0) + 1);
 

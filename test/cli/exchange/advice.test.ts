@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { condenseNotes } from '../../../src/importer/requests/outcome.ts';
 import { workbookOf } from '../../importer/formats/workbook.ts';
 import { ippool } from '../in-process.ts';
 import { startSite } from './site.ts';
@@ -237,5 +238,10 @@ describe('similar notes', () => {
       'Imported 0 networks and 9 allocations (6 left out)',
     ]);
     assert.equal((await site.held()).length, 9);
+  });
+
+  it('prints each of many notes that lose different values', () => {
+    const notes = [1, 2, 3, 4].map((line) => ({ list: 'networks', line, reason: `without "range ${line}"` }) as const);
+    assert.deepEqual(condenseNotes(notes), notes);
   });
 });
