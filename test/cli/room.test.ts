@@ -93,7 +93,8 @@ describe('the room in the output of commands', () => {
     };
 
     await must('network update lan --quota 50');
-    assert.equal(await colorAfter('allocate -k 45'), 'green');
+    assert.equal(await colorAfter('allocate -k 5'), 'green');
+    assert.equal(await colorAfter('allocate -k 40'), undefined);
     assert.equal(await colorAfter('allocate -k 4'), 'yellow');
     assert.equal(await colorAfter('allocate'), 'red');
   });

@@ -1,10 +1,16 @@
-import { roundPercent } from '../../api/wording/percent.ts';
+import { NEARLY_FULL, roundPercent } from '../../api/wording/percent.ts';
 import { differentRoomOf, type ReportedRoom, ROOM_LIMITS, type RoomStats } from '../../api/wording/room.ts';
 import type { NetworkStats } from '../../client/client.ts';
 import { readableCount } from '../output/count.ts';
-import type { ListLayout, OutputColumn } from '../output/table.ts';
+import type { Color, ListLayout, OutputColumn } from '../output/table.ts';
 
 const COLORS = { full: 'red', nearly_full: 'yellow' } as const;
+
+/** A high percentage without a shortage has no color: `status` does not warn about it, or the service is too old to tell. */
+function colorOf(shortage: NetworkStats['shortage'], percent: number): Color | undefined {
+  if (shortage) return COLORS[shortage];
+  return percent < NEARLY_FULL ? 'green' : undefined;
+}
 
 /** Returns the columns of the room and its cause. Their cells are empty where the available addresses explain the room. */
 export function roomColumns<T>(statsOf: (row: T) => RoomStats): OutputColumn<T>[] {
@@ -43,7 +49,7 @@ export function showingRoom<T extends ReportedRoom & Pick<NetworkStats, 'utiliza
     right: true,
     cell: (row) => `${roundPercent(percentOf(row))}%`,
     exact: (row) => percentOf(row).toFixed(3),
-    color: ({ shortage }) => (shortage ? COLORS[shortage] : 'green'),
+    color: (row) => colorOf(row.shortage, percentOf(row)),
   };
 
   const isUtilization = ({ name }: OutputColumn<T>) => name === 'utilization_percent';
