@@ -1,7 +1,7 @@
 import type { Static } from 'typebox';
 import * as Type from 'typebox';
 import { ExactCount, ROOM_FIELDS } from '../schema.ts';
-import { FullPercent, Shortage } from './networks.ts';
+import { FullPercent, RoomCause, Shortage } from './networks.ts';
 
 // Background jobs, and the utilization report.
 
@@ -60,7 +60,7 @@ export const UseOfNetwork = Type.Object({
   }),
   ...ROOM_FIELDS,
   full_percent: FullPercent,
-  kept_by: ROOM_FIELDS.limited_by,
+  kept_by: RoomCause,
   shortage: Shortage,
   recent_allocations: Type.Integer({ description: 'allocations in the last 24 hours' }),
   expiring_soon: Type.Integer({ description: 'leases that expire within 7 days' }),

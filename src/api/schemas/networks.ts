@@ -245,6 +245,12 @@ export const FullPercent = Type.Optional(
   Type.Number({ description: 'like `utilization_percent`, but it also counts whatever limits `fits`' }),
 );
 
+export const RoomCause = Type.Optional(
+  Type.Enum(ROOM_FIELDS.limited_by.enum, {
+    description: 'what keeps the most available addresses from new VMs, if anything does',
+  }),
+);
+
 export const Shortage = Type.Optional(
   Type.Enum(['full', 'nearly_full'], { description: 'present while `ippool status` warns about the network' }),
 );
@@ -271,7 +277,7 @@ export const NetworkStats = Type.Object({
   }),
   ...ROOM_FIELDS,
   full_percent: FullPercent,
-  kept_by: ROOM_FIELDS.limited_by,
+  kept_by: RoomCause,
   shortage: Shortage,
   first_available: Type.Union([Type.String(), Type.Null()]),
   last_allocated: Type.Union([Type.String(), Type.Null()]),
@@ -284,7 +290,7 @@ export const NetworkStats = Type.Object({
         available_ips: Count,
         cooling_ips: Count,
         ...ROOM_FIELDS,
-        kept_by: ROOM_FIELDS.limited_by,
+        kept_by: RoomCause,
       }),
       {
         description:
