@@ -1,6 +1,7 @@
 // Sites in which the count of available addresses misleads, each with the number of VMs that really fit.
 import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
+import { stripVTControlCharacters } from 'node:util';
 import { ippool } from '../../../cli/in-process.ts';
 import { macOf, startSite } from '../../../features/hypervisors/hosts/site.ts';
 
@@ -15,8 +16,10 @@ export async function startRoomSite(t: TestContext, cidr = '10.9.0.0/24') {
   const { secret } = await admin.tokens.create({ name: 'user', role: 'admin' });
   const get = (path: string) => fetch(url + path, { headers: { authorization: `Bearer ${secret}` } });
 
-  const run = (line: string, columns?: number) =>
-    ippool(line.split(' '), { env: { IPPOOL_SERVER: url, IPPOOL_TOKEN: secret }, columns });
+  const run = async (line: string, columns?: number) => {
+    const result = await ippool(line.split(' '), { env: { IPPOOL_SERVER: url, IPPOOL_TOKEN: secret }, columns });
+    return { ...result, stdout: stripVTControlCharacters(result.stdout) };
+  };
   const must = async (...lines: string[]) => {
     for (const line of lines) {
       const { code, stderr } = await run(line);
