@@ -174,7 +174,7 @@ describe('a data folder that cannot be trusted', () => {
       assert.equal(code, 78);
       assert.match(stderr, /^[^\n]*\n$/, 'one line');
       assert.ok(stderr.includes(data));
-      assert.match(stderr, /turn --require-existing off for one start/);
+      assert.match(stderr, /start once without the flag \(ippool serve --require-existing\)/);
     }
     assert.ok(!existsSync(missing));
     assert.deepEqual(contentsOf(empty), {});

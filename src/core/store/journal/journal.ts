@@ -111,7 +111,10 @@ export class Journal implements Store {
     this.#deliver = deliver;
 
     if (requireExisting) {
-      await refuseEmpty(dir, 'To begin with an empty pool, turn --require-existing off for one start');
+      await refuseEmpty(
+        dir,
+        'To begin with an empty pool, start once without the flag (ippool serve --require-existing)',
+      );
     }
     await makeFolder(dir);
     const lock = await lockDataFolder(dir, LOCKING, lockWaitMs);
