@@ -64,7 +64,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: ippool
-          image: ippool:0.8.0
+          image: ippool:1.0.0
           imagePullPolicy: IfNotPresent
           args:
             - serve
