@@ -5,7 +5,7 @@ import { AllocationIds } from '../../../../../src/core/pool/allocation/allocatio
 import type { LocatedAllocation } from '../../../../../src/core/pool/allocation/located-allocation.ts';
 import { SCOPE } from '../../../../support/service.ts';
 import { VRFS } from '../steps.ts';
-import { type Holding, meet, type ModelNetwork } from './model.ts';
+import { type Holding, isReservedFor, meet, type ModelNetwork } from './model.ts';
 import { attempt, rehearsed, type Sequence, type Step } from './sequence.ts';
 import { has, numbersIn } from './space.ts';
 
@@ -150,7 +150,7 @@ const float: Step = async (sequence) => {
   const existing = model.holdingOf(network, owner);
   const holder = model.holdings.find((each) => meet(each, place));
   const isReserved = model.reservations.some(
-    (each) => meet(each, place) && each.owner?.startsWith(`${body.vm_id}/`) === false,
+    (each) => meet(each, place) && each.owner !== undefined && !isReservedFor(each, owner),
   );
   const isCooling = model.cooling.some((each) => meet(each, place));
   const isFree = model.available(network, owner).includes(n) || (isCooling ? undefined : false);
@@ -195,7 +195,7 @@ const reserve: Step = async (sequence) => {
   const isInTheWay = (each) =>
     owner === undefined
       ? each.first <= place.first && each.first + each.size >= place.first + place.size
-      : each.owner !== owner;
+      : !isReservedFor({ owner }, each.owner);
   const others = [...model.reservations, ...model.holdings.filter(isInTheWay)];
   const body = { range: model.space.range(place), vm_id, reason: 'test' };
   const done = await attempt(sequence, ['reserve', network.id, body], !others.some((each) => meet(each, place)), () =>

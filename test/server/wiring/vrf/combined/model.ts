@@ -60,6 +60,11 @@ export interface Contents {
 
 export const meet = (a: Place, b: Place) => a.vrf === b.vrf && overlap(a, b);
 
+/** The reservations here name no NIC, so each is for all NICs of its VM. */
+export function isReservedFor(reservation: Pick<ModelReservation, 'owner'>, owner: string | undefined): boolean {
+  return reservation.owner !== undefined && owner?.startsWith(reservation.owner) === true;
+}
+
 /** Two VRFs as lists, which every question searches from the beginning. Everything is at an address, whichever network has it. */
 export class CombinedModel {
   readonly space: Space;
@@ -188,8 +193,14 @@ export class CombinedModel {
   /** The addresses that an owner gets if it names them. @param owner undefined: one for which nothing is reserved or cooling */
   available(network: ModelNetwork, owner?: string): number[] {
     const { holdings, reservations, cooling } = this.contentsOf(network);
-    const ofOthers = [...reservations, ...cooling].filter((each) => owner === undefined || each.owner !== owner);
-    const taken = [...network.excluded, ...holdings, ...ofOthers];
+    const own = reservations.filter((each) => isReservedFor(each, owner));
+    const reservedForOthers = reservations.filter((each) => !own.includes(each));
+    // A reserved address passes between the NICs of its VM without a cool-down.
+    const coolingForOthers = cooling.filter(
+      (each) =>
+        each.owner !== owner && !own.some((reserved) => meet(reserved, each) && isReservedFor(reserved, each.owner)),
+    );
+    const taken = [...network.excluded, ...holdings, ...reservedForOthers, ...coolingForOthers];
     return numbersIn(this.space.hosts(network)).filter(
       (n) => n !== network.gateway && !taken.some((block) => has(block, n)),
     );
