@@ -7,6 +7,7 @@ import type { Allocation } from '../pool/allocation/allocation.ts';
 import { AllocationIds } from '../pool/allocation/derived-id.ts';
 import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
 import { isOnHost } from '../pool/decide/host.ts';
+import { coolingAt } from '../pool/space/network-pools.ts';
 import { factKeyOf, type ListFact, statesAddress } from './facts.ts';
 import type { LocatedEntry, ReceivedList } from './list.ts';
 
@@ -64,11 +65,16 @@ export function otherHostProblem({ scope, source }: ReceivedList, fact: ListFact
 /** Any start can give an offered address back to its guest before the user acts. So the advice then names the allocation, not the address. */
 export function releaseAdvice(core: Core, scope: Scope, located: LocatedAllocation, fact: ListFact): string {
   const { network, allocation } = located;
+  const ip = network.ipAt(allocation.offset);
+  const isOffer = fact.source.kind === 'offer';
   const release =
-    fact.source.kind === 'offer' && core.visibility.visible(scope, allocation)
+    isOffer && core.visibility.visible(scope, allocation)
       ? command('release', new AllocationIds().of(located))
-      : command('release', network.ipAt(allocation.offset), ...vrfFlagOf(network.vrf));
-  return `run ${release}, and ${retryAdvice(fact)}`;
+      : command('release', ip, ...vrfFlagOf(network.vrf));
+
+  // A start during the cool-down would get another address, and replace the saved response.
+  const mustWait = isOffer && ip === fact.ip && coolingAt(network, allocation.offset).cooldown_seconds > 0;
+  return `run ${release}, ${mustWait ? 'wait until the cool-down has ended, ' : ''}and ${retryAdvice(fact)}`;
 }
 
 /** Says how to try a repair again. A hook sends its offer with each start. */

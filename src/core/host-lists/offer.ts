@@ -3,7 +3,8 @@ import { shellWord } from '../../base/shell-quote.ts';
 import { TimeSlicer } from '../../base/timing/time-slicer.ts';
 import { foldVm } from '../../base/uuid.ts';
 import { isLimited } from '../engine/scope/scope.ts';
-import { skipAhead } from '../pool/space/network-pools.ts';
+import { cursorAt, skipAhead } from '../pool/space/network-pools.ts';
+import type { SearchCursor } from '../pool/space/search-cursor.ts';
 import { type ListFindings, reportFindings } from './findings.ts';
 import type { ReceivedList } from './list.ts';
 import { isFormerAddress } from './repair.ts';
@@ -23,11 +24,14 @@ interface OfferMessage {
 
 /** The addresses that other hosts have yet to offer lie next to those that have come back, so new VMs get theirs from further on. */
 export async function skipLostAddresses({ core, restored }: ReceivedList): Promise<void> {
-  // The newest address was restored first, and must have the last word.
-  await new TimeSlicer().each(restored.toReversed(), ({ networkId = '', ip }) => {
+  // Only the newest address of each region counts. It was restored first.
+  const moved = new Set<SearchCursor>();
+  await new TimeSlicer().each(restored, ({ networkId = '', ip }) => {
     const network = core.pool.find(networkId);
     const offset = network?.offsetOf(ip);
-    if (network && offset !== undefined) skipAhead(network, offset);
+    if (!network || offset === undefined || moved.has(cursorAt(network, offset))) return;
+    moved.add(cursorAt(network, offset));
+    skipAhead(network, offset);
   });
 }
 
@@ -64,9 +68,9 @@ function messagesOf({ scope }: ReceivedList, { conflicts, not_restored }: ListFi
     // A host may use a different token for each network, and then offers responses that this token cannot see.
     if (code === 'network_not_found' && isLimited(scope)) continue;
     const problem = `Cannot bring back ${ip} for ${vm_id}: ${reason}`;
-    // A start in another network leaves the file of the former one.
-    const restart =
-      code === 'network_not_found' ? '' : `. A restart of ${vm_id} also ends this warning, but changes its address`;
+    // Any other cause, such as a quota or a missing network, would refuse the start too.
+    const isAboutAddress = code.startsWith('address_');
+    const restart = isAboutAddress ? `. A restart of ${vm_id} also ends this warning, but changes its address` : '';
     messages.push(messageOf(vm_id, ip, problem + restart));
   }
   return messages;

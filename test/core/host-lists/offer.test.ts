@@ -10,11 +10,14 @@ const savedAt = (...addresses: string[]) =>
 
 describe('the search after an offer', () => {
   const pools = [{ name: 'vms', range: '10.1.0.100-10.1.0.139' }];
+  const ranges = ['10.1.0.10-10.1.0.49', '10.1.200.10-10.1.200.49'];
   for (const [title, network, lost, next, pool] of [
-    ['skips a quarter of the network after the newest lost address', {}, ['10.1.0.90', '10.1.0.10'], '10.1.0.75'],
-    ['wraps around', {}, ['10.1.0.250'], '10.1.0.59'],
+    ['skips a quarter of the network after the newest lost address', {}, ['10.1.0.90', '10.1.0.10'], '10.1.0.74'],
+    ['wraps around', {}, ['10.1.0.250'], '10.1.0.60'],
     ['skips at most 1,024 addresses', { cidr: '10.1.0.0/16' }, ['10.1.0.10'], '10.1.4.11'],
     ['skips as many in IPv6', { cidr: 'fd00::/64' }, ['fd00::10'], 'fd00::411'],
+    ['skips a quarter of a range', { cidr: '10.1.0.0/16', ranges: [ranges[0]] }, ['10.1.0.10'], '10.1.0.21'],
+    ['counts no address between two ranges', { cidr: '10.1.0.0/16', ranges }, ['10.1.0.40'], '10.1.200.21'],
     ['skips a quarter of a pool', { pools }, ['10.1.0.135', '10.1.0.10'], '10.1.0.106', 'vms'],
     ['stays where it is in another pool', { pools }, ['10.1.0.10'], '10.1.0.100', 'vms'],
     ['stays at the lowest address with that strategy', { strategy: 'lowest' }, ['10.1.0.10'], '10.1.0.1'],
@@ -86,6 +89,41 @@ describe('the answer to an offer', () => {
       ],
     );
     for (const { text } of messages) assert.match(text, /, and repeat the start of /);
+  });
+
+  it('the remedy says to wait if the advised release starts a cool-down', async (t) => {
+    const { admin, allocate } = await start(t);
+    await admin.networks.add({ name: 'web', cidr: '10.1.0.0/24', cooldown_seconds: 300 });
+    await allocate('a', { network: 'web' });
+    const allocations = [
+      { vm_id: 'b', ip: '10.1.0.1' },
+      { vm_id: 'a', ip: '10.1.0.2' },
+    ];
+
+    const { messages } = await admin.offer({ host: 'hv1', allocations });
+    assert.deepEqual(
+      messages.map(({ text }) => /run ippool release \S+ (.*? start of \w)/.exec(text)[1]),
+      ['wait until the cool-down has ended, and repeat the start of b', 'and repeat the start of a'],
+    );
+  });
+
+  it('a warning advises no restart that the network would refuse', async (t) => {
+    const { admin, allocate } = await start(t);
+    await admin.networks.add({ name: 'full', cidr: '10.1.0.0/24', max_addresses: 1 });
+    await admin.networks.add({ name: 'old', cidr: '10.2.0.0/24', status: 'deprecated' });
+    await allocate('a', { network: 'full' });
+    await allocate('d');
+    const allocations = [
+      { vm_id: 'b', ip: '10.1.0.9' },
+      { vm_id: 'c', ip: '10.2.0.9' },
+      { vm_id: 'd', ip: '10.9.0.5' },
+    ];
+
+    const { messages } = await admin.offer({ host: 'hv1', allocations });
+    assert.deepEqual(
+      messages.map(({ vm_id, text }) => `${vm_id} ${text.includes('A restart')}`),
+      ['b false', 'c false', 'd true'],
+    );
   });
 
   it('a token that is limited to one network gets no warning about the responses from another', async (t) => {

@@ -1,4 +1,4 @@
-import { joinSpans, type Span, spanAt, subtractSpans } from '../../../base/collections/span.ts';
+import { clipSpans, joinSpans, type Span, spanAt, subtractSpans } from '../../../base/collections/span.ts';
 import { parseRange } from '../../../base/net/range.ts';
 import type { Allocation } from '../allocation/allocation.ts';
 import type { Amount, SpanContents } from '../table/amount.ts';
@@ -162,13 +162,25 @@ export function cursorAt({ pools, cursor }: Pick<Network, 'pools' | 'cursor'>, o
   return pools ? pools.regionAt(offset).cursor : cursor;
 }
 
-/** Makes the next round-robin search in an offset's region begin a quarter of that region after the offset, or {@link MAX_SKIP} after it. */
+/** Makes the next round-robin search in an offset's region skip a quarter of its assignable addresses, at most {@link MAX_SKIP}. */
 export function skipAhead(network: Network, offset: bigint): void {
-  const { spans } = network.pools?.regionAt(offset) ?? { spans: [network.assignable.space] };
-  const first = spans[0]?.first ?? offset;
-  const size = (spans.at(-1)?.last ?? offset) - first + 1n;
-  const skip = size / 4n < MAX_SKIP ? size / 4n : MAX_SKIP;
-  cursorAt(network, offset).startAt(first + ((offset - first + skip) % size));
+  const { pools, assignable } = network;
+  const region = pools?.regionAt(offset).spans ?? [assignable.space];
+  const between = (from: bigint, to: bigint) =>
+    [...clipSpans(region, from, to)].flatMap(({ first, last }) => [...clipSpans(assignable.spans, first, last)]);
+
+  // The search wraps around at the end.
+  const ahead = [...between(offset + 1n, assignable.space.last), ...between(assignable.space.first, offset)];
+  const quarter = ahead.reduce((sum, { first, last }) => sum + last - first + 1n, 0n) / 4n;
+
+  let position = offset;
+  let left = quarter < MAX_SKIP ? quarter : MAX_SKIP;
+  for (const { first, last } of ahead) {
+    if (left === 0n) break;
+    position = first + left <= last ? first + left - 1n : last;
+    left -= position - first + 1n;
+  }
+  cursorAt(network, offset).startAt(position);
 }
 
 /** Returns the `pool` field for an event at this offset, or undefined if the offset is in no pool. */
