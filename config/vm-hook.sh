@@ -288,7 +288,7 @@ check_own_address() {
     problem=$(after problem "${answer#*"\"owner\":\"$key\""}")
     warn "$problem. If both VMs run, stop $key, release that address, and start $key again."
   elif [ "$release_on" = stop ] && [ -z "$migrating" ] && ! grep -qsF '"migrating_to":"' "$service_folder/$key",*.json; then
-    print_warnings
+    items messages | grep -F "\"owner\":\"$key\"" | while read -r item; do warn "$(after text "$item")"; done
     fail "$key must not start, because its address is saved for a VM that runs or has crashed: follow the warning above, and try again"
   fi
 }

@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { HISTORY_MS, Service } from '../faults/hook/service.ts';
 import { runCli } from '../support/cli.ts';
-import { missingTools } from '../support/programs/tools.ts';
+import { missingTools, pathOf } from '../support/programs/tools.ts';
 import { type Env, ipIn, runHook } from './hook-run.ts';
 
 const UUID = '0B2F4A0E-1C5D-4E7A-9F3B-6D8C2E1A7B90';
@@ -96,6 +96,21 @@ describe('config/vm-hook.sh and the answer to its offer', { skip: missingTools({
     assert.deepEqual([site.service.events, site.files()], [before, ['b']]);
 
     assert.equal(await site.hook('hv1 destroy b 10.0.1.2', `hv1 start ${UUID}`), '10.0.1.2');
+  });
+
+  it('a refused start prints only the warning about its own address', async (t) => {
+    const site = await makeSite(t, { env: ON_STOP });
+    await site.hook('hv1 start a');
+    const backup = [...site.service.events];
+    await site.hook('hv1 stop a');
+    site.service.pass(60_000);
+    await site.hook('hv1 start b');
+    await site.service.client.networks.add({ name: 'lost', cidr: '10.0.2.0/24' });
+    await site.attempt('hv1 start c', { IPPOOL_VM_NETWORK: 'lost' });
+    await site.service.restartWith(backup);
+
+    const { stderr } = await site.attempt('hv1 start a');
+    assert.match(stderr, /^ippool: warning: hv1 lists VM b with 10\.0\.1\.2.*\n.* must not start.*\n$/);
   });
 
   it('after the advised release, the refused VM gets another address, even while the released one cools down', async (t) => {
@@ -272,9 +287,6 @@ describe(
   'config/vm-hook.sh in other shells',
   { skip: missingTools({ curl: 'curl', busybox: 'busybox-static' }) },
   () => {
-    const pathOf = (program: string) =>
-      execFileSync('sh', ['-c', `command -v ${program}`], { encoding: 'utf8' }).trim();
-
     /** Returns a folder with curl and BusyBox's programs, but without cksum, which Debian leaves out. */
     function installBusyBox(t: TestContext): string {
       const folder = fs.mkdtempSync(join(tmpdir(), 'ippool-busybox-'));
