@@ -85,7 +85,7 @@ request() {
   [ -z "${IPPOOL_CACERT:-}" ] || set -- --cacert "$IPPOOL_CACERT" "$@"
   response=$(mktemp)
   headers=$(printf %s "${IPPOOL_TOKEN:+Authorization: Bearer $IPPOOL_TOKEN}" | curl --disable --silent --show-error --noproxy '*' --globoff \
-    --max-time 5 --retry 10 --retry-connrefused --retry-all-errors --retry-max-time "$seconds" \
+    --max-time 5 --retry "$seconds" --retry-connrefused --retry-all-errors --retry-max-time "$seconds" \
     --header @- --output "$response" --dump-header - --write-out '%{http_code}' "$@" "${url%/}/api/v1/$path") || headers=''
   status=${headers##*[!0-9]} body=$(cat "$response")
   rm -f "$response"

@@ -568,6 +568,20 @@ describe('config/vm-run.sh', { skip }, () => {
     await assertNothingLeft();
   });
 
+  it('vm-run.sh retries until IPPOOL_SECONDS have passed, however many attempts that takes', async () => {
+    write(
+      'loading.cjs',
+      `let attempts = 0;
+      require('node:http').createServer((request, response) => {
+        if (request.url !== '/readyz' && ++attempts <= 11) response.writeHead(503, { 'Retry-After': '1' });
+        response.end('[]');
+      }).listen(8082);`,
+    );
+    await host.machine.start('node loading.cjs', 'loading.log');
+    await until('curl -sf http://127.0.0.1:8082/readyz');
+    await run('IPPOOL_URL=http://127.0.0.1:8082 IPPOOL_SECONDS=600 vm-run.sh reap');
+  });
+
   it("vm-run.sh refuses to work with a service older than 0.4.0, which would let it take another host's VM", async () => {
     const url = 'http://127.0.0.1:8081';
     await host.machine.start(`node ${quoted(cached('release-82748a21'))}/dist/main.js --memory --port 8081`, 'old.log');
