@@ -79,7 +79,7 @@ describe('the room in the output of commands', () => {
   it('list --free does not deny that addresses are free at a reached quota, but a pipe keeps its line', async (t) => {
     const { must, run } = await startRoomSite(t, CIDR);
     await must('network update lan --quota 1', 'allocate');
-    assert.equal((await run('list --free', 80)).stdout, 'No new VM can get an address.\n');
+    assert.equal((await run('list --free', 80)).stdout, 'No free address is left for new VMs.\n');
     assert.equal((await run('list --free')).stdout, 'No address is free.\n');
   });
 

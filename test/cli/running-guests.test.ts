@@ -94,7 +94,7 @@ describe('releasing the addresses of a running guest', () => {
       const { stderr } = await run(`release --vm ${UUID} --nic extra`);
       await undo(stderr);
       assert.deepEqual(await spans(), before);
-      assert.match(stderr, /without the description, tags, labels/);
+      assert.match(stderr, /without the expiry, description, tags, labels/);
     });
   }
 

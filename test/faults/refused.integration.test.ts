@@ -174,7 +174,7 @@ describe('a data folder that cannot be trusted', () => {
       assert.equal(code, 78);
       assert.match(stderr, /^[^\n]*\n$/, 'one line');
       assert.ok(stderr.includes(data));
-      assert.match(stderr, /start once without the flag \(ippool serve --require-existing\)/);
+      assert.match(stderr, /start the server once with its setting require-existing off/);
     }
     assert.ok(!existsSync(missing));
     assert.deepEqual(contentsOf(empty), {});

@@ -35,7 +35,7 @@ export const Tenure = Type.Object({
   nic: Type.String(),
   hostname: Type.String(),
   mac: Type.Union([Type.String(), Type.Null()]),
-  host: Type.Optional(Type.String({ description: 'the last hypervisor' })),
+  host: Type.Optional(Type.String({ description: 'the last hypervisor, or the first if another owner took over' })),
   from: Time,
   until: Type.Union([Time, Type.Null()], { description: 'null if still allocated' }),
   reason: Type.Union([Type.String(), Type.Null()], {

@@ -183,7 +183,12 @@ export type ReconcileResponse = Static<typeof ReconcileResponse>;
 
 export const OfferRequest = Type.Object(
   {
-    host: Type.Optional(Type.String({ pattern: HOST_PATTERN, description: `the host of the VMs: ${HOST_RULE}` })),
+    host: Type.Optional(
+      Type.String({
+        pattern: HOST_PATTERN,
+        description: `the host of the VMs, required unless the token is a host's: ${HOST_RULE}`,
+      }),
+    ),
     allocations: Type.Array(Type.Union([LiveVm, Type.Unknown()]), {
       maxItems: 200_000,
       description:

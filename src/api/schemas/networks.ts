@@ -247,7 +247,7 @@ export const FullPercent = Type.Optional(
 
 export const RoomCause = Type.Optional(
   Type.Enum(ROOM_FIELDS.limited_by.enum, {
-    description: 'what keeps the most available addresses from new VMs, if anything does',
+    description: 'the main reason why new VMs cannot get some available addresses, if any',
   }),
 );
 

@@ -75,7 +75,7 @@ export class GuestReleases {
     // The address of a linked VM is held under the guest's UUID, so `allocate` would be refused.
     if (released.some(({ linked_uuid }) => linked_uuid)) return 'declare the VM again with all its addresses';
     const lines = released.map((each) => lineOf('allocate', [], flagsFor(each)));
-    return `but without the description, tags, labels, and other details, run: ${lines.join(' && ')}`;
+    return `but without the expiry, description, tags, labels, and other details, run: ${lines.join(' && ')}`;
   }
 }
 

@@ -104,7 +104,7 @@ async function listFree(context: Context): Promise<number> {
   const networks =
     name === undefined ? await service.networks.list({ vrf: input.text('vrf') }) : [await networkNamed(context, name)];
   const found: FreeFindings = { ranges: 0, withheld: new Set() };
-  const none = out.isForPeople ? 'No new VM can get an address.' : FREE_RANGES.none;
+  const none = out.isForPeople ? 'No free address is left for new VMs.' : FREE_RANGES.none;
   await out.list(freeRangesIn(service, networks, found), { ...FREE_RANGES, none });
   const causes = Array.from(found.withheld, (cause) => WITHHELD_TITLES[cause]).join('; ');
   if (causes !== '' && (found.ranges === 0 || out.isForPeople)) {

@@ -113,7 +113,7 @@ export class Journal implements Store {
     if (requireExisting) {
       await refuseEmpty(
         dir,
-        'To begin with an empty pool, start once without the flag (ippool serve --require-existing)',
+        'To begin with an empty pool, start the server once with its setting require-existing off',
       );
     }
     await makeFolder(dir);
