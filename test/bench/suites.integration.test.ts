@@ -388,7 +388,7 @@ describe('bench', { concurrency: 2 }, () => {
       const rows = rowsOf(stdout, 'One process for each call');
       assert.deepEqual(
         rows.map(([name = '', , synced]) => `${name.split(' ').at(-1)} ${synced}`),
-        ['curl yes', 'psql yes', 'psql yes', 'etcdctl yes', 'host-local no', 'virsh yes'],
+        ['curl yes', 'vm-hook.sh yes', 'psql yes', 'psql yes', 'etcdctl yes', 'host-local no', 'virsh yes'],
       );
       for (const row of rows) for (const cell of row.slice(3)) assert.match(cell, /^\d/, row.join(' | '));
     },

@@ -13,10 +13,12 @@ import { type CallSample, Meter } from './meter.ts';
 import type { StartProduct } from './product.ts';
 import { startPsql } from './psql.ts';
 import { startVirsh } from './virsh.ts';
+import { startVmHook } from './vm-hook.ts';
 
 // Compares the products as a hook uses them: it starts one process for each call.
 
 const PEERS: Readonly<Record<string, StartProduct>> = {
+  'vm-hook.sh': startVmHook,
   'psql with ORDER BY': (_, held) => startPsql('with ORDER BY', held),
   'psql without ORDER BY': (_, held) => startPsql('without ORDER BY', held),
   etcdctl: startEtcdctl,
