@@ -99,6 +99,21 @@ jobs:
       - *pack
       - *upload
 
+  # The newest version that docs/concepts/guarantees.md names.
+  newest-node:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-24.04
+    container:
+      image: node:26-bookworm
+      options: --init
+    timeout-minutes: 30
+    steps:
+      - *checkout
+      - *trust
+      - run: npm test
+      - *pack
+      - *upload
+
   # Fails if the tests that need only Node cover fewer lines than package.json demands.
   coverage:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'

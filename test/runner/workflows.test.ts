@@ -38,6 +38,13 @@ describe('the workflows', () => {
     assert.match(job?.if ?? '', /== 'schedule'/);
   });
 
+  it('the CI workflows run npm test once a week on the newest Node.js that the guarantees name', () => {
+    const newest = /tested on [^.]*\b(\d+)\./.exec(read('docs/concepts/guarantees.md'))?.[1];
+    const job = Object.values(test).find(({ steps }) => steps?.some(({ run }) => run === 'npm test'));
+    assert.equal(imageOf(job), `node:${newest}-bookworm`);
+    assert.match(job?.if ?? '', /== 'schedule'/);
+  });
+
   it('every CI test job uploads its artifacts even if the job has failed', () => {
     for (const [name, { steps = [] }] of Object.entries(test)) {
       const upload = steps.find(({ uses }) => uses?.startsWith('actions/upload-artifact@'));
