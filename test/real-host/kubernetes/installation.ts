@@ -6,6 +6,7 @@ export const PAGE = 'docs/operate/kubernetes.md';
 export type Form = 'single' | 'cluster' | 'sidecar';
 
 const [[, CREATE_SECRET]] = shellBlocks(PAGE, '## Start');
+const [, READ_TOKEN] = /`(kubectl get secret .*?)`/.exec(pageText(PAGE))!;
 const [, EXEC] = /`(kubectl exec .*) list`/.exec(pageText(PAGE))!;
 
 /** ippool in a namespace of its own, and the addresses that it has given to the test's VMs. */
@@ -30,9 +31,7 @@ export class Installation {
     await cluster.enter(namespace);
     if (form !== 'sidecar') {
       await cluster.run(CREATE_SECRET);
-      installation.#token = await cluster.run(
-        `kubectl get secret ippool-admin -o 'jsonpath={.data.token}' | base64 -d`,
-      );
+      installation.#token = await cluster.run(READ_TOKEN);
     }
     await cluster.run(install);
     await installation.untilRolledOut();
