@@ -1,12 +1,15 @@
-// Mixes of this release and the last one, with real libvirt. The full size adds 0.4.0 to 0.7.0, and 0.1.0, the first release with agents.
-// The domains run no system.
+// Mixes of this release and the last one, with real libvirt. The full size adds the others since 0.4.0, and 0.1.0, the first release with
+// agents. The domains run no system.
 import { after, before, describe, it } from 'node:test';
+import { versionsSince } from '../support/programs/releases.ts';
 import { sized } from '../support/size.ts';
 import { describeMixes, RANGE } from './mixes.ts';
 import { Site } from './site.ts';
 import { assertLifeCycle, type Earlier, folderOf, missingUpgrade, switchTo } from './upgrade.ts';
 
-for (const release of sized<Earlier[]>(['0.8.0'], ['0.8.0', '0.7.0', '0.6.0', '0.5.0', '0.4.0', '0.1.0'])) {
+const RECENT = versionsSince('0.4.0').toReversed();
+
+for (const release of sized<Earlier[]>(RECENT.slice(0, 1), [...RECENT, '0.1.0'])) {
   describeMixes(release);
 
   // With 0.1.0, the log keeps the old format, so the current node works without epochs, unlike a single service of either release.

@@ -7,14 +7,15 @@ import { sharedPackage } from '../package/shared.ts';
 import { LIMIT_MS } from '../support/limit.ts';
 import { unwrappedText } from '../support/page.ts';
 import { cached } from '../support/programs/cache.ts';
-import { sized } from '../support/size.ts';
+import { missingProgram } from '../support/programs/tools.ts';
+import { IS_FULL_SIZE, sized } from '../support/size.ts';
 import { makeNetworkdDisk } from './guest-disk.ts';
 import { missingRealHost, RealHost } from './host.ts';
 import { lanFiles, startGuest } from './lan.ts';
 import { commandsIn, complaints, define, failure, lease, unitsInUse } from './libvirt.ts';
 import { installResolved, nameFindings, resolves } from './resolvers.ts';
 
-const skip = missingRealHost();
+const skip = missingRealHost() || (IS_FULL_SIZE && missingProgram(() => cached('real-guest')));
 const deb = skip === false ? await sharedPackage() : '';
 
 /** br0 gets its address by DHCP from a router in a namespace, whose link comes up five seconds after the agent. */

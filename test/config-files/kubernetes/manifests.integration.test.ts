@@ -6,6 +6,7 @@ import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { cached } from '../../support/programs/cache.ts';
 import { helm, missingHelm } from '../../support/programs/helm.ts';
+import { missingProgram } from '../../support/programs/tools.ts';
 import { faultsOfFields } from './fields.ts';
 import {
   CHART,
@@ -174,19 +175,23 @@ describe('config/kubernetes', { skip: missingHelm() }, () => {
     assert.deepEqual(await scrapeWith(`tls.secret=tls,${ownCa}`), ['https', { configMap: { name: 'ca' } }]);
   });
 
-  it('the Helm chart renders the same with the values.yaml of release 0.8.0, which --reuse-values puts in place of its own', async (t) => {
-    const chart = mkdtempSync(join(tmpdir(), 'ippool-chart-'));
-    t.after(() => rmSync(chart, { recursive: true }));
-    cpSync(CHART, chart, { recursive: true });
-    cpSync(join(cached('release-c472916e'), 'config/kubernetes/ippool/values.yaml'), join(chart, 'values.yaml'));
+  it(
+    'the Helm chart renders the same with the values.yaml of release 0.8.0, which --reuse-values puts in place of its own',
+    { skip: missingProgram(() => cached('release-c472916e')) },
+    async (t) => {
+      const chart = mkdtempSync(join(tmpdir(), 'ippool-chart-'));
+      t.after(() => rmSync(chart, { recursive: true }));
+      cpSync(CHART, chart, { recursive: true });
+      cpSync(join(cached('release-c472916e'), 'config/kubernetes/ippool/values.yaml'), join(chart, 'values.yaml'));
 
-    // A release may update etcd.
-    const sameEtcd = ['--set', 'etcd.image=etcd'];
-    for (const file of [FULL, ...MANIFESTS.map((name) => `${FOLDER}values/${name}.yaml`)]) {
-      const values = ['--values', file, ...sameEtcd];
-      assert.equal(await helm(['template', 'ippool', chart, ...values]), await render(values));
-    }
-  });
+      // A release may update etcd.
+      const sameEtcd = ['--set', 'etcd.image=etcd'];
+      for (const file of [FULL, ...MANIFESTS.map((name) => `${FOLDER}values/${name}.yaml`)]) {
+        const values = ['--values', file, ...sameEtcd];
+        assert.equal(await helm(['template', 'ippool', chart, ...values]), await render(values));
+      }
+    },
+  );
 
   it('the Helm chart has the same version as ippool', () => {
     const { version } = JSON.parse(readFileSync(new URL('../../../package.json', import.meta.url), 'utf8')) as {
