@@ -228,7 +228,10 @@ describe('config/vm-hook.sh and the answer to its offer', { skip: missingTools({
     await service.restartWith([]);
 
     const { stderr } = await attempt('hv1 start b');
-    assert.ok(stderr.endsWith(`destroy a ${former}. If a runs here, then repeat its start\n`), stderr);
+    assert.ok(
+      stderr.endsWith(`destroy a ${former}. After that command, repeat the start of a if it runs here\n`),
+      stderr,
+    );
     await attempt(`hv1 destroy a ${former}`);
     await hook('hv1 start a');
 

@@ -1,9 +1,9 @@
 // What follows the repairs of an offer: the search skips ahead, and the hook learns what to delete and what to tell its user.
 import { shellWord } from '../../base/shell-quote.ts';
-import { TimeSlicer } from '../../base/timing/time-slicer.ts';
+import { GLANCE, TimeSlicer } from '../../base/timing/time-slicer.ts';
 import { foldVm } from '../../base/uuid.ts';
 import { isLimited } from '../engine/scope/scope.ts';
-import { cursorAt, skipAhead } from '../pool/space/network-pools.ts';
+import { cursorAt, MAX_SKIP, skipAhead } from '../pool/space/network-pools.ts';
 import type { SearchCursor } from '../pool/space/search-cursor.ts';
 import { type ListFindings, reportFindings } from './findings.ts';
 import type { ReceivedList } from './list.ts';
@@ -24,15 +24,19 @@ interface OfferMessage {
 
 /** The addresses that other hosts have yet to offer lie next to those that have come back, so new VMs get theirs from further on. */
 export async function skipLostAddresses({ core, restored }: ReceivedList): Promise<void> {
-  // Only the newest address of each region counts. It was restored first.
+  const slicer = new TimeSlicer();
   const moved = new Set<SearchCursor>();
-  await new TimeSlicer().each(restored, ({ networkId = '', ip }) => {
+  for (const { networkId = '', ip } of restored) {
+    if (slicer.isDue(GLANCE)) await slicer.pause();
     const network = core.pool.find(networkId);
     const offset = network?.offsetOf(ip);
-    if (!network || offset === undefined || moved.has(cursorAt(network, offset))) return;
+    // Only the newest address of each region counts. It was restored first.
+    if (!network || offset === undefined || moved.has(cursorAt(network, offset))) continue;
+
     moved.add(cursorAt(network, offset));
     skipAhead(network, offset);
-  });
+    if (slicer.isDue(4 * MAX_SKIP)) await slicer.pause();
+  }
 }
 
 export async function answerOffer(list: ReceivedList): Promise<OfferAnswer> {
@@ -68,10 +72,9 @@ function messagesOf({ scope }: ReceivedList, { conflicts, not_restored }: ListFi
     // A host may use a different token for each network, and then offers responses that this token cannot see.
     if (code === 'network_not_found' && isLimited(scope)) continue;
     const problem = `Cannot bring back ${ip} for ${vm_id}: ${reason}`;
-    // Any other cause, such as a quota or a missing network, would refuse the start too.
-    const isAboutAddress = code.startsWith('address_');
-    const restart = isAboutAddress ? `. A restart of ${vm_id} also ends this warning, but changes its address` : '';
-    messages.push(messageOf(vm_id, ip, problem + restart));
+    // A start in another network leaves the file of the former one.
+    const start = `. Until that is resolved, a start of ${vm_id} fails, or changes its address and ends this warning`;
+    messages.push(messageOf(vm_id, ip, code === 'network_not_found' ? problem : problem + start));
   }
   return messages;
 }
@@ -81,6 +84,6 @@ function messageOf(vmId: string, ip: string, text: string): OfferMessage {
   const destroy = `vm-hook.sh destroy ${shellWord(vmId)} ${ip}`;
   const ifStale = `If ${vmId} no longer has ${ip} on this host, take the hook's user and variables, and run ${destroy}`;
   // That also removes the files of the VM's other networks, which a start saves again.
-  const ifRunning = `If ${vmId} runs here, then repeat its start`;
+  const ifRunning = `After that command, repeat the start of ${vmId} if it runs here`;
   return { vm_id: foldVm(vmId), ip, text: `${text}. ${ifStale}. ${ifRunning}` };
 }

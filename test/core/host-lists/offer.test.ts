@@ -16,9 +16,9 @@ describe('the search after an offer', () => {
     ['wraps around', {}, ['10.1.0.250'], '10.1.0.60'],
     ['skips at most 1,024 addresses', { cidr: '10.1.0.0/16' }, ['10.1.0.10'], '10.1.4.11'],
     ['skips as many in IPv6', { cidr: 'fd00::/64' }, ['fd00::10'], 'fd00::411'],
-    ['skips a quarter of a range', { cidr: '10.1.0.0/16', ranges: [ranges[0]] }, ['10.1.0.10'], '10.1.0.21'],
-    ['counts no address between two ranges', { cidr: '10.1.0.0/16', ranges }, ['10.1.0.40'], '10.1.200.21'],
-    ['skips a quarter of a pool', { pools }, ['10.1.0.135', '10.1.0.10'], '10.1.0.106', 'vms'],
+    ['skips a quarter of a range', { cidr: '10.1.0.0/16', ranges: [ranges[0]] }, ['10.1.0.10'], '10.1.0.20'],
+    ['counts no address between two ranges', { cidr: '10.1.0.0/16', ranges }, ['10.1.0.40'], '10.1.200.20'],
+    ['skips a quarter of a pool', { pools }, ['10.1.0.135', '10.1.0.10'], '10.1.0.105', 'vms'],
     ['stays where it is in another pool', { pools }, ['10.1.0.10'], '10.1.0.100', 'vms'],
     ['stays at the lowest address with that strategy', { strategy: 'lowest' }, ['10.1.0.10'], '10.1.0.1'],
   ]) {
@@ -29,6 +29,14 @@ describe('the search after an offer', () => {
       assert.equal((await allocate('new', { network: 'web', pool })).ip, next);
     });
   }
+
+  it('the search skips a quarter of the free addresses of a nearly full network', async (t) => {
+    const { admin, allocate } = await start(t);
+    await admin.networks.add({ name: 'web', cidr: '10.1.0.0/24' });
+    await admin.allocations.create({ network: 'web', vm_id: 'wide', count: 213 });
+    await admin.offer({ host: 'hv1', allocations: savedAt('10.1.0.214') });
+    assert.equal((await allocate('new', { network: 'web' })).ip, '10.1.0.225');
+  });
 
   it('neither a list nor an offer that brings nothing back moves the search', async (t) => {
     const { admin, allocate, send } = await start(t);
@@ -81,7 +89,7 @@ describe('the answer to an offer', () => {
 
     const { messages } = await admin.offer({ host: 'hv1', allocations });
     assert.deepEqual(
-      messages.map(({ vm_id, owner, text }) => [vm_id, owner, /run vm-hook\.sh (.*)\. If/.exec(text)[1]]),
+      messages.map(({ vm_id, owner, text }) => [vm_id, owner, /run vm-hook\.sh (.*)\. After/.exec(text)[1]]),
       [
         [UUID.toLowerCase(), 'a{1}', `destroy ${UUID} 10.9.0.2`],
         ['a{1}', undefined, "destroy 'a{1}' 10.9.0.3"],
@@ -107,23 +115,20 @@ describe('the answer to an offer', () => {
     );
   });
 
-  it('a warning advises no restart that the network would refuse', async (t) => {
+  it('a warning says what a start does before the address is back', async (t) => {
     const { admin, allocate } = await start(t);
-    await admin.networks.add({ name: 'full', cidr: '10.1.0.0/24', max_addresses: 1 });
+    await admin.networks.add({ name: 'web', cidr: '10.1.0.0/24', cooldown_seconds: 300 });
     await admin.networks.add({ name: 'old', cidr: '10.2.0.0/24', status: 'deprecated' });
-    await allocate('a', { network: 'full' });
-    await allocate('d');
+    await admin.ip.releaseByIp((await allocate('a', { network: 'web' })).ip, { network: 'web' });
     const allocations = [
-      { vm_id: 'b', ip: '10.1.0.9' },
-      { vm_id: 'c', ip: '10.2.0.9' },
-      { vm_id: 'd', ip: '10.9.0.5' },
+      { vm_id: 'b', ip: '10.1.0.1' },
+      { vm_id: 'b', ip: '10.2.0.9' },
     ];
 
     const { messages } = await admin.offer({ host: 'hv1', allocations });
-    assert.deepEqual(
-      messages.map(({ vm_id, text }) => `${vm_id} ${text.includes('A restart')}`),
-      ['b false', 'c false', 'd true'],
-    );
+    assert.equal(messages.length, 2);
+    for (const { text } of messages)
+      assert.match(text, /Until that is resolved, a start of b fails, or changes its address/);
   });
 
   it('a token that is limited to one network gets no warning about the responses from another', async (t) => {

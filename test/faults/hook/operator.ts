@@ -77,7 +77,7 @@ async function follow(site: Site, host: string, warning: string): Promise<string
     return 'remedy: release';
   }
 
-  assert.match(warning, /Otherwise, stop \S+, and start it|A restart of \S+ also ends/);
+  assert.match(warning, /Otherwise, stop \S+, and start it|changes its address and ends this warning/);
   await restart(site, vm);
   return 'remedy: restart';
 }

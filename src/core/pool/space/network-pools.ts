@@ -8,7 +8,7 @@ import type { PoolSettings } from '../network/pool-settings.ts';
 import { SearchCursor } from './search-cursor.ts';
 import type { StrategyName } from './strategy.ts';
 
-const MAX_SKIP = 1024n;
+export const MAX_SKIP = 1024;
 
 /** The members of a network that this file reads. */
 interface Network extends NetworkShape {
@@ -16,6 +16,7 @@ interface Network extends NetworkShape {
   readonly origin: bigint;
   readonly cursor: SearchCursor;
   readonly assignable: Assignable;
+  readonly freeSpace: { next(from: bigint): bigint | undefined };
   readonly reservationIndex: { readonly fromGrowth: readonly Span[] };
   /** The network's current pools, or undefined if it has none yet. */
   readonly pools: NetworkPools | undefined;
@@ -162,25 +163,22 @@ export function cursorAt({ pools, cursor }: Pick<Network, 'pools' | 'cursor'>, o
   return pools ? pools.regionAt(offset).cursor : cursor;
 }
 
-/** Makes the next round-robin search in an offset's region skip a quarter of its assignable addresses, at most {@link MAX_SKIP}. */
+/** Makes the next round-robin search in an offset's region skip a quarter of its free addresses, at most {@link MAX_SKIP}. */
 export function skipAhead(network: Network, offset: bigint): void {
-  const { pools, assignable } = network;
-  const region = pools?.regionAt(offset).spans ?? [assignable.space];
-  const between = (from: bigint, to: bigint) =>
-    [...clipSpans(region, from, to)].flatMap(({ first, last }) => [...clipSpans(assignable.spans, first, last)]);
-
+  const { space } = network.assignable;
+  const region = network.pools?.regionAt(offset).spans ?? [space];
   // The search wraps around at the end.
-  const ahead = [...between(offset + 1n, assignable.space.last), ...between(assignable.space.first, offset)];
-  const quarter = ahead.reduce((sum, { first, last }) => sum + last - first + 1n, 0n) / 4n;
+  const ahead = [...clipSpans(region, offset + 1n, space.last), ...clipSpans(region, space.first, offset)];
 
-  let position = offset;
-  let left = quarter < MAX_SKIP ? quarter : MAX_SKIP;
+  const free: bigint[] = [];
   for (const { first, last } of ahead) {
-    if (left === 0n) break;
-    position = first + left <= last ? first + left - 1n : last;
-    left -= position - first + 1n;
+    let at = network.freeSpace.next(first);
+    while (at !== undefined && at <= last && free.length < 4 * MAX_SKIP) {
+      free.push(at);
+      at = network.freeSpace.next(at + 1n);
+    }
   }
-  cursorAt(network, offset).startAt(position);
+  cursorAt(network, offset).startAt(free[Math.floor(free.length / 4) - 1] ?? offset);
 }
 
 /** Returns the `pool` field for an event at this offset, or undefined if the offset is in no pool. */
