@@ -147,6 +147,10 @@ describe('ippool doctor', () => {
     const ofAnotherUser = await findingsWith(0o2777);
     assert.deepEqual(levels(ofAnotherUser), ['problem']);
     assert.match(JSON.stringify(ofAnotherUser), /give the folder to user 0 /);
+
+    // Root may only be visiting the pod of a server that has its own user.
+    for (const name of readdirSync(db)) chownSync(join(db, name), 10001, 10001);
+    assert.deepEqual(levels(await findingsWith(0o700)), ['ok']);
   });
 
   it('doctor finds expiring tokens, both in the data folder and through the service', async (t) => {

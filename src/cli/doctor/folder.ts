@@ -42,8 +42,10 @@ export async function checkFolder(dir: string, env: NodeJS.ProcessEnv): Promise<
 
   const isInPod = env.KUBERNETES_SERVICE_HOST !== undefined;
   const isOpened = isInPod && hasFsGroup(own);
-  // In a pod, doctor runs as the server's user, who may not own the folder.
-  const owner = isInPod ? { uid: BigInt(process.getuid?.() ?? 0), gid: BigInt(process.getgid?.() ?? 0) } : own;
+  // In a pod, doctor runs as the server's user, who may not own the folder. But root can also enter another user's private folder.
+  const isVisitor = process.getuid?.() === 0 && (own.mode & OTHERS_USE) === 0n;
+  const owner =
+    isInPod && !isVisitor ? { uid: BigInt(process.getuid?.() ?? 0), gid: BigInt(process.getgid?.() ?? 0) } : own;
   const findings = [
     ...(isOpened ? [] : await checkPlace(path, own, owner)),
     ...(await checkFiles(path, isOpened ? { forbidden: OTHERS_USE & ~GROUP } : { forbidden: OTHERS_USE, owner })),
