@@ -23,7 +23,9 @@ const DETACHED = 'sh -c \'exec vmm -daemonize -pidfile qemu.pid "$@" 9>&-\' sh';
 /** Ends at once, after it has opened the tap. */
 const BRIEF = "sh -c 'echo quit | vmm -monitor stdio > /dev/null 2>&1'";
 
-const skip = missingQemu() || missingProgram(() => [cached('release-82748a21'), cached('release-b32a0571')]);
+const skip =
+  missingQemu() ||
+  missingProgram(() => [cached('release-82748a21'), cached('release-b32a0571'), cached('release-c472916e')]);
 
 describe('config/vm-run.sh', { skip }, () => {
   let host: Host;
@@ -462,7 +464,9 @@ describe('config/vm-run.sh', { skip }, () => {
     await run('ip link add edge0 up type bridge; ip address add 172.17.0.1/29 dev edge0');
     t.after(() => run('ip link delete edge0'));
     const line = (id: string) => `IPPOOL_NETWORK=edge vm-run.sh run ${id} --bridge edge0 -- ${BRIEF}`;
-    await run(`${line('router')}; ip route add 192.0.2.0/24 via 172.17.0.2`);
+    // The note of the router's address is from release 0.8.0.
+    host.install('vm-run-0.8.0.sh', quoted(join(cached('release-c472916e'), 'config/vm-run.sh')));
+    await run(`${line('router').replace('vm-run', 'vm-run-0.8.0')}; ip route add 192.0.2.0/24 via 172.17.0.2`);
     await run(line('router'));
     // A refused start must not make the address the last one of that VM.
     for (let attempt = 0; attempt < 2; attempt++) await assertRefused(line('a'), 125, /172\.17\.0\.2 is a next hop/);

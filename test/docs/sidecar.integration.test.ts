@@ -6,15 +6,17 @@ import { fileURLToPath } from 'node:url';
 import { Host } from '../features/hypervisors/dnsmasq/host.ts';
 import { installQemu, missingQemu } from '../features/hypervisors/dnsmasq/qemu.ts';
 import { pageText, shellBlocks, unwrappedText } from '../support/page.ts';
+import { cached } from '../support/programs/cache.ts';
 import { KERNEL_FLAGS } from '../support/programs/guest.ts';
 import { Machine, missingMachine, quoted } from '../support/programs/machine.ts';
-import { missingTools } from '../support/programs/tools.ts';
+import { missingProgram, missingTools } from '../support/programs/tools.ts';
 import { scriptOf } from './guide-script.ts';
 import { copyShellExample } from './shell-example.ts';
 import { followOn } from './terminal.ts';
 
 const PAGE = 'docs/start/sidecar.md';
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
+const MAIN = `node --import ${quoted(import.meta.resolve('tsx'))} main.ts`;
 /** Like Docker's proxy while the container starts, it resets the first connection. */
 const PUBLISHED_PORT = `
   let count = 0;
@@ -30,6 +32,13 @@ async function makeHost(t: TestContext, qemuFlags = '-S'): Promise<Host> {
   await installQemu(host, qemuFlags);
   copyShellExample(host.machine.folder);
   return host;
+}
+
+/** Lets the TypeScript example in a folder import ippool. */
+function linkPackage(folder: string): void {
+  writeFileSync(join(folder, 'package.json'), '{"type":"module"}');
+  mkdirSync(join(folder, 'node_modules'));
+  symlinkSync(ROOT, join(folder, 'node_modules/ippool'));
 }
 
 async function addBridge(host: Host): Promise<void> {
@@ -74,7 +83,8 @@ async function serveForProduction(host: Host): Promise<string> {
   return `${settings} IPPOOL_HYPERVISOR=hv-1 IPPOOL_TOKEN=${token.trim()}`;
 }
 
-const skip = missingQemu() || missingTools({ iptables: 'iptables', jq: 'jq' });
+const skip =
+  missingQemu() || missingTools({ iptables: 'iptables', jq: 'jq' }) || missingProgram(() => cached('release-c472916e'));
 
 describe(PAGE, { skip }, () => {
   it('the sidecar guide boots a QEMU guest with its address, releases it, and cleans up after a crash', async (t) => {
@@ -289,36 +299,54 @@ describe('examples/typescript under QEMU', { skip }, () => {
     await addBridge(host);
     cpSync(join(ROOT, 'examples/typescript'), folder, { recursive: true });
     writeFileSync(join(folder, 'vmm.ts'), pageText('examples/typescript/vmm.ts').replace('quiet', KERNEL_FLAGS));
-    writeFileSync(join(folder, 'package.json'), '{"type":"module"}');
-    mkdirSync(join(folder, 'node_modules'));
-    symlinkSync(ROOT, join(folder, 'node_modules/ippool'));
-    const main = `node --import ${quoted(import.meta.resolve('tsx'))} main.ts`;
+    linkPackage(folder);
     await host.serve('ippool serve');
 
-    const id = (await host.run(`${main} create`)).trim();
+    const id = (await host.run(`${MAIN} create`)).trim();
     await host.machine.until('ping -c 1 -W 2 172.16.0.2');
-    assert.match(await failure(host, `${main} start ${id}`), /already running/);
+    assert.match(await failure(host, `${MAIN} start ${id}`), /already running/);
     const before = await poolOf(host);
 
-    assert.match(await host.run(`ippool release --vm ${id}; ${main} clean-up`), /Restored 172\.16\.0\.2/);
+    assert.match(await host.run(`ippool release --vm ${id}; ${MAIN} clean-up`), /Restored 172\.16\.0\.2/);
 
     await loseData(host);
-    await host.machine.start(`${main} watch`, 'watch.log');
+    await host.machine.start(`${MAIN} watch`, 'watch.log');
     await host.machine.until(`grep 'Restored 172.16.0.2 of ${id}' watch.log`);
     assert.equal(await poolOf(host), before);
 
-    await host.run(`${main} destroy ${id}; ! ip link | grep tap02`);
+    await host.run(`${MAIN} destroy ${id}; ! ip link | grep tap02`);
     assert.equal((await poolOf(host)) + (await host.run('ls vms')), '');
 
     // A second copy has the production checklist's token.
     const inCopy = `${await serveForProduction(host)}; cd hv-1`;
     await host.run('mkdir hv-1; cp *.ts vmlinuz initrd.cpio hv-1');
-    assert.match(await failure(host, `${inCopy}; ${main} clean-up`), /\.host is missing/);
-    assert.equal(await host.run(`exec 2>&1; ${inCopy}; ${main} start web1; ${main} destroy web1`), '');
+    assert.match(await failure(host, `${inCopy}; ${MAIN} clean-up`), /\.host is missing/);
+    assert.equal(await host.run(`exec 2>&1; ${inCopy}; ${MAIN} start web1; ${MAIN} destroy web1`), '');
   });
 });
 
 describe('each bridge that the manual creates', { skip: missingMachine() }, () => {
+  for (const [example, start, cleanUp] of [
+    ['shell', './start-vm.sh web1', './clean-up.sh'],
+    ['typescript', `${MAIN} start web1`, `${MAIN} clean-up`],
+  ]) {
+    it(`examples/${example} brings back an address that its copy from 0.8.0 has saved`, async (t) => {
+      const host = await makeHost(t);
+      const { folder } = host.machine;
+      await addBridge(host);
+      linkPackage(folder);
+      await host.serve('ippool serve');
+      cpSync(join(cached('release-c472916e'), 'examples', example), folder, { recursive: true });
+      await host.run(start);
+      const before = await poolOf(host);
+
+      cpSync(join(ROOT, 'examples', example), folder, { recursive: true });
+      await loseData(host);
+      assert.match(await host.run(cleanUp), /Restored 172\.16\.0\.2 of web1/);
+      assert.equal(await poolOf(host), before);
+    });
+  }
+
   it("each bridge that the manual's commands create has a random MAC that does not change when a port is added", async (t) => {
     const machine = await Machine.make();
     t.after(() => machine.stop());
