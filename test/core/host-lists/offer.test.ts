@@ -127,8 +127,9 @@ describe('the answer to an offer', () => {
 
     const { messages } = await admin.offer({ host: 'hv1', allocations });
     assert.equal(messages.length, 2);
-    for (const { text } of messages)
+    for (const { text } of messages) {
       assert.match(text, /Until that is resolved, a start of b fails, or changes its address/);
+    }
   });
 
   it('a token that is limited to one network gets no warning about the responses from another', async (t) => {
