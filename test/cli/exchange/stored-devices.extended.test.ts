@@ -22,6 +22,14 @@ describe('ippool import into a site with devices', () => {
     assert.deepEqual(await site.held('hostname', 'mac'), [`10.6.0.11 nas ${macOf(2)}`]);
   });
 
+  it("import names the repeated VM, not the address, if a VM's second row has an address that is stored without an owner", async (t) => {
+    const site = await startSite(t);
+    await site.run('allocate', '--ip', '10.6.0.14');
+    const output = await site.import('IP Address,VM\n10.6.0.13,web\n10.6.0.14,web');
+    assert.match(output, /line 3: without vm_id: vm_id web occurs in an earlier row/);
+    assert.deepEqual(await site.held('vm_id', 'hostname'), ['10.6.0.13 web web', '10.6.0.14 web']);
+  });
+
   it('import counts new notes as a change, and replaces no name or MAC that is only spelled differently', async (t) => {
     const site = await startSite(t);
     await site.import(`Hostname,IP Address,MAC\nscanner,10.6.0.11,${macOf(1)}`);

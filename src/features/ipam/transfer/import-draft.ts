@@ -140,7 +140,8 @@ export class ImportDraft {
     // Also track the unowned allocation that this row adopts, so that a second row for the same allocation is refused as a duplicate.
     const adopted = existing && ownerLockKey(network, existing, existing.offset);
     const subjects = [own, adopted].filter((subject) => subject !== undefined);
-    if (subjects.some((subject) => this.#subjects.has(subject))) throw duplicateError(network, spec, existing);
+    if (adopted !== undefined && this.#subjects.has(adopted)) throw duplicateError(network, spec, existing);
+    if (own !== undefined && this.#subjects.has(own)) throw duplicateError(network, spec);
 
     const attributes = { ...spec.attributes, mac: macIn(spec) };
     const decide = (strategy: SearchStrategy) => {
@@ -269,7 +270,7 @@ function macIn({ attributes: { mac } }: ImportedAllocation): string | null | und
   return mac === 'auto' ? undefined : mac;
 }
 
-function duplicateError(network: Network, { owner }: ImportedAllocation, existing: Allocation | undefined): PoolError {
+function duplicateError(network: Network, { owner }: ImportedAllocation, existing?: Allocation): PoolError {
   if (existing) {
     const ip = network.ipAt(existing.offset);
     return new PoolError('address_taken', `ip ${ip} is taken by an earlier row`, { field: 'ip', ip });
