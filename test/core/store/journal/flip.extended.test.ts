@@ -3,13 +3,13 @@ import { closeSync, openSync, writeSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { describe, it, type TestContext } from 'node:test';
 import { PoolError } from '../../../../src/base/errors.ts';
-import { encodeHeader, encodeRecord, FORMAT_VERSION } from '../../../../src/core/store/journal/codec/format.ts';
+import { encodeHeader, encodeRecord } from '../../../../src/core/store/journal/codec/format.ts';
 import { scanJournal } from '../../../../src/core/store/journal/scan.ts';
 import { SEED } from '../../../faults/random.ts';
 import { sampled, sized } from '../../../support/size.ts';
 import { added, allocated, allocatedAll, released, updated } from './history.ts';
 import { Place } from './place.ts';
-import { JournalText, read } from './text.ts';
+import { JournalText, makesLaterVersion, read } from './text.ts';
 
 // One changed byte. A start either recovers everything that was acknowledged, or refuses the folder.
 
@@ -22,10 +22,6 @@ const CHANGES: readonly [string, (byte: number) => number][] = [
   ['= CR', () => 0x0d],
 ];
 
-/** Whether a change makes a later version of the one in the header. It is refused as such, whatever else the header says. */
-const isLaterVersion = (offset: number, changed: number) =>
-  offset === 5 && /\d/.test(String.fromCharCode(changed)) && Number(String.fromCharCode(changed)) > FORMAT_VERSION;
-
 /** Changes every byte of a file, or a sample of them, one at a time and in a random way, and passes on the result. */
 async function everyFlip(
   path: string,
@@ -37,7 +33,7 @@ async function everyFlip(
     for (const offset of sampled([...bytes.keys()], 7)) {
       const [how, change] = CHANGES[(offset + SEED) % CHANGES.length]!;
       const changed = change(bytes[offset]!);
-      if (changed === bytes[offset] || isLaterVersion(offset, changed)) continue;
+      if (changed === bytes[offset] || makesLaterVersion(bytes, offset, changed)) continue;
       writeSync(fd, Buffer.of(changed), 0, 1, offset);
       await visit(offset, how);
       writeSync(fd, bytes, offset, 1, offset);

@@ -4,7 +4,7 @@ import { describe, it, type TestContext } from 'node:test';
 import { repairFolder } from '../../../../src/core/store/journal/repair.ts';
 import { added, allocated, allocatedAll, released } from './history.ts';
 import { type Files, Place } from './place.ts';
-import { read } from './text.ts';
+import { makesLaterVersion, read } from './text.ts';
 import { reducersOf } from '../../../support/reducers.ts';
 import { sized } from '../../../support/size.ts';
 
@@ -35,7 +35,9 @@ describe('journal: a damaged header', () => {
     const name = 'journal-6.jsonl';
     const length = files.get(name)!.indexOf('\n');
     for (let at = 0; at < length; at += sized(13, 3)) {
-      await damaged(place, files, name, (header) => header.fill(header[at]! ^ 0x01, at, at + 1));
+      const changed = files.get(name)![at]! ^ 0x01;
+      if (makesLaterVersion(files.get(name)!, at, changed)) continue;
+      await damaged(place, files, name, (header) => header.fill(changed, at, at + 1));
       await assert.rejects(read(place), { code: 'data_corrupt' }, `byte ${at}`);
       const { done, lost } = await repairFolder(place.dir, reducersOf(), false, TIME);
       assert.deepEqual([done.length, lost], [1, []], `byte ${at}`);

@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import type { PoolEvent } from '../../../../src/core/pool/events/events.ts';
 import { AddressSpace } from '../../../../src/core/pool/address-space.ts';
+import { FORMAT_VERSION } from '../../../../src/core/store/journal/codec/format.ts';
 import { recover } from '../../../../src/core/store/journal/recover.ts';
 import { type Place, stateOf } from './place.ts';
 import { reducersOf } from '../../../support/reducers.ts';
@@ -75,4 +76,11 @@ export async function read(place: Place) {
   const pool = new AddressSpace();
   const { last } = await recover(place.dir, reducersOf(pool));
   return { state: stateOf(pool), torn: last !== undefined && last.length > last.end, end: last?.end };
+}
+
+/** Whether a changed byte raises the version in a file's header. The file is then refused as newer, whatever its checksum says. */
+export function makesLaterVersion(file: Buffer, offset: number, changed: number): boolean {
+  const start = Buffer.from(file.subarray(0, 16));
+  start[offset] = changed;
+  return Number(/^\{"v":(\d+),/.exec(start.toString('latin1'))?.[1]) > FORMAT_VERSION;
 }
