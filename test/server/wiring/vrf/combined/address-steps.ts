@@ -53,7 +53,12 @@ function choicesOf({ model }: Sequence, network: ModelNetwork, owner: string, po
   if (size === 1 && reserved.length > 0) return { permitted: reserved, expected: true, isReserved: true };
   const free = model.freeIn(network, pool);
   const cooling = model.cooling.filter((each) => each.owner === owner && meet(each, network)).flatMap(numbersIn);
-  const permitted = [...free, ...model.available(network, owner).filter((n) => cooling.includes(n) && inPool(n))];
+  // An owner may also return to an address that a reservation for nobody has surrounded; test/core/pool/manual checks when.
+  const surrounded = model.reservations
+    .filter((each) => each.owner === undefined && meet(each, network))
+    .flatMap(numbersIn);
+  const own = [...model.available(network, owner), ...surrounded].filter((n) => cooling.includes(n) && inPool(n));
+  const permitted = [...free, ...own];
   return { permitted, expected: fits(free) || (fits(permitted) ? undefined : false), isReserved: false };
 }
 
