@@ -32,7 +32,7 @@ export const CAUSES: Readonly<Record<string, Cause>> = {
   'a backup and a host disagree about its address': isDisputed,
   'saved memory may have a lost address': hasOutdatedImage,
   'its MAC is entered for another VM or host': hasRivalEntry,
-  'a user has entered it without a host or any of its MACs': isUnprovable,
+  'the domain has none of the MACs on record': isUnprovable,
   'the network is full': isNetworkFull,
 };
 
@@ -98,9 +98,9 @@ function hasRivalEntry(start: Start, site: Site, past: Past): boolean {
 }
 
 /** A host's token may take a VM only if the host knows one of the MACs on record. Otherwise, knowing a UUID would be enough. */
-function isUnprovable({ domain: { vm }, nics }: Start, { service: { ledger }, profile }: Site): boolean {
+function isUnprovable({ machine, domain: { vm }, nics }: Start, { service: { ledger }, profile }: Site): boolean {
   const grants = ledger.grantsOf(vm.uuid);
-  const isUnrelated = ({ host, mac }: Grant) => host === undefined && !nics.some((nic) => nic.mac === mac);
+  const isUnrelated = ({ host, mac }: Grant) => host !== machine.host && !nics.some((nic) => nic.mac === mac);
   return profile.hasTokens && grants.length > 0 && grants.every(isUnrelated);
 }
 
