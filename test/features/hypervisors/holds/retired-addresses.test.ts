@@ -82,6 +82,15 @@ describe('a former gateway', () => {
     assert.deepEqual(await target.fill(), [5]);
   });
 
+  it('a former gateway address is withheld after a merge, even if a split had put it into a part without VMs', async (t) => {
+    const { networks, allocate, fill, moveGateway } = await setUp(t);
+    await allocate('a', { ip: '10.9.0.5' });
+    await moveGateway();
+    await networks.split('lan', { prefix_length: 30, gateway: 'none' });
+    await networks.merge('lan', { prefix_length: 29 });
+    assert.deepEqual(await fill(), [2]);
+  });
+
   it('a gateway address that is replaced when its network is split is withheld from new VMs', async (t) => {
     const { networks, allocate, fill } = await setUp(t);
     await networks.add({ name: 'wide', cidr: '10.8.0.0/28', gateway: '10.8.0.9', strategy: 'lowest' });
