@@ -3,6 +3,8 @@ import { type Exchange, isSuccess } from '../history.ts';
 import type { Json } from '../node.ts';
 import { isSameVm, overlaps } from './ledger.ts';
 
+const RESTORE = 'POST /api/v1/networks/{network}/restore';
+
 /** Once a node has acknowledged the report of a static address, no later request to it allocates that address to another guest. */
 export function checkStatic(exchanges: readonly Exchange[], log: readonly Json[]): Failure[] {
   const failures: Failure[] = [];
@@ -17,6 +19,8 @@ export function checkStatic(exchanges: readonly Exchange[], log: readonly Json[]
     if (type !== 'ip_allocated' || !request) continue;
     // A recovery records an address that is already in use, and an allocation without an owner may stand for the guest.
     if (request.requestBody?.reason === 'recover' || (!vm_id && !mac)) continue;
+    // A restored network gets back the allocations that its deletion released, because their VMs may still use them.
+    if (request.route === RESTORE && event.allocated_at !== undefined) continue;
     for (const report of reports.values()) {
       const isKnown = (requests.get(report.request_id)?.answered ?? Infinity) < request.sent;
       if (!isKnown || !report.networks.includes(network)) continue;

@@ -17,7 +17,7 @@ function container(number: number, ip?: string, host = 'pve1') {
 
 async function start(t: TestContext) {
   const store = new MemoryStore();
-  const { admin, app } = await startLan(t, { store });
+  const { admin, app } = await startLan(t, { store, keepDeletedMs: 86_400_000 });
   const report = (inventory?: object[], host = 'pve1', more = {}) =>
     admin.hosts.report(host, { bindings: [{ networks: ['lan'] }], inventory, ...more });
   const boot = async (number: number, ip?: string, host = 'pve1') => {
@@ -115,6 +115,16 @@ describe('the static address of a guest', () => {
     await report([container(1, '10.9.0.2')]);
     await report([container(2, '10.9.0.2', 'lab1')], 'lab1');
     await assert.rejects(boot(2, '10.9.0.2', 'lab1'), RESERVED);
+  });
+
+  it("a restored network gets back an allocation of a guest's static address, and the host reports the conflict", async (t) => {
+    const { admin, report, allocate } = await start(t);
+    await allocate('web', '10.9.0.2');
+    await report([container(1, '10.9.0.2')]);
+    await admin.networks.update('lan', { drain: true });
+    await admin.networks.remove('lan', { force: true });
+    await admin.networks.restore('lan');
+    assert.match(String((await admin.hosts.get('pve1')).guest_problems), /10\.9\.0\.2 is claimed by .*web/);
   });
 
   it('a static address that two guests use is reported with both guests', async (t) => {
