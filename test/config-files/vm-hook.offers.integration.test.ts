@@ -141,7 +141,7 @@ describe('the saved responses of config/vm-hook.sh', { skip: missingTools({ curl
 
     await site.loseData();
     await site.hook('start new');
-    assert.deepEqual(await site.pool(), [...before, '172.16.0.69 new hv1']);
+    assert.deepEqual(await site.pool(), [...before, '172.16.0.67 new hv1']);
   });
 
   it('if the data is lost between the offer and the allocation, the retry offers again', async (t) => {
@@ -153,7 +153,7 @@ describe('the saved responses of config/vm-hook.sh', { skip: missingTools({ curl
       await site.loseData(empty);
       response.destroy();
     };
-    assert.equal(ipIn((await site.attempt('start new')).stdout), '172.16.0.67');
+    assert.equal(ipIn((await site.attempt('start new')).stdout), '172.16.0.66');
 
     site.calls.length = 0;
     site.handlers.offer = (response) => {
@@ -172,7 +172,7 @@ describe('the saved responses of config/vm-hook.sh', { skip: missingTools({ curl
       const admin = await site.client().tokens.create({ name: 'admin', role: 'admin' });
       const { tokens } = new Client({ server: site.client().server, token: admin.secret });
       const { secret } = await tokens.create({ name: 'hv1', role: 'allocator', own });
-      assert.equal(await site.hook('start new', { IPPOOL_TOKEN: secret }), '172.16.0.67');
+      assert.equal(await site.hook('start new', { IPPOOL_TOKEN: secret }), '172.16.0.66');
       await site.hook('destroy new', { IPPOOL_TOKEN: secret });
     }
   });

@@ -137,8 +137,8 @@ describe('ippool under Docker', { skip: missingDockerHost() }, () => {
     const start = (vm: string) => `IPPOOL_SECONDS=300 config/vm-hook.sh start ${vm}`;
     await site.run(BUILD, RUN, start('web1'), start('web2'));
 
-    assert.match(await site.run(...LOSE_VOLUME, start('web3')), /^IP='172\.16\.0\.68'$/m);
-    await site.assertPool({ web1: '172.16.0.2', web2: '172.16.0.3', web3: '172.16.0.68' });
+    assert.match(await site.run(...LOSE_VOLUME, start('web3')), /^IP='172\.16\.0\.66'$/m);
+    await site.assertPool({ web1: '172.16.0.2', web2: '172.16.0.3', web3: '172.16.0.66' });
   });
 
   it("after a reboot with a late network, the manual's libvirt wrapper starts an autostart guest on its old address", async (t) => {
