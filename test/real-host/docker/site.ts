@@ -13,7 +13,7 @@ import { IS_FULL_SIZE } from '../../support/size.ts';
 import type { RealHost } from '../host.ts';
 import { makeDockerHost, startDocker } from './engine.ts';
 import { makeLeanManifests } from './manifests.ts';
-import { importBases, importServers, standInFiles } from './stand-ins.ts';
+import { importBases, importServers, standInFiles, tagServersFor } from './stand-ins.ts';
 
 /** Only ends a command that hangs: on a busy machine, a build takes many minutes. */
 const COMMAND_MS = 10 * LIMIT_MS;
@@ -32,9 +32,10 @@ export class Site {
   static async make(): Promise<Site> {
     const folder = mkdtempSync(join(tmpdir(), 'ippool-bases-'));
     const bases = await layBases(folder);
+    const previous = cached('release-14017d7e');
     const host = await makeDockerHost({
       current: SOURCE,
-      previous: cached('release-14017d7e'),
+      previous,
       guest: makeGuest(join(folder, 'guest')),
       manifests: makeLeanManifests(join(folder, 'manifests')),
       ...standInFiles(folder),
@@ -44,6 +45,7 @@ export class Site {
       await startDocker(host);
       await importBases(host, bases);
       await importServers(host);
+      await tagServersFor(host, previous);
     } catch (error) {
       await site.stop();
       throw error;

@@ -1,9 +1,10 @@
 // The test host can reach no registry, so it makes the images that the Dockerfile and the Compose files name. These stand-ins have the
 // same programs as the real images, but other versions and only the parts of their entry points that the Compose files use.
 import assert from 'node:assert/strict';
-import { basename } from 'node:path';
+import { readFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import type { Base } from '../../container/base.ts';
-import { pageText } from '../../support/page.ts';
+import { SOURCE } from '../../container/build.ts';
 import { cached } from '../../support/programs/cache.ts';
 import type { RealHost } from '../host.ts';
 import { makeImage } from './engine.ts';
@@ -73,8 +74,16 @@ export async function importServers(host: RealHost): Promise<void> {
   });
 }
 
-/** The name and tag that the Compose files give a program's image. */
-function nameOf(program: string): string {
-  const files = pageText('config/compose.cluster.yaml') + pageText('config/compose.postgres.yaml');
+/** Also gives the servers' images the names that the Compose files of an earlier release use. */
+export async function tagServersFor(host: RealHost, release: string): Promise<void> {
+  for (const program of ['etcd', 'nginx', 'postgres']) {
+    await host.run(`docker tag ${nameOf(program)} ${nameOf(program, release)}`);
+  }
+}
+
+/** The name and tag that a checkout's Compose files give a program's image. */
+function nameOf(program: string, checkout = SOURCE): string {
+  const read = (name: string) => readFileSync(join(checkout, 'config', name), 'utf8');
+  const files = read('compose.cluster.yaml') + read('compose.postgres.yaml');
   return new RegExp(`image: (\\S*${program}:\\S+)`).exec(files)?.[1] ?? assert.fail(program);
 }
