@@ -13,6 +13,15 @@ export function describeHold(hold: Hold): string {
   return `${hold.vrf === 'default' ? '' : `in VRF ${hold.vrf} `}for ${hold.vm_id}: ${reasonOf(hold)}`;
 }
 
+/** Says why a disputed address cannot be registered, and how to end its hold. @param snapshot the one that keeps the hold, if any */
+export function describeDisputedHold(vmId: string, snapshot: string | undefined): string {
+  const remedy =
+    snapshot === undefined
+      ? `Restart VM ${vmId} from the hypervisor, without any saved state`
+      : `Delete the snapshot ${JSON.stringify(snapshot)} of VM ${vmId}`;
+  return `it is held for VM ${vmId}, whose guest may use it. ${remedy}`;
+}
+
 function reasonOf({ kept_by, snapshot }: Hold): string {
   if (kept_by === null) return 'the agent has not answered';
   if (kept_by === 'snapshot' && snapshot !== null) return `kept by the snapshot ${snapshot}`;

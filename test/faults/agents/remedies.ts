@@ -49,6 +49,7 @@ const REMEDIES: readonly Remedy[] = [
   { name: 'stop using an address', words: /release (\S+) once the guest has stopped using it/, act: stopUserOf },
   { name: 'stop the guest', words: /VM ([\da-f-]{36})\b.*\bstop it on/, act: stop },
   { name: 'restart the guest', words: /[Rr]estart VM ([\da-f-]{36})/, act: stop },
+  { name: 'delete a snapshot', words: /Delete the snapshot "(\w+)" of VM ([\da-f-]{36})/, act: deleteSnapshot },
   { name: 'forget a deleted domain', words: /ippool forget ([\da-f-]{36})/, act: forget },
   { name: 'release a deleted domain', words: /ippool (vm delete ([\da-f-]{36}))/, act: releaseDeleted },
   {
@@ -144,6 +145,15 @@ function moveHere(site: Site, machine: Machine, [line, id]: string[]): Action | 
 function stop(_: Site, machine: Machine, [uuid]: string[]): Action | undefined {
   const spot = spotOf(machine, uuid!);
   return spot.domain.qemu && virsh(spot, lifecycle.stop);
+}
+
+function deleteSnapshot(_: Site, machine: Machine, [name, uuid]: string[]): Action | undefined {
+  const spot = spotOf(machine, uuid!);
+  if (!spot.domain.snapshots.some((each) => each.name === name)) return undefined;
+  return virsh(spot, (_, domain) => {
+    domain.snapshots = domain.snapshots.filter((each) => each.name !== name);
+    return 'done';
+  });
 }
 
 function stopUserOf({ guests }: Site, _: Machine, [ip]: string[]): Action | undefined {

@@ -1,5 +1,6 @@
 import { Semaphore } from 'async-mutex';
 import type { DhcpEntry, DisputedAddress, HostVm, HostVmChange } from '../../../api/schemas/hosts.ts';
+import { describeDisputedHold } from '../../../api/wording/hold-words.ts';
 import type { ApiError } from '../../../client/client.ts';
 import type { HostsClient } from '../../../client/hosts.ts';
 import type { TextLog } from '../../../base/text-log.ts';
@@ -423,7 +424,8 @@ function problemOfLoss(
   return `VM ${id} probably runs on both ${host} and ${other ?? 'another host'}, which has taken it over. Stop one of the two guests. To keep the one on ${host}, also run ${move}`;
 }
 
-function causeOf(refusal: ApiError | undefined, { vrf, ip, mac }: Remembered, all: readonly VmRecord[]): string {
+function causeOf(refusal: ApiError | undefined, lost: Remembered, all: readonly VmRecord[]): string {
+  const { vrf, ip, mac } = lost;
   if (!refusal) return 'its migration has not ended';
   if (refusal.code === 'stale_request') return 'the VM has started or moved since it ran here';
   if (refusal.code === 'address_taken' && refusal.details.cooling_until === undefined) {
@@ -431,12 +433,13 @@ function causeOf(refusal: ApiError | undefined, { vrf, ip, mac }: Remembered, al
     const otherwise = `If a guest of that owner is running, release ${ip} once the guest has stopped using it; its next start gets a new address`;
     return `it is allocated to another owner. If that allocation is outdated, run ippool release ${ip}${flag}. ${otherwise}`;
   }
-  const keeper = all.find(
-    ({ state, retired, view }) =>
-      state === 'running' && [retired, view.held].every((list) => includes(list, { vrf, ip })),
-  );
-  if (refusal.code === 'address_reserved' && keeper) {
-    return `it is held for VM ${keeper.id}, whose guest may use it. Restart VM ${keeper.id} from the hypervisor, without any saved state`;
+  const keepers = refusal.code === 'address_reserved' ? all.filter(({ view }) => includes(view.held, lost)) : [];
+  for (const { id, state, retired, images } of keepers) {
+    const keeping = images.filter(({ addresses }) => includes(addresses, lost));
+    // Name a snapshot even if the guest runs, because no restart ends a hold that a snapshot keeps.
+    const snapshot = keeping.find(({ kind }) => kind === 'snapshot');
+    const isInUse = state === 'running' && includes(retired, lost);
+    if (isInUse || keeping.length > 0) return describeDisputedHold(id, snapshot?.name);
   }
   // Replace the service's message, which advises using another MAC; a recovery cannot choose one.
   if (refusal.code !== 'mac_taken' || refusal.details.link_refused || mac === undefined) return refusal.message;

@@ -1,3 +1,4 @@
+import { describeDisputedHold } from '../../../api/wording/hold-words.ts';
 import { isReturned } from '../../../core/pool/allocation/epoch.ts';
 import { isOfGuest } from '../../../core/pool/owner/link.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
@@ -25,23 +26,21 @@ export function keptBy(hosts: HostTable, host: string, { id }: HeldAddress): Sto
 }
 
 /**
- * Names the running guests of a host whose holds keep another host from registering an address after a restore. Neither agent knows both
- * sides. If both VMs are on one host, its agent gives this advice itself.
+ * Names the guests and snapshots of a host whose holds keep another host from registering an address after a restore. Neither agent knows
+ * both sides. If both VMs are on one host, its agent gives this advice itself.
  */
 export function disputedHoldProblems(hosts: HostTable, host: string, networks: readonly Network[]): string[] {
   if (!hosts.hasDisputes) return [];
   const holds = networks.flatMap((network) => heldFor(host, network));
   return holds.flatMap((held) => {
-    if (keptBy(hosts, host, held) !== 'running') return [];
+    const kept = hosts.all.get(host)?.report.kept?.find(({ id }) => id === held.id);
+    if (!kept || kept.by === 'migration' || kept.by === 'unchecked') return [];
     const { network, offset, owner } = held;
     const dispute = hostDisputesIn(hosts, network, { addresses: [network.origin + offset] }).find(
       (each) => each.offset === offset && each.host !== host && !isSameVm(each.vm_id, owner.vm_id),
     );
     if (!dispute) return [];
-    return (
-      `Host ${dispute.host} cannot register ${dispute.ip} after the restore, because it is held for VM ${owner.vm_id}, whose guest may use it. ` +
-      `Restart VM ${owner.vm_id} from the hypervisor, without any saved state`
-    );
+    return `Host ${dispute.host} cannot register ${dispute.ip} after the restore, because ${describeDisputedHold(owner.vm_id, kept.name)}`;
   });
 }
 

@@ -239,6 +239,10 @@ describe('a disputed address that is held for a running guest of another host', 
     const recover = () => hv2.declare(2, { reason: 'recover', nics: [{ ...nicOf(2), ips: ['10.9.0.2'] }] });
     await assert.rejects(recover(), { code: 'address_reserved' });
     assert.match(await problems(), /hv2 cannot register 10\.9\.0\.2 .*Restart VM vm1 /);
+    await hv1.report({ kept: (await hv1.held(1)).map((id) => ({ id, by: 'saved' })) });
+    assert.match(await problems(), /hv2 cannot register 10\.9\.0\.2 .*without any saved state/);
+    await hv1.report({ kept: (await hv1.held(1)).map((id) => ({ id, by: 'snapshot', name: 'before' })) });
+    assert.match(await problems(), /hv2 cannot register 10\.9\.0\.2 .*Delete the snapshot "before" of VM vm1/);
 
     await hv1.confirm(1);
     assert.equal(await problems(), '');
