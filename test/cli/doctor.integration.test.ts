@@ -151,6 +151,7 @@ describe('ippool doctor', () => {
     // Root may only be visiting the pod of a server that has its own user.
     for (const name of readdirSync(db)) chownSync(join(db, name), 10001, 10001);
     assert.deepEqual(levels(await findingsWith(0o700)), ['ok']);
+    assert.match(JSON.stringify(await findingsWith(0o755)), /chmod 700/);
   });
 
   it('doctor finds expiring tokens, both in the data folder and through the service', async (t) => {
