@@ -325,7 +325,7 @@ describe('examples/typescript under QEMU', { skip }, () => {
   });
 });
 
-describe('each bridge that the manual creates', { skip: missingMachine() }, () => {
+describe('the files that the examples save', { skip }, () => {
   for (const [example, start, cleanUp] of [
     ['shell', './start-vm.sh web1', './clean-up.sh'],
     ['typescript', `${MAIN} start web1`, `${MAIN} clean-up`],
@@ -346,7 +346,9 @@ describe('each bridge that the manual creates', { skip: missingMachine() }, () =
       assert.equal(await poolOf(host), before);
     });
   }
+});
 
+describe('each bridge that the manual creates', { skip: missingMachine() }, () => {
   it("each bridge that the manual's commands create has a random MAC that does not change when a port is added", async (t) => {
     const machine = await Machine.make();
     t.after(() => machine.stop());
