@@ -102,8 +102,18 @@ async function missedName(site: Site, rows: readonly Attention[]): Promise<Flaw 
 async function disagreementAbout(site: Site, vm: Vm, rows: readonly Attention[]): Promise<string | undefined> {
   const own = rows.filter((row) => isAbout(row, vm));
   const chains = await Promise.all([vm.uuid, enteredIdOf(vm)].map((id) => site.admin.vms.why(id)));
-  const broken = chains.flatMap(({ links }) => links).filter(({ status }) => status === 'broken');
-  const unexplained = own.find((row) => isAlarm(row) && !broken.some(({ code }) => code === row.kind));
+  const links = chains.flatMap((chain) => chain.links);
+  const broken = links.filter(({ status }) => status === 'broken');
+  // A finding of the port filter also names the owner of the address. If the filter has blocked the sender, the owner is unharmed, so
+  // its `why` must show the finding, but not as a broken link.
+  const isShownToOwner = ({ kind, problem, subjects = [] }: Attention) =>
+    kind === 'port_filter' &&
+    problem.includes('The port filter blocked it') &&
+    ![vm.uuid, enteredIdOf(vm)].some((id) => subjects.includes(id)) &&
+    links.some(({ text }) => text === problem);
+  const unexplained = own.find(
+    (row) => isAlarm(row) && !broken.some(({ code }) => code === row.kind) && !isShownToOwner(row),
+  );
   if (unexplained) return `why lacks "${unexplained.problem}"`;
 
   const grants = [vm.uuid, enteredIdOf(vm)].flatMap((id) => site.service.ledger.grantsOf(id));
