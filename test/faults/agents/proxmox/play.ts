@@ -43,8 +43,8 @@ async function keepChecking(cluster: Cluster): Promise<void> {
   }
 }
 
-/** Releases the outdated allocations that the nodes name. @returns whether no restore is under way */
-async function endRestore({ stage, service: { ledger }, admin }: Cluster): Promise<boolean> {
+/** Releases the outdated allocations that the nodes name, and stops the guests that they name. @returns whether no restore is under way */
+async function endRestore({ stage, service: { ledger }, admin, vms }: Cluster): Promise<boolean> {
   if (ledger.awaited.length + ledger.disputes.length === 0) return true;
   const problems = (await admin.hosts.list()).flatMap((host) => host.problems);
   // A problem may name an address twice. A second release could take it from the VM that has just recovered it.
@@ -52,6 +52,11 @@ async function endRestore({ stage, service: { ledger }, admin }: Cluster): Promi
   for (const ip of problems.flatMap(addressesIn)) {
     stage.note('fault', `RELEASE ${ip}`);
     await ippool({ admin }, `release ${ip}`);
+  }
+  // The healing starts every VM later, which completes the restart.
+  for (const vm of vms.filter(({ uuid }) => problems.some((problem) => problem.includes(`Restart VM ${uuid}`)))) {
+    stage.note('fault', `STOP ${vm.name}`);
+    vm.ip = vm.run = undefined;
   }
   return false;
 }
