@@ -17,9 +17,10 @@ export interface Peers {
    * the VM's holds.
    *
    * @param lost the held addresses that the VM no longer has on this host
-   * @throws Error if another host may still use one of them without the knowledge of the service
+   * @returns why the holds must stay, if another host may still use one of the addresses without the knowledge of the service
+   * @throws Error if that cannot be determined
    */
-  withdraw(id: string, lost: readonly VrfAddress[]): Promise<void>;
+  withdraw(id: string, lost: readonly VrfAddress[]): Promise<string | undefined>;
 }
 
 /** Addresses that a peer protects from other VMs, and with which this host may start the VM while the service is unreachable. */

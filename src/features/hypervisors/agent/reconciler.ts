@@ -199,9 +199,14 @@ export class ServiceReconciler {
     const lost = record.view.held.filter((held) => holds.includes(held.id) && !includes(record.view.dhcp, held));
     if (holds.length > 0 && !(await this.#isServedUnderFormerId(record, lost))) {
       await this.withdraw();
-      await this.#options.peers()?.withdraw(record.id, lost);
-      await reporter.confirm(holds);
-      await records.put(withHoldsConfirmed(record, holds));
+      // A peer's claim is no failure, because a failure would prolong a restore, and the peer cannot report its start until that ends.
+      const claim = await this.#options.peers()?.withdraw(record.id, lost);
+      if (claim === undefined) {
+        await reporter.confirm(holds);
+        await records.put(withHoldsConfirmed(record, holds));
+      } else {
+        problem ??= `VM ${record.id}: ${claim}`;
+      }
     }
 
     return problem === undefined ? undefined : { problem, disputed: [...lostOf(record), ...refused] };

@@ -193,7 +193,7 @@ export class ProxmoxTakeovers implements Peers {
     });
   }
 
-  async withdraw(id: string, lost: readonly VrfAddress[]): Promise<void> {
+  async withdraw(id: string, lost: readonly VrfAddress[]): Promise<string | undefined> {
     const { shared } = this.#files;
     const cluster = await this.#files.membership();
     if (!cluster.isQuorate) throw new Error(NO_QUORUM);
@@ -204,16 +204,16 @@ export class ProxmoxTakeovers implements Peers {
     }
     const others = othersOf(cluster);
     const foreign = [...(await this.#find(others, 'offer', id)), ...(await this.#find(others, 'claim', id))];
-    if (foreign.length === 0) return;
+    if (foreign.length === 0) return undefined;
     // Report first to learn the current states of the peers, because this node may have inherited the hold from a dead peer.
     await this.#agent.reporter.report();
     for (const { node, kind } of this.#abandoned(cluster)) await shared.remove(node, kind, id);
     const claim = (await this.#find(others, 'claim', id)).find(hasLost);
-    if (!claim) return;
+    if (!claim) return undefined;
     const host = this.#hostOf(claim.node, cluster);
-    throw new Error(
+    return (
       `Its addresses stay held until ${host}, which has started it without the service, reports that start. ` +
-        `Only if that host and its guests are off for good, run ippool host declare-dead ${shellWord(host)}`,
+      `Only if that host and its guests are off for good, run ippool host declare-dead ${shellWord(host)}`
     );
   }
 

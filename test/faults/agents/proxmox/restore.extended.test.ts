@@ -1,0 +1,46 @@
+// A failover while a restore waits for a node. All times are virtual.
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { assertSeedsPass } from '../suite.ts';
+import { Cluster, STEADY_MS } from './cluster.ts';
+import type { Node } from './node.ts';
+
+it('a restore ends although a node keeps a hold for a VM that has started elsewhere from an offer', () =>
+  assertSeedsPass(1, 1, async (stage, routes) => {
+    const cluster = new Cluster(stage, routes);
+    const { service, admin, nodes } = cluster;
+    const [first, second, third] = nodes;
+    const vm = cluster.vms[0]!;
+    const startOn = async (node: Node) => {
+      cluster.move(vm, node);
+      await stage.wait(5000);
+      await node.start(vm);
+      await stage.wait(STEADY_MS);
+    };
+    await stage.wait(1);
+    await service.start();
+    await admin.networks.add({ name: 'lan', cidr: '10.0.0.0/26', gateway: '10.0.0.1', unique_mac: true });
+    for (const node of nodes) node.boot();
+    await startOn(first);
+    const { ip } = vm;
+    const backup = service.backUp();
+    first.powerOff();
+    await startOn(second);
+
+    await service.crash();
+    service.restore(backup);
+    await service.start();
+    await stage.wait(STEADY_MS);
+    second.powerOff();
+    // The service refuses this start while it waits for the first node, so the third node claims the offer of the second.
+    await startOn(third);
+    assert.deepEqual(service.ledger.awaited, [first.name]);
+
+    first.boot();
+    second.boot();
+    await stage.wait(2 * STEADY_MS);
+    assert.deepEqual(service.ledger.awaited, []);
+    const grants = service.ledger.grantsOf(vm.uuid).map((grant) => [grant.ip, grant.host]);
+    assert.deepEqual(grants, [[ip, third.name]]);
+    assert.deepEqual(service.ledger.holds, []);
+  }));
