@@ -1,4 +1,4 @@
-// How long a start waits for a service that is slow or silent. All times are virtual.
+// How long a start waits for a service that is slow or silent, and what may change meanwhile. All times are virtual.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { CATCH_UP_MS } from './contact.ts';
@@ -82,5 +82,36 @@ describe('a start that waits for the service', () => {
       const { outcome, ms } = await start(home);
       assert.equal(outcome, 'done');
       assert.ok(ms < 5000, `${ms} ms`);
+    }));
+});
+
+describe('a start in a fenced group while the address of the VM is replaced', () => {
+  function replaceAddress({ site, home }: Scene) {
+    const { uuid } = home.domain.vm;
+    const { grants } = site.service.ledger;
+    const { ip, mac } = site.service.ledger.grantsOf(uuid)[0]!;
+    const free = [12, 11, 10].map((last) => ip.replace(/\d+$/, String(last))).find((each) => !grants.has(each))!;
+    return site.admin.vms.replaceAddresses(uuid, { ips: [free], nic: mac });
+  }
+
+  it('takes the VM from a host that has rebooted, even while libvirt is down there', () =>
+    play(async (scene) => {
+      const { site, home, away, start } = scene;
+      home.machine.powerOff();
+      home.machine.boot();
+      home.machine.libvirt.crash();
+      await site.stage.wait(CATCH_UP_MS);
+      site.service.slowness = { until: Infinity, writeMs: 1000 };
+      const started = start(away);
+      await site.stage.wait(500);
+      await replaceAddress(scene);
+      assert.equal((await started).outcome, 'done');
+    }));
+
+  it('is refused if the guest still runs, even before its host has reported a guest at the new address', () =>
+    play(async (scene) => {
+      const { away, start } = scene;
+      await replaceAddress(scene);
+      assert.match(String((await start(away)).outcome), /still running/);
     }));
 });

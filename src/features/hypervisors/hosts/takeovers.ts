@@ -57,7 +57,8 @@ export class HostTakeovers {
     const members = isClaim ? [...hosts.all.keys()] : hosts.groups.hostsFor(domain.local.name, ids);
     if (members.length === 0) return request;
     const obstacles = this.#obstacles(scope, domain, situation, members);
-    const answers = await Promise.all(obstacles.map((host) => this.#isVacated(scope, host, situation)));
+    const current = () => situationOf(options, scope, domain, request);
+    const answers = await Promise.all(obstacles.map((host) => this.#isVacated(scope, host, current)));
     return { ...request, vacated: obstacles.filter((_, index) => answers[index]) };
   }
 
@@ -89,8 +90,9 @@ export class HostTakeovers {
    *
    * @throws PoolError `host_mismatch` if the VM is running there; `store_unavailable`
    */
-  async #isVacated(scope: Scope, host: string, situation: VmSituation): Promise<boolean> {
+  async #isVacated(scope: Scope, host: string, current: () => VmSituation): Promise<boolean> {
     const { hosts, transactions, takeoverMs } = this.#options;
+    const situation = current();
     const address = this.#addressOn(host, situation);
     if (!address) return true;
     const isRecent = transactions.now() - (situation.stored ?? 0) < takeoverMs;
@@ -105,8 +107,8 @@ export class HostTakeovers {
     if (!hosts.all.get(host)?.report.reports_guests) return false;
     // Wait for a report if the guest may be running but not reported yet: if it has just started (its epoch is the time of its last start),
     // or if this is a claim, because a guest may have started from the agent's cache during the same outage.
-    if (isRecent || situation.request.runningFor !== undefined) await soon(() => this.#runsOn(host, address));
-    if (await soon(() => !this.#runsOn(host, address))) return true;
+    if (isRecent || situation.request.runningFor !== undefined) await soon(() => this.#runsOn(host, current()));
+    if (await soon(() => !this.#runsOn(host, current()))) return true;
     const vm_id = situation.request.vmId;
     const text = `${vm_id} is still running on host ${host}, according to its agent: stop it there first`;
     throw new PoolError('host_mismatch', text, { field: 'host', vm_id, host, is_running: true });
@@ -130,14 +132,13 @@ export class HostTakeovers {
   }
 
   /** Finds an address that a host serves to the VM, or that is held for the VM on that host. */
-  #addressOn(host: string, { existing, nics, request }: VmSituation): Address | undefined {
+  #addressOn(host: string, situation: VmSituation): Address | undefined {
     const { hosts } = this.#options;
     const isServed = ({ network, allocation }: LocatedAllocation) =>
       isOnHost(allocation.attributes, host) && isGuardable(allocation) && hosts.serves(host, network.id);
-    const served = existing.find(isServed);
+    const served = situation.existing.find(isServed);
     if (served) return { network: served.network, offset: served.allocation.offset };
-    const holds = networksOfNics(nics).flatMap((network) => heldOfVm(request.vmId, network));
-    return holds.find((held) => possiblyRunningOn(hosts, held).includes(host));
+    return holdsOf(situation).find((held) => possiblyRunningOn(hosts, held).includes(host));
   }
 
   /**
@@ -161,15 +162,19 @@ export class HostTakeovers {
     return Math.max(0, transactions.now() - decidedAt);
   }
 
-  #runsOn(host: string, address: Address): boolean {
+  /** A user may replace an address at any time. Until the agent reports the guest at the new one, the hold of the old one answers. */
+  #runsOn(host: string, situation: VmSituation): boolean {
     const { hosts } = this.#options;
+    const address = this.#addressOn(host, situation);
+    if (!address) return false;
     const { network, offset } = address;
-    if (!allocatedOn(host, address)) {
-      const held = holdFor(host, address);
-      return held !== undefined && possiblyRunningOn(hosts, held).includes(host);
-    }
-    const guest = hosts.guests.get(host)?.at({ vrf: network.vrf, ip: network.ipAt(offset) })?.guest;
-    return guest === 'booting' || guest === 'running';
+    const place = { vrf: network.vrf, ip: network.ipAt(offset) };
+    const guest = allocatedOn(host, address) && hosts.guests.get(host)?.at(place)?.guest;
+    if (guest === 'booting' || guest === 'running') return true;
+
+    const released = holdsOf(situation).filter((held) => held.hosts.includes(host) && !allocatedOn(host, held));
+    if (guest === 'stopped') return released.some((held) => keptBy(hosts, host, held) === 'running');
+    return released.some((held) => possiblyRunningOn(hosts, held).includes(host));
   }
 }
 
@@ -188,6 +193,10 @@ function refuseClaim({ request: { vmId: vm_id }, holders: [host], stored }: VmSi
   if (stored !== undefined && stored <= startedAt) return;
   const text = `${vm_id} may have started on host ${host} after this guest did: stop one of the two guests`;
   throw new PoolError('host_mismatch', text, { field: 'host', vm_id, host });
+}
+
+function holdsOf({ nics, request }: VmSituation): HeldAddress[] {
+  return networksOfNics(nics).flatMap((network) => heldOfVm(request.vmId, network));
 }
 
 function holdFor(host: string, { network, offset }: Address): HeldAddress | undefined {
