@@ -173,7 +173,9 @@ export class ServiceReconciler {
     if (before.isBorrowed) return this.#settleBorrowed(before, view);
     const restoredAt = view.awaited === 'this_host' ? reporter.restoredAt : undefined;
     // After a restore, the host that runs the guest gets the VM. Wait until the hypervisor has confirmed whether this guest still runs.
-    if (view.awaited === 'this_host' && before.state === 'running' && !records.areChecked) return {};
+    // A VM that has left a Proxmox node waits too, because the agent does not know its peers until then.
+    const needsCheck = before.state === 'running' || (before.hasDeparted && before.definition !== undefined);
+    if (view.awaited === 'this_host' && needsCheck && !records.areChecked) return {};
 
     const isNewGuest = running.isUnregistered(before, restoredAt);
     const ranked = isNewGuest ? withEpochOfRunningGuest(before, view) : before;
@@ -335,15 +337,20 @@ export class ServiceReconciler {
       return reporter.restoredAt === undefined || (isOff && (isElsewhere || this.#domainOf(told, entry) !== undefined));
     };
 
+    // A peer that has already recovered from the restore can still start the VM with addresses that this host has offered.
+    const leaving = record.view.awaited === 'this_host' ? lostOf(record).filter(isGivenUp) : [];
+    const isClaimed = leaving.length > 0 && (await this.#options.peers()?.withdraw(record.id, leaving)) !== undefined;
     for (const entry of lostOf(record)) {
-      if (!refusals.has(entry.ip) || !isGivenUp(entry)) continue;
+      if (!(isClaimed || refusals.has(entry.ip)) || !isGivenUp(entry)) continue;
       if (record.view.awaited !== 'this_host') {
         await this.#leaveTo(this.#holderOf(told, entry), entry);
         continue;
       }
       await this.#leaveTo(this.#domainOf(told, entry), entry);
       // The VM's guest on another host may have leased the address from this dnsmasq. The service passes the hold on to that host.
-      record = withView(record, (await this.#requestHold(record, entry)).view);
+      const { view, refusal } = await this.#requestHold(record, entry);
+      record = withView(record, view);
+      if (isClaimed && refusal) refusals.set(entry.ip, refusal);
     }
 
     const forfeited = lostOf(record).filter(

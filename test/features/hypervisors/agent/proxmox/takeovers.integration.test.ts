@@ -1,7 +1,11 @@
 // The agents of three Proxmox nodes in this process, with a real service and shared files. The tests run each pass themselves.
 import assert from 'node:assert/strict';
 import { AsyncLocalStorage } from 'node:async_hooks';
+import { once } from 'node:events';
 import { cpSync } from 'node:fs';
+import { connect, createServer } from 'node:net';
+import { join } from 'node:path';
+import { pipeline } from 'node:stream';
 import { describe, it, type TestContext } from 'node:test';
 import { HOOKSCRIPT } from '../../../../../src/features/hypervisors/agent/proxmox/config.ts';
 import { ProxmoxHookCalls } from '../../../../../src/features/hypervisors/agent/proxmox/hook-calls.ts';
@@ -9,7 +13,7 @@ import { ProxmoxReconciler } from '../../../../../src/features/hypervisors/agent
 import { HOUR_MS } from '../../../../../src/base/time-units.ts';
 import { runAdvice } from '../../../../cli/remedies/advice.ts';
 import { startSite } from '../../hosts/site.ts';
-import { eventually } from '../../../../support/until.ts';
+import { eventually, until } from '../../../../support/until.ts';
 import { Hypervisor, macOf, withoutProcess } from '../site.ts';
 import { Root } from './root.ts';
 
@@ -33,6 +37,14 @@ class Node {
     await this.host[how]();
     this.hooks = new ProxmoxHookCalls(this.host.agent, this.root.files);
     await this.pass();
+  }
+
+  /** Lets an agent that is cut off reach the service without a restart. */
+  async endCutOff(t: TestContext, url: string): Promise<void> {
+    const { hostname, port } = new URL(url);
+    const relay = createServer((socket) => pipeline(socket, connect(Number(port), hostname), socket, () => undefined));
+    t.after(() => void relay.close());
+    await once(relay.listen(join(this.host.settings.state_dir, 'missing.sock')), 'listening');
   }
 
   pass(): Promise<string[]> {
@@ -399,6 +411,53 @@ describe('an offered address', () => {
       for (const node of [pve3, pve2]) await recover(node);
       assert.equal(await pve1.has('offer'), false);
       await (isClaimed ? assert.rejects(takeAddress(), { code: 'address_taken' }) : takeAddress());
+    });
+  }
+
+  for (const { outcome, isClaimed, isTaken, restarts } of [
+    { outcome: 'removed from /etc/pve before allocation resumes' },
+    { outcome: 'held for a failover that the service has not seen', isClaimed: true },
+    { outcome: 'disputed if a failover and another owner have it', isClaimed: true, isTaken: true },
+    { outcome: 'disputed by a restarted agent too', isClaimed: true, isTaken: true, restarts: true },
+  ]) {
+    it(`after a restore from backup, the lost address of a VM that has left its Proxmox node is ${outcome}`, async (t) => {
+      const { url, pve1, pve2, pve3, admin, fail, takeAddress, restore } = await startCluster(t);
+      await pve1.host.stop();
+      // A release without an epoch leaves no hold, so the pool looks like an older backup.
+      await admin.hosts.releaseVm('pve1', UUID);
+      if (isTaken) await takeAddress();
+      restore();
+      const recover = ({ host }: Node) =>
+        eventually(async () => {
+          await host.agent.reporter.report();
+          assert.equal((await admin.hosts.get(host.settings.host)).restored_at, null);
+        });
+      for (const node of [pve2, pve3]) {
+        await node.restart('reconnect');
+        await recover(node);
+      }
+      await fail();
+      if (isClaimed) await pve2.start();
+
+      // pve1 sees that the file has moved before it reaches the service.
+      await pve1.restart('cutOff');
+      await (restarts ? pve1.restart('reconnect') : pve1.endCutOff(t, url));
+      if (isTaken) {
+        const { agent } = pve1.host;
+        await eventually(() => assert.ok(agent.isConnected));
+        // The dispute must outlast a pass.
+        await pve1.pass();
+        await agent.reconciler.reconcile(UUID);
+        const disputed = await until('the end of all reconciliations', () => agent.reconciler.disputed);
+        assert.deepEqual(
+          disputed.map(({ ip }) => ip),
+          [IP],
+        );
+      } else {
+        await recover(pve1);
+        await (isClaimed ? assert.rejects(takeAddress(), { code: 'address_reserved' }) : takeAddress());
+      }
+      assert.equal(await pve1.has('offer'), false);
     });
   }
 
