@@ -86,12 +86,12 @@ describe('a start that waits for the service', () => {
 });
 
 describe('a start in a fenced group while the address of the VM is replaced', () => {
-  function replaceAddress({ site, home }: Scene) {
+  function replaceAddress({ site, home }: Scene, wanted?: string) {
     const { uuid } = home.domain.vm;
     const { grants } = site.service.ledger;
     const { ip, mac } = site.service.ledger.grantsOf(uuid)[0]!;
     const free = [12, 11, 10].map((last) => ip.replace(/\d+$/, String(last))).find((each) => !grants.has(each))!;
-    return site.admin.vms.replaceAddresses(uuid, { ips: [free], nic: mac });
+    return site.admin.vms.replaceAddresses(uuid, { ips: [wanted ?? free], nic: mac });
   }
 
   it('takes the VM from a host that has rebooted, even while libvirt is down there', () =>
@@ -113,5 +113,29 @@ describe('a start in a fenced group while the address of the VM is replaced', ()
       const { away, start } = scene;
       await replaceAddress(scene);
       assert.match(String((await start(away)).outcome), /still running/);
+    }));
+
+  it("is refused if the guest still runs, even if its host has reported the new address's previous guest as stopped", () =>
+    play(async (scene) => {
+      const { site, home, away, start } = scene;
+      const other = site.spots.find(
+        ({ machine, domain }) =>
+          machine === home.machine &&
+          domain !== home.domain &&
+          domain.vm.nics[0]?.network === home.domain.vm.nics[0]!.network,
+      )!;
+      other.domain.persistent = other.domain.vm.nics;
+      assert.equal((await start(other)).outcome, 'done');
+      const { ip } = site.service.ledger.grantsOf(other.domain.vm.uuid)[0]!;
+      await site.stage.wait(CATCH_UP_MS);
+      await launch(site, other, lifecycle.stop).run();
+      await site.stage.wait(CATCH_UP_MS);
+      await site.admin.vms.delete(other.domain.vm.uuid);
+      await site.stage.wait(CATCH_UP_MS);
+
+      const started = start(away);
+      await site.stage.wait(500);
+      await replaceAddress(scene, ip);
+      assert.match(String((await started).outcome), /still running/);
     }));
 });

@@ -169,11 +169,14 @@ export class HostTakeovers {
     if (!address) return false;
     const { network, offset } = address;
     const place = { vrf: network.vrf, ip: network.ipAt(offset) };
-    const guest = allocatedOn(host, address) && hosts.guests.get(host)?.at(place)?.guest;
+    const allocation = allocatedOn(host, address)?.allocation;
+    const { guest, mac } = (allocation && hosts.guests.get(host)?.at(place)) ?? {};
     if (guest === 'booting' || guest === 'running') return true;
 
     const released = holdsOf(situation).filter((held) => held.hosts.includes(host) && !allocatedOn(host, held));
-    if (guest === 'stopped') return released.some((held) => keptBy(hosts, host, held) === 'running');
+    // The report may still describe the address's previous VM.
+    const isStopped = guest === 'stopped' && mac === allocation?.attributes.mac;
+    if (isStopped) return released.some((held) => keptBy(hosts, host, held) === 'running');
     return released.some((held) => possiblyRunningOn(hosts, held).includes(host));
   }
 }
