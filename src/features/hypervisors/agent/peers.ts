@@ -14,9 +14,9 @@ export interface Peers {
   onReport(states: PeerStates | undefined, restoredAt?: string): void;
   /**
    * Stops peers from starting a VM with the addresses that it has lost. The agent calls it with the VM's lock, before it confirms any of
-   * the VM's holds.
+   * the VM's holds, or gives up an address after a restore.
    *
-   * @param lost the held addresses that the VM no longer has on this host
+   * @param lost the addresses that the VM no longer has on this host
    * @returns why the holds must stay, if another host may still use one of the addresses without the knowledge of the service
    * @throws Error if that cannot be determined
    */

@@ -174,7 +174,8 @@ export class ServiceReconciler {
     const restoredAt = view.awaited === 'this_host' ? reporter.restoredAt : undefined;
     // After a restore, the host that runs the guest gets the VM. Wait until the hypervisor has confirmed whether this guest still runs.
     // A VM that has left a Proxmox node waits too, because the agent does not know its peers until then.
-    const needsCheck = before.state === 'running' || (before.hasDeparted && before.definition !== undefined);
+    const mayHaveOffer = before.hasDeparted && before.definition !== undefined && before.dhcp.length > 0;
+    const needsCheck = before.state === 'running' || mayHaveOffer;
     if (view.awaited === 'this_host' && needsCheck && !records.areChecked) return {};
 
     const isNewGuest = running.isUnregistered(before, restoredAt);

@@ -38,8 +38,8 @@
  * - If the guest's configuration file has moved to another node, the former node keeps its holds. The new node inherits them once the
  *   service records that the guest is there.
  *
- * The simulation in test/faults/agents/proxmox checks steps 1 to 4 with lagging reads, lost quorum, crashes, and partitions. It has no
- * restores, and only guests without the hookscript migrate live. test/features/hypervisors/agent/proxmox/takeovers.integration.test.ts checks step 5.
+ * The simulation in test/faults/agents/proxmox checks steps 1 to 4 with lagging reads, lost quorum, crashes, partitions, and restores.
+ * Only guests without the hookscript migrate live. test/features/hypervisors/agent/proxmox/takeovers.integration.test.ts checks step 5.
  */
 import type { PeerStates } from '../../../../api/schemas/hosts.ts';
 import { isUuid } from '../../../../base/uuid.ts';
