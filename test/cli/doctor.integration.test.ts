@@ -149,6 +149,7 @@ describe('ippool doctor', () => {
     assert.match(JSON.stringify(ofAnotherUser), /give the folder to user 0 /);
 
     // Root may only be visiting the pod of a server that has its own user.
+    assert.doesNotMatch(JSON.stringify(await findingsWith(0o700)), /chown -R 0:0/);
     for (const name of readdirSync(db)) chownSync(join(db, name), 10001, 10001);
     assert.deepEqual(levels(await findingsWith(0o700)), ['ok']);
     assert.match(JSON.stringify(await findingsWith(0o755)), /chmod 700/);

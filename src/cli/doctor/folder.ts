@@ -42,9 +42,10 @@ export async function checkFolder(dir: string, env: NodeJS.ProcessEnv): Promise<
 
   const isInPod = env.KUBERNETES_SERVICE_HOST !== undefined;
   const isOpened = isInPod && hasFsGroup(own);
-  // In a pod, doctor runs as the server's user, who may not own the folder. Root may only be visiting, if the owner has made the lock.
+  // In a pod, doctor runs as the server's user, who may not own the folder. Root may only be visiting, if the folder is private or its
+  // owner has made the lock.
   const lock = await stat(join(path, 'LOCK'), { bigint: true }).catch(() => undefined);
-  const isVisitor = process.getuid?.() === 0 && lock?.uid === own.uid;
+  const isVisitor = process.getuid?.() === 0 && ((own.mode & OTHERS_USE) === 0n || lock?.uid === own.uid);
   const owner =
     isInPod && !isVisitor ? { uid: BigInt(process.getuid?.() ?? 0), gid: BigInt(process.getgid?.() ?? 0) } : own;
   const findings = [
