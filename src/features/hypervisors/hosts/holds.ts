@@ -21,8 +21,12 @@ export interface LastStart {
  * Returns why a host keeps a hold, according to its last report. Undefined if that report does not list the hold. A hold that has changed
  * since the report is not listed, because each change gives it a new ID.
  */
-export function keptBy(hosts: HostTable, host: string, { id }: HeldAddress): StoredKeptHold['by'] | undefined {
-  return hosts.all.get(host)?.report.kept?.find((each) => each.id === id)?.by;
+export function keptBy(hosts: HostTable, host: string, held: HeldAddress): StoredKeptHold['by'] | undefined {
+  return reportOn(hosts, host, held)?.by;
+}
+
+function reportOn(hosts: HostTable, host: string, { id }: HeldAddress): StoredKeptHold | undefined {
+  return hosts.all.get(host)?.report.kept?.find((each) => each.id === id);
 }
 
 /**
@@ -33,7 +37,7 @@ export function disputedHoldProblems(hosts: HostTable, host: string, networks: r
   if (!hosts.hasDisputes) return [];
   const holds = networks.flatMap((network) => heldFor(host, network));
   return holds.flatMap((held) => {
-    const kept = hosts.all.get(host)?.report.kept?.find(({ id }) => id === held.id);
+    const kept = reportOn(hosts, host, held);
     if (!kept || kept.by === 'migration' || kept.by === 'unchecked') return [];
     const { network, offset, owner } = held;
     const dispute = hostDisputesIn(hosts, network, { addresses: [network.origin + offset] }).find(
