@@ -3,7 +3,7 @@ import { shellWord } from '../../base/shell-quote.ts';
 import { GLANCE, TimeSlicer } from '../../base/timing/time-slicer.ts';
 import { foldVm } from '../../base/uuid.ts';
 import { isLimited } from '../engine/scope/scope.ts';
-import { cursorAt, MAX_SKIP, skipAhead } from '../pool/space/network-pools.ts';
+import { cursorAt, SKIP_WINDOW, skipAhead } from '../pool/space/network-pools.ts';
 import type { SearchCursor } from '../pool/space/search-cursor.ts';
 import { type ListFindings, reportFindings } from './findings.ts';
 import type { ReceivedList } from './list.ts';
@@ -35,7 +35,7 @@ export async function skipLostAddresses({ core, restored }: ReceivedList): Promi
 
     moved.add(cursorAt(network, offset));
     skipAhead(network, offset);
-    if (slicer.isDue(4 * MAX_SKIP)) await slicer.pause();
+    if (slicer.isDue(SKIP_WINDOW)) await slicer.pause();
   }
 }
 

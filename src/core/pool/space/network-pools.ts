@@ -8,7 +8,8 @@ import type { PoolSettings } from '../network/pool-settings.ts';
 import { SearchCursor } from './search-cursor.ts';
 import type { StrategyName } from './strategy.ts';
 
-export const MAX_SKIP = 1024;
+/** How many free addresses {@link skipAhead} counts at most. */
+export const SKIP_WINDOW = 4096;
 
 /** The members of a network that this file reads. */
 interface Network extends NetworkShape {
@@ -163,7 +164,7 @@ export function cursorAt({ pools, cursor }: Pick<Network, 'pools' | 'cursor'>, o
   return pools ? pools.regionAt(offset).cursor : cursor;
 }
 
-/** Makes the next round-robin search in an offset's region skip a quarter of its free addresses, at most {@link MAX_SKIP}. */
+/** Makes the next round-robin search in an offset's region skip a quarter of the free addresses that it counts there. */
 export function skipAhead(network: Network, offset: bigint): void {
   const { space } = network.assignable;
   const region = network.pools?.regionAt(offset).spans ?? [space];
@@ -173,7 +174,7 @@ export function skipAhead(network: Network, offset: bigint): void {
   const free: bigint[] = [];
   for (const { first, last } of ahead) {
     let at = network.freeSpace.next(first);
-    while (at !== undefined && at <= last && free.length < 4 * MAX_SKIP) {
+    while (at !== undefined && at <= last && free.length < SKIP_WINDOW) {
       free.push(at);
       at = network.freeSpace.next(at + 1n);
     }
