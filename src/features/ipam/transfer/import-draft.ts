@@ -139,7 +139,6 @@ export class ImportDraft {
     const own = row.keepsSpelling ? spelledKey(network, owner) : ownerLockKey(network, owner, existing?.offset);
     // Also track the unowned allocation that this row adopts, so that a second row for the same allocation is refused as a duplicate.
     const adopted = existing && ownerLockKey(network, existing, existing.offset);
-    const subjects = [own, adopted].filter((subject) => subject !== undefined);
     if (adopted !== undefined && this.#subjects.has(adopted)) throw duplicateError(network, spec, existing);
     if (own !== undefined && this.#subjects.has(own)) throw duplicateError(network, spec);
 
@@ -157,8 +156,7 @@ export class ImportDraft {
 
     const [event] = events;
     const made = ownerLockKey(network, owner, event?.type === 'ip_allocated' ? network.offsetOf(event.ip) : undefined);
-    if (made !== undefined) this.#subjects.add(made);
-    for (const subject of subjects) this.#subjects.add(subject);
+    for (const subject of [made, own, adopted]) if (subject !== undefined) this.#subjects.add(subject);
 
     if (pool === this.#fresh) for (const event of events) pool.apply(event);
     else earmark?.(events);
