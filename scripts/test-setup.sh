@@ -107,6 +107,7 @@ install_all() {
       cached real-host-kubernetes from_conda_forge kubernetes-server=1.34.3 kubernetes-node=1.34.3 kubernetes-client=1.34.3
     for kind in host guest; do cached "real-$kind" build_system "$kind" "$(cksum <scripts/test-host.sh)"; done
   fi
+  cached release-7787ef6e build_release 7787ef6e
   cached release-c472916e build_release c472916e
   cached release-752e8ec9 build_release 752e8ec9
   cached release-159e2ed3 build_release 159e2ed3

@@ -8,7 +8,7 @@ import { countInstructions, type Counts } from './count.ts';
 import { PATHS } from './paths.ts';
 
 /** The release that is the reference. scripts/test-setup.sh builds it. */
-const RELEASE = { version: '0.8.0', build: 'release-c472916e' };
+const RELEASE = { version: '1.0.0', build: 'release-7787ef6e' };
 
 interface Round {
   readonly own: Counts;

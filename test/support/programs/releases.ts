@@ -8,6 +8,7 @@ export const RELEASES = {
   '0.6.0': '159e2ed3',
   '0.7.0': '752e8ec9',
   '0.8.0': 'c472916e',
+  '1.0.0': '7787ef6e',
 };
 
 type Version = keyof typeof RELEASES;
