@@ -93,7 +93,7 @@ describe('config/vm-hook.sh as a hook of libvirt', { skip: missingTools({ curl: 
   async function callWrapper(operation: string, curl: string) {
     const [, text] = /<<'EOF'\n([^]*?)^EOF$/m.exec(pageText('docs/reference/generic-hook.md'))!;
     const wrapper = join(folder, 'qemu');
-    await writeFile(wrapper, text.replace('/usr/local/bin/vm-hook.sh', `'${HOOK}'`), { mode: 0o755 });
+    await writeFile(wrapper, text.replace('/etc/libvirt/hooks/vm-hook.sh', `'${HOOK}'`), { mode: 0o755 });
 
     const clock = fakeClock(folder, curl);
     const stdin = '<domain><uuid>3c9f6a0e-6f3c-4a6e-9d0e-6f1f7d1b2c3d</uuid></domain>';

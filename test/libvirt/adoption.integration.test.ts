@@ -1,6 +1,7 @@
 // The domains of these tests run no system. A DHCP client with the same MAC stands in for each guest.
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+import { pageText } from '../support/page.ts';
 import { Hypervisor, missingHypervisor, nicXml } from '../support/programs/hypervisor.ts';
 import { assertRefused, brokenLinks, mac, stateOf } from './checks.ts';
 
@@ -45,6 +46,17 @@ describe('ippool setup libvirt --adopt', { skip }, () => {
     await host.run('rm /etc/libvirt/hooks/qemu.d/mixed; ippool allocate --vm other --ip 192.168.122.20');
     await assertRefused(host, '--adopt default', 1, /stopped uses 192\.168\.122\.20 .* to other/);
     await host.run('ippool release --vm other');
+  });
+
+  it("setup libvirt recognizes the manual's wrapper, also with the script in /usr/local/bin, as in release 1.0.0", async (t) => {
+    t.after(() => host.run('rm /etc/libvirt/hooks/qemu.d/wrapper'));
+    const [, current] = /<<'EOF'\n([^]*?)^EOF$/m.exec(pageText('docs/reference/generic-hook.md'))!;
+    for (const text of [current, current.replace(/\S+vm-hook\.sh/, '/usr/local/bin/vm-hook.sh')]) {
+      host.write('wrapper', text);
+      const steps = await host.run(`install wrapper /etc/libvirt/hooks/qemu.d
+        ippool setup libvirt --adopt default --dry-run`);
+      assert.match(steps, /Move \/etc\/libvirt\/hooks\/qemu\.d\/wrapper to/);
+    }
   });
 
   it("if dnsmasq refuses ippool's configuration while a libvirt network is adopted, the network keeps running with its own DHCP", async () => {
