@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { get } from 'node:http';
 import { tmpdir } from 'node:os';
@@ -8,11 +9,12 @@ import { PROFILES } from '../../src/server/http/limits/profiles.ts';
 import { freePorts, type Etcd, startEtcd } from '../support/programs/etcd.ts';
 import { missingEtcd } from '../support/programs/etcd-binary.ts';
 import { missingNginx, startNginx } from '../support/programs/nginx.ts';
+import { missingTools } from '../support/programs/tools.ts';
 import { type Server, startServer } from '../support/server.ts';
 import { until } from '../support/until.ts';
 import { ipIn, runHook } from './hook-run.ts';
 
-describe('config/nginx.conf', { skip: missingEtcd() || missingNginx() }, () => {
+describe('config/nginx.conf', { skip: missingEtcd() || missingNginx() || missingTools({ gcc: 'gcc' }) }, () => {
   let etcd: Etcd;
   let nodes: Server[];
   let nginx: Awaited<ReturnType<typeof startNginx>>;
@@ -85,6 +87,20 @@ describe('config/nginx.conf', { skip: missingEtcd() || missingNginx() }, () => {
     const response = await fetch(`${url}/api/v1/ip/nobody`);
     assert.equal(response.status, 404);
     assert.equal(((await response.json()) as { code: string }).code, 'allocation_not_found');
+  });
+
+  it('nginx accepts nginx.conf if the kernel reports pages of 64 KiB, as some do on arm64', async (t) => {
+    const folder = mkdtempSync(join(tmpdir(), 'ippool-pages-'));
+    t.after(() => rmSync(folder, { recursive: true }));
+    const library = join(folder, 'pages.so');
+    const input = 'int getpagesize(void) { return 65536; }';
+    execFileSync('gcc', ['-shared', '-fPIC', '-x', 'c', '-o', library, '-'], { input });
+
+    const [port = 0] = await freePorts(1);
+    const proxyUrl = `http://127.0.0.1:${port}`;
+    const proxy = await startNginx(site(port, nodes), proxyUrl, { LD_PRELOAD: library });
+    t.after(() => proxy.stop());
+    assert.equal((await fetch(`${proxyUrl}/api/v1/health`)).status, 200);
   });
 
   /** Starts another nginx, for these nodes only. @returns its URL */

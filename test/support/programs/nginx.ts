@@ -17,7 +17,11 @@ export function missingNginx(): string | false {
 }
 
 /** A real nginx in front of the servers, in a temporary folder. @param site the file for conf.d */
-export async function startNginx(site: string, url: string): Promise<{ stop(): Promise<void> }> {
+export async function startNginx(
+  site: string,
+  url: string,
+  env: NodeJS.ProcessEnv = {},
+): Promise<{ stop(): Promise<void> }> {
   const folder = evidenceFolder('ippool-nginx-');
   const places = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(
     (name) => `${name}_temp_path ${folder}/${name};`,
@@ -29,6 +33,7 @@ export async function startNginx(site: string, url: string): Promise<{ stop(): P
      http { access_log off; ${places.join(' ')}\n${site}\n}\n`,
   );
   const child = spawn(nginxBinary(), ['-e', 'stderr', '-p', folder, '-c', join(folder, 'nginx.conf')], {
+    env: { ...process.env, ...env },
     stdio: ['ignore', 'ignore', 'pipe'],
   });
   let output = '';
