@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
+import request from 'supertest';
 import { serveFlags } from '../../src/cli/flags/serve-flags.ts';
 import { Client } from '../../src/client/client.ts';
 import { openFolder } from '../../src/server/wiring/compose.ts';
@@ -130,6 +131,23 @@ const GO: Readonly<Record<string, Check>> = {
     assert.equal(hostOf({ host: '0.0.0.0' }), '0.0.0.0');
     assert.equal(hostOf({}, { IPAM_HOST: '0.0.0.0' }), '0.0.0.0');
     assert.equal(hostOf({ address: ':8080' }), '0.0.0.0');
+  },
+  'On another address, a new server needs a first token': async (_, t) => {
+    const data = folderOf(t);
+    await assert.rejects(startServer({ args: ['--data', data, '--host', '0.0.0.0'] }), /--admin-token-file/);
+
+    const secret = '0123456789abcdef'.repeat(4);
+    writeFileSync(`${data}.token`, secret, { mode: 0o600 });
+    const server = await startServer({ args: ['--memory', '--admin-token-file', `${data}.token`] });
+    t.after(() => server.stop());
+    await request(server.url).get('/api/v1/networks').expect(401);
+    await request(server.url).get('/api/v1/networks').auth(secret, { type: 'bearer' }).expect(200);
+  },
+  'Calling a server or a cluster by a name': async (_, t) => {
+    const server = await startServer({ args: ['--memory', '--allow-host', 'ipam.example.net'] });
+    t.after(() => server.stop());
+    await request(server.url).get('/api/v1/networks').set('Host', 'other.example.net').expect(403);
+    await request(server.url).get('/api/v1/networks').set('Host', 'ipam.example.net').expect(200);
   },
   'The nodes of a cluster share an etcd': async (_, t) => {
     const dir = folderOf(t);
