@@ -8,6 +8,7 @@ import { RELEASED_TAG } from './images.ts';
 import { type Form, Installation, PAGE } from './installation.ts';
 
 const [, [INSTALL], [APPLY]] = shellBlocks(PAGE, '## Start');
+const [UPGRADE] = shellBlocks(PAGE, '## Upgrade');
 const [BACK_UP, RESTORE_VOLUME, RESTORE_ETCD, START] = shellBlocks(PAGE, '## Back up and restore');
 const [[NAME_MEMBERS, REPLACE_MEMBER]] = shellBlocks(PAGE, '## Replace an etcd member');
 const FORMS = ['single', 'cluster', 'sidecar'] as const;
@@ -59,7 +60,7 @@ function testInPods(): void {
       await site.startVm();
 
       const upgrade = async () => {
-        await site.run('helm upgrade ippool config/kubernetes/ippool --reuse-values --set image.tag=');
+        await site.run(...UPGRADE);
         await site.untilRolledOut();
       };
       await (form === 'cluster' ? site.whileVmsStart(upgrade) : upgrade());
