@@ -4,7 +4,6 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { machine } from 'node:os';
 import { basename, join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { Cgroup } from '../support/cgroup.ts';
 import type { Finished } from '../support/cli.ts';
 import { discard, evidenceFolder, keepOutput } from '../support/evidence.ts';
@@ -14,17 +13,13 @@ import { CHEAPER_STARTS } from '../support/programs/hypervisor.ts';
 import { missingMachine, quoted } from '../support/programs/machine.ts';
 import { missingProgram } from '../support/programs/tools.ts';
 import { sized } from '../support/size.ts';
-import { eventually } from '../support/until.ts';
-
-const ENVIRONMENT = ['HOME=/root', 'USER=root', 'LANG=C.UTF-8', 'PATH=/usr/local/bin:/usr/sbin:/usr/bin'];
+import { ENVIRONMENT, HostShell } from './shell.ts';
 
 /** systemd's generators take half the CPU time of each reload of the units, and the tests need only the one for /etc/fstab. */
 const REMOVE_GENERATORS = 'find /usr/lib/systemd/system-generators -type f ! -name systemd-fstab-generator -delete';
 
 /** Lines of shell that make a new host cheaper. */
 const SAVINGS = sized(`${CHEAPER_STARTS}\n${REMOVE_GENERATORS}`, CHEAPER_STARTS);
-
-const LONGEST_PAUSE_MS = 3000;
 
 /** For `skip`: why a host cannot be booted, or false. */
 export function missingRealHost(): string | false {
@@ -45,7 +40,7 @@ interface Engine {
  * Debian 13 with systemd as process 1 and libvirt, but without Node.js, in systemd-nspawn. Its network has no way out. All its
  * changes are kept in memory, and survive a reboot. scripts/test-host.sh builds it.
  */
-export class RealHost {
+export class RealHost extends HostShell {
   readonly name: string;
   readonly #folder = evidenceFolder('host-');
   readonly #shared: Readonly<Record<string, string>>;
@@ -64,6 +59,7 @@ export class RealHost {
   #exited!: Promise<unknown>;
 
   private constructor(shared: Readonly<Record<string, string>>, name: string, engine: Engine | undefined) {
+    super();
     this.#shared = shared;
     this.#engine = engine;
     this.name = name;
@@ -80,7 +76,6 @@ export class RealHost {
     return host;
   }
 
-  /** Runs lines of shell as root, up to the first failure. */
   attempt(lines: string, limitMs = 3 * LIMIT_MS): Promise<Finished> {
     const pid = this.#init();
     if (pid === undefined) return Promise.resolve({ code: 1, stdout: '', stderr: 'The host is not running' });
@@ -104,32 +99,8 @@ export class RealHost {
     });
   }
 
-  /** Runs lines of shell, which must succeed, and resolves with their output. */
-  async run(lines: string, limitMs?: number): Promise<string> {
-    const { code, stdout, stderr } = await this.attempt(lines, limitMs);
-    if (code !== 0) assert.fail(`${stderr}${lines}\n${stdout}\n${await this.#log()}`);
-    return stdout;
-  }
-
-  /** Repeats lines of shell until they succeed. The pause grows with the duration of an attempt, so that dear commands run less often. */
-  until(lines: string, limitMs = LIMIT_MS): Promise<string> {
-    const succeed = async () => {
-      const start = performance.now();
-      const { code, stdout, stderr } = await this.attempt(lines);
-      if (code === 0) return stdout;
-      await sleep(Math.min(4 * (performance.now() - start), LONGEST_PAUSE_MS));
-      throw new Error(`${stderr}${lines}\n${stdout}`);
-    };
-    return eventually(succeed, { everyMs: 250, limitMs, details: () => this.#log() });
-  }
-
-  async #log(): Promise<string> {
-    const { stdout } = await this.attempt('journalctl --lines 25');
-    return stdout || readFileSync(join(this.#folder, 'console.log'), 'utf8');
-  }
-
-  async write(path: string, text: string): Promise<void> {
-    await this.run(`printf %s ${quoted(text)} > ${path}`);
+  protected consoleLog(): string {
+    return readFileSync(join(this.#folder, 'console.log'), 'utf8');
   }
 
   /** The ID of the host's process 1 on this machine, which also names its namespaces. */

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { mac } from '../libvirt/checks.ts';
 import { unwrappedText } from '../support/page.ts';
 import { nicXml } from '../support/programs/hypervisor.ts';
-import type { RealHost } from './host.ts';
+import type { HostShell } from './shell.ts';
 
 /** These depend on the machine that runs the tests. */
 const UNCONTROLLED = /^(?:Clock|Kernel|Free space|Sync time)/;
@@ -26,7 +26,7 @@ export function scriptBelow(
 
 /** Defines the domain `vmN`. */
 export async function define(
-  host: RealHost,
+  host: HostShell,
   number: number,
   type: 'network' | 'bridge',
   source: string,
@@ -40,7 +40,7 @@ export async function define(
 }
 
 /** The address that the guest of `vmN` gets. */
-export async function lease(host: RealHost, number: number, bridge: string): Promise<string> {
+export async function lease(host: HostShell, number: number, bridge: string): Promise<string> {
   await host.write('print-lease', '#!/bin/sh\n[ "$1" != bound ] || echo "$ip"\n');
   const output = await host.run(`chmod +x print-lease; unshare --net sh -ec '
     ip link add client address ${mac(number)} up type veth peer name port netns 1
@@ -50,7 +50,7 @@ export async function lease(host: RealHost, number: number, bridge: string): Pro
 }
 
 /** The findings of `ippool doctor`. @param prefix lines of shell before it */
-export async function diagnose(host: RealHost, prefix = '') {
+export async function diagnose(host: HostShell, prefix = '') {
   const { stdout, stderr } = await host.attempt(`${prefix}\nippool doctor --json`);
   assert.ok(stdout, stderr);
   return JSON.parse(stdout).findings;
@@ -65,19 +65,19 @@ export function complaintsIn(findings): string {
 }
 
 /** Runs `ippool doctor`, and returns its problems and warnings. @param prefix lines of shell before it */
-export async function complaints(host: RealHost, prefix = ''): Promise<string> {
+export async function complaints(host: HostShell, prefix = ''): Promise<string> {
   return complaintsIn(await diagnose(host, prefix));
 }
 
 /** The output of lines of shell that must fail. */
-export async function failure(host: RealHost, lines: string): Promise<string> {
+export async function failure(host: HostShell, lines: string): Promise<string> {
   const { code, stdout, stderr } = await host.attempt(lines);
   assert.notEqual(code, 0, stdout);
   return stdout + stderr;
 }
 
 /** The units of ippool that run or are enabled, and the files that setup has added to systemd. */
-export function unitsInUse(host: RealHost): Promise<string> {
+export function unitsInUse(host: HostShell): Promise<string> {
   return host.run(
     `systemctl list-units --no-legend --state active,activating 'ippool*'; find /etc/systemd/system -name 'ippool*'`,
   );
