@@ -78,7 +78,7 @@ export const USAGE = `npm run bench -- [SUITE…] [flags]
   guard      exits with 1 if these have grown by 3%, a start loads more, a full network costs too much, or a cost grows with the site
   isolation  how long each operation holds up a hook, and what empty networks cost; Linux only
   boot       the libvirt hook against curl, and a storm of 500 starts with real dnsmasq; needs root
-  hook       the CPU time of a start through vm-hook.sh with 40 saved responses, relative to curl; Linux only
+  hook       the CPU time of a start through vm-hook.sh with 0, 40, and 400 saved responses, relative to curl; Linux only
   fleet      1,000 agents: starts while they connect, a restart, and what they cost; Linux only
   proxmox    the idle agent of a Proxmox node with 1,000 guests; needs root
   holds      the service's CPU time for adding, replaying, and removing 800 and 8,000 holds

@@ -329,7 +329,9 @@ describe('bench', { concurrency: 2 }, () => {
   it('the benchmark compares a start through the generic hook with a bare curl', async () => {
     const { code, stdout, stderr } = await bench('hook', '--quick', '--markdown');
     assert.equal(code, 0, stderr);
-    assertTable(stdout, { heading: 'CPU time of a start', rows: ['curl', 'vm-hook.sh'], columns: 4 });
+    const callers = ['curl', 'vm-hook.sh, dash', 'vm-hook.sh, bash'];
+    const rows = [0, 4].flatMap((saved) => callers.map((caller) => `${caller} ${saved}`));
+    assertTable(stdout, { heading: 'CPU time of a start', rows, columns: 5, names: 2 });
   });
 
   it("the benchmark of ippool's resource usage produces a value for every row of its table", async () => {

@@ -1,7 +1,9 @@
 import { execFile } from 'node:child_process';
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import { ramdir } from '../../support/ramdir.ts';
 import { cpuMicroseconds } from '../machine.ts';
 import { Servers } from '../servers.ts';
 import { formatSpread, spreadOf } from '../spread.ts';
@@ -10,7 +12,7 @@ import type { Suite } from '../suite.ts';
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 const CURL = `curl --silent --fail --header 'Content-Type: application/json' \
   --data '{"vm_id":"'"$id"'","hostname":"web"}' "$IPPOOL_URL/api/v1/ip/allocate"`;
-const HOOK = '"$ROOT/config/vm-hook.sh" start "$id" web';
+const SHELLS = ['dash', 'bash'];
 
 /** Milliseconds of CPU for one start. */
 interface Cost {
@@ -18,72 +20,120 @@ interface Cost {
   readonly server: number;
 }
 
-interface Result {
-  readonly vms: number;
-  /** The first row is that of curl. */
-  readonly rows: readonly { readonly name: string; readonly rounds: readonly Cost[] }[];
+interface Row {
+  readonly name: string;
+  readonly saved: number;
+  /** `ratio` divides the host's CPU by that of curl in the same round. */
+  readonly rounds: (Cost & { readonly ratio: number })[];
+}
+
+/** A checkout's server, and a host on which that checkout's hook has saved some responses. */
+interface Site {
+  readonly pid: number;
+  readonly env: NodeJS.ProcessEnv & { readonly IPPOOL_RUN_DIR: string };
+  readonly saved: number;
 }
 
 /** What a start through config/vm-hook.sh costs, relative to a bare curl. */
-export const hook: Suite<Result> = {
+export const hook: Suite<readonly Row[]> = {
   async measure({ folder, rounds, quick, against }, progress) {
     const servers = new Servers(folder);
-    const vms = quick ? 4 : 40;
-    try {
-      const callers = [
-        { name: 'curl', startAll: await prepare(servers, ROOT, CURL, vms) },
-        { name: 'vm-hook.sh', startAll: await prepare(servers, ROOT, HOOK, vms) },
-      ];
-      if (against) {
-        callers.push({ name: 'vm-hook.sh of --against', startAll: await prepare(servers, against, HOOK, vms) });
-      }
+    const runDirs = mkdtempSync(join(ramdir(), 'ippool-hook-'));
+    const removeRunDirs = () => rmSync(runDirs, { recursive: true, force: true });
+    process.once('exit', removeRunDirs);
 
-      const rows = callers.map(({ name }) => ({ name, rounds: [] as Cost[] }));
-      for (let round = 1; round <= rounds; round++) {
-        progress(`round ${round} of ${rounds}`);
-        for (const [index, { startAll }] of callers.entries()) rows[index].rounds.push(await startAll());
+    try {
+      const rows: Row[] = [];
+      for (const saved of quick ? [0, 4] : [0, 40, 400]) {
+        progress(`${saved} saved responses`);
+        const own = await prepare(servers, ROOT, runDirs, saved);
+        const other = against ? await prepare(servers, against, runDirs, saved) : undefined;
+        rows.push(...(await compare(own, other, { rounds, turns: quick ? 2 : 40 })));
       }
-      return { vms, rows };
+      return rows;
     } finally {
       servers.close();
+      process.off('exit', removeRunDirs);
+      removeRunDirs();
     }
   },
-  tables: ({ vms, rows }) => [
+  tables: (rows) => [
     {
-      title: `CPU time of a start on a host with ${vms} VMs`,
-      head: ['caller', 'host, ms', 'server, ms', 'host ÷ curl'],
-      rows: rows.map(({ name, rounds }) => [
+      title: 'CPU time of a start',
+      head: ['caller', 'saved responses', 'host, ms', 'server, ms', 'host ÷ curl'],
+      rows: rows.map(({ name, saved, rounds }) => [
         name,
+        String(saved),
         formatSpread(spreadOf(rounds.map(({ host }) => host)), 1),
         formatSpread(spreadOf(rounds.map(({ server }) => server)), 1),
-        formatSpread(spreadOf(rounds.map(({ host }, round) => host / rows[0].rounds[round].host)), 2),
+        formatSpread(spreadOf(rounds.map(({ ratio }) => ratio)), 2),
       ]),
       notes: [
-        'Each round starts every VM again, so the hook offers all saved responses, and the server writes nothing.',
+        'Each start is for a VM that has its address, so the server writes nothing. The responses are in RAM, as they are in /run.',
       ],
     },
   ],
 };
 
-/** Starts a checkout's server and all VMs. Returns a function that starts the VMs again, and measures that. */
-async function prepare(servers: Servers, root: string, call: string, vms: number): Promise<() => Promise<Cost>> {
-  const { url, pid } = await servers.start('ippool', { pin: false, build: root });
+async function prepare(servers: Servers, root: string, runDirs: string, saved: number): Promise<Site> {
+  const { url, pid } = await servers.start('ippool', { pin: false, build: root, args: ['--network', '10.1.0.0/16'] });
   const env = {
     PATH: process.env.PATH,
     ROOT: root,
     IPPOOL_URL: url,
-    IPPOOL_RUN_DIR: join(servers.makeFolder(), 'run'),
+    IPPOOL_RUN_DIR: mkdtempSync(join(runDirs, 'run-')),
   };
-  const ids = Array.from({ length: vms }, (_, n) => `0b2f4a0e-1c5d-4e7a-9f3b-${String(n).padStart(12, '0')}`);
-  const script = `for id; do ${call} >/dev/null || exit; done; times`;
+  const site = { pid, env, saved };
+  for (let number = 0; number < Math.max(saved, 1); number++) await startVm(site, hookUnder('sh'), number);
+  return site;
+}
 
-  const startAll = async () => {
-    const before = cpuMicroseconds(pid);
-    const { stdout } = await promisify(execFile)('bash', ['-c', script, 'bash', ...ids], { env });
-    return { host: childrenMsIn(stdout) / vms, server: (cpuMicroseconds(pid) - before) / 1000 / vms };
-  };
-  await startAll();
-  return startAll;
+/** In each round, the callers take turns with single starts, so that a change of the machine's speed affects all of them. */
+async function compare(own: Site, other: Site | undefined, size: { rounds: number; turns: number }): Promise<Row[]> {
+  const hooksOf = (site: Site, suffix = '') =>
+    SHELLS.map((shell) => ({ name: `vm-hook.sh${suffix}, ${shell}`, site, call: hookUnder(shell) }));
+  const callers = [
+    { name: 'curl', site: own, call: CURL },
+    ...hooksOf(own),
+    ...(other ? hooksOf(other, ' of --against') : []),
+  ];
+  const rows: Row[] = callers.map(({ name }) => ({ name, saved: own.saved, rounds: [] }));
+
+  for (let round = 0; round < size.rounds; round++) {
+    const costs = callers.map(() => ({ host: 0, server: 0 }));
+    for (let turn = 0; turn < size.turns; turn++) {
+      for (const [index, { site, call }] of callers.entries()) {
+        const { host, server } = await startVm(site, call, 0);
+        costs[index].host += host / size.turns;
+        costs[index].server += server / size.turns;
+      }
+    }
+    for (const [index, cost] of costs.entries()) rows[index].rounds.push({ ...cost, ratio: cost.host / costs[0].host });
+  }
+  return rows;
+}
+
+function hookUnder(shell: string): string {
+  return `${shell} "$ROOT/config/vm-hook.sh" start "$id" web`;
+}
+
+/** @param call a line of bash that starts the VM `$id` */
+async function startVm({ pid, env, saved }: Site, call: string, number: number): Promise<Cost> {
+  if (saved === 0) removeResponses(env.IPPOOL_RUN_DIR);
+
+  const id = `0b2f4a0e-1c5d-4e7a-9f3b-${String(number).padStart(12, '0')}`;
+  const before = cpuMicroseconds(pid);
+  const { stdout } = await promisify(execFile)('bash', ['--norc', '-c', `${call} >/dev/null && times`], {
+    env: { ...env, id },
+  });
+  return { host: childrenMsIn(stdout), server: (cpuMicroseconds(pid) - before) / 1000 };
+}
+
+/** Keeps the folders, which only a host's first start creates. */
+function removeResponses(runDir: string): void {
+  for (const name of readdirSync(runDir, { recursive: true, encoding: 'utf8' })) {
+    if (name.endsWith('.json')) rmSync(join(runDir, name));
+  }
 }
 
 /** The second line of `times` has the user and system time of the shell's children, such as `0m1.250s 0m0.310s`. */
