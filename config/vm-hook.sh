@@ -28,19 +28,24 @@
 # IPPOOL_RUN_DIR     folder for the saved responses; default /run/ippool-vm-hook if /run is writable, else /dev/shm/ippool-vm-hook-UID
 #
 # Requires curl 7.71 or later. Exit codes: 0 success, 1 ippool refused or is unreachable, 2 invalid usage.
+
+# Each $(…) and each pipe starts a process, which costs more than all other work of a call. So functions return their result in a
+# variable, and a `case` skips a pipe that would have nothing to do.
 set -eu
 export LC_ALL=C
 
 url=${IPPOOL_URL:-http://127.0.0.1:8080}
 seconds=${IPPOOL_SECONDS:-15}
 # IPPOOL_HOST and IPPOOL_NETWORK are older names, which the server reads with other meanings.
-host=${IPPOOL_HYPERVISOR:-${IPPOOL_HOST:-$(uname -n)}}
+host=${IPPOOL_HYPERVISOR:-${IPPOOL_HOST:-}}
+[ -n "$host" ] || read -r host 2>/dev/null </proc/sys/kernel/hostname || host=$(uname -n)
 mac=${IPPOOL_MAC:-}
 release_on=${IPPOOL_RELEASE:-destroy}
 answer='' # the body of the response to the offer
 backoff=1
 has_waited=''
-own_file='' # the offer or the marker of this process, which it removes when it ends
+left=$seconds # until the deadline
+own_file=''   # the scratch file or the marker of this process, which it removes when it ends
 cr=$(printf '\r')
 lf='
 '
@@ -76,12 +81,15 @@ send() {
   [ $# -eq 0 ] || set -- --header 'Content-Type: application/json' --data-binary "$1"
   [ -z "${IPPOOL_CACERT:-}" ] || set -- --cacert "$IPPOOL_CACERT" "$@"
   # --disable and --noproxy: ignore .curlrc and proxies, because the request stays on this host.
-  # --header @-: the token is on stdin, because every user of this host can read the arguments of curl.
   # --path-as-is: without it, curl would turn release/.. into another route.
   # --header Expect: prevents an interim response, whose headers would come first.
-  reply=$(printf %s "${IPPOOL_TOKEN:+Authorization: Bearer $IPPOOL_TOKEN}" |
-    curl --disable --silent --show-error --noproxy '*' --path-as-is --include --header Expect: --header @- \
-      --request "$method" --max-time "$limit" "$@" "${url%/}/api/v1/$path") || reply=''
+  set -- --disable --silent --show-error --noproxy '*' --path-as-is --include --header Expect: \
+    --request "$method" --max-time "$limit" "$@" "${url%/}/api/v1/$path"
+  if [ -z "${IPPOOL_TOKEN:-}" ]; then
+    reply=$(curl "$@") || reply=''
+  else # the token is on stdin, because every user of this host can read the arguments of curl
+    reply=$(printf %s "Authorization: Bearer $IPPOOL_TOKEN" | curl "$@" --header @-) || reply=''
+  fi
 
   headers=${reply%%"$cr$lf$cr$lf"*}
   body=${reply#*"$cr$lf$cr$lf"}
@@ -92,6 +100,10 @@ send() {
 # Whether a repetition of the last request may succeed. Every request of this script can safely be repeated.
 failed_temporarily() {
   case $status in '' | 408 | 429 | 500 | 502 | 503 | 504) ;; *) return 1 ;; esac
+}
+
+start_clock() {
+  deadline=$(($(date +%s) + seconds))
 }
 
 # Sets $left to the seconds until the deadline, and fails if there are none.
@@ -115,6 +127,7 @@ wait_to_retry() {
   fi
   [ "$pause" -le 5 ] || pause=5
   sleep $((pause < left ? pause : left))
+  has_time_left || true
 }
 
 # Fails if the last request got no response, and otherwise prints the server's warnings.
@@ -125,28 +138,30 @@ check_response() {
   esac
 }
 
-# after NAME TEXT: prints the value of the first member NAME in some JSON, without quotes; nothing if there is none. A quote
-# inside of a text is escaped, so that no text can look like a member.
-after() {
-  case $2 in *"\"$1\":"*) ;; *) return 0 ;; esac
-  value=${2#*"\"$1\":"}
+# member NAME JSON: sets $value to the first member NAME, without quotes; empty if there is none. A quote inside of a text is
+# escaped, so that no text can look like a member.
+member() {
+  case $2 in *"\"$1\":"*) value=${2#*"\"$1\":"} ;; *) value='' ;; esac
   case $value in
-    \"*\\*) printf '%s\n' "$value" | sed -e 's/^"\([^"\\]*\(\\.[^"\\]*\)*\)".*/\1/' -e 's/\\\(.\)/\1/g' -e q ;;
-    \"*) value=${value#\"} && printf %s "${value%%\"*}" ;;
-    *) printf %s "${value%%[,\}]*}" ;;
+    \"*\\*) value=$(printf '%s\n' "$value" | sed -e 's/^"\([^"\\]*\(\\.[^"\\]*\)*\)".*/\1/' -e 's/\\\(.\)/\1/g' -e q) ;;
+    \"*) value=${value#\"} && value=${value%%\"*} ;;
+    *) value=${value%%[,\}]*} ;;
   esac
+}
+
+has_items() {
+  case $answer in *"\"$1\":[{"*) ;; *) return 1 ;; esac
 }
 
 # items NAME: cuts an array of flat objects out of $answer, and prints one on each line. The shell would be slow with a long answer.
 items() {
-  case $answer in *"\"$1\":[{"*) ;; *) return 0 ;; esac
   printf '%s\n' "$answer" | sed -e "s/.*\"$1\":\[//" -e 's/}],".*/}/' -e "s/},{\"/}\\$lf{\"/g"
 }
 
 refused() {
   print_warnings
-  reason=$(after error "$body")
-  fail "${reason:-status $status from $url}"
+  member error "$body"
+  fail "${value:-status $status from $url}"
 }
 
 # printable NAME TEXT: fails if a text contains anything that JSON or a URL would need to escape in another way than below.
@@ -162,36 +177,48 @@ printable() {
   fail "$1 is invalid: \"$shown\" contains $fault; it must consist of printable ASCII characters without spaces"
 }
 
-json() {
+# Sets $escaped to a text as it stands between the quotes of JSON.
+escape() {
   case $1 in
-    *[\\\"]*) printf %s "$1" | sed 's/[\\"]/\\&/g' ;;
-    *) printf %s "$1" ;;
+    *[\\\"]*) escaped=$(printf %s "$1" | sed 's/[\\"]/\\&/g') ;;
+    *) escaped=$1 ;;
   esac
 }
 
-# Percent-encodes everything but letters, digits, and -._~
-encoded() {
+# Sets $encoded to a text in which everything but letters, digits, and -._~ is percent-encoded.
+encode() {
+  encoded=''
   rest=$1
   while [ -n "$rest" ]; do
     next=${rest#?}
     char=${rest%"$next"}
-    case $char in [A-Za-z0-9._~-]) printf %s "$char" ;; *) printf '%%%02X' "'$char" ;; esac
+    case $char in
+      [A-Za-z0-9._~-]) ;;
+      :) char=%3A ;;
+      /) char=%2F ;;
+      *) char=$(printf '%%%02X' "'$char") ;;
+    esac
+    encoded=$encoded$char
     rest=$next
   done
 }
 
-# Prints the nearest valid host name: `My VM_1` becomes My-VM-1. Nothing is left of a name without letters and digits.
-hostname_of() {
-  [ -n "$1" ] || return 0
-  printf '%s' "$1" | tr -c 'A-Za-z0-9.-' '-' |
-    sed -e 's/\([^.]\{63\}\)[^.]*/\1/g' -e 's/^\(.\{253\}\).*/\1/' -e 's/-*\.[.-]*/./g' -e 's/^[.-]*//' -e 's/[.-]*$//'
+# Sets $hostname to the nearest valid host name: `My VM_1` becomes My-VM-1. Nothing is left of a name without letters and digits.
+make_hostname() {
+  hostname=$1
+  case $1 in
+    *[!A-Za-z0-9.-]* | [.-]* | *[.-] | *.[.-]* | *-.*) ;;
+    *) [ ${#1} -gt 63 ] || return 0 ;; # already valid, or empty
+  esac
+  hostname=$(printf '%s' "$1" | tr -c 'A-Za-z0-9.-' '-' |
+    sed -e 's/\([^.]\{63\}\)[^.]*/\1/g' -e 's/^\(.\{253\}\).*/\1/' -e 's/-*\.[.-]*/./g' -e 's/^[.-]*//' -e 's/[.-]*$//')
 }
 
 # The files in IPPOOL_RUN_DIR. Later releases must read them too: see test/compatibility/hook.
 #
 #   HOST@BOOT_ID/URL/VM_ID,NICS.json   a response, on one line. NICS is a checksum of the requested NICs and networks.
 #   HOST@BOOT_ID/VM_ID,PID.release     a marker that exists while that process releases the VM's addresses
-#   HOST@BOOT_ID/VM_ID,PID.offer       the body of that process's offer, which can be too long for an argument
+#   HOST@BOOT_ID/VM_ID,PID.offer       that process's scratch file: its offer, which can be too long for an argument, then its response
 # HOST and URL are percent-encoded. The URL keeps the addresses of one service from being offered to another.
 
 # open_folders VM_ID: sets $host_folder, $service_folder, and $key, the VM's part of a file name. If the hook cannot keep files,
@@ -208,8 +235,10 @@ open_folders() {
     base=/dev/shm/ippool-vm-hook-$(id -u)
   fi
   read -r boot_id 2>/dev/null </proc/sys/kernel/random/boot_id || boot_id=''
-  host_folder=$base/$(encoded "$host")@$boot_id
-  service_folder=$host_folder/$(encoded "${url%/}")
+  encode "$host"
+  host_folder=$base/$encoded@$boot_id
+  encode "${url%/}"
+  service_folder=$host_folder/$encoded
   for folder in "$base" "$host_folder" "$service_folder"; do
     [ -d "$folder" ] || mkdir -p "$folder" 2>/dev/null || return 0
     # shellcheck disable=SC3067 # dash, bash, and BusyBox have -O
@@ -218,17 +247,18 @@ open_folders() {
 
   # ippool ignores the case of a UUID.
   key=$1
+  case $1 in *[A-F]*) ;; *) return 0 ;; esac
   case $1 in *[!0-9A-Fa-f-]*) ;; ????????-????-????-????-????????????) key=$(printf %s "$1" | tr A-F a-f) ;; esac
 }
 
 # save_response NICS: also prints the offer's warnings, which depend on the file that the response replaces.
 save_response() {
   [ -n "$key" ] || return 0
-  checksum=$(printf %s "$1" | { cksum || md5sum; } 2>/dev/null) || true # Debian's BusyBox has no cksum
+  checksum=$(printf %s "$1" | cksum 2>/dev/null) ||
+    checksum=$(printf %s "$1" | md5sum 2>/dev/null) || true # Debian's BusyBox has no cksum
   file=$service_folder/$key,${checksum%%[!0-9a-f]*}.json
   print_warnings "$file"
-  { printf '%s\n' "$body" >"$file.$$" && mv -f "$file.$$" "$file"; } 2>/dev/null && return 0
-  rm -f "$file.$$" 2>/dev/null || true
+  { printf '%s\n' "$body" >"$own_file" && mv -f "$own_file" "$file"; } 2>/dev/null || true
 }
 
 # forget_responses [IP]: removes the VM's responses. A late call, with an IP that none of them has, removes nothing.
@@ -241,7 +271,8 @@ forget_responses() {
 # A complete response ends with ]}. sed leaves out a truncated one, and goes on if a release has just removed a file.
 print_offer() (
   CDPATH='' cd "$service_folder" || exit
-  printf '{"host":"%s","allocations":[' "$(json "$host")"
+  escape "$host"
+  printf '{"host":"%s","allocations":[' "$escaped"
   sed -n 's/]}$/&,/p' ./*.json || true
   printf 'null]}'
 )
@@ -252,14 +283,12 @@ offer_responses() {
   set -- "$service_folder"/*.json
   [ $# -gt 1 ] || [ -e "$1" ] || return 0
 
-  own_file=$host_folder/$key,$$.offer
   if ! print_offer 2>/dev/null >"$own_file"; then
     warn "cannot write $own_file, so lost addresses stay lost: make room in its folder"
     return 0
   fi
 
   # The offer gets 2 to 5 seconds, so that near the deadline one that hangs leaves time for the allocation.
-  has_time_left || true
   [ "$left" -ge 2 ] || left=2
   send $((left < 5 ? left : 5)) POST reconcile/offer "@$own_file"
   if [ "$status" = 200 ]; then
@@ -272,9 +301,12 @@ offer_responses() {
 
 # Removes up to 200 responses that have ended, so that a start stays quick. A file with another time is from a later start.
 forget_ended() {
+  has_items ended || return 0
   items ended | sed -n 1,200p | while read -r item; do
-    for file in "$service_folder/$(after vm_id "$item")",*.json; do
-      if grep -qsF "\"allocated_at\":\"$(after allocated_at "$item")\"" "$file"; then rm -f "$file"; fi
+    member vm_id "$item"
+    for file in "$service_folder/$value",*.json; do
+      member allocated_at "$item"
+      if grep -qsF "\"allocated_at\":\"$value\"" "$file"; then rm -f "$file"; fi
     done
   done
 }
@@ -284,22 +316,30 @@ forget_ended() {
 # for it does not say so, but the response to the first does.
 check_own_address() {
   case $answer in *"\"owner\":\"$key\""*) ;; *) return 0 ;; esac
-  if [ -z "$(items messages)" ]; then # a server of release 0.8.0 names the conflict, but sends no messages
-    problem=$(after problem "${answer#*"\"owner\":\"$key\""}")
-    warn "$problem. If both VMs run, stop $key, release that address, and start $key again."
+  if ! has_items messages; then # a server of release 0.8.0 names the conflict, but sends no messages
+    member problem "${answer#*"\"owner\":\"$key\""}"
+    warn "$value. If both VMs run, stop $key, release that address, and start $key again."
   elif [ "$release_on" = stop ] && [ -z "$migrating" ] && ! grep -qsF '"migrating_to":"' "$service_folder/$key",*.json; then
-    items messages | grep -F "\"owner\":\"$key\"" | while read -r item; do warn "$(after text "$item")"; done
+    items messages | grep -F "\"owner\":\"$key\"" | while read -r item; do warn_of "$item"; done
     fail "$key must not start, because its address is saved for a VM that runs or has crashed: follow the warning above, and try again"
   fi
+}
+
+# warn_of MESSAGE: prints one of the messages of $answer.
+warn_of() {
+  member text "$1"
+  warn "$value"
 }
 
 # print_warnings [FILE]: prints the offer's warnings. Their remedies need the saved response, so an address in FILE, which $body
 # is about to replace, gets a different warning, or none if $body has that address too.
 print_warnings() {
+  has_items messages || return 0
   items messages | while read -r item; do
-    ip=$(after ip "$item")
-    if [ "$(after vm_id "$item")" != "$key" ] || ! grep -qsF "\"ip\":\"$ip\"" "${1:-/dev/null}"; then
-      warn "$(after text "$item")"
+    member ip "$item" && ip=$value
+    member vm_id "$item" && vm_id=$value
+    if [ "$vm_id" != "$key" ] || ! grep -qsF "\"ip\":\"$ip\"" "${1:-/dev/null}"; then
+      warn_of "$item"
     elif ! printf %s "$body" | grep -qF "\"ip\":\"$ip\""; then
       warn "$key has lost $ip, which another VM may have or get. If its guest runs, restart it with the address from this call."
     fi
@@ -313,7 +353,7 @@ wait_for_releases() {
   for file in "$host_folder/$key",*.release; do
     [ -e "$file" ] || continue
     pid=${file##*,}
-    while [ -e "$file" ] && kill -0 "${pid%.release}" 2>/dev/null && has_time_left; do sleep 1; done
+    while has_time_left && [ -e "$file" ] && kill -0 "${pid%.release}" 2>/dev/null; do sleep 1; done
     rm -f "$file" 2>/dev/null || true
   done
 }
@@ -326,11 +366,15 @@ allocate() {
   printable IPPOOL_HYPERVISOR "$host"
   printable IPPOOL_NIC "${IPPOOL_NIC:-}"
   printable IPPOOL_MAC "$mac"
+  start_clock
   open_folders "$1"
+  own_file=${key:+$host_folder/$key,$$.offer}
 
   migrating=$3
-  name=$(hostname_of "$2")
-  vm="\"vm_id\":\"$(json "$1")\",\"host\":\"$(json "$host")\"${3:+,\"migrating\":$3}${name:+,\"hostname\":\"$name\"}"
+  make_hostname "$2"
+  escape "$1" && vm="\"vm_id\":\"$escaped\""
+  escape "$host" && vm="$vm,\"host\":\"$escaped\""
+  vm="$vm${migrating:+,\"migrating\":$migrating}${hostname:+,\"hostname\":\"$hostname\"}"
   shift 3
   [ $# -gt 0 ] || set -- "$mac"
 
@@ -341,9 +385,11 @@ allocate() {
   for address; do
     eval "networks=\${IPPOOL_NETWORK_$number-\${IPPOOL_VM_NETWORK:-\${IPPOOL_NETWORK:-default}}}"
     nics="$nics $nic=$networks"
-    interface="${nic:+,\"nic\":\"$(json "$nic")\"}${address:+,\"mac\":\"$(json "$address")\"}"
+    escape "$nic" && interface="${nic:+,\"nic\":\"$escaped\"}"
+    escape "$address" && interface="$interface${address:+,\"mac\":\"$escaped\"}"
     while [ -n "$networks" ]; do
-      requests="$requests${requests:+,}{\"network\":\"$(json "${networks%%,*}")\",$vm$interface}"
+      escape "${networks%%,*}"
+      requests="$requests${requests:+,}{\"network\":\"$escaped\",$vm$interface}"
       case $networks in *,*) networks=${networks#*,} ;; *) networks='' ;; esac
     done
     shift
@@ -387,10 +433,10 @@ variables() {
   while :; do
     case $rest in *'"network_id":'*) rest=${rest#*'"network_id":'} ;; *) break ;; esac
     one=${rest%%'"network_id":'*}
-    ip=$(after ip "$one")
-    gateway=$(after gateway "$one")
-    length=$(after prefix_length "$one")
-    network=$(after network "$one")
+    member ip "$one" && ip=$value
+    member gateway "$one" && gateway=$value
+    member prefix_length "$one" && length=$value
+    member network "$one" && network=$value
     [ "$gateway" != null ] || gateway=''
     case $ip$gateway$network in *[!0-9A-Fa-f.:/]*) ip='' ;; esac
     case $length in '' | *[!0-9]*) ip='' ;; esac
@@ -398,9 +444,13 @@ variables() {
 
     output="${output}IP$suffix='$ip'${lf}GATEWAY$suffix='$gateway'$lf"
     output="${output}PREFIX_LENGTH$suffix=$length${lf}NETWORK$suffix='$network'$lf"
-    [ "$mac" != auto ] || output="${output}MAC$suffix='$(after mac "$one" | tr -cd '0-9a-f:')'$lf"
-    fixed=$(after fixed_mac "${one%%'"description":'*}") # labels come later, and may have any name
-    case $fixed in '' | *[!0-9a-f:]*) ;; *) output="${output}FIXED_MAC$suffix='$fixed'$lf" ;; esac
+    if [ "$mac" = auto ]; then
+      member mac "$one"
+      case $value in *[!0-9a-f:]*) value='' ;; esac
+      output="${output}MAC$suffix='$value'$lf"
+    fi
+    member fixed_mac "${one%%'"description":'*}" # labels come later, and may have any name
+    case $value in '' | *[!0-9a-f:]*) ;; *) output="${output}FIXED_MAC$suffix='$value'$lf" ;; esac
     count=$((count + 1))
     suffix=_$count
   done
@@ -411,13 +461,17 @@ variables() {
 # release VM_ID IP
 release() {
   printable VM_ID "$1"
+  start_clock
   open_folders "$1"
   own_file=${key:+$host_folder/$key,$$.release}
   true 2>/dev/null >"$own_file" || own_file=''
   forget_responses "$2" # first, or a hook that is killed after the release would leave them to be offered
 
+  encode "$1" && route="ip/release/$encoded?network=*"
+  encode "$host" && route="$route&host=$encoded"
+  encode "$2" && route="$route${2:+&ip=$encoded}"
   while :; do
-    send 5 DELETE "ip/release/$(encoded "$1")?network=*&host=$(encoded "$host")${2:+&ip=$(encoded "$2")}"
+    send 5 DELETE "$route"
     if ! failed_temporarily || ! wait_to_retry; then break; fi
     if [ -n "$own_file" ] && [ ! -e "$own_file" ]; then
       warn "$1 is starting again, so it keeps its addresses"
@@ -426,13 +480,15 @@ release() {
   done
 
   check_response
-  reason=$(after error "$body")
-  case $status:$(after code "$body") in
+  member error "$body" && reason=$value
+  member code "$body"
+  case $status:$value in
     200:*) forget_responses ;; # the VM may have got this IP after its last start
     404:allocation_not_found) ;; # already released, or never allocated
     409:address_mismatch) warn "$reason. If the VM has not started again, release its current address with a call without an IP." ;;
     409:host_mismatch)
-      warn "$reason. That is normal after a migration. If both names mean this host, set IPPOOL_HYPERVISOR to $(after host "$body") and repeat this call."
+      member host "$body"
+      warn "$reason. That is normal after a migration. If both names mean this host, set IPPOOL_HYPERVISOR to $value and repeat this call."
       ;;
     *) refused ;;
   esac
@@ -441,6 +497,8 @@ release() {
 # libvirt OPERATION NAME: the XML of the domain is on stdin. https://libvirt.org/hooks.html
 libvirt() {
   release_on=${IPPOOL_RELEASE:-stop}
+  case $1:$release_on in prepare:* | migrate:* | release:stop) ;; *) return 0 ;; esac
+
   domain=$(tr '<' '\n') # one element per line
   uuid=$(printf '%s\n' "$domain" | sed -n 's/^uuid>\([0-9A-Fa-f-]*\)$/\1/p' | sed 1q)
   [ -n "$uuid" ] || fail "the definition of $2 has no UUID"
@@ -449,7 +507,7 @@ libvirt() {
   case $1 in
     prepare) allocate "$uuid" "$2" '' $macs ;;
     migrate) allocate "$uuid" "$2" true $macs ;; # libvirt would take any output for a new definition of the domain
-    release) [ "$release_on" != stop ] || release "$uuid" '' ;;
+    release) release "$uuid" '' ;;
   esac
 }
 
@@ -459,7 +517,6 @@ case $# in 2 | 3 | 4) ;; *) usage ;; esac
 [ -n "$2" ] || usage
 check_defaults
 umask 077
-deadline=$(($(date +%s) + seconds))
 trap '[ ! -e "$own_file" ] || rm -f "$own_file" || true' EXIT
 trap 'exit 1' HUP INT TERM
 if [ $# -eq 4 ]; then
