@@ -8,6 +8,8 @@
 #   vm-hook.sh destroy VM_ID [IP]       releases the VM's addresses, if any. With its IP, a late call cannot release a newer one.
 #   vm-hook.sh migrate-begin VM_ID      on the target of a live migration, before the VM starts: the source can then release nothing
 #   vm-hook.sh migrate-end VM_ID        on the target, if the source does not call `stop` or `destroy`
+#   vm-hook.sh offer                    offers all saved responses, even if there are none, so that a server with --wait-for
+#                                       hears this host. Run it from a timer, with the user and the variables of the other calls.
 #
 # libvirt: install this file as /etc/libvirt/hooks/qemu. Each interface of a domain gets an address, under the domain's UUID.
 # libvirt never says that a VM is destroyed, so there the default of IPPOOL_RELEASE is stop.
@@ -27,7 +29,7 @@
 # IPPOOL_HYPERVISOR  name of this hypervisor, default its host name. It must be unique.
 # IPPOOL_RUN_DIR     folder for the saved responses; default /run/ippool-vm-hook if /run is writable, else /dev/shm/ippool-vm-hook-UID
 #
-# Requires curl 7.71 or later. Exit codes: 0 success, 1 ippool refused or is unreachable, 2 invalid usage.
+# Requires curl 7.71 or later. Exit codes: 0 success, 1 ippool refused or is unreachable, or `offer` failed, 2 invalid usage.
 
 # Each $(…) and each pipe starts a process, which costs more than all other work of a call. So functions return their result in a
 # variable, and a `case` skips a pipe that would have nothing to do.
@@ -45,6 +47,8 @@ answer='' # the body of the response to the offer
 backoff=1
 has_waited=''
 left=$seconds # until the deadline
+unusable=''   # why the hook cannot use its folder
+key=''        # the VM's part of a file name
 own_file=''   # the scratch file or the marker of this process, which it removes when it ends
 cr=$(printf '\r')
 lf='
@@ -60,7 +64,7 @@ warn() {
 }
 
 usage() {
-  fail 'usage: vm-hook.sh start|migrate-begin|migrate-end VM_ID [HOSTNAME] | vm-hook.sh stop|destroy VM_ID [IP]' 2
+  fail 'usage: vm-hook.sh start|migrate-begin|migrate-end VM_ID [HOSTNAME] | vm-hook.sh stop|destroy VM_ID [IP] | vm-hook.sh offer' 2
 }
 
 # Warns about defaults that are probably not what the user wants.
@@ -177,6 +181,11 @@ printable() {
   fail "$1 is invalid: \"$shown\" contains $fault; it must consist of printable ASCII characters without spaces"
 }
 
+check_host() {
+  [ -n "${IPPOOL_HYPERVISOR:-}" ] || printable IPPOOL_HOST "${IPPOOL_HOST:-}"
+  printable IPPOOL_HYPERVISOR "$host"
+}
+
 # Sets $escaped to a text as it stands between the quotes of JSON.
 escape() {
   case $1 in
@@ -219,14 +228,11 @@ make_hostname() {
 #   HOST@BOOT_ID/URL/VM_ID,NICS.json   a response, on one line. NICS is a checksum of the requested NICs and networks.
 #   HOST@BOOT_ID/VM_ID,PID.release     a marker that exists while that process releases the VM's addresses
 #   HOST@BOOT_ID/VM_ID,PID.offer       that process's scratch file: its offer, which can be too long for an argument, then its response
+#   HOST@BOOT_ID/PID.offer             the same for the command `offer`
 # HOST and URL are percent-encoded. The URL keeps the addresses of one service from being offered to another.
 
-# open_folders VM_ID: sets $host_folder, $service_folder, and $key, the VM's part of a file name. If the hook cannot keep files,
-# $key is empty, and the functions below do nothing.
+# Sets $host_folder and $service_folder, and creates them. If the hook cannot use them, it sets $unusable to the reason, and fails.
 open_folders() {
-  key=''
-  case $1 in .* | *[/,]*) return 0 ;; esac # ippool refuses such an ID
-
   if [ -n "${IPPOOL_RUN_DIR:-}" ]; then
     base=$IPPOOL_RUN_DIR
   elif [ -w /run ]; then
@@ -240,10 +246,24 @@ open_folders() {
   encode "${url%/}"
   service_folder=$host_folder/$encoded
   for folder in "$base" "$host_folder" "$service_folder"; do
-    [ -d "$folder" ] || mkdir -p "$folder" 2>/dev/null || return 0
+    [ -d "$folder" ] || mkdir -p "$folder" 2>/dev/null || true
+    # Another user could choose what the hook offers.
     # shellcheck disable=SC3067 # dash, bash, and BusyBox have -O
-    [ -O "$folder" ] && [ ! -L "$folder" ] || return 0 # another user could choose what the hook offers
+    if [ -L "$folder" ]; then
+      unusable="$folder is a symbolic link"
+    elif [ ! -d "$folder" ]; then
+      unusable="cannot create the folder $folder"
+    elif [ ! -O "$folder" ]; then
+      unusable="$folder belongs to another user"
+    fi
+    [ -z "$unusable" ] || return 1
   done
+}
+
+# open_files VM_ID: sets $key. If the hook cannot keep files, $key stays empty, and the functions below do nothing.
+open_files() {
+  case $1 in .* | *[/,]*) return 0 ;; esac # ippool refuses such an ID
+  open_folders || return 0
 
   # ippool ignores the case of a UUID.
   key=$1
@@ -258,7 +278,8 @@ save_response() {
     checksum=$(printf %s "$1" | md5sum 2>/dev/null) || true # Debian's BusyBox has no cksum
   file=$service_folder/$key,${checksum%%[!0-9a-f]*}.json
   print_warnings "$file"
-  { printf '%s\n' "$body" >"$own_file" && mv -f "$own_file" "$file"; } 2>/dev/null || true
+  { printf '%s\n' "$body" >"$own_file" && mv -f "$own_file" "$file"; } 2>/dev/null ||
+    warn "cannot save $file, so this address cannot come back after a loss: make that folder writable, or make room in it"
 }
 
 # forget_responses [IP]: removes the VM's responses. A late call, with an IP that none of them has, removes nothing.
@@ -268,11 +289,11 @@ forget_responses() {
   rm -f "$host_folder"/*/"$key",*.json 2>/dev/null || true
 }
 
-# A complete response ends with ]}. sed leaves out a truncated one, and goes on if a release has just removed a file.
+# print_offer [MEMBER]: a whole response ends with ]}. sed leaves out a truncated one, and goes on if a file has just been removed.
 print_offer() (
   CDPATH='' cd "$service_folder" || exit
   escape "$host"
-  printf '{"host":"%s","allocations":[' "$escaped"
+  printf '{"host":"%s",%s"allocations":[' "$escaped" "${1:+$1,}"
   sed -n 's/]}$/&,/p' ./*.json || true
   printf 'null]}'
 )
@@ -362,13 +383,15 @@ wait_for_releases() {
 # true, false, or empty.
 allocate() {
   printable VM_ID "$1"
-  [ -n "${IPPOOL_HYPERVISOR:-}" ] || printable IPPOOL_HOST "${IPPOOL_HOST:-}"
-  printable IPPOOL_HYPERVISOR "$host"
+  check_host
   printable IPPOOL_NIC "${IPPOOL_NIC:-}"
   printable IPPOOL_MAC "$mac"
   start_clock
-  open_folders "$1"
+  open_files "$1"
   own_file=${key:+$host_folder/$key,$$.offer}
+  if [ -n "$unusable" ] && [ -n "${IPPOOL_RUN_DIR:-}" ]; then
+    warn "$unusable, so this address is not saved and cannot come back after a loss: set IPPOOL_RUN_DIR to a real folder that this user owns"
+  fi
 
   migrating=$3
   make_hostname "$2"
@@ -462,7 +485,7 @@ variables() {
 release() {
   printable VM_ID "$1"
   start_clock
-  open_folders "$1"
+  open_files "$1"
   own_file=${key:+$host_folder/$key,$$.release}
   true 2>/dev/null >"$own_file" || own_file=''
   forget_responses "$2" # first, or a hook that is killed after the release would leave them to be offered
@@ -494,6 +517,67 @@ release() {
   esac
 }
 
+# The command `offer`. Unlike a start, it fails unless all is well, because ippool may now give out every address that was not offered.
+offer() {
+  check_host
+  start_clock
+  open_folders || fail "$unusable: run this with the user and the IPPOOL_RUN_DIR that start the VMs. That user must own the folder"
+  check_saved_files
+  own_file=$host_folder/$$.offer
+
+  send_offer '"complete":true'
+  # A server before release 1.1.0 refuses that member. It waits for no host, so it needs only the responses.
+  case $status:$body in 400:*'"field":"complete"'*) send_offer ;; esac
+  check_response
+  case $status:$body in
+    200:*'"restored":['*) answer=$body ;;
+    200:* | 404:* | 405:*) fail "$url takes no offers: check IPPOOL_URL, and that the service is ippool 0.8.0 or later" ;;
+    *) refused ;;
+  esac
+
+  printf 'Saved responses offered from %s: %d\n' "$service_folder" "$(wc -l <"$own_file")"
+  if has_items restored; then printf 'Addresses brought back: %d\n' "$(items restored | wc -l)"; fi
+  forget_ended
+  print_warnings
+  check_offer_taken
+}
+
+# Fails if a complete offer would leave out a response that may be from this service.
+check_saved_files() {
+  for file in "$host_folder"/*/*.json; do
+    [ -e "$file" ] || continue
+    folder=${file%/*}
+    if [ "$folder" != "$service_folder" ]; then
+      fail "nothing was offered, because $folder has responses from another URL than $url.
+If the service has moved, take them over. In $host_folder, run:
+  cp -pu ${folder##*/}/*.json ${service_folder##*/}/ && rm -r ${folder##*/}
+If this host uses two services, give each its own IPPOOL_RUN_DIR, and move that folder to the same place in its new one."
+    fi
+    [ -r "$file" ] || [ ! -e "$file" ] || fail "nothing was offered, because this user cannot read $file: change its owner"
+  done
+}
+
+# send_offer [MEMBER]: each attempt reads the responses anew.
+send_offer() {
+  while :; do
+    print_offer "$@" 2>/dev/null >"$own_file" || fail "cannot write $own_file: make that folder writable, or make room in it"
+    send $((left > 5 ? left : 5)) POST reconcile/offer "@$own_file"
+    if ! failed_temporarily || ! wait_to_retry; then break; fi
+  done
+}
+
+# Fails if ippool still waits for this host, or if an address has not come back.
+check_offer_taken() {
+  member not_heard "$(printf '%s\n' "$answer" | sed -n 's/.*\("not_heard":\)/\1/p')" # the shell would be slow with a long answer
+  [ -z "$value" ] || fail "$value"
+
+  case $answer in
+    *'"messages":[]'*) ;;
+    *'"messages":['*) fail 'not every saved address has come back: follow the warnings above, and offer again' ;;
+    *'"conflicts":[{'* | *'"not_restored":[{'*) fail "not every saved address has come back: $answer" ;; # 0.8.0 sends no messages
+  esac
+}
+
 # libvirt OPERATION NAME: the XML of the domain is on stdin. https://libvirt.org/hooks.html
 libvirt() {
   release_on=${IPPOOL_RELEASE:-stop}
@@ -513,8 +597,7 @@ libvirt() {
 
 case $seconds in '' | 0* | *[!0-9]*) fail "IPPOOL_SECONDS is $seconds: it must be a positive number of seconds" 2 ;; esac
 case $release_on in destroy | stop | never) ;; *) fail "IPPOOL_RELEASE is $IPPOOL_RELEASE: it must be destroy, stop, or never" 2 ;; esac
-case $# in 2 | 3 | 4) ;; *) usage ;; esac
-[ -n "$2" ] || usage
+case $#:${1:-} in 1:offer) ;; [234]:*) [ -n "$2" ] || usage ;; *) usage ;; esac
 check_defaults
 umask 077
 trap '[ ! -e "$own_file" ] || rm -f "$own_file" || true' EXIT
@@ -530,11 +613,12 @@ case $1 in
   stop) [ "$release_on" != stop ] || release "$2" "${3:-}" ;;
   destroy)
     if [ "$release_on" = never ]; then
-      open_folders "$2"
+      open_files "$2"
       forget_responses "${3:-}"
     else
       release "$2" "${3:-}"
     fi
     ;;
+  offer) if [ $# -eq 1 ]; then offer; else usage; fi ;;
   *) usage ;;
 esac

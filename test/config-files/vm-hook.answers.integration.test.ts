@@ -261,7 +261,7 @@ describe('config/vm-hook.sh and the answer to its offer', { skip: missingTools({
     assert.deepEqual(files(), ['a']);
   });
 
-  it('a start warns if it cannot write its offer', async (t) => {
+  it('on a full disk, a start warns that it can neither offer nor save, and "offer" fails', async (t) => {
     const { folder, service, hook } = await makeSite(t);
     const ip = await hook('hv1 start a');
 
@@ -271,7 +271,11 @@ describe('config/vm-hook.sh and the answer to its offer', { skip: missingTools({
     const surroundings = { folder, url: service.url, seconds: '100', env: { IPPOOL_HOST: 'hv1' }, shell };
     const { code, stdout, stderr } = await runHook(surroundings, ['start', 'a']);
     assert.deepEqual([code, ipIn(stdout)], [0, ip]);
-    assert.match(stderr, /^ippool: warning: cannot write .*\.offer/);
+    assert.match(stderr, /^ippool: warning: cannot write .*\.offer.*\nippool: warning: cannot save .*\.json/);
+
+    const offer = await runHook(surroundings, ['offer']);
+    assert.deepEqual([offer.code, offer.stdout], [1, '']);
+    assert.match(offer.stderr, /^ippool: cannot write .*\.offer/);
   });
 
   it('a start that ippool refuses after a loss says how to add the network again', async (t) => {
@@ -301,7 +305,7 @@ describe(
     }
 
     for (const name of ['dash', 'bash', 'BusyBox']) {
-      it(`in ${name}, and without a folder for temporary files, the hook saves, refuses, warns, and deletes`, async (t) => {
+      it(`in ${name}, and without a folder for temporary files, the hook saves, refuses, warns, deletes, and offers`, async (t) => {
         const PATH = name === 'BusyBox' ? installBusyBox(t) : process.env.PATH;
         const shell = name === 'BusyBox' ? join(PATH, 'sh') : name;
         const site = await restoreStoppedVm(t, 'a', { shell, env: { ...ON_STOP, PATH, TMPDIR: '/dev/null' } });
@@ -315,6 +319,11 @@ describe(
         for (const vm of ['a', 'b']) await site.service.client.ip.release(vm);
         await site.hook(`hv1 start ${UUID}`);
         assert.deepEqual(site.files(), [UUID.toLowerCase()]);
+
+        await site.service.restartWith([]);
+        const offer = await site.attempt('hv1 offer');
+        assert.equal(offer.code, 0, offer.stderr);
+        assert.match(offer.stdout, /^Saved responses offered from \S+: 1\nAddresses brought back: 1\n$/);
       });
     }
   },

@@ -302,7 +302,14 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
     });
   }
 
-  for (const args of [[], ['start'], ['start', ''], ['restart', 'vm-1'], ['start', 'vm-1', 'name', 'more']]) {
+  for (const args of [
+    [],
+    ['start'],
+    ['start', ''],
+    ['restart', 'vm-1'],
+    ['offer', 'vm-1'],
+    ['start', 'vm-1', 'name', 'more'],
+  ]) {
     it(`vm-hook.sh reports ${JSON.stringify(args)} as invalid usage`, async () => {
       assert.equal((await hook(...args)).code, 2);
     });

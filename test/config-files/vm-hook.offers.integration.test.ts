@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { execSync } from 'node:child_process';
 import { once } from 'node:events';
 import * as fs from 'node:fs';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
@@ -188,7 +189,7 @@ describe('the saved responses of config/vm-hook.sh', { skip: missingTools({ curl
     assert.deepEqual(await site.pool(), ['172.16.0.2 web hv1']);
   });
 
-  it('a VM starts although the offer is refused or hangs, or nothing can be saved', async (t) => {
+  it('a VM starts although the offer is refused or hangs', async (t) => {
     const site = await makeSite(t);
     const ip = await site.hook('start web');
     for (const status of [403, 404, 413, 500]) {
@@ -200,12 +201,29 @@ describe('the saved responses of config/vm-hook.sh', { skip: missingTools({ curl
     const { stdout, stderr } = await site.attempt('start web', { IPPOOL_SECONDS: '1' });
     assert.equal(ipIn(stdout), ip);
     assert.match(stderr, /did not take the saved responses/);
+  });
 
+  it('if IPPOOL_RUN_DIR is unusable, a VM starts with a warning, and "offer" fails before it sends', async (t) => {
+    const site = await makeSite(t);
+    await site.hook('start web');
     const link = `${site.runDir}-link`;
     fs.symlinkSync(site.runDir, link);
-    for (const IPPOOL_RUN_DIR of ['/dev/null/run', link]) {
+    const othersFolder = process.getuid() === 0 ? `${site.runDir}-other` : '/';
+    if (othersFolder !== '/') fs.chownSync(fs.mkdirSync(othersFolder, { recursive: true }), 65_534, 65_534);
+
+    for (const [IPPOOL_RUN_DIR, reason] of [
+      ['/dev/null/run', 'cannot create the folder /dev/null/run'],
+      [link, `${link} is a symbolic link`],
+      [othersFolder, `${othersFolder} belongs to another user`],
+    ]) {
       site.calls.length = 0;
-      await site.hook('start db', { IPPOOL_RUN_DIR });
+      const start = await site.attempt('start db', { IPPOOL_RUN_DIR });
+      assert.deepEqual([start.code, ipIn(start.stdout)], [0, '172.16.0.3']);
+      assert.ok(start.stderr.startsWith(`ippool: warning: ${reason}, so this address is not saved`), start.stderr);
+
+      const offer = await site.attempt('offer', { IPPOOL_RUN_DIR });
+      assert.deepEqual([offer.code, offer.stdout], [1, '']);
+      assert.ok(offer.stderr.startsWith(`ippool: ${reason}: `), offer.stderr);
       await site.hook('destroy db', { IPPOOL_RUN_DIR });
       assert.deepEqual(site.calls, ['bulk', 'release']);
     }
@@ -273,5 +291,127 @@ describe('the saved responses of config/vm-hook.sh', { skip: missingTools({ curl
 
     for (const vm of ['web', UUID]) await site.hook(`destroy ${vm}`);
     assert.deepEqual(site.files('.json'), []);
+  });
+});
+
+describe('config/vm-hook.sh offer', { skip: missingTools({ curl: 'curl' }) }, () => {
+  const NOTHING_WRONG = { restored: [], not_restored: [], conflicts: [] };
+  /** Returns the bodies of the offers, as they arrive. @param answer returns the status and the body */
+  function answerOffers(site, answer) {
+    const bodies = [];
+    site.handlers.offer = async (response, request) => {
+      bodies.push(await json(request));
+      const [status, body] = answer(bodies.at(-1));
+      response.writeHead(status).end(JSON.stringify(body));
+    };
+    return bodies;
+  }
+
+  it('"offer" brings back lost addresses, deletes ended responses, and names its folder and its count', async (t) => {
+    const site = await makeSite(t);
+    for (const vm of ['web', 'db']) await site.hook(`start ${vm}`);
+    const before = await site.pool();
+    const folder = dirname(site.files('.json')[0]);
+    fs.writeFileSync(join(folder, 'torn,1.json'), '{"created":1,');
+    await site.loseData();
+
+    const stdout = `Saved responses offered from ${folder}: 2\nAddresses brought back: 2\n`;
+    assert.deepEqual(await site.attempt('offer'), { code: 0, stdout, stderr: '' });
+    assert.deepEqual(await site.pool(), before);
+
+    await site.client().ip.release('db');
+    await site.hook('offer');
+    assert.equal((await site.attempt('offer')).stdout, `Saved responses offered from ${folder}: 1\n`);
+    assert.deepEqual(site.files('.offer'), []);
+  });
+
+  it('"offer" marks its offer as complete, even an empty one, and a start does not', async (t) => {
+    const site = await makeSite(t);
+    const bodies = answerOffers(site, () => [200, NOTHING_WRONG]);
+    assert.match((await site.attempt('offer')).stdout, /^Saved responses offered from \S+: 0\n$/);
+    assert.deepEqual(bodies, [{ host: 'hv1', complete: true, allocations: [null] }]);
+
+    for (const vm of ['web', 'db']) await site.hook(`start ${vm}`);
+    assert.deepEqual(Object.keys(bodies[1]), ['host', 'allocations']);
+  });
+
+  it('"offer" fails and prints the remedy if an address cannot come back', async (t) => {
+    const site = await makeSite(t);
+    await site.hook('start new');
+    await site.loseData();
+    await site.client().ip.allocate({ vm_id: 'old', host: 'hv2' });
+
+    const { code, stderr } = await site.attempt('offer');
+    assert.equal(code, 1);
+    assert.match(stderr, /^ippool: warning: hv1 lists VM new with 172\.16\.0\.2, .*\nippool: not every saved address/);
+  });
+
+  it('"offer" sends nothing while another URL has responses, and its command takes them over', async (t) => {
+    const site = await makeSite(t);
+    const formerUrl = { IPPOOL_URL: site.client().server };
+    for (const vm of ['web', 'db']) await site.hook(`start ${vm}`, formerUrl);
+    // The response under the new URL is the later one, so it must stay.
+    await site.client().ip.release('db');
+    await site.client().ip.allocate({ vm_id: 'db', ip: '172.16.0.9' });
+    await site.hook('start db');
+    const before = await site.pool();
+    await site.loseData();
+
+    site.calls.length = 0;
+    const { code, stdout, stderr } = await site.attempt('offer');
+    assert.deepEqual([code, stdout, site.calls], [1, '', []]);
+    assert.match(stderr, /give each its own IPPOOL_RUN_DIR/);
+
+    const [, cwd, command] = /In (\S+), run:\n(.*)/.exec(stderr);
+    execSync(command, { cwd });
+    await site.hook('offer');
+    assert.deepEqual(await site.pool(), before);
+  });
+
+  it('"offer" ignores the empty folder of another URL', async (t) => {
+    const site = await makeSite(t);
+    for (const verb of ['start', 'destroy']) await site.hook(`${verb} web`, { IPPOOL_URL: site.client().server });
+    await site.hook('offer');
+  });
+
+  it('"offer" retries a temporary failure, and fails on a refusal or an answer that is not from ippool', async (t) => {
+    const site = await makeSite(t);
+    const bodies = answerOffers(site, () => (bodies.length === 1 ? [503, {}] : [200, NOTHING_WRONG]));
+    await site.hook('offer');
+    assert.equal(bodies.length, 2);
+
+    for (const [status, expected] of [
+      [403, /^ippool: Refused\n$/],
+      [404, /takes no offers/],
+      [200, /takes no offers/],
+    ]) {
+      answerOffers(site, () => [status, { error: 'Refused' }]);
+      const { code, stdout, stderr } = await site.attempt('offer');
+      assert.deepEqual([code, stdout], [1, '']);
+      assert.match(stderr, expected);
+    }
+  });
+
+  it('"offer" leaves out the mark for a server that does not know it, and reads the conflicts of 0.8.0', async (t) => {
+    const site = await makeSite(t);
+    const unknown = { error: 'complete is unknown', code: 'invalid_request', details: { field: 'complete' } };
+    const conflicts = [];
+    const bodies = answerOffers(site, ({ complete }) =>
+      complete ? [400, unknown] : [200, { ...NOTHING_WRONG, conflicts }],
+    );
+    await site.hook('offer');
+    assert.deepEqual(bodies.at(-1), { host: 'hv1', allocations: [null] });
+
+    conflicts.push({ vm_id: 'new', problem: 'Two VMs have 172.16.0.2' });
+    const { code, stderr } = await site.attempt('offer');
+    assert.equal(code, 1);
+    assert.match(stderr, /Two VMs have 172\.16\.0\.2/);
+  });
+
+  it('"offer" fails with the reason if the server has not heard the host', async (t) => {
+    const site = await makeSite(t);
+    answerOffers(site, () => [200, { ...NOTHING_WRONG, not_heard: 'No wait for "hv1"', ended: [], messages: [] }]);
+    const { code, stderr } = await site.attempt('offer');
+    assert.deepEqual([code, stderr], [1, 'ippool: No wait for "hv1"\n']);
   });
 });
