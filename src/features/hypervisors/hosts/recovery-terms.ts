@@ -37,7 +37,15 @@ export function termsOfRecovery({ hosts }: HostOptions, _scope: Scope, situation
   const force = request.force || isOrphan || (restoredAt !== undefined && holder !== undefined);
   const epoch = stored === undefined ? undefined : latestStartOf(stored, sent);
   // The backup may be older than a VM that a user has recorded in a reservation.
-  return { report: { host: local.name }, force, epoch, outsideRanges: true, inReservation: restoredAt !== undefined };
+  const isRepair = restoredAt !== undefined;
+  return {
+    report: { host: local.name },
+    force,
+    epoch,
+    outsideRanges: true,
+    inReservation: isRepair,
+    isInUse: isRepair,
+  };
 }
 
 /** Returns the host on which a VM started after it ran on this host, if deleting the VM has erased the epoch of that start. */

@@ -146,6 +146,7 @@ export class DeclarationDraft {
       demandedByOthers: ip === undefined ? demandsIn(network, this.#options.slots) : undefined,
       outsideRanges: declaration.outsideRanges,
       inReservation: declaration.inReservation,
+      isInUse: ip !== undefined && declaration.isInUse === true,
       ttl,
     };
     const strategy = strategyNamed(strategyIn(network, spec.pool), random);

@@ -29,6 +29,13 @@ describe('after a restore', () => {
     assert.equal((await hv1.declare(1)).awaited, undefined);
   });
 
+  it('after a backup is restored, a drained network takes back the address that an agent registers', async (t) => {
+    const { admin, hv2 } = await start(t);
+    await admin.networks.update('lan', { drain: true });
+    await hv2.declare(2, { reason: 'recover', nics: [{ ...nicOf(2), ips: ['10.9.0.5'] }] });
+    assert.equal((await admin.ip.get('vm2', { network: 'lan' })).ip, '10.9.0.5');
+  });
+
   it('after a backup is restored, an agent is made to reconnect for fresh state each time a host finishes registering its guests', async (t) => {
     const { hv1, hv2, done } = await start(t);
     const seen = [];
