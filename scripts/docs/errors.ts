@@ -94,7 +94,7 @@ const API_ERRORS: Readonly<Record<Exclude<ErrorCode, keyof typeof LOCAL_ERRORS>,
   pool_exhausted: 'No address or block is free. Try again later, or enlarge the network.',
   loading: 'The service is starting. Try again.',
   agents_pending:
-    'A backup was restored, and an agent has not registered its VMs again, or disputes an address of this VM. See `ippool host list`.',
+    'After a loss or a restore, a host has not reported its VMs again, or an agent disputes an address of this VM. See `ippool status`.',
   service_replaced:
     'A recovered service has replaced this one. Use the URL in `details.successor`; see [A replaced service](../operate/replaced-service.md).',
   overloaded: 'The service has too many requests. Try again.',

@@ -19,6 +19,7 @@ import { networkAttention } from './network-attention.ts';
 /** The stable codes of the problems, for scripts, each with its highest severity. docs/reference/health-checks.md explains each. */
 export const ATTENTION_SEVERITIES = {
   replaced_service: 'error',
+  offers_awaited: 'error',
   ...VM_PROBLEM_SEVERITIES,
   conflict_accepted: 'note',
   disputed_address: 'error',
@@ -101,6 +102,7 @@ export function attentionOf({ health, summary, hosts, stranded }: SiteState): At
     kind === 'vms_missing' && !hasOldMark ? 'note' : ATTENTION_SEVERITIES[kind];
   const all: Unrated[] = [
     ...replacedAttention(health),
+    ...waitAttention(summary),
     ...vmAttention(summary),
     ...errorAttention(summary),
     ...clusterAttention(summary),
@@ -196,6 +198,20 @@ function replacedAttention({ replaced_services = [] }: SiteState['health']): Unr
     problem: `The replaced service at ${url} still answers, and ${has_stepped_down ? 'has stepped down' : 'may give out the same addresses'}. Turn it off`,
     command: 'ippool doctor',
   }));
+}
+
+function waitAttention({ host_wait }: Summary): Unrated[] {
+  if (!host_wait) return [];
+  const { hosts, problem, remedy } = host_wait;
+  return [
+    {
+      kind: 'offers_awaited',
+      problem,
+      remedy: `${remedy}. Then check again`,
+      command: 'ippool status',
+      subjects: hosts,
+    },
+  ];
 }
 
 /** A later release may send codes that this one does not know. They are listed all the same. */

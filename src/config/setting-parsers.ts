@@ -92,6 +92,10 @@ export const PARSERS = {
   port: single(upTo(MAX_PORT), `must be a port from 0 to ${MAX_PORT}`),
   host: single(parseHost, 'must be an address or a host name'),
   hostNames: collection(entriesOrNone(parseHostName), 'must be host names, separated by commas, or none'),
+  hypervisors: collection(
+    entriesOrNone(matching(/^[!-~]{1,255}$/)),
+    'must be the names that the hosts send, separated by commas, or none',
+  ),
   tlsNames: collection(parseTlsNames, TLS_NAMES_RULE),
   origins: collection(
     entriesOrNone(parseOrigin),

@@ -255,6 +255,11 @@ const GROUPS = {
       option: 'requireExisting',
       help: 'Refuse to start with an empty data folder',
     },
+    'wait-for': {
+      parser: PARSERS.hypervisors,
+      field: 'waitFor',
+      help: 'With new or restored data, give out no new address until these hosts have sent theirs; separated by commas',
+    },
     'compact-bytes': {
       parser: PARSERS.bytes,
       fallback: '16777216',

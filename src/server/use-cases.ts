@@ -64,6 +64,7 @@ import { Quotas } from '../core/engine/limits/quotas.ts';
 import type { Proposing } from '../features/clouds/service/realization/realizations.ts';
 import { RealizationGuard } from '../features/clouds/service/realization/guard.ts';
 import { HostLists } from '../core/host-lists/host-lists.ts';
+import { HostWait } from '../core/host-lists/host-wait.ts';
 import type { ListLog } from '../core/host-lists/list.ts';
 import { ListMemory } from '../core/host-lists/memory.ts';
 import { avoidingListed } from '../core/host-lists/withheld.ts';
@@ -136,6 +137,7 @@ export interface UseCases extends CloudUseCases, SightingUseCases, VmUseCases, H
   readonly reports: Reports;
   readonly jobs: Jobs;
   readonly hostLists: HostLists;
+  readonly hostWait: HostWait;
   readonly imports: Imports;
   readonly exports: Exports;
   readonly backups: Backups;
@@ -176,6 +178,8 @@ export interface UseCasesOptions {
   readonly log?: GateOptions['log'];
   readonly warn?: HostOptions['warn'];
   readonly listLog?: ListLog | undefined;
+  /** If this is absent, no host is awaited. */
+  readonly hostWait?: HostWait | undefined;
   readonly takeoverMs?: HostOptions['takeoverMs'] | undefined;
   readonly siteDns?: Sources['siteDns'];
   readonly onCommit?: TransactionsOptions['onCommit'];
@@ -267,9 +271,10 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
   const ownerChanges = new OwnerChanges(feed, observed);
   const sightingCases = sightingUseCases({ pool, changes, now, hosts, observed, records, ownerChanges });
   const { sightings } = sightingCases;
-  const { heapLimit = 2 ** 30 } = options;
+  const { heapLimit = 2 ** 30, hostWait = new HostWait() } = options;
   const listMemory = new ListMemory(now, heapLimit);
-  const strangers = avoidingListed(avoidingStatic(avoidingDisputes(sightingCases.strangers, hosts), hosts), listMemory);
+  const knownToAgents = avoidingStatic(avoidingDisputes(sightingCases.strangers, hosts), hosts);
+  const strangers = avoidingListed(knownToAgents, listMemory, hostWait);
   const rooms = new Rooms({
     transactions,
     quotas: state.quotas,
@@ -297,6 +302,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
   const destructions = new DestructionApprovals(core, proposalTable);
   const hostLists = new HostLists(core, {
     memory: listMemory,
+    wait: hostWait,
     agents: hosts,
     log: options.listLog,
     forwarding,
@@ -369,6 +375,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     vms: new VmAddresses(core),
     listing,
     hostLists,
+    hostWait,
     counters,
     guestWarnings,
     chains: new Chains({

@@ -34,6 +34,7 @@ const BAD: Readonly<Record<string, readonly unknown[]>> = {
   sticky: ['', '-1', '1w', '1.5h', '366d', 'none', true],
   cooldown: ['', '-1', '1w', '1.5h', '366d', 'none', true],
   'allow-host': ['', 'a b', 'http://x', 'a,,b', 'x:80', true],
+  'wait-for': ['', 'hv 1', 'hv1,,hv2', 'hvä', true],
   checks: ['', 'a,,b', true],
   jobs: ['', 'ip_conflicts', 'ip_conflicts=', 'ip_conflicts=daily', 'ip_conflicts=61 * * * *', 'a=off;', true],
   'network-names': ['', '(', true],

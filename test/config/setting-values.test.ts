@@ -114,6 +114,14 @@ const ROWS: readonly Row[] = [
     expected: [['a.example'], ['b.example', 'c.example'], ['d.example'], []],
   },
   {
+    name: 'wait-for',
+    flag: 'hv1',
+    env: 'hv2, hv3.example',
+    file: ['hv4'],
+    read: ({ waitFor }) => waitFor,
+    expected: [['hv1'], ['hv2', 'hv3.example'], ['hv4'], []],
+  },
+  {
     name: 'allow-origin',
     flag: 'https://a,http://b:1',
     env: 'https://c.example',

@@ -281,10 +281,10 @@ describe(PAGE, { skip }, () => {
     assert.match(await failure(host, './start-vm.sh older'), /Cannot start older/);
   });
 
-  it("the backup guide's line for a single VM records its MAC, and lets its host's list release it", async (t) => {
+  it("the recovery page's line for a single VM records its MAC, and lets its host's list release it", async (t) => {
     const host = await makeHost(t);
     await host.serve('ippool serve');
-    await host.run(shellBlocks('docs/operate/backup.md', '## After a restore')[0].join('\n'));
+    await host.run(/ippool allocate .*(?= --db DATA)/.exec(unwrappedText('docs/operate/recovery.md'))[0]);
     assert.equal(await poolOf(host), 'vm-4711 172.16.0.7 52:54:00:12:34:56 hv1\n');
     await host.run(`mkdir vms; echo hv1 > vms/.host; sed -i 's/complete: true/&, grace_seconds: 0/' common.sh
       ./clean-up.sh; ./clean-up.sh`);

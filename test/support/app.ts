@@ -63,6 +63,7 @@ export interface AppOptions extends Omit<NetworkSpec, 'cidr'> {
   readonly atOnce?: number;
   /** For how long deleted networks can be restored; absent: they cannot. */
   readonly keepDeletedMs?: number;
+  readonly hostWait?: UseCasesOptions['hostWait'];
   readonly checks?: UseCasesOptions['checks'];
   readonly installation?: InstallationState;
   readonly siteDns?: UseCasesOptions['siteDns'];
@@ -143,6 +144,7 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
     heapShare,
     atOnce,
     keepDeletedMs,
+    hostWait,
     checks,
     schedules,
     localDhcp,
@@ -205,6 +207,7 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
     heapShare,
     atOnce,
     keepDeletedMs,
+    hostWait,
     checks,
     schedules,
     localDhcp,

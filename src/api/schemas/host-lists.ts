@@ -189,6 +189,11 @@ export const OfferRequest = Type.Object(
         description: `the host of the VMs, required unless the token is a host's: ${HOST_RULE}`,
       }),
     ),
+    complete: Type.Optional(
+      Type.Boolean({
+        description: "true or false; true says that these are all of the host's responses, which ends the wait for it",
+      }),
+    ),
     allocations: Type.Array(Type.Union([LiveVm, Type.Unknown()]), {
       maxItems: 200_000,
       description:
@@ -200,6 +205,7 @@ export const OfferRequest = Type.Object(
 export type OfferRequest = Static<typeof OfferRequest>;
 
 export const OfferResponse = Type.Object({
+  not_heard: Type.Optional(Type.String({ description: 'with complete: why the offer does not count for --wait-for' })),
   restored: Type.Array(VmAtAddress),
   not_restored: Type.Array(NotRestored),
   conflicts: Type.Array(Conflict),

@@ -176,6 +176,15 @@ export const Summary = Type.Object({
         'up to 20 unverified names under which agents have reported to this node without a valid token in the last 90 seconds; absent if there is none, and for a limited token',
     }),
   ),
+  host_wait: Type.Optional(
+    Type.Object(
+      { hosts: Type.Array(Type.String()), problem: Type.String(), remedy: Type.String() },
+      {
+        description:
+          'the hosts of --wait-for that have not been heard; absent if there is none, and for a limited token',
+      },
+    ),
+  ),
   failed_syncs: Type.Optional(Type.Array(Type.String(), { description: 'the providers whose last sync had errors' })),
   pending_proposals: Type.Integer({
     description: "proposals that await approval, regardless of the request's filters",

@@ -67,6 +67,12 @@ export class Forwarding {
     return old ?? own[0];
   }
 
+  /** Whether an owner has an address in the network into which this one is, or was, renumbered. */
+  hasNewAddress(scope: Scope, old: Network, owner: Owner): boolean {
+    const target = this.#targetOf(scope, old);
+    return target?.byOwner(linkedOwner(target, owner)) !== undefined;
+  }
+
   /**
    * Returns the events that release the new address that a running renumbering has given a VM, if there is one. Call it when the old
    * address is released because the VM is gone.

@@ -20,11 +20,16 @@ export function noNetworkProblem({ core, scope }: ReceivedList, { entry, fact }:
 
   // After a loss, the server starts with the network of its settings, which may have been resized since.
   const smaller = cidr && core.pool.overlapping(cidr, vrf);
-  const remedy =
-    smaller && core.visibility.canSee(scope, smaller)
-      ? command('network resize', smaller.id, '--cidr', text)
-      : command('network add', text, ...vrfFlagOf(vrf), ...entry.networkFlags());
-  return { code: 'network_not_found', reason: `No network contains ${ip}: run ${remedy}, and ${retryAdvice(fact)}` };
+  const isResized = smaller && core.visibility.canSee(scope, smaller);
+  const remedy = isResized
+    ? command('network resize', smaller.id, '--cidr', text)
+    : command('network add', text, ...vrfFlagOf(vrf), ...entry.networkFlags());
+  // A saved response lacks the network's name, by which hooks ask for it.
+  const name = isResized ? '' : '. If the network had a name, add it to that command with --name';
+  return {
+    code: 'network_not_found',
+    reason: `No network contains ${ip}: run ${remedy}, and ${retryAdvice(fact)}${name}`,
+  };
 }
 
 /** Explains that a listed NIC has another address. It advises a release only if no guest seems to have that address. */

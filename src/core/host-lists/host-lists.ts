@@ -16,13 +16,14 @@
  * change is made by a request, with the rights of its own token.
  *
  * An offer comes from a hook, which has saved responses but cannot see guests. It only passes through repair.ts and offer.ts.
+ *
+ * After a loss, a complete list or offer can end the wait for its host (host-wait.ts).
  */
 import { PoolError } from '../../base/errors.ts';
 import { TimeSlicer } from '../../base/timing/time-slicer.ts';
 import { foldVm } from '../../base/uuid.ts';
 import { Allocations } from '../allocations/allocations.ts';
 import { Bulk } from '../allocations/bulk.ts';
-import type { Forwarding } from '../allocations/forwarding.ts';
 import { VmAddresses } from '../allocations/vm-addresses.ts';
 import { type Committing, withoutCommit } from '../engine/commit/dry-run.ts';
 import type { Core } from '../engine/core.ts';
@@ -40,6 +41,7 @@ import {
   MAX_LIST_ALARMS,
   reportFindings,
 } from './findings.ts';
+import type { HostWait } from './host-wait.ts';
 import type { ListContext, ReceivedList } from './list.ts';
 import { moveRunningGuests } from './move.ts';
 import { answerOffer, type OfferAnswer, skipLostAddresses } from './offer.ts';
@@ -50,7 +52,7 @@ import { type ListSurvey, readList, surveyList } from './understand.ts';
 import { type ReserveBytes, WorkingMemory } from './working-memory.ts';
 
 interface HostListsOptions extends Omit<ListContext, 'core' | 'vms'> {
-  readonly forwarding: Forwarding;
+  readonly wait: HostWait;
   readonly destructions: Approvals;
   /** As for {@link Bulk}. */
   readonly atOnce: number | undefined;
@@ -73,14 +75,17 @@ interface CleanUpResult extends Partial<ListFindings> {
 
 export class HostLists {
   readonly #context: ListContext;
+  readonly #wait: HostWait;
   readonly #destructions: Approvals;
   readonly #working: WorkingMemory;
   readonly #bulk: Bulk;
   readonly #dryBulk: Bulk;
   #received = 0;
 
-  constructor(core: Core, { forwarding, destructions, atOnce, heapLimit, ...shared }: HostListsOptions) {
+  constructor(core: Core, { wait, destructions, atOnce, heapLimit, ...shared }: HostListsOptions) {
+    const { forwarding } = shared;
     this.#context = { ...shared, core, vms: new VmAddresses(core) };
+    this.#wait = wait;
     this.#destructions = destructions;
     this.#working = new WorkingMemory(heapLimit);
 
@@ -155,12 +160,14 @@ export class HostLists {
       return { ...findings, ...remarksOn(list, comparison), missing, unsafe };
     }
 
+    const notHeard = hasAllAddresses(list) ? await this.#wait.hear(list) : undefined;
+
     // 4. Release. That may free addresses that this list has for other VMs.
     const missing = await markOrRelease(list, request, comparison.missing, permit);
     if (missing.some(({ released }) => released)) {
       await repair.run(list.entries.filter(({ fact }) => fact.problem ?? fact.withheldFor));
     }
-    return { ...(await findingsOf(list, survey, comparison)), ...remarksOn(list, comparison), missing };
+    return { ...(await findingsOf(list, survey, comparison)), ...remarksOn(list, comparison, notHeard), missing };
   }
 
   /**
@@ -168,7 +175,10 @@ export class HostLists {
    *
    * @throws PoolError `invalid_request`, `forbidden`; as {@link WorkingMemory.run}
    */
-  async offer(scope: Scope, offered: Pick<HostListRequest, 'hosts' | 'live'>): Promise<OfferAnswer> {
+  async offer(
+    scope: Scope,
+    { isComplete, ...offered }: Pick<HostListRequest, 'hosts' | 'live' | 'isComplete'>,
+  ): Promise<OfferAnswer> {
     const request = { ...offered, hosts: hostsOf(scope, offered) };
     requireHost(request, 'An offer');
 
@@ -180,7 +190,8 @@ export class HostLists {
 
       // The facts of an offer spare nothing and raise no alarm. They withhold addresses, and save the next offer its searches and log lines.
       await list.memory.add(list.source, list.facts, list.ids);
-      return answerOffer(list);
+      const not_heard = isComplete ? await this.#wait.hear(list) : undefined;
+      return { ...(not_heard !== undefined && { not_heard }), ...(await answerOffer(list)) };
     });
   }
 
@@ -244,6 +255,11 @@ export class HostLists {
   }
 }
 
+/** Whether a list was accepted as all that its host knows. A list of only IDs brings nothing back. */
+function hasAllAddresses({ source, ids, entries }: ReceivedList): boolean {
+  return source.isConclusive && source.filters === '' && (ids.size === 0 || entries.length > 0);
+}
+
 /** Returns the fields that a result and a refusal share. */
 async function findingsOf(
   list: ReceivedList,
@@ -262,8 +278,10 @@ async function findingsOf(
 function remarksOn(
   list: ReceivedList,
   comparison: ListComparison,
+  notHeard?: string,
 ): Pick<CleanUpResult, 'without_host' | 'skipped' | 'warnings'> {
   const warnings = listWarningsOf(list, comparison);
+  if (notHeard !== undefined) warnings.push(notHeard);
   return {
     ...(list.request.hosts && list.scope.host === undefined && { without_host: comparison.withoutHost }),
     ...(list.request.isComplete && { skipped: comparison.skipped }),

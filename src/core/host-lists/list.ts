@@ -1,4 +1,5 @@
 import { nextSlice } from '../../base/timing/time-slicer.ts';
+import type { Forwarding } from '../allocations/forwarding.ts';
 import type { VmAddresses } from '../allocations/vm-addresses.ts';
 import { ownerLockKey } from '../engine/commit/inflight.ts';
 import type { Core } from '../engine/core.ts';
@@ -25,6 +26,7 @@ export interface ListLog {
 export interface ListContext {
   readonly core: Core;
   readonly vms: VmAddresses;
+  readonly forwarding: Forwarding;
   readonly memory: ListMemory;
   readonly agents: GuardingHosts;
   readonly log?: ListLog | undefined;

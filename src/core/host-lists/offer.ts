@@ -2,7 +2,6 @@
 import { shellWord } from '../../base/shell-quote.ts';
 import { GLANCE, TimeSlicer } from '../../base/timing/time-slicer.ts';
 import { foldVm } from '../../base/uuid.ts';
-import { isLimited } from '../engine/scope/scope.ts';
 import { cursorAt, SKIP_WINDOW, skipAhead } from '../pool/space/network-pools.ts';
 import type { SearchCursor } from '../pool/space/search-cursor.ts';
 import { type ListFindings, reportFindings } from './findings.ts';
@@ -11,6 +10,8 @@ import { isFormerAddress } from './repair.ts';
 
 /** Under the names of the API. The IDs in `ended` and `messages` are folded, as they are in the names of the hook's files. */
 export interface OfferAnswer extends ListFindings {
+  /** Why a complete offer has not ended the wait for its host. */
+  readonly not_heard?: string;
   readonly ended: { readonly vm_id: string; readonly allocated_at?: string }[];
   readonly messages: OfferMessage[];
 }
@@ -70,7 +71,7 @@ function messagesOf({ scope }: ReceivedList, { conflicts, not_restored }: ListFi
 
   for (const { vm_id, ip, code, reason } of not_restored) {
     // A host may use a different token for each network, and then offers responses that this token cannot see.
-    if (code === 'network_not_found' && isLimited(scope)) continue;
+    if (code === 'network_not_found' && (scope.networks ?? scope.tenant) !== undefined) continue;
     const problem = `Cannot bring back ${ip} for ${vm_id}: ${reason}`;
     // A start in another network leaves the file of the former one.
     const start = `. Until that is resolved, a start of ${vm_id} fails, or changes its address and ends this warning`;

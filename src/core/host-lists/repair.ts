@@ -75,7 +75,10 @@ export class ListRepair {
         );
       }
       if (fact.source.kind === 'dry run') this.#refuseSecond(fact);
-      return requestFor(network, entry, this.#host, fact.source.at);
+
+      // A network that is not active takes the address too, unless a renumbering has already given the NIC a new one.
+      const isInUse = !this.#list.forwarding.hasNewAddress(this.#list.scope, network, entry.owner);
+      return { ...requestFor(network, entry, this.#host, fact.source.at), isInUse };
     } catch (error) {
       if (!(error instanceof PoolError)) throw error;
       this.#refuse(fact, { code: error.code, reason: error.message });

@@ -13,13 +13,14 @@ import { parseAddress } from '../../base/net/address.ts';
 import type { Network } from '../pool/network/network.ts';
 import type { Strangers } from '../pool/network/strangers.ts';
 import type { ListFact } from './facts.ts';
+import type { HostWait } from './host-wait.ts';
 import type { ListMemory } from './memory.ts';
 
 /** By the network's ID, and then by the value of the address. */
 type WithheldIndex = Map<string | undefined, Map<bigint, ListFact>>;
 
-/** Wraps `strangers` so that the allocator skips the withheld addresses. */
-export function avoidingListed(strangers: Strangers, memory: ListMemory): Strangers {
+/** Wraps `strangers` so that the allocator skips the withheld addresses, and chooses none while hosts are awaited. */
+export function avoidingListed(strangers: Strangers, memory: ListMemory, wait: HostWait): Strangers {
   let cached = { version: 0, index: indexOf([]) };
   const withheld = () => {
     const { version } = memory;
@@ -51,7 +52,7 @@ export function avoidingListed(strangers: Strangers, memory: ListMemory): Strang
 
   return {
     get isEmpty() {
-      return strangers.isEmpty && withheld().size === 0;
+      return strangers.isEmpty && withheld().size === 0 && !wait.isOn;
     },
     get version() {
       return strangers.version + memory.version;
@@ -68,6 +69,7 @@ export function avoidingListed(strangers: Strangers, memory: ListMemory): Strang
     pins: strangers.pins,
     ...(strangers.configured && { configured: strangers.configured }),
     listedFor,
+    refuseChoice: () => wait.refuseChoice(),
   };
 }
 

@@ -61,6 +61,7 @@ export async function summarizeSite(
 
   const hosts = isLimited(scope) ? undefined : useCases.hosts.list(scope);
   const refused_hosts = hosts ? refusedAgents.names : [];
+  const host_wait = hosts && useCases.hostWait.report;
   const replaced_services = hosts ? [...health.replacedServices] : [];
   const failing = hosts ? useCases.providers.list(scope).filter(hasSyncFailed) : [];
 
@@ -89,6 +90,7 @@ export async function summarizeSite(
     pending_proposals: reviews.countPending(scope),
     hosts: countHosts(hosts ?? []),
     ...(refused_hosts.length > 0 && { refused_hosts }),
+    ...(host_wait && { host_wait }),
     ...(vmCount && { vms: viewVms(vmCount, hosts) }),
     addresses: counts.addresses.map(({ family, networks, ...rest }) => ({
       family,

@@ -147,10 +147,13 @@ function siteOf(
 /** Commits a recovery to the store, if so far it is recorded only in this machine's succession file. */
 async function record(recovery: Recovery, { cases, reducers, installation }: OpenService): Promise<void> {
   if (!isLaterRecovery(recovery, installation.recovery)) return;
+
+  // A reinstated service lacks the allocations that its successor has made, so it takes the same precautions as after a restore.
+  const isReinstated = recovery.rank !== recovery.recovered_at;
+  if (isReinstated) await cases.hostWait.restart();
   await cases.changes.run(SELF, (origin) => {
     if (!isLaterRecovery(recovery, installation.recovery)) return [];
-    // A reinstated service lacks the allocations that its successor has made, so it takes the same precautions as after a restore.
-    const precautions = recovery.rank === recovery.recovered_at ? [] : reducers.afterRestore(origin.at);
+    const precautions = isReinstated ? reducers.afterRestore(origin.at) : [];
     return [...precautions, { type: 'service_recovered', ...recovery, ...origin } as const];
   });
 }

@@ -84,6 +84,7 @@ function rowOf(item: Attention, selection: FacetSelection): ProblemRow | undefin
 
   const rows: Record<AttentionKind, ProblemRow | undefined> = {
     replaced_service: { problem, command },
+    offers_awaited: { problem, advice: `${item.remedy ?? ''}:`, command },
     address_conflict: command.startsWith('ippool drift')
       ? { problem, advice: `${item.remedy ?? 'Stop the other device, or give it a different address'}.`, link: drift }
       : ofVm,

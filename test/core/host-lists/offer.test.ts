@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { start } from './site.ts';
+import { runAdvice } from '../../cli/remedies/advice.ts';
+import { codesOf, start } from './site.ts';
 
 const UUID = '0B2F4A0E-1C5D-4E7A-9F3B-6D8C2E1A7B90';
 
@@ -118,7 +119,7 @@ describe('the answer to an offer', () => {
   it('a warning says what a start does before the address is back', async (t) => {
     const { admin, allocate } = await start(t);
     await admin.networks.add({ name: 'web', cidr: '10.1.0.0/24', cooldown_seconds: 300 });
-    await admin.networks.add({ name: 'old', cidr: '10.2.0.0/24', status: 'deprecated' });
+    await admin.networks.add({ name: 'old', cidr: '10.2.0.0/24', excluded: ['10.2.0.9'] });
     await admin.ip.releaseByIp((await allocate('a', { network: 'web' })).ip, { network: 'web' });
     const allocations = [
       { vm_id: 'b', ip: '10.1.0.1' },
@@ -138,5 +139,54 @@ describe('the answer to an offer', () => {
     const { secret } = await admin.tokens.create({ name: 'web', role: 'allocator', networks: ['web'] });
     const { messages } = await clientWith(secret).offer({ host: 'hv1', allocations: [await allocate('a')] });
     assert.deepEqual(messages, []);
+  });
+
+  it("a host's token gets the warning about a lost network, whose advice lets the VM start under the network's name", async (t) => {
+    const before = await start(t);
+    await before.admin.networks.add({ name: 'v6', cidr: 'fd00:1::/64', gateway: 'fd00:1::1' });
+    await before.allocate('first', { network: 'v6' });
+    const saved = await before.allocate('a', { network: 'v6' });
+
+    const { admin, url, clientWith, tokenOf, allocate } = await start(t);
+    const host = clientWith(await tokenOf('hv1'));
+    const [{ text }] = (await host.offer({ allocations: [saved] })).messages;
+    assert.match(text, /If the network had a name, add it to that command with --name/);
+
+    const { secret } = await admin.tokens.create({ name: 'operator', role: 'admin' });
+    const added = await runAdvice(text, 'network add', ['--name', 'v6'], { IPPOOL_SERVER: url, IPPOOL_TOKEN: secret });
+    assert.equal(added.code, 0, added.stderr);
+    assert.deepEqual((await host.offer({ allocations: [saved] })).messages, []);
+    assert.equal((await allocate('a', { network: 'v6' })).ip, saved.ip);
+  });
+});
+
+describe('a network that is not active', () => {
+  for (const status of ['deprecated', 'planned', 'reserved', 'blocked']) {
+    it(`a ${status} network takes the repairs of an offer and of a list, but no new VM`, async (t) => {
+      const { admin, allocate, send, owners } = await start(t);
+      await admin.networks.update('lan', { status });
+      await admin.offer({ host: 'hv1', allocations: [{ vm_id: 'a', ip: '10.9.0.2' }] });
+      await send([{ vm_id: 'b', ip: '10.9.0.3' }], { host: 'hv2' });
+
+      assert.deepEqual(await owners(), ['a 10.9.0.2', 'b 10.9.0.3']);
+      assert.equal((await allocate('a')).ip, '10.9.0.2');
+      await assert.rejects(allocate('new'), { code: 'network_draining' });
+    });
+  }
+
+  it('an outdated response does not take a renumbered VM back to its old network, even without a history', async (t) => {
+    const { admin, allocate } = await start(t);
+    await allocate('waiting');
+    await admin.networks.add({ name: 'new', cidr: '10.8.0.0/24' });
+    await admin.renumberings.start('lan', { to: 'new' });
+    const { ip } = await allocate('moved');
+
+    const allocations = [
+      { vm_id: 'moved', ip: '10.9.0.5' },
+      { vm_id: 'lost', ip: '10.9.0.6' },
+    ];
+    const answer = await admin.offer({ host: 'hv1', allocations });
+    assert.deepEqual([codesOf(answer), answer.restored], [['10.9.0.5 network_draining'], [allocations[1]]]);
+    assert.equal((await allocate('moved')).ip, ip);
   });
 });

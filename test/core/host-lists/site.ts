@@ -1,13 +1,14 @@
 import type { TestContext } from 'node:test';
 import { attentionOf } from '../../../src/client/attention.ts';
 import { startLan } from '../../features/hypervisors/agent/service.ts';
+import type { AppOptions } from '../../support/app.ts';
 
 export const GRACE_MS = 600_000;
 export const NOTHING = { restored: [], not_restored: [], conflicts: [], without_address: [] };
 
 /** A service with the network `lan`, 10.9.0.2 to 10.9.0.6. A second one stands for the same service after it has lost its data. */
-export async function start(t: TestContext) {
-  const site = await startLan(t);
+export async function start(t: TestContext, options: AppOptions = {}) {
+  const site = await startLan(t, options);
   const { admin, app } = site;
   const allocate = (vm_id: string, more = {}) =>
     admin.ip.allocate({ network: 'lan', vm_id, host: 'hv1', mac: 'auto', ...more });

@@ -112,7 +112,7 @@ export const restore: Command = {
 
       if (place && !isDry && !out.isJson) {
         await out.line(
-          `Hint: addresses allocated after ${created} are free again. First keep VMs from starting on each host without an agent, until its VMs have their addresses back. See "After a restore" in docs/operate/backup.md`,
+          `Hint: addresses allocated after ${created} are free again. If several hosts have no agent, make new VMs wait for them, with serve --wait-for or by draining the networks. See docs/operate/recovery.md`,
         );
         if (changes.has('host_reported')) {
           await out.line(

@@ -54,7 +54,11 @@ export function hostListHandlers({ hostLists, allocations }: Services): Handlers
 
     'POST /api/v1/reconcile/offer': async (ctx, { body }) => {
       const live = offeredEntriesOf(body.allocations, allocations.canStoreLifetimes());
-      const findings = await hostLists.offer(scopeOf(ctx), { live, hosts: hostsOf(body.host) });
+      const findings = await hostLists.offer(scopeOf(ctx), {
+        live,
+        hosts: hostsOf(body.host),
+        isComplete: body.complete,
+      });
       respondJson(ctx, 200, findings satisfies OfferResponse);
     },
   };

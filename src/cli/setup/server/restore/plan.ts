@@ -239,6 +239,6 @@ function warningsOf({ backup, agent }: RecoverySituation, { authority }: Secrets
     ...(isFound
       ? []
       : [`The old service cannot find this one. Before its machine reconnects, run this there: ${RETIRE_COMMAND}`]),
-    `Any addresses that were allocated after ${timeWithAge(backup.asOf)} are free again, except those that an agent registers. See "After a restore" in docs/operate/backup.md.`,
+    `Any addresses that were allocated after ${timeWithAge(backup.asOf)} are free again, except those that an agent registers. See docs/operate/recovery.md.`,
   ];
 }

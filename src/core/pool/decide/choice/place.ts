@@ -15,7 +15,7 @@ import { ofPin } from './pinned.ts';
 import { freeAddress, oldestCooling, oldestSticky } from './unused-addresses.ts';
 import { whyNotWished } from './wish.ts';
 
-/** Chooses the addresses for an owner that has none. @throws PoolError `pool_exhausted`, and as {@link demandedAddress} */
+/** Chooses the addresses for an owner that has none. @throws PoolError `pool_exhausted`, `agents_pending`, and as {@link demandedAddress} */
 export function findPlace(network: Network, need: Need, strategy: SearchStrategy, now: number): ChosenOffsets {
   if (need.ip !== undefined) {
     // A repair gets what the VM's next start would get: its previous address, even if that is set aside.
@@ -24,11 +24,11 @@ export function findPlace(network: Network, need: Need, strategy: SearchStrategy
     return offsetsFrom(isReturn ? previous : demandedAddress(network, need.ip, need), need);
   }
 
-  const own =
-    reservedAddress(network, need, now) ??
-    ofFixedMac(network, need) ??
-    ofPin(network, need) ??
-    previousAddress(network, need, now);
+  // Any other address, even the owner's previous one, may have gone to a VM that the data lacks.
+  const assigned = reservedAddress(network, need, now) ?? ofFixedMac(network, need) ?? ofPin(network, need);
+  if (assigned === undefined) need.strangers?.refuseChoice?.();
+
+  const own = assigned ?? previousAddress(network, need, now);
   const usual =
     placeIfAny(own, need) ??
     unusedPlace(network, need, strategy) ??

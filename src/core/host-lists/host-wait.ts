@@ -1,0 +1,120 @@
+/*
+ * New or restored data lacks addresses that guests still use, and only their hosts know which. So with `serve --wait-for`, the allocator
+ * chooses no unused address until each named host has been heard: it has sent all that it knows, in a complete offer or a complete list.
+ */
+import { PoolError } from '../../base/errors.ts';
+import { type Scope, seesHosts } from '../engine/scope/scope.ts';
+import type { ListFact } from './facts.ts';
+import type { ReceivedList } from './list.ts';
+
+/** Remembers across restarts whether the hosts have been heard. */
+export interface WaitRecord {
+  /** Never fails. If nothing could be stored, the next start waits again. */
+  save(): Promise<void>;
+  erase(): Promise<void>;
+}
+
+/** A wait, under the names of the API. */
+interface WaitReport {
+  readonly hosts: string[];
+  readonly problem: string;
+  readonly remedy: string;
+}
+
+const REMEDY =
+  'Let each of these hosts run vm-hook.sh offer, or send its complete list with addresses. If a host is gone for good, restart ippool without its name in --wait-for';
+
+export class HostWait {
+  readonly #named: readonly string[];
+  readonly #record: WaitRecord | undefined;
+  /** The hosts that have not been heard, each with the reason why its last attempt did not count. */
+  readonly #awaited = new Map<string, string | undefined>();
+  /** The last host that has reported under a name that is not awaited, which may be a misspelling. */
+  #unnamed: string | undefined;
+
+  /** The wait begins at once, so that no request can slip in before the record has been read. */
+  constructor(hosts: readonly string[] = [], record?: WaitRecord) {
+    this.#named = hosts;
+    this.#record = record;
+    for (const host of hosts) this.#awaited.set(host, undefined);
+  }
+
+  get isOn(): boolean {
+    return this.#awaited.size > 0;
+  }
+
+  /** Returns undefined if no host is awaited. It names VMs and addresses, so it is only for a caller who may see the whole site. */
+  get report(): WaitReport | undefined {
+    if (!this.isOn) return undefined;
+
+    const hosts = [...this.#awaited.keys()];
+    const sentences = [problemOf(hosts)];
+    for (const [host, obstacle] of this.#awaited) {
+      if (obstacle !== undefined) sentences.push(`${host} has reported, but ${obstacle}`);
+    }
+    if (this.#unnamed !== undefined) sentences.push(`${this.#unnamed} has reported, but is not in --wait-for`);
+    return { hosts, problem: sentences.join('. '), remedy: REMEDY };
+  }
+
+  /** Ends the wait, because the record shows that the hosts were heard before this start. */
+  skip(): void {
+    this.#awaited.clear();
+  }
+
+  /** Waits for all hosts again, because the data has turned out to be outdated. */
+  async restart(): Promise<void> {
+    for (const host of this.#named) this.#awaited.set(host, undefined);
+    await this.#record?.erase();
+  }
+
+  /**
+   * @param scope not needed in a transaction, which conceals the names of hosts by itself
+   * @throws PoolError `agents_pending` while a host is awaited
+   */
+  refuseChoice(scope?: Scope): void {
+    if (!this.isOn) return;
+    if (scope && !seesHosts(scope)) {
+      throw new PoolError('agents_pending', `${problemOf(['its hosts'])}. Try again later`);
+    }
+
+    const hosts = [...this.#awaited.keys()];
+    throw new PoolError('agents_pending', `${problemOf(hosts)}. ${REMEDY}`, { hosts });
+  }
+
+  /** Takes a list or an offer that has all addresses of its host, after its repairs. Returns why it does not count, if that matters. */
+  async hear({ source: { host }, scope, entries }: ReceivedList): Promise<string | undefined> {
+    if (!this.isOn) return undefined;
+    if (!this.#named.includes(host)) {
+      this.#unnamed = host;
+      const others = seesHosts(scope) ? [...this.#awaited.keys()].join(', ') : 'other hosts';
+      return `ippool waits for ${others}, and does not know the name ${host}: add it to --wait-for, or correct the name on this host`;
+    }
+    if (!this.#awaited.has(host)) return undefined;
+
+    const unprotected = entries.find(({ fact }) => mustComeBackFirst(fact));
+    if (unprotected) {
+      const obstacle = obstacleOf(unprotected.fact);
+      this.#awaited.set(host, obstacle);
+      return `ippool still waits for ${host}, because ${obstacle}`;
+    }
+
+    this.#awaited.delete(host);
+    if (this.#awaited.size === 0) await this.#record?.save();
+    return undefined;
+  }
+}
+
+function problemOf(hosts: readonly string[]): string {
+  return `The data is new or restored, so ippool gives out no new address until it has heard from ${hosts.join(', ')}`;
+}
+
+function obstacleOf({ vm_id, ip, problem }: ListFact): string {
+  const obstacle = `${ip} of ${vm_id} is not back. ${problem?.reason ?? ''}`;
+  if (problem?.code !== 'network_not_found') return obstacle;
+  return `${obstacle}. If the network exists, give the host a token that sees it. If ${vm_id} is gone, remove its saved response on the host`;
+}
+
+/** Whether a new VM could get an entry's address later: when its network has been added again, or the agents have registered. */
+function mustComeBackFirst({ networkId, problem }: ListFact): boolean {
+  return problem !== undefined && (networkId === undefined || problem.code === 'agents_pending');
+}

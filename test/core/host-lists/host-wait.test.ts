@@ -1,0 +1,160 @@
+import assert from 'node:assert/strict';
+import { describe, it, type TestContext } from 'node:test';
+import { HostWait } from '../../../src/core/host-lists/host-wait.ts';
+import { awaitHosts } from '../../features/hypervisors/agent/service.ts';
+import { start } from './site.ts';
+
+const PENDING = { code: 'agents_pending' };
+const LOST = { vm_id: 'lost', ip: '10.9.0.2' };
+const ELSEWHERE = { vm_id: 'far', ip: '10.7.0.5', network: '10.7.0.0/24', gateway: '10.7.0.1' };
+
+/** A service that waits for hv1 and hv2. */
+async function startWaiting(t: TestContext, options = {}) {
+  const site = await start(t, { hostWait: new HostWait(['hv1', 'hv2']), ...options });
+  const offer = (host: string, allocations: unknown[] = [], client = site.admin) =>
+    client.offer({ host, allocations, complete: true });
+  const wait = async () => (await site.admin.summary()).host_wait;
+  const limitedTo = async (network: string) => {
+    const { secret } = await site.admin.tokens.create({
+      name: `of-${network}`,
+      role: 'allocator',
+      networks: [network],
+    });
+    return site.clientWith(secret);
+  };
+  return { ...site, offer, wait, limitedTo };
+}
+
+describe('while hosts are awaited', () => {
+  it('a new VM is refused with the names of the missing hosts, until the last one has been heard', async (t) => {
+    const { allocate, offer, wait } = await startWaiting(t);
+    await assert.rejects(allocate('new'), { ...PENDING, message: /from hv1, hv2\. .*vm-hook\.sh offer.*--wait-for/ });
+
+    assert.equal((await offer('hv2')).not_heard, undefined);
+    await assert.rejects(allocate('new'), { ...PENDING, details: { hosts: ['hv1'] } });
+
+    await offer('hv1', [LOST]);
+    assert.equal((await allocate('new')).ip, '10.9.0.3');
+    assert.equal(await wait(), undefined);
+  });
+
+  it('repairs, recorded VMs, demands, and reservations work, and the service is healthy', async (t) => {
+    const { admin, allocate, wait } = await startWaiting(t);
+    await admin.offer({ host: 'hv1', allocations: [LOST] });
+    assert.equal((await allocate('lost')).ip, LOST.ip);
+    await admin.allocations.create({ network: 'lan', vm_id: 'static', ip: '10.9.0.4' });
+    await admin.networks.reserve('lan', { range: '10.9.0.5', vm_id: 'planned', reason: 'next week' });
+    assert.equal((await allocate('planned')).ip, '10.9.0.5');
+
+    assert.equal((await admin.health()).status, 'healthy');
+    assert.deepEqual((await wait()).hosts, ['hv1', 'hv2']);
+    assert.equal((await admin.summary()).hosts.total, 0);
+  });
+
+  it('a wish waits, and so does a VM whose previous address is sticky', async (t) => {
+    const { admin, allocate } = await startWaiting(t, { sticky_seconds: 3600 });
+    await assert.rejects(allocate('wisher', { ip: '10.9.0.4' }), PENDING);
+
+    await admin.allocations.create({ network: 'lan', vm_id: 'stopped', ip: '10.9.0.4' });
+    await admin.ip.release('stopped', { network: 'lan' });
+    await assert.rejects(allocate('stopped'), PENDING);
+  });
+
+  it("NetBox's list of available addresses waits too", async (t) => {
+    const { admin, url, offer } = await startWaiting(t, { hasNetbox: true });
+    let count = 0;
+    const get = async (path: string, networks?: string[]) => {
+      const { secret } = await admin.tokens.create({ name: `t${++count}`, role: 'operator', networks });
+      const response = await fetch(`${url}/netbox/api/ipam/prefixes/${path}`, {
+        headers: { authorization: `Token ${secret}` },
+      });
+      return { status: response.status, text: await response.text() };
+    };
+    const available = `${JSON.parse((await get('')).text).results[0].id}/available-ips/`;
+
+    assert.match((await get(available)).text, /heard from hv1, hv2/);
+    const limited = await get(available, ['lan']);
+    assert.equal(limited.status, 503);
+    assert.doesNotMatch(limited.text, /hv1/);
+
+    await offer('hv1');
+    await offer('hv2');
+    assert.equal((await get(available)).status, 200);
+  });
+
+  it('a token that is limited to a network learns no name of a host', async (t) => {
+    const { limitedTo, offer } = await startWaiting(t);
+    const client = await limitedTo('lan');
+    const request = { network: 'lan', vm_id: 'new' };
+    const answers = [
+      await client.ip.allocate(request).catch(({ code, message, details }) => ({ code, message, details })),
+      await client.allocations.bulk({ requests: [request] }),
+      await offer('hv3', [], client),
+    ];
+    assert.equal(JSON.stringify(answers).match(/agents_pending|not_heard/g).length, 3);
+    assert.doesNotMatch(JSON.stringify(answers), /hv1|hv2/);
+  });
+});
+
+describe('hearing a host', () => {
+  for (const [title, live, more, isHeard] of [
+    ['an empty complete list', [], {}, true],
+    ['a complete list with addresses', [LOST], {}, true],
+    ['a list of only IDs', ['lost'], {}, false],
+    ['a dry run', [LOST], { dry_run: true }, false],
+    ['a list for one network', [LOST], { network: 'lan' }, false],
+    ['a list for some VMs', [LOST], { scope: { vm_id_prefix: 'l' } }, false],
+    ['a list that is not complete', [], { complete: false, allow_empty: true }, false],
+    ['a list with an address that no network contains', [LOST, ELSEWHERE], {}, false],
+  ]) {
+    it(`${title} ${isHeard ? 'ends' : 'does not end'} the wait for its host`, async (t) => {
+      const { send, wait } = await startWaiting(t);
+      await send(live, more);
+      assert.deepEqual((await wait()).hosts, isHeard ? ['hv2'] : ['hv1', 'hv2']);
+    });
+  }
+
+  it('a host is not heard until the network of its entry is back, and both the host and the operator learn why', async (t) => {
+    const { admin, offer, send, wait } = await startWaiting(t);
+    const why = /10\.7\.0\.5 of far is not back.*ippool network add 10\.7\.0\.0\/24.*If far is gone/;
+    assert.match((await offer('hv1', [LOST, ELSEWHERE])).not_heard, why);
+    assert.match((await send([LOST, ELSEWHERE])).warnings.join(), why);
+    assert.match((await wait()).problem, why);
+
+    await admin.networks.add({ cidr: '10.7.0.0/24' });
+    assert.equal((await offer('hv1', [LOST, ELSEWHERE])).not_heard, undefined);
+    assert.doesNotMatch((await wait()).problem, /hv1/);
+  });
+
+  it('a host is not heard through a token that cannot see the network of an entry', async (t) => {
+    const { admin, offer, limitedTo } = await startWaiting(t);
+    await admin.networks.add({ cidr: '10.7.0.0/24' });
+    const client = await limitedTo('lan');
+    assert.match((await offer('hv1', [LOST, ELSEWHERE], client)).not_heard, /give the host a token that sees it/);
+    assert.equal((await offer('hv2', [], client)).not_heard, undefined);
+  });
+
+  it('a host is not heard while its repairs wait for an agent', async (t) => {
+    const { app, offer, wait } = await startWaiting(t);
+    awaitHosts(app, 'kvm1');
+    assert.match((await offer('hv1', [LOST])).not_heard, /the agent on kvm1/);
+    assert.deepEqual((await wait()).hosts, ['hv1', 'hv2']);
+  });
+
+  it('a conflict does not prolong the wait, because no new VM can get that address', async (t) => {
+    const { offer, wait } = await startWaiting(t);
+    await offer('hv1', [LOST]);
+    assert.equal((await offer('hv2', [{ ...LOST, vm_id: 'rival' }])).conflicts.length, 1);
+    assert.equal(await wait(), undefined);
+  });
+
+  it('a host that reports under another name is told so, but only during the wait', async (t) => {
+    const { offer, wait } = await startWaiting(t);
+    assert.match((await offer('hv1.example.com')).not_heard, /waits for hv1, hv2.*hv1\.example\.com/);
+    assert.match((await wait()).problem, /hv1\.example\.com has reported, but is not in --wait-for/);
+
+    await offer('hv1');
+    await offer('hv2');
+    assert.equal((await offer('hv1.example.com', [ELSEWHERE])).not_heard, undefined);
+  });
+});
