@@ -53,7 +53,8 @@ export function assertValidNetwork(
     throw new PoolError('network_overlap', error, { field: 'cidr', network: inner.id, cidr: inner.cidrText });
   }
 
-  assertUniqueName(pool, network, vrf, name);
+  // Stored data may have a network whose name is another's ID. Its other settings can still change.
+  if (name !== network?.settings.name) assertUniqueName(pool, network, vrf, name);
 }
 
 /**
@@ -70,10 +71,9 @@ export function assertUniqueName(
 ): void {
   const other = name === undefined ? undefined : findNamesake(pool, own, vrf, name);
   if (!other) return;
-  throw new PoolError('network_exists', `The name ${String(name)} is already used by ${other.kind} ${other.id}`, {
-    field: 'name',
-    network: other.id,
-  });
+  const remedy = `choose another, or ${other.id === name ? 'delete' : 'rename'} that ${other.kind} first`;
+  const text = `The name ${String(name)} is already used by ${other.kind} ${other.id}: ${remedy}`;
+  throw new PoolError('network_exists', text, { field: 'name', network: other.id });
 }
 
 /** Returns the other network or container that already uses a name; see {@link assertUniqueName}. */
@@ -81,6 +81,11 @@ export function findNamesake(pool: AddressSpace, own: Block | undefined, vrf: st
   const { tree } = pool;
   const others = [pool.find(name), tree.find(name), ...pool.labelled(name), ...tree.labelled(name)];
   return others.find((other) => other && other !== own && (other.vrf === vrf || other.id === name));
+}
+
+/** Returns a network of any VRF that has a name. A new network with that ID would take over the requests that use the name. */
+export function findByName(pool: AddressSpace, name: string): Network | undefined {
+  return pool.labelled(name)[0];
 }
 
 /** @throws PoolError `invalid_request` for a network with addresses that no VM can use, such as 127.0.0.0/8 */

@@ -143,9 +143,7 @@ export function decideUpdateNetwork(
     after.cidr !== before.cidr || (isScattered(cidr, settings) && String(after.ranges) !== String(before.ranges));
   if (hasOtherSpace && !spec.special) refuseUnreachable(cidr, settings);
   assertValidNetwork(pool, network, network.vrf, cidr, settings);
-  if (spec.gateway === undefined && gateway !== undefined) {
-    gatewayIn(cidr, { family: cidr.family, value: gateway }, meta);
-  }
+  if (spec.gateway === undefined && gateway !== undefined) refuseStrandedGateway(network, cidr, gateway, meta);
   refuseOrphans(network, cidr, gateway, settings, spec.keep_allocations);
   refuseOtherMacs(network, settings.meta);
   refuseUnusable(cidr, settings.meta, { cidr: network.cidr, meta: network.settings.meta });
@@ -348,6 +346,18 @@ export function gatewayIn(cidr: Cidr, gateway: Gateway | undefined, meta?: Metad
   const ip = formatAddress(family, value);
   const onLink = `If guests reach it directly, the network needs gateway_on_link. Where you cannot set both at once, omit the gateway, and then run ippool network update ${formatCidr(cidr)} --gateway ${ip} --gateway-on-link`;
   throw new PoolError('invalid_request', `${text}. ${onLink}`, { field: 'gateway', outside_gateway: ip });
+}
+
+/** Refuses a change after which the network's current gateway is no longer valid. */
+function refuseStrandedGateway({ id, cidrText }: Network, cidr: Cidr, value: bigint, meta?: MetadataChange): void {
+  const gateway = { family: cidr.family, value };
+  const text = formatCidr(cidr);
+  if (text !== cidrText && !contains(cidr, gateway) && !meta?.gateway_on_link) {
+    const problem = `gateway ${formatAddress(cidr.family, value)} is not a host address of ${text}`;
+    const command = `ippool network resize ${id} --cidr ${text} --gateway first`;
+    throw invalid('gateway', `${problem}: set a new gateway too, such as with ${command}`);
+  }
+  gatewayIn(cidr, gateway, meta);
 }
 
 function routerAt({ family, value }: Address): bigint {

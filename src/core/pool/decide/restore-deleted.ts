@@ -1,9 +1,10 @@
+import { PoolError } from '../../../base/errors.ts';
 import type { Deletion } from '../network/deleted.ts';
 import type { Origin, PoolEvent } from '../events/events.ts';
 import type { AddressSpace } from '../address-space.ts';
 import { addressSpaceOf } from '../snapshot/snapshot.ts';
 import { decideAddContainer } from './container.ts';
-import { assertValidNetwork, assertUniqueName } from './network-validation.ts';
+import { assertValidNetwork, assertUniqueName, findByName } from './network-validation.ts';
 
 /**
  * Adds a deleted network or container again, with its id, settings, and reservations.
@@ -16,7 +17,13 @@ export function decideRestoreDeleted(pool: AddressSpace, { network: id, kept }: 
   for (const { vrf, cidr, settings } of tree.containers) {
     decideAddContainer(pool, id, { vrf, cidr, name: settings.name }, origin);
   }
+  const namesake = findByName(pool, id);
+  if (namesake) {
+    const text = `The ID ${id} is now the name of network ${namesake.id}: rename that network first`;
+    throw new PoolError('network_exists', text, { field: 'name', network: namesake.id });
+  }
   for (const { vrf } of [...networks, ...tree.containers]) assertUniqueName(pool, undefined, vrf, id);
+
   return kept.events.flatMap((event): PoolEvent[] => {
     const { at, created_at = at } = event;
     const isOver = 'expires_at' in event && event.expires_at <= origin.at;
