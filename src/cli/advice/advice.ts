@@ -46,7 +46,7 @@ const WRITERS: Readonly<Partial<Record<ErrorCode, Writer>>> = {
     const where = typeof vrf === 'string' ? ` in VRF ${vrf}` : '';
     const remedy =
       network === 'default' && hasFlag('network')
-        ? 'choose one with --network, or add one with ippool network add'
+        ? 'choose one with --network, or add one with ippool network add CIDR --gateway first --name default'
         : 'see ippool network list';
     return `No network${where} has the ID, name, or CIDR ${network}: ${remedy}`;
   },

@@ -259,7 +259,7 @@ export class Visibility {
    */
   resolveBlock(scope: Scope, text: string, vrf?: string): Block {
     const block = this.findBlock(scope, text, vrf);
-    if (!block) throw networkNotFoundError(scope, text, vrf);
+    if (!block) throw this.#notFound(scope, text, vrf);
     return block;
   }
 
@@ -304,7 +304,13 @@ export class Visibility {
     const network = this.findNetwork(scope, text, vrf);
     if (network) return network;
     const container = this.#findContainer(scope, text, vrf);
-    throw container ? containerError(container) : networkNotFoundError(scope, text, vrf);
+    throw container ? containerError(container) : this.#notFound(scope, text, vrf);
+  }
+
+  #notFound(scope: Scope, text: string, vrf: string | undefined): PoolError {
+    // If the network is only in another VRF, its name cannot be given to a second one.
+    const isElsewhere = this.named(scope, text).length > 0;
+    return networkNotFoundError(scope, text, vrf, isElsewhere ? undefined : () => this.ordered(scope, vrf));
   }
 
   /** As {@link resolveNetwork}; undefined when there is none. @throws PoolError `ambiguous_vrf` */
