@@ -109,8 +109,13 @@ export class SidecarCalls {
   }
 
   async get(scope: Scope, network: string, vm_id: string, vrf?: string): Promise<Reply> {
+    const { listing, vms } = this.#services;
     const owner = { vm_id, nic: '' };
-    return { status: 200, body: this.#view(await this.#services.listing.get(scope, { network, vrf, owner })) };
+    try {
+      return { status: 200, body: this.#view(await listing.get(scope, { network, vrf, owner })) };
+    } catch (error) {
+      throw isNotFound(error) ? withRemaining(error, vm_id, vms.releasable(scope, vm_id)) : error;
+    }
   }
 
   async release(scope: Scope, network: string, vm_id: string, options: ReleaseOptions = {}): Promise<Reply> {
@@ -119,8 +124,7 @@ export class SidecarCalls {
     try {
       released = await allocations.release(scope, { ...options, network, owner: { vm_id, nic: '' } });
     } catch (error) {
-      const isNotFound = error instanceof PoolError && error.code === 'allocation_not_found';
-      throw isNotFound ? withRemaining(error, vm_id, vms.releasable(scope, vm_id)) : error;
+      throw isNotFound(error) ? withRemaining(error, vm_id, vms.releasable(scope, vm_id)) : error;
     }
     const remaining = vms.of(scope, vm_id).map(viewAddress);
     return { status: 200, body: { ...viewReleased(released), ...(remaining.length > 0 ? { remaining } : {}) } };
@@ -142,6 +146,10 @@ function wishesOf({ ip, mac }: AllocateRequest): Wishes | undefined {
 
 function macWishOf(text: string): string | undefined {
   return text === 'auto' ? text : parseMac(text);
+}
+
+function isNotFound(error: unknown): error is PoolError {
+  return error instanceof PoolError && error.code === 'allocation_not_found';
 }
 
 /**
