@@ -39,6 +39,14 @@ export interface ConfiguredAddress extends NicAddress {
   readonly replaced_by?: string;
 }
 
+type AddressPlace = Pick<ConfiguredAddress, 'vrf' | 'network' | 'floating' | 'replaced_by' | 'end_ip'>;
+
+/** A VM with only the networks and kinds of its addresses. */
+interface PlacedVm {
+  readonly vm_id: string;
+  readonly nics: readonly { readonly addresses: readonly AddressPlace[] }[];
+}
+
 /** The network configuration of a guest, independent of any output format. */
 export interface GuestNetworking {
   readonly id: string;
@@ -121,7 +129,7 @@ export function guestOf(vm: GuestVm, { nic, family }: Selection, warn: WarnAbout
 }
 
 /** A declaration releases the addresses that it omits, so the command is complete only for one NIC with one address in each network. */
-function macAdviceFor({ vm_id, nics }: GuestVm): string {
+export function macAdviceFor({ vm_id, nics }: PlacedVm): string {
   const addresses = nics.flatMap((nic) => nic.addresses);
   const networks = new Set(addresses.filter(isStatic).flatMap(({ network }) => network ?? []));
   const vrf = addresses[0]?.vrf ?? DEFAULT_VRF;
@@ -153,7 +161,7 @@ export function onlyAddress(nic: GuestInterface, family: 4 | 6, format: string):
   );
 }
 
-function isStatic({ floating, replaced_by, end_ip }: ConfiguredAddress): boolean {
+function isStatic({ floating, replaced_by, end_ip }: AddressPlace): boolean {
   return !floating && replaced_by === undefined && end_ip === undefined;
 }
 

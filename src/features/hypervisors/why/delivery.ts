@@ -2,6 +2,10 @@
 import { isAboutLoss } from '../../../api/values/lost-address-words.ts';
 import { awaitedRemedy } from '../../../api/wording/reconnect-words.ts';
 import { dhcpObstacleOf } from '../guest/dhcp.ts';
+import { macAdviceFor } from '../guest/guest.ts';
+import { isInterfaceName } from '../guest/names.ts';
+import { isFixedAddress } from '../vms/replacer.ts';
+import type { Vm, VmAddress } from '../vms/vm.ts';
 import { isStartedByScript, resemblesAgent } from '../../../core/pool/allocation/script-hosts.ts';
 import { guestIdOf } from '../../../core/pool/owner/link.ts';
 import { foldVm } from '../../../base/uuid.ts';
@@ -82,7 +86,7 @@ export function followDelivery(
  */
 function withoutDhcp(
   { hosts }: Sources,
-  { scope, network: { id, cidrText }, ip, host: own }: WhySubject,
+  { scope, vm, network: { id, cidrText }, ip, host: own }: WhySubject,
   host: Host | undefined,
 ): LinkFinding {
   const text = `ippool runs no DHCP in ${cidrText}${own !== undefined && hosts.isServed(id) ? ` on ${own}` : ''}`;
@@ -91,7 +95,21 @@ function withoutDhcp(
     const problem = problems.find((each) => networks.length === 0 || each.split(' ').includes(cidrText));
     if (problem !== undefined) return unknownLink(`${text}, and the agent on ${name} reports a problem`, problem);
   }
-  return skippedLink(`${text}, so the guest must configure ${ip} itself: see ippool vm config`);
+  return skippedLink(`${text}, so the guest must configure ${ip} itself: ${configAdviceFor(vm)}`);
+}
+
+/** A guest's configuration finds each interface by its MAC or its name, so `vm config` refuses a NIC that has neither. */
+function configAdviceFor({ id, nics }: Vm): string {
+  const advice = `see ${command('vm config', id)}`;
+  if (nics.every(({ name, mac }) => mac !== undefined || isInterfaceName(name))) return advice;
+
+  const placeOf = ({ network, allocation, replacedBy }: VmAddress) => ({
+    network: network.cidrText,
+    vrf: network.vrf,
+    floating: !isFixedAddress({ network, allocation }) || replacedBy !== undefined,
+  });
+  const placed = nics.map(({ addresses }) => ({ addresses: addresses.map(placeOf) }));
+  return `${advice}, which first needs a MAC for the NIC. ${macAdviceFor({ vm_id: id, nics: placed })}`;
 }
 
 function followAgent({ hosts, statuses }: Sources, subject: WhySubject, host: Host): LinkFindings {
