@@ -8,6 +8,7 @@
  */
 
 import { existsSync, readdirSync, statSync } from 'node:fs';
+import { join } from 'node:path';
 import { Client } from '../../client/client.ts';
 import { canLearnFrom } from '../../client/known-nodes.ts';
 import { nodeFetch } from '../../client/node-fetch.ts';
@@ -62,6 +63,7 @@ export async function connect(
     return { client: new Client({ ...options, fetch }), close: () => Promise.resolve() };
   }
 
+  refuseNodeFolder(db);
   const isMissing = !existsSync(db) || isEmptyFolder(db);
   if (isMissing && missingFolder === undefined) {
     throw new PoolError(
@@ -113,6 +115,17 @@ async function withNotice<T>(stderr: OutputStream, db: string, open: () => Promi
     if (stderr.isTTY === true) stderr.write(`Waiting for another ippool process to finish with ${db} …\n`);
   }, NOTICE_MS);
   return open().finally(() => clearTimeout(notice));
+}
+
+/**
+ * Refuses the folder of a cluster's node, which would look like an empty pool. A node that has never started has only its cluster.json, and
+ * a single server's journal beside that file still opens.
+ */
+function refuseNodeFolder(db: string): void {
+  const has = (name: string) => existsSync(join(db, name));
+  if (!has('etcd/member') && (!has('cluster.json') || has('LOCK'))) return;
+  const text = `${db} is the folder of a cluster node, which keeps its data in etcd: use --server with the URL of a running node instead of --db`;
+  throw new PoolError('data_mismatch', text, { dir: db });
 }
 
 function isEmptyFolder(path: string): boolean {
