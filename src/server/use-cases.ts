@@ -245,7 +245,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
   const realizationGuard = new RealizationGuard(state, { table: proposalTable, observed, records });
   const mirror = new RenumberingMirror(pool, visibility, renumberings);
   const finder = new VmFinder(state, renumberings);
-  const guestWarnings = new GuestWarnings({ ...state, hosts, finder, growth, siteDns });
+  const guestWarnings = new GuestWarnings({ ...state, hosts, finder, growth, siteDns, renumberings });
   const policies = new Policies(stateWithHosts, {
     mirror,
     guard: realizationGuard,

@@ -24,6 +24,8 @@ import { DHCP_ONLY, networkWarningsOf } from './network-warnings.ts';
 import { DryRunState, type GuestState } from './preview.ts';
 import { primaryIndexOf } from './primary.ts';
 import type { Vm, VmAddress, VmNic } from './vm.ts';
+import { type WordSources, wordWarningsOf } from './word-warnings.ts';
+import type { DomainEvent } from '../../../core/store/reducers.ts';
 import type { NameCheckOptions } from './name-check.ts';
 
 /** The cost of checking a network or a VM; see {@link Steps}. */
@@ -34,7 +36,7 @@ const PREVIEW = 20;
 /** The settings that old agents ignore. An agent is old if it reports no version. */
 const NEWER_SETTINGS = ['gateway_on_link', 'point_to_point', 'search_domains', 'ntp_servers', ...DHCP_ONLY] as const;
 
-interface GuestWarningsOptions extends NameCheckOptions {
+interface GuestWarningsOptions extends NameCheckOptions, WordSources {
   readonly growth: GrowthGuard;
 }
 
@@ -63,7 +65,7 @@ export class GuestWarnings {
     this.#names = new NameWarnings(options);
   }
 
-  note(scope: Scope, { events, isDryRun }: Decision<unknown>): void {
+  note(scope: Scope, { events, also, isDryRun }: Decision<unknown>): void {
     this.#names.note(scope, events);
     // Some requests make a dry run before the real decision. Forget the dry run's changes then, but keep its warnings.
     const checked = this.#changed.get(scope);
@@ -73,11 +75,17 @@ export class GuestWarnings {
         if (this.#needsCheck(scope, event, events)) this.#changedBy(scope).vms.add(event.vm_id);
       } else if (event.type !== 'ip_released') {
         for (const id of networkIdsOf(event)) this.#changedBy(scope).networks.add(id);
+        this.#noteWords(scope, event);
         const warning = this.#options.growth.warningOf(event);
         if (warning !== undefined) this.#changedBy(scope).warnings.add(warning);
       }
     }
+    for (const event of also ?? []) this.#noteWords(scope, event);
     if (isDryRun && this.#changed.has(scope)) this.#changedBy(scope).pending = events;
+  }
+
+  #noteWords(scope: Scope, event: DomainEvent): void {
+    for (const text of wordWarningsOf(this.#options, scope, event)) this.#changedBy(scope).warnings.add(text);
   }
 
   /** Returns the warnings of a request that has succeeded. For most requests it returns undefined, so that they need not wait. */
