@@ -23,6 +23,8 @@ import type { Tls } from './tls.ts';
 export interface Config extends SettingFields, SharedSettings, MonitoringSettings {
   /** The network for an empty data folder. If undefined, the folder starts without a network, as in go-ipam. */
   readonly initialNetwork: Cidr | undefined;
+  /** The words that run this program in a shell, for advice. The default is `ippool`. */
+  readonly program?: string;
   /** Whether only programs on this machine, or clients with a certificate, can connect. */
   readonly isLocal: boolean;
   /** If undefined, the service uses plain HTTP. */

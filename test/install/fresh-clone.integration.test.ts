@@ -64,6 +64,18 @@ describe('npm start', () => {
     assert.deepEqual(installed(), before);
     await stop(run);
   });
+
+  it('if npm start refuses a new --network, the commands in its message work as printed in a shell without ippool', async () => {
+    const args = ['start', '--', ...serving(join(checkout.beside, 'other-data')), '--network', '10.10.0.0/24'];
+    const refused = checkout.spawn('npm', args);
+    assert.equal((await refused.exited).code, 78);
+
+    const [, commands = ''] = /run: (.*)/.exec(refused.stderr()) ?? [];
+    await checkout.succeed('sh', ['-c', commands], checkout.beside);
+    const run = checkout.spawn('npm', args);
+    assert.deepEqual(await allocate(run), { status: 201, ip: '10.10.0.2' });
+    await stop(run);
+  });
 });
 
 describe('ippool in a checkout', () => {

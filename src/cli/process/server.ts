@@ -35,7 +35,7 @@ export async function runServer(
   configFile: string | undefined,
   initialNetwork: Config['initialNetwork'],
 ): Promise<number> {
-  const config = { ...loadConfig(flags, configFile, context.env), initialNetwork };
+  const config = { ...loadConfig(flags, configFile, context.env), initialNetwork, program: programOf(context) };
   // systemd sets this variable for ippool.service. A unit that the user has written is recognized by the settings of `setup server`.
   const isSetUp = context.env.STATE_DIRECTORY === '/var/lib/ippool' || (config.requireToken && !config.isLocal);
   if (config.notifySocket !== undefined && isSetUp) {

@@ -41,7 +41,7 @@ export async function coreParts({ config, log, fatal, origin, heap, now = () => 
   const { reducers, ...states } = reducersWithStates(pool);
   const applier = new Applier(reducers, searchOrigin);
 
-  const defaultNetwork = new DefaultNetwork(config, pool);
+  const defaultNetwork = new DefaultNetwork(config, pool, states.hosts);
   const accept = () => {
     if (origin) defaultNetwork.accept(origin, applier.isEmpty);
   };

@@ -1,12 +1,12 @@
 import { existsSync } from 'node:fs';
-import { resolve } from 'node:path';
-import type { Config } from '../../config/config.ts';
+import { type Config, DEFAULT_NETWORK } from '../../config/config.ts';
 import { defaultOf } from '../../config/setting-values.ts';
 import { clusterBackend } from '../../config/cluster-backend.ts';
 import { formatAddress } from '../../base/net/address.ts';
 import { type Cidr, contains, firstHost, formatCidr, overlaps } from '../../base/net/cidr.ts';
 import { DEFAULT_VRF } from '../../base/net/vrf.ts';
-import { decideAddNetwork, decideUpdateNetwork } from '../../core/pool/decide/network.ts';
+import { decideAddNetwork, decideUpdateNetwork, type NetworkSpec } from '../../core/pool/decide/network.ts';
+import { findByName } from '../../core/pool/decide/network-validation.ts';
 import { PoolError } from '../../base/errors.ts';
 import type { Origin, PoolEvent } from '../../core/pool/events/events.ts';
 import type { Network } from '../../core/pool/network/network.ts';
@@ -14,23 +14,38 @@ import type { AddressSpace } from '../../core/pool/address-space.ts';
 import { DEFAULT_NETWORK_ID } from '../../features/ipam/networks/networks.ts';
 import { retryConflicts } from '../../core/engine/commit/attempts.ts';
 import type { Gate } from '../../core/engine/commit/gate.ts';
+import type { HostTable } from '../../features/hypervisors/host-state/table.ts';
+import { changeFor, FlagAdvice, refusalOf } from './flag-conflicts.ts';
 import { StartSettings } from './start-settings.ts';
 
-/** Manages the network that the settings of `serve` define. It is added to an empty store, and never replaced afterwards. */
+/**
+ * Manages the network that the settings of `serve` define. It is added to an empty store. Afterwards, the settings replace it only while it
+ * is still the README's example.
+ */
 export class DefaultNetwork {
   readonly #config: Config;
   readonly #pool: AddressSpace;
+  readonly #hosts: Pick<HostTable, 'isGuarded'>;
+  readonly #advice: FlagAdvice;
   /** Warnings for the log about current settings that differ from the stored network. */
   differences: readonly string[] = [];
 
-  constructor(config: Config, pool: AddressSpace) {
+  constructor(config: Config, pool: AddressSpace, hosts: Pick<HostTable, 'isGuarded'>) {
     this.#config = config;
     this.#pool = pool;
+    this.#hosts = hosts;
+    this.#advice = new FlagAdvice(config, pool);
   }
 
-  /** The network, or undefined if it was never added or has been removed. */
+  /** The network that has `default` as its ID, or else as its name. */
   get network(): Network | undefined {
-    return this.#pool.find(DEFAULT_NETWORK_ID);
+    return this.#pool.find(DEFAULT_NETWORK_ID) ?? findByName(this.#pool, DEFAULT_NETWORK_ID);
+  }
+
+  /** Whether the settings apply to a network. One that the user has only named `default` is left alone, unless `--network` names it too. */
+  #configures({ id, cidrText }: Network): boolean {
+    const { network } = this.#config;
+    return id === DEFAULT_NETWORK_ID || (network !== undefined && formatCidr(network) === cidrText);
   }
 
   /** Checks the settings before anything is created. @throws PoolError `usage` */
@@ -43,49 +58,63 @@ export class DefaultNetwork {
 
   /**
    * Checks that the settings match the stored data. Running VMs use addresses from the stored network, so a different network is
-   * refused, unless it may be the stored network before a resize.
+   * refused, unless it may be the stored network before a resize, or replaces the example.
    *
    * @throws PoolError `data_mismatch`
    */
   accept(origin: Origin, isEmpty: boolean): void {
-    const { network: setting, gateway, subnetLength } = this.#config;
     const known = this.network;
     if (!known) {
-      if (isEmpty || setting) this.#create(origin);
+      if (isEmpty || this.#config.network) this.#create(origin);
       return;
     }
-    const start = new StartSettings(this.#config, known);
-    if (setting && !isSameNetwork(setting, known, start)) {
-      const cidr = formatCidr(setting);
-      const resize = `ippool network resize ${known.id} --cidr ${cidr}`;
-      throw this.#mismatch(known, `--network ${cidr}`, overlaps(known.cidr, setting) ? resize : undefined);
-    }
-    if (gateway && gateway.value !== known.gateway && !start.isUnchanged('gateway')) {
-      const ip = formatAddress(gateway.family, gateway.value);
-      throw this.#mismatch(known, `--gateway ${ip}`, `ippool network update ${known.id} --gateway ${ip}`);
-    }
-    if (subnetLength && subnetLength !== known.settings.subnet_length && !start.isUnchanged('subnet-length')) {
-      const flag = `--subnet-length ${subnetLength}`;
-      const command = `ippool network update ${known.id} ${flag} --gateway none`;
-      throw this.#mismatch(known, flag, known.count === 0 ? command : undefined);
-    }
+
+    const flag = this.#conflictingFlag(known);
+    if (flag === undefined || this.#replacementOf(known, origin)) return;
+    const change = changeFor(this.#config, known);
+    throw this.#advice.mismatchError({ known, flag, change, hasAgent: this.#hosts.isGuarded(known.id) }, origin);
   }
 
-  /** @param command the command that changes the stored network to match the flag, if there is one */
-  #mismatch(known: Network, flag: string, command: string | undefined): PoolError {
-    const { place, setting } = clusterBackend(this.#config) ?? {
-      place: resolve(this.#config.data),
-      setting: '--data folder',
-    };
-    const stored = describeNetwork(known);
-    const remedy =
-      command === undefined
-        ? `omit the flag to keep the stored network, or use another ${setting}`
-        : `omit the flag to keep the stored network. To change the network, start without the flag and run: ${command}`;
-    return new PoolError('data_mismatch', `${place} belongs to ${stored}, which conflicts with ${flag}: ${remedy}`, {
-      network: known.cidrText,
-      gateway: known.gatewayText,
-    });
+  /** Returns the first flag that conflicts with the stored network, with its value. */
+  #conflictingFlag(known: Network): string | undefined {
+    if (!this.#configures(known)) return undefined;
+    const { network, gateway, subnetLength } = this.#config;
+    const start = new StartSettings(this.#config, known);
+
+    if (network && !isSameNetwork(network, known, start)) return `--network ${formatCidr(network)}`;
+    if (gateway && gateway.value !== known.gateway && !start.isUnchanged('gateway')) {
+      return `--gateway ${formatAddress(gateway.family, gateway.value)}`;
+    }
+    if (subnetLength && subnetLength !== known.settings.subnet_length && !start.isUnchanged('subnet-length')) {
+      return `--subnet-length ${subnetLength}`;
+    }
+    return undefined;
+  }
+
+  /** Returns the change with which the settings replace the example, or undefined if they cannot. */
+  #replacementOf(known: Network, origin: Origin): NetworkSpec | undefined {
+    const { network: cidr = known.cidr, gateway = 'first', subnetLength } = this.#config;
+    if (subnetLength || this.#conflictingFlag(known) === undefined || !this.#isExample(known)) return undefined;
+
+    // The example's exclusions mean nothing in another network.
+    const change: NetworkSpec = { cidr, gateway, excluded: overlaps(known.cidr, cidr) ? undefined : [] };
+    return refusalOf(() => decideUpdateNetwork(this.#pool, known, change, origin)) ? undefined : change;
+  }
+
+  /**
+   * Whether a single server's network is still the README's example. No other empty network gives way, because a real site looks empty
+   * too if its hooks release on stop and all its VMs are off.
+   */
+  #isExample(known: Network): boolean {
+    const { id, vrf, cidr, cidrText, gateway, settings } = known;
+    if (clusterBackend(this.#config) || id !== DEFAULT_NETWORK_ID || vrf !== DEFAULT_VRF) return false;
+    if (cidrText !== formatCidr(DEFAULT_NETWORK) || gateway !== firstHost(cidr)) return false;
+    if (known.count > 0 || known.reservations.size > 0 || this.#hosts.isGuarded(id)) return false;
+
+    const ofFlags = ['flags', 'excluded', 'strategy', 'sticky_seconds', 'cooldown_seconds'];
+    if (this.#needsUniqueMacs(vrf)) ofFlags.push('unique_mac');
+    const hasOtherSettings = Object.keys(settings).some((name) => !ofFlags.includes(name));
+    return !hasOtherSettings && new StartSettings(this.#config, known).isAsFlagsLeftIt;
   }
 
   /**
@@ -114,9 +143,16 @@ export class DefaultNetwork {
     const known = this.network;
     if (!known) return isEmpty || network ? this.#create(origin) : [];
     const start = new StartSettings(this.#config, known);
-    this.differences = start.differences();
+    if (!this.#configures(known)) {
+      this.differences = start.withoutEffect(`the network ${known.id} (${known.cidrText}) has the name default`);
+      return [];
+    }
+
+    const replacement = this.#replacementOf(known, origin);
+    this.differences = replacement ? start.replacements() : start.differences();
     const settings = {
-      excluded: start.isUnchanged('exclude') ? undefined : exclude,
+      ...replacement,
+      excluded: start.isUnchanged('exclude') && !replacement ? undefined : (exclude ?? replacement?.excluded),
       strategy: start.isUnchanged('strategy') ? undefined : strategy,
       sticky_seconds: start.isUnchanged('sticky') ? undefined : sticky,
       cooldown_seconds: start.isUnchanged('cooldown') ? undefined : cooldown,
@@ -148,18 +184,19 @@ export class DefaultNetwork {
       unique_mac: this.#needsUniqueMacs(DEFAULT_VRF),
       flags: new StartSettings({ ...this.#config, network: cidr }).flags,
     };
-    return asFlags(() => decideAddNetwork(this.#pool, DEFAULT_NETWORK_ID, spec, origin));
+    try {
+      return asFlags(() => decideAddNetwork(this.#pool, DEFAULT_NETWORK_ID, spec, origin));
+    } catch (error) {
+      if (!(error instanceof PoolError) || error.code !== 'network_overlap') throw error;
+      const other = this.#pool.find(String(error.details.network));
+      throw other ? this.#advice.overlapError(error, other) : error;
+    }
   }
 
   /** dnsmasq serves only networks with unique MACs. @returns true, or undefined to leave the network's setting unchanged */
   #needsUniqueMacs(vrf: string): true | undefined {
     return this.#config.dnsmasq?.vrf === vrf || undefined;
   }
-}
-
-/** The CIDR and the gateway of a network, for messages. */
-export function describeNetwork({ cidrText, gatewayText = 'none', subnets }: Network): string {
-  return `${cidrText} with ${subnets ? `a /${subnets.length} for each VM` : `gateway ${gatewayText}`}`;
 }
 
 /** Whether `--network` names the stored network, at its present size or at the size that it had before a resize through the API. */

@@ -1,5 +1,6 @@
 import { clusterBackend } from '../../config/cluster-backend.ts';
 import type { Config } from '../../config/config.ts';
+import { defaultOf } from '../../config/setting-values.ts';
 import { formatAddress } from '../../base/net/address.ts';
 import { formatCidr } from '../../base/net/cidr.ts';
 import { formatRange, normalizeRanges } from '../../base/net/range.ts';
@@ -13,7 +14,7 @@ type Texts = Readonly<Partial<Record<Name, string>>>;
  * since then yields to what an operator has set through the API, and a changed setting replaces it. The exceptions are the gateway and the
  * subnet length: if a changed one differs from the network's, `DefaultNetwork.accept` refuses the start.
  *
- * `--network` never changes an existing network. A cluster records it only when it creates the network: after a resize, the nodes may get
+ * `--network` changes no existing network but the example. A cluster records it only when it creates the network: after a resize, the nodes may get
  * the new value one at a time, and must not lock each other out.
  */
 export class StartSettings {
@@ -68,18 +69,40 @@ export class StartSettings {
     return this.#current[name] === this.#before[name];
   }
 
+  /** Whether each of the network's settings has the value of the last start that specified it, or else its default. */
+  get isAsFlagsLeftIt(): boolean {
+    const defaults = { exclude: 'none', strategy: defaultOf('strategy'), sticky: defaultOf('sticky'), cooldown: 0 };
+    const expected = Object.entries({ ...defaults, ...this.#before });
+    return expected.every(([name, value]) => this.#stored[name as Name] === String(value));
+  }
+
   /** A sentence for each setting that differs from the network, for the log. */
   differences(): string[] {
+    return this.#describeDiffering((name, stored) => {
+      if (name === 'network') {
+        return `has no effect: ippool allocates from the stored network ${stored}. Update the flag, or omit it`;
+      }
+      return this.isUnchanged(name)
+        ? `has no effect: it was changed to ${stored} through the API`
+        : `replaces ${stored}`;
+    });
+  }
+
+  /** As {@link differences}, if the settings replace the example. */
+  replacements(): string[] {
+    return this.#describeDiffering((_, stored) => `replaces ${stored} of the unused example network`);
+  }
+
+  /** As {@link differences}, if the settings do not apply to the network. */
+  withoutEffect(reason: string): string[] {
+    return this.#describeDiffering(() => `has no effect: ${reason}. Update the flag, or omit it`);
+  }
+
+  #describeDiffering(describe: (name: Name, stored: string) => string): string[] {
     return (Object.keys(this.#current) as Name[]).flatMap((name) => {
       const current = this.#current[name];
       const stored = this.#stored[name];
-      if (stored === undefined || current === stored) return [];
-      if (name === 'network') {
-        return `--network ${current} has no effect: ippool allocates from the stored network ${stored}. Update the flag, or omit it`;
-      }
-      return this.isUnchanged(name)
-        ? `--${name} ${current} has no effect: it was changed to ${stored} through the API`
-        : `--${name} ${current} replaces ${stored}`;
+      return stored === undefined || current === stored ? [] : `--${name} ${current} ${describe(name, stored)}`;
     });
   }
 }

@@ -14,7 +14,8 @@ import type { AddressSpace } from '../../core/pool/address-space.ts';
 import type { Network } from '../../core/pool/network/network.ts';
 import { type Clock, FIRST_SET } from '../../core/engine/time/clock.ts';
 import { HOUR_MS } from '../../base/time-units.ts';
-import { type DefaultNetwork, describeNetwork } from './default-network.ts';
+import type { DefaultNetwork } from './default-network.ts';
+import { describeNetwork } from './flag-conflicts.ts';
 
 /** Group write access is allowed, because Kubernetes uses it to share a volume with a pod. */
 const WORLD_WRITABLE = 0o002;

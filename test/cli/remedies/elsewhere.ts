@@ -10,6 +10,10 @@ export const TESTED_ELSEWHERE: Readonly<Record<string, readonly string[]>> = {
     'cli/commands/vm.ts: vm move',
     'cli/commands/vm.ts: vm delete',
   ],
+  'test/cli/own-network.extended.test.ts': [
+    'server/wiring/flag-conflicts.ts: release',
+    'server/wiring/flag-conflicts.ts: network delete',
+  ],
   'test/cli/journal-repair.integration.test.ts': [
     'core/store/journal/codec/format.ts: journal repair',
     'core/store/journal/folder.ts: journal repair',

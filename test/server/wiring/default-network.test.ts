@@ -14,6 +14,7 @@ import { DefaultNetwork } from '../../../src/server/wiring/default-network.ts';
 const ORIGIN = { at: 1, actor: 'a', request_id: 'r' };
 const cidr = (text: string) => parseCidr(text) ?? assert.fail(text);
 const address = (text: string) => parseAddress(text) ?? assert.fail(text);
+const NO_AGENTS = { isGuarded: () => false };
 const range = (text: string) => parseRange(text) ?? assert.fail(text);
 
 /** A start with --network on a folder with the network `default`, or on an empty one. */
@@ -22,16 +23,20 @@ function start(allocation: string | undefined, network: string | undefined) {
   if (allocation !== undefined) {
     for (const event of decideAddNetwork(pool, 'default', { cidr: cidr(allocation) }, ORIGIN)) pool.apply(event);
   }
-  return new DefaultNetwork({ ...OFFLINE, network: network === undefined ? undefined : cidr(network) }, pool);
+  return new DefaultNetwork(
+    { ...OFFLINE, network: network === undefined ? undefined : cidr(network) },
+    pool,
+    NO_AGENTS,
+  );
 }
 
 /** Starts twice or more on one pool. Each start has its flags; `change` is made through the API. */
-function restarts() {
+function restarts(hosts = NO_AGENTS) {
   const pool = new AddressSpace();
   const apply = (events: readonly PoolEvent[]) => events.forEach((event) => pool.apply(event));
   return {
     start: (settings: Partial<Config>) => {
-      const network = new DefaultNetwork({ ...OFFLINE, ...settings }, pool);
+      const network = new DefaultNetwork({ ...OFFLINE, ...settings }, pool, hosts);
       const isEmpty = pool.find('default') === undefined;
       network.accept(ORIGIN, isEmpty);
       apply(network.settle(ORIGIN, isEmpty));
@@ -75,6 +80,7 @@ describe('--network at a later start', () => {
     for (const first of [flag('172.16.0.0/24'), {}]) {
       const site = restarts();
       site.start(first);
+      site.change({ description: 'no longer the example' });
       for (const text of ['172.16.0.128/25', '172.16.0.0/23']) {
         const message = new RegExp(`ippool network resize default --cidr ${text}`);
         assert.throws(() => site.start(flag(text)), { code: 'data_mismatch', message });
@@ -112,6 +118,66 @@ describe('--network at a later start', () => {
   });
 });
 
+describe('the example', () => {
+  const own = { network: cidr('10.10.0.0/24') };
+
+  it('the log says that a new --network has replaced the example', () => {
+    const site = restarts();
+    site.start({});
+    assert.deepEqual(site.start(own).log, [
+      '--network 10.10.0.0/24 replaces 172.16.0.0/24 of the unused example network',
+    ]);
+    assert.deepEqual(site.start(own).log, []);
+  });
+
+  it('the example stays while an agent serves it, and the advice adds a network beside it', () => {
+    const site = restarts({ isGuarded: () => true });
+    site.start({});
+    assert.throws(() => site.start(own), { code: 'data_mismatch', message: /run: ippool network add 10\.10\.0\.0/ });
+  });
+
+  it("a cluster's example stays, and the advice needs no data folder", () => {
+    const site = restarts();
+    const etcd = ['http://127.0.0.1:1'];
+    site.start({ etcd });
+    const message = /start without --network, and run: ippool network resize default --cidr \S+ --gateway first$/;
+    assert.throws(() => site.start({ ...own, etcd }), { code: 'data_mismatch', message });
+  });
+
+  it("an unchanged --network does not undo a change to the example's addresses through the API", () => {
+    const site = restarts();
+    site.start(own);
+    site.change({ cidr: cidr('172.16.0.0/24'), gateway: 'first' });
+    assert.throws(() => site.start(own), { code: 'data_mismatch' });
+  });
+});
+
+describe('a network with the name default', () => {
+  function poolWith(...networks: [id: string, cidr: string, name?: string][]) {
+    const pool = new AddressSpace();
+    for (const [id, text, name] of networks) {
+      for (const event of decideAddNetwork(pool, id, { cidr: cidr(text), name }, ORIGIN)) pool.apply(event);
+    }
+    return pool;
+  }
+  const config = { ...OFFLINE, network: cidr('172.16.0.0/24') };
+
+  it('the log says that --network has no effect if another network has the name default', () => {
+    const network = new DefaultNetwork(config, poolWith(['net-1', '10.10.0.0/24', 'default']), NO_AGENTS);
+    network.accept(ORIGIN, false);
+    assert.deepEqual(network.settle(ORIGIN, false), []);
+    assert.match(network.differences.join(), /^--network 172\.16\.0\.0\/24 has no effect: the network net-1 /);
+  });
+
+  it('data with two defaults still starts, the ID wins, and the other network can be changed', () => {
+    const pool = poolWith(['net-1', '10.10.0.0/24', 'default'], ['default', '172.16.0.0/24']);
+    const network = new DefaultNetwork(config, pool, NO_AGENTS);
+    network.accept(ORIGIN, false);
+    assert.equal(network.network?.id, 'default');
+    assert.equal(decideUpdateNetwork(pool, pool.network('net-1'), { description: 'a' }, ORIGIN).length, 1);
+  });
+});
+
 describe('the network of serve', () => {
   it('serve accepts the old or the new CIDR in --network after the default network has been enlarged', () => {
     start('10.0.0.0/23', '10.0.0.0/24').accept(ORIGIN, false);
@@ -143,9 +209,11 @@ describe('the network of serve', () => {
 
   it('serve refuses a loopback range as its default network, unless the data folder already exists', () => {
     const check = (data: string) =>
-      new DefaultNetwork({ ...OFFLINE, memory: false, data, network: cidr('127.0.0.0/24') }, new AddressSpace()).check(
-        ORIGIN,
-      );
+      new DefaultNetwork(
+        { ...OFFLINE, memory: false, data, network: cidr('127.0.0.0/24') },
+        new AddressSpace(),
+        NO_AGENTS,
+      ).check(ORIGIN);
     check(import.meta.dirname);
     assert.throws(() => check(join(import.meta.dirname, 'missing')), { code: 'usage' });
     assert.throws(() => start(undefined, '127.0.0.0/24').accept(ORIGIN, true), { code: 'usage' });
@@ -158,7 +226,7 @@ describe('the network of serve', () => {
   ];
   for (const { flag, settings } of misfits) {
     it(`an invalid default network is refused with an error that names ${flag}`, () => {
-      const network = new DefaultNetwork({ ...OFFLINE, ...settings }, new AddressSpace());
+      const network = new DefaultNetwork({ ...OFFLINE, ...settings }, new AddressSpace(), NO_AGENTS);
       assert.throws(
         () => network.settle(ORIGIN, true),
         (error) => {
@@ -186,7 +254,7 @@ describe('--subnet-length', () => {
   it('serve --subnet-length does not change an existing network, and names the command that does', () => {
     const site = restarts();
     site.start({});
-    const message = /ippool network update default --subnet-length 30 --gateway none$/;
+    const message = /ippool network update default --subnet-length 30 --gateway none --db /;
     assert.throws(() => site.start({ subnetLength: 30 }), { code: 'data_mismatch', message });
     site.change({ subnet_length: 30, gateway: null });
     assert.deepEqual(site.start({ subnetLength: 30 }).log, []);

@@ -1,0 +1,157 @@
+// Explains what to do if the flags of `serve` conflict with the stored networks. Each command is printed so that it works as it stands.
+import { resolve } from 'node:path';
+import { PoolError } from '../../base/errors.ts';
+import { formatAddress } from '../../base/net/address.ts';
+import { contains, formatCidr, overlaps } from '../../base/net/cidr.ts';
+import { DEFAULT_VRF } from '../../base/net/vrf.ts';
+import { plural } from '../../base/plural.ts';
+import { shellWord } from '../../base/shell-quote.ts';
+import { clusterBackend } from '../../config/cluster-backend.ts';
+import type { Config } from '../../config/config.ts';
+import { command } from '../../core/engine/wording/remedy.ts';
+import type { AddressSpace } from '../../core/pool/address-space.ts';
+import { decideUpdateNetwork, type Gateway, type NetworkSpec } from '../../core/pool/decide/network.ts';
+import type { Origin } from '../../core/pool/events/events.ts';
+import type { Network } from '../../core/pool/network/network.ts';
+import { DEFAULT_NETWORK_ID } from '../../features/ipam/networks/networks.ts';
+
+/** With more allocations, a network is no trial, and nobody is advised to release them. */
+const MAX_RELEASES = 3;
+
+export interface FlagConflict {
+  readonly known: Network;
+  /** The first flag that conflicts, with its value. */
+  readonly flag: string;
+  /** The change that makes the network match all flags. */
+  readonly change: Pick<NetworkSpec, 'cidr' | 'gateway' | 'subnet_length'>;
+  /** Whether an agent serves the network, or has guests from that time. */
+  readonly hasAgent: boolean;
+}
+
+export class FlagAdvice {
+  readonly #config: Config;
+  readonly #pool: AddressSpace;
+
+  constructor(config: Config, pool: AddressSpace) {
+    this.#config = config;
+    this.#pool = pool;
+  }
+
+  mismatchError(conflict: FlagConflict, origin: Origin): PoolError {
+    const { known, flag } = conflict;
+    const place = clusterBackend(this.#config)?.place ?? resolve(this.#config.data);
+    const problem = `${place} belongs to ${describeNetwork(known)}, which conflicts with ${flag}`;
+    const text = `${problem}. To keep the stored network, omit ${this.#flags}. ${this.#wayFor(conflict, origin)}`;
+    return new PoolError('data_mismatch', text, { network: known.cidrText, gateway: known.gatewayText });
+  }
+
+  /** Adds the remedy to the refusal of a `--network` that overlaps a stored network, while no network is `default`. */
+  overlapError(error: PoolError, other: Network): PoolError {
+    const remedy = `To make that network the default, ${this.#run(renamingOf(other))}`;
+    return new PoolError(error.code, `${error.message}. ${remedy}`, error.details, error);
+  }
+
+  #wayFor(conflict: FlagConflict, origin: Origin): string {
+    const { known, change, hasAgent } = conflict;
+    const isElsewhere = change.cidr !== undefined && !overlaps(known.cidr, change.cidr);
+    const refusal = refusalOf(() => decideUpdateNetwork(this.#pool, known, change, origin));
+    const changing = changeCommandOf(conflict);
+    if (!refusal && !(hasAgent && isElsewhere)) return `To change the network, ${this.#run(changing)}`;
+
+    const hasOnlyAllocations = !hasAgent && known.reservations.size === 0;
+    const isTrial = hasOnlyAllocations && known.count > 0 && known.count <= MAX_RELEASES;
+    if (isTrial && refusal?.code === 'network_in_use') {
+      const allocations = [...known.allocations()];
+      const ips = allocations.map(({ offset }) => known.ipAt(offset));
+      const uses = allocations.map(({ vm_id }, index) => `${ips[index]}${vm_id && ` of ${vm_id}`}`).join(', ');
+      const release = command('release', ...ips, '--network', known.id);
+      return `To change the network once no guest uses ${uses}, ${this.#run(release, changing)}`;
+    }
+
+    const cidr = change.cidr;
+    const other = cidr && this.#pool.overlapping(cidr, DEFAULT_VRF, known);
+    if (other && hasOnlyAllocations && known.count === 0) {
+      const commands = this.#run(command('network delete', known.id), renamingOf(other));
+      return `To make the stored network ${other.cidrText} the default instead, ${commands}`;
+    }
+    if (other) return `To use the stored network ${other.cidrText}, set IPPOOL_VM_NETWORK=${other.id} for your hooks`;
+
+    const use = known.count > 0 ? `has ${plural(known.count, 'allocation')}` : 'is in use, or has other settings';
+    if (cidr && isElsewhere) {
+      const addition = command('network add', formatCidr(cidr), ...shapeFlagsOf(this.#config));
+      const beside = `add ${formatCidr(cidr)} beside it, and name that in your hooks (IPPOOL_VM_NETWORK)`;
+      return `The stored network ${use}, so it cannot move. To ${beside}, omit the flags too, and ${this.#run(addition)}`;
+    }
+
+    const setting = clusterBackend(this.#config)?.setting ?? '--data folder';
+    if (refusal?.details.field === 'gateway') return 'A gateway of another network needs its --network too';
+    return `The stored network ${use}, so it cannot change in this way. For a new pool, use another ${setting}`;
+  }
+
+  /** The flags that the user has set, because `--gateway` alone would be refused next. */
+  get #flags(): string {
+    const { network, gateway, subnetLength } = this.#config;
+    const flags = [network && '--network', gateway && '--gateway', subnetLength && '--subnet-length'];
+    return flags.filter(Boolean).join(' and ');
+  }
+
+  /** Words the advice to run some commands. They open the data folder, because this server does not run. A cluster has no such folder. */
+  #run(...commands: string[]): string {
+    const { program = 'ippool', data } = this.#config;
+    const isCluster = clusterBackend(this.#config) !== undefined;
+    const folder = isCluster ? '' : ` --db ${shellWord(resolve(data))}`;
+    const lines = commands.map((line) => line.replace('ippool', () => program) + folder);
+    return `${isCluster ? `start without ${this.#flags}, and ` : ''}run: ${lines.join(' && ')}`;
+  }
+}
+
+/** The CIDR and the gateway of a network, for messages. */
+export function describeNetwork({ cidrText, gatewayText = 'none', subnets }: Network): string {
+  return `${cidrText} with ${subnets ? `a /${subnets.length} for each VM` : `gateway ${gatewayText}`}`;
+}
+
+/** Returns the change that gives a network the shape of the flags. */
+export function changeFor({ network: cidr, gateway, subnetLength }: Config, known: Network): FlagConflict['change'] {
+  if (subnetLength) return { cidr, gateway: null, subnet_length: subnetLength };
+  if (gateway) return { cidr, gateway, subnet_length: known.subnets && null };
+  const { family } = known.cidr;
+  const losesGateway = cidr && known.gateway !== undefined && !contains(cidr, { family, value: known.gateway });
+  return { cidr, gateway: losesGateway && !known.settings.meta?.gateway_on_link ? 'first' : undefined };
+}
+
+/** Returns the error that a decision throws, or undefined if it succeeds. */
+export function refusalOf(decide: () => unknown): PoolError | undefined {
+  try {
+    decide();
+    return undefined;
+  } catch (error) {
+    if (error instanceof PoolError) return error;
+    throw error;
+  }
+}
+
+function changeCommandOf({ known, change }: FlagConflict): string {
+  const { gateway, subnet_length: length } = change;
+  const cidr = change.cidr && formatCidr(change.cidr);
+  const isResized = cidr !== undefined && cidr !== known.cidrText;
+  return command(
+    isResized && length === undefined ? 'network resize' : 'network update',
+    known.id,
+    ...(isResized ? ['--cidr', cidr] : []),
+    ...(length === undefined ? [] : ['--subnet-length', String(length ?? 'none')]),
+    ...(gateway === undefined ? [] : ['--gateway', gatewayWordOf(gateway)]),
+  );
+}
+
+function shapeFlagsOf({ gateway, subnetLength }: Config): string[] {
+  return subnetLength ? ['--subnet-length', String(subnetLength)] : ['--gateway', gatewayWordOf(gateway ?? 'first')];
+}
+
+function gatewayWordOf(gateway: Gateway | null): string {
+  if (gateway === null) return 'none';
+  return typeof gateway === 'string' ? gateway : formatAddress(gateway.family, gateway.value);
+}
+
+function renamingOf({ id }: Network): string {
+  return command('network update', id, '--name', DEFAULT_NETWORK_ID);
+}

@@ -1,0 +1,271 @@
+// The way from the README's example to the user's own network. Each test follows the advice as printed, and repeats what was refused.
+import assert from 'node:assert/strict';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, it, type TestContext } from 'node:test';
+import type { PoolError } from '../../src/base/errors.ts';
+import { Client } from '../../src/client/client.ts';
+import type { Raw } from '../../src/config/load.ts';
+import { ippool, startService } from './in-process.ts';
+import { adviceIn } from './remedies/advice.ts';
+
+const README = { network: '172.16.0.0/24', gateway: '172.16.0.1' };
+const OWN = { network: '10.10.0.0/24' };
+
+function folderFor(t: TestContext): string {
+  const dir = mkdtempSync(join(tmpdir(), 'ippool-own-'));
+  t.after(() => rmSync(dir, { recursive: true }));
+  return dir;
+}
+
+/** A data folder, on which a server has run once with these flags. */
+async function siteWith(t: TestContext, flags: Raw = README) {
+  const data = join(folderFor(t), 'data');
+
+  async function serve<T>(settings: Raw, work: (client: Client) => Promise<T>): Promise<T> {
+    const service = await startService({ data, ...settings });
+    try {
+      return await work(new Client({ server: service.url }));
+    } finally {
+      await service.stop();
+    }
+  }
+
+  const attempt = (line: string) => ippool([...line.split(' '), '--db', data]);
+  async function run(...lines: string[]): Promise<string> {
+    let output = '';
+    for (const line of lines) {
+      const { code, stdout, stderr } = await attempt(line);
+      assert.equal(code, 0, `${line}: ${stderr}`);
+      output = stdout;
+    }
+    return output;
+  }
+
+  await serve(flags, () => Promise.resolve());
+  return {
+    serve,
+    attempt,
+    run,
+    /** Starts the server, and returns the address and the gateway that a hook gets. */
+    allocate: (settings: Raw, vm_id: string, network?: string) =>
+      serve(settings, async (client) => {
+        const { ip, gateway } = await client.ip.allocate({ vm_id, network });
+        return `${ip} via ${gateway}`;
+      }),
+    refusal: async (settings: Raw, code = 'data_mismatch') => {
+      const error = await serve(settings, () => assert.fail('started')).catch((thrown: PoolError) => thrown);
+      assert.equal(error.code, code, error.message);
+      assert.doesNotMatch(error.message, /--force/);
+      return error.message;
+    },
+  };
+}
+
+/** Runs the commands at the end of a message, with nothing added. */
+async function follow(message: string): Promise<void> {
+  const [, lines = ''] = /run: (.*)$/.exec(message) ?? assert.fail(message);
+  for (const line of lines.split(' && ')) {
+    const { code, stderr } = await ippool(line.split(' ').slice(1));
+    assert.equal(code, 0, `${line}: ${stderr}`);
+  }
+}
+
+describe('new flags on the example', () => {
+  for (const [flags, expected] of [
+    [OWN, '10.10.0.2 via 10.10.0.1'],
+    [{ ...OWN, gateway: '10.10.0.254' }, '10.10.0.1 via 10.10.0.254'],
+    [{ ...README, gateway: '172.16.0.2' }, '172.16.0.3 via 172.16.0.2'],
+  ] as const) {
+    it(`after the README's release, the example gives way to ${Object.values(flags).join(' with ')}`, async (t) => {
+      const site = await siteWith(t);
+      await site.allocate(README, 'vm-1');
+      await site.run('vm delete vm-1');
+
+      assert.equal(await site.allocate(flags, 'vm-1'), expected);
+      assert.equal(await site.allocate(flags, 'vm-1'), expected);
+      assert.equal(await site.allocate({}, 'vm-1'), expected);
+    });
+  }
+
+  it("the example gives way although it has the settings of earlier flags, and drops an exclusion that doesn't fit", async (t) => {
+    const site = await siteWith(t, { ...README, exclude: '172.16.0.2', strategy: 'lowest', cooldown: '60' });
+    const { cidr, excluded, strategy } = await site.serve(OWN, ({ networks }) => networks.get('default'));
+    assert.deepEqual([cidr, excluded, strategy], [OWN.network, [], 'lowest']);
+  });
+
+  for (const change of [
+    'network update default --description mine',
+    'network update default --name lab',
+    'network update default --strategy random',
+    'network update default --sticky 0',
+    'network update default --unique-mac',
+    'network update default --gateway last',
+  ]) {
+    it(`after "${change}", new flags are refused, and the advised command makes them work`, async (t) => {
+      const site = await siteWith(t);
+      await site.run(change);
+      await follow(await site.refusal(OWN));
+      assert.match(await site.allocate(OWN, 'vm-1'), /^10\.10\.0\.\d+ via 10\.10\.0\.1$/);
+    });
+  }
+
+  for (const flags of [
+    { network: '10.20.0.0/24' },
+    { network: '10.10.0.0/23' },
+    { ...OWN, gateway: '10.10.0.254' },
+    { network: '10.20.0.0/24', gateway: '10.20.0.254' },
+    { network: '10.20.0.0/24', 'subnet-length': '30' },
+  ]) {
+    it(`an empty network of the user's own refuses ${JSON.stringify(flags)} until the advised command has run`, async (t) => {
+      const site = await siteWith(t, OWN);
+      await follow(await site.refusal(flags));
+      const { cidr } = await site.serve(flags, ({ networks }) => networks.get('default'));
+      assert.equal(cidr, flags.network);
+    });
+  }
+
+  it('with a VM still in the example, the advice releases its address and changes the network', async (t) => {
+    const site = await siteWith(t);
+    await site.allocate(README, 'vm-1');
+
+    const message = await site.refusal(OWN);
+    assert.match(message, /once no guest uses 172\.16\.0\.2 of vm-1/);
+    assert.equal(await site.allocate({}, 'vm-1'), '172.16.0.2 via 172.16.0.1');
+    await follow(message);
+    assert.equal(await site.allocate(OWN, 'vm-1'), '10.10.0.2 via 10.10.0.1');
+  });
+
+  for (const [use, lines] of [
+    ['many VMs', [1, 2, 3, 4].map((number) => `allocate --vm vm-${number}`)],
+    ['a reservation', ['allocate --vm vm-1', 'reservation add 172.16.0.9 --network default --reason printer']],
+  ] as const) {
+    it(`with ${use} in the example, the advice adds the new network and releases nothing`, async (t) => {
+      const site = await siteWith(t);
+      await site.run(...lines);
+
+      await follow(await site.refusal(OWN));
+      assert.equal(await site.allocate({}, 'vm-1'), '172.16.0.2 via 172.16.0.1');
+      assert.equal(await site.allocate({}, 'web', OWN.network), '10.10.0.2 via 10.10.0.1');
+    });
+  }
+
+  it('an IPv6 --network does not replace the example, and the advice adds it', async (t) => {
+    const site = await siteWith(t);
+    await follow(await site.refusal({ network: 'fd00:1::/64' }));
+    assert.equal(await site.allocate({}, 'web', 'fd00:1::/64'), 'fd00:1::2 via fd00:1::1');
+  });
+
+  it('if --network names a network that the user has added, the advice makes that network the default', async (t) => {
+    const site = await siteWith(t);
+    await site.run('network add 10.10.0.0/24 --gateway first');
+    await follow(await site.refusal(OWN));
+    assert.equal(await site.allocate(OWN, 'vm-1'), '10.10.0.2 via 10.10.0.1');
+  });
+
+  it('a --gateway outside the example is refused, and the message asks for --network', async (t) => {
+    const site = await siteWith(t);
+    assert.match(await site.refusal({ gateway: '10.10.0.1' }), /needs its --network too$/);
+    assert.equal(await site.allocate({ ...OWN, gateway: '10.10.0.1' }, 'vm-1'), '10.10.0.2 via 10.10.0.1');
+  });
+});
+
+describe('commands on the example', () => {
+  for (const command of ['resize', 'update']) {
+    it(`network ${command} to a CIDR without the gateway advises a command that works`, async (t) => {
+      const site = await siteWith(t);
+      const { stderr } = await site.attempt(`network ${command} default --cidr 10.10.0.0/24`);
+      await site.run(adviceIn(stderr, 'network resize'));
+      assert.equal(await site.allocate(OWN, 'vm-1'), '10.10.0.2 via 10.10.0.1');
+    });
+  }
+
+  it('the advice of ippool why for a VM without a MAC leads to its cloud-init file', async (t) => {
+    const site = await siteWith(t);
+    await site.allocate(README, 'web1');
+
+    const advice = await site.run('why web1');
+    await site.run(adviceIn(advice, 'vm set').replace('MAC', 'auto'));
+    assert.match(await site.run(adviceIn(advice, 'vm config')), /172\.16\.0\.2\/24/);
+    assert.doesNotMatch(await site.run('why web1'), /vm set/);
+    assert.equal(await site.allocate(README, 'web1'), '172.16.0.2 via 172.16.0.1');
+  });
+});
+
+describe("a network of the user's own in place of the example", () => {
+  async function withoutExample(t: TestContext) {
+    const site = await siteWith(t);
+    await site.run('network add 10.10.0.0/24 --name prod --gateway first', 'network delete default');
+    return site;
+  }
+
+  it("a network with the name default stays the default, although the server restarts with the README's flags", async (t) => {
+    const site = await withoutExample(t);
+    await site.run('network update prod --name default', 'allocate --vm vm-1');
+
+    assert.equal(await site.allocate(README, 'vm-1'), '10.10.0.2 via 10.10.0.1');
+    assert.equal((await site.serve(README, ({ networks }) => networks.list())).length, 1);
+  });
+
+  it('the flags apply to a network with the name default if --network is its CIDR', async (t) => {
+    const site = await withoutExample(t);
+    await site.run('network update prod --name default');
+
+    assert.equal(await site.allocate({ ...OWN, exclude: '10.10.0.2' }, 'vm-1'), '10.10.0.3 via 10.10.0.1');
+    await follow(await site.refusal({ ...OWN, gateway: '10.10.0.254' }));
+    assert.equal(await site.allocate({ ...OWN, gateway: '10.10.0.254' }, 'vm-1'), '10.10.0.3 via 10.10.0.254');
+  });
+
+  it("a hook's request without a default network advises a command after which it succeeds", async (t) => {
+    const site = await withoutExample(t);
+    const message = await site.allocate({}, 'vm-1').catch((error: Error) => error.message);
+    await site.run(adviceIn(message, 'network update'));
+    assert.equal(await site.allocate({}, 'vm-1'), '10.10.0.2 via 10.10.0.1');
+  });
+
+  it("a hook's request without any network advises a command after which it succeeds", async (t) => {
+    const site = await siteWith(t);
+    await site.run('network delete default');
+    const message = await site.allocate({}, 'vm-1').catch((error: Error) => error.message);
+    await site.run(adviceIn(message, 'network add').replace('CIDR', OWN.network));
+    assert.equal(await site.allocate({}, 'vm-1'), '10.10.0.2 via 10.10.0.1');
+  });
+
+  it('a --network that overlaps the only network advises a command after which the server starts', async (t) => {
+    const site = await withoutExample(t);
+    await follow(await site.refusal(OWN, 'network_overlap'));
+    assert.equal(await site.allocate(OWN, 'vm-1'), '10.10.0.2 via 10.10.0.1');
+  });
+
+  it('the deleted example cannot be restored while a network of any VRF has the name default', async (t) => {
+    const site = await withoutExample(t);
+    await site.run('network add 10.20.0.0/24 --vrf blue --name default');
+    assert.match((await site.attempt('network restore default')).stderr, /rename that network first/);
+
+    await site.run('network update default --name blue', 'network restore default');
+  });
+});
+
+describe('--db with the folder of a cluster node', () => {
+  for (const path of ['cluster.json', 'etcd/member/wal']) {
+    it(`ippool list refuses a folder with ${path}, names --server, and writes nothing`, async (t) => {
+      const db = folderFor(t);
+      mkdirSync(join(db, path, '..'), { recursive: true });
+      writeFileSync(join(db, path), '{}');
+
+      const { code, stderr } = await ippool(['list', '--db', db]);
+      assert.deepEqual([code, readdirSync(db).length], [78, 1]);
+      assert.match(stderr, /use --server/);
+    });
+  }
+
+  it("a single server's folder still opens after cluster.json was written into it", async (t) => {
+    const db = folderFor(t);
+    await ippool(['network', 'add', OWN.network, '--db', db]);
+    writeFileSync(join(db, 'cluster.json'), '{}');
+
+    assert.ok(existsSync(join(db, 'LOCK')));
+    assert.match((await ippool(['network', 'list', '--db', db])).stdout, /10\.10\.0\.0/);
+  });
+});
