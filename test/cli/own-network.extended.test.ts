@@ -172,14 +172,20 @@ describe('new flags on the example', () => {
 });
 
 describe('commands on the example', () => {
-  for (const command of ['resize', 'update']) {
-    it(`network ${command} to a CIDR without the gateway advises a command that works`, async (t) => {
-      const site = await siteWith(t);
-      const { stderr } = await site.attempt(`network ${command} default --cidr 10.10.0.0/24`);
-      await site.run(adviceIn(stderr, 'network resize'));
-      assert.equal(await site.allocate(OWN, 'vm-1'), '10.10.0.2 via 10.10.0.1');
-    });
-  }
+  it('network resize to a CIDR without the gateway advises a command that works', async (t) => {
+    const site = await siteWith(t);
+    const { stderr } = await site.attempt('network resize default --cidr 10.10.0.0/24');
+    await site.run(adviceIn(stderr, 'network resize'));
+    assert.equal(await site.allocate(OWN, 'vm-1'), '10.10.0.2 via 10.10.0.1');
+  });
+
+  it('network update to a CIDR without the gateway advises a flag that works', async (t) => {
+    const site = await siteWith(t);
+    const line = 'network update default --cidr 10.10.0.0/24';
+    const [flag] = /--gateway \w+/.exec((await site.attempt(line)).stderr) ?? [];
+    await site.run(`${line} ${flag}`);
+    assert.equal(await site.allocate(OWN, 'vm-1'), '10.10.0.2 via 10.10.0.1');
+  });
 
   it('the advice of ippool why for a VM without a MAC leads to its cloud-init file', async (t) => {
     const site = await siteWith(t);

@@ -33,7 +33,7 @@ const WRITERS: Readonly<Partial<Record<ErrorCode, Writer>>> = {
       return 'This port uses TLS: write https:// in --server or IPPOOL_SERVER, or save the address with ippool login';
     }
     if (typeof outside_gateway === 'string' && hasFlag('gateway-on-link')) {
-      return `The gateway ${outside_gateway} is outside the network: choose one inside, or add --gateway-on-link if guests reach it directly`;
+      return `The gateway ${outside_gateway} is outside the network: choose one inside, such as with --gateway first, or add --gateway-on-link if guests reach it directly`;
     }
     if (typeof special_use !== 'string') return undefined;
     return `The CIDR overlaps a special-use range (${special_use}) that no VM can use: choose another${hasFlag('special') ? ', or add --special' : ''}`;

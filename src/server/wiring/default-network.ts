@@ -6,7 +6,7 @@ import { formatAddress } from '../../base/net/address.ts';
 import { type Cidr, contains, firstHost, formatCidr, overlaps } from '../../base/net/cidr.ts';
 import { DEFAULT_VRF } from '../../base/net/vrf.ts';
 import { decideAddNetwork, decideUpdateNetwork, type NetworkSpec } from '../../core/pool/decide/network.ts';
-import { findByName } from '../../core/pool/decide/network-validation.ts';
+import { findNetworkNamed } from '../../core/pool/decide/network-validation.ts';
 import { PoolError } from '../../base/errors.ts';
 import type { Origin, PoolEvent } from '../../core/pool/events/events.ts';
 import type { Network } from '../../core/pool/network/network.ts';
@@ -15,7 +15,7 @@ import { DEFAULT_NETWORK_ID } from '../../features/ipam/networks/networks.ts';
 import { retryConflicts } from '../../core/engine/commit/attempts.ts';
 import type { Gate } from '../../core/engine/commit/gate.ts';
 import type { HostTable } from '../../features/hypervisors/host-state/table.ts';
-import { changeFor, FlagAdvice, refusalOf } from './flag-conflicts.ts';
+import { changeFor, FlagAdvice, refusalOfChange } from './flag-conflicts.ts';
 import { StartSettings } from './start-settings.ts';
 
 /**
@@ -39,7 +39,7 @@ export class DefaultNetwork {
 
   /** The network that has `default` as its ID, or else as its name. */
   get network(): Network | undefined {
-    return this.#pool.find(DEFAULT_NETWORK_ID) ?? findByName(this.#pool, DEFAULT_NETWORK_ID);
+    return this.#pool.find(DEFAULT_NETWORK_ID) ?? findNetworkNamed(this.#pool, DEFAULT_NETWORK_ID);
   }
 
   /** Whether the settings apply to a network. One that the user has only named `default` is left alone, unless `--network` names it too. */
@@ -98,7 +98,7 @@ export class DefaultNetwork {
 
     // The example's exclusions mean nothing in another network.
     const change: NetworkSpec = { cidr, gateway, excluded: overlaps(known.cidr, cidr) ? undefined : [] };
-    return refusalOf(() => decideUpdateNetwork(this.#pool, known, change, origin)) ? undefined : change;
+    return refusalOfChange(this.#pool, known, change, origin) ? undefined : change;
   }
 
   /**

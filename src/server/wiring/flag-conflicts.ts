@@ -54,7 +54,7 @@ export class FlagAdvice {
   #wayFor(conflict: FlagConflict, origin: Origin): string {
     const { known, change, hasAgent } = conflict;
     const isElsewhere = change.cidr !== undefined && !overlaps(known.cidr, change.cidr);
-    const refusal = refusalOf(() => decideUpdateNetwork(this.#pool, known, change, origin));
+    const refusal = refusalOfChange(this.#pool, known, change, origin);
     const changing = changeCommandOf(conflict);
     if (!refusal && !(hasAgent && isElsewhere)) return `To change the network, ${this.#run(changing)}`;
 
@@ -119,10 +119,10 @@ export function changeFor({ network: cidr, gateway, subnetLength }: Config, know
   return { cidr, gateway: losesGateway && !known.settings.meta?.gateway_on_link ? 'first' : undefined };
 }
 
-/** Returns the error that a decision throws, or undefined if it succeeds. */
-export function refusalOf(decide: () => unknown): PoolError | undefined {
+/** Returns the error that a change would get, or undefined if it would succeed. */
+export function refusalOfChange(pool: AddressSpace, known: Network, change: NetworkSpec, origin: Origin): PoolError | undefined {
   try {
-    decide();
+    decideUpdateNetwork(pool, known, change, origin);
     return undefined;
   } catch (error) {
     if (error instanceof PoolError) return error;

@@ -28,10 +28,10 @@ describe('the message of an error has the problem and the remedy, for', () => {
     assert.match(await reason('/ip/release-by-ip/10.9.0.1?network=default'), /10\.9\.0\.1 is not in network default/);
   });
 
-  it('after the default network is deleted, the error from /ip/stats says how to name another network', async () => {
+  it('after the default network is deleted, the error from /ip/stats says how to add it again', async () => {
     const { remove, get } = await startSite();
     assert.equal((await remove('/networks/default')).status, 204);
-    assert.match((await get<ErrorBody>('/ip/stats')).body.error, /default: .*--network .*\?network=/);
+    assert.match((await get<ErrorBody>('/ip/stats')).body.error, /default: .*network add .*--name default/);
   });
 
   it('the error for deleting a network that has allocations gives their number, and says how to force the deletion by API and CLI', async () => {

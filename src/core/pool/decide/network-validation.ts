@@ -84,7 +84,7 @@ export function findNamesake(pool: AddressSpace, own: Block | undefined, vrf: st
 }
 
 /** Returns a network of any VRF that has a name. A new network with that ID would take over the requests that use the name. */
-export function findByName(pool: AddressSpace, name: string): Network | undefined {
+export function findNetworkNamed(pool: AddressSpace, name: string): Network | undefined {
   return pool.labelled(name)[0];
 }
 

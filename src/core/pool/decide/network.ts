@@ -353,9 +353,10 @@ function refuseStrandedGateway({ id, cidrText }: Network, cidr: Cidr, value: big
   const gateway = { family: cidr.family, value };
   const text = formatCidr(cidr);
   if (text !== cidrText && !contains(cidr, gateway) && !meta?.gateway_on_link) {
-    const problem = `gateway ${formatAddress(cidr.family, value)} is not a host address of ${text}`;
+    const ip = formatAddress(cidr.family, value);
     const command = `ippool network resize ${id} --cidr ${text} --gateway first`;
-    throw invalid('gateway', `${problem}: set a new gateway too, such as with ${command}`);
+    const message = `gateway ${ip} is not a host address of ${text}: set a new gateway too, such as with ${command}`;
+    throw new PoolError('invalid_request', message, { field: 'gateway', outside_gateway: ip });
   }
   gatewayIn(cidr, gateway, meta);
 }

@@ -75,9 +75,9 @@ export class GuestWarnings {
         if (this.#needsCheck(scope, event, events)) this.#changedBy(scope).vms.add(event.vm_id);
       } else if (event.type !== 'ip_released') {
         for (const id of networkIdsOf(event)) this.#changedBy(scope).networks.add(id);
-        this.#noteWords(scope, event);
         const warning = this.#options.growth.warningOf(event);
         if (warning !== undefined) this.#changedBy(scope).warnings.add(warning);
+        this.#noteWords(scope, event);
       }
     }
     for (const event of also ?? []) this.#noteWords(scope, event);
