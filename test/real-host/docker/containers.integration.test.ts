@@ -87,6 +87,20 @@ describe('ippool under Docker', { skip: missingDockerHost() }, () => {
     await site.assertPool(ONE_VM);
   });
 
+  it("with a VM still in the example, the container refuses a new --network until the logged commands have run in the manual's way", async () => {
+    const [[stop, example]] = shellBlocks(PAGE, '## Change the network');
+    const prefix = example.slice(0, example.indexOf('ippool network resize'));
+    await site.run(BUILD, RUN);
+    await site.allocate('vm-1');
+    await site.run('docker rm --force ippool', RUN.replace('172.16.0.0/24', '10.10.0.0/24'));
+    await site.host.until('docker logs ippool 2>&1 | grep "run: "');
+
+    const [, advice] = /run: (.*)/.exec(await site.run('docker logs ippool 2>&1'))!;
+    await site.run(stop, ...advice.split(' && ').map((command) => prefix.replace(/ippool $/, '') + command), example);
+    await site.allocate('vm-1');
+    await site.assertPool({ 'vm-1': '10.10.0.2' });
+  });
+
   it("after the volume is deleted while the shell example's VMs run, its timer alone brings the pool back, and so does the next start", async (t) => {
     const [bridge, firewall] = shellBlocks(SIDECAR, '## 2. Create a bridge');
     const [copy] = shellBlocks(SIDECAR, '## 3. Boot the guest', 'shell');
