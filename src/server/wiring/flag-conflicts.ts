@@ -120,7 +120,12 @@ export function changeFor({ network: cidr, gateway, subnetLength }: Config, know
 }
 
 /** Returns the error that a change would get, or undefined if it would succeed. */
-export function refusalOfChange(pool: AddressSpace, known: Network, change: NetworkSpec, origin: Origin): PoolError | undefined {
+export function refusalOfChange(
+  pool: AddressSpace,
+  known: Network,
+  change: NetworkSpec,
+  origin: Origin,
+): PoolError | undefined {
   try {
     decideUpdateNetwork(pool, known, change, origin);
     return undefined;

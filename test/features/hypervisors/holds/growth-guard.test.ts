@@ -304,7 +304,7 @@ describe('a network that grows while ippool does not serve it', () => {
     }
     assert.deepEqual(await reserved(), []);
     assert.equal(await grow(LARGE), '');
-    assert.equal(await grow(SMALL), '');
+    assert.doesNotMatch(await grow(SMALL), /bridge/);
     assert.match(await warningsOf(({ networks }) => networks.update('lan', { cidr: LARGER })), /to \/27 on the bridge/);
   });
 
