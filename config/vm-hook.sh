@@ -153,6 +153,13 @@ member() {
   esac
 }
 
+# contains TEXT [FILE…]: searches the responses in some files, or on stdin. It skips labels, which may have the name of a member.
+contains() {
+  wanted=$1
+  shift
+  sed -E 's/"labels":\{("([^"\\]|\\.)*"[:,]?)*\}//g' "$@" 2>/dev/null | grep -F "$wanted" >/dev/null
+}
+
 has_items() {
   case $answer in *"\"$1\":[{"*) ;; *) return 1 ;; esac
 }
@@ -285,7 +292,7 @@ save_response() {
 # forget_responses [IP]: removes the VM's responses. A late call, with an IP that none of them has, removes nothing.
 forget_responses() {
   [ -n "$key" ] || return 0
-  [ -z "${1:-}" ] || grep -qsF "\"ip\":\"$1\"" "$host_folder"/*/"$key",*.json || return 0
+  [ -z "${1:-}" ] || contains "\"ip\":\"$1\"" "$host_folder"/*/"$key",*.json || return 0
   rm -f "$host_folder"/*/"$key",*.json 2>/dev/null || true
 }
 
@@ -327,7 +334,7 @@ forget_ended() {
     member vm_id "$item"
     for file in "$service_folder/$value",*.json; do
       member allocated_at "$item"
-      if grep -qsF "\"allocated_at\":\"$value\"" "$file"; then rm -f "$file"; fi
+      if contains "\"allocated_at\":\"$value\"" "$file"; then rm -f "$file"; fi
     done
   done
 }
@@ -340,7 +347,7 @@ check_own_address() {
   if ! has_items messages; then # a server of release 0.8.0 names the conflict, but sends no messages
     member problem "${answer#*"\"owner\":\"$key\""}"
     warn "$value. If both VMs run, stop $key, release that address, and start $key again."
-  elif [ "$release_on" = stop ] && [ -z "$migrating" ] && ! grep -qsF '"migrating_to":"' "$service_folder/$key",*.json; then
+  elif [ "$release_on" = stop ] && [ -z "$migrating" ] && ! contains '"migrating_to":"' "$service_folder/$key",*.json; then
     items messages | grep -F "\"owner\":\"$key\"" | while read -r item; do warn_of "$item"; done
     fail "$key must not start, because its address is saved for a VM that runs or has crashed: follow the warning above, and try again"
   fi
@@ -359,9 +366,9 @@ print_warnings() {
   items messages | while read -r item; do
     member ip "$item" && ip=$value
     member vm_id "$item" && vm_id=$value
-    if [ "$vm_id" != "$key" ] || ! grep -qsF "\"ip\":\"$ip\"" "${1:-/dev/null}"; then
+    if [ "$vm_id" != "$key" ] || ! contains "\"ip\":\"$ip\"" "${1:-/dev/null}"; then
       warn_of "$item"
-    elif ! printf %s "$body" | grep -qF "\"ip\":\"$ip\""; then
+    elif ! printf %s "$body" | contains "\"ip\":\"$ip\""; then
       warn "$key has lost $ip, which another VM may have or get. If its guest runs, restart it with the address from this call."
     fi
   done
@@ -454,8 +461,9 @@ variables() {
   count=1
   rest=$body
   while :; do
-    case $rest in *'"network_id":'*) rest=${rest#*'"network_id":'} ;; *) break ;; esac
-    one=${rest%%'"network_id":'*}
+    case $rest in *'"allocation":{'*) rest=${rest#*'"allocation":{'} ;; *) break ;; esac
+    one=${rest%%'"labels":{'*} # a label may have the name of a member
+    one=${one%%'"allocation":{'*}
     member ip "$one" && ip=$value
     member gateway "$one" && gateway=$value
     member prefix_length "$one" && length=$value
@@ -472,7 +480,7 @@ variables() {
       case $value in *[!0-9a-f:]*) value='' ;; esac
       output="${output}MAC$suffix='$value'$lf"
     fi
-    member fixed_mac "${one%%'"description":'*}" # labels come later, and may have any name
+    member fixed_mac "$one"
     case $value in '' | *[!0-9a-f:]*) ;; *) output="${output}FIXED_MAC$suffix='$value'$lf" ;; esac
     count=$((count + 1))
     suffix=_$count

@@ -262,9 +262,10 @@ allocate() {
 refuse_lease() {
   request allocations --get --data-urlencode "host=$host" --data-urlencode "vm_id=$id" --data-urlencode "ip=$VM_IP"
   [ "$status" = 200 ] || refused
-  # The last member of that name, because a label comes first.
-  case ${body##*'"expires_at":'} in
-    \"*) fail "$VM_IP is a lease, and would expire while $id runs: use a network whose pool has neither ttl nor max_ttl" ;;
+  # A label may have the name of a member.
+  case $body in *'"labels":{'*) body=$(printf '%s\n' "$body" | sed -E 's/"labels":\{("([^"\\]|\\.)*"[:,]?)*\}//g') ;; esac
+  case $body in
+    *'"expires_at":"'*) fail "$VM_IP is a lease, and would expire while $id runs: use a network whose pool has neither ttl nor max_ttl" ;;
   esac
 }
 

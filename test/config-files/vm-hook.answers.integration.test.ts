@@ -98,6 +98,20 @@ describe('config/vm-hook.sh and the answer to its offer', { skip: missingTools({
     assert.equal(await site.hook('hv1 destroy b 10.0.1.2', `hv1 start ${UUID}`), '10.0.1.2');
   });
 
+  it('a label is not taken for a member of the response', async (t) => {
+    const site = await makeSite(t, { env: ON_STOP });
+    const { allocations, networks } = site.service.client;
+    await networks.add({ name: 'lab', cidr: '10.7.0.0/24' });
+    const labels = { a: '"}', network_id: 'x', ip: '10.0.1.99' };
+    await allocations.create({ network: 'default', vm_id: 'a', labels });
+
+    const { stdout } = await site.attempt('hv1 start a', { IPPOOL_VM_NETWORK: 'default,lab' });
+    assert.deepEqual(stdout.match(/^IP.*/gm), ["IP='10.0.1.2'", "IP_2='10.7.0.1'"]);
+
+    await site.attempt('hv1 stop a 10.0.1.99');
+    assert.deepEqual(site.files(), ['a']);
+  });
+
   it('a refused start prints only the warning about its own address', async (t) => {
     const site = await makeSite(t, { env: ON_STOP });
     await site.hook('hv1 start a');

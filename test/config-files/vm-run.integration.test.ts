@@ -328,6 +328,13 @@ describe('config/vm-run.sh', { skip }, () => {
     await run(line);
   });
 
+  it('vm-run.sh does not take a label named expires_at for a lease', async () => {
+    await run(`vm-run.sh run a --keep -- ${BRIEF}`);
+    const [id] = await allocated('id');
+    await api('PATCH', `allocations/${id}`, { labels: { a: '"}', expires_at: 'never' } });
+    await run(`vm-run.sh run a --keep -- ${BRIEF}`);
+  });
+
   it('vm-run.sh does not give a new VM a released subnet until the VM that still uses the subnet has exited', async () => {
     await api('POST', 'networks', { name: 'single', cidr: '10.3.0.0/30', subnet_length: 30 });
     await run(`IPPOOL_NETWORK=single vm-run.sh run a --keep -- ${DETACHED}`);
