@@ -92,7 +92,7 @@ export const USAGE = `npm run bench -- [SUITE…] [flags]
 Without a name: ${USUAL.join(', ')}.
 
   --rounds 5              of each measurement
-  --seconds 2             of each measurement
+  --seconds 2             of each measurement; peers measures a sustained rate five times as long
   --connections 1,8,64    of http and durable
   --auth                  http also measures requests with a token
   --metrics               http also measures a server that counts nothing

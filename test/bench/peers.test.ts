@@ -2,10 +2,12 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { parseTimes } from './peers/calls/loop.ts';
 import { reapedTicks } from './peers/family.ts';
+import { casesOf } from './peers/peer.ts';
 import { parsePerfdhcp } from './peers/perfdhcp.ts';
 import { parsePgbench } from './peers/postgres.ts';
 import { figuresOf, type Measured, peersTable } from './peers/report.ts';
 import { countCalls, kept } from './peers/syncs.ts';
+import { parseWrk } from './peers/wrk.ts';
 import { asMarkdown } from './table.ts';
 
 // Tests the parsers of program output, and the table, without the programs.
@@ -22,6 +24,13 @@ number of failed transactions: 0 (0.000%)
 latency average = 2.147 ms
 initial connection time = 21.330 ms
 tps = 3726.210946 (without initial connection time)
+`;
+
+const WRK = `Running 1s test @ http://127.0.0.1:8080
+  2 threads and 8 connections
+  4120 requests in 1.10s, 1.52MB read
+Requests/sec:   3745.31
+Transfer/sec:      1.38MB
 `;
 
 const PERFDHCP = (offers: number, acks: number) => `Running: perfdhcp -4 -l lo -r 1000
@@ -46,6 +55,13 @@ describe('bench peers: the output of the programs', () => {
     assert.deepEqual(parsePgbench(PGBENCH), { transactions: 3726, rate: 3726.210946 });
     assert.throws(() => parsePgbench(PGBENCH.replace('transactions: 0 ', 'transactions: 1 ')));
     assert.throws(() => parsePgbench('connection refused'));
+  });
+
+  it('the benchmark against other products parses the output of wrk, and refuses a run with errors', () => {
+    assert.deepEqual(parseWrk(WRK), { requests: 4120, rate: 3745.31 });
+    assert.throws(() => parseWrk(`${WRK}  Non-2xx or 3xx responses: 3\n`));
+    assert.throws(() => parseWrk(`${WRK}  Socket errors: connect 0, read 1, write 0, timeout 0\n`));
+    assert.throws(() => parseWrk('unable to connect'));
   });
 
   it('the benchmark against other products parses the output of perfdhcp, and counts the dropped packets of both DHCP exchanges', () => {
@@ -91,14 +107,24 @@ describe('bench peers: the table', () => {
     unit: 'thing',
     keeps: 'on disk',
     note: `${name}: a note.`,
-    cases: [{ load: 'one', callers, samples: rates.map((rate) => ({ rate, cpu: 1e6 / rate })) }],
+    cases: [{ load: 'one', callers, samples: rates.map((rate) => ({ rate, firstRate: 25, cpu: 1e6 / rate })) }],
   });
   const options = { rounds: 3, seconds: 3 };
   const ippool = measured('ippool', [100, 200, 300], 1);
 
+  it('the benchmark measures the first second apart from the sustained rate that follows it', async () => {
+    const steps = [];
+    const run = async (callers, seconds) => ({ rate: steps.push(`${callers} for ${seconds} s`) });
+    const [, { measure }] = casesOf(run, { sustained: 5 }, async () => void steps.push('prepare'));
+
+    assert.deepEqual(await measure(), { firstRate: 2, rate: 3 });
+    assert.deepEqual(steps, ['prepare', '8 for 1 s', '8 for 5 s']);
+  });
+
   it('the benchmark computes the speed ratio between ippool and a competing product from measurements of the same round', () => {
     const [own, peer, open] = figuresOf(ippool, [measured('a', [50, 50, 50], 1), measured('b', [1, 1, 1], undefined)]);
     assert.deepEqual(peer?.cases[0]?.ratio, { median: 4, min: 2, max: 6 });
+    assert.deepEqual(peer?.cases[0]?.firstRatio, { median: 1, min: 1, max: 1 });
     for (const other of [own, open]) assert.ok(Number.isNaN(other?.cases[0]?.ratio.median));
   });
 
@@ -107,7 +133,7 @@ describe('bench peers: the table', () => {
     const text = asMarkdown(peersTable(figures, ['Left out: b: no such package'], options));
     assert.match(
       text,
-      /^\| a +\| +one \| +thing \| +on disk \| +50\.0 \(50\.0–50\.0\) \| .* 4\.00 \(2\.00–6\.00\) \|$/m,
+      /^\| a +\| +one \| +thing \| +on disk \| +25\.0 \(25\.0–25\.0\) \| +50\.0 \(50\.0–50\.0\) \| .* 4\.00 \(2\.00–6\.00\) \|$/m,
     );
     assert.match(text, /^Left out: b: no such package$/m);
     assert.match(text, /^a: a note\.$/m);

@@ -396,6 +396,17 @@ describe('bench', { concurrency: 2 }, () => {
     },
   );
 
+  it('the benchmark compares the first second and the sustained rate of clients that keep their connections open', async () => {
+    const { code, stdout, stderr } = await bench('peers', '--only', 'connections', '--quick', '--markdown');
+    assert.equal(code, 0, stderr);
+    assert.deepEqual(stdout.match(/^Left out: (?!kea).*/gim), null);
+
+    const rows = rowsOf(stdout, 'Clients that keep their connections open');
+    const compared = rows.filter(([name]) => /^(bare Node|PostgreSQL)/.test(name));
+    assert.equal(compared.length, 9);
+    for (const row of compared) for (const cell of row.slice(4)) assert.match(cell, /^\d/, row.join(' | '));
+  });
+
   it('the benchmark measures how much each API operation delays concurrent address allocations', async () => {
     const { code, stdout, stderr } = await bench('isolation', '--quick', '--markdown');
     assert.equal(code, 0, stderr);

@@ -1,5 +1,6 @@
 import type { Options } from '../options.ts';
 import type { Progress } from '../suite.ts';
+import { startBareNode } from './bare-node.ts';
 import { startPlainEtcd } from './etcd.ts';
 import { startIppool } from './ippool.ts';
 import { startKea } from './kea.ts';
@@ -11,6 +12,7 @@ import { type Figures, figuresOf, type Measured, type Samples } from './report.t
 // Compares the throughput of clients that keep their connections open.
 
 const PEERS: Readonly<Record<string, StartPeer>> = {
+  'bare Node': startBareNode,
   'PostgreSQL with ORDER BY': (_, options) => startPostgres('with ORDER BY', options),
   'PostgreSQL without ORDER BY': (_, options) => startPostgres('without ORDER BY', options),
   kea: startKea,
@@ -27,6 +29,7 @@ export interface ConnectionFigures {
   /** A sentence for each unavailable peer. */
   readonly missing: readonly string[];
   readonly rounds: number;
+  /** Of each sustained rate. */
   readonly seconds: number;
 }
 
@@ -35,14 +38,15 @@ export async function compareConnections(
   { rounds, quick, seconds: requested }: Options,
   progress: Progress,
 ): Promise<ConnectionFigures> {
-  const seconds = Math.ceil(requested); // pgbench and perfdhcp count whole ones
+  // wrk, pgbench, and perfdhcp count whole seconds.
+  const options = { seconds: Math.ceil(requested), sustained: Math.ceil(5 * requested), quick };
   const missing: string[] = [];
-  const ippool = running(await startIppool(place, { seconds, quick }));
+  const ippool = running(await startIppool(place, options));
   const peers: Running[] = [];
   for (const [name, start] of Object.entries(PEERS)) {
     progress(`starting ${name}`);
     try {
-      peers.push(running(await start(place, { seconds, quick })));
+      peers.push(running(await start(place, options)));
     } catch (error) {
       missing.push(`Left out: ${name}: ${messageOf(error)}`);
     }
@@ -65,10 +69,13 @@ export async function compareConnections(
     }
   }
   progress('ending');
-  return { figures: figuresOf(await finished(ippool), await inTurn(peers)), missing, rounds, seconds };
+  return {
+    figures: figuresOf(await finished(ippool), await inTurn(peers)),
+    missing,
+    rounds,
+    seconds: options.sustained,
+  };
 }
-
-/** Only peers with the same kind of callers; the table has the others. */
 
 function running(peer: Peer): Running {
   return { peer, cases: peer.cases.map(({ load, callers }) => ({ load, callers, samples: [] })) };

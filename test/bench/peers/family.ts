@@ -16,6 +16,14 @@ export function cpuOfFamily(pid: number): number {
   }
 }
 
+/** Returns the result of some work, and the microseconds of CPU of the programs that it has run to their end. */
+export async function withCpuOfClient<T>(work: () => Promise<T>): Promise<{ result: T; cpu: number }> {
+  const reaped = () => reapedTicks(readFileSync('/proc/self/stat', 'latin1'));
+  const before = reaped();
+  const result = await work();
+  return { result, cpu: (reaped() - before) * TICK_MICROSECONDS };
+}
+
 export function childrenOf(pid: number): number[] {
   return readFileSync(`/proc/${pid}/task/${pid}/children`, 'latin1').split(' ').filter(Boolean).map(Number);
 }

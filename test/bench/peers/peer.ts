@@ -8,7 +8,14 @@ export interface Sample {
   readonly rate: number;
   /** CPU microseconds per unit, over all processes of the peer; NaN if unknown. */
   readonly cpu: number;
+  /** The same for the client, if it is known. */
+  readonly clientCpu?: number;
+  /** The rate in the first second after a pause. `rate` is then that of the seconds that follow. */
+  readonly firstRate?: number;
 }
+
+/** Keeps some callers busy for whole seconds. `units` counts their responses. */
+export type Run = (callers: number, seconds: number) => Promise<Sample & { readonly units: number }>;
 
 export interface Case {
   /** The kind of clients, or the initial state. */
@@ -33,8 +40,10 @@ export interface Peer {
 }
 
 export interface PeerOptions {
-  /** Seconds of one measurement. */
+  /** Whole seconds of one measurement of an open loop. */
   readonly seconds: number;
+  /** Whole seconds for which the sustained rate is measured. */
+  readonly sustained: number;
   readonly quick: boolean;
 }
 
@@ -43,13 +52,31 @@ export type StartPeer = (place: Place, options: PeerOptions) => Promise<Peer>;
 
 const CALLERS = [1, 8, 32];
 
-/** One case for each number of callers. */
-export function casesOf(run: (callers: number, seconds: number) => Promise<Sample>, seconds: number): Case[] {
+/**
+ * One case for each number of callers. The pause before a case's first second is the turn of the other products.
+ *
+ * @param prepare runs before each measurement
+ */
+export function casesOf(run: Run, { sustained }: PeerOptions, prepare?: () => Promise<void>): Case[] {
   return CALLERS.map((callers) => ({
     load: `${callers} caller${callers === 1 ? '' : 's'}`,
     callers,
-    measure: () => run(callers, seconds),
+    measure: async () => {
+      await prepare?.();
+      const first = await run(callers, 1);
+      return { ...(await run(callers, sustained)), firstRate: first.rate };
+    },
   }));
+}
+
+/** Lets a server compile its code. */
+export async function warmUp(run: Run, { quick }: PeerOptions): Promise<void> {
+  if (!quick) await run(32, 6);
+}
+
+/** The threads of wrk and pgbench. */
+export function threadsFor(callers: number): number {
+  return Math.min(callers, 2);
 }
 
 /** Closes the IPC channel of a process, which then exits. */

@@ -24,9 +24,12 @@ export interface Figures {
   readonly note: string;
   readonly cases: readonly {
     readonly load: string;
+    readonly firstRate: Spread;
     readonly rate: Spread;
     readonly cpu: Spread;
+    readonly clientCpu: Spread;
     /** ippool ÷ peer, with the same number of callers in the same round. */
+    readonly firstRatio: Spread;
     readonly ratio: Spread;
   }[];
 }
@@ -36,11 +39,19 @@ export function figuresOf(ippool: Measured, peers: readonly Measured[]): Figures
     ...peer,
     cases: cases.map(({ load, callers, samples }) => {
       const own = peer.name === ippool.name ? undefined : ippool.cases.find((other) => other.callers === callers);
+      const spread = (key: keyof Sample) => spreadOf(samples.map((sample) => sample[key] ?? Number.NaN));
+      const ratio = (key: keyof Sample) =>
+        spreadOf(
+          samples.map((sample, round) => (own?.samples[round]?.[key] ?? Number.NaN) / (sample[key] ?? Number.NaN)),
+        );
       return {
         load,
-        rate: spreadOf(samples.map(({ rate }) => rate)),
-        cpu: spreadOf(samples.map(({ cpu }) => cpu)),
-        ratio: spreadOf(own ? samples.map(({ rate }, round) => (own.samples[round]?.rate ?? Number.NaN) / rate) : []),
+        firstRate: spread('firstRate'),
+        rate: spread('rate'),
+        cpu: spread('cpu'),
+        clientCpu: spread('clientCpu'),
+        firstRatio: ratio('firstRate'),
+        ratio: ratio('rate'),
       };
     }),
   }));
@@ -54,21 +65,32 @@ export function peersTable(
 ): Table {
   return {
     title: 'Clients that keep their connections open',
-    head: ['', 'load', 'unit', 'kept', 'units/s', 'CPU µs/unit', 'ippool ÷ it'],
+    head: [
+      '',
+      'load',
+      'unit',
+      'kept',
+      'first second',
+      'sustained',
+      'server, µs',
+      'client, µs',
+      'ippool ÷ it, first',
+      'ippool ÷ it, sustained',
+    ],
     rows: figures.flatMap(({ name, unit, keeps, cases }) =>
-      cases.map(({ load, rate, cpu, ratio }) => [
+      cases.map(({ load, firstRate, rate, cpu, clientCpu, firstRatio, ratio }) => [
         name,
         load,
         unit,
         keeps,
-        formatSpread(rate, rate.median < 100 ? 1 : 0),
-        formatSpread(cpu, 0),
-        formatSpread(ratio, ratio.median < 10 ? 2 : 0),
+        ...[firstRate, rate].map((each) => formatSpread(each, each.median < 100 ? 1 : 0)),
+        ...[cpu, clientCpu].map((each) => formatSpread(each, 0)),
+        ...[firstRatio, ratio].map((each) => formatSpread(each, each.median < 10 ? 2 : 0)),
       ]),
     ),
     notes: [
       ...figures.map(({ note }) => note),
-      `Median (lowest–highest) of ${rounds} interleaved round${rounds === 1 ? '' : 's'} of ${seconds} s each. CPU: all processes of the server, not of the load. The callers of ippool and etcd are Node; pgbench and perfdhcp are cheaper, and share the machine too. Nothing is pinned to a core.`,
+      `Median (lowest–highest) of ${rounds} interleaved round${rounds === 1 ? '' : 's'}. The rates are units a second: in the first second after the other products' turn, and in the next ${seconds} s. The CPU times are for one unit at the sustained rate. Clients and servers share the cores.`,
       ...missing,
     ],
   };

@@ -2,7 +2,7 @@ import type { Postgres } from '../../support/programs/postgres.ts';
 import { NODES } from '../cluster/nodes.ts';
 import type { Side } from '../cluster/rates.ts';
 import type { Workers } from '../cluster/workers.ts';
-import { runPgbench } from '../peers/postgres.ts';
+import { createTable, runPgbench } from '../peers/postgres.ts';
 
 /** More connections only take time to open. */
 const MAX_CLIENTS = 64;
@@ -28,6 +28,7 @@ export async function alone(postgres: Postgres, workers: Workers, cpu: () => num
         const clients = Math.min(callers * NODES, MAX_CLIENTS);
         const each = Math.ceil((RATE * seconds) / clients);
         const load = ['--client', String(clients), '--jobs', '2', '--transactions', String(each)];
+        await createTable(postgres);
         const { rate, cpu: database } = await runPgbench(postgres, load);
         return { ...NONE, rate, failed: 0, database };
       },
