@@ -31,7 +31,7 @@
 #
 # Requires curl 7.71 or later. Exit codes: 0 success, 1 ippool refused or is unreachable, or `offer` failed, 2 invalid usage.
 
-# Each $(…) and each pipe starts a process, which costs more than all other work of a call. So functions return their result in a
+# Each $(…) and each pipe starts a process, and processes are most of a call's cost. So functions return their result in a
 # variable, and a `case` skips a pipe that would have nothing to do.
 set -eu
 export LC_ALL=C
@@ -160,6 +160,7 @@ contains() {
   sed -E 's/"labels":\{("([^"\\]|\\.)*"[:,]?)*\}//g' "$@" 2>/dev/null | grep -F "$wanted" >/dev/null
 }
 
+# has_items NAME: whether that array of $answer has any.
 has_items() {
   case $answer in *"\"$1\":[{"*) ;; *) return 1 ;; esac
 }
@@ -235,7 +236,7 @@ make_hostname() {
 #   HOST@BOOT_ID/URL/VM_ID,NICS.json   a response, on one line. NICS is a checksum of the requested NICs and networks.
 #   HOST@BOOT_ID/VM_ID,PID.release     a marker that exists while that process releases the VM's addresses
 #   HOST@BOOT_ID/VM_ID,PID.offer       that process's scratch file: its offer, which can be too long for an argument, then its response
-#   HOST@BOOT_ID/PID.offer             the same for the command `offer`
+#   HOST@BOOT_ID/PID.offer             the scratch file of the command `offer`
 # HOST and URL are percent-encoded. The URL keeps the addresses of one service from being offered to another.
 
 # Sets $host_folder and $service_folder, and creates them. If the hook cannot use them, it sets $unusable to the reason, and fails.
@@ -296,7 +297,8 @@ forget_responses() {
   rm -f "$host_folder"/*/"$key",*.json 2>/dev/null || true
 }
 
-# print_offer [MEMBER]: a whole response ends with ]}. sed leaves out a truncated one, and goes on if a file has just been removed.
+# print_offer [MEMBER]: prints the body of an offer, with each response on a line. A whole response ends with ]}. sed leaves out a
+# truncated one, and goes on if a release has just removed a file.
 print_offer() (
   CDPATH='' cd "$service_folder" || exit
   escape "$host"

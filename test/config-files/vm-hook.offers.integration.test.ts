@@ -9,7 +9,8 @@ import { dirname, join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { describe, it, type TestContext } from 'node:test';
 import { Client } from '../../src/client/client.ts';
-import { missingTools } from '../support/programs/tools.ts';
+import { cached } from '../support/programs/cache.ts';
+import { missingProgram, missingTools } from '../support/programs/tools.ts';
 import { type Server, startServer } from '../support/server.ts';
 import { until } from '../support/until.ts';
 import { type Env, fakeClock, forward, ipIn, runHook } from './hook-run.ts';
@@ -392,26 +393,39 @@ describe('config/vm-hook.sh offer', { skip: missingTools({ curl: 'curl' }) }, ()
     }
   });
 
-  it('"offer" leaves out the mark for a server that does not know it, and reads the conflicts of 0.8.0', async (t) => {
+  for (const [version, release] of [
+    ['1.0.0', 'release-7787ef6e'],
+    ['0.8.0', 'release-c472916e'],
+  ]) {
+    const skip = missingProgram(() => cached(release));
+    it(`with a server of ${version}, "offer" brings back addresses, and fails for a conflict`, { skip }, async (t) => {
+      const site = await makeSite(t);
+      await site.hook('start web');
+      const command = [process.execPath, join(cached(release), 'dist/main.js')];
+      await site.loseData(await startServer({ command, args: ['--memory'] }));
+      assert.match((await site.attempt('offer')).stdout, /: 1\nAddresses brought back: 1\n$/);
+      await site.hook('offer');
+
+      await site.loseData(await startServer({ command, args: ['--memory'] }));
+      await site.client().ip.allocate({ vm_id: 'other', host: 'hv2' });
+      const { code, stderr } = await site.attempt('offer');
+      assert.equal(code, 1);
+      assert.match(stderr, /hv1 lists VM web with 172\.16\.0\.2/);
+    });
+  }
+
+  it('with --wait-for, a new VM starts once each host has run "offer", which fails on a host that is not heard', async (t) => {
     const site = await makeSite(t);
-    const unknown = { error: 'complete is unknown', code: 'invalid_request', details: { field: 'complete' } };
-    const conflicts = [];
-    const bodies = answerOffers(site, ({ complete }) =>
-      complete ? [400, unknown] : [200, { ...NOTHING_WRONG, conflicts }],
-    );
+    await site.hook('start web');
+    await site.loseData(await startServer({ args: ['--memory', '--wait-for', 'hv1,hv2'] }));
     await site.hook('offer');
-    assert.deepEqual(bodies.at(-1), { host: 'hv1', allocations: [null] });
 
-    conflicts.push({ vm_id: 'new', problem: 'Two VMs have 172.16.0.2' });
-    const { code, stderr } = await site.attempt('offer');
+    const { code, stderr } = await site.attempt('offer', { IPPOOL_HOST: 'hv2.example' });
     assert.equal(code, 1);
-    assert.match(stderr, /Two VMs have 172\.16\.0\.2/);
-  });
+    assert.match(stderr, /^ippool: .*hv2\.example.*\n$/);
+    assert.equal((await site.attempt('start new', { IPPOOL_SECONDS: '1' })).code, 1);
 
-  it('"offer" fails with the reason if the server has not heard the host', async (t) => {
-    const site = await makeSite(t);
-    answerOffers(site, () => [200, { ...NOTHING_WRONG, not_heard: 'No wait for "hv1"', ended: [], messages: [] }]);
-    const { code, stderr } = await site.attempt('offer');
-    assert.deepEqual([code, stderr], [1, 'ippool: No wait for "hv1"\n']);
+    await site.hook('offer', { IPPOOL_HOST: 'hv2' });
+    assert.notEqual(await site.hook('start new'), '172.16.0.2');
   });
 });
