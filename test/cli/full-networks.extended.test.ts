@@ -129,7 +129,9 @@ describe('a full network', () => {
       assert.ok((await admin.check({})).findings.some((finding) => finding.problem === problem));
       const values = typeof cure === 'function' ? {} : cure;
       const line = command.replace('ippool ', '').replaceAll(/\b[A-Z]+\b/g, (word) => values[word]);
-      const notes = command.includes('network resize') ? /^Warning: .* on the bridge and the router.*\n$/ : /^$/;
+      const notes = command.includes('network resize')
+        ? /^Warning: .* on the bridge and the router.*\n.* must use vms\n$/
+        : /^$/;
       if (command.startsWith('ippool ')) assert.match((await run(line)).stderr, notes);
       if (typeof cure === 'function') await cure(site);
       assert.deepEqual(await full(), []);

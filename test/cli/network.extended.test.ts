@@ -206,8 +206,8 @@ describe('ippool network add', () => {
 describe('a command with --vrf', () => {
   it('if a network or address exists in two VRFs, CLI commands ask for --vrf, and then act only on the given VRF', async () => {
     const cidr = '10.54.0.0/29';
+    for (const vrf of ['red', 'blue']) await output('network', 'add', cidr, '--name', 'twin', '--vrf', vrf);
     for (const vrf of ['red', 'blue']) {
-      await output('network', 'add', cidr, '--name', 'twin', '--vrf', vrf);
       await output('allocate', '-n', 'twin', '--vrf', vrf, '--vm', `in-${vrf}`, '--ip', '10.54.0.1');
     }
     writeFileSync(join(dir, 'none.txt'), 'vm-none\n');
