@@ -11,6 +11,7 @@ import type { GrowthGuard } from '../features/hypervisors/holds/growth-guard.ts'
 import { JoinLimits } from '../features/hypervisors/holds/join-limits.ts';
 import { refuseForeignVms } from '../features/hypervisors/holds/vm-ownership.ts';
 import { MissedRenewals } from '../features/hypervisors/hosts/missed-renewals.ts';
+import { refuseSecondDefault } from '../features/ipam/networks/second-default.ts';
 import type { RenumberingMirror } from '../features/ipam/planning/renumbering-mirror.ts';
 import type { GuestWarnings } from '../features/hypervisors/vms/guest-warnings.ts';
 import type { CoreState } from '../core/engine/state.ts';
@@ -68,6 +69,7 @@ export class Policies implements DecisionChecks {
     refuseForeignVms(this.#state, scope, decided);
     this.#joinLimits.check(scope, decided);
     refuseForeignDomains(this.#state, scope, decided.events);
+    refuseSecondDefault(this.#state, decided.events);
     refuseExposedGateways(this.#state, scope, decided.events);
 
     const decision = guard.permit(scope, decided);

@@ -139,6 +139,7 @@ describe('new flags on the example', () => {
 
   for (const [use, lines] of [
     ['many VMs', [1, 2, 3, 4].map((number) => `allocate --vm vm-${number}`)],
+    ['a route and a VM', ['allocate --vm vm-1', 'network update default --routes 10.9.0.0/16=172.16.0.9']],
     ['a reservation', ['allocate --vm vm-1', 'reservation add 172.16.0.9 --network default --reason printer']],
   ] as const) {
     it(`with ${use} in the example, the advice adds the new network and releases nothing`, async (t) => {
@@ -162,6 +163,21 @@ describe('new flags on the example', () => {
     await site.run('network add 10.10.0.0/24 --gateway first');
     await follow(await site.refusal(OWN));
     assert.equal(await site.allocate(OWN, 'vm-1'), '10.10.0.2 via 10.10.0.1');
+  });
+
+  it('a --network that no VM can use is refused for that reason', async (t) => {
+    const site = await siteWith(t);
+    assert.match(await site.refusal({ network: '127.0.0.0/24' }), /VMs cannot use .*: choose another$/);
+  });
+
+  it('a gateway outside --network is refused until the advised command has made it an on-link gateway', async (t) => {
+    const site = await siteWith(t);
+    const flags = { ...README, ...OWN };
+    const message = await site.refusal(flags, 'usage');
+
+    await site.serve(OWN, () => Promise.resolve());
+    await site.run(adviceIn(message, 'network update'));
+    assert.equal(await site.allocate(flags, 'vm-1'), '10.10.0.1 via 172.16.0.1');
   });
 
   it('a --gateway outside the example is refused, and the message asks for --network', async (t) => {
@@ -242,6 +258,21 @@ describe("a network of the user's own in place of the example", () => {
     const site = await withoutExample(t);
     await follow(await site.refusal(OWN, 'network_overlap'));
     assert.equal(await site.allocate(OWN, 'vm-1'), '10.10.0.2 via 10.10.0.1');
+  });
+
+  it('the flags still apply to a network with the name default after it has grown', async (t) => {
+    const site = await withoutExample(t);
+    await site.run('network update prod --name default');
+    await site.serve(OWN, ({ networks }) => networks.resize('default', { cidr: '10.10.0.0/23' }));
+    assert.equal(await site.allocate({ ...OWN, exclude: '10.10.0.2' }, 'vm-1'), '10.10.0.3 via 10.10.0.1');
+  });
+
+  it('a network of another VRF cannot take the name default once VMs use it', async (t) => {
+    const site = await withoutExample(t);
+    await site.run('network update prod --name default', 'allocate --vm vm-1');
+    const { stderr } = await site.attempt('network add 10.20.0.0/24 --vrf blue --name default');
+    assert.match(stderr, /choose another name \(network_exists\)/);
+    assert.equal(await site.allocate({}, 'vm-1'), '10.10.0.2 via 10.10.0.1');
   });
 
   it('the deleted example cannot be restored while a network of any VRF has the name default', async (t) => {

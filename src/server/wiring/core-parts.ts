@@ -41,7 +41,7 @@ export async function coreParts({ config, log, fatal, origin, heap, now = () => 
   const { reducers, ...states } = reducersWithStates(pool);
   const applier = new Applier(reducers, searchOrigin);
 
-  const defaultNetwork = new DefaultNetwork(config, pool, states.hosts);
+  const defaultNetwork = new DefaultNetwork(config, pool, { hosts: states.hosts, tenants: states.tokens.tenants });
   const accept = () => {
     if (origin) defaultNetwork.accept(origin, applier.isEmpty);
   };

@@ -3,20 +3,28 @@ import { type Config, DEFAULT_NETWORK } from '../../config/config.ts';
 import { defaultOf } from '../../config/setting-values.ts';
 import { clusterBackend } from '../../config/cluster-backend.ts';
 import { formatAddress } from '../../base/net/address.ts';
-import { type Cidr, contains, firstHost, formatCidr, overlaps } from '../../base/net/cidr.ts';
+import { type Cidr, contains, firstHost, formatCidr, lastAddress, overlaps } from '../../base/net/cidr.ts';
+import { parseRange } from '../../base/net/range.ts';
 import { DEFAULT_VRF } from '../../base/net/vrf.ts';
 import { decideAddNetwork, decideUpdateNetwork, type NetworkSpec } from '../../core/pool/decide/network.ts';
-import { findNetworkNamed } from '../../core/pool/decide/network-validation.ts';
+import { networksNamed } from '../../core/pool/decide/network-validation.ts';
 import { PoolError } from '../../base/errors.ts';
 import type { Origin, PoolEvent } from '../../core/pool/events/events.ts';
 import type { Network } from '../../core/pool/network/network.ts';
-import type { AddressSpace } from '../../core/pool/address-space.ts';
+import { AddressSpace } from '../../core/pool/address-space.ts';
 import { DEFAULT_NETWORK_ID } from '../../features/ipam/networks/networks.ts';
 import { retryConflicts } from '../../core/engine/commit/attempts.ts';
 import type { Gate } from '../../core/engine/commit/gate.ts';
+import type { TenantTable } from '../../core/access/tenant-table.ts';
 import type { HostTable } from '../../features/hypervisors/host-state/table.ts';
 import { changeFor, FlagAdvice, refusalOfChange } from './flag-conflicts.ts';
 import { StartSettings } from './start-settings.ts';
+
+/** The state outside the pool on which the default network depends. */
+interface Surroundings {
+  readonly hosts: Pick<HostTable, 'isGuarded'>;
+  readonly tenants: Pick<TenantTable, 'ownerOf'>;
+}
 
 /**
  * Manages the network that the settings of `serve` define. It is added to an empty store. Afterwards, the settings replace it only while it
@@ -25,35 +33,39 @@ import { StartSettings } from './start-settings.ts';
 export class DefaultNetwork {
   readonly #config: Config;
   readonly #pool: AddressSpace;
-  readonly #hosts: Pick<HostTable, 'isGuarded'>;
+  readonly #hosts: Surroundings['hosts'];
+  readonly #tenants: Surroundings['tenants'];
   readonly #advice: FlagAdvice;
   /** Warnings for the log about current settings that differ from the stored network. */
   differences: readonly string[] = [];
 
-  constructor(config: Config, pool: AddressSpace, hosts: Pick<HostTable, 'isGuarded'>) {
+  constructor(config: Config, pool: AddressSpace, { hosts, tenants }: Surroundings) {
     this.#config = config;
     this.#pool = pool;
     this.#hosts = hosts;
+    this.#tenants = tenants;
     this.#advice = new FlagAdvice(config, pool);
   }
 
-  /** The network that has `default` as its ID, or else as its name. */
+  /** The network that has `default` as its ID, or else as its name. In a tenant's VRF, that name is only the tenant's own default. */
   get network(): Network | undefined {
-    return this.#pool.find(DEFAULT_NETWORK_ID) ?? findNetworkNamed(this.#pool, DEFAULT_NETWORK_ID);
+    const isShared = ({ vrf }: Network) => this.#tenants.ownerOf(vrf) === undefined;
+    return this.#pool.find(DEFAULT_NETWORK_ID) ?? networksNamed(this.#pool, DEFAULT_NETWORK_ID).find(isShared);
   }
 
   /** Whether the settings apply to a network. One that the user has only named `default` is left alone, unless `--network` names it too. */
-  #configures({ id, cidrText }: Network): boolean {
+  #configures(known: Network): boolean {
     const { network } = this.#config;
-    return id === DEFAULT_NETWORK_ID || (network !== undefined && formatCidr(network) === cidrText);
+    if (known.id === DEFAULT_NETWORK_ID) return true;
+    return network !== undefined && isSameNetwork(network, known, new StartSettings(this.#config, known));
   }
 
   /** Checks the settings before anything is created. @throws PoolError `usage` */
   check(origin: Origin): void {
     const { network, memory, data, etcd } = this.#config;
     const isNew = !etcd && (memory || !existsSync(data));
-    // Existing data may already contain a special-use network, so it is refused only for a new store.
-    if (network !== undefined || etcd || isNew) this.#create(origin, { special: !isNew });
+    // Existing data may already contain a special-use network or a gateway outside it, so these are refused only for a new store.
+    if (network !== undefined || etcd || isNew) this.#create(origin, { special: !isNew, isOnLink: !isNew });
   }
 
   /**
@@ -71,6 +83,10 @@ export class DefaultNetwork {
 
     const flag = this.#conflictingFlag(known);
     if (flag === undefined || this.#replacementOf(known, origin)) return;
+
+    // Flags that contradict each other are a mistake of their own.
+    const isOnLink = known.settings.meta?.gateway_on_link;
+    if (this.#config.network) this.#create(origin, { pool: new AddressSpace(), special: true, isOnLink });
     const change = changeFor(this.#config, known);
     throw this.#advice.mismatchError({ known, flag, change, hasAgent: this.#hosts.isGuarded(known.id) }, origin);
   }
@@ -93,11 +109,13 @@ export class DefaultNetwork {
 
   /** Returns the change with which the settings replace the example, or undefined if they cannot. */
   #replacementOf(known: Network, origin: Origin): NetworkSpec | undefined {
-    const { network: cidr = known.cidr, gateway = 'first', subnetLength } = this.#config;
+    const { network: cidr = known.cidr, gateway = 'first', exclude, subnetLength } = this.#config;
     if (subnetLength || this.#conflictingFlag(known) === undefined || !this.#isExample(known)) return undefined;
 
-    // The example's exclusions mean nothing in another network.
-    const change: NetworkSpec = { cidr, gateway, excluded: overlaps(known.cidr, cidr) ? undefined : [] };
+    // Exclusions outside the new network mean nothing there.
+    const stored = known.settings.excluded.flatMap((text) => parseRange(text) ?? []);
+    const kept = stored.filter(({ first, last }) => last >= cidr.base && first <= lastAddress(cidr));
+    const change: NetworkSpec = { cidr, gateway, excluded: exclude ?? kept };
     return refusalOfChange(this.#pool, known, change, origin) ? undefined : change;
   }
 
@@ -141,7 +159,11 @@ export class DefaultNetwork {
   settle(origin: Origin, isEmpty: boolean): PoolEvent[] {
     const { network, exclude, strategy, sticky, cooldown } = this.#config;
     const known = this.network;
-    if (!known) return isEmpty || network ? this.#create(origin) : [];
+    if (!known) {
+      if (network) this.differences = this.#warningsOfReturn(network);
+      return isEmpty || network ? this.#create(origin) : [];
+    }
+
     const start = new StartSettings(this.#config, known);
     if (!this.#configures(known)) {
       this.differences = start.withoutEffect(`the network ${known.id} (${known.cidrText}) has the name default`);
@@ -151,19 +173,28 @@ export class DefaultNetwork {
     const replacement = this.#replacementOf(known, origin);
     this.differences = replacement ? start.replacements() : start.differences();
     const settings = {
-      ...replacement,
-      excluded: start.isUnchanged('exclude') && !replacement ? undefined : (exclude ?? replacement?.excluded),
+      excluded: start.isUnchanged('exclude') ? undefined : exclude,
       strategy: start.isUnchanged('strategy') ? undefined : strategy,
       sticky_seconds: start.isUnchanged('sticky') ? undefined : sticky,
       cooldown_seconds: start.isUnchanged('cooldown') ? undefined : cooldown,
       unique_mac: this.#needsUniqueMacs(known.vrf),
-      flags: start.flags,
+      flags: replacement ? start.flagsOfReplacement : start.flags,
+      ...replacement,
     };
     return asFlags(() => decideUpdateNetwork(this.#pool, known, settings, origin));
   }
 
+  /** Warns if `--network` adds the deleted network again while VMs use others, because requests that name no network then succeed there. */
+  #warningsOfReturn(cidr: Cidr): string[] {
+    const used = [...this.#pool.networks].find(({ count }) => count > 0);
+    if (!used) return [];
+    const effect = `adds the network default, although VMs use ${used.cidrText}`;
+    const remedy = `Hooks must name that network (IPPOOL_VM_NETWORK=${used.id}), or its VMs get a second address`;
+    return [`--network ${formatCidr(cidr)} ${effect}. ${remedy}`];
+  }
+
   /** Returns the events that add the network, or none if the settings name no network. */
-  #create(origin: Origin, { special = false } = {}): PoolEvent[] {
+  #create(origin: Origin, { pool = this.#pool, special = false, isOnLink = false } = {}): PoolEvent[] {
     const {
       network: cidr = this.#config.initialNetwork,
       gateway,
@@ -183,9 +214,10 @@ export class DefaultNetwork {
       cooldown_seconds: cooldown,
       unique_mac: this.#needsUniqueMacs(DEFAULT_VRF),
       flags: new StartSettings({ ...this.#config, network: cidr }).flags,
+      meta: isOnLink && gateway && !contains(cidr, gateway) ? { gateway_on_link: true } : undefined,
     };
     try {
-      return asFlags(() => decideAddNetwork(this.#pool, DEFAULT_NETWORK_ID, spec, origin));
+      return asFlags(() => decideAddNetwork(pool, DEFAULT_NETWORK_ID, spec, origin));
     } catch (error) {
       if (!(error instanceof PoolError) || error.code !== 'network_overlap') throw error;
       const other = this.#pool.find(String(error.details.network));

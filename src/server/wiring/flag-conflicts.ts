@@ -8,10 +8,12 @@ import { plural } from '../../base/plural.ts';
 import { shellWord } from '../../base/shell-quote.ts';
 import { clusterBackend } from '../../config/cluster-backend.ts';
 import type { Config } from '../../config/config.ts';
+import { renamingCaveatOf } from '../../core/engine/wording/network-errors.ts';
 import { command } from '../../core/engine/wording/remedy.ts';
 import type { AddressSpace } from '../../core/pool/address-space.ts';
 import { decideUpdateNetwork, type Gateway, type NetworkSpec } from '../../core/pool/decide/network.ts';
 import type { Origin } from '../../core/pool/events/events.ts';
+import { addressSpaceOf, networkAdded } from '../../core/pool/snapshot/snapshot.ts';
 import type { Network } from '../../core/pool/network/network.ts';
 import { DEFAULT_NETWORK_ID } from '../../features/ipam/networks/networks.ts';
 
@@ -47,45 +49,66 @@ export class FlagAdvice {
 
   /** Adds the remedy to the refusal of a `--network` that overlaps a stored network, while no network is `default`. */
   overlapError(error: PoolError, other: Network): PoolError {
-    const remedy = `To make that network the default, ${this.#run(renamingOf(other))}`;
+    const remedy = `To make that network the default${renamingCaveatOf(other)}, ${this.#run(renamingOf(other))}`;
     return new PoolError(error.code, `${error.message}. ${remedy}`, error.details, error);
   }
 
   #wayFor(conflict: FlagConflict, origin: Origin): string {
     const { known, change, hasAgent } = conflict;
-    const isElsewhere = change.cidr !== undefined && !overlaps(known.cidr, change.cidr);
+    const { cidr } = change;
+    const isElsewhere = cidr !== undefined && !overlaps(known.cidr, cidr);
     const refusal = refusalOfChange(this.#pool, known, change, origin);
-    const changing = changeCommandOf(conflict);
-    if (!refusal && !(hasAgent && isElsewhere)) return `To change the network, ${this.#run(changing)}`;
+    if (!refusal && !(hasAgent && isElsewhere)) return `To change the network, ${this.#run(changeCommandOf(conflict))}`;
 
-    const hasOnlyAllocations = !hasAgent && known.reservations.size === 0;
-    const isTrial = hasOnlyAllocations && known.count > 0 && known.count <= MAX_RELEASES;
-    if (isTrial && refusal?.code === 'network_in_use') {
-      const allocations = [...known.allocations()];
-      const ips = allocations.map(({ offset }) => known.ipAt(offset));
-      const uses = allocations.map(({ vm_id }, index) => `${ips[index]}${vm_id && ` of ${vm_id}`}`).join(', ');
-      const release = command('release', ...ips, '--network', known.id);
-      return `To change the network once no guest uses ${uses}, ${this.#run(release, changing)}`;
-    }
-
-    const cidr = change.cidr;
     const other = cidr && this.#pool.overlapping(cidr, DEFAULT_VRF, known);
-    if (other && hasOnlyAllocations && known.count === 0) {
-      const commands = this.#run(command('network delete', known.id), renamingOf(other));
-      return `To make the stored network ${other.cidrText} the default instead, ${commands}`;
+    if (other) return this.#wayTo(other, conflict);
+    if (refusal?.details.special_use !== undefined)
+      return 'VMs cannot use the addresses of that --network: choose another';
+    if (!cidr && refusal?.details.outside_gateway !== undefined) {
+      return 'A gateway of another network needs its --network too';
     }
-    if (other) return `To use the stored network ${other.cidrText}, set IPPOOL_VM_NETWORK=${other.id} for your hooks`;
+
+    const release = refusal?.code === 'network_in_use' ? this.#wayByRelease(conflict, origin) : undefined;
+    if (release !== undefined) return release;
 
     const use = known.count > 0 ? `has ${plural(known.count, 'allocation')}` : 'is in use, or has other settings';
     if (cidr && isElsewhere) {
       const addition = command('network add', formatCidr(cidr), ...shapeFlagsOf(this.#config));
-      const beside = `add ${formatCidr(cidr)} beside it, and name that in your hooks (IPPOOL_VM_NETWORK)`;
-      return `The stored network ${use}, so it cannot move. To ${beside}, omit the flags too, and ${this.#run(addition)}`;
+      const beside = `add ${formatCidr(cidr)} beside it, which new VMs then name in IPPOOL_VM_NETWORK or "network"`;
+      return `It ${use}, so it cannot move. To ${beside}, ${this.#run(addition)}`;
     }
 
     const setting = clusterBackend(this.#config)?.setting ?? '--data folder';
-    if (refusal?.details.field === 'gateway') return 'A gateway of another network needs its --network too';
-    return `The stored network ${use}, so it cannot change in this way. For a new pool, use another ${setting}`;
+    return `It ${use}, so it cannot change in this way. For a new pool, use another ${setting}`;
+  }
+
+  /** Returns the way if `--network` overlaps another stored network. */
+  #wayTo(other: Network, conflict: FlagConflict): string {
+    const { known } = conflict;
+    if (known.count > 0 || !hasOnlyAllocations(conflict)) {
+      return `New VMs can then use the stored network ${other.cidrText} with IPPOOL_VM_NETWORK=${other.id}. To move existing VMs, see ippool renumber start --help`;
+    }
+    const commands = this.#run(command('network delete', known.id), renamingOf(other));
+    return `To make the stored network ${other.cidrText} the default instead${renamingCaveatOf(other)}, ${commands}`;
+  }
+
+  /** Returns the way for a trial with a few allocations, if nothing else prevents the change. */
+  #wayByRelease(conflict: FlagConflict, origin: Origin): string | undefined {
+    const { known, change } = conflict;
+    if (!hasOnlyAllocations(conflict) || known.count === 0 || known.count > MAX_RELEASES) return undefined;
+    // An address that cools down after its release prevents another subnet length.
+    if (change.subnet_length !== undefined && known.settings.cooldown_seconds) return undefined;
+    const emptied = addressSpaceOf([networkAdded(known)]);
+    if (refusalOfChange(emptied, emptied.network(known.id), change, origin)) return undefined;
+
+    const allocations = [...known.allocations()];
+    const uses = allocations.map(({ offset, last, vm_id }) => {
+      const end = last === offset ? '' : `-${known.ipAt(last)}`;
+      return `${known.ipAt(offset)}${end}${vm_id && ` of ${vm_id}`}`;
+    });
+    const release = command('release', ...allocations.map(({ offset }) => known.ipAt(offset)), '--network', known.id);
+    const commands = this.#run(release, changeCommandOf(conflict));
+    return `To change the network once no guest uses ${uses.join(', ')}, ${commands}`;
   }
 
   /** The flags that the user has set, because `--gateway` alone would be refused next. */
@@ -133,6 +156,10 @@ export function refusalOfChange(
     if (error instanceof PoolError) return error;
     throw error;
   }
+}
+
+function hasOnlyAllocations({ known, hasAgent }: FlagConflict): boolean {
+  return !hasAgent && known.reservations.size === 0;
 }
 
 function changeCommandOf({ known, change }: FlagConflict): string {

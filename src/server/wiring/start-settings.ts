@@ -58,6 +58,12 @@ export class StartSettings {
     return Object.keys(flags).length === 0 ? undefined : flags;
   }
 
+  /** As {@link flags}, if the settings replace the example. Its addresses are forgotten. */
+  get flagsOfReplacement(): Readonly<Record<string, string>> {
+    const { gateway: _, exclude: __, ...kept } = this.#before;
+    return { ...kept, ...this.#current };
+  }
+
   /** Whether the stored data shows which `--network` this server was last started with. */
   get knowsLastNetwork(): boolean {
     const { network } = this.#before;

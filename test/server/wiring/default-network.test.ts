@@ -14,7 +14,7 @@ import { DefaultNetwork } from '../../../src/server/wiring/default-network.ts';
 const ORIGIN = { at: 1, actor: 'a', request_id: 'r' };
 const cidr = (text: string) => parseCidr(text) ?? assert.fail(text);
 const address = (text: string) => parseAddress(text) ?? assert.fail(text);
-const NO_AGENTS = { isGuarded: () => false };
+const NO_AGENTS = { hosts: { isGuarded: () => false }, tenants: { ownerOf: (): string | undefined => undefined } };
 const range = (text: string) => parseRange(text) ?? assert.fail(text);
 
 /** A start with --network on a folder with the network `default`, or on an empty one. */
@@ -31,12 +31,12 @@ function start(allocation: string | undefined, network: string | undefined) {
 }
 
 /** Starts twice or more on one pool. Each start has its flags; `change` is made through the API. */
-function restarts(hosts = NO_AGENTS) {
+function restarts(surroundings = NO_AGENTS) {
   const pool = new AddressSpace();
   const apply = (events: readonly PoolEvent[]) => events.forEach((event) => pool.apply(event));
   return {
     start: (settings: Partial<Config>) => {
-      const network = new DefaultNetwork({ ...OFFLINE, ...settings }, pool, hosts);
+      const network = new DefaultNetwork({ ...OFFLINE, ...settings }, pool, surroundings);
       const isEmpty = pool.find('default') === undefined;
       network.accept(ORIGIN, isEmpty);
       apply(network.settle(ORIGIN, isEmpty));
@@ -131,7 +131,7 @@ describe('the example', () => {
   });
 
   it('the example stays while an agent serves it, and the advice adds a network beside it', () => {
-    const site = restarts({ isGuarded: () => true });
+    const site = restarts({ ...NO_AGENTS, hosts: { isGuarded: () => true } });
     site.start({});
     assert.throws(() => site.start(own), { code: 'data_mismatch', message: /run: ippool network add 10\.10\.0\.0/ });
   });
@@ -167,6 +167,20 @@ describe('a network with the name default', () => {
     network.accept(ORIGIN, false);
     assert.deepEqual(network.settle(ORIGIN, false), []);
     assert.match(network.differences.join(), /^--network 172\.16\.0\.0\/24 has no effect: the network net-1 /);
+  });
+
+  it("a tenant's network with the name default does not stand in for the server's own", () => {
+    const pool = poolWith(['net-1', '10.10.0.0/24', 'default']);
+    const network = new DefaultNetwork(config, pool, { ...NO_AGENTS, tenants: { ownerOf: () => 'blue' } });
+    assert.equal(network.settle(ORIGIN, false)[0]?.type, 'network_added');
+  });
+
+  it('the log warns if --network adds the deleted default again while VMs use another network', () => {
+    const pool = poolWith(['net-1', '10.10.0.0/24', 'prod']);
+    pool.apply({ type: 'ip_allocated', network: 'net-1', ip: '10.10.0.2', vm_id: 'vm-1', nic: '', ...ORIGIN });
+    const network = new DefaultNetwork(config, pool, NO_AGENTS);
+    assert.equal(network.settle(ORIGIN, false).length, 1);
+    assert.match(network.differences.join(), /IPPOOL_VM_NETWORK=net-1/);
   });
 
   it('data with two defaults still starts, the ID wins, and the other network can be changed', () => {

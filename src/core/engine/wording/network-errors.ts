@@ -41,7 +41,15 @@ function defaultNetworkRemedy({ networks, tenant }: Scope, existing: () => reado
   const [first, second] = existing();
   if (!first) return 'add it with ippool network add CIDR --gateway first --name default';
   const command = `ippool network update ${second ? 'NETWORK' : first.id} --name default`;
-  return `specify another network (${ways}), or give ${second ? 'one' : first.cidrText} that name with ${command}`;
+  const which = second ? 'one that name' : `${first.cidrText} that name${renamingCaveatOf(first)}`;
+  return `specify another network (${ways}), or give ${which} with ${command}`;
+}
+
+/** The words that follow the advice to rename a network, if hooks may be using its present name. */
+export function renamingCaveatOf(block: Block): string {
+  const { name } = block.settings;
+  const isUsed = block.kind === 'network' && block.count > 0;
+  return name !== undefined && isUsed ? ` (hooks that use its name ${name} must then use default)` : '';
 }
 
 /** How many networks an `ambiguous_vrf` error lists at most. */

@@ -83,9 +83,9 @@ export function findNamesake(pool: AddressSpace, own: Block | undefined, vrf: st
   return others.find((other) => other && other !== own && (other.vrf === vrf || other.id === name));
 }
 
-/** Returns a network of any VRF that has a name. A new network with that ID would take over the requests that use the name. */
-export function findNetworkNamed(pool: AddressSpace, name: string): Network | undefined {
-  return pool.labelled(name)[0];
+/** Returns the networks of all VRFs that have a name. A new network with that ID would take over the requests that use the name. */
+export function networksNamed(pool: AddressSpace, name: string): readonly Network[] {
+  return pool.labelled(name);
 }
 
 /** @throws PoolError `invalid_request` for a network with addresses that no VM can use, such as 127.0.0.0/8 */

@@ -1,6 +1,6 @@
 import { changeTags, MAX_TAGS, type TagsChange } from '../../own-labels.ts';
 import { type Address, BITS, formatAddress } from '../../../base/net/address.ts';
-import { type Cidr, contains, firstHost, formatCidr, lastAddress, lastHost } from '../../../base/net/cidr.ts';
+import { type Cidr, contains, firstHost, formatCidr, lastAddress, lastHost, overlaps } from '../../../base/net/cidr.ts';
 import { formatRange, normalizeRanges, parseRange, type Range } from '../../../base/net/range.ts';
 import { findSpecialUse } from '../../../base/net/special-use.ts';
 import { DEFAULT_VRF, isVrfName, VRF_RULE } from '../../../base/net/vrf.ts';
@@ -349,13 +349,18 @@ export function gatewayIn(cidr: Cidr, gateway: Gateway | undefined, meta?: Metad
 }
 
 /** Refuses a change after which the network's current gateway is no longer valid. */
-function refuseStrandedGateway({ id, cidrText }: Network, cidr: Cidr, value: bigint, meta?: MetadataChange): void {
+function refuseStrandedGateway(network: Network, cidr: Cidr, value: bigint, meta?: MetadataChange): void {
+  const { id, cidrText, count } = network;
   const gateway = { family: cidr.family, value };
   const text = formatCidr(cidr);
   if (text !== cidrText && !contains(cidr, gateway) && !meta?.gateway_on_link) {
     const ip = formatAddress(cidr.family, value);
     const command = `ippool network resize ${id} --cidr ${text} --gateway first`;
-    const message = `gateway ${ip} is not a host address of ${text}: set a new gateway too, such as with ${command}`;
+    const first =
+      count > 0 && !overlaps(network.cidr, cidr)
+        ? `release the ${plural(count, 'allocation')} of ${cidrText}, and `
+        : '';
+    const message = `gateway ${ip} is not a host address of ${text}: ${first}set a new gateway too, such as with ${command}`;
     throw new PoolError('invalid_request', message, { field: 'gateway', outside_gateway: ip });
   }
   gatewayIn(cidr, gateway, meta);
