@@ -247,6 +247,7 @@ export class HostLists {
       network,
       previous: memory.previousOf(source),
       ids: new Set(),
+      recorded: new Set(),
       entries: [],
       facts: new Map(),
       restored: [],

@@ -41,6 +41,8 @@ export interface ReceivedList extends ListContext {
   readonly network: Network | undefined;
   /** The folded IDs of the listed VMs. */
   readonly ids: Set<string>;
+  /** Only in an offer: the folded IDs of the VMs whose entries are left out, because the pool already has them. */
+  readonly recorded: Set<string>;
   readonly entries: LocatedEntry[];
   /** By key. The entries give the first facts, and compare.ts adds those about the other allocations. */
   readonly facts: Map<string, ListFact>;

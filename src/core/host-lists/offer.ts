@@ -46,7 +46,7 @@ export async function answerOffer(list: ReceivedList): Promise<OfferAnswer> {
 }
 
 /** Returns the entries of the VMs that have given up all their offered addresses. A guest may still use its former address. */
-async function endedOf({ core, entries }: ReceivedList): Promise<OfferAnswer['ended']> {
+async function endedOf({ core, entries, recorded }: ReceivedList): Promise<OfferAnswer['ended']> {
   const slicer = new TimeSlicer();
   const alive = new Set<string>();
   await slicer.each(entries, ({ fact }) => {
@@ -57,7 +57,7 @@ async function endedOf({ core, entries }: ReceivedList): Promise<OfferAnswer['en
   const ended: OfferAnswer['ended'] = [];
   await slicer.each(entries, ({ entry: { owner, allocatedAt } }) => {
     const vm_id = foldVm(owner.vm_id);
-    if (alive.has(vm_id)) return;
+    if (alive.has(vm_id) || recorded.has(vm_id)) return;
     ended.push({ vm_id, ...(allocatedAt !== undefined && { allocated_at: new Date(allocatedAt).toISOString() }) });
   });
   return ended;

@@ -34,7 +34,7 @@ export interface ListSurvey {
 }
 
 /**
- * Fills in a list's `ids`, `entries`, and `facts` from its request.
+ * Fills in a list's `ids`, `recorded`, `entries`, and `facts` from its request.
  *
  * @param reserve is told how many more bytes the list needs, and may throw
  * @throws PoolError `invalid_request` for an invalid entry
@@ -54,7 +54,15 @@ export async function readList(list: ReceivedList, reserve: (bytes: number) => v
 
     const located = isId ? undefined : locate(list, item);
     if (!located) continue;
-    if (!ownerAt(located.networks[0], located.fact.ip)) reserve(REPAIR_BYTES);
+
+    // Every start sends an offer, and nearly all of its addresses are recorded. Those need no repair, and no fact.
+    const isRecorded = located.fact.place !== undefined;
+    if (isRecorded && list.source.kind === 'offer') {
+      list.recorded.add(id);
+      continue;
+    }
+
+    if (!isRecorded && !ownerAt(located.networks[0], located.fact.ip)) reserve(REPAIR_BYTES);
     if (entries.get(located.fact.key)?.fact.says !== 'runs') entries.set(located.fact.key, located);
   }
 
