@@ -4,8 +4,10 @@ import { missingTools } from '../../support/programs/tools.ts';
 import { sized } from '../../support/size.ts';
 import { SEED } from '../random.ts';
 import { Run } from './run.ts';
+import { HOSTS, UnattendedRun } from './unattended-run.ts';
 
 const RUNS = Number(process.env.IPPOOL_RUNS ?? sized(6, 200));
+const UNATTENDED_RUNS = Number(process.env.IPPOOL_RUNS ?? sized(4, 200));
 /** Any 200 seeds reach these. A refusal is too rare, so test/config-files/vm-hook.answers.integration.test.ts has its cases. */
 const CASES = ['a deleted VM is back', 'another address', 'remedy: destroy', 'remedy: release'];
 
@@ -29,3 +31,40 @@ describe('hosts that run config/vm-hook.sh', { skip: missingTools({ curl: 'curl'
     for (const name of CASES) assert.ok(counts.has(name), `no seed has reached: ${name}`);
   });
 });
+
+describe(
+  'three hosts with timers, on which nobody holds starts',
+  { skip: missingTools({ curl: 'curl' }), concurrency: 3 },
+  () => {
+    const counts = new Map<string, number>();
+    const count = (name: string) => counts.set(name, (counts.get(name) ?? 0) + 1);
+
+    for (let seed = SEED; seed < SEED + UNATTENDED_RUNS; seed++) {
+      it(`with --wait-for, no VM gets a guest's address as its new one (IPPOOL_SEED=${seed} IPPOOL_RUNS=1)`, async (t) => {
+        const run = new UnattendedRun(seed, HOSTS, count);
+        await run.run().catch((error) => {
+          t.diagnostic(run.site.steps.join('\n'));
+          throw error;
+        });
+      });
+    }
+
+    it('without --wait-for, the same steps soon share an address', async () => {
+      await assert.rejects(async () => {
+        for (let seed = SEED; seed < SEED + 40; seed++) await new UnattendedRun(seed, [], () => undefined).run();
+      }, /shares [\d.]+ with/);
+    });
+
+    if (UNATTENDED_RUNS < 200) return;
+    it('the seeds start known and new VMs, during the wait and after it', (t) => {
+      t.diagnostic(JSON.stringify(Object.fromEntries(counts)));
+      for (const name of [
+        'known VM starts during the wait',
+        'new VM is refused during the wait',
+        'new VM starts after the wait',
+      ]) {
+        assert.ok(counts.has(name), `no seed has reached: ${name}`);
+      }
+    });
+  },
+);

@@ -1,4 +1,4 @@
-// What an operator does who knows the guests, and has read only docs/operate/backup.md and the hook's warnings.
+// What an operator does who knows the guests, and has read only docs/operate/recovery.md and the hook's warnings.
 import assert from 'node:assert/strict';
 import { ApiError } from '../../../src/client/errors.ts';
 import type { Site, Vm } from './site.ts';
@@ -6,7 +6,7 @@ import type { Site, Vm } from './site.ts';
 /** The remedies have failed if the warnings outlast this many of them. */
 const MAX_REMEDIES = 40;
 
-/** Follows "After a restore" in backup.md. */
+/** Recovers a site that has neither --wait-for nor a timer, while no new VM starts. */
 export async function recover(site: Site, hosts: readonly string[]): Promise<void> {
   const offered = new Set<string>();
   for (const host of hosts) {

@@ -1,6 +1,7 @@
 import { once } from 'node:events';
-import { createServer } from 'node:http';
+import { createServer, type ServerResponse } from 'node:http';
 import { Client } from '../../../src/client/client.ts';
+import { HostWait } from '../../../src/core/host-lists/host-wait.ts';
 import { matches } from '../../../src/core/store/history.ts';
 import { MemoryStore } from '../../../src/core/store/memory.ts';
 import { type AppOptions, createTestApp, NOW, type TestApp } from '../../support/app.ts';
@@ -16,7 +17,7 @@ export class Service {
   client: Client;
   #app: TestApp;
   readonly #network: AppOptions;
-  readonly #listener = createServer((request, response) => this.#app.handler(request, response));
+  readonly #listener = createServer((request, response) => this.#app.handler(request, withoutRetries(response)));
 
   constructor(network: AppOptions) {
     this.#network = network;
@@ -33,7 +34,8 @@ export class Service {
     this.#listener.close().closeAllConnections();
   }
 
-  async restartWith(backup): Promise<void> {
+  /** @param waitFor as `serve --wait-for` */
+  async restartWith(backup, waitFor: readonly string[] = []): Promise<void> {
     const store = new MemoryStore();
     const commit = store.commit.bind(store);
     store.commit = (events) => {
@@ -43,7 +45,7 @@ export class Service {
     store.history.search = (query) => this.#search(query);
 
     this.events = [];
-    this.#app = await createTestApp({ ...this.#network, store });
+    this.#app = await createTestApp({ ...this.#network, store, hostWait: new HostWait(waitFor) });
     this.#app.pass(this.now - NOW);
     for (const event of backup) await store.commit([event]);
   }
@@ -63,4 +65,11 @@ export class Service {
       if (matches(query, event)) yield await Promise.resolve({ id: String(index + 1), event });
     }
   }
+}
+
+/** Nothing changes while a hook waits here, so a refusal asks for a pause that is too long, and the hook gives up at once. */
+function withoutRetries(response: ServerResponse): ServerResponse {
+  const setHeader = response.setHeader.bind(response);
+  response.setHeader = (name, value) => setHeader(name, name.toLowerCase() === 'retry-after' ? '1000' : value);
+  return response;
 }

@@ -39,6 +39,10 @@ export class Site {
   readonly warnings = new Map<string, string[]>();
   /** The running guests whose repeated start has printed another address than they have. */
   readonly toRestart = new Set<Vm>();
+  /** What a refused start may say. Without it, a start may be refused only if stopping releases. */
+  refusal: RegExp | undefined;
+  /** Exception: a VM that stopping has released since the backup gets the address in the backup, whoever has that now. */
+  inBackup = new Map<Vm, string>();
   readonly #folder = mkdtempSync(join(tmpdir(), 'ippool-hook-'));
   readonly #count: (name: string) => void;
 
@@ -82,7 +86,8 @@ export class Site {
     if (mustKeepAddress) assert.equal(ip, vm.ip, `${vm.id} has silently got another address`);
     const other = this.running.find((each) => each.ip === ip);
     if (other) {
-      assert.ok(this.warnedOf.has(ip), `${vm.id} shares ${ip} with ${other.id}, and no call has warned of it`);
+      const isExcused = this.warnedOf.has(ip) || this.inBackup.get(vm) === ip;
+      assert.ok(isExcused, `${vm.id} shares ${ip} with ${other.id}, and no call has warned of it`);
       this.#count('shared after a warning');
     }
 
@@ -131,12 +136,30 @@ export class Site {
     }
   }
 
+  /** Runs the host's timer, which must fail exactly if it warns. */
+  async offer(host: string): Promise<void> {
+    const { code, lines } = await this.#callWithOffer(host, 'offer');
+    assert.equal(code, lines.length > 0 ? 1 : 0);
+  }
+
   /** Makes a call that allocates. Returns the printed address, or undefined if the call was refused. */
   async #allocate(host: string, verb: string, vm: Vm): Promise<string | undefined> {
+    const { code, stdout, lines } = await this.#callWithOffer(host, verb, vm.id);
+    if (code !== 0) {
+      const isExpected = this.refusal ? this.refusal.test(lines.at(-1)) : this.mode === 'stop';
+      assert.ok(isExpected && verb === 'start', `the call for ${vm.id} was refused`);
+      this.#count('refused');
+      return undefined;
+    }
+    vm.printed.set(host, { ip: ipIn(stdout), at: this.service.now });
+    return ipIn(stdout);
+  }
+
+  async #callWithOffer(host: string, ...args: string[]) {
     const { service } = this;
     const ended = this.vms.filter((each) => this.#showsEnd(each, host));
     const from = service.events.length;
-    const { code, stdout, lines } = await this.call(host, verb, vm.id);
+    const { code, stdout, lines } = await this.call(host, ...args);
 
     for (const each of ended) each.printed.delete(host);
     for (const event of service.events.slice(from)) this.#checkRepair(host, event);
@@ -144,14 +167,7 @@ export class Site {
     for (const [ip] of lines.join(' ').matchAll(/\d+\.\d+\.\d+\.\d+/g)) this.warnedOf.add(ip);
     if (lines.length > 0) this.warnings.set(host, lines);
     else this.warnings.delete(host);
-
-    if (code !== 0) {
-      assert.ok(this.mode === 'stop' && verb === 'start', `the call for ${vm.id} was refused`);
-      this.#count('refused');
-      return undefined;
-    }
-    vm.printed.set(host, { ip: ipIn(stdout), at: service.now });
-    return ipIn(stdout);
+    return { code, stdout, lines };
   }
 
   /** Whether a VM is gone, and the history shows the release of the address that a host has printed for it. */
