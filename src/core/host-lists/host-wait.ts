@@ -22,7 +22,7 @@ interface WaitReport {
 }
 
 const REMEDY =
-  'Let each of these hosts run vm-hook.sh offer, or send its complete list with addresses. If a host is gone for good, restart ippool without its name in --wait-for';
+  'Let each awaited host run vm-hook.sh offer, or send its complete list with addresses. If a host is gone for good, restart ippool without its name in --wait-for';
 
 export class HostWait {
   readonly #named: readonly string[];
@@ -49,9 +49,9 @@ export class HostWait {
 
     const hosts = [...this.#awaited.keys()];
     const sentences = [problemOf(hosts)];
-    for (const [host, obstacle] of this.#awaited) {
-      if (obstacle !== undefined) sentences.push(`${host} has reported, but ${obstacle}`);
-    }
+    // One missing network stops all hosts, so one obstacle at a time is enough.
+    const [host, obstacle] = [...this.#awaited].find(([, reason]) => reason !== undefined) ?? [];
+    if (obstacle !== undefined) sentences.push(`${host} has reported, but ${obstacle}`);
     if (this.#unnamed !== undefined) sentences.push(`${this.#unnamed} has reported, but is not in --wait-for`);
     return { hosts, problem: sentences.join('. '), remedy: REMEDY };
   }

@@ -1,0 +1,17 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { openNewSite } from './new-site.ts';
+import { overviewPage } from './pages/overview.ts';
+
+describe('the overview during a wait for hosts', () => {
+  it('a new installation with --wait-for names the hosts that it has not heard, and the remedy', async (t) => {
+    const { client, page, problems } = await openNewSite(t, '', ['--wait-for', 'hv1,hv2']);
+    const { problem } = overviewPage(page);
+    await problem('until it has heard from hv1, hv2').getByText('vm-hook.sh offer').waitFor();
+
+    await client.offer({ host: 'hv1', allocations: [], complete: true });
+    await page.reload();
+    await problem('until it has heard from hv2').waitFor();
+    assert.deepEqual(problems, []);
+  });
+});
