@@ -92,8 +92,9 @@ async function makeSite(t: TestContext) {
     /** Runs every host's timer. Returns what they have logged. */
     tick: async () => {
       let log = '';
-      for (const { line, env } of HOSTS.map(timerOf))
+      for (const { line, env } of HOSTS.map(timerOf)) {
         log += (await shell(line, { ...env, IPPOOL_SECONDS: '100' })).stdout;
+      }
       return log;
     },
     /** @param vms the output of the hypervisor's listing, which fails without it */
