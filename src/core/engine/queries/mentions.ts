@@ -4,7 +4,7 @@ import type { Allocation } from '../../pool/allocation/allocation.ts';
 import type { Metadata } from '../../pool/network/metadata.ts';
 import type { Block } from '../../pool/tree/tree.ts';
 import { isDescribedBy } from './network-filter.ts';
-import { readCidr, readPartOfAddress } from './search-text.ts';
+import { readCidr, readPartOfAddress } from '../../../base/net/search-text.ts';
 
 /** Returns a predicate that tells whether a network or container matches a search text. */
 export function blockTest(text: string): (block: Block) => boolean {

@@ -3,7 +3,7 @@ import { type AddressFilter, cidrRangeOf, isPlaced } from '../../../base/net/pla
 import { hasMetadata, isNarrowing, type Metadata, type MetadataQuery } from '../../pool/network/metadata.ts';
 import { networkStatusOf } from '../../pool/network/network-status.ts';
 import type { Block } from '../../pool/tree/tree.ts';
-import { readCidr } from './search-text.ts';
+import { readCidr } from '../../../base/net/search-text.ts';
 
 /** Selects by the metadata of a network. */
 export interface MetadataFilter extends MetadataQuery {

@@ -13,7 +13,7 @@ import type { Network } from '../../../core/pool/network/network.ts';
 import { isKnownAs, mayBeOtherName, stemOf } from '../../../core/engine/queries/known-names.ts';
 import { mentions } from '../../../core/engine/queries/mentions.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
-import { readMac } from '../../../core/engine/queries/search-text.ts';
+import { readMac } from '../../../base/net/search-text.ts';
 import {
   formatSortKey,
   type Keyed,

@@ -7,7 +7,7 @@ import { foldVm } from '../../../base/uuid.ts';
 import type { ReportedRefusal } from '../host-state/guests.ts';
 import type { HostTable } from '../host-state/table.ts';
 import { isLimited, type Scope, seesHosts } from '../../../core/engine/scope/scope.ts';
-import { readMac } from '../../../core/engine/queries/search-text.ts';
+import { readMac } from '../../../base/net/search-text.ts';
 import type { Vm } from '../vms/vm.ts';
 import type { FindingKind } from './ratings.ts';
 import { ago, ASK_OPERATOR, brokenLink, type LinkFinding } from './finding.ts';

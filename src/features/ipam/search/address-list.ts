@@ -9,7 +9,7 @@ import { isUuid } from '../../../base/uuid.ts';
 import { predicateOf } from '../../../core/allocations/list-predicate.ts';
 import type { DeviceDirectory, UnrecordedDevice } from '../../../core/engine/ports/devices.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
-import { readMac, readPartOfAddress, readPartOfMac } from '../../../core/engine/queries/search-text.ts';
+import { readMac, readPartOfAddress, readPartOfMac } from '../../../base/net/search-text.ts';
 import { type Keyed, type SortedPage, type SortKey, sortList } from '../../../core/engine/queries/sorted-list.ts';
 import { TimeSlicer } from '../../../base/timing/time-slicer.ts';
 import type { Transactions } from '../../../core/engine/commit/transactions.ts';

@@ -15,7 +15,7 @@ import { type AddressDetails, reportAddress } from './address-report.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
 import { isKnownAs, mayBeOtherName, stemOf } from '../../../core/engine/queries/known-names.ts';
 import { blockTest, mentions } from '../../../core/engine/queries/mentions.ts';
-import { readCidr, readMac, readPartOfAddress, readPartOfMac } from '../../../core/engine/queries/search-text.ts';
+import { readCidr, readMac, readPartOfAddress, readPartOfMac } from '../../../base/net/search-text.ts';
 import { mapOf, markWithheld, type MapView, type NetworkCells } from '../networks/network-map.ts';
 import { GLANCE, TimeSlicer } from '../../../base/timing/time-slicer.ts';
 import { isLimited, type Scope } from '../../../core/engine/scope/scope.ts';

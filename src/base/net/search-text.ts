@@ -1,9 +1,9 @@
-import { type Address, BITS, parseAddress } from '../../../base/net/address.ts';
-import { type Cidr, enclosingNetwork } from '../../../base/net/cidr.ts';
-import { parseMac } from '../../../base/net/mac.ts';
-import type { Range } from '../../../base/net/range.ts';
+import { type Address, BITS, parseAddress } from './address.ts';
+import { type Cidr, enclosingNetwork } from './cidr.ts';
+import { parseMac } from './mac.ts';
+import type { Range } from './range.ts';
 
-// Reads addresses as people type and paste them into a search. Requests that change something use the strict parsers of net/.
+// Reads addresses as people type and paste them into a search. Requests that change something use the strict parsers beside this file.
 
 /** An address with the network that its prefix length describes. */
 export interface Prefixed {
