@@ -80,6 +80,11 @@ export const ImportResponse = Type.Object({
   accounts: Type.Integer({ description: 'number of new and changed accounts' }),
   changed: Type.Integer({ description: 'how many of these already existed' }),
   unchanged: Type.Integer({ description: 'number of rows that already existed and were left unchanged' }),
+  valid: Type.Optional(
+    Type.Record(Type.String(), Type.Integer(), {
+      description: 'if rows are refused: the counts above for the other rows',
+    }),
+  ),
   left_out: Type.Array(Type.Object({ list: List, index: Type.Integer(), reason: Type.String() })),
   refused: Type.Array(
     Type.Object({

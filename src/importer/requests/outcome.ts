@@ -88,7 +88,7 @@ function byLine(a: RowNote, b: RowNote): number {
   return a.line - b.line;
 }
 
-function linesOf({ counts, updated }: Totals, ...notes: readonly (readonly RowNote[])[]): ListOutcome[] {
+function linesOf({ counts, blocked, updated }: Totals, ...notes: readonly (readonly RowNote[])[]): ListOutcome[] {
   const [added = [], leftOut = [], refused = []] = notes;
   return LISTS.flatMap((list) => {
     const linesIn = (some: readonly RowNote[]) =>
@@ -96,9 +96,10 @@ function linesOf({ counts, updated }: Totals, ...notes: readonly (readonly RowNo
     const noted = linesIn(added).size;
     const leaveOut = linesIn(leftOut).size;
     const refuse = linesIn(refused).size;
-    // The service counts nothing if it refuses a row. Otherwise it has the last word: a network with a note may exist already.
-    const change = refused.length > 0 ? noted : Math.min(noted + (updated[list] ?? 0), counts[list]);
-    const take = Math.max(counts[list] - change, 0);
+    // The service has the last word, because a network with a note may exist already. An older one counts nothing if it refuses a row.
+    const good = counts[list] + (blocked[list] ?? 0);
+    const change = good === 0 && refused.length > 0 ? noted : Math.min(noted + (updated[list] ?? 0), good);
+    const take = Math.max(good - change, 0);
     return take + change + leaveOut + refuse === 0 ? [] : [{ list, take, change, leaveOut, refuse }];
   });
 }

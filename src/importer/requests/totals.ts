@@ -25,7 +25,9 @@ export class Totals {
     released: 0,
     accounts: 0,
   };
-  /** How many of those rows change something that is stored. */
+  /** The new and changed rows that `counts` lacks, because other rows of their request were refused. */
+  readonly blocked: Partial<Record<ListName, number>> = {};
+  /** How many of all those rows change something that is stored. */
   readonly updated: Partial<Record<ListName, number>> = {};
   unchanged = 0;
   readonly leftOut: RowNote[] = [];
@@ -37,10 +39,14 @@ export class Totals {
     const { lines, repeated } = part;
     const lineOf = (list: ListName, index: number) => lines[list]?.[index] ?? 1;
     const isCounted = (list: ListName) => list !== 'networks' || repeated === 0; // an earlier part has counted them
-    for (const list of LISTS) if (isCounted(list)) this.counts[list] += result[list];
+    const { valid = {} } = result;
+    for (const list of LISTS.filter(isCounted)) {
+      this.counts[list] += result[list];
+      this.blocked[list] = (this.blocked[list] ?? 0) + (valid[list] ?? 0);
+    }
     // An export can replace only a network, and any other file only allocations.
     const updated = 'format' in part.request ? 'networks' : 'allocations';
-    if (isCounted(updated)) this.updated[updated] = (this.updated[updated] ?? 0) + result.changed;
+    if (isCounted(updated)) this.updated[updated] = (this.updated[updated] ?? 0) + (valid.changed ?? result.changed);
     let others = repeated === 0 ? 0 : repeated - result.networks;
     for (const { list, index, reason } of result.left_out) {
       if (isCounted(list)) this.leftOut.push({ list, line: lineOf(list, index), reason });

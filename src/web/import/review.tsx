@@ -203,7 +203,8 @@ interface VerdictProps {
 }
 
 function Verdict({ totals, checked, isDry }: VerdictProps) {
-  const { refused, leftOut } = importOutcomeOf(totals, checked?.rows);
+  const { refused, leftOut, lists } = importOutcomeOf(totals, checked?.rows);
+  const good = lists.reduce((sum, { take, change }) => sum + take + change, 0);
   const nothing = describeNothing(totals, checked?.rows);
 
   if (nothing !== undefined) {
@@ -229,6 +230,7 @@ function Verdict({ totals, checked, isDry }: VerdictProps) {
         {totals.imported === 0 ? 'Nothing is imported' : 'The import stopped partway'}: {counted(refused.length, 'row')}{' '}
         refused.
       </strong>{' '}
+      {isDry && good > 0 && `${counted(good, 'row is', 'rows are')} good. `}
       Correct the meaning of the columns, or correct the file and choose it again.
       {checked?.rows && ` ${reworded(NO_STRICT_REMEDY)}.`}
     </p>

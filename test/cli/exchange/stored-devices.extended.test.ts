@@ -30,6 +30,14 @@ describe('ippool import into a site with devices', () => {
     assert.deepEqual(await site.held('vm_id', 'hostname'), ['10.6.0.13 web web', '10.6.0.14 web']);
   });
 
+  it('a dry run counts the good rows of a file that also has bad ones', async (t) => {
+    const site = await startSite(t);
+    await site.run('allocate', '--ip', '10.6.0.14', '--vm', 'owner');
+    const sheet = 'ip,hostname\n10.6.0.11,a\n10.6.0.12,b\n10.6.0.13,c\n10.6.0.14,taken\n10.6.0.999,invalid';
+    assert.match((await site.tryImport(sheet, '--dry-run')).stdout, /^allocations +3 +0 +0 +2$/m);
+    assert.equal(JSON.parse((await site.tryImport(sheet, '--dry-run', '--json')).stdout).allocations, 0);
+  });
+
   it('import counts new notes as a change, and replaces no name or MAC that is only spelled differently', async (t) => {
     const site = await startSite(t);
     await site.import(`Hostname,IP Address,MAC\nscanner,10.6.0.11,${macOf(1)}`);

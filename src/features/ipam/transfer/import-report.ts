@@ -29,6 +29,8 @@ export interface ImportSummary {
   readonly released: number;
   /** How many of the rows counted above existed already. */
   readonly changed: number;
+  /** If rows were refused: the counts that the other rows would have had. */
+  readonly valid?: Readonly<Record<ImportList | 'changed', number>>;
   /** The number of rows that existed already and were not changed. */
   readonly unchanged: number;
   readonly leftOut: readonly LeftOut[];
@@ -58,8 +60,9 @@ export class ImportReport {
 
   get summary(): ImportSummary {
     const none = { networks: 0, reservations: 0, allocations: 0, released: 0, changed: 0 };
+    const counts = { ...this.#counts, changed: this.#changed };
     return {
-      ...(this.hasRefused ? none : { ...this.#counts, changed: this.#changed }),
+      ...(this.hasRefused ? { ...none, valid: counts } : counts),
       unchanged: this.#unchanged,
       leftOut: inOrder(this.#leftOut),
       refused: inOrder(this.#refused),
