@@ -49,6 +49,8 @@ export interface AllocationFilter {
   readonly region?: string | undefined;
   /** A substring of a text of the allocation, such as its VM ID, host name, MAC, description, or a tag. */
   readonly q?: string | undefined;
+  /** As in the console: part of a text, an address or its beginning, or a CIDR. */
+  readonly search?: string | undefined;
   /** Only leases that expire within this many seconds. */
   readonly expires_within?: number | undefined;
   /** Only allocations of VMs that were missing from the last list of live VMs. */

@@ -18,6 +18,8 @@ export interface ResourceFilter {
   readonly network?: string | undefined;
   /** A part of the id, name, CIDR, address, MAC address, hostname, or of a tag. */
   readonly q?: string | undefined;
+  /** As in the console: part of a text, an address or its beginning, or a CIDR. */
+  readonly search?: string | undefined;
 }
 
 /** Makes a type deeply read-only, so that callers may pass read-only lists. */

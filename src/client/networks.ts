@@ -29,6 +29,8 @@ interface BlockFilter extends InVrf {
 interface AddressQuery extends InVrf {
   /** An address or its beginning, a range, a CIDR, or a substring of a text field of an allocation or reservation. */
   readonly q?: string | undefined;
+  /** As in the console: part of a text, an address or its beginning, or a CIDR. */
+  readonly search?: string | undefined;
   readonly state?: string | undefined;
   /** Only withheld addresses, or if false, only the others. */
   readonly withheld?: boolean | undefined;

@@ -27,6 +27,8 @@ interface VmFilter {
   readonly vrf?: string | undefined;
   /** An address, or a part of an ID, a host name, a MAC, or another text. */
   readonly q?: string | undefined;
+  /** As in the console: part of a text, an address or its beginning, or a CIDR. */
+  readonly search?: string | undefined;
   /** `name` or `host`, with a `-` before it for descending order. */
   readonly sort?: string | undefined;
 }

@@ -21,6 +21,7 @@ import {
   type Operations,
   PAGE,
   PLACEMENT_PARAMETERS,
+  SEARCH_QUERY,
 } from './operation.ts';
 import {
   CIDR,
@@ -75,6 +76,7 @@ export const ALLOCATION_OPERATIONS = {
           'only allocations with this text in the VM ID, NIC, MAC, host name, description, a tag, or a label',
           SEARCH_TEXT,
         ),
+        SEARCH_QUERY,
         query('expires_within', 'only leases that expire within this many seconds', integer(1, 315_360_000)),
         query('missing', 'true: only allocations of VMs that were missing from the last list of live VMs', FLAG),
         ...METADATA_QUERY,

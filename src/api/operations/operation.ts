@@ -1,6 +1,18 @@
 import type { TSchema } from 'typebox';
 import type { AccessRule } from '../../core/access/permissions.ts';
-import { header, ID_TEXT, integer, NAME, oneOf, type Parameter, query, RANGE, TEXT, VRF } from './parameter.ts';
+import {
+  header,
+  ID_TEXT,
+  integer,
+  NAME,
+  oneOf,
+  type Parameter,
+  query,
+  RANGE,
+  SEARCH_TERMS,
+  TEXT,
+  VRF,
+} from './parameter.ts';
 
 /*
  * operations/ has a file for each topic, and ../endpoints.ts joins their tables. An `Operation` declares who may call it, its rate class,
@@ -89,6 +101,11 @@ export const PLACEMENT_PARAMETERS = [
   query('within', 'only results that lie entirely within this CIDR or range', RANGE),
   query('containing', 'only results that contain this address, or this entire CIDR or range', RANGE),
 ] as const;
+export const SEARCH_QUERY = query(
+  'search',
+  'as in the console: part of a text, an address or its beginning, or a CIDR',
+  SEARCH_TERMS,
+);
 export const NETWORK_QUERY = query(
   'network',
   'the id, name, or CIDR of a network; default: the network named default',

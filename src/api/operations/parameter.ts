@@ -1,5 +1,6 @@
 import type { TSchema } from 'typebox';
 import { isVrfName, VRF_RULE } from '../../base/net/vrf.ts';
+import { readSearch, type SearchTerms } from '../../base/net/search-text.ts';
 import { DAY_MS } from '../../base/time-units.ts';
 import { cidrField, rangeField, invalid, macField, timeField, vmIdField } from '../validation/fields.ts';
 import { identifierFault } from '../validation/identifier-fault.ts';
@@ -46,6 +47,14 @@ export const SEARCH_TEXT: ParameterType<string> = {
     const trimmed = text.trim();
     if (trimmed.length >= 2 && trimmed.length <= 128) return trimmed;
     throw invalid(name, 'it must have 2 to 128 characters');
+  },
+};
+/** The text of a search box. */
+export const SEARCH_TERMS: ParameterType<SearchTerms> = {
+  schema: { type: 'string', minLength: 1, maxLength: 128 },
+  parse(name, text) {
+    if (text.trim() !== '' && text.length <= 128) return readSearch(text);
+    throw invalid(name, 'it must have 1 to 128 characters');
   },
 };
 /** An ID, or a part of an ID, to filter by. */

@@ -13,7 +13,7 @@ import {
   Sync,
   SyncList,
 } from '../schemas/providers.ts';
-import { ACTOR, CHANGE, type Operations, PAGE, PLACEMENT_PARAMETERS } from './operation.ts';
+import { ACTOR, CHANGE, type Operations, PAGE, PLACEMENT_PARAMETERS, SEARCH_QUERY } from './operation.ts';
 import { NAME, oneOf, path, query, SEARCH_TEXT, TEXT } from './parameter.ts';
 
 const provider = path('provider', 'the name of the provider', TEXT);
@@ -138,6 +138,7 @@ export const PROVIDER_OPERATIONS = {
           'only resources with this text in the id, name, CIDR, address, MAC address, hostname, or a tag',
           SEARCH_TEXT,
         ),
+        SEARCH_QUERY,
         ...PAGE,
       ],
       responses: { 200: DiscoveredResourceList },

@@ -2,7 +2,7 @@ import { ADDRESS_SORT_FIELDS, ADDRESS_STATES, ordersOf } from '../values/list-or
 import { MAX_CELLS, NetworkMap, SUBJECT } from '../schemas/map.ts';
 import { AddressList, AddressReport, ListedAddress, SearchResult } from '../schemas/search.ts';
 import { NETWORK_PATH } from './networks.ts';
-import { NAMES_QUERY, type Operations, PAGE, VRF_QUERY } from './operation.ts';
+import { NAMES_QUERY, type Operations, PAGE, SEARCH_QUERY, VRF_QUERY } from './operation.ts';
 import { CIDR, FLAG, integer, oneOf, path, query, SEARCH_TEXT, TEXT } from './parameter.ts';
 
 /** The parameters that select a network and control how its map is drawn. */
@@ -46,9 +46,10 @@ export const SEARCH_OPERATIONS = {
           'an address or its beginning, a range, a CIDR, or a part of a text of an allocation or a reservation',
           SEARCH_TEXT,
         ),
+        SEARCH_QUERY,
         query('state', 'only addresses in this state', oneOf(...ADDRESS_STATES)),
         query('withheld', 'only withheld addresses, or with false, only the others', FLAG),
-        query('devices', 'show unrecorded devices, and let q and sort use their names and MACs', FLAG),
+        query('devices', 'show unrecorded devices, and let q, search, and sort use their names and MACs', FLAG),
         query(
           'sort',
           'sort by this field instead of by address; prefix it with - for descending order',

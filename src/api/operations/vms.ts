@@ -14,7 +14,7 @@ import {
   VmMove,
   VmRequest,
 } from '../schemas/vms.ts';
-import { ACTOR, CHANGE, HOST_QUERY, type Operations, PAGE } from './operation.ts';
+import { ACTOR, CHANGE, HOST_QUERY, type Operations, PAGE, SEARCH_QUERY } from './operation.ts';
 import {
   FLAG,
   ID_TEXT,
@@ -60,6 +60,7 @@ export const VM_OPERATIONS = {
           NAME,
         ),
         query('q', 'only VMs with this address, or with this text in their ID, host name, MAC, or host', SEARCH_TEXT),
+        SEARCH_QUERY,
         query(
           'sort',
           'sort by name (the host name, or else the ID) or by host; prefix it with - for descending order',

@@ -1,7 +1,8 @@
 import { type Address, BITS, parseAddress } from './address.ts';
 import { type Cidr, enclosingNetwork } from './cidr.ts';
 import { parseMac } from './mac.ts';
-import type { Range } from './range.ts';
+import { cidrRangeOf } from './placement.ts';
+import { parseRange, type Range } from './range.ts';
 
 // Reads addresses as people type and paste them into a search. Requests that change something use the strict parsers beside this file.
 
@@ -67,4 +68,39 @@ export function readPartOfAddress(text: string): Range[] {
     ranges.push(rangeOf(typed * scale, (typed + 1n) * scale - 1n));
   }
   return ranges;
+}
+
+/** What a search box looks for. An entry is found if it overlaps one of the ranges, or contains one of the texts. */
+export interface SearchTerms {
+  /** In ascending order within each family. */
+  readonly ranges: readonly Range[];
+  /** The text as it was typed, and as a MAC if it may be one; in lower case. A whole address, a range, or a CIDR has none. */
+  readonly texts: readonly string[];
+}
+
+/** Reads the text of a search box. A text may have several meanings: `db-01` is a name or part of a MAC, and `52:54` may begin an address. */
+export function readSearch(typed: string): SearchTerms {
+  const text = typed.trim().toLowerCase();
+  const whole = readWholeRange(text);
+  if (whole) return { ranges: [whole], texts: [] };
+
+  const beginnings = /[.:]/.test(text) ? [text] : [`${text}.`, `${text}:`];
+  const mac = readMac(text) ?? readPartOfMac(text) ?? text;
+  return { ranges: beginnings.flatMap(readPartOfAddress), texts: [...new Set([text, mac])] };
+}
+
+/** Reads an address, a range, or a CIDR. `10.1.0.7/24` is one address, as `ip address` prints it. */
+function readWholeRange(text: string): Range | undefined {
+  const prefixed = readCidr(text);
+  if (!prefixed) return parseRange(text);
+
+  const { family, value } = prefixed.address;
+  return value === prefixed.cidr.base ? cidrRangeOf(prefixed.cidr) : { family, first: value, last: value };
+}
+
+/** Whether a search finds an entry by its addresses. */
+export function findsRange({ ranges }: SearchTerms, entry: Range | undefined): boolean {
+  return ranges.some(
+    ({ family, first, last }) => family === entry?.family && first <= entry.last && entry.first <= last,
+  );
 }

@@ -3,14 +3,17 @@ import type { Span } from '../../base/collections/span.ts';
 import { type Address, formatAddress, parseAddress } from '../../base/net/address.ts';
 import type { Cidr } from '../../base/net/cidr.ts';
 import type { AddressFilter } from '../../base/net/placement.ts';
+import type { SearchTerms } from '../../base/net/search-text.ts';
 import type { Allocation } from '../pool/allocation/allocation.ts';
 import type { Owner } from '../pool/events/events.ts';
 import { isSameHost, isSameVm, spellingsOf } from '../pool/owner/normalize.ts';
 import { hasMetadata } from '../pool/network/metadata.ts';
 import type { Network } from '../pool/network/network.ts';
+import type { Scan } from '../pool/table/scan.ts';
 import { PoolError } from '../../base/errors.ts';
 import type { NetworkReference } from './request-types.ts';
 import { invalidAddressError, notFoundError } from './allocations.ts';
+import { commonTextOf, findsAllocation, searchedSpans } from '../engine/queries/allocation-search.ts';
 import { mentions } from '../engine/queries/mentions.ts';
 import type { Forwarding } from './forwarding.ts';
 import { listedWithoutOwner } from './hidden-owners.ts';
@@ -41,6 +44,7 @@ export interface ListFilter extends AddressFilter, ContentFilter {
   readonly mac?: string | undefined;
   /** Only allocations in networks that match this filter. */
   readonly networks?: NetworkFilter | undefined;
+  readonly search?: SearchTerms | undefined;
 }
 
 /** The cost of reading and sending an allocation, in steps of the time slicer. */
@@ -134,7 +138,7 @@ export class AllocationListing {
     const slicer = new TimeSlicer(scope.isAbandoned);
     const isWanted = filter.networks ? matcherOf(filter.networks) : () => true;
     const now = this.now();
-    const predicate = predicateOf(scope, filter, now);
+    const scan = scannerOf(scope, filter, now);
 
     const pause = async function* () {
       yield slice;
@@ -154,11 +158,11 @@ export class AllocationListing {
       const span = isSearched && listSpanOf(network, from, only, filter);
 
       if (span) {
-        for (const step of indexed(network, span, filter, now) ?? network.scan(predicate, span)) {
+        for (const step of indexed(network, span, filter, now) ?? scan(network, span)) {
           if (typeof step !== 'number') {
             const isInSpan =
               step.offset <= span.last && step.last >= span.first && !isAlreadyListed(network, step, from);
-            if (isInSpan && isPlacedIn(network, step, filter) && this.#matches(scope, step, filter)) {
+            if (isInSpan && isPlacedIn(network, step, filter) && this.#matches(scope, network, step, filter)) {
               const allocation = this.#visibility.hidesOwner(scope, step) ? listedWithoutOwner(step, filter) : step;
               if (allocation) {
                 last = { network, allocation };
@@ -200,8 +204,8 @@ export class AllocationListing {
     return expiresWithin === undefined || network.leases.countUntil(this.now() + expiresWithin * 1000, 1) > 0;
   }
 
-  #matches(scope: Scope, allocation: Allocation, filter: ListFilter): boolean {
-    const { vmId, vmIdPrefix = '', hostname, tag, text, expiresWithin, isMissing } = filter;
+  #matches(scope: Scope, network: Network, allocation: Allocation, filter: ListFilter): boolean {
+    const { vmId, vmIdPrefix = '', hostname, tag, text, search, expiresWithin, isMissing } = filter;
     const { vm_id, attributes } = allocation;
     const { expires_at = Infinity, missing_since } = attributes;
     if (!this.#visibility.canSeeAllocation(scope, attributes)) return false;
@@ -213,6 +217,7 @@ export class AllocationListing {
     if (isMissing === true && missing_since === undefined) return false;
     if (expiresWithin !== undefined && expires_at > this.now() + expiresWithin * 1000) return false;
     if (text !== undefined && !mentions(allocation, text)) return false;
+    if (search && !findsAllocation(search, { network, allocation })) return false;
     return !this.#isOver(allocation);
   }
 
@@ -220,6 +225,27 @@ export class AllocationListing {
   #isOver({ attributes: { expires_at } }: Allocation): boolean {
     return expires_at !== undefined && expires_at <= this.#transactions.now();
   }
+}
+
+/** Returns a function that scans a span for the allocations that may match a filter, in order. */
+function scannerOf(scope: Scope, filter: ListFilter, now: number): (network: Network, span: Span) => Scan {
+  const { search } = filter;
+  const predicate = predicateOf(scope, filter, now);
+  if (!search) return (network, span) => network.scan(predicate, span);
+
+  const withText = predicateOf(scope, { ...filter, text: commonTextOf(search) }, now);
+  return function* (network, span) {
+    let next = 0n; // an allocation may reach from one part into the next
+    for (const part of searchedSpans(search, network, span)) {
+      for (const step of network.scan(part.isNamed ? predicate : withText, part)) {
+        if (typeof step !== 'number') {
+          if (step.offset < next) continue;
+          next = step.last + 1n;
+        }
+        yield step;
+      }
+    }
+  };
 }
 
 /** Uses an index to return the allocations that may match a filter, in order. Returns undefined if no index applies. */

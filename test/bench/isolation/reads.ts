@@ -9,6 +9,11 @@ const LINES = 'application/x-ndjson';
 /** The length of the longest page. */
 const PAGE = 'limit=10000';
 
+/** The console's searches: a text in no VM and in all, addresses, and the DNS name and the MAC, whose prefilters are the weakest. */
+const SEARCHES = ['none', 'vm', '64.', '0.0.0.0/0', 'vm.example.net', '52-54-00-ff-ff-00'].map(
+  (text) => `search=${text}`,
+);
+
 const queries = (...texts: string[]): Sample[] => texts.map((query) => (query === '' ? {} : { name: query, query }));
 
 /** Sends a request. @returns a member of the response, or of its first entry */
@@ -102,6 +107,7 @@ export function readsOf(part: Part): Samples {
       'tree=true',
       'tree=true&stats=true&free_ranges=true',
       'tree=true&q=none',
+      'tree=true&search=none',
       'tree=true&stats=true&sort=-allocated_ips',
     ),
     'GET /api/v1/networks/{network}': [{}, { name: 'container', path: all }],
@@ -128,12 +134,16 @@ export function readsOf(part: Part): Samples {
     'GET /api/v1/search': queries('q=vm-8', 'q=none', 'q=64.0.0.0/4', 'q=52:54:00:ff:ff:ff', 'q=64.1.'),
     'GET /api/v1/allocations': [
       ...queries(PAGE, 'vm_id=none', 'q=none', 'mac=52:54:00:ff:ff:ff', 'expires_within=60', 'status=all&vm_id=none'),
+      ...queries(...SEARCHES.map((search) => `${search}&${PAGE}`)),
       { name: 'as lines', query: `limit=${part(200_000)}`, accept: LINES },
     ],
     'GET /api/v1/allocations/{id}': [
       { prepare: async (door) => ({ id: await member(door, 'id', 'GET', '/allocations?network=large&limit=1') }) },
     ],
-    'GET /api/v1/vms': queries(PAGE, 'host=none', 'network=large', 'sort=name&limit=100'),
+    'GET /api/v1/vms': [
+      ...queries(PAGE, 'host=none', 'network=large', 'sort=name&limit=100'),
+      ...queries(...SEARCHES.map((search) => `${search}&sort=name&limit=200`), `search=vm&sort=name&${PAGE}`),
+    ],
     'GET /api/v1/vms/{vm_id}/why': [{}],
     'GET /api/v1/vms/{vm_id}/config': [{ query: 'format=env' }],
     'GET /api/v1/fenced-groups': [fenced],

@@ -1,10 +1,9 @@
 import { parseAddress } from '../../../base/net/address.ts';
 import { lastAddress, overlaps } from '../../../base/net/cidr.ts';
+import { readCidr, readPartOfAddress } from '../../../base/net/search-text.ts';
 import type { Allocation } from '../../pool/allocation/allocation.ts';
 import type { Metadata } from '../../pool/network/metadata.ts';
 import type { Block } from '../../pool/tree/tree.ts';
-import { isDescribedBy } from './network-filter.ts';
-import { readCidr, readPartOfAddress } from '../../../base/net/search-text.ts';
 
 /** Returns a predicate that tells whether a network or container matches a search text. */
 export function blockTest(text: string): (block: Block) => boolean {
@@ -22,10 +21,22 @@ export function blockTest(text: string): (block: Block) => boolean {
     ) {
       return true;
     }
-    const { meta } = block.settings;
-    if (block.id.toLowerCase().includes(folded) || isDescribedBy(block, folded)) return true;
-    return meta !== undefined && hasText(textsOfMetadata(meta), folded);
+    return mentionsBlock(block, folded);
   };
+}
+
+/** Whether a search for a text finds a network or container. @param folded in lower case */
+export function mentionsBlock(block: Block, folded: string): boolean {
+  const { meta } = block.settings;
+  if (block.id.toLowerCase().includes(folded) || isDescribedBy(block, folded)) return true;
+  return meta !== undefined && hasText(textsOfMetadata(meta), folded);
+}
+
+/** Whether the CIDR, the name, the description, or a tag contains a text. @param folded the text in lower case */
+export function isDescribedBy({ cidrText, settings: { name, description, tags } }: Block, folded: string): boolean {
+  if (name?.toLowerCase().includes(folded) === true || cidrText.includes(folded)) return true;
+  if (description?.toLowerCase().includes(folded) === true) return true;
+  return tags?.some((tag) => tag.toLowerCase().includes(folded)) ?? false;
 }
 
 function hasText(texts: Iterable<string | undefined>, folded: string): boolean {

@@ -1,9 +1,10 @@
 import { formatCidr } from '../../../base/net/cidr.ts';
 import { type AddressFilter, cidrRangeOf, isPlaced } from '../../../base/net/placement.ts';
+import { findsRange, readCidr, type SearchTerms } from '../../../base/net/search-text.ts';
 import { hasMetadata, isNarrowing, type Metadata, type MetadataQuery } from '../../pool/network/metadata.ts';
 import { networkStatusOf } from '../../pool/network/network-status.ts';
 import type { Block } from '../../pool/tree/tree.ts';
-import { readCidr } from '../../../base/net/search-text.ts';
+import { isDescribedBy, mentionsBlock } from './mentions.ts';
 
 /** Selects by the metadata of a network. */
 export interface MetadataFilter extends MetadataQuery {
@@ -19,6 +20,7 @@ export interface MetadataFilter extends MetadataQuery {
 export interface NetworkFilter extends AddressFilter, MetadataFilter {
   /** Search words. Each word must occur in the CIDR, the name, the VRF, the description, or a tag. */
   readonly q?: string | undefined;
+  readonly search?: SearchTerms | undefined;
   /** A comma-separated list of IDs, any of which matches. */
   readonly ids?: string | undefined;
   readonly kind?: Block['kind'] | undefined;
@@ -29,7 +31,7 @@ const EXACT = ['platform', 'tier', 'owner', 'vlan'] as const;
 
 /** Returns a predicate for a filter. It reads only the fields that the filter uses, because it may run on 100,000 networks. */
 export function matcherOf(filter: NetworkFilter): (block: Block) => boolean {
-  const { kind, status, within, containing } = filter;
+  const { kind, status, within, containing, search } = filter;
   const tests: ((block: Block) => boolean)[] = [];
   const ids = new Set(filter.ids?.split(','));
   if (ids.size > 0) tests.push(({ id }) => ids.has(id));
@@ -40,6 +42,7 @@ export function matcherOf(filter: NetworkFilter): (block: Block) => boolean {
     const cidrText = cidr && formatCidr(cidr);
     tests.push((block) => block.cidrText === cidrText || hasWord(block, word));
   }
+  if (search) tests.push(searchTest(search));
   if (isNarrowing(filter) || filter.region !== undefined || EXACT.some((name) => filter[name] !== undefined)) {
     const hasWantedMetadata = metadataMatcherOf(filter);
     tests.push(({ settings }) => hasWantedMetadata(settings.meta));
@@ -62,13 +65,14 @@ export function regionMatcherOf(list: string | undefined): (region: string | und
   return (region) => regions?.some((each) => each === region) ?? true;
 }
 
-function hasWord(block: Block, word: string): boolean {
-  return block.vrf.toLowerCase().includes(word) || isDescribedBy(block, word);
+/** The words of a text may be in different fields, as in `prod ams1`. */
+function searchTest(search: SearchTerms): (block: Block) => boolean {
+  const words = search.texts[0]?.split(/\s+/);
+  return (block) =>
+    findsRange(search, cidrRangeOf(block.cidr)) ||
+    (words?.every((word) => block.vrf.toLowerCase().includes(word) || mentionsBlock(block, word)) ?? false);
 }
 
-/** Whether the CIDR, the name, the description, or a tag contains a text. @param folded the text in lower case */
-export function isDescribedBy({ cidrText, settings: { name, description, tags } }: Block, folded: string): boolean {
-  if (name?.toLowerCase().includes(folded) === true || cidrText.includes(folded)) return true;
-  if (description?.toLowerCase().includes(folded) === true) return true;
-  return tags?.some((tag) => tag.toLowerCase().includes(folded)) ?? false;
+function hasWord(block: Block, word: string): boolean {
+  return block.vrf.toLowerCase().includes(word) || isDescribedBy(block, word);
 }

@@ -1,5 +1,6 @@
 import { parseAddress } from '../../../base/net/address.ts';
 import { parseRange } from '../../../base/net/range.ts';
+import { readMac, type SearchTerms } from '../../../base/net/search-text.ts';
 import { isOnHost } from '../../../core/pool/decide/host.ts';
 import { isSameHost } from '../../../core/pool/owner/normalize.ts';
 import type { HostTable } from '../host-state/table.ts';
@@ -10,10 +11,10 @@ import type { AllocationListing } from '../../../core/allocations/listing.ts';
 import { guestIdOf } from '../../../core/pool/owner/link.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
+import { findsAllocation } from '../../../core/engine/queries/allocation-search.ts';
 import { isKnownAs, mayBeOtherName, stemOf } from '../../../core/engine/queries/known-names.ts';
 import { mentions } from '../../../core/engine/queries/mentions.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
-import { readMac } from '../../../base/net/search-text.ts';
 import {
   formatSortKey,
   type Keyed,
@@ -41,6 +42,7 @@ interface VmFilter {
   readonly name?: string | undefined;
   /** An address, a name as in `name`, or a substring of any text field of an allocation. */
   readonly text?: string | undefined;
+  readonly search?: SearchTerms | undefined;
   /** Only VMs after this position. */
   readonly after?: string | undefined;
 }
@@ -129,7 +131,7 @@ export class VmDirectory {
    */
   async *sorted(scope: Scope, filter: Omit<VmFilter, 'after'>, order: VmOrder): AsyncGenerator<ListedVm[]> {
     const { sort, limit = Infinity } = order;
-    const isSearch = (filter.text ?? filter.name ?? filter.hostname) !== undefined;
+    const isSearch = (filter.search ?? filter.text ?? filter.name ?? filter.hostname) !== undefined;
     const slices =
       isSearch || limit >= WINDOW_SIZE || scope.join
         ? sortList(() => this.#keyed(scope, filter, sort, (match) => match), directionOf(sort), order)
@@ -210,7 +212,7 @@ export class VmDirectory {
 
   /** Yields each matching VM once, at its first matching address. */
   async *#matching(scope: Scope, { host, name, text: typed, ...filter }: VmFilter): AsyncGenerator<Match[]> {
-    const { vrf, hostname } = filter;
+    const { vrf, hostname, search } = filter;
     const named = await this.#namedNetwork(scope, filter);
     const containing = typed !== undefined && parseAddress(typed) ? parseRange(typed) : undefined;
     const text = typed === undefined || containing ? undefined : (readMac(typed) ?? typed).toLowerCase();
@@ -225,6 +227,7 @@ export class VmDirectory {
       (text === undefined ||
         mentions(allocation, text) ||
         (otherName !== undefined && isKnownAs({ network, allocation }, otherName))) &&
+      (!search || findsAllocation(search, { network, allocation })) &&
       (!containing || isPlacedIn(network, allocation, { containing }));
 
     const large = new Set<string>(); // VMs with many addresses that were already listed, on this page or an earlier one

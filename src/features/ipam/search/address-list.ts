@@ -1,7 +1,14 @@
 import type { WithheldCause } from '../../../api/values/withheld.ts';
-import { clipSpans, type Span } from '../../../base/collections/span.ts';
 import { PoolError } from '../../../base/errors.ts';
+import { cidrRangeOf } from '../../../base/net/placement.ts';
 import { parseRange } from '../../../base/net/range.ts';
+import {
+  findsRange,
+  readMac,
+  readPartOfAddress,
+  readPartOfMac,
+  type SearchTerms,
+} from '../../../base/net/search-text.ts';
 import type { AddressSpace } from '../../../core/pool/address-space.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
 import type { Strangers } from '../../../core/pool/network/strangers.ts';
@@ -9,11 +16,20 @@ import { isUuid } from '../../../base/uuid.ts';
 import { predicateOf } from '../../../core/allocations/list-predicate.ts';
 import type { DeviceDirectory, UnrecordedDevice } from '../../../core/engine/ports/devices.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
-import { readMac, readPartOfAddress, readPartOfMac } from '../../../base/net/search-text.ts';
+import { commonTextOf, findsAllocation, searchedSpans } from '../../../core/engine/queries/allocation-search.ts';
+import { mentions } from '../../../core/engine/queries/mentions.ts';
 import { type Keyed, type SortedPage, type SortKey, sortList } from '../../../core/engine/queries/sorted-list.ts';
 import { TimeSlicer } from '../../../base/timing/time-slicer.ts';
 import type { Transactions } from '../../../core/engine/commit/transactions.ts';
-import { type AddressRun, ofVmsOnly, type Runs, runsIn, runsMentioning, singlingOut } from './address-runs.ts';
+import {
+  type AddressRun,
+  ofVmsOnly,
+  type Runs,
+  runsIn,
+  runsMentioning,
+  singlingOut,
+  type TextSearch,
+} from './address-runs.ts';
 import { whyWithheld } from './withheld.ts';
 import type { Core } from '../../../core/engine/core.ts';
 
@@ -49,6 +65,8 @@ interface AddressQuery extends SortedPage {
   readonly vrf?: string | undefined;
   /** A search text: an address or its beginning, a range, a CIDR, or a substring of a text field of an allocation or a reservation. */
   readonly text?: string | undefined;
+  /** Replaces `text`. */
+  readonly search?: SearchTerms | undefined;
   readonly state?: AddressRun['state'] | undefined;
   readonly withheld?: boolean | undefined;
   /** Whether unrecorded devices are named, searched, and sorted like allocations. */
@@ -109,8 +127,9 @@ export class AddressLister {
     const candidates = await this.#candidatesIn(network, slicer);
     const deviceAt = (at: bigint) => (strangers && query.devices ? this.#devices.at(scope, network, at) : undefined);
     const devices: bigint[] = [];
-    if (query.devices && query.text !== undefined) {
-      const isFound = deviceTest(query.text);
+    const typed = query.search?.texts[0] ?? query.text;
+    if (query.devices && typed !== undefined) {
+      const isFound = deviceTest(typed);
       for (const at of candidates) {
         if (isFound(deviceAt(at))) devices.push(at);
         if (slicer.isDue(RUN)) await slicer.pause();
@@ -119,7 +138,7 @@ export class AddressLister {
 
     const isSuspected = (at: bigint) => strangers?.findSuspected(network, { first: at, last: at }) !== undefined;
     const runsFrom = (first: bigint) =>
-      ofVmsOnly(network, singlingOut(candidates, isSuspected, this.#find(scope, network, first, query.text, devices)));
+      ofVmsOnly(network, singlingOut(candidates, isSuspected, this.#find(scope, network, first, query, devices)));
     const quotasOf = this.#quotas.remaining(scope);
     const pool = this.#transactions.local();
 
@@ -175,22 +194,25 @@ export class AddressLister {
     return [...new Set(candidatesIn(network))].sort((a, b) => Number(a - b));
   }
 
-  /** Yields the runs that match a search text, starting at an offset. */
-  *#find(scope: Scope, network: Network, from: bigint, typed: string | undefined, devices: readonly bigint[]): Runs {
-    const { space } = network.assignable;
-    const named = typed === undefined ? [space] : spansNamed(network, typed);
-    if (typed !== undefined && named.length === 0) {
-      const text = (readMac(typed) ?? readPartOfMac(typed) ?? typed).toLowerCase();
-      const predicate = predicateOf(scope, { text }, this.#transactions.now());
-      for (const span of clipSpans([space], from, space.last)) {
-        yield* runsMentioning(network, span, text, predicate, devices);
-      }
-      return;
-    }
+  /** Yields the runs that match the search of a query, starting at an offset. */
+  *#find(scope: Scope, network: Network, from: bigint, query: AddressQuery, devices: readonly bigint[]): Runs {
+    const { assignable } = network;
+    const terms = query.search ?? termsOfText(network, query.text);
+    const textSearch: TextSearch = {
+      texts: terms.texts,
+      isFound: (allocation) =>
+        query.search
+          ? findsAllocation(terms, { network, allocation })
+          : terms.texts.some((text) => mentions(allocation, text)),
+      predicate: predicateOf(scope, { text: commonTextOf(terms) }, this.#transactions.now()),
+    };
+
     let next = from; // an allocation may reach from one span into the next
-    for (const { first, last } of named) {
+    for (const part of searchedSpans(terms, network, assignable.space)) {
+      const { first, last } = part.isNamed ? assignable.around(part) : part;
       if (next > last) continue;
-      for (const run of runsIn(network, { first: first > next ? first : next, last })) {
+      const span = { first: first > next ? first : next, last };
+      for (const run of part.isNamed ? runsIn(network, span) : runsMentioning(network, span, textSearch, devices)) {
         if (typeof run !== 'number') next = run.last + 1n;
         yield run;
       }
@@ -210,13 +232,14 @@ export function isKeyOfRun([, id]: SortKey): boolean {
   return id.length === DIGITS && /^[\da-f]+$/.test(id);
 }
 
-/** Returns the offsets of a network that a text names. The text may be an address, a range, a CIDR, or the beginning of an address. */
-function spansNamed({ cidr, origin, assignable }: Network, text: string): Span[] {
+/** Reads {@link AddressQuery.text}, which has only one meaning: addresses if the network has any of them, and otherwise a text. */
+function termsOfText({ cidr }: Network, text: string | undefined): SearchTerms {
+  if (text === undefined) return { ranges: [cidrRangeOf(cidr)], texts: [] };
+
   const range = parseRange(text);
-  return (range ? [range] : readPartOfAddress(text))
-    .filter(({ family }) => family === cidr.family)
-    .flatMap(({ first, last }) => [...clipSpans([assignable.space], first - origin, last - origin)])
-    .map((span) => assignable.around(span));
+  const addresses = { ranges: range ? [range] : readPartOfAddress(text), texts: [] };
+  if (findsRange(addresses, cidrRangeOf(cidr))) return addresses;
+  return { ranges: [], texts: [(readMac(text) ?? readPartOfMac(text) ?? text).toLowerCase()] };
 }
 
 /**

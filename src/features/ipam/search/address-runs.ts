@@ -5,7 +5,6 @@ import { type Reservation, type ReservedSpan, reservedSpansOf } from '../../../c
 import type { Unassignable } from '../../../core/pool/space/assignable.ts';
 import type { CoolingSpan } from '../../../core/pool/space/cooling-span.ts';
 import type { RecordPredicate } from '../../../core/pool/table/record-cursor.ts';
-import { mentions } from '../../../core/engine/queries/mentions.ts';
 
 /** Neighboring addresses that are in the same state for the same reason. */
 export interface AddressRun extends Span {
@@ -18,6 +17,14 @@ export interface AddressRun extends Span {
 
 /** Yields runs in address order. Between runs it may yield a number, the amount of work done, so that the caller can pause. */
 export type Runs = Generator<AddressRun | number, void, void>;
+
+export interface TextSearch {
+  /** In lower case. A reservation is found if it contains one of them. */
+  readonly texts: readonly string[];
+  readonly isFound: (allocation: Allocation) => boolean;
+  /** A prefilter, which must accept every allocation that is found. */
+  readonly predicate: RecordPredicate;
+}
 
 /** The work of looking for a device at one address. */
 const LOOKUP = 8;
@@ -34,19 +41,16 @@ export function runsIn(network: Network, span: Span): Runs {
 /**
  * Yields the allocations and reservations within a span that contain a search text.
  *
- * @param text in lower case
- * @param predicate a prefilter, which must accept every allocation that contains the text
  * @param devices the unallocated offsets to yield as well, in ascending order
  */
 export function* runsMentioning(
   network: Network,
   span: Span,
-  text: string,
-  predicate: RecordPredicate,
+  { isFound, texts, predicate }: TextSearch,
   devices: readonly bigint[],
 ): Runs {
   const spans = reservedSpansOf(network.reservations.values()).filter(({ reservation: { reason, owner } }) =>
-    `${reason}\n${owner?.vm_id ?? ''}`.toLowerCase().includes(text),
+    texts.some((text) => `${reason}\n${owner?.vm_id ?? ''}`.toLowerCase().includes(text)),
   );
   function* reservedIn({ first, last }: Span): Generator<AddressRun> {
     for (const part of clipSpans(spans, first, last)) {
@@ -64,8 +68,7 @@ export function* runsMentioning(
     if (first <= last) yield* reservedIn({ first, last });
   }
   for (const run of withGaps(network.scan(predicate, span), span, foundIn)) {
-    const isFound = typeof run === 'number' || !run.allocation || mentions(run.allocation, text);
-    yield isFound ? run : 1;
+    yield typeof run === 'number' || !run.allocation || isFound(run.allocation) ? run : 1;
   }
 }
 

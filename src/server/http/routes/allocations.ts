@@ -292,15 +292,15 @@ function filterOf(query: ListQuery): ListFilter {
 
 /** Returns the filters that work only for current allocations. For example, the history does not record a network's past metadata. */
 function currentFilterOf(query: ListQuery): ListFilter {
-  const { account, platform, tier, region, q, expires_within: expiresWithin, missing: isMissing } = query;
+  const { account, platform, tier, region, q, search, expires_within: expiresWithin, missing: isMissing } = query;
   const networks =
     (account ?? platform ?? tier ?? region) === undefined ? undefined : { account, platform, tier, region };
-  if ((networks ?? q ?? expiresWithin) === undefined && isMissing !== true) return {};
+  if ((networks ?? q ?? search ?? expiresWithin) === undefined && isMissing !== true) return {};
   if ([...statusesOf(query)].every((status) => status === 'allocated')) {
-    return { networks, text: q?.toLowerCase(), expiresWithin, isMissing };
+    return { networks, text: q?.toLowerCase(), search, expiresWithin, isMissing };
   }
   const text =
-    'status is invalid: it must be allocated to filter by account, platform, tier, region, q, expires_within, or missing';
+    'status is invalid: it must be allocated to filter by account, platform, tier, region, q, search, expires_within, or missing';
   throw new PoolError('invalid_request', text, { field: 'status' });
 }
 

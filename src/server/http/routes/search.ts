@@ -65,6 +65,9 @@ export function searchHandlers({
     },
 
     'GET /api/v1/networks/{network}/addresses': async (ctx, { params, query: { q, cursor, ...query } }) => {
+      if (q !== undefined && query.search) {
+        throw new PoolError('invalid_request', 'q cannot be combined with search: remove one', { field: 'q' });
+      }
       const after = parseCursor(cursor, (text) => {
         const key = parseSortKey(text);
         return key && isKeyOfRun(key) ? key : undefined;

@@ -15,6 +15,8 @@ import type { KnownListing } from '../../../observed/source.ts';
 import type { Observation, Resource, ResourceKind } from '../../../observed/resource.ts';
 import { PoolError } from '../../../../base/errors.ts';
 import { type AddressFilter, isAnyPlaced } from '../../../../base/net/placement.ts';
+import { parseRange } from '../../../../base/net/range.ts';
+import { findsRange, type SearchTerms } from '../../../../base/net/search-text.ts';
 import { hasMetadata } from '../../../../core/pool/network/metadata.ts';
 import { regionMatcherOf } from '../../../../core/engine/queries/network-filter.ts';
 import { requireWholeSite, type Scope } from '../../../../core/engine/scope/scope.ts';
@@ -53,6 +55,7 @@ export interface ResourceCriteria extends AddressFilter {
   readonly network?: string | undefined;
   /** A case-insensitive substring of the ID, name, CIDR, address, MAC address, hostname, or a tag. */
   readonly text?: string | undefined;
+  readonly search?: SearchTerms | undefined;
 }
 
 export interface Discovered extends Observation {
@@ -199,6 +202,7 @@ function matcherOf({
   status,
   network,
   text,
+  search,
   label,
   ...placement
 }: ResourceCriteria): (observation: Observation) => boolean {
@@ -208,7 +212,15 @@ function matcherOf({
     (network === undefined || networkOf(resource) === network) &&
     (label === undefined || hasMetadata({ labels: resource.tags ?? {} }, { label })) &&
     isAnyPlaced(addressesOf(resource), placement) &&
-    (part === undefined || textsOf(resource).some((each) => each?.toLowerCase().includes(part)));
+    (part === undefined || hasText(resource, part)) &&
+    (!search ||
+      addressesOf(resource).some((each) => findsRange(search, parseRange(each))) ||
+      search.texts.some((each) => hasText(resource, each)));
+}
+
+/** @param part in lower case */
+function hasText(resource: Resource, part: string): boolean {
+  return textsOf(resource).some((each) => each?.toLowerCase().includes(part));
 }
 
 function networkOf(resource: Resource): string | undefined {
