@@ -3,6 +3,7 @@ import { shellWord } from '../../base/shell-quote.ts';
 import type { AuditEntry, AuditFilter, Client } from '../../client/client.ts';
 import { secondOf } from '../views/allocation.ts';
 import { type Command, VRF_FLAG } from '../command.ts';
+import { listNewest } from '../output/default-limit.ts';
 import { formatDetails, newIn } from '../output/details.ts';
 import { flagError } from '../parse/input.ts';
 import type { ListLayout } from '../output/table.ts';
@@ -11,7 +12,6 @@ import { messageCells } from '../views/network-columns.ts';
 
 /** go-ipam's names for network_added and network_removed, which the service also accepts. */
 const GO_IPAM_ACTIONS = ['network_created', 'network_deleted'] as const;
-const DEFAULT_ENTRIES = 100;
 /** The default number of past entries that --follow shows first. */
 const DEFAULT_FOLLOWED = 10;
 const MAX_ENTRIES = 1_000_000;
@@ -97,7 +97,7 @@ export const audit: Command = {
 
     const service = await client();
     if (!input.on('follow')) {
-      await out.list(service.audit({ ...filter, limit: limit ?? DEFAULT_ENTRIES }), ENTRIES);
+      await listNewest(out, ENTRIES, limit, (count) => service.audit({ ...filter, limit: count }));
       return 0;
     }
 

@@ -5,6 +5,7 @@ import { formatOwner, formatOwnerName, secondOf } from '../views/allocation.ts';
 import { type Command, VRF_FLAG } from '../command.ts';
 import { anyVmIdOf, isVm, vmFilterOf } from '../find/find-vm.ts';
 import { type Input, missingInputError, flagError } from '../parse/input.ts';
+import { listNewest } from '../output/default-limit.ts';
 import type { ListLayout, OutputColumn } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
 import { VM_WIDTH } from '../views/short-list.ts';
@@ -89,7 +90,9 @@ export const history: Command = {
     const isName = operand !== undefined && !parseAddress(operand) && (await isVm(service, operand, vrf));
     const ip = isName ? undefined : operand;
     const vm_id = await vmFilterOf(context, anyVmIdOf, isName ? operand : undefined);
-    await out.list(await service.history({ ip, vrf, vm_id, at, limit }), layoutFor(ip === undefined ? 'name' : 'ip'));
+    await listNewest(out, layoutFor(ip === undefined ? 'name' : 'ip'), limit, async function* (count) {
+      yield* await service.history({ ip, vrf, vm_id, at, limit: count });
+    });
     return 0;
   },
 };
