@@ -1,5 +1,6 @@
 // The problems of networks that `ippool status` and the console's overview list.
 import { NEARLY_FULL } from '../api/wording/percent.ts';
+import { plural } from '../base/plural.ts';
 import type { WithRemedy } from '../base/remedy.ts';
 import type { Summary } from './client.ts';
 
@@ -31,6 +32,17 @@ export function networkAttention(summary: Summary): NetworkProblem[] {
       'ippool proposal list --status pending',
     ),
   ];
+}
+
+/** Words the problem of critical drift for people. Piped output keeps "Critical drift: 1", because scripts may look for it. */
+export function withOwnSentence<
+  T extends { readonly kind: string; readonly problem: string; readonly count?: number | undefined },
+>(item: T, { drift_example, critical_drift }: Summary): T {
+  if (item.kind !== 'critical_drift' || item.count === undefined) return item;
+  // The item's count leaves out conflicts, which have their own rows. The total is shown, because the list of drift includes them.
+  const total = `The real network has ${plural(critical_drift, 'critical difference')} from ippool`;
+  if (drift_example === undefined) return { ...item, problem: total };
+  return { ...item, problem: item.count > 1 ? `${drift_example}. ${total}` : drift_example };
 }
 
 function shortageProblems({

@@ -55,7 +55,7 @@ export function CommandText({ text, look = '' }: { readonly text: string; readon
 }
 
 /** A button that copies a text, and then shows whether that succeeded. */
-export function CopyButton({ text }: { readonly text: string }) {
+export function CopyButton({ text, title = 'Copy' }: { readonly text: string; readonly title?: string }) {
   const [result, setResult] = useState<{ readonly text: string; readonly title: string }>();
   const copy = () =>
     copyText(text).then(
@@ -64,7 +64,7 @@ export function CopyButton({ text }: { readonly text: string }) {
     );
   return (
     <button type="button" aria-live="polite" onClick={() => void copy()} onBlur={() => setResult(undefined)}>
-      {result?.text === text ? result.title : 'Copy'}
+      {result?.text === text ? result.title : title}
     </button>
   );
 }

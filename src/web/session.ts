@@ -48,6 +48,11 @@ export function siteUses({ has_clouds, has_cloud_fields, has_vrfs }: Partial<Con
   return has_clouds ?? has_cloud_fields ?? !CLOUD_FIELDS.some((each) => each === field);
 }
 
+/** Whether a change names who made it. On a site without tokens, nearly every change is by `anonymous`. */
+export function isKnownUser(user: string | null): user is string {
+  return user !== null && user !== 'anonymous';
+}
+
 /** Returns a successful response, and otherwise throws the service's error message. */
 async function checked(response: Response): Promise<Response> {
   if (response.ok) return response;

@@ -27,6 +27,8 @@ export class ConsoleStore {
   /** The error from the last attempt to load the session, if it failed. */
   error: unknown;
   route = routeOf(location.hash);
+  /** The filters and the order of the list from which the user has opened this page, if the page belongs to that list. */
+  listQuery: Readonly<Record<string, string>> = {};
   /** The stream of changes, or undefined if nobody is signed in. */
   live: LiveConnection | undefined;
   /** The warnings from the service's responses to changes. Each stays until the user dismisses it. */
@@ -40,7 +42,10 @@ export class ConsoleStore {
   constructor(onChange: (store: ConsoleStore) => void) {
     this.#onChange = onChange;
     addEventListener('hashchange', () => {
+      const { page, id, query } = this.route;
       this.route = routeOf(location.hash);
+      if (page !== this.route.page) this.listQuery = {};
+      else if (id === undefined) this.listQuery = { ...Object.fromEntries(query), add: '', restore: '' };
       onChange(this);
     });
   }

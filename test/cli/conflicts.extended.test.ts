@@ -124,13 +124,13 @@ describe('a conflict that no agent has seen', () => {
     for (const vm of ['vm1', 'vm2']) {
       assert.match((await run(`why ${vm}`)).stdout, /broken .*10\.9\.0\.2 is used by laptop/);
     }
-    assert.match((await run('why vm3')).stdout, /No problem found/);
+    assert.match((await run('why vm3')).stdout, /^No problem in ippool's records\.\n/);
 
     const [{ drift }] = (await admin.summary()).address_conflicts;
     await run(`drift ignore ${drift} --reason failover --until 7d`);
     const { code, stdout } = await run('why vm1');
     assert.equal(code, 0);
-    assert.match(stdout, /Accepted.*No link is broken, but see Last seen/s);
+    assert.match(stdout, /^Nothing is broken now\. Accepted/);
   });
 });
 

@@ -91,12 +91,12 @@ describe('list and vm list in a terminal', () => {
     assert.deepEqual((await table('list'))[1], ['Load balancer', '10.50.0.2', 'allocated', 'AGE']);
   });
 
-  it('in a terminal, "ippool list" and "vm list" show the state "missing" for a VM that was absent from a report of the running VMs', async (t) => {
+  it('in a terminal, "ippool list" and "vm list" show the state "VM not found" for a VM that was absent from a report of the running VMs', async (t) => {
     const { client, table, allocate } = await setUp(t);
     await allocate({ vm_id: 'gone' });
     await client.reconcile({ live: [], dry_run: true, force: true });
     for (const command of ['list --missing', ...COMMANDS]) {
-      assert.deepEqual((await table(command))[1], ['gone', '10.50.0.2', 'missing', 'AGE']);
+      assert.deepEqual((await table(command))[1], ['gone', '10.50.0.2', 'VM not found', 'AGE']);
     }
   });
 

@@ -39,7 +39,7 @@ describe('the names of a VM', () => {
     await hv1.declare(2, { hostname: 'my-vm2' });
     await admin.vms.update('vm1', { aliases: ['shop'], ptr: 'mail.example.org' });
     for (const name of ['my_vm', 'My VM', 'mý_vm', 'my-vm.vm.test', 'shop', 'SHOP.vm.test.', 'mail.example.org']) {
-      assert.match(await run('why', name), /^VM vm1:/, name);
+      assert.match(await run('why', name), /^VM vm1:/m, name);
       assert.match(await run('vm', 'show', name), /^VM vm1:/, name);
       assert.deepEqual((await run('search', name)).match(/10\.9\.0\.[2-6]\b/g), ['10.9.0.2'], name);
       assert.equal((await admin.vms.page({ q: name }, { limit: 9 })).rows.length, 1, name);
@@ -163,6 +163,7 @@ describe("a guest at its neighbor's address", () => {
     const device = { vrf: 'default', ip: '10.9.0.2', mac: macOf(2) };
     await hv1.client.hosts.reportSightings('hv1', { seen: [{ ...device, source: 'neighbor', age: 0 }] });
     assert.match(await run('why', 'vm1'), /VM vm2 on hv2 \(52:.*\) was seen at 10\.9\.0\.2/);
+    assert.match(await run('why', 'vm1'), /^Address conflict: VM vm2 /);
     assert.match(await run('why', 'vm2'), /seen at 10\.9\.0\.2, which belongs to VM vm1 on hv1/);
 
     await admin.drift.summary({});
@@ -185,12 +186,50 @@ describe("a guest at its neighbor's address", () => {
 });
 
 describe('the words for people', () => {
+  it('"ippool why" mentions neither agents nor dnsmasq for a VM without them in a terminal, and keeps its piped output', async (t) => {
+    const { admin, narrow, piped } = await start(t);
+    await admin.networks.add({ name: 'static', cidr: '10.50.0.0/24' });
+    await admin.allocations.create({ network: 'static', vm_id: 'plain' });
+    const text = await narrow('why', 'plain');
+    assert.match(text, /^No problem in ippool's records\.\n\nVM plain:\n.* DHCP +Not run by ippool /s);
+    assert.doesNotMatch(text, /dnsmasq|Last seen/);
+    assert.match(
+      (await piped('why', 'plain')).stdout,
+      /^VM plain:\n.*skipped +dnsmasq +ippool runs no DHCP .*\nNo broken link found\. Unknown: Last seen\.\n$/s,
+    );
+  });
+
+  it('"ippool status" gives critical drift its own sentence in a terminal, and keeps the count in a pipe', async (t) => {
+    const { app, admin, hv1, run, piped } = await start(t);
+    await hv1.client.hosts.reportSightings('hv1', {});
+    app.pass(40_000);
+    const device = { vrf: 'default', ip: '10.9.0.5', mac: macOf(9), source: 'neighbor', age: 0 } as const;
+    await hv1.client.hosts.reportSightings('hv1', { seen: [device] });
+    await admin.drift.summary({});
+    assert.match(await run('status'), /error: 10\.9\.0\.5 is used by /);
+    assert.match(await run('status', '--check'), /error critical_drift: 10\.9\.0\.5 is used by /);
+    assert.match((await piped('status', '--check')).stdout, /critical_drift: Critical drift: 1\. For example, 10/);
+  });
+
+  it('a VM that its host no longer lists is "VM not found" in a terminal, and "Missing" in a pipe', async (t) => {
+    const { admin, run, piped } = await start(t);
+    await admin.allocations.create({ network: 'lan', vm_id: 'gone', host: 'hv9', ip: '10.9.0.4' });
+    await admin.reconcile({ host: 'hv9', live: [], allow_empty: true, dry_run: false });
+    for (const command of [['list'], ['vm', 'list'], ['show', '10.9.0.4']]) {
+      assert.match(await run(...command), /VM not found/);
+    }
+    assert.match((await piped('show', '10.9.0.4')).stdout, /Missing: +since/);
+  });
+
   it('the hints of "ippool why" and the network names in "host list" appear in a terminal, but not in piped standard output', async (t) => {
     const { admin, hv1, run, piped } = await start(t);
     await hv1.declare(1);
     const address = { vrf: 'default', ip: '10.9.0.2', mac: macOf(1), guest: 'running', lease: 'current' } as const;
     await hv1.client.hosts.reportGuests('hv1', { addresses: [address] });
-    assert.match(await run('why', 'vm1'), /ippool's part is in order\..*\n.* run ippool why vm1 as root on hv1/);
+    assert.match(
+      await run('why', 'vm1'),
+      /^No problem found\. Could not check: Last seen\.\n.*ippool's part is in order\..* run ippool why vm1 as root on hv1/s,
+    );
     assert.match((await piped('why', 'vm1')).stderr, /^ippool's part is in order\. .* as root on hv1/);
     assert.match((await piped('why', 'vm1')).stdout, /\nNo broken link found\. Unknown: Last seen\.\n$/);
     for (const [name, cidr] of Object.entries({ a: 'fd00::/64', b: '10.10.0.0/24' })) {
@@ -211,7 +250,7 @@ describe('the words for people', () => {
     const { admin, hv1, run, piped } = await start(t);
     const nics = (number: number) => [{ name: 'eth0', ...nicOf(number) }];
     await admin.vms.set(UUID, { hostname: 'web1', host: 'hvv1', nics: nics(1) });
-    assert.match(await run('why', 'web1'), new RegExp(`^VM web1 \\(${UUID}\\):.*ippool vm move web1 --to hv1`, 's'));
+    assert.match(await run('why', 'web1'), new RegExp(`\nVM web1 \\(${UUID}\\):.*ippool vm move web1 --to hv1`, 's'));
     assert.match((await piped('why', 'web1')).stdout, new RegExp(`^VM ${UUID}:.*ippool vm move ${UUID} `, 's'));
     await admin.vms.set('twin', { hostname: 'web1', nics: nics(2) });
     assert.match(await run('why', UUID), new RegExp(`ippool vm move ${UUID} `));
@@ -248,7 +287,10 @@ describe('a terminal of 80 columns', () => {
     await admin.vms.set('reports', { host: 'hvv1', nics: [{ name: 'eth0', ...nicOf(1) }] });
     const text = await narrow('why', 'reports');
     assert.match(text, /^ +ippool vm move reports --to hv1 --force --from hvv1$/m);
-    assert.match(text, /\nFirst problem: Host\. The address is allocated, but may not reach the guest\.\n$/);
+    assert.match(
+      text,
+      /^No agent has registered as hvv1\. The address is allocated, but may not reach\sthe\sguest\.\n\nVM /,
+    );
     assert.match((await piped('why', 'reports')).stdout, /\nFirst broken link: Host\.\n$/);
     const table = await narrow('check', '--severity', 'info');
     assert.match(table, /^ {10}.*under that name$/m);

@@ -39,8 +39,8 @@ describe("the list of a network's addresses", () => {
     await row('10.180.0.5').getByText('Cooling').waitFor();
     await assertAccessible(page);
     assert.equal(await countImages(), 0);
-    await pressIn('10.180.0.2-10.180.0.4', 'End');
-    await form.submit('End');
+    await pressIn('10.180.0.2-10.180.0.4', 'Remove reservation');
+    await form.submit('Remove');
     await row('3 free addresses').waitFor();
     assert.deepEqual(problems, []);
   });

@@ -71,6 +71,10 @@ describe('ippool demo', () => {
       const { attention } = JSON.parse((await ippool(['status', '--json', '--server', demo.url])).stdout);
       assert.equal(await problem('').count(), attention.length);
     });
+    await problem(/^10\.20\.4\.12 is used by door-camera/).waitFor();
+    await link('View conflict').click();
+    await page.getByText('1 row', { exact: true }).waitFor();
+    assert.equal(await page.getByText(/^(?:Clouds|Account|Region)$/).count(), 0);
     await link('Allocations').click();
     await page
       .locator('tbody tr', { hasText: 'web1' })

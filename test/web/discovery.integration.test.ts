@@ -118,7 +118,7 @@ describe('the pages of discovery', () => {
     for (const [hash, selector, count, button] of [
       ['#/discovery/resources?provider=marked', 'details', 3],
       ['#/discovery/jobs', '.sync', 1],
-      ['#/drift?provider=marked', '.drift', 3, 'Remedy all'],
+      ['#/drift?provider=marked', '.drift', 3, 'Apply to all…'],
       ['#/discovery', '.sync', 1, 'Test'],
     ] as const) {
       await visit(hash);

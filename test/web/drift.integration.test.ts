@@ -81,7 +81,7 @@ describe('the page of drift', () => {
     await form.submit('Apply');
     await severity('warning 2').waitFor();
     await report([...subnets, subnet('bulk-54', '192.168.54.0/24')]);
-    await press('Remedy all');
+    await press('Apply to all…');
     const remedy = form.dialog.getByRole('combobox');
     await remedy.selectOption('release');
     await form.says('nothing would change');

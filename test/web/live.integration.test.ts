@@ -44,22 +44,16 @@ describe('an open page', () => {
     await page.getByRole('row', { name: '10.74.1.0/24' }).waitFor();
   });
 
-  it('after 700 allocations at once, open console pages count all of them in the activity chart, and list the latest', async (t) => {
+  it('after 700 allocations at once, an open overview lists the latest, and says that there were others', async (t) => {
     const server = await startServer({ args: ['--memory'] });
     t.after(() => server.stop());
     const client = new Client({ server: server.url });
     const { id: network } = await client.networks.add({ cidr: '10.74.4.0/22' });
     const { page } = await openPage((await consoleSite()).browser, server.url);
     await page.locator('.latest li').first().waitFor();
-    const { page: report } = await openPage((await consoleSite()).browser, `${server.url}/#/reports/summary`);
-    await report
-      .getByTitle(/minutes ago: [1-9]$/)
-      .first()
-      .waitFor({ state: 'attached' });
     const requests = Array.from({ length: 700 }, (_, index) => ({ network, vm_id: `counted-${index}` }));
     await client.allocations.bulk({ requests, atomic: true });
     await page.locator('.latest li:first-child', { hasText: 'counted-699, among other changes' }).waitFor();
-    await report.getByTitle(/minutes ago: 70\d$/).waitFor({ state: 'attached' });
   });
 
   it('a console page retries loading its data after an API request that got no response', async () => {

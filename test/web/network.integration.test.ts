@@ -133,7 +133,7 @@ describe('the page of a network', () => {
     await shows('excluded: none → 10.12.0.9');
     await client.networks.reserve(id, { range: '10.12.0.4', reason: 'a printer' });
     await tab('Map');
-    await press('End the reservation of 10.12.0.4');
+    await press('Remove reservation 10.12.0.4');
     await tab('Changes');
     await shows('Removed the reservation of 10.12.0.4');
     assert.deepEqual(await client.networks.reservations(id), []);

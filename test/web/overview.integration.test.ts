@@ -90,15 +90,15 @@ describe('the overview', () => {
     );
   });
 
-  it('"Find leaked addresses" in the console\'s command palette opens the list of leak suspects, with an explanation if there are none', async (t) => {
+  it('"Find leaked addresses" in the console\'s command palette opens the list of possibly leaked addresses, with an explanation if there are none', async (t) => {
     const { page } = await openNewSite(t, '#/');
     const { shows, toggleFilters } = allocationsPage(page);
     await palette(page).search('leak');
     await palette(page).option('Find leaked addresses').click();
-    await shows('No VM has been reported missing');
+    await shows('No address seems to have leaked');
     await toggleFilters();
     const first = page.locator('.filters label').first();
-    assert.equal(await first.innerText(), 'Leak suspects');
+    assert.equal(await first.innerText(), 'Possibly leaked');
     await page.keyboard.press('Escape');
     await first.waitFor({ state: 'hidden' });
   });
@@ -117,7 +117,7 @@ describe('the overview', () => {
     const { client, open } = await sampleSite();
     await client.drift.summary({}); // the service compares only some seconds after a sync
     const { page } = await open('#/?account=aws:123456789012');
-    await overviewPage(page).problem('Critical drift: 2. For example, ').getByRole('link').click();
+    await overviewPage(page).problem('The real network has 2 critical differences').getByRole('link').click();
     await driftPage(page).card('10.20.0.244').waitFor();
   });
 
@@ -135,8 +135,8 @@ describe('the overview', () => {
     await client.reconcile({ network, live: ['soon', 'later', 'stays'], force: true });
     for (const [links, vm] of [
       [['More in Reports', 'Expire today'], 'soon'],
-      [['More in Reports', /^Leak suspects/], 'gone'],
-      [['View leak suspects'], 'gone'],
+      [['More in Reports', /^Possibly leaked/], 'gone'],
+      [['View addresses'], 'gone'],
     ] as const) {
       const { page } = await open('#/?account=onprem:leaky');
       for (const name of links) await page.getByRole('link', { name }).click();
@@ -145,7 +145,7 @@ describe('the overview', () => {
       await list.activeFilter('Account: onprem:leaky').waitFor();
       assert.equal(await list.rows.count(), 1);
       await list.rows.getByRole('link', { name: /^10\.140\.0\.\d$/ }).click();
-      await page.getByText(vm === 'gone' ? /^May have leaked/ : 'In use').waitFor();
+      await page.getByText(vm === 'gone' ? /^Possibly leaked/ : 'In use').waitFor();
     }
   });
 

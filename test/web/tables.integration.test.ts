@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { before, describe, it } from 'node:test';
 import { Client } from '../../src/client/client.ts';
 import { assertAccessible } from '../support/programs/chromium.ts';
-import { allocationsPage } from './pages/allocations.ts';
 import { auditPage } from './pages/audit.ts';
 import { consoleSite, MARKUP } from './site.ts';
 
@@ -54,17 +53,6 @@ describe('the tables of the console', () => {
       await shows('to audited');
       assert.equal(await rows.count(), count);
     }
-  });
-
-  it("the console's allocation table exports all matches of a search as CSV, and displays more of them on request", async () => {
-    const { page, problems } = await site.open('#/allocations?text=vm-&within=10.96.0.0/22');
-    const { press, csv } = allocationsPage(page);
-    const lines = (await csv()).trim().split('\r\n');
-    assert.equal(lines.length, 1 + VMS);
-    await press('Show all matches');
-    await press('More');
-    await page.getByRole('cell', { name: 'vm-299' }).waitFor();
-    assert.deepEqual(problems, []);
   });
 
   it('console tables keep their filters in the URL, and save the matching rows as a file', async () => {

@@ -15,7 +15,7 @@ describe('the state of a VM in the list', () => {
       [{ conflict_with: '52:54:00:00:00:02', host: 'dead' }, 'Conflict'],
       [{ host: 'dead' }, 'Hypervisor dead'],
       [{ host: 'offline' }, 'Hypervisor offline'],
-      [{ missing: true }, 'Missing'],
+      [{ missing: true }, 'VM not found'],
       [{ migrating_to: 'other' }, 'Migrating'],
       [{ host: 'typo' }, 'Unknown hypervisor'],
       [{ host: 'hook-only', nics: [{ ...nic, addresses: [{ network_id: 'unserved' }] }] }, 'Seen'],

@@ -26,7 +26,7 @@ describe('the pages of VMs', () => {
   it("the console's VM list shows VMs by name, with their hypervisor and their addresses", async () => {
     const { page, problems } = await (await sampleSite()).open('#/vms?network=servers');
     const { row, rows, link, heading } = tablePage(page);
-    assert.match(await row(MAIL.name).innerText(), /^mail\s.*\shv-1\s+10\.70\.0\.\d+\s+10\.70\.1\.\d+/);
+    assert.match(await row(MAIL.name).innerText(), /^mail\s+hv-1\s+10\.70\.0\.\d+\s+10\.70\.1\.\d+/);
     const names = ['ci-runner-1', 'ci-runner-2', 'git', 'mail', 'monitoring', 'wiki'];
     assert.deepEqual(await rows.locator('.lead').allTextContents(), names);
     await page.getByRole('searchbox').fill('WIK');
@@ -36,7 +36,7 @@ describe('the pages of VMs', () => {
     assert.deepEqual(problems, []);
   });
 
-  it("the console's VM list shows each VM's age, and keeps its state visible on a narrow screen", async () => {
+  it("the console's VM list shows each VM's age, and keeps its address visible on a narrow screen", async () => {
     const { client, open } = await consoleSite();
     const { id: network } = await client.networks.add({ cidr: 'fd12:3456:789a:bcde:1234:5678:9abc:0/112' });
     const { allocated_at } = await client.allocations.create({ network, vm_id: 'aged-vm' });
@@ -50,7 +50,7 @@ describe('the pages of VMs', () => {
     await row.locator(age).waitFor();
     await page.setViewportSize({ width: 360, height: 740 });
     await row.locator(age).waitFor({ state: 'hidden' });
-    assert.match(await row.innerText(), /^aged-vm\s+Allocated\s+fd12:3456:/);
+    assert.match(await row.innerText(), /^aged-vm\s+fd12:3456:/);
     assert.equal(await page.evaluate('document.documentElement.scrollWidth'), 360);
     await assertAccessible(page);
   });
@@ -91,7 +91,7 @@ describe('the pages of VMs', () => {
     assert.equal(await countImages(), 0);
     await act('Release all addresses', 'Release');
     await shows('No VM with this ID has an address');
-    await history.getByText('released by').waitFor();
+    await history.and(page.locator(':not(.now)')).first().waitFor();
     await page.locator('button:focus', { hasText: 'Restore' }).waitFor();
     assert.equal(await page.locator('.why').count(), 0, 'a release is not a fault to diagnose');
 
@@ -189,7 +189,7 @@ describe('the page of hypervisors', () => {
     const { page, problems } = await open('#/hypervisors');
     const row = tablePage(page).row('hv-keeping');
     await row.getByText('1 address is held').click();
-    await row.getByText('1 VM is missing').click();
+    await row.getByText('1 VM was not found').click();
     assert.match(
       await row.innerText(),
       /2\.3\.4.*10\.181\.2\.\d for archive: kept by the snapshot monday.*lost: Run ippool vm delete/s,

@@ -13,15 +13,15 @@ describe("the diagnosis on a VM's page", () => {
     await client.vms.set('vm1', { hostname: 'web1', host: 'hvl', nics });
     const { page, problems } = await open('#/vms/vm1');
     const shows = (text: string) => page.locator('.why').getByText(text).waitFor();
-    await shows('First broken link: Host.');
+    await shows('No agent has registered as hvl.');
     await shows('Did you mean hv1?');
-    assert.deepEqual(await page.locator('.why .tag:visible').allTextContents(), ['broken']);
+    assert.equal(await page.locator('.why li:visible').count(), 0, 'the other checks are folded');
     assert.equal(await page.locator('.vm h2').first().innerText(), 'Diagnosis');
 
     await client.vms.set('vm1', { host: 'hv1', force: true, nics });
     await shows('No problem found.');
     hv1.agent.guests.refused(hv1.vm(1), MARKUP);
-    await shows('First broken link: Start.');
+    await page.locator('.why-verdict[data-status=broken]', { hasText: 'refused' }).waitFor();
     await shows(MARKUP);
     await assertAccessible(page);
 
@@ -34,6 +34,6 @@ describe("the diagnosis on a VM's page", () => {
 
     await client.vms.delete('vm1');
     await page.getByText('No VM with this ID has an address').waitFor();
-    await shows('First broken link: Allocation.');
+    await shows('vm1 has no address: ');
   });
 });

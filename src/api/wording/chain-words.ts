@@ -2,7 +2,9 @@ import type { Chain } from '../schemas/why.ts';
 
 // The wording that the CLI and the console share for a VM's diagnosis (`ippool why`).
 
-export const LINK_TITLES: Readonly<Record<Chain['links'][number]['link'], string>> = {
+export type ChainLink = Chain['links'][number];
+
+export const LINK_TITLES: Readonly<Record<ChainLink['link'], string>> = {
   allocation: 'Allocation',
   mac: 'MAC',
   host: 'Host',
@@ -13,6 +15,10 @@ export const LINK_TITLES: Readonly<Record<Chain['links'][number]['link'], string
   dns: 'DNS name',
   seen: 'Last seen',
 };
+
+// The service begins two findings with these words, by which this file recognizes them.
+export const NOT_SEEN = 'No agent has reported a device';
+const NO_DHCP = 'ippool runs no DHCP';
 
 export const IN_ORDER = "ippool's part is in order";
 
@@ -30,14 +36,39 @@ export function isGuestRunning({ links }: Chain): boolean {
   return links.some(({ link, status }) => link === 'start' && status === 'ok');
 }
 
-export function verdictOf({ broken, links }: Chain, allClear = allClearOf(links)): string {
-  if (broken !== null) return `First broken link: ${LINK_TITLES[broken]}.`;
-  const unknown = new Set(links.flatMap(({ link, status }) => (status === 'unknown' ? LINK_TITLES[link] : [])));
-  return unknown.size === 0 ? `${allClear}.` : `${allClear}. Unknown: ${[...unknown].join(', ')}.`;
+/** Returns the links to show to people. Whether an agent has seen the address says nothing about a VM without an agent. */
+export function applicableLinksOf({ links }: Chain): ChainLink[] {
+  const hasAgent = links.some(({ link }) => link === 'agent');
+  return links.filter(({ text }) => hasAgent || !text.startsWith(NOT_SEEN));
 }
 
-/** A link that is not broken has a code if `ippool status` lists it as a note, such as a past conflict. */
-function allClearOf(links: Chain['links']): string {
-  const noted = links.find(({ code }) => code !== undefined);
-  return noted ? `No link is broken, but see ${LINK_TITLES[noted.link]}` : 'No problem found';
+/** Words a link for people. "skipped dnsmasq" would name a program that the site may not have. */
+export function plainRowOf({ link, status, text, remedy }: ChainLink) {
+  return link === 'dnsmasq' && status === 'skipped'
+    ? { status: 'note' as const, title: 'DHCP', text: text.replace(NO_DHCP, 'Not run by ippool'), remedy }
+    : { status, title: LINK_TITLES[link], text, remedy };
+}
+
+/** Returns the first broken link, or else one that `ippool status` lists as a note, such as a past conflict. */
+export function mainFindingOf({ links }: Chain): ChainLink | undefined {
+  return links.find(({ status }) => status === 'broken') ?? links.find(({ code }) => code !== undefined);
+}
+
+/** Says what is wrong, or that nothing is. */
+export function verdictOf(chain: Chain): string {
+  const finding = mainFindingOf(chain);
+  if (finding?.status === 'broken') {
+    return `${finding.code === 'address_conflict' ? 'Address conflict: ' : ''}${finding.text}.`;
+  }
+
+  const links = applicableLinksOf(chain);
+  const allClear = links.length < chain.links.length ? "No problem in ippool's records." : 'No problem found.';
+  const unknown = unknownTitlesOf(links.filter((link) => link !== finding));
+  const verdict = finding ? `Nothing is broken now. ${finding.text}.` : allClear;
+  return unknown === '' ? verdict : `${verdict} Could not check: ${unknown}.`;
+}
+
+/** Lists the titles of the links whose state ippool cannot tell. */
+export function unknownTitlesOf(links: readonly ChainLink[]): string {
+  return [...new Set(links.flatMap(({ link, status }) => (status === 'unknown' ? LINK_TITLES[link] : [])))].join(', ');
 }

@@ -35,5 +35,7 @@ function verdictOf(findings: readonly Diagnosis[], open: number, isTerminal: boo
   if (findings.some(({ what }) => what === NOT_SET_UP.what)) return 'ippool is not set up on this host yet.';
   const unknown = new Set(findings.flatMap(({ level, about }) => (level === 'unknown' ? about : [])));
   if (isTerminal && unknown.has(SITE)) return 'This machine is in order, but the site is not: see ippool status.';
-  return isTerminal && unknown.size > 0 ? `No problem found. Unknown: ${[...unknown].join(', ')}.` : 'Nothing to do.';
+  return isTerminal && unknown.size > 0
+    ? `No problem found. Could not check: ${[...unknown].join(', ')}.`
+    : 'Nothing to do.';
 }

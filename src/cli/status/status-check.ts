@@ -2,6 +2,7 @@
 import { type Attention, ATTENTION_SEVERITIES } from '../../client/attention.ts';
 import { remedyText } from '../../base/remedy.ts';
 import { ApiError, type Client, type Host, Unreachable } from '../../client/client.ts';
+import { withOwnSentence } from '../../client/network-attention.ts';
 import { sleep, within } from '../../base/timing/retry.ts';
 import { withoutScriptVariables } from '../../config/environment.ts';
 import type { Context } from '../command.ts';
@@ -96,7 +97,7 @@ async function agentTokenAlarm({ input, env, client }: Context, error: unknown):
 
 /** Returns the alarms of the site or, with the token of this host's agent, those of this host. */
 async function askService(
-  { input, env, client }: Context,
+  { input, out, env, client }: Context,
   ignored: readonly string[],
   local: readonly Alarm[],
 ): Promise<Alarm[]> {
@@ -126,11 +127,14 @@ async function askService(
     return hostsFirst([...(alarms.some(({ kind }) => kind === 'hosts_offline') ? await whyOffline() : []), ...alarms]);
   }
 
-  const rows = alarmsOf(reading, ignored);
+  const { site } = reading;
+  const rows = alarmsOf(reading, ignored).map((row) =>
+    site && out.isForPeople ? withOwnSentence(row, site.summary) : row,
+  );
   const isOffline = rows.some(
     ({ kind, subjects }) => kind === 'hosts_offline' && subjects?.includes(agent?.host ?? ''),
   );
-  const others = reading.site?.hosts.filter(({ name }) => name !== explained) ?? [];
+  const others = site?.hosts.filter(({ name }) => name !== explained) ?? [];
   return hostsFirst([...(isOffline ? await whyOffline() : []), ...rows.flatMap((row) => alarmsFor(row, others))]);
 }
 

@@ -1,7 +1,8 @@
 import { describeDifference, hostDifferencesOf } from '../../api/wording/host-settings.ts';
 import { roundPercent } from '../../api/wording/percent.ts';
 import { describeSurvival, SINGLE_SERVER, survivalOf } from '../../api/wording/survival.ts';
-import { attentionOf, causesOf } from '../../client/attention.ts';
+import { attentionOf, causesOf, type SiteState } from '../../client/attention.ts';
+import { withOwnSentence } from '../../client/network-attention.ts';
 import type { ApiError, ClusterStatus, Summary } from '../../client/client.ts';
 import { plural } from '../../base/plural.ts';
 import { DAY_SECONDS, HOUR_SECONDS } from '../../base/time-units.ts';
@@ -33,7 +34,9 @@ export async function showStatus({ input, out, env, client }: Context): Promise<
 
   const ready = health.status === 'healthy';
   const isForPeople = out.stdout.isTTY === true && !out.isJson;
-  const attention = site ? (isForPeople ? causesOf(site) : attentionOf(site)) : [];
+  const problemsOf = (state: SiteState) =>
+    isForPeople ? causesOf(state).map((item) => withOwnSentence(item, state.summary)) : attentionOf(state);
+  const attention = site ? problemsOf(site) : [];
   const place = db === undefined ? { server: service.server } : { folder: db };
   // The settings of hosts may differ on purpose, so differences are shown but not listed under "Needs attention".
   const host_differences = hostDifferencesOf(hosts);

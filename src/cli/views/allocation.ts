@@ -53,7 +53,7 @@ export async function allocationFactsOf(
     ['Expires', allocation.expires_at ?? undefined],
     lastSeenFact(allocation.last_seen),
     [
-      'Missing',
+      out.isForPeople ? 'VM not found' : 'Missing',
       missing_since && `since ${secondOf(missing_since)}${host ? ` on ${host}` : ''}; the address may have leaked`,
     ],
   ];

@@ -68,7 +68,14 @@ export function shortColumnsOf<T>({ name, vmid, addresses, vrfs, host, state, si
       cell: (item) => (vrfs(item).every((vrf) => vrf === 'default') ? '' : [...new Set(vrfs(item))].join(',')),
     },
     { name: 'host', head: 'Host', rank: 5, shrinksTo: 6, cell: (item) => host(item) ?? '' },
-    { name: 'state', head: 'State', rank: 3, cell: state, color: (item) => COLORS[state(item)] },
+    {
+      name: 'state',
+      head: 'State',
+      rank: 3,
+      cell: (item) => (state(item) === 'missing' ? 'VM not found' : state(item)),
+      exact: state,
+      color: (item) => COLORS[state(item)],
+    },
     {
       name: 'age',
       head: 'Age',

@@ -1,11 +1,15 @@
 // Prints the result of `ippool why`.
 import colors from 'picocolors';
 import {
+  applicableLinksOf,
+  type ChainLink,
   IN_ORDER,
   isGuestRunning,
   LINK_TITLES,
   nextStepOf,
+  plainRowOf,
   refusalTitleOf,
+  unknownTitlesOf,
   verdictOf,
 } from '../../api/wording/chain-words.ts';
 import type { Chain } from '../../api/schemas/why.ts';
@@ -41,36 +45,43 @@ interface Result {
   readonly probes: readonly VmProbe[] | undefined;
 }
 
-type Row = Omit<Chain['links'][number], 'link'>;
+type Row = Pick<ChainLink, 'text' | 'remedy'> & {
+  readonly title: string;
+  readonly status: ChainLink['status'] | 'note';
+};
 
-/** Prints one line for each link, with its remedy below it. Host names replace IDs only in a terminal. */
+/** Prints one line for each link, with its remedy below it. Only a terminal gets the verdict first, and host names instead of IDs. */
 export async function printChain(out: Output, client: Client, { chain, vm, probes }: Result): Promise<void> {
   const { vm_id, links, refused_start: refused } = chain;
   const isForPeople = out.stdout.isTTY === true;
   const color = colors.createColors(isForPeople && colors.isColorSupported);
-  const paint = { ok: color.green, broken: color.red, unknown: color.yellow, skipped: color.dim };
+  const paint = { ok: color.green, broken: color.red, unknown: color.yellow, skipped: color.dim, note: color.dim };
   const fit = (text: string, indent = 0) => wrapAdvice(printable(text), indent, out.columns);
   const names = new AdvisedNames(client);
   const named = (text: string) => (isForPeople ? names.apply(text) : Promise.resolve(text));
 
   const printLine = (text: string): unknown => out.line(text);
-  const printRow = async (title: string, { status, text, remedy }: Row, print = printLine) => {
+  const printRow = async ({ title, status, text, remedy }: Row, print = printLine) => {
     await print(
       `  ${paint[status](status.padEnd(STATUS_WIDTH))}  ${title.padEnd(TITLE_WIDTH)}  ${fit(await out.named(text), INDENT)}`,
     );
     if (remedy !== null) await print(`${' '.repeat(INDENT)}→ ${fit(await named(remedy), INDENT + 2)}`);
   };
 
+  if (isForPeople) await out.line(`${fit(await out.named(verdictWith(chain, probes)))}\n`);
   const name = isForPeople && isUuid(vm_id) ? vm?.hostname : undefined;
   await out.line(fit(name ? `VM ${name} (${vm_id}):` : `VM ${vm_id}:`));
-  for (const row of links) await printRow(LINK_TITLES[row.link], row);
+  const rows = isForPeople
+    ? applicableLinksOf(chain).map(plainRowOf)
+    : links.map((link) => ({ ...link, title: LINK_TITLES[link.link] }));
+  for (const row of rows) await printRow(row);
 
   const shown = probes?.filter(({ result }) => result !== 'taken') ?? [];
   // In a pipe, the results of the probes go to standard error, because scripts may search standard output for a status.
   const printAnswer = isForPeople ? printLine : (text: string) => out.note(text);
   if (shown.length > 0) await printAnswer('\nAsked from this host:');
   for (const each of shown) {
-    await printRow(TARGET_TITLES[each.target], { ...each, status: PROBE_STATUSES[each.result] }, printAnswer);
+    await printRow({ ...each, title: TARGET_TITLES[each.target], status: PROBE_STATUSES[each.result] }, printAnswer);
   }
 
   if (refused && !links.some(({ remedy }) => remedy === refused.text)) {
@@ -81,13 +92,10 @@ export async function printChain(out: Output, client: Client, { chain, vm, probe
   // The service sees no fault, and the guest was not probed from here, so the next step is on the VM's own host.
   const isElsewhere = chain.broken === null && isGuestRunning(chain) && !probes;
   const nextStep = isElsewhere ? await named(nextStepOf(shellWord(vm_id), vm?.host ?? undefined)) : undefined;
-  if (isForPeople) {
-    await out.line(`\n${fit(isElsewhere ? verdictOf(chain, IN_ORDER) : verdictWith(chain, probes))}`);
-    if (nextStep !== undefined) await out.line(fit(nextStep));
-  } else {
-    await out.line(`\n${pipedVerdictOf(chain)}`);
-    if (nextStep !== undefined) out.note(oneLine(`${IN_ORDER}. ${nextStep}`));
-  }
+  if (!isForPeople) await out.line(`\n${pipedVerdictOf(chain)}`);
+  if (nextStep === undefined) return;
+  if (isForPeople) await out.line(`\n${fit(`${IN_ORDER}. ${nextStep}`)}`);
+  else out.note(oneLine(`${IN_ORDER}. ${nextStep}`));
 }
 
 function verdictWith(chain: Chain, probes: readonly VmProbe[] = []): string {
@@ -98,14 +106,15 @@ function verdictWith(chain: Chain, probes: readonly VmProbe[] = []): string {
   });
   if (chain.broken !== null) {
     const effect = DELIVERY.includes(chain.broken) ? ' The address is allocated, but may not reach the guest.' : '';
-    return `First problem: ${LINK_TITLES[chain.broken]}.${effect}`;
+    return `${verdictOf(chain)}${effect}`;
   }
   if (faults.length === 0) return verdictOf(chain);
   return `${IN_ORDER}, but ${[...new Set(faults)].join(', and ')}.`;
 }
 
 /** Returns the verdict for piped output. Keep its wording, because scripts may compare it. */
-function pipedVerdictOf(chain: Chain): string {
-  const hasUnknown = chain.links.some(({ status }) => status === 'unknown');
-  return verdictOf(chain, hasUnknown ? 'No broken link found' : 'No link is broken');
+function pipedVerdictOf({ broken, links }: Chain): string {
+  if (broken !== null) return `First broken link: ${LINK_TITLES[broken]}.`;
+  const unknown = unknownTitlesOf(links);
+  return unknown === '' ? 'No link is broken.' : `No broken link found. Unknown: ${unknown}.`;
 }

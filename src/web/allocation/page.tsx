@@ -84,7 +84,7 @@ function State({ missingSince }: { readonly missingSince: string | undefined }) 
   if (missingSince === undefined) return <small class="pill allocated">In use</small>;
   return (
     <>
-      <small class="pill warn">May have leaked</small> Its VM or NIC was reported missing{' '}
+      <small class="pill warn">Possibly leaked</small> Its VM or NIC was not found{' '}
       <Age since={missingSince} suffix=" ago" />
     </>
   );

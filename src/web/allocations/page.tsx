@@ -1,10 +1,9 @@
 /*
- * This folder has the list of allocations. `search.ts` loads its rows, and `allocate.tsx` and `forms.tsx` have the dialogs that allocate,
+ * This folder has the list of allocations. `allocate.tsx` and `forms.tsx` have the dialogs that allocate,
  * release, renew, tag, and label, each with a dry run. `timeline.tsx` shows the history of an address or a VM, and other pages reuse it. The page
  * of a single allocation is in `../allocation/`.
  */
 
-import { useState } from 'preact/hooks';
 import type { NetworkAllocation } from '../../client/client.ts';
 import { parseAddress } from '../../base/net/address.ts';
 import { Age } from '../age.tsx';
@@ -13,9 +12,15 @@ import type { PageProps } from '../page.ts';
 import { LocalTime } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import type { TableColumn } from '../table/column.ts';
-import { HYPERVISOR_FILTER, NETWORK_FILTERS, type TableFilter } from '../table/filter.ts';
+import {
+  ADDRESS_SEARCH,
+  filtersIn,
+  HYPERVISOR_FILTER,
+  NETWORK_FILTERS,
+  searchQuery,
+  type TableFilter,
+} from '../table/filter.ts';
 import { changeQuery } from '../table/filter-bar.tsx';
-import type { RowsRequest } from '../table/rows.ts';
 import { Table } from '../table/table.tsx';
 import { HostLink } from '../vms/vm-link.tsx';
 import { Allocate } from './allocate.tsx';
@@ -24,22 +29,20 @@ import { useSelectionActions } from './forms.tsx';
 import { labelColumn } from './label-column.tsx';
 import { formatAllocation } from './addresses.ts';
 import { AllocationDescription, AllocationName } from './name.tsx';
-import { findAllocations, MATCHES } from './search.ts';
 import { Timeline } from './timeline.tsx';
 
 const FILTERS: readonly TableFilter[] = [
-  { name: 'text', title: 'Search', example: 'Address, VM, MAC, name, or tag' },
-  { name: 'missing', title: 'Leak suspects', on: 'true' },
+  ADDRESS_SEARCH,
+  { name: 'missing', title: 'Possibly leaked', on: 'true' },
   { name: 'expires_within', title: 'Expires within 24 hours', on: '86400' },
   HYPERVISOR_FILTER,
   { name: 'tag', title: 'Tag', example: 'rack-7' },
   { name: 'vrf', title: 'VRF', example: 'default' },
   ...NETWORK_FILTERS,
-  { name: 'every', title: `Show more than ${MATCHES} matches`, on: 'true' },
 ];
 
 const NO_SUSPECTS =
-  'No VM has been reported missing. Agents report missing VMs by themselves. For other hosts, pass the list of their VMs to ippool reconcile --host HOST.';
+  'No address seems to have leaked. Agents report by themselves if a VM is gone. For other hosts, pass the list of their VMs to ippool reconcile --host HOST.';
 
 const COLUMNS: readonly TableColumn<NetworkAllocation>[] = [
   {
@@ -134,14 +137,7 @@ export function AllocationsPage({ client, live, route, can }: PageProps) {
   const vrf = route.query.get('vrf');
   const canAllocate = can('allocate');
 
-  const [cutQuery, setCutQuery] = useState<string>();
-  const query = route.query.toString();
-  const isCut = cutQuery === query;
-  const load = async (request: RowsRequest) => {
-    const page = await findAllocations(client, request);
-    if (page.isCut !== undefined) setCutQuery(page.isCut ? query : undefined);
-    return page;
-  };
+  const search = new URLSearchParams(searchQuery(filtersIn(route.query, FILTERS))).toString();
 
   return (
     <>
@@ -152,20 +148,10 @@ export function AllocationsPage({ client, live, route, can }: PageProps) {
         live={live}
         columns={COLUMNS}
         filters={FILTERS}
-        load={load}
-        note={
-          isCut && (
-            <p class="hint">
-              The search has stopped at {MATCHES} matches.{' '}
-              <button type="button" onClick={() => changeQuery(route.query, { every: 'true' })}>
-                Show all matches
-              </button>
-            </p>
-          )
-        }
+        load={({ filters, cursor, limit }) => client.allocations.page(searchQuery(filters), { cursor, limit })}
         keyOf={({ id }) => id}
         concerns={({ type }) => type.startsWith('ip_')}
-        path={text.length < 2 ? '/api/v1/allocations' : `/api/v1/search?${new URLSearchParams({ q: text }).toString()}`}
+        path={`/api/v1/allocations${search && `?${search}`}`}
         {...(parseAddress(text) && route.query.size === 1 && { noMatch: `Nobody has ${text} now.` })}
         {...(route.query.has('missing') && route.query.size === 1 && { noMatch: NO_SUSPECTS })}
         empty={

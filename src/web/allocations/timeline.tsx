@@ -3,6 +3,7 @@ import { ApiError, type Client, type HistoryQuery, type Tenure } from '../../cli
 import { type Live, useLoaded } from '../live.ts';
 import { ErrorMessage, LocalTime } from '../parts.tsx';
 import { linkTo } from '../route.ts';
+import { isKnownUser } from '../session.ts';
 import { readableId, VmLink } from '../vms/vm-link.tsx';
 
 /** The maximum number of entries that a timeline shows. */
@@ -78,8 +79,8 @@ export function Timeline({ client, live, of, title }: TimelineProps) {
               <LocalTime at={tenure.from} hasDay /> to{' '}
               {tenure.until === null ? 'now' : <LocalTime at={tenure.until} hasDay />}
               {tenure.reason !== null && tenure.reason !== 'released' && `, ${REASONS[tenure.reason] ?? tenure.reason}`}
-              {tenure.allocated_by !== null && `, allocated by ${tenure.allocated_by}`}
-              {tenure.released_by !== null && `, released by ${tenure.released_by}`}
+              {byWhom('allocated', tenure.allocated_by)}
+              {byWhom('released', tenure.released_by)}
             </small>
           </li>
         ))}
@@ -89,6 +90,10 @@ export function Timeline({ client, live, of, title }: TimelineProps) {
       {value.length === SEARCHED && <p class="hint">Only the last {SEARCHED} were searched.</p>}
     </section>
   );
+}
+
+function byWhom(verb: string, user: string | null): string {
+  return isKnownUser(user) ? `, ${verb} by ${user}` : '';
 }
 
 /** Buttons for the seven days before today, labelled by weekday, because people remember "last Tuesday" rather than its date. */

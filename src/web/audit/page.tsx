@@ -3,6 +3,7 @@ import { ACTIONS } from '../../api/wording/audit-text.ts';
 import type { PageProps } from '../page.ts';
 import { LocalTime } from '../parts.tsx';
 import { linkTo } from '../route.ts';
+import { isKnownUser } from '../session.ts';
 import type { TableColumn } from '../table/column.ts';
 import { NETWORK_FILTERS, type TableFilter } from '../table/filter.ts';
 import { Table } from '../table/table.tsx';
@@ -40,6 +41,7 @@ const columnsOf = (client: Client): readonly TableColumn<AuditEntry>[] => [
   {
     name: 'user',
     title: 'By',
+    isNeededFor: ({ user }) => isKnownUser(user),
     value: ({ user }) => user,
     cell: ({ user }) => (
       <a class="short" title={user} href={linkTo('audit', undefined, { user })}>

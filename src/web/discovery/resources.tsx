@@ -3,7 +3,7 @@ import type { PageProps } from '../page.ts';
 import { formatLabels, LocalTime } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import type { TableColumn } from '../table/column.ts';
-import { filtersIn, NETWORK_FILTERS, searchQuery, type TableFilter } from '../table/filter.ts';
+import { ADDRESS_SEARCH, filtersIn, NETWORK_FILTERS, searchQuery, type TableFilter } from '../table/filter.ts';
 import { Table } from '../table/table.tsx';
 import { fieldLabelOf } from '../../api/wording/field-labels.ts';
 import { PROVIDER_FILTER } from './filters.ts';
@@ -11,7 +11,7 @@ import { PROVIDER_FILTER } from './filters.ts';
 type Row = DiscoveredResource;
 
 const FILTERS: readonly TableFilter[] = [
-  { name: 'text', title: 'Search', example: 'Name, id, address, MAC, or tag' },
+  ADDRESS_SEARCH,
   PROVIDER_FILTER,
   ...NETWORK_FILTERS.filter(({ name }) => ['account', 'region', 'label', 'within', 'containing'].includes(name)),
   { name: 'kind', title: 'Kind', options: ['network', 'subnet', 'address', 'vm'] },

@@ -4,6 +4,8 @@ import type { Drift } from '../../client/client.ts';
 import { fullTitleOf } from '../../api/wording/network-title.ts';
 import { formatLabels, LocalTime } from '../parts.tsx';
 import { linkTo } from '../route.ts';
+import { siteUses } from '../session.ts';
+import { useSession } from '../store.ts';
 import { fieldLabelOf } from '../../api/wording/field-labels.ts';
 
 const FACTS = ['Addresses', 'Name', 'VM', 'MAC', 'Account', 'Region', 'Tags'] as const;
@@ -81,6 +83,7 @@ function observedSide(observed: Drift['observed']): Side {
 /** A table that compares ippool's plan with the observed resource, or two observed resources that overlap. */
 function Sides({ drift }: { readonly drift: Drift }) {
   const { kind, observed, overlaps } = drift;
+  const session = useSession();
   const sides = overlaps
     ? [observedSide(observed), observedSide(overlaps)]
     : [plannedSide(drift), observedSide(observed)];
@@ -98,6 +101,7 @@ function Sides({ drift }: { readonly drift: Drift }) {
         {FACTS.map((fact) => {
           const values = sides.map(({ facts }) => facts[fact] ?? '');
           if (values.every((value) => value === '')) return null;
+          if (!siteUses(session, fact.toLowerCase()) && kind !== 'moved') return null;
           const isAtIssue = ABOUT[kind]?.includes(fact) && (kind === 'overlap' || values[0] !== values[1]);
           return (
             <tr key={fact}>

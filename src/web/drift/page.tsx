@@ -122,7 +122,7 @@ export function DriftPage(props: PageProps) {
       >
         {canChange && status === undefined && (
           <button type="button" class="primary" onClick={() => setRemedyingAll(true)}>
-            Remedy all
+            Apply to all…
           </button>
         )}
       </Table>

@@ -14,7 +14,7 @@ export const TITLES: Readonly<Record<RemedyName, string>> = {
   unlink: 'Unlink',
   correct: 'Correct in ippool',
   adopt: 'Adopt',
-  decline: 'Decline and exclude',
+  decline: 'Stop allocating',
   release: 'Release',
 };
 /** The maximum number of dry-run results that the dialog lists. */
@@ -33,7 +33,7 @@ export function RemedyAll(props: Pick<FormProps, 'client' | 'filter' | 'onClose'
   const [remedy, setRemedy] = useState<RemedyName>('import');
   const filters = Object.entries(props.filter).map(([name, value]) => `${name} ${value}`);
   return (
-    <RemedyForm {...props} title="Remedy all" request={{ remedy }}>
+    <RemedyForm {...props} title="Apply to all" request={{ remedy }}>
       <Dropdown label="Remedy" value={remedy} options={TITLES} onChange={setRemedy} />
       <p class="hint text">
         For every drift{filters.length > 0 && ` with ${filters.join(', ')}`} that is open when you apply it.

@@ -23,7 +23,7 @@ export function MissingVms({ vms }: { readonly vms: readonly MissingVm[] }) {
   return (
     <details class="below">
       <summary>
-        <small>{counted(vms.length, 'VM is', 'VMs are')} missing from the hypervisor.</small>
+        <small>{counted(vms.length, 'VM was', 'VMs were')} not found on the hypervisor.</small>
       </summary>
       {vms.map(({ vm_id, remedy }) => (
         <small key={vm_id} class="below">

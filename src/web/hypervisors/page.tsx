@@ -34,6 +34,8 @@ interface Row {
   readonly vms: number | undefined;
 }
 
+const hasAgent = ({ host }: Row) => host !== undefined;
+
 const COLUMNS: readonly TableColumn<Row>[] = [
   {
     name: 'name',
@@ -65,6 +67,7 @@ const COLUMNS: readonly TableColumn<Row>[] = [
   {
     name: 'agent_version',
     title: 'Version',
+    isNeededFor: hasAgent,
     look: 'wide',
     canSort: true,
     value: ({ host }) => host?.agent_version ?? '',
@@ -73,6 +76,7 @@ const COLUMNS: readonly TableColumn<Row>[] = [
   {
     name: 'last_seen',
     title: 'Last seen',
+    isNeededFor: hasAgent,
     look: 'medium',
     canSort: true,
     value: ({ host }) => host?.last_seen,
@@ -81,6 +85,7 @@ const COLUMNS: readonly TableColumn<Row>[] = [
   {
     name: 'in_step',
     title: 'DHCP and DNS',
+    isNeededFor: hasAgent,
     look: 'text step',
     canSort: true,
     value: ({ host }) => host && String(host.in_step),
@@ -90,6 +95,7 @@ const COLUMNS: readonly TableColumn<Row>[] = [
   {
     name: 'networks',
     title: 'Networks',
+    isNeededFor: hasAgent,
     look: 'wide',
     value: ({ host }) => host?.networks.map(({ cidr }) => cidr).join(' '),
     cell: ({ host }) =>

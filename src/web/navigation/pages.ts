@@ -18,6 +18,8 @@ export interface ConsolePage {
 interface Group {
   /** The heading of the group. The first group, with the everyday pages, has none. */
   readonly title?: string;
+  /** Agents report drift too, and policies make proposals, so a site without clouds may see this group. */
+  readonly titleWithoutClouds?: string;
   readonly pages: readonly ConsolePage[];
 }
 
@@ -44,6 +46,7 @@ export const GROUPS: readonly Group[] = [
   },
   {
     title: 'Clouds',
+    titleWithoutClouds: 'Review',
     pages: [
       { page: 'discovery', title: 'Discovery', icon: 'cloud', permission: 'read', isInUse: hasClouds },
       { page: 'drift', title: 'Drift', icon: 'arrows', permission: 'read', isInUse: hasClouds },
@@ -68,7 +71,7 @@ const ACTIONS = [
   ['Which network fills up first', 'forecast of when it is full', linkTo(''), 'read'],
   [
     'Find leaked addresses',
-    'unused or stale: leak suspects',
+    'unused, stale, or possibly leaked',
     linkTo('allocations', undefined, { missing: 'true' }),
     'read',
   ],

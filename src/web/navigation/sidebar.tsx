@@ -23,7 +23,10 @@ export function Sidebar({ live, can, session, current, onSearch }: SidebarProps)
 
   const isListed = ({ page, permission, isInUse }: ConsolePage) =>
     can(permission) && (page === current || (isInUse?.(session) ?? true));
-  const groups = GROUPS.map(({ title, pages }) => ({ title, pages: pages.filter(isListed) }));
+  const groups = GROUPS.map(({ title, titleWithoutClouds, pages }) => ({
+    title: session.has_clouds ? title : (titleWithoutClouds ?? title),
+    pages: pages.filter(isListed),
+  }));
 
   return (
     <header class={isOpen ? 'sidebar open' : 'sidebar'} onKeyDown={({ key }) => key === 'Escape' && close()}>

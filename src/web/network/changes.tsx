@@ -6,6 +6,7 @@ import { type Loaded, useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
 import { ErrorMessage, LocalTime } from '../parts.tsx';
 import { linkTo } from '../route.ts';
+import { isKnownUser } from '../session.ts';
 import { fieldLabelOf } from '../../api/wording/field-labels.ts';
 import { settingDifferencesOf } from './differences.ts';
 import { LISTED } from './use-changes.ts';
@@ -41,8 +42,11 @@ export function NetworkChanges(props: ChangesProps) {
  * They are therefore loaded only when the user expands the list.
  */
 function SettingsChanges({ client, live, network: { id: resource } }: ChangesProps) {
-  const listed = (action: string) => take(client.audit({ resource, action, limit: LISTED }));
-  const load = async () => (await Promise.all([listed('network_updated'), listed('network_added')])).flat();
+  const listed = (action: string) => take(client.audit({ resource, action, limit: LISTED + 1 }));
+  const load = async () => {
+    const [updates, added] = await Promise.all([listed('network_updated'), listed('network_added')]);
+    return updates.length > LISTED ? updates : [...updates, ...added];
+  };
   const { value = [], error } = useLoaded(
     live,
     load,
@@ -53,6 +57,7 @@ function SettingsChanges({ client, live, network: { id: resource } }: ChangesPro
     <>
       <ErrorMessage error={error} />
       <Entries entries={value} hasDifferences />
+      {value[LISTED]?.action === 'network_updated' && <p class="hint">Only the last {value.length} are shown.</p>}
     </>
   );
 }
@@ -65,7 +70,7 @@ function Entries(props: { readonly entries: readonly AuditEntry[]; readonly hasD
       {entries.map((entry, index) => (
         <li key={entry.id}>
           <LocalTime at={entry.timestamp} /> <span class="text">{auditSentenceOf(entry)}</span>{' '}
-          {entry.user !== 'anonymous' && <small>{entry.user}</small>}
+          {isKnownUser(entry.user) && <small>{entry.user}</small>}
           {hasDifferences && <Differences entry={entry} before={entries[index + 1]} />}
         </li>
       ))}

@@ -23,6 +23,8 @@ interface FormProps {
 
 /** The maximum number of free ranges that a dialog lists. */
 const FREE_SHOWN = 4;
+/** The maximum number of networks to choose from. */
+const CHOICES = 100;
 
 const FORMS = { reserve: Reserve, exclude: Exclude, allocate: Allocate } as const;
 
@@ -77,7 +79,7 @@ export function Reserve({
   const find = async () =>
     network
       ? [network]
-      : (await client.networks.page({ kind: 'network', ...(containing && { containing }), limit: 100 })).rows;
+      : (await client.networks.page({ kind: 'network', ...(containing && { containing }), limit: CHOICES })).rows;
   const { value: candidates = [] } = useLoaded(undefined, find, [containing]);
   const pick = (all: readonly Network[]) => (all.length === 1 ? all[0] : all.find(({ id }) => id === chosen));
   const current = pick(candidates);
@@ -107,6 +109,7 @@ export function Reserve({
             {candidates.map(({ id, vrf, ...rest }) => (
               <option value={id}>{`${fullTitleOf(rest)}${vrf === DEFAULT_VRF ? '' : ` in VRF ${vrf}`}`}</option>
             ))}
+            {candidates.length === CHOICES && <option disabled>enter the addresses to find more networks</option>}
           </select>
         </label>
       )}
@@ -114,8 +117,8 @@ export function Reserve({
       <Range range={text} onInput={setText} />
       <Field label="Reason" value={reason} onInput={setReason} placeholder="load balancers" isRequired />
       <p>
-        {describeAddressCount(range)} will be allocated to nobody until you end the reservation. Devices and VMs in the
-        range keep their addresses.
+        {describeAddressCount(range)} will be allocated to nobody until you remove the reservation. Devices and VMs in
+        the range keep their addresses.
       </p>
       <CurlCommand method="POST" path={`/api/v1/networks/${current?.id ?? 'NETWORK'}/reservations`} body={body} />
     </Dialog>

@@ -120,8 +120,8 @@ export function ReservationTable({
               </span>
             </span>
             {can('operate') && (
-              <button class="danger" aria-label={`End the reservation of ${range}`} onClick={() => end(id)}>
-                End
+              <button class="danger" aria-label={`Remove reservation ${range}`} onClick={() => end(id)}>
+                Remove reservation
               </button>
             )}
           </li>

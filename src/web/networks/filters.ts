@@ -1,9 +1,8 @@
-import { parseAddress } from '../../base/net/address.ts';
-import { NETWORK_FILTERS, type TableFilter } from '../table/filter.ts';
+import { NETWORK_FILTERS, searchQuery, type TableFilter } from '../table/filter.ts';
 
 /** The filters of the tree and of the table. The service applies them, so the browser does not have to load all networks. */
 export const FILTERS: readonly TableFilter[] = [
-  { name: 'text', title: 'Search', example: 'Name, address, or tag' },
+  { name: 'text', title: 'Search', example: 'Name, address, CIDR, or tag' },
   { name: 'vrf', title: 'VRF', example: 'default' },
   { name: 'kind', title: 'Kind', options: ['network', 'container'] },
   { name: 'status', title: 'Status', options: ['planned', 'active', 'reserved', 'blocked', 'deprecated'] },
@@ -15,10 +14,9 @@ export const FILTERS: readonly TableFilter[] = [
   { name: 'has_room', title: 'Hide full networks', on: 'true' },
 ];
 
-/** The filters as parameters of the API. A search for an address finds the networks that contain it. */
-export function toQuery({ text = '', ...filters }: Readonly<Record<string, string>>): Record<string, string> {
-  const q = text.trim();
-  return { tree: 'true', stats: 'true', ...(q !== '' && (parseAddress(q) ? { containing: q } : { q })), ...filters };
+/** The filters as parameters of the API. */
+export function toQuery(filters: Readonly<Record<string, string>>): Record<string, string> {
+  return { tree: 'true', stats: 'true', ...searchQuery(filters) };
 }
 
 /** Returns the API path that lists the same networks. */

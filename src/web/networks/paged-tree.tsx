@@ -3,6 +3,7 @@ import type { ListedNetwork } from '../../client/client.ts';
 import { useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
 import { CurlCommand, ErrorMessage } from '../parts.tsx';
+import { RowCount } from '../table/row-count.tsx';
 import { Carve } from './carve.tsx';
 import { networksPathOf, toQuery } from './filters.ts';
 import { AddNetwork } from './forms.tsx';
@@ -39,7 +40,7 @@ export function PagedTree({ client, live, filters, selection, hasGaps }: PagedTr
     const first = isFlat || cursor === undefined ? undefined : page.rows[0];
     const around =
       first && (await client.networks.page({ ...query, kind: 'container', vrf: first.vrf, containing: first.cidr }));
-    return { ...page, around: around?.rows ?? [] };
+    return { ...page, around: around?.rows ?? [], skipped: cursors.length * PAGE };
   };
   const { value, error } = useLoaded(live, load, [client, key, cursor, closed], ({ type }) =>
     /^(?:ip|network|container|reservation)/.test(type),
@@ -56,6 +57,7 @@ export function PagedTree({ client, live, filters, selection, hasGaps }: PagedTr
   return (
     <>
       <ErrorMessage error={error} />
+      {value && <RowCount skipped={value.skipped} shown={value.rows.length} hasMore={next !== undefined} />}
       {cursor !== undefined && (
         <button type="button" class="more" onClick={() => turn(cursors.slice(0, -1))}>
           Back

@@ -1,5 +1,6 @@
 import { Age } from '../age.tsx';
 import { linkTo } from '../route.ts';
+import { isKnownUser } from '../session.ts';
 import type { ChangeSummary } from './changes.ts';
 import { Panel } from './panels.tsx';
 
@@ -10,7 +11,7 @@ export function ChangesPanel({ changes }: { readonly changes: readonly ChangeSum
       <ol class="changes">
         {changes.map(({ id, at, text, user }) => (
           <li key={id}>
-            <span class="text" title={`${text}, by ${user}`}>
+            <span class="text" title={isKnownUser(user) ? `${text}, by ${user}` : text}>
               {text}
             </span>{' '}
             <Age since={at} suffix=" ago" />

@@ -49,7 +49,7 @@ export function OverviewPage(props: PageProps) {
       {!isNew && (
         <div class="answers">
           <Capacity summary={summary} selection={selection} forecast={forecast} />
-          {recent && <ChangesPanel changes={recent.changes} />}
+          {recent && <ChangesPanel changes={recent} />}
         </div>
       )}
     </div>

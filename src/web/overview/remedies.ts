@@ -56,6 +56,7 @@ function rowOf(item: Attention, selection: FacetSelection): ProblemRow | undefin
   const hypervisors = ['View hypervisors', linkTo('hypervisors')] as const;
   const networks = ['View networks', fullestLinkOf(selection)] as const;
   const drift = ['View drift', linkTo('drift', undefined, { severity: 'critical', vrf, account })] as const;
+  const conflict = ['View conflict', linkTo('drift', undefined, { kind: 'mac_mismatch', vrf, account })] as const;
   const ofCluster: ProblemRow = { problem, command, link: ['View nodes', linkTo('reports', 'summary')] };
 
   // Omit a command that only shows details, because the link leads to the same details.
@@ -86,7 +87,11 @@ function rowOf(item: Attention, selection: FacetSelection): ProblemRow | undefin
     replaced_service: { problem, command },
     offers_awaited: { problem, advice: `${item.remedy ?? ''}:`, command },
     address_conflict: command.startsWith('ippool drift')
-      ? { problem, advice: `${item.remedy ?? 'Stop the other device, or give it a different address'}.`, link: drift }
+      ? {
+          problem,
+          advice: `${item.remedy ?? 'Stop the other device, or give it a different address'}.`,
+          link: conflict,
+        }
       : ofVm,
     conflict_accepted: { problem, advice: 'An operator has accepted it, so it raises no alarm. See', command },
     disputed_address: ofCheck,
@@ -147,8 +152,8 @@ function rowOf(item: Attention, selection: FacetSelection): ProblemRow | undefin
         },
     vms_missing: {
       problem: `${counted(count, 'address', 'addresses')} may have leaked`,
-      advice: 'Check that each missing VM is really gone, and then release its addresses.',
-      link: ['View leak suspects', linkTo('allocations', undefined, { missing: 'true', vrf, account })],
+      advice: 'Check that each VM that was not found is really gone, and then release its addresses.',
+      link: ['View addresses', linkTo('allocations', undefined, { missing: 'true', vrf, account })],
     },
     critical_drift: {
       ...(subject === ''

@@ -1,5 +1,6 @@
 import { type Attention, causesOf, strandedHostsIn } from '../../client/attention.ts';
 import type { Summary } from '../../client/client.ts';
+import { withOwnSentence } from '../../client/network-attention.ts';
 import { type Loaded, useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
 
@@ -20,8 +21,9 @@ export function useAttention(
     () => (hasAgents ? POLL_MS : undefined),
   );
   const { value: hosts = [], error } = loaded;
+  const causes = causesOf({ health: summary, summary, hosts, stranded: strandedHostsIn(summary) });
   return {
-    value: causesOf({ health: summary, summary, hosts, stranded: strandedHostsIn(summary) }),
+    value: causes.map((item) => withOwnSentence(item, summary)),
     error,
     isPending: error !== undefined || (hasAgents && (hosts.length === 0 || !summary.vms)),
   };

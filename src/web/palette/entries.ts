@@ -1,9 +1,12 @@
-import type { SearchResult } from '../../client/client.ts';
+import type { Client, Page, Vm } from '../../client/client.ts';
 import { networkTitleOf } from '../../api/wording/network-title.ts';
 import { parseAddress } from '../../base/net/address.ts';
 import { DEFAULT_VRF } from '../../base/net/vrf.ts';
 import { linkTo } from '../route.ts';
 import { readableId } from '../vms/vm-link.tsx';
+
+/** The maximum number of matches of each kind. */
+const SHOWN = 8;
 
 /** An entry of the command palette, which links to a page. */
 export interface PaletteEntry {
@@ -24,17 +27,31 @@ export function matching(entries: readonly PaletteEntry[], text: string): Palett
   return found.sort((a, b) => Number(isFirst(b)) - Number(isFirst(a)));
 }
 
-/** Converts search results to entries for networks, VMs, allocations that have no VM, and unrecorded devices. */
-export function entriesOf({ networks, allocations, devices = [] }: SearchResult): PaletteEntry[] {
+/** Searches networks, VMs, allocations that have no VM, and unrecorded devices. A list that is cut ends with a link to all its matches. */
+export async function findEntries(client: Client, search: string): Promise<PaletteEntry[]> {
+  const [networks, vms, allocations, { devices = [] }] = await Promise.all([
+    client.networks.page({ search, tree: true, limit: SHOWN }),
+    client.vms.page({ search, sort: 'name' }, { limit: SHOWN }),
+    client.allocations.page({ search }, { limit: SHOWN }),
+    client.search(search, { limit: SHOWN + 1, devices: true }),
+  ]);
+
+  const more = ({ next }: Page<unknown>, page: string, what: string, note = `only the first ${SHOWN} are shown`) => {
+    const href = linkTo(page, undefined, { text: search });
+    return next === undefined ? [] : [{ kind: 'page' as const, title: `All matching ${what}`, note, href }];
+  };
+
   return [
-    ...networks.map(({ id, kind, cidr, name, vlan, vrf }) => ({
+    ...networks.rows.map(({ id, kind, cidr, name, vlan, vrf }) => ({
       kind,
       title: networkTitleOf({ cidr, name, vlan }),
       note: [name && cidr, vrf !== DEFAULT_VRF && `in ${vrf}`].filter(Boolean).join(' '),
       href: linkTo('networks', id),
     })),
-    ...vmsOf(allocations),
-    ...allocations
+    ...more(networks, 'networks', 'networks'),
+    ...vms.rows.map(vmEntryOf),
+    ...more(vms, 'vms', 'VMs'),
+    ...allocations.rows
       .filter(({ vm_id }) => vm_id === null)
       .map(({ id, ip, hostname, description, network }) => ({
         kind: 'allocation' as const,
@@ -42,28 +59,25 @@ export function entriesOf({ networks, allocations, devices = [] }: SearchResult)
         note: [hostname || description, `in ${network}`].filter((each) => each !== '').join(' '),
         href: linkTo('allocations', id),
       })),
-    ...devices.map(({ network_id, ip, name, mac }) => ({
+    ...more(allocations, 'allocations', 'allocations', 'of VMs and of other devices'),
+    ...devices.map(({ network_id, ip, name, mac }, index) => ({
       kind: 'unknown device' as const,
-      title: ip,
-      note: [name, mac].filter(Boolean).join(' '),
-      href: linkTo('networks', network_id, { text: ip }),
+      ...(index < SHOWN
+        ? { title: ip, note: [name, mac].filter(Boolean).join(' ') }
+        : { title: 'More unknown devices', note: `only the first ${SHOWN} are shown` }),
+      href: linkTo('networks', network_id, { text: index < SHOWN ? ip : search }),
     })),
   ];
 }
 
-/** Returns one entry for each VM, with its name and its matching addresses. */
-function vmsOf(allocations: SearchResult['allocations']): PaletteEntry[] {
-  return [...new Set(allocations.flatMap(({ vm_id }) => vm_id ?? []))].map((id) => {
-    const own = allocations.filter(({ vm_id }) => vm_id === id);
-    const title = own.find(({ hostname, floating }) => hostname !== '' && !floating)?.hostname ?? id;
-    const host = own.find((each) => each.host !== undefined)?.host;
-    const notes = [
-      own.map(({ ip }) => ip).join(', '),
-      host && `on ${host}`,
-      readableId(id, title) !== title && `(${id})`,
-    ];
-    return { kind: 'VM', title, note: notes.filter(Boolean).join(' '), href: linkTo('vms', id) };
-  });
+function vmEntryOf({ vm_id, hostname, host, nics }: Vm): PaletteEntry {
+  const title = hostname ?? vm_id;
+  const notes = [
+    nics.flatMap(({ addresses }) => addresses.map(({ ip }) => ip)).join(', '),
+    host && `on ${host}`,
+    readableId(vm_id, title) !== title && `(${vm_id})`,
+  ];
+  return { kind: 'VM', title, note: notes.filter(Boolean).join(' '), href: linkTo('vms', vm_id) };
 }
 
 /** If the text is an address, returns an entry for its history, which exists even if the address is free now. */

@@ -1,7 +1,7 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { Client } from '../../client/client.ts';
 import { ErrorMessage } from '../parts.tsx';
-import { type PaletteEntry, entriesOf, historyOf, matching } from './entries.ts';
+import { type PaletteEntry, findEntries, historyOf, matching } from './entries.ts';
 
 /** How long the user must pause typing before a search is sent, in milliseconds. */
 const PAUSE_MS = 120;
@@ -35,8 +35,8 @@ export function Palette({ client, commands, onClose }: PaletteProps) {
 
     let isCurrent = true;
     const timer = setTimeout(() => {
-      client.search(wanted, { limit: 8, devices: true }).then(
-        (result) => isCurrent && setFound(entriesOf(result)),
+      findEntries(client, wanted).then(
+        (result) => isCurrent && setFound(result),
         (problem: unknown) => isCurrent && setError(problem),
       );
     }, PAUSE_MS);

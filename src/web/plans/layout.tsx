@@ -115,6 +115,7 @@ function Outcome({ plan: { complete, blocks, unsatisfied, missing, container } }
           </li>
         ))}
       </ul>
+      {unsatisfied.length > MAX_PROBLEMS && <p>The first {MAX_PROBLEMS} are shown.</p>}
     </div>
   );
 }

@@ -1,6 +1,7 @@
 import type { ListedPlan } from '../../client/client.ts';
 import type { PageProps } from '../page.ts';
 import { LocalTime } from '../parts.tsx';
+import { isKnownUser } from '../session.ts';
 import type { TableColumn } from '../table/column.ts';
 import { Table } from '../table/table.tsx';
 import { filtersIn, NETWORK_FILTERS, splitFilters, TEXT_FILTER } from '../table/filter.ts';
@@ -32,7 +33,13 @@ const COLUMNS: readonly TableColumn<ListedPlan>[] = [
     ),
   },
   { name: 'block_count', title: 'Blocks', look: 'medium', canSort: true, value: ({ block_count }) => block_count },
-  { name: 'user', title: 'By', look: 'wide text', value: ({ user }) => user },
+  {
+    name: 'user',
+    title: 'By',
+    look: 'wide text',
+    isNeededFor: ({ user }) => isKnownUser(user),
+    value: ({ user }) => user,
+  },
   {
     name: 'updated_at',
     title: 'Changed',

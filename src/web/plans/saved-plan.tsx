@@ -4,6 +4,7 @@ import { Menu } from '../menu.tsx';
 import type { PageProps } from '../page.ts';
 import { CurlCommand, Dialog, ErrorMessage, LocalTime, Pending } from '../parts.tsx';
 import { linkTo } from '../route.ts';
+import { isKnownUser } from '../session.ts';
 import { ApplyPlan } from './apply.tsx';
 import { PlanLayoutView } from './layout.tsx';
 
@@ -55,7 +56,8 @@ export function SavedPlanView({ client, live, can, id }: PageProps & { readonly 
       {description !== '' && <p class="text">{description}</p>}
       <p class="hint text">
         Strategy {strategy}
-        {vrf !== 'default' && ` in VRF ${vrf}`}, by {user}, <LocalTime at={updated_at} />
+        {vrf !== 'default' && ` in VRF ${vrf}`}, {isKnownUser(user) && `by ${user}, `}
+        <LocalTime at={updated_at} />
       </p>
       <PlanLayoutView plan={plan} isApplied={status === 'applied'} />
       <CurlCommand path={path} />

@@ -10,6 +10,7 @@ const SHOWN = 5;
 export function Hypervisors({ hosts }: Pick<NonNullable<Summary['vms']>, 'hosts'>) {
   if (hosts.length === 0) return null;
   const most = Math.max(1, hosts[0]?.vms ?? 0);
+  const hasAgents = hosts.some(({ status }) => typeof status === 'string');
   return (
     <Panel
       title="VMs by hypervisor"
@@ -21,7 +22,7 @@ export function Hypervisors({ hosts }: Pick<NonNullable<Summary['vms']>, 'hosts'
           <li key={name}>
             <span>
               <HostLink host={name} />
-              {status !== undefined && status !== 'online' && <AgentStatusBadge status={status} />}
+              {hasAgents && status !== undefined && status !== 'online' && <AgentStatusBadge status={status} />}
             </span>
             <span class="bar" aria-hidden="true">
               <span class="used" style={{ width: `${(vms / most) * 100}%` }} />

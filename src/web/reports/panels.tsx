@@ -8,6 +8,8 @@ import { amount, ErrorMessage, percent } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import { ColumnChart } from './charts.tsx';
 
+const CONTAINERS = 8;
+
 /** The networks that run out of addresses first, which need not be the fullest. */
 export function FillingFirst({ value, error, fullest: [fullest] }: Loaded<SummaryForecast> & Pick<Summary, 'fullest'>) {
   const soonest = value?.networks.slice(0, 3) ?? [];
@@ -53,9 +55,13 @@ export function Created({ days }: Pick<SummaryForecast, 'days'>) {
 export function ContainersPanel({ containers }: Pick<Summary, 'containers'>) {
   if (containers.length === 0) return null;
   return (
-    <Panel title="By container" note="in networks" look="containers">
+    <Panel
+      title="By container"
+      note={containers.length > CONTAINERS ? `in networks; the ${CONTAINERS} with the most allocations` : 'in networks'}
+      look="containers"
+    >
       <ul>
-        {containers.slice(0, 8).map(({ id, name, cidr, total, used, allocated }) => {
+        {containers.slice(0, CONTAINERS).map(({ id, name, cidr, total, used, allocated }) => {
           const given = (used / total) * 100;
           const taken = (allocated / total) * 100;
           const text = `${percent(given)} in networks, ${percent(taken)} allocated`;

@@ -2,7 +2,6 @@ import { useLoaded } from '../live.ts';
 import { Facets, selectionIn } from '../overview/facets.tsx';
 import { FullestTable } from '../overview/fullest.tsx';
 import { Panel } from '../overview/panels.tsx';
-import { useRecent } from '../overview/recent.ts';
 import { useSummary } from '../overview/summary.ts';
 import type { PageProps } from '../page.ts';
 import { CurlCommand, ErrorMessage, Pending } from '../parts.tsx';
@@ -13,11 +12,10 @@ import { Shares } from './shares.tsx';
 import { SummaryTiles } from './tiles.tsx';
 
 /** The counts and charts of the site as it is now. The page updates live. */
-export function SummaryTab({ client, live, route, can }: PageProps) {
+export function SummaryTab({ client, live, route }: PageProps) {
   const selection = selectionIn(route.query);
   const { value: summary, error } = useSummary({ client, live }, selection);
   const forecast = useLoaded(undefined, () => client.forecast(selection), [client, JSON.stringify(selection)]);
-  const recent = useRecent({ client, live, can });
   if (!summary) return <Pending error={error} />;
 
   const { cluster, fullest, containers } = summary;
@@ -31,7 +29,7 @@ export function SummaryTab({ client, live, route, can }: PageProps) {
       </div>
       <ErrorMessage error={error} />
       <Facets groups={summary.groups} selection={selection} />
-      <SummaryTiles summary={summary} selection={selection} perMinute={recent?.perMinute} />
+      <SummaryTiles summary={summary} selection={selection} />
       <div class="panels">
         <div>
           {cluster && <Nodes cluster={cluster} />}

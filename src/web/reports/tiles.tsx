@@ -5,18 +5,15 @@ import type { FacetSelection } from '../overview/facets.tsx';
 import { countShortages, fullestLinkOf } from '../overview/fullest.tsx';
 import { amount, counted, isPlenty, percent } from '../parts.tsx';
 import { linkTo } from '../route.ts';
-import { ColumnChart } from './charts.tsx';
 
 interface TilesProps {
   readonly summary: Summary;
   readonly selection: FacetSelection;
-  /** The number of changes in each recent minute. It is undefined if the user may not read the audit log. */
-  readonly perMinute: readonly number[] | undefined;
 }
 
 /** The counts of the site. Most tiles lead to the list of what they count. */
-export function SummaryTiles({ summary, selection, perMinute }: TilesProps) {
-  const { addresses, networks, expiring, missing, vms, hosts, critical_drift } = summary;
+export function SummaryTiles({ summary, selection }: TilesProps) {
+  const { addresses, expiring, missing, vms, hosts, critical_drift } = summary;
   const nearly = countShortages(summary);
   const { vrf = '', account = '' } = selection;
   const listOf = (filter: FacetSelection) => linkTo('allocations', undefined, { ...filter, vrf, account });
@@ -44,7 +41,7 @@ export function SummaryTiles({ summary, selection, perMinute }: TilesProps) {
         <Tile
           name="Nearly full"
           value={amount(nearly)}
-          note={`in ${counted(networks, 'network')}`}
+          note={nearly === 1 ? 'network or pool' : 'networks or pools'}
           href={fullestLinkOf(selection)}
         />
       )}
@@ -58,9 +55,9 @@ export function SummaryTiles({ summary, selection, perMinute }: TilesProps) {
       )}
       {missing > 0 && (
         <Tile
-          name="Leak suspects"
+          name="Possibly leaked"
           value={amount(missing)}
-          note="of missing VMs"
+          note={missing === 1 ? 'address' : 'addresses'}
           isBad
           href={listOf({ missing: 'true' })}
         />
@@ -71,17 +68,8 @@ export function SummaryTiles({ summary, selection, perMinute }: TilesProps) {
           value={amount(critical_drift)}
           note="critical"
           isBad
-          href={linkTo('drift', undefined, { vrf, account })}
+          href={linkTo('drift', undefined, { severity: 'critical', vrf, account })}
         />
-      )}
-      {perMinute && (
-        <Tile name="Changes" look="rate" value={amount(perMinute.at(-1) ?? 0)} note="this minute">
-          <ColumnChart
-            points={perMinute.map((value, index) => ({ title: `${perMinute.length - 1 - index} minutes ago`, value }))}
-            ticks={['15 min ago', 'now']}
-            label="Changes in each of the last 15 minutes"
-          />
-        </Tile>
       )}
     </dl>
   );
@@ -138,18 +126,15 @@ interface TileProps {
   readonly note: ComponentChildren;
   /** The link to the list of the items that the tile counts. */
   readonly href?: string;
-  readonly look?: string;
   readonly isBad?: boolean;
-  readonly children?: ComponentChildren;
 }
 
-function Tile({ name, value, note, href, look = '', isBad = false, children }: TileProps) {
+function Tile({ name, value, note, href, isBad = false }: TileProps) {
   return (
-    <div class={isBad ? 'bad' : look}>
+    <div class={isBad ? 'bad' : ''}>
       <dt>{href === undefined ? name : <a href={href}>{name}</a>}</dt>
       <dd>
         {value} <small>{note}</small>
-        {children}
       </dd>
     </div>
   );

@@ -14,8 +14,8 @@ export interface TableColumn<Row> extends Valued<Row> {
    * or if it is the VRF of a site that has only one. It is always exported.
    */
   readonly isNeededFor?: (row: Row) => boolean;
-  /** Set this only if the table's `load` can sort by the column, as `pageOf` can. */
-  readonly canSort?: true;
+  /** Set this only if the table's `load` can sort by the column, as `pageOf` can. With `ascending`, it cannot reverse the order. */
+  readonly canSort?: true | 'ascending';
   /** The value of `sort` that orders the rows as the cells show them, if that is not the column's name. */
   readonly sortKey?: string;
 }

@@ -19,6 +19,9 @@ export interface TableFilter {
 /** The search in all columns. */
 export const TEXT_FILTER: TableFilter = { name: 'text', title: 'Search' };
 
+/** The search of a list whose entries have addresses. */
+export const ADDRESS_SEARCH: TableFilter = { ...TEXT_FILTER, example: 'Name, address, CIDR, or MAC' };
+
 export const HYPERVISOR_FILTER: TableFilter = { name: 'host', title: 'Hypervisor', example: 'hv-1' };
 
 /** The filters that select networks by their metadata or addresses. */
@@ -44,9 +47,9 @@ export function splitFilters(values: Readonly<Record<string, string>>) {
   };
 }
 
-/** Converts filters to API parameters. The search text becomes `q`, unless it is a single character, which the service refuses. */
+/** Converts filters to API parameters. */
 export function searchQuery({ text = '', ...filters }: Readonly<Record<string, string>>): Record<string, string> {
-  return { ...filters, ...(text.trim().length > 1 && { q: text.trim() }) };
+  return { ...filters, ...(text.trim() !== '' && { search: text.trim() }) };
 }
 
 /** The values of the filters that a URL sets, by name. */

@@ -97,9 +97,10 @@ function Heading<Row>({
   if (!canSort) return <th class={look}>{title}</th>;
   const isUp = sort === name;
   const isDown = sort === `-${name}`;
+  const next = isUp && canSort === true ? `-${name}` : name;
   return (
     <th class={look} aria-sort={isUp ? 'ascending' : isDown ? 'descending' : 'none'}>
-      <button type="button" class="sort" onClick={() => changeQuery(query, { sort: isUp ? `-${name}` : name })}>
+      <button type="button" class="sort" onClick={() => changeQuery(query, { sort: next })}>
         {title} <span aria-hidden="true">{isUp ? '↑' : isDown ? '↓' : ''}</span>
       </button>
     </th>

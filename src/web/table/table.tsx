@@ -17,6 +17,7 @@ import { ExportMenu } from './export.tsx';
 import { filtersIn, type TableFilter } from './filter.ts';
 import { ActiveFilters, FilterBar } from './filter-bar.tsx';
 import { TableGrid } from './grid.tsx';
+import { RowCount } from './row-count.tsx';
 import { pageOf, type RowsRequest } from './rows.ts';
 import { useScrolling } from './scrolling.ts';
 
@@ -90,7 +91,10 @@ export function Table<Row>(props: TableProps<Row>) {
   const starts = place.key === key ? place.starts : [];
   const { value, error } = useLoaded(
     live,
-    () => (isSlow ? onePage : twoPages)(load, request, starts.at(-1)),
+    async () => ({
+      ...(await (isSlow ? onePage : twoPages)(load, request, starts.at(-1))),
+      skipped: starts.length * (isSlow ? 2 * PAGE : PAGE),
+    }),
     [key, starts.at(-1), props.version],
     concerns,
   );
@@ -137,6 +141,7 @@ export function Table<Row>(props: TableProps<Row>) {
       <ActiveFilters filters={filters} query={route.query} />
       {isSlow && !value ? <Pending error={error} /> : <ErrorMessage error={error} />}
       {isEndless && command}
+      {value && <RowCount skipped={value.skipped} shown={rows.length} hasMore={value.next !== undefined} />}
       {(back ?? value?.start) !== undefined && (
         <button type="button" class="more" onClick={back}>
           Back

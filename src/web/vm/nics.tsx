@@ -3,7 +3,7 @@ import { userLabelsOf } from '../../core/own-labels.ts';
 import { type Fact, FactList } from '../facts.tsx';
 import { NetworkLink } from '../networks/names.tsx';
 import { Panel } from '../overview/panels.tsx';
-import { LocalTime, formatLabels } from '../parts.tsx';
+import { CopyButton, LocalTime, formatLabels } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import { dnsNamesOf } from './dns-names.ts';
 
@@ -16,8 +16,8 @@ export function Nics({ vm, allocations }: { readonly vm: Vm; readonly allocation
       {vm.nics.map(({ name, mac, primary, addresses }) => (
         <div class="nic" key={addresses[0]?.allocation_id}>
           <h3>
-            <span class="text">{name === '' ? 'Unnamed NIC' : name}</span>{' '}
-            <small class={mac === null ? '' : 'address'}>{mac ?? 'no MAC'}</small>
+            {(name !== '' || vm.nics.length > 1) && <span class="text">{name || 'Unnamed NIC'}</span>}{' '}
+            <small class={mac === null ? '' : 'address'}>{mac === null ? 'no MAC' : `MAC ${mac}`}</small>
             {primary && <small class="pill allocated">Default route</small>}
           </h3>
           {addresses.map((address) => (
@@ -40,9 +40,12 @@ function factsOf(address: Address, allocation: NetworkAllocation | undefined): F
   return [
     [
       address.floating ? 'Floating address' : 'Address',
-      <a class="address lead" href={linkTo('allocations', allocation_id)}>
-        {end_ip === undefined ? `${ip}/${prefix_length}` : `${ip}-${end_ip}`}
-      </a>,
+      <>
+        <a class="address lead" href={linkTo('allocations', allocation_id)}>
+          {end_ip === undefined ? `${ip}/${prefix_length}` : `${ip}-${end_ip}`}
+        </a>{' '}
+        <CopyButton text={ip} title="Copy address" />
+      </>,
     ],
     ['Network', <NetworkLink id={network_id} cidr={network} />],
     ['Labels', formatLabels(userLabelsOf(allocation))],

@@ -4,7 +4,7 @@
  * refuses a save that would do something other than what the dialog shows.
  */
 
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useContext, useEffect, useRef, useState } from 'preact/hooks';
 import type { Vm } from '../../client/client.ts';
 import { Timeline } from '../allocations/timeline.tsx';
 import { FactList } from '../facts.tsx';
@@ -13,6 +13,7 @@ import { Menu } from '../menu.tsx';
 import type { PageProps } from '../page.ts';
 import { CurlCommand, Dialog, ErrorMessage, Pending } from '../parts.tsx';
 import { linkTo } from '../route.ts';
+import { StoreContext } from '../store.ts';
 import { HostLink } from '../vms/vm-link.tsx';
 import { VmDialog } from './edit/dialog.tsx';
 import { GuestConfigView } from './guest-config.tsx';
@@ -42,6 +43,7 @@ export function VmPage({ client, live, route, can, id }: PageProps & { readonly 
     ({ type }) => type.startsWith('ip_'),
   );
   const chain = useChain({ client, live, id, vrf });
+  const listQuery = useContext(StoreContext)?.listQuery;
 
   const [form, setForm] = useState<'edit' | 'move' | 'release' | 'restore'>();
   const dialog = { client, vrf, onClose: () => setForm(undefined) };
@@ -62,7 +64,7 @@ export function VmPage({ client, live, route, can, id }: PageProps & { readonly 
   const history = can('audit') && <Timeline client={client} live={live} of={{ vm_id: id }} title="History" />;
   return (
     <div class="inventory">
-      <a class="parent" href={linkTo('vms')}>
+      <a class="parent" href={linkTo('vms', undefined, listQuery)}>
         VMs
       </a>
       <div class="tools">

@@ -1,8 +1,10 @@
 import {
+  applicableLinksOf,
   IN_ORDER,
   isGuestRunning,
-  LINK_TITLES,
+  mainFindingOf,
   nextStepOf,
+  plainRowOf,
   refusalTitleOf,
   verdictOf,
 } from '../../api/wording/chain-words.ts';
@@ -52,18 +54,21 @@ export function Why({ value: chain, error }: Loaded<Chain>) {
 
 function Links({ chain }: { readonly chain: Chain }) {
   const { broken, links, refused_start: refused } = chain;
-  const problems = links.filter(({ status, code }) => status === 'broken' || code !== undefined);
-  const others = links.filter((link) => !problems.includes(link));
+  const main = mainFindingOf(chain); // the verdict has its text
+  const rest = applicableLinksOf(chain).filter((link) => link !== main);
+  const problems = rest.filter(({ status, code }) => status === 'broken' || code !== undefined);
+  const others = rest.filter((link) => !problems.includes(link));
 
   return (
     <>
       <p class="why-verdict" data-status={broken === null ? undefined : 'broken'} aria-live="polite">
         {verdictOf(chain)}
       </p>
+      {main?.remedy && <p class="why-remedy">{main.remedy}</p>}
       {problems.length > 0 && <Rows links={problems} />}
       {others.length > 0 && (
         <details>
-          <summary>{counted(others.length, problems.length === 0 ? 'check' : 'other check')}</summary>
+          <summary>{counted(others.length, main ? 'other check' : 'check')}</summary>
           <Rows links={others} />
           {broken === null && isGuestRunning(chain) && (
             <p class="hint">
@@ -85,16 +90,19 @@ function Links({ chain }: { readonly chain: Chain }) {
 function Rows({ links }: Pick<Chain, 'links'>) {
   return (
     <ol>
-      {links.map(({ link, status, text, remedy }, index) => (
-        <li key={index} data-status={status}>
-          <small class="tag">{status}</small>
-          <b>{LINK_TITLES[link]}</b>
-          <div>
-            {text}
-            {remedy !== null && <p class="why-remedy">{remedy}</p>}
-          </div>
-        </li>
-      ))}
+      {links.map((link, index) => {
+        const { status, title, text, remedy } = plainRowOf(link);
+        return (
+          <li key={index} data-status={link.status}>
+            <small class="tag">{status}</small>
+            <b>{title}</b>
+            <div>
+              {text}
+              {remedy !== null && <p class="why-remedy">{remedy}</p>}
+            </div>
+          </li>
+        );
+      })}
     </ol>
   );
 }

@@ -1,11 +1,12 @@
 import type { ListedVm } from '../../api/schemas/vms.ts';
+import { vmConditionOf } from '../../api/wording/vm-condition.ts';
 import type { Host, Vm } from '../../client/client.ts';
 import { Age } from '../age.tsx';
 import { useHosts } from '../hypervisors/use-hosts.ts';
 import type { PageProps } from '../page.ts';
 import { linkTo } from '../route.ts';
 import type { TableColumn } from '../table/column.ts';
-import { filtersIn, HYPERVISOR_FILTER, searchQuery, type TableFilter } from '../table/filter.ts';
+import { ADDRESS_SEARCH, filtersIn, HYPERVISOR_FILTER, searchQuery, type TableFilter } from '../table/filter.ts';
 import { changeQuery } from '../table/filter-bar.tsx';
 import { Table } from '../table/table.tsx';
 import { VmDialog } from '../vm/edit/dialog.tsx';
@@ -15,7 +16,7 @@ import { vmStateOf } from './state.ts';
 import { HostLink } from './vm-link.tsx';
 
 const FILTERS: readonly TableFilter[] = [
-  { name: 'text', title: 'Search', example: 'Name, address, MAC, or ID' },
+  ADDRESS_SEARCH,
   HYPERVISOR_FILTER,
   { name: 'network', title: 'Network', example: 'web or 10.1.0.0/24' },
   { name: 'vrf', title: 'VRF', example: 'default' },
@@ -39,6 +40,7 @@ const columnsOf = (hosts: readonly Host[]): readonly TableColumn<ListedVm>[] => 
   {
     name: 'state',
     title: 'State',
+    isNeededFor: (vm) => vmConditionOf(vm, hosts) !== 'allocated',
     look: 'vm-state',
     value: (vm) => vmStateOf(vm, hosts)[0],
     cell: (vm) => {
@@ -63,6 +65,7 @@ const columnsOf = (hosts: readonly Host[]): readonly TableColumn<ListedVm>[] => 
     name: 'addresses',
     title: 'Addresses',
     look: 'vm-addresses',
+    canSort: 'ascending',
     value: (vm) =>
       vmAddressesOf(vm)
         .map(({ ip }) => ip)
@@ -96,11 +99,16 @@ const columnsOf = (hosts: readonly Host[]): readonly TableColumn<ListedVm>[] => 
   },
 ];
 
+/** Returns the parameters of the API, which sorts by address if there is no `sort`. */
+function queryOf(filters: Readonly<Record<string, string>>, sort = 'name'): Record<string, string> {
+  return { ...searchQuery(filters), ...(sort !== 'addresses' && { sort }) };
+}
+
 /** The page that lists the VMs that have an address, sorted by name by default. */
 export function VmsPage({ client, live, route, can }: PageProps) {
   const hosts = useHosts(client, live);
   const close = () => changeQuery(route.query, { add: '', restore: '' });
-  const query = { ...searchQuery(filtersIn(route.query, FILTERS)), sort: route.query.get('sort') ?? 'name' };
+  const query = queryOf(filtersIn(route.query, FILTERS), route.query.get('sort') ?? 'name');
 
   return (
     <div class="inventory">
@@ -112,7 +120,7 @@ export function VmsPage({ client, live, route, can }: PageProps) {
         filters={FILTERS}
         defaultSort="name"
         isSlow
-        load={({ filters, sort, ...place }) => client.vms.page({ ...searchQuery(filters), sort }, place)}
+        load={({ filters, sort, ...place }) => client.vms.page(queryOf(filters, sort), place)}
         keyOf={({ vm_id }) => vm_id}
         concerns={({ type }) => type.startsWith('ip_') || type.startsWith('network')}
         path={`/api/v1/vms?${new URLSearchParams(query).toString()}`}

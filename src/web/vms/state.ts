@@ -8,7 +8,7 @@ const STATES: Readonly<Record<VmCondition, State>> = {
   conflict: ['Conflict', 'alarm'],
   'host dead': ['Hypervisor dead', 'alarm'],
   'host offline': ['Hypervisor offline', 'warn'],
-  missing: ['Missing', 'warn'],
+  missing: ['VM not found', 'warn'],
   migrating: ['Migrating', 'warn'],
   'unknown host': ['Unknown hypervisor', 'warn'],
   'no MAC': ['No MAC', 'warn'],

@@ -4,17 +4,14 @@ import { useSelectionActions } from '../../allocations/forms.tsx';
 import type { PageProps } from '../../page.ts';
 import { CurlCommand, Dialog, ErrorMessage } from '../../parts.tsx';
 import type { TableColumn } from '../../table/column.ts';
-import { filtersIn, searchQuery, type TableFilter } from '../../table/filter.ts';
+import { ADDRESS_SEARCH, filtersIn, searchQuery, type TableFilter } from '../../table/filter.ts';
 import { changeQuery } from '../../table/filter-bar.tsx';
 import { Table } from '../../table/table.tsx';
 import type { RangeForm } from '../range-forms.tsx';
 import { columnsOf, formatListedRange } from './columns.tsx';
 import { explainStates, SHOWN_STATES, type ShownState, shownStateOf } from './states.ts';
 
-const FILTERS: readonly TableFilter[] = [
-  { name: 'text', title: 'Search', example: 'Address, name, VM, or MAC' },
-  { name: 'state', title: 'State', hasOwnControl: true },
-];
+const FILTERS: readonly TableFilter[] = [ADDRESS_SEARCH, { name: 'state', title: 'State', hasOwnControl: true }];
 
 interface ListProps extends PageProps, NonNullable<NetworkSummary['addresses']> {
   readonly network: Network;
@@ -24,7 +21,7 @@ interface ListProps extends PageProps, NonNullable<NetworkSummary['addresses']> 
 /** All addresses of a network: who has which, and the free ranges between them. The service searches, sorts, and pages them. */
 export function AddressTable({ client, live, route, can, network, stats, reservation_count, onOpen }: ListProps) {
   const [buttonsFor, dialog] = useSelectionActions({ client, can });
-  const [ended, setEnded] = useState<Reservation>();
+  const [removed, setRemoved] = useState<Reservation>();
   const { id, status } = network;
 
   const actions: TableColumn<ListedAddress> = {
@@ -57,10 +54,10 @@ export function AddressTable({ client, live, route, can, network, stats, reserva
           <button
             type="button"
             class="danger"
-            aria-label={`End the reservation of ${row.reservation.range}`}
-            onClick={() => setEnded(row.reservation)}
+            aria-label={`Remove reservation ${row.reservation.range}`}
+            onClick={() => setRemoved(row.reservation)}
           >
-            End
+            Remove <span class="medium">reservation</span>
           </button>
         )}
       </>
@@ -122,12 +119,12 @@ export function AddressTable({ client, live, route, can, network, stats, reserva
         note={explained.length > 0 && <p class="hint">{explainStates(...explained)}.</p>}
       />
       {dialog}
-      {ended && (
-        <EndReservation
+      {removed && (
+        <RemoveReservation
           client={client}
-          reservation={ended}
-          isGateway={ended.range === network.gateway}
-          onClose={() => setEnded(undefined)}
+          reservation={removed}
+          isGateway={removed.range === network.gateway}
+          onClose={() => setRemoved(undefined)}
         />
       )}
     </div>
@@ -185,17 +182,22 @@ function RecordDevice({
   );
 }
 
-interface EndProps extends Pick<PageProps, 'client'> {
+interface RemoveProps extends Pick<PageProps, 'client'> {
   readonly reservation: Reservation;
   readonly isGateway: boolean;
   readonly onClose: () => void;
 }
 
-function EndReservation({ client, reservation: { id, network_id, range, reason }, isGateway, onClose }: EndProps) {
+function RemoveReservation({
+  client,
+  reservation: { id, network_id, range, reason },
+  isGateway,
+  onClose,
+}: RemoveProps) {
   return (
     <Dialog
-      title={`End the reservation of ${range}?`}
-      action="End"
+      title={`Remove the reservation of ${range}?`}
+      action="Remove"
       isDangerous
       onClose={onClose}
       onSubmit={() => client.networks.unreserve(network_id, id)}

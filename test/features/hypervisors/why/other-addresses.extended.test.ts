@@ -253,10 +253,7 @@ describe('a VM that migrates to a host without ippool', () => {
 
   it("another device at a released address is not taken for the address's former VM", async (t) => {
     const { run } = await migrate(t, macOf(7));
-    assert.match(
-      await run('status --check', 400),
-      /^error critical_drift: Critical drift: 1\. For example, 10\.1\.0\.100 is used by /,
-    );
+    assert.match(await run('status --check', 400), /^error critical_drift: 10\.1\.0\.100 is used by /);
   });
 });
 
