@@ -31,8 +31,9 @@
 #
 # Requires curl 7.71 or later. Exit codes: 0 success, 1 ippool refused or is unreachable, or `offer` failed, 2 invalid usage.
 
-# Each $(…) and each pipe starts a process, and processes are most of a call's cost. So functions return their result in a
-# variable, and a `case` skips a pipe that would have nothing to do.
+# Each $(…) and each pipe starts a process, and processes are most of a call's cost. So a function such as `member` sets
+# the variable that its first argument names, as `read` does, and a `case` skips a pipe that would have nothing to do.
+# shellcheck disable=SC2154 # it does not see those variables being set
 set -eu
 export LC_ALL=C
 
@@ -46,10 +47,9 @@ release_on=${IPPOOL_RELEASE:-destroy}
 answer='' # the body of the response to the offer
 backoff=1
 has_waited=''
-left=$seconds # until the deadline
-unusable=''   # why the hook cannot use its folder
-key=''        # the VM's part of a file name
-own_file=''   # the scratch file or the marker of this process, which it removes when it ends
+unusable='' # why the hook cannot use its folder
+key=''      # the VM's part of a file name
+own_file='' # the one temporary file of this process, which it removes when it ends
 cr=$(printf '\r')
 lf='
 '
@@ -106,20 +106,21 @@ failed_temporarily() {
   case $status in '' | 408 | 429 | 500 | 502 | 503 | 504) ;; *) return 1 ;; esac
 }
 
+# $left has the seconds until the deadline. Reading the clock takes a process, so only a function that has waited updates it.
 start_clock() {
   deadline=$(($(date +%s) + seconds))
+  left=$seconds
 }
 
-# Sets $left to the seconds until the deadline, and fails if there are none.
-has_time_left() {
+read_clock() {
   left=$((deadline - $(date +%s)))
-  [ "$left" -gt 0 ]
 }
 
 # Waits 1, 2, 4 … seconds, or as long as Retry-After says, but at most 5, and not beyond the deadline. Fails at once if the deadline
 # has passed, or if the first failure has a Retry-After of more than IPPOOL_SECONDS.
 wait_to_retry() {
-  has_time_left || return 1
+  read_clock
+  [ "$left" -gt 0 ] || return 1
   pause=$(printf '%s\n' "$headers" | sed -n 's/^[Rr]etry-[Aa]fter: *\([1-9][0-9]*\).*/\1/p' | sed 1q)
   [ -n "$has_waited" ] || [ "${pause:-0}" -le "$seconds" ] || return 1
   has_waited=true
@@ -131,7 +132,7 @@ wait_to_retry() {
   fi
   [ "$pause" -le 5 ] || pause=5
   sleep $((pause < left ? pause : left))
-  has_time_left || true
+  read_clock
 }
 
 # Fails if the last request got no response, and otherwise prints the server's warnings.
@@ -142,15 +143,16 @@ check_response() {
   esac
 }
 
-# member NAME JSON: sets $value to the first member NAME, without quotes; empty if there is none. A quote inside of a text is
+# member VARIABLE NAME JSON: gets the first member NAME, without quotes; empty if there is none. A quote inside of a text is
 # escaped, so that no text can look like a member.
 member() {
-  case $2 in *"\"$1\":"*) value=${2#*"\"$1\":"} ;; *) value='' ;; esac
+  case $3 in *"\"$2\":"*) value=${3#*"\"$2\":"} ;; *) value='' ;; esac
   case $value in
     \"*\\*) value=$(printf '%s\n' "$value" | sed -e 's/^"\([^"\\]*\(\\.[^"\\]*\)*\)".*/\1/' -e 's/\\\(.\)/\1/g' -e q) ;;
     \"*) value=${value#\"} && value=${value%%\"*} ;;
     *) value=${value%%[,\}]*} ;;
   esac
+  eval "$1=\$value"
 }
 
 # contains TEXT [FILE…]: searches the responses in some files, or on stdin. It skips labels, which may have the name of a member.
@@ -172,8 +174,8 @@ items() {
 
 refused() {
   print_warnings
-  member error "$body"
-  fail "${value:-status $status from $url}"
+  member reason error "$body"
+  fail "${reason:-status $status from $url}"
 }
 
 # printable NAME TEXT: fails if a text contains anything that JSON or a URL would need to escape in another way than below.
@@ -194,18 +196,19 @@ check_host() {
   printable IPPOOL_HYPERVISOR "$host"
 }
 
-# Sets $escaped to a text as it stands between the quotes of JSON.
+# escape VARIABLE TEXT: gets a text as it stands between the quotes of JSON, without a line end after it.
 escape() {
-  case $1 in
-    *[\\\"]*) escaped=$(printf %s "$1" | sed 's/[\\"]/\\&/g') ;;
-    *) escaped=$1 ;;
+  case $2 in
+    *[\\\"]* | *"$lf") value=$(printf %s "$2" | sed 's/[\\"]/\\&/g') ;;
+    *) value=$2 ;;
   esac
+  eval "$1=\$value"
 }
 
-# Sets $encoded to a text in which everything but letters, digits, and -._~ is percent-encoded.
+# encode VARIABLE TEXT: percent-encodes everything but letters, digits, and -._~
 encode() {
-  encoded=''
-  rest=$1
+  value=''
+  rest=$2
   while [ -n "$rest" ]; do
     next=${rest#?}
     char=${rest%"$next"}
@@ -215,9 +218,10 @@ encode() {
       /) char=%2F ;;
       *) char=$(printf '%%%02X' "'$char") ;;
     esac
-    encoded=$encoded$char
+    value=$value$char
     rest=$next
   done
+  eval "$1=\$value"
 }
 
 # Sets $hostname to the nearest valid host name: `My VM_1` becomes My-VM-1. Nothing is left of a name without letters and digits.
@@ -249,10 +253,10 @@ open_folders() {
     base=/dev/shm/ippool-vm-hook-$(id -u)
   fi
   read -r boot_id 2>/dev/null </proc/sys/kernel/random/boot_id || boot_id=''
-  encode "$host"
-  host_folder=$base/$encoded@$boot_id
-  encode "${url%/}"
-  service_folder=$host_folder/$encoded
+  encode encoded_host "$host"
+  encode encoded_url "${url%/}"
+  host_folder=$base/$encoded_host@$boot_id
+  service_folder=$host_folder/$encoded_url
   for folder in "$base" "$host_folder" "$service_folder"; do
     [ -d "$folder" ] || mkdir -p "$folder" 2>/dev/null || true
     # Another user could choose what the hook offers.
@@ -268,8 +272,8 @@ open_folders() {
   done
 }
 
-# open_files VM_ID: sets $key. If the hook cannot keep files, $key stays empty, and the functions below do nothing.
-open_files() {
+# find_vm_files VM_ID: opens the folders, and sets $key. If the hook cannot keep files, $key stays empty, and the functions below do nothing.
+find_vm_files() {
   case $1 in .* | *[/,]*) return 0 ;; esac # ippool refuses such an ID
   open_folders || return 0
 
@@ -287,7 +291,7 @@ save_response() {
   file=$service_folder/$key,${checksum%%[!0-9a-f]*}.json
   print_warnings "$file"
   { printf '%s\n' "$body" >"$own_file" && mv -f "$own_file" "$file"; } 2>/dev/null ||
-    warn "cannot save $file, so this address cannot come back after a loss: make that folder writable, or make room in it"
+    warn "cannot save $file, so this address cannot come back after a loss: make that folder and its parent writable, or make room in them"
 }
 
 # forget_responses [IP]: removes the VM's responses. A late call, with an IP that none of them has, removes nothing.
@@ -301,14 +305,14 @@ forget_responses() {
 # truncated one, and goes on if a release has just removed a file.
 print_offer() (
   CDPATH='' cd "$service_folder" || exit
-  escape "$host"
-  printf '{"host":"%s",%s"allocations":[' "$escaped" "${1:+$1,}"
+  escape json_host "$host"
+  printf '{"host":"%s",%s"allocations":[' "$json_host" "${1:+$1,}"
   sed -n 's/]}$/&,/p' ./*.json || true
   printf 'null]}'
 )
 
 # Offers the saved responses to ippool. Fails only if another attempt may succeed: a refusal must not stop a start.
-offer_responses() {
+offer_before_start() {
   [ -n "$key" ] || return 0
   set -- "$service_folder"/*.json
   [ $# -gt 1 ] || [ -e "$1" ] || return 0
@@ -333,10 +337,10 @@ offer_responses() {
 forget_ended() {
   has_items ended || return 0
   items ended | sed -n 1,200p | while read -r item; do
-    member vm_id "$item"
-    for file in "$service_folder/$value",*.json; do
-      member allocated_at "$item"
-      if contains "\"allocated_at\":\"$value\"" "$file"; then rm -f "$file"; fi
+    member vm_id vm_id "$item"
+    member time allocated_at "$item"
+    for file in "$service_folder/$vm_id",*.json; do
+      if contains "\"allocated_at\":\"$time\"" "$file"; then rm -f "$file"; fi
     done
   done
 }
@@ -347,8 +351,8 @@ forget_ended() {
 check_own_address() {
   case $answer in *"\"owner\":\"$key\""*) ;; *) return 0 ;; esac
   if ! has_items messages; then # a server of release 0.8.0 names the conflict, but sends no messages
-    member problem "${answer#*"\"owner\":\"$key\""}"
-    warn "$value. If both VMs run, stop $key, release that address, and start $key again."
+    member problem problem "${answer#*"\"owner\":\"$key\""}"
+    warn "$problem. If both VMs run, stop $key, release that address, and start $key again."
   elif [ "$release_on" = stop ] && [ -z "$migrating" ] && ! contains '"migrating_to":"' "$service_folder/$key",*.json; then
     items messages | grep -F "\"owner\":\"$key\"" | while read -r item; do warn_of "$item"; done
     fail "$key must not start, because its address is saved for a VM that runs or has crashed: follow the warning above, and try again"
@@ -357,8 +361,8 @@ check_own_address() {
 
 # warn_of MESSAGE: prints one of the messages of $answer.
 warn_of() {
-  member text "$1"
-  warn "$value"
+  member text text "$1"
+  warn "$text"
 }
 
 # print_warnings [FILE]: prints the offer's warnings. Their remedies need the saved response, so an address in FILE, which $body
@@ -366,8 +370,8 @@ warn_of() {
 print_warnings() {
   has_items messages || return 0
   items messages | while read -r item; do
-    member ip "$item" && ip=$value
-    member vm_id "$item" && vm_id=$value
+    member ip ip "$item"
+    member vm_id vm_id "$item"
     if [ "$vm_id" != "$key" ] || ! contains "\"ip\":\"$ip\"" "${1:-/dev/null}"; then
       warn_of "$item"
     elif ! printf %s "$body" | contains "\"ip\":\"$ip\""; then
@@ -383,7 +387,10 @@ wait_for_releases() {
   for file in "$host_folder/$key",*.release; do
     [ -e "$file" ] || continue
     pid=${file##*,}
-    while has_time_left && [ -e "$file" ] && kill -0 "${pid%.release}" 2>/dev/null; do sleep 1; done
+    while [ -e "$file" ] && kill -0 "${pid%.release}" 2>/dev/null && [ "$left" -gt 0 ]; do
+      sleep 1
+      read_clock
+    done
     rm -f "$file" 2>/dev/null || true
   done
 }
@@ -396,7 +403,7 @@ allocate() {
   printable IPPOOL_NIC "${IPPOOL_NIC:-}"
   printable IPPOOL_MAC "$mac"
   start_clock
-  open_files "$1"
+  find_vm_files "$1"
   own_file=${key:+$host_folder/$key,$$.offer}
   if [ -n "$unusable" ] && [ -n "${IPPOOL_RUN_DIR:-}" ]; then
     warn "$unusable, so this address is not saved and cannot come back after a loss: set IPPOOL_RUN_DIR to a real folder that this user owns"
@@ -404,9 +411,9 @@ allocate() {
 
   migrating=$3
   make_hostname "$2"
-  escape "$1" && vm="\"vm_id\":\"$escaped\""
-  escape "$host" && vm="$vm,\"host\":\"$escaped\""
-  vm="$vm${migrating:+,\"migrating\":$migrating}${hostname:+,\"hostname\":\"$hostname\"}"
+  escape json_id "$1"
+  escape json_host "$host"
+  vm="\"vm_id\":\"$json_id\",\"host\":\"$json_host\"${migrating:+,\"migrating\":$migrating}${hostname:+,\"hostname\":\"$hostname\"}"
   shift 3
   [ $# -gt 0 ] || set -- "$mac"
 
@@ -417,11 +424,12 @@ allocate() {
   for address; do
     eval "networks=\${IPPOOL_NETWORK_$number-\${IPPOOL_VM_NETWORK:-\${IPPOOL_NETWORK:-default}}}"
     nics="$nics $nic=$networks"
-    escape "$nic" && interface="${nic:+,\"nic\":\"$escaped\"}"
-    escape "$address" && interface="$interface${address:+,\"mac\":\"$escaped\"}"
+    escape json_nic "$nic"
+    escape json_mac "$address"
+    interface="${nic:+,\"nic\":\"$json_nic\"}${address:+,\"mac\":\"$json_mac\"}"
     while [ -n "$networks" ]; do
-      escape "${networks%%,*}"
-      requests="$requests${requests:+,}{\"network\":\"$escaped\",$vm$interface}"
+      escape json_network "${networks%%,*}"
+      requests="$requests${requests:+,}{\"network\":\"$json_network\",$vm$interface}"
       case $networks in *,*) networks=${networks#*,} ;; *) networks='' ;; esac
     done
     shift
@@ -441,7 +449,7 @@ offer_and_allocate() {
   while :; do
     is_offered=true
     allowed=5
-    if ! offer_responses; then
+    if ! offer_before_start; then
       if wait_to_retry; then continue; fi
       is_offered=false
       [ -n "$status" ] || allowed=3 # an offer that hangs has used up the rest of this attempt's time
@@ -466,10 +474,10 @@ variables() {
     case $rest in *'"allocation":{'*) rest=${rest#*'"allocation":{'} ;; *) break ;; esac
     one=${rest%%'"labels":{'*} # a label may have the name of a member
     one=${one%%'"allocation":{'*}
-    member ip "$one" && ip=$value
-    member gateway "$one" && gateway=$value
-    member prefix_length "$one" && length=$value
-    member network "$one" && network=$value
+    member ip ip "$one"
+    member gateway gateway "$one"
+    member length prefix_length "$one"
+    member network network "$one"
     [ "$gateway" != null ] || gateway=''
     case $ip$gateway$network in *[!0-9A-Fa-f.:/]*) ip='' ;; esac
     case $length in '' | *[!0-9]*) ip='' ;; esac
@@ -478,12 +486,12 @@ variables() {
     output="${output}IP$suffix='$ip'${lf}GATEWAY$suffix='$gateway'$lf"
     output="${output}PREFIX_LENGTH$suffix=$length${lf}NETWORK$suffix='$network'$lf"
     if [ "$mac" = auto ]; then
-      member mac "$one"
-      case $value in *[!0-9a-f:]*) value='' ;; esac
-      output="${output}MAC$suffix='$value'$lf"
+      member chosen mac "$one"
+      case $chosen in *[!0-9a-f:]*) chosen='' ;; esac
+      output="${output}MAC$suffix='$chosen'$lf"
     fi
-    member fixed_mac "$one"
-    case $value in '' | *[!0-9a-f:]*) ;; *) output="${output}FIXED_MAC$suffix='$value'$lf" ;; esac
+    member fixed fixed_mac "$one"
+    case $fixed in '' | *[!0-9a-f:]*) ;; *) output="${output}FIXED_MAC$suffix='$fixed'$lf" ;; esac
     count=$((count + 1))
     suffix=_$count
   done
@@ -495,16 +503,16 @@ variables() {
 release() {
   printable VM_ID "$1"
   start_clock
-  open_files "$1"
+  find_vm_files "$1"
   own_file=${key:+$host_folder/$key,$$.release}
   true 2>/dev/null >"$own_file" || own_file=''
   forget_responses "$2" # first, or a hook that is killed after the release would leave them to be offered
 
-  encode "$1" && route="ip/release/$encoded?network=*"
-  encode "$host" && route="$route&host=$encoded"
-  encode "$2" && route="$route${2:+&ip=$encoded}"
+  encode encoded_id "$1"
+  encode encoded_host "$host"
+  encode encoded_ip "$2"
   while :; do
-    send 5 DELETE "$route"
+    send 5 DELETE "ip/release/$encoded_id?network=*&host=$encoded_host${2:+&ip=$encoded_ip}"
     if ! failed_temporarily || ! wait_to_retry; then break; fi
     if [ -n "$own_file" ] && [ ! -e "$own_file" ]; then
       warn "$1 is starting again, so it keeps its addresses"
@@ -513,31 +521,31 @@ release() {
   done
 
   check_response
-  member error "$body" && reason=$value
-  member code "$body"
-  case $status:$value in
+  member reason error "$body"
+  member code code "$body"
+  case $status:$code in
     200:*) forget_responses ;; # the VM may have got this IP after its last start
     404:allocation_not_found) ;; # already released, or never allocated
     409:address_mismatch) warn "$reason. If the VM has not started again, release its current address with a call without an IP." ;;
     409:host_mismatch)
-      member host "$body"
-      warn "$reason. That is normal after a migration. If both names mean this host, set IPPOOL_HYPERVISOR to $value and repeat this call."
+      member recorded host "$body"
+      warn "$reason. That is normal after a migration. If both names mean this host, set IPPOOL_HYPERVISOR to $recorded and repeat this call."
       ;;
     *) refused ;;
   esac
 }
 
 # The command `offer`. Unlike a start, it fails unless all is well, because ippool may now give out every address that was not offered.
-offer() {
+offer_completely() {
   check_host
   start_clock
   open_folders || fail "$unusable: run this with the user and the IPPOOL_RUN_DIR that start the VMs. That user must own the folder"
   check_saved_files
   own_file=$host_folder/$$.offer
 
-  send_offer '"complete":true'
+  offer_until_deadline '"complete":true'
   # A server before release 1.1.0 refuses that member. It waits for no host, so it needs only the responses.
-  case $status:$body in 400:*'"field":"complete"'*) send_offer ;; esac
+  case $status:$body in 400:*'"field":"complete"'*) offer_until_deadline ;; esac
   check_response
   case $status:$body in
     200:*'"restored":['*) answer=$body ;;
@@ -567,8 +575,8 @@ If this host uses two services, give each its own IPPOOL_RUN_DIR, and move that 
   done
 }
 
-# send_offer [MEMBER]: each attempt reads the responses anew.
-send_offer() {
+# offer_until_deadline [MEMBER]: each attempt reads the responses anew.
+offer_until_deadline() {
   while :; do
     print_offer "$@" 2>/dev/null >"$own_file" || fail "cannot write $own_file: make that folder writable, or make room in it"
     send $((left > 5 ? left : 5)) POST reconcile/offer "@$own_file"
@@ -578,8 +586,8 @@ send_offer() {
 
 # Fails if ippool still waits for this host, or if an address has not come back.
 check_offer_taken() {
-  member not_heard "$(printf '%s\n' "$answer" | sed -n 's/.*\("not_heard":\)/\1/p')" # the shell would be slow with a long answer
-  [ -z "$value" ] || fail "$value"
+  member reason not_heard "$(printf '%s\n' "$answer" | sed -n 's/.*\("not_heard":\)/\1/p')" # the shell would be slow with a long answer
+  [ -z "$reason" ] || fail "$reason"
 
   case $answer in
     *'"messages":[]'*) ;;
@@ -623,12 +631,12 @@ case $1 in
   stop) [ "$release_on" != stop ] || release "$2" "${3:-}" ;;
   destroy)
     if [ "$release_on" = never ]; then
-      open_files "$2"
+      find_vm_files "$2"
       forget_responses "${3:-}"
     else
       release "$2" "${3:-}"
     fi
     ;;
-  offer) if [ $# -eq 1 ]; then offer; else usage; fi ;;
+  offer) if [ $# -eq 1 ]; then offer_completely; else usage; fi ;;
   *) usage ;;
 esac
