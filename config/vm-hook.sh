@@ -539,8 +539,9 @@ release() {
 offer_completely() {
   check_host
   start_clock
-  open_folders || fail "$unusable: run this with the user and the IPPOOL_RUN_DIR that start the VMs. That user must own the folder"
+  open_folders || fail "$unusable: run this with the user and the IPPOOL_RUN_DIR that start the VMs. It must be a real folder that this user owns"
   check_saved_files
+  check_host_name
   own_file=$host_folder/$$.offer
 
   offer_until_deadline '"complete":true'
@@ -569,10 +570,23 @@ check_saved_files() {
       fail "nothing was offered, because $folder has responses from another URL than $url.
 If the service has moved, take them over. In $host_folder, run:
   cp -pu ${folder##*/}/*.json ${service_folder##*/}/ && rm -r ${folder##*/}
-If this host uses two services, give each its own IPPOOL_RUN_DIR, and move that folder to the same place in its new one."
+If this host uses two services, give each its own IPPOOL_RUN_DIR, and move that folder into ${host_folder##*/}/ in the other service's IPPOOL_RUN_DIR."
     fi
     [ -r "$file" ] || [ ! -e "$file" ] || fail "nothing was offered, because this user cannot read $file: change its owner"
   done
+
+  torn=$(grep -sL ']}$' "$service_folder"/*.json | sed 1q)
+  [ -z "$torn" ] || fail "nothing was offered, because $torn is incomplete: repeat that VM's start if it runs, or else delete the file"
+}
+
+# An empty offer counts as complete. If the folder has responses only under another host's name, the name is probably wrong.
+check_host_name() {
+  set -- "$service_folder"/*.json
+  [ ! -e "$1" ] || return 0
+  set -- "$base"/*@"$boot_id"/"$encoded_url"/*.json
+  [ -e "$1" ] || return 0
+  fail "nothing was offered, because $host has no responses, but ${1%/*/*} has some.
+Set IPPOOL_HYPERVISOR to the name with which the VMs are started. If several hosts share this folder, give each its own IPPOOL_RUN_DIR."
 }
 
 # offer_until_deadline [MEMBER]: each attempt reads the responses anew.

@@ -125,7 +125,7 @@ refused() {
 # Sets $escaped to a text as it stands between the quotes of JSON.
 escape() {
   case $1 in
-    *[\\\"]*) escaped=$(printf %s "$1" | sed 's/[\\"]/\\&/g') ;;
+    *[\\\"]* | *[[:space:]]) escaped=$(printf %s "$1" | sed 's/[\\"]/\\&/g') ;;
     *) escaped=$1 ;;
   esac
 }

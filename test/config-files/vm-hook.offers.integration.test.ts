@@ -313,7 +313,6 @@ describe('config/vm-hook.sh offer', { skip: missingTools({ curl: 'curl' }) }, ()
     for (const vm of ['web', 'db']) await site.hook(`start ${vm}`);
     const before = await site.pool();
     const folder = dirname(site.files('.json')[0]);
-    fs.writeFileSync(join(folder, 'torn,1.json'), '{"created":1,');
     await site.loseData();
 
     const stdout = `Saved responses offered from ${folder}: 2\nAddresses brought back: 2\n`;
@@ -369,6 +368,33 @@ describe('config/vm-hook.sh offer', { skip: missingTools({ curl: 'curl' }) }, ()
     assert.deepEqual(await site.pool(), before);
   });
 
+  it('"offer" sends nothing while a response is incomplete, until that VM has started again', async (t) => {
+    const site = await makeSite(t);
+    await site.hook('start web');
+    fs.truncateSync(site.files('.json')[0], 100);
+
+    const { code, stderr } = await site.attempt('offer');
+    assert.equal(code, 1);
+    assert.match(stderr, /web,\w+\.json is incomplete: repeat that VM's start/);
+    await site.hook('start web');
+    await site.hook('offer');
+  });
+
+  it('"offer" refuses to send an empty offer if the VMs were started under another host name', async (t) => {
+    const site = await makeSite(t);
+    await site.hook('start web', { IPPOOL_HYPERVISOR: 'real' });
+
+    const { code, stderr } = await site.attempt('offer');
+    assert.equal(code, 1);
+    assert.match(stderr, /hv1 has no responses, but \S+\/real@\S+ has some/);
+    await site.hook('offer', { IPPOOL_HYPERVISOR: 'real' });
+  });
+
+  it('a start accepts a line end after IPPOOL_VM_NETWORK', async (t) => {
+    const site = await makeSite(t);
+    assert.equal(await site.hook('start web', { IPPOOL_VM_NETWORK: 'default\n' }), '172.16.0.2');
+  });
+
   it('"offer" ignores the empty folder of another URL', async (t) => {
     const site = await makeSite(t);
     for (const verb of ['start', 'destroy']) await site.hook(`${verb} web`, { IPPOOL_URL: site.client().server });
@@ -420,12 +446,13 @@ describe('config/vm-hook.sh offer', { skip: missingTools({ curl: 'curl' }) }, ()
     await site.loseData(await startServer({ args: ['--memory', '--wait-for', 'hv1,hv2'] }));
     await site.hook('offer');
 
-    const { code, stderr } = await site.attempt('offer', { IPPOOL_HOST: 'hv2.example' });
+    const IPPOOL_RUN_DIR = join(site.files('.json')[0], '../../../of-hv2');
+    const { code, stderr } = await site.attempt('offer', { IPPOOL_HOST: 'hv2.example', IPPOOL_RUN_DIR });
     assert.equal(code, 1);
     assert.match(stderr, /^ippool: .*hv2\.example.*\n$/);
     assert.equal((await site.attempt('start new', { IPPOOL_SECONDS: '1' })).code, 1);
 
-    await site.hook('offer', { IPPOOL_HOST: 'hv2' });
+    await site.hook('offer', { IPPOOL_HOST: 'hv2', IPPOOL_RUN_DIR });
     assert.notEqual(await site.hook('start new'), '172.16.0.2');
   });
 });
