@@ -40,7 +40,7 @@ export function withOwnSentence<
 >(item: T, { drift_example, critical_drift }: Summary): T {
   if (item.kind !== 'critical_drift' || item.count === undefined) return item;
   // The item's count leaves out conflicts, which have their own rows. The total is shown, because the list of drift includes them.
-  const total = `The real network has ${plural(critical_drift, 'critical difference')} from ippool`;
+  const total = `ippool has found ${plural(critical_drift, 'critical difference')} in all`;
   if (drift_example === undefined) return { ...item, problem: total };
   return { ...item, problem: item.count > 1 ? `${drift_example}. ${total}` : drift_example };
 }

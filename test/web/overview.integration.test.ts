@@ -117,7 +117,7 @@ describe('the overview', () => {
     const { client, open } = await sampleSite();
     await client.drift.summary({}); // the service compares only some seconds after a sync
     const { page } = await open('#/?account=aws:123456789012');
-    await overviewPage(page).problem('The real network has 2 critical differences').getByRole('link').click();
+    await overviewPage(page).problem('2 critical differences in all').getByRole('link').click();
     await driftPage(page).card('10.20.0.244').waitFor();
   });
 

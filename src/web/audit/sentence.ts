@@ -45,7 +45,7 @@ function changeText(name: string, before: unknown, after: unknown): string {
   const old = shortened(valueText(before));
   const next = shortened(valueText(after));
   if (name === 'migrating_to') return next === '' ? `migration to ${old} ended` : `migration to ${next} began`;
-  if (name === 'missing_since') return next === '' ? 'no longer missing' : 'reported missing';
+  if (name === 'missing_since') return next === '' ? 'VM found again' : 'VM not found';
   const words = name === 'expires_at' ? 'expiry' : fieldWordsOf(name);
   if (next === '') return `${words} removed`;
   if (old === next) return `${words} changed`;
