@@ -98,7 +98,7 @@ export class UnattendedRun {
 
   async #recover(): Promise<void> {
     const { site } = this;
-    site.refusal = WAITING;
+    site.refusal = this.#waitFor.length > 0 ? WAITING : FULL;
     while (this.#silent.size > 0) {
       if (this.#random.below(3) > 0) {
         await this.#startOrStop();
