@@ -203,6 +203,7 @@ export class DefaultNetwork {
     } = this.#config;
     const { sticky = defaultOf('sticky'), cooldown, subnetLength } = this.#config;
     if (!cidr) return [];
+
     const spec = {
       cidr,
       special,
@@ -216,6 +217,7 @@ export class DefaultNetwork {
       flags: new StartSettings({ ...this.#config, network: cidr }).flags,
       meta: isOnLink && gateway && !contains(cidr, gateway) ? { gateway_on_link: true } : undefined,
     };
+
     try {
       return asFlags(() => decideAddNetwork(pool, DEFAULT_NETWORK_ID, spec, origin));
     } catch (error) {

@@ -62,8 +62,9 @@ export class FlagAdvice {
 
     const other = cidr && this.#pool.overlapping(cidr, DEFAULT_VRF, known);
     if (other) return this.#wayTo(other, conflict);
-    if (refusal?.details.special_use !== undefined)
+    if (refusal?.details.special_use !== undefined) {
       return 'VMs cannot use the addresses of that --network: choose another';
+    }
     if (!cidr && refusal?.details.outside_gateway !== undefined) {
       return 'A gateway of another network needs its --network too';
     }
