@@ -8,6 +8,7 @@ describe('the overview during a wait for hosts', () => {
     const { client, page, problems } = await openNewSite(t, '', ['--wait-for', 'hv1,hv2']);
     const { problem } = overviewPage(page);
     await problem('until it has heard from hv1, hv2').getByText('vm-hook.sh offer').waitFor();
+    assert.equal(await page.getByText('Welcome to ippool').count(), 0, 'its first call would be refused');
 
     await client.offer({ host: 'hv1', allocations: [], complete: true });
     await page.reload();

@@ -20,7 +20,7 @@ const hasAllocations = ({ addresses }: Summary) => addresses.some(({ allocated }
 
 /** Whether a site has neither an allocation nor a network of its own, so that the overview would have nothing to show. */
 export function isNewSite(summary: Summary): boolean {
-  return !hasAllocations(summary) && summary.fullest.every(({ id }) => id === BUILT_IN);
+  return !summary.host_wait && !hasAllocations(summary) && summary.fullest.every(({ id }) => id === BUILT_IN);
 }
 
 /**
@@ -28,7 +28,7 @@ export function isNewSite(summary: Summary): boolean {
  * site has no allocations, and then stays until the user leaves the page.
  */
 export function FirstSteps(props: StepsProps) {
-  const [wasEmpty] = useState(!hasAllocations(props.summary));
+  const [wasEmpty] = useState(!props.summary.host_wait && !hasAllocations(props.summary));
   return wasEmpty || isNewSite(props.summary) ? <Welcome {...props} /> : null;
 }
 
