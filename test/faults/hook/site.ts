@@ -41,8 +41,8 @@ export class Site {
   readonly toRestart = new Set<Vm>();
   /** What a refused start may say. Without it, a start may be refused only if stopping releases. */
   refusal: RegExp | undefined;
-  /** Exception: a VM that stopping has released since the backup gets the address in the backup, whoever has that now. */
-  inBackup = new Map<Vm, string>();
+  /** Exception: a VM gets its address in the backup, even if it has released it since, and another guest had it at the restore. */
+  reused: { ip: string; recorded: Vm; guest: Vm }[] = [];
   readonly #folder = mkdtempSync(join(tmpdir(), 'ippool-hook-'));
   readonly #count: (name: string) => void;
 
@@ -86,7 +86,7 @@ export class Site {
     if (mustKeepAddress) assert.equal(ip, vm.ip, `${vm.id} has silently got another address`);
     const other = this.running.find((each) => each.ip === ip);
     if (other) {
-      const isExcused = this.warnedOf.has(ip) || this.inBackup.get(vm) === ip;
+      const isExcused = this.warnedOf.has(ip) || this.wasReused(ip, vm, other);
       assert.ok(isExcused, `${vm.id} shares ${ip} with ${other.id}, and no call has warned of it`);
       this.#count('shared after a warning');
     }
@@ -94,6 +94,10 @@ export class Site {
     vm.hasMoved ||= host !== vm.host;
     Object.assign(vm, { host, ip, state: 'running', isForgotten: false });
     this.toRestart.delete(vm);
+  }
+
+  wasReused(ip: string, recorded: Vm, guest: Vm): boolean {
+    return this.reused.some((each) => each.ip === ip && each.recorded === recorded && each.guest === guest);
   }
 
   #noteOtherAddress(vm: Vm, ip: string): void {

@@ -32,6 +32,8 @@ export class UnattendedRun {
   readonly #count: (name: string) => void;
   /** The hosts whose timer has not run since the accident. */
   readonly #silent = new Set<string>();
+  /** With IPPOOL_RELEASE=stop: the VMs that the backup records, by their address. */
+  #inBackup = new Map<string, Vm>();
 
   /** @param waitFor the hosts that `--wait-for` names */
   constructor(seed: number, waitFor: readonly string[], count: (name: string) => void) {
@@ -69,7 +71,7 @@ export class UnattendedRun {
       if (step === backupStep && !this.#isLoss) {
         site.steps.push('backup');
         backup = [...this.#service.events];
-        if (site.mode === 'stop') site.inBackup = new Map(site.running.map((vm) => [vm, vm.ip]));
+        if (site.mode === 'stop') this.#inBackup = new Map(site.running.map((vm) => [vm.ip, vm]));
       }
       await (step < MAX_VMS ? this.#start(this.#newVm()) : this.#change());
     }
@@ -92,6 +94,9 @@ export class UnattendedRun {
   async #accident(backup): Promise<void> {
     this.site.steps.push(this.#isLoss ? 'loss' : 'restore');
     this.site.isHealthy = false;
+    this.site.reused = this.site.running
+      .map((guest) => ({ ip: guest.ip, recorded: this.#inBackup.get(guest.ip), guest }))
+      .filter(({ recorded, guest }) => recorded !== undefined && recorded !== guest);
     for (const host of HOSTS) this.#silent.add(host);
     await this.#service.restartWith(backup, this.#waitFor);
   }
@@ -142,14 +147,15 @@ export class UnattendedRun {
 
   /** Unlike the site's own check, this one protects stopped guests too, and a warning alone is no excuse. */
   #checkAddress(vm: Vm): void {
-    const { mode, running, stopped, inBackup, warnedOf } = this.site;
+    const { mode, running, stopped, reused, warnedOf } = this.site;
     const guests = mode === 'stop' ? running : [...running, ...stopped];
     const other = guests.find((each) => each !== vm && each.ip === vm.ip);
     if (!other) return;
 
     // Exception: if the recorded owner of a conflict releases the address, it is free until the guest's host offers it again.
-    const isFreedInConflict = warnedOf.has(vm.ip) && [...inBackup.values()].includes(vm.ip);
-    assert.ok(isFreedInConflict || inBackup.get(vm) === vm.ip, `${vm.id} shares ${vm.ip} with ${other.id}`);
-    this.#count(inBackup.get(vm) === vm.ip ? 'exception: address in the backup' : 'exception: freed in a conflict');
+    const isFreedInConflict = warnedOf.has(vm.ip) && reused.some(({ ip, guest }) => ip === vm.ip && guest === other);
+    const isFromBackup = this.site.wasReused(vm.ip, vm, other);
+    assert.ok(isFreedInConflict || isFromBackup, `${vm.id} shares ${vm.ip} with ${other.id}`);
+    this.#count(isFromBackup ? 'exception: address in the backup' : 'exception: freed in a conflict');
   }
 }
