@@ -3,9 +3,8 @@ import { HostWait } from '../../core/host-lists/host-wait.ts';
 import { hasHeardMarker, removeHeardMarker, writeHeardMarker } from '../../core/store/journal/heard-marker.ts';
 import type { CoreParts } from './core-parts.ts';
 
+/** Even without the setting, outdated data must lose its marker, because a later start may have the setting. */
 export function hostWaitOf({ config: { waitFor, data, memory }, log }: CoreParts): HostWait {
-  if (waitFor.length === 0) return new HostWait();
-
   return new HostWait(waitFor, {
     save: async () => {
       log.info('heard from all hosts of --wait-for: new VMs get addresses');
@@ -14,7 +13,9 @@ export function hostWaitOf({ config: { waitFor, data, memory }, log }: CoreParts
         log.warn({ err: error }, `could not note that in ${data}, so the next start will wait for the hosts again`);
       });
     },
-    erase: () => removeHeardMarker(data),
+    erase: async () => {
+      if (!memory) await removeHeardMarker(data);
+    },
   });
 }
 

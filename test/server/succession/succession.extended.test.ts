@@ -273,23 +273,32 @@ describe('ippool reinstate', () => {
     assert.equal((await reinstate(site.dir(4))).code, 2);
   });
 
-  it('a reinstated server waits for the hosts of --wait-for again', async (t) => {
-    const site = await Site.make(t);
-    const flags = { 'wait-for': 'hv7' };
-    await site.stop(1);
-    await site.start(1, flags);
-    await site.client(1).offer({ host: 'hv7', allocations: [], complete: true });
-    await site.report(2, 1);
-    const backup = await site.backUp(1);
-    await site.stop(1);
-    await site.recover(backup, 2);
-    await site.start(1, flags);
-    await site.stop(2);
-    await reinstate(site.dir(1));
+  for (const [title, isSet] of [
+    ['a reinstated server waits for the hosts of --wait-for again', true],
+    ['a server that was reinstated without --wait-for waits at its next start with it', false],
+  ]) {
+    it(title, async (t) => {
+      const site = await Site.make(t);
+      const flags = { 'wait-for': 'hv7' };
+      await site.stop(1);
+      await site.start(1, flags);
+      await site.client(1).offer({ host: 'hv7', allocations: [], complete: true });
+      await site.report(2, 1);
+      const backup = await site.backUp(1);
+      await site.stop(1);
+      await site.recover(backup, 2);
+      await site.start(1, isSet ? flags : {});
+      await site.stop(2);
+      await reinstate(site.dir(1));
 
-    await until('it serves', async () => (await site.stateOf(1)) === 'healthy');
-    await assert.rejects(site.client(1).ip.allocate({ vm_id: 'new' }), { message: /heard from hv7/ });
-  });
+      await until('it serves', async () => (await site.stateOf(1)) === 'healthy');
+      if (!isSet) {
+        await site.stop(1);
+        await site.start(1, flags);
+      }
+      await assert.rejects(site.client(1).ip.allocate({ vm_id: 'new' }), { message: /heard from hv7/ });
+    });
+  }
 
   it('"ippool reinstate" reactivates a server that a disaster recovery replaced, and makes its replacement step down', async (t) => {
     const site = await Site.make(t);
