@@ -13,6 +13,9 @@ import type { LocatedEntry, ReceivedList } from './list.ts';
 
 type Problem = NonNullable<ListFact['problem']>;
 
+const NAME_ADVICE =
+  'Add --name to that command, with the name by which hooks ask for the network, or with default if they name none';
+
 export function noNetworkProblem({ core, scope }: ReceivedList, { entry, fact }: LocatedEntry): Problem {
   const { ip, vrf } = fact;
   const { cidr: text = 'CIDR' } = entry;
@@ -24,11 +27,12 @@ export function noNetworkProblem({ core, scope }: ReceivedList, { entry, fact }:
   const remedy = isResized
     ? command('network resize', smaller.id, '--cidr', text)
     : command('network add', text, ...vrfFlagOf(vrf), ...entry.networkFlags());
-  // A saved response lacks the network's name, by which hooks ask for it.
-  const name = isResized ? '' : '. If the network had a name, add it to that command with --name';
+  // A saved response lacks the network's name, and does not show whether that was the default network.
+  const name = isResized ? '' : `. ${NAME_ADVICE}`;
+  const retry = fact.source.kind === 'offer' ? 'repeat the offer (vm-hook.sh offer)' : retryAdvice(fact);
   return {
     code: 'network_not_found',
-    reason: `No network contains ${ip}: run ${remedy}, and ${retryAdvice(fact)}${name}`,
+    reason: `No network contains ${ip}: run ${remedy}, and ${retry}${name}`,
   };
 }
 

@@ -3,6 +3,7 @@
  * chooses no unused address until each named host has been heard: it has sent all that it knows, in a complete offer or a complete list.
  */
 import { PoolError } from '../../base/errors.ts';
+import { shellWord } from '../../base/shell-quote.ts';
 import { type Scope, seesHosts } from '../engine/scope/scope.ts';
 import type { ListFact } from './facts.ts';
 import type { ReceivedList } from './list.ts';
@@ -22,7 +23,9 @@ interface WaitReport {
 }
 
 const REMEDY =
-  'Let each awaited host run vm-hook.sh offer, or send its complete list with addresses. If a host is gone for good, restart ippool without its name in --wait-for';
+  'Let each awaited host run vm-hook.sh offer, or send its complete list, with addresses and without filters. If a host stays awaited, read its log, and check that its token exists. If a host is gone for good, restart ippool without its name in --wait-for';
+const LIMITED_TOKEN =
+  "its token is limited to some networks, and cannot speak for a whole host. Use the host's own token (--own), or one without limits";
 
 export class HostWait {
   readonly #named: readonly string[];
@@ -84,9 +87,16 @@ export class HostWait {
   /** Takes a list or an offer that has all addresses of its host, after its repairs. Returns why it does not count, if that matters. */
   async hear({ source: { host }, scope, entries }: ReceivedList): Promise<string | undefined> {
     if (!this.isOn) return undefined;
+
+    // A tenant can send any host's name, and knows nothing of the other tenants' guests there. The answer reveals no awaited name.
+    if (!seesHosts(scope)) {
+      if (this.#awaited.has(host)) this.#awaited.set(host, this.#awaited.get(host) ?? LIMITED_TOKEN);
+      return `This report does not count for --wait-for, because ${LIMITED_TOKEN}`;
+    }
+
     if (!this.#named.includes(host)) {
       this.#unnamed = host;
-      const others = seesHosts(scope) ? [...this.#awaited.keys()].join(', ') : 'other hosts';
+      const others = [...this.#awaited.keys()].join(', ');
       return `ippool waits for ${others}, and does not know the name ${host}: add it to --wait-for, or correct the name on this host`;
     }
     if (!this.#awaited.has(host)) return undefined;
@@ -111,7 +121,8 @@ function problemOf(hosts: readonly string[]): string {
 function obstacleOf({ vm_id, ip, problem }: ListFact): string {
   const obstacle = `${ip} of ${vm_id} is not back. ${problem?.reason ?? ''}`;
   if (problem?.code !== 'network_not_found') return obstacle;
-  return `${obstacle}. If the network exists, give the host a token that sees it. If ${vm_id} is gone, remove its saved response on the host`;
+  const destroy = `vm-hook.sh destroy ${shellWord(vm_id)} ${ip}`;
+  return `${obstacle}. If the network exists, give the host a token that sees it. If ${vm_id} is gone, run ${destroy} on the host, or remove it from the host's list`;
 }
 
 /** Whether a new VM could get an entry's address later: when its network has been added again, or the agents have registered. */

@@ -14,11 +14,12 @@ async function startWaiting(t: TestContext, options = {}) {
   const offer = (host: string, allocations: unknown[] = [], client = site.admin) =>
     client.offer({ host, allocations, complete: true });
   const wait = async () => (await site.admin.summary()).host_wait;
-  const limitedTo = async (network: string) => {
+  const limitedTo = async (network: string, more = {}) => {
     const { secret } = await site.admin.tokens.create({
       name: `of-${network}`,
       role: 'allocator',
       networks: [network],
+      ...more,
     });
     return site.clientWith(secret);
   };
@@ -28,7 +29,10 @@ async function startWaiting(t: TestContext, options = {}) {
 describe('while hosts are awaited', () => {
   it('a new VM is refused with the names of the missing hosts, until the last one has been heard', async (t) => {
     const { allocate, offer, wait } = await startWaiting(t);
-    await assert.rejects(allocate('new'), { ...PENDING, message: /from hv1, hv2\. .*vm-hook\.sh offer.*--wait-for/ });
+    await assert.rejects(allocate('new'), {
+      ...PENDING,
+      message: /from hv1, hv2\. .*vm-hook\.sh offer.*its token.*--wait-for/,
+    });
 
     assert.equal((await offer('hv2')).not_heard, undefined);
     await assert.rejects(allocate('new'), { ...PENDING, details: { hosts: ['hv1'] } });
@@ -82,6 +86,36 @@ describe('while hosts are awaited', () => {
     assert.equal((await get(available)).status, 200);
   });
 
+  it('a declared VM and the replacement of an address wait too', async (t) => {
+    const { admin } = await startWaiting(t);
+    await assert.rejects(admin.vms.set('new', { nics: [{ name: 'eth0', networks: ['lan'] }] }), PENDING);
+
+    const { id } = await admin.allocations.create({ network: 'lan', key: 'printer', ip: '10.9.0.4' });
+    await assert.rejects(admin.allocations.replaceAddress(id, { network: 'lan' }), PENDING);
+  });
+
+  it('an import chooses no address, even in a network that it adds', async (t) => {
+    const { admin } = await startWaiting(t);
+    const importing = (row: object) =>
+      admin.import({ networks: [{ cidr: '10.7.0.0/24' }], allocations: [{ network: '10.7.0.0/24', ...row }] });
+    await assert.rejects(importing({ vm_id: 'new' }), (error) => JSON.stringify(error.details).includes('hv1, hv2'));
+
+    await importing({ vm_id: 'static', ip: '10.7.0.9' });
+    assert.equal((await admin.ip.allocate({ network: '10.7.0.0/24', vm_id: 'static' })).ip, '10.7.0.9');
+  });
+
+  it('a renumbering waits, and names no host, because tenants can read its problem', async (t) => {
+    const { admin, app, offer } = await startWaiting(t);
+    await offer('hv1', [LOST]);
+    await admin.networks.add({ name: 'new', cidr: '10.8.0.0/24' });
+    await admin.renumberings.start('lan', { to: 'new' });
+    await app.renumberingJob.run();
+
+    const { problem } = await admin.renumberings.get('lan');
+    assert.match(problem, /lost gets no new address: The data is new or restored/);
+    assert.doesNotMatch(problem, /hv2/);
+  });
+
   it('a token that is limited to a network learns no name of a host', async (t) => {
     const { limitedTo, offer } = await startWaiting(t);
     const client = await limitedTo('lan');
@@ -116,7 +150,8 @@ describe('hearing a host', () => {
 
   it('a host is not heard until the network of its entry is back, and both the host and the operator learn why', async (t) => {
     const { admin, offer, send, wait } = await startWaiting(t);
-    const why = /10\.7\.0\.5 of far is not back.*ippool network add 10\.7\.0\.0\/24.*If far is gone/;
+    const why =
+      /10\.7\.0\.5 of far is not back.*ippool network add 10\.7\.0\.0\/24.*If far is gone, run vm-hook\.sh destroy far 10\.7\.0\.5/;
     assert.match((await offer('hv1', [LOST, ELSEWHERE])).not_heard, why);
     assert.match((await send([LOST, ELSEWHERE])).warnings.join(), why);
     assert.match((await wait()).problem, why);
@@ -129,9 +164,23 @@ describe('hearing a host', () => {
   it('a host is not heard through a token that cannot see the network of an entry', async (t) => {
     const { admin, offer, limitedTo } = await startWaiting(t);
     await admin.networks.add({ cidr: '10.7.0.0/24' });
-    const client = await limitedTo('lan');
+    const client = await limitedTo('lan', { name: 'hv1', own: true });
     assert.match((await offer('hv1', [LOST, ELSEWHERE], client)).not_heard, /give the host a token that sees it/);
-    assert.equal((await offer('hv2', [], client)).not_heard, undefined);
+    assert.equal((await offer('hv1', [LOST], client)).not_heard, undefined);
+  });
+
+  it("a token for some networks cannot speak for a whole host, unless it is that host's own", async (t) => {
+    const { offer, limitedTo, wait } = await startWaiting(t);
+    const client = await limitedTo('lan');
+    const { not_heard, restored } = await offer('hv1', [LOST], client);
+    assert.deepEqual(restored, [LOST]);
+    assert.match(not_heard, /limited to some networks.*--own/);
+    assert.equal((await offer('guess', [], client)).not_heard, not_heard);
+
+    const { hosts, problem } = await wait();
+    assert.deepEqual(hosts, ['hv1', 'hv2']);
+    assert.match(problem, /hv1 has reported, but its token is limited to some networks/);
+    assert.doesNotMatch(problem, /guess/);
   });
 
   it('a host is not heard while its repairs wait for an agent', async (t) => {

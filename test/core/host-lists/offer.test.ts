@@ -97,7 +97,7 @@ describe('the answer to an offer', () => {
         ['far', undefined, 'destroy far 10.3.0.2'],
       ],
     );
-    for (const { text } of messages) assert.match(text, /, and repeat the start of /);
+    for (const { text } of messages) assert.match(text, /, and repeat the (start of|offer) /);
   });
 
   it('the remedy says to wait if the advised release starts a cool-down', async (t) => {
@@ -150,7 +150,7 @@ describe('the answer to an offer', () => {
     const { admin, url, clientWith, tokenOf, allocate } = await start(t);
     const host = clientWith(await tokenOf('hv1'));
     const [{ text }] = (await host.offer({ allocations: [saved] })).messages;
-    assert.match(text, /If the network had a name, add it to that command with --name/);
+    assert.match(text, /, and repeat the offer .*Add --name to that command.* or with default if they name none/);
 
     const { secret } = await admin.tokens.create({ name: 'operator', role: 'admin' });
     const added = await runAdvice(text, 'network add', ['--name', 'v6'], { IPPOOL_SERVER: url, IPPOOL_TOKEN: secret });

@@ -92,8 +92,8 @@ export class RenumberingJob {
 
   /** Allocates new addresses for the waiting VMs, and records the first failure as the renumbering's problem. */
   async #allocate(renumbering: Renumbering, source: Network): Promise<void> {
-    const { pool, quotas, random, strangers } = this.#options;
-    // Anyone who can see both networks can read the problem, so a quota error must not reveal the usage in other networks.
+    const { pool, quotas, random, strangers, visibility } = this.#options;
+    // Anyone who can see both networks can read the problem, so it must reveal neither hosts nor the usage in other networks.
     const reader = { ...SELF, networks: new Set([renumbering.source, renumbering.target]) };
 
     let problem: string | undefined;
@@ -110,7 +110,8 @@ export class RenumberingJob {
             quotas.charge(reader, [...events, ...more]);
             earmark(more);
             events.push(...more);
-          } catch (error) {
+          } catch (caught) {
+            const error = visibility.conceal(reader, caught);
             if (!(error instanceof PoolError)) throw error;
             problem ??= `${allocation.vm_id} gets no new address: ${error.message}`;
           }

@@ -127,6 +127,9 @@ export class ImportDraft {
     const host = isNew ? hypervisorListedBy(row, strangers, network) : undefined;
     if (host !== undefined) return { leftOut: `${row.ip ?? ''} is the address of the hypervisor ${host}` };
 
+    // A network that this import adds may have been lost, so it waits for the hosts like any other.
+    if (isNew && row.ip === undefined && pool === this.#fresh) this.#options.strangers.refuseChoice?.();
+
     const isInUse = row.ip !== undefined;
     // The import does not change the lease of an allocation that already exists.
     const lease = isNew || row.expires_at === undefined ? {} : { expires_at: undefined, ttl: undefined };
