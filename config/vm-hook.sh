@@ -31,8 +31,8 @@
 #
 # Requires curl 7.71 or later. Exit codes: 0 success, 1 ippool refused or is unreachable, or `offer` failed, 2 invalid usage.
 
-# Each $(…) and each pipe starts a process, and processes are most of a call's cost. So a function such as `member` sets
-# the variable that its first argument names, as `read` does, and a `case` skips a pipe that would have nothing to do.
+# Each $(…) and each pipe starts a process, and processes are most of a call's cost. So a function such as `escape` sets
+# a variable that its caller names, as `read` does, and a `case` skips a pipe that would have nothing to do.
 # shellcheck disable=SC2154 # it does not see those variables being set
 set -eu
 export LC_ALL=C
@@ -40,9 +40,9 @@ export LC_ALL=C
 url=${IPPOOL_URL:-http://127.0.0.1:8080}
 seconds=${IPPOOL_SECONDS:-15}
 # IPPOOL_HOST and IPPOOL_NETWORK are older names, which the server reads with other meanings.
-host=${IPPOOL_HYPERVISOR:-${IPPOOL_HOST:-}}
-[ -n "$host" ] || read -r host 2>/dev/null </proc/sys/kernel/hostname || host=$(uname -n)
-mac=${IPPOOL_MAC:-}
+hypervisor=${IPPOOL_HYPERVISOR:-${IPPOOL_HOST:-}}
+[ -n "$hypervisor" ] || read -r hypervisor 2>/dev/null </proc/sys/kernel/hostname || hypervisor=$(uname -n)
+wanted_mac=${IPPOOL_MAC:-}
 release_on=${IPPOOL_RELEASE:-destroy}
 answer='' # the body of the response to the offer
 backoff=1
@@ -73,8 +73,8 @@ check_defaults() {
     warn "this script ignores IPPOOL_SERVER, and uses $url: set IPPOOL_URL to choose the service"
   fi
   case ${url#*://}/ in 127.* | localhost[:/]* | '[::1]'*) return ;; esac
-  case ${IPPOOL_HYPERVISOR:-}${IPPOOL_HOST:-}:$host in
-    :localhost | :localhost.*) warn "hosts that share the name $host can release each other's addresses: set IPPOOL_HYPERVISOR to a unique name" ;;
+  case ${IPPOOL_HYPERVISOR:-}${IPPOOL_HOST:-}:$hypervisor in
+    :localhost | :localhost.*) warn "hosts that share the name $hypervisor can release each other's addresses: set IPPOOL_HYPERVISOR to a unique name" ;;
   esac
 }
 
@@ -143,16 +143,20 @@ check_response() {
   esac
 }
 
-# member VARIABLE NAME JSON: gets the first member NAME, without quotes; empty if there is none. A quote inside of a text is
-# escaped, so that no text can look like a member.
-member() {
-  case $3 in *"\"$2\":"*) value=${3#*"\"$2\":"} ;; *) value='' ;; esac
-  case $value in
-    \"*\\*) value=$(printf '%s\n' "$value" | sed -e 's/^"\([^"\\]*\(\\.[^"\\]*\)*\)".*/\1/' -e 's/\\\(.\)/\1/g' -e q) ;;
-    \"*) value=${value#\"} && value=${value%%\"*} ;;
-    *) value=${value%%[,\}]*} ;;
-  esac
-  eval "$1=\$value"
+# read_members JSON NAME…: sets the variable of each name to the first member with that name, without quotes; empty if there is
+# none. A quote inside of a text is escaped, so that no text can look like a member.
+read_members() {
+  json=$1
+  shift
+  for name; do
+    case $json in *"\"$name\":"*) value=${json#*"\"$name\":"} ;; *) value='' ;; esac
+    case $value in
+      \"*\\*) value=$(printf '%s\n' "$value" | sed -e 's/^"\([^"\\]*\(\\.[^"\\]*\)*\)".*/\1/' -e 's/\\\(.\)/\1/g' -e q) ;;
+      \"*) value=${value#\"} && value=${value%%\"*} ;;
+      *) value=${value%%[,\}]*} ;;
+    esac
+    eval "$name=\$value"
+  done
 }
 
 # contains TEXT [FILE…]: searches the responses in some files, or on stdin. It skips labels, which may have the name of a member.
@@ -174,8 +178,8 @@ items() {
 
 refused() {
   print_warnings
-  member reason error "$body"
-  fail "${reason:-status $status from $url}"
+  read_members "$body" error
+  fail "${error:-status $status from $url}"
 }
 
 # printable NAME TEXT: fails if a text contains anything that JSON or a URL would need to escape in another way than below.
@@ -193,7 +197,7 @@ printable() {
 
 check_host() {
   [ -n "${IPPOOL_HYPERVISOR:-}" ] || printable IPPOOL_HOST "${IPPOOL_HOST:-}"
-  printable IPPOOL_HYPERVISOR "$host"
+  printable IPPOOL_HYPERVISOR "$hypervisor"
 }
 
 # escape VARIABLE TEXT: gets a text as it stands between the quotes of JSON, without a line end after it.
@@ -227,10 +231,8 @@ encode() {
 # Sets $hostname to the nearest valid host name: `My VM_1` becomes My-VM-1. Nothing is left of a name without letters and digits.
 make_hostname() {
   hostname=$1
-  case $1 in
-    *[!A-Za-z0-9.-]* | [.-]* | *[.-] | *.[.-]* | *-.*) ;;
-    *) [ ${#1} -gt 63 ] || return 0 ;; # already valid, or empty
-  esac
+  # A short name of letters, digits, and inner hyphens needs no change.
+  case $1 in -* | *- | *[!A-Za-z0-9-]*) ;; *) [ ${#1} -gt 63 ] || return 0 ;; esac
   hostname=$(printf '%s' "$1" | tr -c 'A-Za-z0-9.-' '-' |
     sed -e 's/\([^.]\{63\}\)[^.]*/\1/g' -e 's/^\(.\{253\}\).*/\1/' -e 's/-*\.[.-]*/./g' -e 's/^[.-]*//' -e 's/[.-]*$//')
 }
@@ -253,7 +255,7 @@ open_folders() {
     base=/dev/shm/ippool-vm-hook-$(id -u)
   fi
   read -r boot_id 2>/dev/null </proc/sys/kernel/random/boot_id || boot_id=''
-  encode encoded_host "$host"
+  encode encoded_host "$hypervisor"
   encode encoded_url "${url%/}"
   host_folder=$base/$encoded_host@$boot_id
   service_folder=$host_folder/$encoded_url
@@ -277,10 +279,11 @@ find_vm_files() {
   case $1 in .* | *[/,]*) return 0 ;; esac # ippool refuses such an ID
   open_folders || return 0
 
-  # ippool ignores the case of a UUID.
+  # ippool ignores the case of a UUID, so the key of one with capitals is in lower case.
   key=$1
-  case $1 in *[A-F]*) ;; *) return 0 ;; esac
-  case $1 in *[!0-9A-Fa-f-]*) ;; ????????-????-????-????-????????????) key=$(printf %s "$1" | tr A-F a-f) ;; esac
+  case $1 in *[!0-9A-Fa-f-]*) return 0 ;; esac
+  case $1 in ????????-????-????-????-????????????) ;; *) return 0 ;; esac
+  case $1 in *[A-F]*) key=$(printf %s "$1" | tr A-F a-f) ;; esac
 }
 
 # save_response NICS: also prints the offer's warnings, which depend on the file that the response replaces.
@@ -305,7 +308,7 @@ forget_responses() {
 # truncated one, and goes on if a release has just removed a file.
 print_offer() (
   CDPATH='' cd "$service_folder" || exit
-  escape json_host "$host"
+  escape json_host "$hypervisor"
   printf '{"host":"%s",%s"allocations":[' "$json_host" "${1:+$1,}"
   sed -n 's/]}$/&,/p' ./*.json || true
   printf 'null]}'
@@ -337,10 +340,9 @@ offer_before_start() {
 forget_ended() {
   has_items ended || return 0
   items ended | sed -n 1,200p | while read -r item; do
-    member vm_id vm_id "$item"
-    member time allocated_at "$item"
+    read_members "$item" vm_id allocated_at
     for file in "$service_folder/$vm_id",*.json; do
-      if contains "\"allocated_at\":\"$time\"" "$file"; then rm -f "$file"; fi
+      if contains "\"allocated_at\":\"$allocated_at\"" "$file"; then rm -f "$file"; fi
     done
   done
 }
@@ -351,7 +353,7 @@ forget_ended() {
 check_own_address() {
   case $answer in *"\"owner\":\"$key\""*) ;; *) return 0 ;; esac
   if ! has_items messages; then # a server of release 0.8.0 names the conflict, but sends no messages
-    member problem problem "${answer#*"\"owner\":\"$key\""}"
+    read_members "${answer#*"\"owner\":\"$key\""}" problem
     warn "$problem. If both VMs run, stop $key, release that address, and start $key again."
   elif [ "$release_on" = stop ] && [ -z "$migrating" ] && ! contains '"migrating_to":"' "$service_folder/$key",*.json; then
     items messages | grep -F "\"owner\":\"$key\"" | while read -r item; do warn_of "$item"; done
@@ -361,7 +363,7 @@ check_own_address() {
 
 # warn_of MESSAGE: prints one of the messages of $answer.
 warn_of() {
-  member text text "$1"
+  read_members "$1" text
   warn "$text"
 }
 
@@ -370,8 +372,7 @@ warn_of() {
 print_warnings() {
   has_items messages || return 0
   items messages | while read -r item; do
-    member ip ip "$item"
-    member vm_id vm_id "$item"
+    read_members "$item" ip vm_id
     if [ "$vm_id" != "$key" ] || ! contains "\"ip\":\"$ip\"" "${1:-/dev/null}"; then
       warn_of "$item"
     elif ! printf %s "$body" | contains "\"ip\":\"$ip\""; then
@@ -401,7 +402,7 @@ allocate() {
   printable VM_ID "$1"
   check_host
   printable IPPOOL_NIC "${IPPOOL_NIC:-}"
-  printable IPPOOL_MAC "$mac"
+  printable IPPOOL_MAC "$wanted_mac"
   start_clock
   find_vm_files "$1"
   own_file=${key:+$host_folder/$key,$$.offer}
@@ -412,10 +413,10 @@ allocate() {
   migrating=$3
   make_hostname "$2"
   escape json_id "$1"
-  escape json_host "$host"
+  escape json_host "$hypervisor"
   vm="\"vm_id\":\"$json_id\",\"host\":\"$json_host\"${migrating:+,\"migrating\":$migrating}${hostname:+,\"hostname\":\"$hostname\"}"
   shift 3
-  [ $# -gt 0 ] || set -- "$mac"
+  [ $# -gt 0 ] || set -- "$wanted_mac"
 
   nic=${IPPOOL_NIC:-}
   number=1
@@ -474,24 +475,17 @@ variables() {
     case $rest in *'"allocation":{'*) rest=${rest#*'"allocation":{'} ;; *) break ;; esac
     one=${rest%%'"labels":{'*} # a label may have the name of a member
     one=${one%%'"allocation":{'*}
-    member ip ip "$one"
-    member gateway gateway "$one"
-    member length prefix_length "$one"
-    member network network "$one"
+    read_members "$one" ip gateway prefix_length network mac fixed_mac
     [ "$gateway" != null ] || gateway=''
     case $ip$gateway$network in *[!0-9A-Fa-f.:/]*) ip='' ;; esac
-    case $length in '' | *[!0-9]*) ip='' ;; esac
+    case $prefix_length in '' | *[!0-9]*) ip='' ;; esac
     if [ -z "$ip" ] || [ -z "$network" ]; then break; fi
 
     output="${output}IP$suffix='$ip'${lf}GATEWAY$suffix='$gateway'$lf"
-    output="${output}PREFIX_LENGTH$suffix=$length${lf}NETWORK$suffix='$network'$lf"
-    if [ "$mac" = auto ]; then
-      member chosen mac "$one"
-      case $chosen in *[!0-9a-f:]*) chosen='' ;; esac
-      output="${output}MAC$suffix='$chosen'$lf"
-    fi
-    member fixed fixed_mac "$one"
-    case $fixed in '' | *[!0-9a-f:]*) ;; *) output="${output}FIXED_MAC$suffix='$fixed'$lf" ;; esac
+    output="${output}PREFIX_LENGTH$suffix=$prefix_length${lf}NETWORK$suffix='$network'$lf"
+    case $mac in *[!0-9a-f:]*) mac='' ;; esac
+    [ "$wanted_mac" != auto ] || output="${output}MAC$suffix='$mac'$lf"
+    case $fixed_mac in '' | *[!0-9a-f:]*) ;; *) output="${output}FIXED_MAC$suffix='$fixed_mac'$lf" ;; esac
     count=$((count + 1))
     suffix=_$count
   done
@@ -509,7 +503,7 @@ release() {
   forget_responses "$2" # first, or a hook that is killed after the release would leave them to be offered
 
   encode encoded_id "$1"
-  encode encoded_host "$host"
+  encode encoded_host "$hypervisor"
   encode encoded_ip "$2"
   while :; do
     send 5 DELETE "ip/release/$encoded_id?network=*&host=$encoded_host${2:+&ip=$encoded_ip}"
@@ -521,15 +515,13 @@ release() {
   done
 
   check_response
-  member reason error "$body"
-  member code code "$body"
+  read_members "$body" error code host
   case $status:$code in
     200:*) forget_responses ;; # the VM may have got this IP after its last start
     404:allocation_not_found) ;; # already released, or never allocated
-    409:address_mismatch) warn "$reason. If the VM has not started again, release its current address with a call without an IP." ;;
+    409:address_mismatch) warn "$error. If the VM has not started again, release its current address with a call without an IP." ;;
     409:host_mismatch)
-      member recorded host "$body"
-      warn "$reason. That is normal after a migration. If both names mean this host, set IPPOOL_HYPERVISOR to $recorded and repeat this call."
+      warn "$error. That is normal after a migration. If both names mean this host, set IPPOOL_HYPERVISOR to $host and repeat this call."
       ;;
     *) refused ;;
   esac
@@ -585,7 +577,7 @@ check_host_name() {
   [ ! -e "$1" ] || return 0
   set -- "$base"/*@"$boot_id"/"$encoded_url"/*.json
   [ -e "$1" ] || return 0
-  fail "nothing was offered, because $host has no responses, but ${1%/*/*} has some.
+  fail "nothing was offered, because $hypervisor has no responses, but ${1%/*/*} has some.
 Set IPPOOL_HYPERVISOR to the name with which the VMs are started. If several hosts share this folder, give each its own IPPOOL_RUN_DIR."
 }
 
@@ -600,8 +592,8 @@ offer_until_deadline() {
 
 # Fails if ippool still waits for this host, or if an address has not come back.
 check_offer_taken() {
-  member reason not_heard "$(printf '%s\n' "$answer" | sed -n 's/.*\("not_heard":\)/\1/p')" # the shell would be slow with a long answer
-  [ -z "$reason" ] || fail "$reason"
+  read_members "$(printf '%s\n' "$answer" | sed -n 's/.*\("not_heard":\)/\1/p')" not_heard # the shell would be slow with a long answer
+  [ -z "$not_heard" ] || fail "$not_heard"
 
   case $answer in
     *'"messages":[]'*) ;;
@@ -618,7 +610,7 @@ libvirt() {
   domain=$(tr '<' '\n') # one element per line
   uuid=$(printf '%s\n' "$domain" | sed -n 's/^uuid>\([0-9A-Fa-f-]*\)$/\1/p' | sed 1q)
   [ -n "$uuid" ] || fail "the definition of $2 has no UUID"
-  macs=${mac:-$(printf '%s\n' "$domain" | sed -n "s/^mac address=['\"]\([0-9A-Fa-f:]*\)['\"].*/\1/p")}
+  macs=${wanted_mac:-$(printf '%s\n' "$domain" | sed -n "s/^mac address=['\"]\([0-9A-Fa-f:]*\)['\"].*/\1/p")}
   # shellcheck disable=SC2086 # $macs is a list of words
   case $1 in
     prepare) allocate "$uuid" "$2" '' $macs ;;
