@@ -267,11 +267,20 @@ describe("a network of the user's own in place of the example", () => {
     assert.equal(await site.allocate({ ...OWN, exclude: '10.10.0.2' }, 'vm-1'), '10.10.0.3 via 10.10.0.1');
   });
 
+  it("the README's flags do not apply to a larger network with the name default", async (t) => {
+    const site = await withoutExample(t);
+    await site.run('network add 172.16.0.0/16 --gateway last --name default');
+    assert.equal(await site.allocate(README, 'vm-1'), '172.16.0.1 via 172.16.255.254');
+  });
+
   it('a network of another VRF cannot take the name default once VMs use it', async (t) => {
     const site = await withoutExample(t);
     await site.run('network update prod --name default', 'allocate --vm vm-1');
-    const { stderr } = await site.attempt('network add 10.20.0.0/24 --vrf blue --name default');
-    assert.match(stderr, /choose another name \(network_exists\)/);
+    await site.run('tenant set acme --vrf red');
+    for (const vrf of ['blue', 'red']) {
+      const { stderr } = await site.attempt(`network add 10.20.0.0/24 --vrf ${vrf} --name default`);
+      assert.match(stderr, /choose another name \(network_exists\)/);
+    }
     assert.equal(await site.allocate({}, 'vm-1'), '10.10.0.2 via 10.10.0.1');
   });
 

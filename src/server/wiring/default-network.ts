@@ -49,15 +49,23 @@ export class DefaultNetwork {
 
   /** The network that has `default` as its ID, or else as its name. In a tenant's VRF, that name is only the tenant's own default. */
   get network(): Network | undefined {
-    const isShared = ({ vrf }: Network) => this.#tenants.ownerOf(vrf) === undefined;
-    return this.#pool.find(DEFAULT_NETWORK_ID) ?? networksNamed(this.#pool, DEFAULT_NETWORK_ID).find(isShared);
+    return (
+      this.#pool.find(DEFAULT_NETWORK_ID) ??
+      networksNamed(this.#pool, DEFAULT_NETWORK_ID).find((each) => this.#isShared(each))
+    );
+  }
+
+  #isShared({ vrf }: Network): boolean {
+    return this.#tenants.ownerOf(vrf) === undefined;
   }
 
   /** Whether the settings apply to a network. One that the user has only named `default` is left alone, unless `--network` names it too. */
   #configures(known: Network): boolean {
     const { network } = this.#config;
     if (known.id === DEFAULT_NETWORK_ID) return true;
-    return network !== undefined && isSameNetwork(network, known, new StartSettings(this.#config, known));
+    if (!network) return false;
+    const wasResized = new StartSettings(this.#config, known).isUnchanged('network') && overlaps(known.cidr, network);
+    return formatCidr(network) === known.cidrText || wasResized;
   }
 
   /** Checks the settings before anything is created. @throws PoolError `usage` */
@@ -186,7 +194,7 @@ export class DefaultNetwork {
 
   /** Warns if `--network` adds the deleted network again while VMs use others, because requests that name no network then succeed there. */
   #warningsOfReturn(cidr: Cidr): string[] {
-    const used = [...this.#pool.networks].find(({ count }) => count > 0);
+    const used = [...this.#pool.networks].find((each) => each.count > 0 && this.#isShared(each));
     if (!used) return [];
     const effect = `adds the network default, although VMs use ${used.cidrText}`;
     const remedy = `Hooks must name that network (IPPOOL_VM_NETWORK=${used.id}), or its VMs get a second address`;

@@ -6,8 +6,8 @@ import type { PoolEvent } from '../../../core/pool/events/events.ts';
 import { DEFAULT_NETWORK_ID } from './networks.ts';
 
 /**
- * Refuses the name `default` while VMs use a network with that name in another VRF, because their hooks could no longer find it. Each
- * tenant sees only its own VRFs, and so may have a default of its own.
+ * Refuses the name `default` while VMs use a network with that name in another VRF, because their hooks could no longer find it. A
+ * tenant's hooks see only its own VRFs, so the default of one tenant does not keep others from that name.
  *
  * @throws PoolError `network_exists`
  */
@@ -16,9 +16,9 @@ export function refuseSecondDefault({ pool, tenants }: CoreState, events: readon
     if (event.type !== 'network_added' && event.type !== 'network_updated') continue;
     if (event.name !== DEFAULT_NETWORK_ID || pool.find(event.network)?.settings.name === event.name) continue;
 
-    const tenant = tenants.ownerOf(event.vrf ?? DEFAULT_VRF);
+    const rivals = [undefined, tenants.ownerOf(event.vrf ?? DEFAULT_VRF)];
     const other = networksNamed(pool, event.name).find(
-      ({ vrf, count }) => count > 0 && tenants.ownerOf(vrf) === tenant,
+      ({ vrf, count }) => count > 0 && rivals.includes(tenants.ownerOf(vrf)),
     );
     if (!other) continue;
     const text = `VMs use the network ${other.id} of VRF ${other.vrf} by the name default: choose another name`;
