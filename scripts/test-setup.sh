@@ -5,7 +5,7 @@
 # starts. Whatever is already there is skipped. A program that cannot be installed does not stop the others: the failures are listed at
 # the end.
 #
-#   scripts/test-setup.sh                  everything but Kubernetes
+#   scripts/test-setup.sh                  everything but Kubernetes and the kernel for the tests with AppArmor
 #   scripts/test-setup.sh test/FOLDER...   what the tests in these folders or files need
 #   scripts/test-setup.sh .ci              what CI's checks need: ShellCheck, actionlint, and Node 24
 #   scripts/test-setup.sh --cache          prints the cache folder
@@ -31,7 +31,7 @@ install_all() {
       strace systemd util-linux)
   fi
   for package in buildah chromium-headless-shell docker-compose fish fonts-dejavu-core gcc golang-go libc6-dev lintian man-db mandoc \
-    runc shellcheck slowhttptest spin valgrind zsh; do
+    runc shellcheck slowhttptest spin valgrind wrk zsh; do
     if is_needed "$package"; then packages+=("$package"); fi
   done
   install_packages "${packages[@]}"
@@ -102,9 +102,14 @@ install_all() {
     cached real-host-etcd unpack_from_release trixie etcd-server etcd-client
     cached real-host-docker unpack_from_release trixie docker.io docker-cli docker-buildx docker-compose containerd runc tini
     cached real-host-nginx unpack_from_release trixie nginx
-    # Only the full size uses Kubernetes, which is large, so its test must be named.
-    [ "${#paths[@]}" -eq 0 ] ||
+    # Debian 13's version is older than that of recent Ubuntu releases, and behaves differently.
+    cached real-host-coreutils unpack_from_release forky rust-coreutils libc6 libgcc-s1 libpcre2-8-0 libselinux1 libssl3t64 libsystemd0
+    # Only the full size uses these large downloads, so their tests must be named.
+    if [ "${#paths[@]}" -gt 0 ]; then
       cached real-host-kubernetes from_conda_forge kubernetes-server=1.34.3 kubernetes-node=1.34.3 kubernetes-client=1.34.3
+      # The kernel's package has its version in its name, so a pattern selects what the metapackage depends on.
+      cached real-host-kernel unpack_from_release trixie '?reverse-depends(?exact-name(linux-image-cloud-amd64))' kmod libkmod2
+    fi
     for kind in host guest; do cached "real-$kind" build_system "$kind" "$(cksum <scripts/test-host.sh)"; done
   fi
   cached release-7787ef6e build_release 7787ef6e

@@ -114,6 +114,9 @@ const COMPUTED = {
   'release-*': ['test/compatibility/previous-programs.integration.test.ts', 'release-b32a0571'],
 } as const;
 
+/** Large downloads that only the full size needs. */
+const ONLY_IF_NAMED = ['real-host-kubernetes', 'real-host-kernel'];
+
 describe('the programs that scripts/test-setup.sh chooses', () => {
   it('given the .ci folder and tests that need no external program, test-setup.sh installs only actionlint, Node.js, and shellcheck', () => {
     assert.deepEqual(programsFor('.ci', 'test/base/net').sort(), ['actionlint', 'nodejs-org-24', 'shellcheck']);
@@ -138,17 +141,17 @@ describe('the programs that scripts/test-setup.sh chooses', () => {
     );
   });
 
-  it('every program that test-setup.sh installs is needed by a test or by CI, and it installs Kubernetes only for a named test', () => {
+  it('every program that test-setup.sh installs is needed by a test or by CI, and it installs the large ones only for a named test', () => {
     const all = programsFor('test', '.ci');
-    assert.ok(all.includes('real-host-kubernetes'));
+    for (const name of ONLY_IF_NAMED) assert.ok(all.includes(name), name);
     assert.deepEqual(
-      all.filter((name) => name !== 'real-host-kubernetes'),
+      all.filter((name) => !ONLY_IF_NAMED.includes(name)),
       programsFor(),
     );
   });
 
   it('test-setup.sh can install every external program that a test expects to find in the download cache', () => {
-    const known = [...programsFor(), 'real-host-kubernetes', ...Object.keys(COMPUTED)];
+    const known = [...programsFor(), ...ONLY_IF_NAMED, ...Object.keys(COMPUTED)];
     const reached = wordsOf('sources_of test', []);
     const files = readdirSync('test', { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.ts'));
     for (const file of files.map((name) => join('test', name))) {

@@ -1,0 +1,73 @@
+// The cheap checks of the manual's libvirt wrapper. At full size, test/real-host/own-kernel runs it while AppArmor enforces.
+import assert from 'node:assert/strict';
+import { resolve } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { cached } from '../support/programs/cache.ts';
+import { missingProgram } from '../support/programs/tools.ts';
+import { missingRealHost, RealHost } from './host.ts';
+import { scriptBelow } from './libvirt.ts';
+
+const BLOCK = scriptBelow('Use the hook with libvirt', 'docs/reference/generic-hook.md');
+const WRAPPER = '/etc/libvirt/hooks/qemu';
+/** Rust's coreutils come from a later release of Debian, so they run with its libraries. */
+const LIBRARIES = '/srv/rust/usr/lib/x86_64-linux-gnu';
+const RUST = `${LIBRARIES}/ld-linux-x86-64.so.2 --library-path ${LIBRARIES} /srv/rust/usr/bin/coreutils`;
+const USE_RUST = ['install', 'cat', 'chmod', 'mv'].map((name) => `${name}() { ${RUST} ${name} "$@"; }`).join('; ');
+
+const skip = missingRealHost() || missingProgram(() => cached('real-host-coreutils'));
+
+/** The paths that an AppArmor profile may execute, without those of its child profiles. */
+function executablesIn(profile: string): RegExp[] {
+  return [...profile.matchAll(/^ {2}(\/\S*) \w*x\w*,$/gm)].map(([, glob = '']) => {
+    const pattern = glob
+      .replaceAll('.', '\\.')
+      .replaceAll(/\*+/g, (stars) => (stars === '*' ? '[^/]*' : '.*'))
+      .replaceAll(/\{(.*?)\}/g, (_, choices) => `(${choices.replaceAll(',', '|')})`);
+    return new RegExp(`^${pattern}$`);
+  });
+}
+
+describe("the manual's libvirt wrapper", { skip }, () => {
+  let host: RealHost;
+  before(async () => {
+    host = await RealHost.make({ config: resolve('config'), rust: cached('real-host-coreutils') });
+    // These tests need no running libvirt, whose start is dear.
+    await host.run('ln -s /bin/true /usr/local/bin/systemctl');
+  });
+  after(() => host.stop());
+
+  const paste = (token: string, prefix = '') =>
+    host.run(`cd /srv; ${prefix}\n${BLOCK.replace('=default', `=default IPPOOL_TOKEN=${token}`)}`);
+
+  it("libvirt's AppArmor profile allows every script that the wrapper runs", async () => {
+    await paste('first');
+    const rules = executablesIn(await host.run('cat /etc/apparmor.d/usr.sbin.libvirtd'));
+    const isAllowed = (path: string) => rules.some((rule) => rule.test(path));
+
+    // AppArmor judges the target of a link.
+    const paths = await host.run(`realpath -e ${WRAPPER} $(grep -o '/[^ ]*vm-hook.sh' ${WRAPPER})`);
+    assert.deepEqual(paths.trim().split('\n').map(isAllowed), [true, true], paths);
+    assert.equal(isAllowed('/usr/local/bin/vm-hook.sh'), false);
+  });
+
+  it("pasting the wrapper again replaces it, also with Rust's coreutils", async () => {
+    assert.match(await host.run(`${USE_RUST}; install --version`), /uutils/);
+    await paste('second', USE_RUST);
+    await paste('third', USE_RUST);
+
+    assert.match(await host.run(`cat ${WRAPPER}`), /IPPOOL_TOKEN=third/);
+    assert.equal(await host.run(`stat -c %a ${WRAPPER}; ls /etc/libvirt/hooks`), '700\nqemu\nvm-hook.sh\n');
+  });
+
+  it('other users can never read the token, even if the former hook was readable', async () => {
+    await host.run(`chmod 755 ${WRAPPER}`);
+    const listReadable = 'find /etc/libvirt -type f -perm /044 -exec grep -l =fourth {} + || true';
+    assert.equal(await paste('fourth', `trap '${listReadable}' DEBUG EXIT`), '');
+  });
+
+  it('if the former hook is a link to the script, the wrapper replaces only the link', async () => {
+    await host.run(`cp /srv/config/vm-hook.sh .; ln -sf /root/vm-hook.sh ${WRAPPER}`);
+    await paste('fifth');
+    await host.run(`cmp /srv/config/vm-hook.sh vm-hook.sh; grep =fifth ${WRAPPER}`);
+  });
+});
