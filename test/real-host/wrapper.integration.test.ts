@@ -36,8 +36,8 @@ describe("the manual's libvirt wrapper", { skip }, () => {
   });
   after(() => host.stop());
 
-  const paste = (token: string, prefix = '') =>
-    host.run(`cd /srv; ${prefix}\n${BLOCK.replace('=default', `=default IPPOOL_TOKEN=${token}`)}`);
+  const paste = (token: string, prefix = '', block = BLOCK) =>
+    host.run(`cd /srv; ${prefix}\n${block.replace('=default', `=default IPPOOL_TOKEN=${token}`)}`);
 
   it("libvirt's AppArmor profile allows every script that the wrapper runs", async () => {
     await paste('first');
@@ -59,10 +59,19 @@ describe("the manual's libvirt wrapper", { skip }, () => {
     assert.equal(await host.run(`stat -c %a ${WRAPPER}; ls /etc/libvirt/hooks`), '700\nqemu\nvm-hook.sh\n');
   });
 
-  it('other users can never read the token, even if the former hook was readable', async () => {
-    await host.run(`chmod 755 ${WRAPPER}`);
+  it('other users can never read the token, even if the former files were readable', async () => {
     const listReadable = 'find /etc/libvirt -type f -perm /044 -exec grep -l =fourth {} + || true';
-    assert.equal(await paste('fourth', `trap '${listReadable}' DEBUG EXIT`), '');
+    const prefix = `touch ${WRAPPER}.new; chmod 755 ${WRAPPER}*; umask 022; set -T; trap '${listReadable}' DEBUG EXIT`;
+    assert.equal(await paste('fourth', prefix), '');
+    await host.run(`grep =fourth ${WRAPPER}; : > ${WRAPPER}`);
+
+    assert.match(await paste('fourth', prefix, BLOCK.replace('umask 077', '')), /qemu\.new/);
+  });
+
+  it('in the wrong folder, the commands fail and leave the former wrapper alone', async () => {
+    const former = await host.run(`cat ${WRAPPER}`);
+    await assert.rejects(paste('other', 'cd /; set +e'), /cannot stat .config\/vm-hook\.sh/);
+    assert.equal(await host.run(`cat ${WRAPPER}`), former);
   });
 
   it('if the former hook is a link to the script, the wrapper replaces only the link', async () => {

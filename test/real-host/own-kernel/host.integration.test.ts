@@ -24,6 +24,7 @@ function testOnOwnKernel(): void {
   before(async () => {
     host = await EmulatedHost.make({ 'ippool.deb': await sharedPackage() });
     await host.run('dpkg --no-triggers --install /srv/ippool.deb');
+    assert.equal(await newDenials(), '');
   });
   after(() => host?.stop());
 
@@ -101,6 +102,7 @@ function testOnOwnKernel(): void {
     for (const number of [2, 3]) await define(host, number, 'network', 'ippool');
     await host.run(`virsh autostart vm1; ${STOP_WRITEBACK}; echo unsynced > canary; virsh start --paused vm2`);
     const acknowledged = await allocationIds();
+    assert.equal(await newDenials(), '');
     await host.cutPower();
 
     await host.boot();
