@@ -42,6 +42,13 @@ describe('the import page', () => {
     await shows('Would import 2 networks');
   });
 
+  it('the import page says so if it does not list every column of a file', async (t) => {
+    const { choose, shows } = await start(t);
+    const notes = Array.from({ length: 200 }, (_, index) => `note${index}`).join();
+    await choose('wide.csv', `IP,${notes}\n10.6.0.5,${notes}`);
+    await shows('The first 200 of 201 columns are shown.');
+  });
+
   it("the console's refusal names the option that leaves out what is invalid", async (t) => {
     const { page, choose, shows } = await start(t);
     await choose('lab.csv', 'Name,IP,MAC,Notes\nfir,10.6.0.10,see the sticker,its card has 10.6.0.2');

@@ -3,6 +3,7 @@ import { labelFieldFor } from '../../importer/columns/label-columns.ts';
 import { MAPPABLE_FIELDS } from '../../importer/columns/layout.ts';
 import { type ColumnChoice, columnNameOf, IGNORE, isChoiceOf } from '../../importer/formats/columns.ts';
 import type { InputRow } from '../../importer/formats/table.ts';
+import { amount } from '../parts.tsx';
 import type { Understood } from './preview.ts';
 import { fieldTitleOf } from './wording.ts';
 
@@ -32,6 +33,8 @@ export function ImportColumns({ understood, choices, onChange }: ColumnsProps) {
       <caption class="text">
         {table.sheet === undefined ? 'The header' : `Sheet "${table.sheet}": the header`} is line {header.line}
         {layout && `, and each row is ${layout.list === 'networks' ? 'a network' : 'an address'}`}.
+        {header.cells.length > MAX_COLUMNS &&
+          ` The first ${MAX_COLUMNS} of ${amount(header.cells.length)} columns are shown.`}
       </caption>
       <thead>
         <tr>
