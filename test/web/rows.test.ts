@@ -52,6 +52,12 @@ describe('the rows of a table', () => {
     assert.deepEqual(page({ filters: { label: 'team' } }).names, ['web', lab.name]);
   });
 
+  it("the beginning of an address finds no row of a console table by the middle of the row's CIDR", () => {
+    assert.deepEqual(page({ filters: { text: '10.20.' } }).names, [lab.name]);
+    assert.deepEqual(page({ filters: { text: '20.' } }).names, []);
+    assert.deepEqual(page({ filters: { text: '20' } }).names, [lab.name]);
+  });
+
   it('a console table sorted by CIDR orders its rows by address, and splits them into pages', () => {
     assert.deepEqual(page({ sort: '-cidr', limit: 2 }), { names: [lab.name, 'plain'], next: '2' });
     assert.deepEqual(page({ sort: '-cidr', limit: 2, cursor: '2' }), { names: ['web'], next: undefined });

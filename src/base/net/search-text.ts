@@ -70,6 +70,23 @@ export function readPartOfAddress(text: string): Range[] {
   return ranges;
 }
 
+/** The number of groups that an IPv6 address with `::` can have, because `::` stands for at least two. */
+const MAX_SHORTENED_GROUPS = 6;
+
+/** The addresses that begin with a text such as `fd00:1::` or `fd00:1::7:`, in order. Each number of further groups gives one range. */
+function readPartOfShortened(text: string): Range[] {
+  if (!/::(?:[1-9a-f][\da-f:]*:)?$/.test(text)) return [];
+
+  const typed = text.split(':').filter((group) => group !== '').length;
+  const ranges: Range[] = [];
+  for (let further = 1; typed + further <= MAX_SHORTENED_GROUPS; further++) {
+    const first = parseAddress(`${text}${'0:'.repeat(further - 1)}0`)?.value;
+    if (first !== undefined) ranges.push({ family: 6, first, last: first + (1n << BigInt(16 * further)) - 1n });
+  }
+  // If nothing follows the `::`, the widest range contains the others.
+  return text.endsWith('::') ? ranges.slice(-1) : ranges;
+}
+
 /** What a search box looks for. An entry is found if it overlaps one of the ranges, or contains one of the texts. */
 export interface SearchTerms {
   /** In ascending order within each family. */
@@ -81,6 +98,10 @@ export interface SearchTerms {
 /** Reads the text of a search box. A text may have several meanings: `db-01` is a name or part of a MAC, and `52:54` may begin an address. */
 export function readSearch(typed: string): SearchTerms {
   const text = typed.trim().toLowerCase();
+  // `fd00:1::` is a whole address too, but a user who types it means the addresses that begin with it.
+  const shortened = readPartOfShortened(text);
+  if (shortened.length > 0) return { ranges: shortened, texts: [text] };
+
   const whole = readWholeRange(text);
   if (whole) return { ranges: [whole], texts: [] };
 
@@ -96,6 +117,11 @@ function readWholeRange(text: string): Range | undefined {
 
   const { family, value } = prefixed.address;
   return value === prefixed.cidr.base ? cidrRangeOf(prefixed.cidr) : { family, first: value, last: value };
+}
+
+/** Whether a search names addresses, so that it must not match the middle of one: `10.1.` does not find `10.210.1.0/24`. A bare number may. */
+export function namesAddresses({ ranges, texts }: SearchTerms): boolean {
+  return ranges.length > 0 && texts.every((text) => /[.:]/.test(text));
 }
 
 /** Whether a search finds an entry by its addresses. */

@@ -1,7 +1,7 @@
 import type { Page } from '../../client/client.ts';
 import { isPlaced } from '../../base/net/placement.ts';
 import { parseRange } from '../../base/net/range.ts';
-import { findsRange, readSearch } from '../../base/net/search-text.ts';
+import { findsRange, namesAddresses, readSearch } from '../../base/net/search-text.ts';
 
 /** A named value that can be read from each row, for searching, sorting, and exporting. */
 export interface Valued<Row> {
@@ -39,14 +39,16 @@ export function pageOf<Row extends object>(
 /** Whether a row matches one filter. `text` searches all columns; most other filters test the field of the same name. */
 function hasValue<Row extends object>(row: Row, columns: readonly Valued<Row>[], name: string, wanted: string) {
   const fields = row as Readonly<Record<string, unknown>>;
-  const here = parseRange(String(fields.cidr ?? fields.ip));
+  const address = String(fields.cidr ?? fields.ip);
+  const here = parseRange(address);
   if (name === 'text') {
+    let text = columns.map((column) => column.value(row)).join('\n');
     if (here) {
       const search = readSearch(wanted);
       if (findsRange(search, here)) return true;
       if (search.texts.length === 0) return false;
+      if (namesAddresses(search)) text = text.replaceAll(address, '');
     }
-    const text = columns.map((column) => column.value(row)).join('\n');
     return wanted
       .toLowerCase()
       .split(/\s+/)

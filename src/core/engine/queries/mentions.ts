@@ -21,20 +21,20 @@ export function blockTest(text: string): (block: Block) => boolean {
     ) {
       return true;
     }
-    return mentionsBlock(block, folded);
+    return block.cidrText.includes(folded) || mentionsBlock(block, folded);
   };
 }
 
-/** Whether a search for a text finds a network or container. @param folded in lower case */
+/** Whether a text of a network or container, other than its CIDR, contains a search text. @param folded in lower case */
 export function mentionsBlock(block: Block, folded: string): boolean {
   const { meta } = block.settings;
   if (block.id.toLowerCase().includes(folded) || isDescribedBy(block, folded)) return true;
   return meta !== undefined && hasText(textsOfMetadata(meta), folded);
 }
 
-/** Whether the CIDR, the name, the description, or a tag contains a text. @param folded the text in lower case */
-export function isDescribedBy({ cidrText, settings: { name, description, tags } }: Block, folded: string): boolean {
-  if (name?.toLowerCase().includes(folded) === true || cidrText.includes(folded)) return true;
+/** Whether the name, the description, or a tag contains a text. @param folded the text in lower case */
+export function isDescribedBy({ settings: { name, description, tags } }: Block, folded: string): boolean {
+  if (name?.toLowerCase().includes(folded) === true) return true;
   if (description?.toLowerCase().includes(folded) === true) return true;
   return tags?.some((tag) => tag.toLowerCase().includes(folded)) ?? false;
 }

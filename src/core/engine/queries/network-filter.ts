@@ -1,6 +1,6 @@
 import { formatCidr } from '../../../base/net/cidr.ts';
 import { type AddressFilter, cidrRangeOf, isPlaced } from '../../../base/net/placement.ts';
-import { findsRange, readCidr, type SearchTerms } from '../../../base/net/search-text.ts';
+import { findsRange, namesAddresses, readCidr, type SearchTerms } from '../../../base/net/search-text.ts';
 import { hasMetadata, isNarrowing, type Metadata, type MetadataQuery } from '../../pool/network/metadata.ts';
 import { networkStatusOf } from '../../pool/network/network-status.ts';
 import type { Block } from '../../pool/tree/tree.ts';
@@ -68,11 +68,15 @@ export function regionMatcherOf(list: string | undefined): (region: string | und
 /** The words of a text may be in different fields, as in `prod ams1`. */
 function searchTest(search: SearchTerms): (block: Block) => boolean {
   const words = search.texts[0]?.split(/\s+/);
-  return (block) =>
-    findsRange(search, cidrRangeOf(block.cidr)) ||
-    (words?.every((word) => block.vrf.toLowerCase().includes(word) || mentionsBlock(block, word)) ?? false);
+  const readsCidr = !namesAddresses(search);
+  const isIn = (block: Block, word: string) =>
+    (readsCidr && block.cidrText.includes(word)) ||
+    block.vrf.toLowerCase().includes(word) ||
+    mentionsBlock(block, word);
+
+  return (block) => findsRange(search, cidrRangeOf(block.cidr)) || (words?.every((word) => isIn(block, word)) ?? false);
 }
 
 function hasWord(block: Block, word: string): boolean {
-  return block.vrf.toLowerCase().includes(word) || isDescribedBy(block, word);
+  return block.cidrText.includes(word) || block.vrf.toLowerCase().includes(word) || isDescribedBy(block, word);
 }

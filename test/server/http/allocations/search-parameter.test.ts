@@ -15,6 +15,7 @@ async function start(t: TestContext) {
     { ip: '10.1.1.70', vm_id: 'two', mac: '52:54:00:ab:db:01' },
     { ip: '10.1.2.1', vm_id: 'late', description: 'behind 10.1.1.70' },
     { network: 'b', ip: 'fd00:1::7', vm_id: 'six' },
+    { network: 'b', ip: 'fd00:1::7:0:1', vm_id: 'deep' },
   ];
   for (const request of requests) await admin.allocations.create({ network: 'a', ...request });
   return site;
@@ -30,7 +31,11 @@ const FOUND = {
   'DB-01': 'one two',
   'db-01.example.net': 'one',
   '5254.00ab.db01': 'two',
-  fd00: 'six',
+  fd00: 'six deep',
+  'fd00:1::': 'six deep',
+  'fd00::': '',
+  'fd00:1::7': 'six',
+  'fd00:1::7:': 'deep',
   x: 'six',
   '10.1.3.': '',
 };
@@ -51,6 +56,17 @@ describe('the parameter search', () => {
       const owners = pages.flatMap(({ rows }) => rows.flatMap(({ allocation }) => allocation?.vm_id ?? []));
       assert.equal(owners.join(' '), wanted, search);
     }
+  });
+
+  it("the beginning of an address finds no network by the middle of the network's CIDR", async (t) => {
+    const { admin } = await start(t);
+    await admin.networks.add({ name: 'c', cidr: '10.210.1.0/24' });
+    const namesOf = async (filter: { search?: string; q?: string }) =>
+      (await admin.networks.page(filter)).rows.map(({ name }) => name).join(' ');
+
+    assert.equal(await namesOf({ search: '10.1.' }), 'a');
+    assert.equal(await namesOf({ search: '210' }), 'c');
+    assert.equal(await namesOf({ q: '10.1.' }), 'a c');
   });
 
   it('search finds discovered resources by the beginning of an address or a CIDR, and a whole address finds no longer one', async (t) => {
