@@ -434,7 +434,7 @@ allocate() {
       case $networks in *,*) networks=${networks#*,} ;; *) networks='' ;; esac
     done
     shift
-    nic=${1:-}
+    nic=${1:-} # later NICs are named after their MACs
     number=$((number + 1))
   done
   [ -n "$requests" ] || return 0
