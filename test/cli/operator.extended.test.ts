@@ -45,10 +45,9 @@ describe('ippool allocation', () => {
   });
 
   it('ippool allocation requires --vrf for an address that exists in several VRFs', async () => {
-    for (const vrf of ['red', 'blue']) {
-      const { id } = await json<{ id: string }>('network', 'add', '10.61.0.0/24', '--vrf', vrf);
-      await output('allocate', '-n', id, '--ip', '10.61.0.7');
-    }
+    const vrfs = ['red', 'blue'];
+    for (const vrf of vrfs) await output('network', 'add', '10.61.0.0/24', '--vrf', vrf);
+    for (const vrf of vrfs) await output('allocate', '-n', '10.61.0.0/24', '--vrf', vrf, '--ip', '10.61.0.7');
     const { code, stderr } = await run('release', '10.61.0.7');
     assert.equal(code, 1);
     assert.match(stderr, /--vrf/);
