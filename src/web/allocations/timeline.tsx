@@ -60,7 +60,7 @@ export function Timeline({ client, live, of, title }: TimelineProps) {
           {vrf !== 'default' && ` in VRF ${vrf}`}
         </h2>
         <label class="hint">
-          on{' '}
+          On this day{' '}
           <input
             type="date"
             aria-label="On this day"

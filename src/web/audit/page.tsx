@@ -15,7 +15,7 @@ const FILTERS: readonly TableFilter[] = [
   { name: 'resource', title: 'Address or network', example: '10.1.0.9' },
   { name: 'action', title: 'Action', options: ACTIONS, titleOf: fieldLabelOf },
   { name: 'user', title: 'By', example: 'ada@example.net' },
-  { name: 'request_id', title: 'Request', example: '8756b98b8cb128db' },
+  { name: 'request_id', title: 'Request ID', example: '8756b98b8cb128db' },
   { name: 'vrf', title: 'VRF', example: 'default' },
   { name: 'since', title: 'From', example: '2026-01-31' },
   { name: 'until', title: 'Until', example: '2026-01-31T12:00:00Z' },
@@ -52,7 +52,7 @@ const columnsOf = (client: Client): readonly TableColumn<AuditEntry>[] => [
   },
   {
     name: 'request_id',
-    title: 'Request',
+    title: 'Request ID',
     value: ({ request_id }) => request_id,
     cell: ({ request_id }) => (
       <a class="short address request" title={request_id} href={linkTo('audit', undefined, { request_id })}>

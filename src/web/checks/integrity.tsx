@@ -59,7 +59,7 @@ export function Integrity({ client, route }: PageProps) {
 
   return (
     <SubjectTable
-      title="Integrity"
+      title="Data integrity"
       route={route}
       client={client}
       rows={conflicts}

@@ -66,7 +66,7 @@ function observedSide(observed: Drift['observed']): Side {
   if (!observed) return { title: 'Observed', facts: { Addresses: 'nothing' } };
   const { provider, id, addresses, name, vm_id, mac, account, region, stale } = observed;
   return {
-    title: `${stale ? 'Gone from' : 'Observed by'} ${provider}`,
+    title: `${stale ? 'Gone from' : 'Observed by'} provider ${provider}`,
     href: linkTo('discovery', 'resources', { provider, account, text: id }),
     facts: {
       Addresses: addresses.join(', '),

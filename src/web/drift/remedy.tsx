@@ -11,10 +11,10 @@ export type RemedyName = Drift['remedies'][number];
 export const TITLES: Readonly<Record<RemedyName, string>> = {
   import: 'Import',
   link: 'Link',
-  unlink: 'Unlink',
+  unlink: 'Unlink from provider',
   correct: 'Correct in ippool',
   adopt: 'Adopt',
-  decline: 'Stop allocating',
+  decline: 'Stop allocating the address',
   release: 'Release',
 };
 /** The maximum number of dry-run results that the dialog lists. */

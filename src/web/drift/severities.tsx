@@ -6,7 +6,7 @@ import { changeQuery } from '../table/filter-bar.tsx';
 
 const NOTES = {
   critical: 'addresses can collide',
-  warning: 'the plan is out of date',
+  warning: 'records are out of date',
   info: 'names, tags, and links',
   ignored: 'until a date',
 } as const;

@@ -9,13 +9,13 @@ import { UsageTab } from './usage.tsx';
 import { Utilization } from './utilization.tsx';
 
 const TABS: readonly Tab[] = [
-  [undefined, 'Usage', UsageTab, 'read'],
+  [undefined, 'Usage over time', UsageTab, 'read'],
   ['summary', 'Summary', SummaryTab, 'read'],
   ['utilization', 'Utilization', Utilization, 'read'],
   // These three read every allocation, so they run on request instead of after each change.
   ['checks', 'Checks', FindingsTab, 'read'],
   ['recommendations', 'Recommendations', RecommendationsTab, 'read'],
-  ['integrity', 'Integrity', Integrity, 'audit'],
+  ['integrity', 'Data integrity', Integrity, 'audit'],
   ['jobs', 'Jobs', JobsTab, 'admin'],
 ];
 

@@ -48,7 +48,7 @@ export function UsageTab({ client, route }: PageProps) {
   return (
     <>
       <div class="tools">
-        <h1>Usage</h1>
+        <h1>Usage over time</h1>
         <Dropdown<string>
           label="Group by"
           value={by}
