@@ -86,7 +86,7 @@ describe('the tables of the console', () => {
     await assertAccessible(page);
     const [{ request_id: request } = assert.fail()] = (await client.auditPage({ action: 'network_updated' })).rows;
     await audit.link(request).click();
-    await audit.activeFilter(`Request: ${request}`).waitFor();
+    await audit.activeFilter(`Request ID: ${request}`).waitFor();
     await audit.rows.nth(1).waitFor({ state: 'detached' });
     assert.deepEqual(problems, []);
   });
