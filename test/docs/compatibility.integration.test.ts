@@ -57,7 +57,7 @@ const RUST: Readonly<Record<string, Check>> = {
     const first = await run('172.16.0');
     await new Client({ server: first.url }).allocations.create({ network: 'default', vm_id: 'a' });
     await first.stop();
-    await assert.rejects(run('192.168.1'), /use another --data folder/);
+    await assert.rejects(run('192.168.1'), /exited with 78: .* conflicts with --network/);
     assert.equal((await fetch(`${(await run('172.16.0')).url}/api/v1/ip/a`)).status, 200);
   },
   'A request without `vm_id`': async (site) => assert.equal((await allocate(site, {})).status, 400),
