@@ -16,8 +16,8 @@ export interface Time {
 export const REAL_TIME: Time = { standStill: (work) => work(), stop: () => undefined };
 
 const START = Date.UTC(2030, 0, 1);
-/** What Node lists while it works on a file, or while the thread of tsx resolves an import. */
-const READING = /^(?:FSReq|CloseReq|MessagePort)/;
+/** What Node lists while it works on a file, while `flock` locks a folder, or while the thread of tsx resolves an import. */
+const READING = /^(?:FSReq|CloseReq|ProcessWrap|MessagePort)/;
 const realImmediate = setImmediate;
 const nap = new Int32Array(new SharedArrayBuffer(4));
 
