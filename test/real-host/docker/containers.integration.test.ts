@@ -96,7 +96,7 @@ describe('ippool under Docker', { skip: missingDockerHost() }, () => {
     await site.host.until('docker logs ippool 2>&1 | grep "run: "');
 
     const [, advice] = /run: (.*)/.exec(await site.run('docker logs ippool 2>&1'))!;
-    await site.run(stop, ...advice.split(' && ').map((command) => prefix.replace(/ippool $/, '') + command), example);
+    await site.run(stop, ...advice.split(' && ').map((command) => prefix + command), example);
     await site.allocate('vm-1');
     await site.assertPool({ 'vm-1': '10.10.0.2' });
   });
