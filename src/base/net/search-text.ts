@@ -120,7 +120,7 @@ function readWholeRange(text: string): Range | undefined {
 }
 
 /** Whether a search names addresses, so that it must not match the middle of one: `10.1.` does not find `10.210.1.0/24`. A bare number may. */
-export function namesAddresses({ ranges, texts }: SearchTerms): boolean {
+export function isAddressSearch({ ranges, texts }: SearchTerms): boolean {
   return ranges.length > 0 && texts.every((text) => /[.:]/.test(text));
 }
 

@@ -1,7 +1,7 @@
 import type { Page } from '../../client/client.ts';
 import { isPlaced } from '../../base/net/placement.ts';
 import { parseRange } from '../../base/net/range.ts';
-import { findsRange, namesAddresses, readSearch } from '../../base/net/search-text.ts';
+import { findsRange, isAddressSearch, readSearch } from '../../base/net/search-text.ts';
 
 /** A named value that can be read from each row, for searching, sorting, and exporting. */
 export interface Valued<Row> {
@@ -47,7 +47,7 @@ function hasValue<Row extends object>(row: Row, columns: readonly Valued<Row>[],
       const search = readSearch(wanted);
       if (findsRange(search, here)) return true;
       if (search.texts.length === 0) return false;
-      if (namesAddresses(search)) text = text.replaceAll(address, '');
+      if (isAddressSearch(search)) text = text.replaceAll(address, '');
     }
     return wanted
       .toLowerCase()

@@ -1,6 +1,6 @@
 import { formatCidr } from '../../../base/net/cidr.ts';
 import { type AddressFilter, cidrRangeOf, isPlaced } from '../../../base/net/placement.ts';
-import { findsRange, namesAddresses, readCidr, type SearchTerms } from '../../../base/net/search-text.ts';
+import { findsRange, isAddressSearch, readCidr, type SearchTerms } from '../../../base/net/search-text.ts';
 import { hasMetadata, isNarrowing, type Metadata, type MetadataQuery } from '../../pool/network/metadata.ts';
 import { networkStatusOf } from '../../pool/network/network-status.ts';
 import type { Block } from '../../pool/tree/tree.ts';
@@ -68,7 +68,7 @@ export function regionMatcherOf(list: string | undefined): (region: string | und
 /** The words of a text may be in different fields, as in `prod ams1`. */
 function searchTest(search: SearchTerms): (block: Block) => boolean {
   const words = search.texts[0]?.split(/\s+/);
-  const readsCidr = !namesAddresses(search);
+  const readsCidr = !isAddressSearch(search);
   const isIn = (block: Block, word: string) =>
     (readsCidr && block.cidrText.includes(word)) ||
     block.vrf.toLowerCase().includes(word) ||
