@@ -5,7 +5,13 @@ export function environment(): NodeJS.ProcessEnv {
 
 /** The value of a variable. An empty variable counts as not set, and so does one that {@link isServiceLink} matches. */
 export function setIn(env: NodeJS.ProcessEnv, name: string): string | undefined {
-  return env[name] === '' || isServiceLink(env, name) ? undefined : env[name];
+  const value = withoutLineEnd(env[name] ?? '');
+  return value === '' || isServiceLink(env, name) ? undefined : value;
+}
+
+/** Removes the line end that a value has if it comes from a file, as a container's secrets do. */
+export function withoutLineEnd(value: string): string {
+  return value.replace(/[\r\n]+$/, '');
 }
 
 /** Whether Kubernetes or a Docker link has set a variable for a service named `ippool` or `ipam`: `tcp://10.96.0.5:8080`. */

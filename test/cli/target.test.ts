@@ -14,6 +14,8 @@ describe('targetOf', () => {
     [{ server: 'https://b' }, { IPPOOL_SERVER: 'http://a' }, { server: 'https://b', db: undefined, actor: undefined }],
     [{}, { IPPOOL_TOKEN: 'a' }, { server: url, db: undefined, actor: undefined, token: 'a' }],
     [{ token: 'b' }, { IPPOOL_TOKEN: 'a' }, { server: url, db: undefined, actor: undefined, token: 'b' }],
+    [{}, { IPPOOL_TOKEN: 'a\n' }, { server: url, db: undefined, actor: undefined, token: 'a' }],
+    [{ token: 'b\r\n' }, {}, { server: url, db: undefined, actor: undefined, token: 'b' }],
     [{ db: 'd' }, { IPPOOL_SERVER: url }, { server: url, db: 'd', actor: undefined }],
     [{}, { IPAM_DB_PATH: 'd' }, { server: url, db: 'd', actor: undefined }],
     [{ db: 'e' }, { IPAM_DB_PATH: 'd' }, { server: url, db: 'e', actor: undefined }],

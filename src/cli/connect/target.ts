@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import { autoCaIn } from '../../config/auto-tls.ts';
-import { setIn } from '../../config/environment.ts';
+import { setIn, withoutLineEnd } from '../../config/environment.ts';
 import type { Raw } from '../../config/load.ts';
 import { PoolError } from '../../base/errors.ts';
 import { serverOfContainer } from '../../base/process/container.ts';
@@ -58,8 +58,8 @@ export function targetOf(flags: Raw, env: NodeJS.ProcessEnv): ConnectionTarget {
   if (flags.actor !== undefined && !ACTOR.test(String(flags.actor))) {
     throw new PoolError('usage', '--actor must be 1 to 128 printable ASCII characters', { field: '--actor' });
   }
-  const token = flags.token ?? setIn(env, 'IPPOOL_TOKEN');
-  if (token !== undefined && !TOKEN.test(String(token))) {
+  const token = givenTokenOf(flags, env);
+  if (token !== undefined && !TOKEN.test(token)) {
     const field = flags.token === undefined ? 'IPPOOL_TOKEN' : '--token';
     throw new PoolError('usage', `${field} must be the secret of a token, without spaces`, { field });
   }
@@ -77,9 +77,14 @@ export function targetOf(flags: Raw, env: NodeJS.ProcessEnv): ConnectionTarget {
     server: url,
     ...(login && { login }),
     db: db === undefined ? undefined : String(db),
-    token: token === undefined ? login?.token : String(token),
+    token: token ?? login?.token,
     actor: flags.actor === undefined ? defaultActor : String(flags.actor),
   };
+}
+
+/** The secret in --token or IPPOOL_TOKEN. */
+export function givenTokenOf({ token }: Raw, env: NodeJS.ProcessEnv): string | undefined {
+  return token === undefined ? setIn(env, 'IPPOOL_TOKEN') : withoutLineEnd(String(token));
 }
 
 /** The flag or variable that chooses the service, and so takes precedence over a login. */

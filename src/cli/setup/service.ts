@@ -15,7 +15,7 @@ import { ApiError, Client, type Network, Unreachable } from '../../client/client
 import { nodeFetch } from '../../client/node-fetch.ts';
 import { setIn } from '../../config/environment.ts';
 import { clientTls } from '../connect/client-tls.ts';
-import { isLocalServer, targetOf } from '../connect/target.ts';
+import { givenTokenOf, isLocalServer, targetOf } from '../connect/target.ts';
 import { readText } from '../input/file.ts';
 import { defined, flagError, type Input } from '../parse/input.ts';
 import { SETTINGS_FOLDER } from './files.ts';
@@ -100,7 +100,7 @@ export class Service {
     this.#options = { server, actor, fetch, timeout: TIMEOUT_MS };
 
     this.hostSecret = secretIn(input.text('token-file'));
-    const givenToken = input.text('token') ?? setIn(env, 'IPPOOL_TOKEN');
+    const givenToken = givenTokenOf(input.flags, env);
     this.#token = givenToken ?? this.hostSecret ?? token ?? this.storedSecret;
     this.#login = token !== undefined && (joining ?? givenToken ?? this.hostSecret) === undefined ? 'used' : 'unused';
   }
