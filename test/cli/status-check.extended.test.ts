@@ -5,7 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { whileStarting } from '../../src/api/values/starting-host.ts';
-import { HOUR_MS } from '../../src/base/time-units.ts';
+import { DAY_MS, HOUR_MS } from '../../src/base/time-units.ts';
+import { secretDigestOf } from '../../src/base/process/secret.ts';
+import type { TokenAdded } from '../../src/core/access/events.ts';
 import { readHostAlarms } from '../../src/cli/status/own-host.ts';
 import { lossText, STILL_IN_USE } from '../../src/api/values/lost-address-words.ts';
 import { startSite } from '../features/hypervisors/hosts/site.ts';
@@ -163,5 +165,92 @@ describe('ippool status --check', () => {
     assert.deepEqual(await alarmsOfHv1(), ['hosts_awaited']);
     app.pass(HOUR_MS);
     assert.deepEqual(await alarmsOfHv1(), ['hosts_offline']);
+  });
+});
+
+describe('ippool status --check and tokens that expire', () => {
+  const SILENT = { code: 0, stdout: '', stderr: '' };
+  const OWN = { role: 'allocator', own: true };
+  const BACKUP = { role: 'backup' };
+
+  async function startWithAdmin(t: TestContext) {
+    const { app, admin, url } = await startSite(t);
+    const { secret } = await admin.tokens.create({ name: 'cron', role: 'admin' });
+    const run = (line: string) => ippool(line.split(' '), { env: { IPPOOL_SERVER: url, IPPOOL_TOKEN: secret } });
+
+    /** Creates a token in the past. Its life and the rest of it are in days. */
+    const create = (token: Partial<TokenAdded> & { name: string }, life: number, left: number) => {
+      const expires_at = Date.now() + left * DAY_MS;
+      const origin = { at: expires_at - life * DAY_MS, actor: 'test', request_id: 'past' };
+      const keys = { token: `id-${token.name}`, digest: secretDigestOf(token.name) };
+      app.reducers.apply({ type: 'token_added', ...keys, ...token, expires_at, ...origin });
+    };
+    const namesIn = async (line: string) =>
+      Array.from((await run(line)).stdout.matchAll(/Tokens:? +(\S+) expire[sd] on/g), ([, name]) => name);
+    return { admin, run, create, namesIn };
+  }
+
+  it("status --check fails in the last tenth of the life of a host's token, at most 14 days, and leaves the rest to doctor", async (t) => {
+    const { admin, run, create, namesIn } = await startWithAdmin(t);
+    create({ name: 'young', ...OWN }, 30, 4);
+    create({ name: 'long-lived', ...OWN }, 365, 15);
+    create({ name: 'ci', role: 'allocator' }, 30, -1);
+    await admin.hosts.add('hv9', { networks: ['lan'], urls: ['https://ippool.example'] });
+    assert.deepEqual(await run('status --check'), SILENT);
+
+    create({ name: 'old', ...OWN }, 30, 2);
+    create({ name: 'gone', ...OWN }, 30, -1);
+    assert.equal((await run('status --check')).code, 1);
+    assert.deepEqual(await namesIn('status --check'), ['old', 'gone']);
+    assert.deepEqual(await namesIn('doctor'), ['young', 'ci', 'join:hv9', 'old', 'gone']);
+    assert.deepEqual(await run('status --check --ignore token_expiry'), SILENT);
+
+    const viewer = await admin.tokens.create({ name: 'viewer', role: 'viewer' });
+    assert.deepEqual(await run(`status --check --token ${viewer.secret}`), SILENT);
+  });
+
+  it('status --check judges only the backup token that lasts longest', async (t) => {
+    const { admin, create, namesIn } = await startWithAdmin(t);
+    create({ name: 'first', ...BACKUP }, 30, -1);
+    assert.deepEqual(await namesIn('status --check'), ['first']);
+    create({ name: 'second', ...BACKUP }, 30, 1);
+    assert.deepEqual(await namesIn('status --check'), ['second']);
+    await admin.tokens.create({ name: 'lasting', ...BACKUP });
+    assert.deepEqual(await namesIn('status --check'), []);
+  });
+
+  it('the advised commands end the alarm, with a token that has the same limits and life', async (t) => {
+    const { admin, run, create } = await startWithAdmin(t);
+    await admin.tokens.setTenant({ name: 'acme', networks: ['lan'] });
+    const { id } = await admin.networks.get('lan');
+    const limits = { networks: [id], tenant: 'acme', addresses: 5, prefixes: 0, requests: 60 };
+    create({ name: 'hv1', ...OWN, ...limits }, 30, -1);
+    create({ name: 'nightly', ...BACKUP }, 30, 1);
+    const settings = async () =>
+      (await admin.tokens.list()).map(({ id: _id, created_by: _by, created_at, expires_at, ...rest }) => ({
+        ...rest,
+        days: expires_at && Math.round((Date.parse(expires_at) - Date.parse(created_at)) / DAY_MS),
+      }));
+    const before = await settings();
+
+    for (const { command } of JSON.parse((await run('status --check --json')).stdout)) {
+      for (const line of command.split(' && ')) assert.equal((await run(line.replace('ippool ', ''))).code, 0, line);
+    }
+    assert.deepEqual(await run('status --check'), SILENT);
+    assert.deepEqual(await settings(), before);
+  });
+
+  it('the advice leaves out deleted networks, and never replaces a limited token with an unlimited one', async (t) => {
+    const { admin, run, create } = await startWithAdmin(t);
+    const { id } = await admin.networks.get('lan');
+    create({ name: 'hv1', ...OWN, networks: ['deleted', id] }, 30, 1);
+    create({ name: 'hv2', ...OWN, networks: ['deleted'] }, 30, 1);
+    assert.deepEqual(
+      JSON.parse((await run('status --check --json')).stdout).map(({ command }) => command),
+      [
+        `ippool token revoke hv1 && ippool token create hv1 --role allocator --own --network ${id} --expires 30d`,
+        'ippool token revoke hv2',
+      ],
+    );
   });
 });

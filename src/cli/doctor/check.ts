@@ -3,7 +3,7 @@ import type { AttentionKind } from '../../client/attention.ts';
 import { sleep } from '../../base/timing/retry.ts';
 import { type Diagnosis, type DoctorOnly, warning } from './diagnosis.ts';
 
-/** The codes for `--ignore` that only the checks of a machine have. The other codes are those of the service. */
+/** The codes for `--ignore` that only the checks of `doctor` have. The other codes are those of the service. */
 export const MACHINE_CODES = [
   'disk_space',
   'certificate',
@@ -16,6 +16,7 @@ export const MACHINE_CODES = [
   'firewall',
   'gateway',
   'resolver',
+  'token_expiry',
 ] as const;
 
 type Run = () => readonly Diagnosis[] | Promise<readonly Diagnosis[]>;

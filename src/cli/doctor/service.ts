@@ -9,8 +9,7 @@ import { connectionProblem } from './connection.ts';
 import { AGENT_TO_SERVICE, type Diagnosis, ok, problem, unknown, warning } from './diagnosis.ts';
 import { processUsing } from './folder.ts';
 import { checkReplaced, steppedDownProblem } from './succession.ts';
-
-const SOON_MS = 14 * DAY_MS;
+import { checkExpiries, checkTokens } from './tokens.ts';
 
 /** The installation to check: the running service and its tokens, or, if it is stopped, the data folder that it would start from. */
 export interface Installation {
@@ -81,20 +80,6 @@ function otherServerProblem({ server }: Client, status: number): Diagnosis {
   return problem('Service', what, "give ippool another port, or pass ippool's address with --server");
 }
 
-async function checkTokens(client: Client, now: number): Promise<Diagnosis[]> {
-  try {
-    const tokens = await client.tokens.list();
-    if (tokens.length === 0) return [ok('Tokens', 'none exist, so anyone who can reach the service has full access')];
-    return expiring(
-      tokens.flatMap(({ name, expires_at }) => (expires_at === null ? [] : [{ name, at: Date.parse(expires_at) }])),
-      now,
-    );
-  } catch (error) {
-    if (!(error instanceof ApiError)) throw error;
-    return [unknown('Tokens', 'checking them requires an admin token', 'set IPPOOL_TOKEN')];
-  }
-}
-
 /** Checks that the data folder can be loaded, by reading it as a starting server would. */
 async function checkData(dir: string, now: number): Promise<Diagnosis[]> {
   const { offline } = await import('../../server/wiring/offline.ts');
@@ -107,24 +92,8 @@ async function checkData(dir: string, now: number): Promise<Diagnosis[]> {
       `the newest change is from ${new Date(newest).toISOString()}, in the future`,
       remedy,
     );
-    return [data, ...(newest > now + DAY_MS / 24 ? [ahead] : []), ...expiring(tokens, now)];
+    return [data, ...(newest > now + DAY_MS / 24 ? [ahead] : []), ...checkExpiries(tokens, now)];
   } catch (error) {
     return [problem('Data', (error as Error).message, `ippool journal verify ${shellWord(dir)}`)];
   }
-}
-
-function expiring(tokens: readonly { readonly name: string; readonly at: number }[], now: number): Diagnosis[] {
-  const soon = tokens.filter(({ at }) => at - now < SOON_MS);
-  if (soon.length === 0) return [ok('Tokens', 'none expires within 14 days')];
-  return soon.map(({ name, at }) => {
-    const day = new Date(at).toISOString().slice(0, 10);
-    const text = at <= now ? `${name} expired on ${day}` : `${name} expires on ${day}`;
-    return warning(
-      'Tokens',
-      text,
-      at <= now
-        ? `ippool token revoke ${shellWord(name)}, if it is no longer needed`
-        : 'create a new token, and replace the old one wherever it is used',
-    );
-  });
 }

@@ -8,8 +8,9 @@ import { withoutScriptVariables } from '../../config/environment.ts';
 import type { Context } from '../command.ts';
 import { localAgent } from '../connect/agent-target.ts';
 import { targetOf } from '../connect/target.ts';
-import { findFaults, MACHINE_CODES } from '../doctor/check.ts';
+import { type CheckList, findFaults, MACHINE_CODES } from '../doctor/check.ts';
 import { checksOf } from '../doctor/examine.ts';
+import { checkTokens } from '../doctor/tokens.ts';
 import { EXIT_TRY_AGAIN } from '../exit.ts';
 import { wrap } from '../help/wrap.ts';
 import { printable } from '../output/printable.ts';
@@ -57,10 +58,7 @@ async function checkOnce(context: Context, ignored: readonly string[]): Promise<
   const { server } = service;
   const refuseSilence = watchForSilence(service);
 
-  const faults = await findFaults(() => checksOf({}, withoutScriptVariables(context.env), server), ignored);
-  const local = faults.map(({ code, level, about, what, remedy }): Alarm => {
-    return { kind: code, severity: level === 'problem' ? 'error' : 'warning', problem: `${about}: ${what}`, remedy };
-  });
+  const local = await doctorsAlarms(() => checksOf({}, withoutScriptVariables(context.env), server), ignored);
 
   try {
     await refuseSilence();
@@ -70,6 +68,16 @@ async function checkOnce(context: Context, ignored: readonly string[]): Promise<
     const refused = await agentTokenAlarm(context, error);
     return refused ? { alarms: [...local, refused] } : { alarms: local, error };
   }
+}
+
+async function doctorsAlarms(list: () => Promise<CheckList>, ignored: readonly string[]): Promise<Alarm[]> {
+  return (await findFaults(list, ignored)).map(({ code, level, about, what, remedy, command }) => ({
+    kind: code,
+    severity: level === 'problem' ? 'error' : 'warning',
+    problem: `${about}: ${what}`,
+    remedy,
+    command,
+  }));
 }
 
 /**
@@ -135,7 +143,9 @@ async function askService(
     ({ kind, subjects }) => kind === 'hosts_offline' && subjects?.includes(agent?.host ?? ''),
   );
   const others = site?.hosts.filter(({ name }) => name !== explained) ?? [];
-  return hostsFirst([...(isOffline ? await whyOffline() : []), ...rows.flatMap((row) => alarmsFor(row, others))]);
+  const ofSite = [...(isOffline ? await whyOffline() : []), ...rows.flatMap((row) => alarmsFor(row, others))];
+  const checks: CheckList = { tokens: { code: 'token_expiry', run: () => checkTokens(service, Date.now()) } };
+  return [...(await doctorsAlarms(() => Promise.resolve(checks), ignored)), ...hostsFirst(ofSite)];
 }
 
 /** Names the hosts that a row counts. Those that are not in step say why. */
