@@ -31,17 +31,18 @@
 #
 # Requires curl 7.71 or later. Exit codes: 0 success, 1 ippool refused or is unreachable, or `offer` failed, 2 invalid usage.
 
-# Each $(…) and each pipe starts a process, and processes are most of a call's cost. So a function such as `escape` sets
-# a variable that its caller names, as `read` does, and a `case` skips a pipe that would have nothing to do.
-# shellcheck disable=SC2154 # it does not see those variables being set
+# Processes are most of a call's cost, so a builtin or a `case` takes the place of a program wherever the usual input allows it.
 set -eu
 export LC_ALL=C
 
 url=${IPPOOL_URL:-http://127.0.0.1:8080}
 seconds=${IPPOOL_SECONDS:-15}
 # IPPOOL_HOST and IPPOOL_NETWORK are older names, which the server reads with other meanings.
+default_networks=${IPPOOL_VM_NETWORK:-${IPPOOL_NETWORK:-default}}
 hypervisor=${IPPOOL_HYPERVISOR:-${IPPOOL_HOST:-}}
-[ -n "$hypervisor" ] || read -r hypervisor 2>/dev/null </proc/sys/kernel/hostname || hypervisor=$(uname -n)
+if [ -z "$hypervisor" ]; then
+  read -r hypervisor 2>/dev/null </proc/sys/kernel/hostname || hypervisor=$(uname -n)
+fi
 wanted_mac=${IPPOOL_MAC:-}
 release_on=${IPPOOL_RELEASE:-destroy}
 answer='' # the body of the response to the offer
@@ -106,20 +107,18 @@ failed_temporarily() {
   case $status in '' | 408 | 429 | 500 | 502 | 503 | 504) ;; *) return 1 ;; esac
 }
 
-# $left has the seconds until the deadline. Reading the clock takes a process, so only a function that has waited updates it.
 start_clock() {
   deadline=$(($(date +%s) + seconds))
-  left=$seconds
 }
 
-read_clock() {
-  left=$((deadline - $(date +%s)))
+seconds_left() {
+  echo $((deadline - $(date +%s)))
 }
 
 # Waits 1, 2, 4 … seconds, or as long as Retry-After says, but at most 5, and not beyond the deadline. Fails at once if the deadline
 # has passed, or if the first failure has a Retry-After of more than IPPOOL_SECONDS.
 wait_to_retry() {
-  read_clock
+  left=$(seconds_left)
   [ "$left" -gt 0 ] || return 1
   pause=$(printf '%s\n' "$headers" | sed -n 's/^[Rr]etry-[Aa]fter: *\([1-9][0-9]*\).*/\1/p' | sed 1q)
   [ -n "$has_waited" ] || [ "${pause:-0}" -le "$seconds" ] || return 1
@@ -132,7 +131,6 @@ wait_to_retry() {
   fi
   [ "$pause" -le 5 ] || pause=5
   sleep $((pause < left ? pause : left))
-  read_clock
 }
 
 # Fails if the last request got no response, and otherwise prints the server's warnings.
@@ -143,20 +141,16 @@ check_response() {
   esac
 }
 
-# read_members JSON NAME…: sets the variable of each name to the first member with that name, without quotes; empty if there is
-# none. A quote inside of a text is escaped, so that no text can look like a member.
-read_members() {
-  json=$1
-  shift
-  for name; do
-    case $json in *"\"$name\":"*) value=${json#*"\"$name\":"} ;; *) value='' ;; esac
-    case $value in
-      \"*\\*) value=$(printf '%s\n' "$value" | sed -e 's/^"\([^"\\]*\(\\.[^"\\]*\)*\)".*/\1/' -e 's/\\\(.\)/\1/g' -e q) ;;
-      \"*) value=${value#\"} && value=${value%%\"*} ;;
-      *) value=${value%%[,\}]*} ;;
-    esac
-    eval "$name=\$value"
-  done
+# member NAME JSON: prints the value of the first member with that name, without quotes; nothing if there is none. A quote
+# inside of a text is escaped, so that no text can look like a member.
+member() {
+  case $2 in *"\"$1\":"*) ;; *) return 0 ;; esac
+  value=${2#*"\"$1\":"}
+  case $value in
+    \"*\\*) printf '%s\n' "$value" | sed -e 's/^"\([^"\\]*\(\\.[^"\\]*\)*\)".*/\1/' -e 's/\\\(.\)/\1/g' -e q ;; # a text that may have escapes
+    \"*) value=${value#\"} && printf %s "${value%%\"*}" ;; # a plain text
+    *) printf %s "${value%%[,\}]*}" ;; # a number or null
+  esac
 }
 
 # contains TEXT [FILE…]: searches the responses in some files, or on stdin. It skips labels, which may have the name of a member.
@@ -173,13 +167,14 @@ has_items() {
 
 # items NAME: cuts an array of flat objects out of $answer, and prints one on each line. The shell would be slow with a long answer.
 items() {
+  has_items "$1" || return 0
   printf '%s\n' "$answer" | sed -e "s/.*\"$1\":\[//" -e 's/}],".*/}/' -e "s/},{\"/}\\$lf{\"/g"
 }
 
 refused() {
   print_warnings
-  read_members "$body" error
-  fail "${error:-status $status from $url}"
+  reason=$(member error "$body")
+  fail "${reason:-status $status from $url}"
 }
 
 # printable NAME TEXT: fails if a text contains anything that JSON or a URL would need to escape in another way than below.
@@ -200,41 +195,40 @@ check_host() {
   printable IPPOOL_HYPERVISOR "$hypervisor"
 }
 
-# escape VARIABLE TEXT: gets a text as it stands between the quotes of JSON, without a line end after it.
-escape() {
-  case $2 in
-    *[\\\"]* | *"$lf") value=$(printf %s "$2" | sed 's/[\\"]/\\&/g') ;;
-    *) value=$2 ;;
+# Prints a text as it stands between the quotes of JSON.
+json() {
+  case $1 in
+    *[\\\"]*) printf %s "$1" | sed 's/[\\"]/\\&/g' ;;
+    *) printf %s "$1" ;;
   esac
-  eval "$1=\$value"
 }
 
-# encode VARIABLE TEXT: percent-encodes everything but letters, digits, and -._~
-encode() {
-  value=''
-  rest=$2
+# Percent-encodes everything but letters, digits, and -._~
+encoded() {
+  rest=$1
   while [ -n "$rest" ]; do
     next=${rest#?}
     char=${rest%"$next"}
-    case $char in
-      [A-Za-z0-9._~-]) ;;
-      :) char=%3A ;;
-      /) char=%2F ;;
-      *) char=$(printf '%%%02X' "'$char") ;;
-    esac
-    value=$value$char
+    case $char in [A-Za-z0-9._~-]) printf %s "$char" ;; *) printf '%%%02X' "'$char" ;; esac
     rest=$next
   done
-  eval "$1=\$value"
 }
 
-# Sets $hostname to the nearest valid host name: `My VM_1` becomes My-VM-1. Nothing is left of a name without letters and digits.
-make_hostname() {
-  hostname=$1
-  # A short name of letters, digits, and inner hyphens needs no change.
-  case $1 in -* | *- | *[!A-Za-z0-9-]*) ;; *) [ ${#1} -gt 63 ] || return 0 ;; esac
-  hostname=$(printf '%s' "$1" | tr -c 'A-Za-z0-9.-' '-' |
-    sed -e 's/\([^.]\{63\}\)[^.]*/\1/g' -e 's/^\(.\{253\}\).*/\1/' -e 's/-*\.[.-]*/./g' -e 's/^[.-]*//' -e 's/[.-]*$//')
+# Whether a name is a single valid label of a host name, such as web-1.
+is_dns_label() {
+  case $1 in -* | *- | *[!A-Za-z0-9-]*) return 1 ;; esac
+  [ ${#1} -le 63 ]
+}
+
+# Prints the nearest valid host name: `My VM_1` becomes My-VM-1. Nothing is left of a name without letters and digits.
+hostname_of() {
+  printf '%s' "$1" | tr -c 'A-Za-z0-9.-' '-' |
+    sed -e 's/\([^.]\{63\}\)[^.]*/\1/g' -e 's/^\(.\{253\}\).*/\1/' -e 's/-*\.[.-]*/./g' -e 's/^[.-]*//' -e 's/[.-]*$//'
+}
+
+is_uuid() {
+  case $1 in *[!0-9A-Fa-f-]*) return 1 ;; esac
+  case $1 in ????????-????-????-????-????????????) ;; *) return 1 ;; esac
 }
 
 # The files in IPPOOL_RUN_DIR. Later releases must read them too: see test/compatibility/hook.
@@ -255,10 +249,8 @@ open_folders() {
     base=/dev/shm/ippool-vm-hook-$(id -u)
   fi
   read -r boot_id 2>/dev/null </proc/sys/kernel/random/boot_id || boot_id=''
-  encode encoded_host "$hypervisor"
-  encode encoded_url "${url%/}"
-  host_folder=$base/$encoded_host@$boot_id
-  service_folder=$host_folder/$encoded_url
+  host_folder=$base/$(encoded "$hypervisor")@$boot_id
+  service_folder=$host_folder/$(encoded "${url%/}")
   for folder in "$base" "$host_folder" "$service_folder"; do
     [ -d "$folder" ] || mkdir -p "$folder" 2>/dev/null || true
     # Another user could choose what the hook offers.
@@ -279,11 +271,10 @@ find_vm_files() {
   case $1 in .* | *[/,]*) return 0 ;; esac # ippool refuses such an ID
   open_folders || return 0
 
-  # ippool ignores the case of a UUID, so the key of one with capitals is in lower case.
   key=$1
-  case $1 in *[!0-9A-Fa-f-]*) return 0 ;; esac
-  case $1 in ????????-????-????-????-????????????) ;; *) return 0 ;; esac
-  case $1 in *[A-F]*) key=$(printf %s "$1" | tr A-F a-f) ;; esac
+  if is_uuid "$key"; then # ippool ignores the case of a UUID
+    case $key in *[A-F]*) key=$(printf %s "$key" | tr A-F a-f) ;; esac
+  fi
 }
 
 # save_response NICS: also prints the offer's warnings, which depend on the file that the response replaces.
@@ -308,8 +299,7 @@ forget_responses() {
 # truncated one, and goes on if a release has just removed a file.
 print_offer() (
   CDPATH='' cd "$service_folder" || exit
-  escape json_host "$hypervisor"
-  printf '{"host":"%s",%s"allocations":[' "$json_host" "${1:+$1,}"
+  printf '{"host":"%s",%s"allocations":[' "$(json "$hypervisor")" "${1:+$1,}"
   sed -n 's/]}$/&,/p' ./*.json || true
   printf 'null]}'
 )
@@ -326,6 +316,7 @@ offer_before_start() {
   fi
 
   # The offer gets 2 to 5 seconds, so that near the deadline one that hangs leaves time for the allocation.
+  left=$(seconds_left)
   [ "$left" -ge 2 ] || left=2
   send $((left < 5 ? left : 5)) POST reconcile/offer "@$own_file"
   if [ "$status" = 200 ]; then
@@ -340,9 +331,10 @@ offer_before_start() {
 forget_ended() {
   has_items ended || return 0
   items ended | sed -n 1,200p | while read -r item; do
-    read_members "$item" vm_id allocated_at
+    vm_id=$(member vm_id "$item")
+    allocated_at=$(member allocated_at "$item")
     for file in "$service_folder/$vm_id",*.json; do
-      if contains "\"allocated_at\":\"$allocated_at\"" "$file"; then rm -f "$file"; fi
+      if contains "\"allocated_at\":\"$allocated_at\"" "$file"; then rm -f "$file" || true; fi
     done
   done
 }
@@ -353,18 +345,12 @@ forget_ended() {
 check_own_address() {
   case $answer in *"\"owner\":\"$key\""*) ;; *) return 0 ;; esac
   if ! has_items messages; then # a server of release 0.8.0 names the conflict, but sends no messages
-    read_members "${answer#*"\"owner\":\"$key\""}" problem
+    problem=$(member problem "${answer#*"\"owner\":\"$key\""}")
     warn "$problem. If both VMs run, stop $key, release that address, and start $key again."
   elif [ "$release_on" = stop ] && [ -z "$migrating" ] && ! contains '"migrating_to":"' "$service_folder/$key",*.json; then
-    items messages | grep -F "\"owner\":\"$key\"" | while read -r item; do warn_of "$item"; done
+    items messages | grep -F "\"owner\":\"$key\"" | while read -r item; do warn "$(member text "$item")"; done
     fail "$key must not start, because its address is saved for a VM that runs or has crashed: follow the warning above, and try again"
   fi
-}
-
-# warn_of MESSAGE: prints one of the messages of $answer.
-warn_of() {
-  read_members "$1" text
-  warn "$text"
 }
 
 # print_warnings [FILE]: prints the offer's warnings. Their remedies need the saved response, so an address in FILE, which $body
@@ -372,9 +358,10 @@ warn_of() {
 print_warnings() {
   has_items messages || return 0
   items messages | while read -r item; do
-    read_members "$item" ip vm_id
+    ip=$(member ip "$item")
+    vm_id=$(member vm_id "$item")
     if [ "$vm_id" != "$key" ] || ! contains "\"ip\":\"$ip\"" "${1:-/dev/null}"; then
-      warn_of "$item"
+      warn "$(member text "$item")"
     elif ! printf %s "$body" | contains "\"ip\":\"$ip\""; then
       warn "$key has lost $ip, which another VM may have or get. If its guest runs, restart it with the address from this call."
     fi
@@ -388,10 +375,7 @@ wait_for_releases() {
   for file in "$host_folder/$key",*.release; do
     [ -e "$file" ] || continue
     pid=${file##*,}
-    while [ -e "$file" ] && kill -0 "${pid%.release}" 2>/dev/null && [ "$left" -gt 0 ]; do
-      sleep 1
-      read_clock
-    done
+    while [ -e "$file" ] && kill -0 "${pid%.release}" 2>/dev/null && [ "$(seconds_left)" -gt 0 ]; do sleep 1; done
     rm -f "$file" 2>/dev/null || true
   done
 }
@@ -399,50 +383,57 @@ wait_for_releases() {
 # allocate VM_ID HOSTNAME MIGRATING [MAC…]: an address for each NIC in each of its networks, or none at all. MIGRATING is
 # true, false, or empty.
 allocate() {
-  printable VM_ID "$1"
+  id=$1 hostname=$2 migrating=$3
+  shift 3
+  [ $# -gt 0 ] || set -- "$wanted_mac"
+
+  printable VM_ID "$id"
   check_host
   printable IPPOOL_NIC "${IPPOOL_NIC:-}"
   printable IPPOOL_MAC "$wanted_mac"
+  is_dns_label "$hostname" || hostname=$(hostname_of "$hostname")
+
   start_clock
-  find_vm_files "$1"
+  find_vm_files "$id"
   own_file=${key:+$host_folder/$key,$$.offer}
   if [ -n "$unusable" ] && [ -n "${IPPOOL_RUN_DIR:-}" ]; then
     warn "$unusable, so this address is not saved and cannot come back after a loss: set IPPOOL_RUN_DIR to a real folder that this user owns"
   fi
 
-  migrating=$3
-  make_hostname "$2"
-  escape json_id "$1"
-  escape json_host "$hypervisor"
-  vm="\"vm_id\":\"$json_id\",\"host\":\"$json_host\"${migrating:+,\"migrating\":$migrating}${hostname:+,\"hostname\":\"$hostname\"}"
-  shift 3
-  [ $# -gt 0 ] || set -- "$wanted_mac"
-
-  nic=${IPPOOL_NIC:-}
-  number=1
-  requests=''
-  nics=''
-  for address; do
-    eval "networks=\${IPPOOL_NETWORK_$number-\${IPPOOL_VM_NETWORK:-\${IPPOOL_NETWORK:-default}}}"
-    nics="$nics $nic=$networks"
-    escape json_nic "$nic"
-    escape json_mac "$address"
-    interface="${nic:+,\"nic\":\"$json_nic\"}${address:+,\"mac\":\"$json_mac\"}"
-    while [ -n "$networks" ]; do
-      escape json_network "${networks%%,*}"
-      requests="$requests${requests:+,}{\"network\":\"$json_network\",$vm$interface}"
-      case $networks in *,*) networks=${networks#*,} ;; *) networks='' ;; esac
-    done
-    shift
-    nic=${1:-} # later NICs are named after their MACs
-    number=$((number + 1))
-  done
+  make_requests "$@"
   [ -n "$requests" ] || return 0
 
   wait_for_releases
   offer_and_allocate "{\"atomic\":true,\"requests\":[$requests]}"
   case $status in 200 | 201) ;; *) refused ;; esac
   save_response "$nics"
+}
+
+# make_requests MAC…: sets $requests to a JSON object for each NIC and network, and $nics to a text that identifies this choice.
+make_requests() {
+  vm="\"vm_id\":\"$(json "$id")\",\"host\":\"$(json "$hypervisor")\""
+  [ -z "$migrating" ] || vm="$vm,\"migrating\":$migrating"
+  [ -z "$hostname" ] || vm="$vm,\"hostname\":\"$hostname\""
+
+  requests=''
+  nics=''
+  number=1
+  for mac; do
+    # Later NICs are named after their MACs.
+    if [ "$number" -eq 1 ]; then nic=${IPPOOL_NIC:-}; else nic=$mac; fi
+    interface=''
+    [ -z "$nic" ] || interface=",\"nic\":\"$(json "$nic")\""
+    [ -z "$mac" ] || interface="$interface,\"mac\":\"$(json "$mac")\""
+
+    networks=$default_networks
+    eval "networks=\${IPPOOL_NETWORK_$number-\$networks}"
+    nics="$nics $nic=$networks"
+    while [ -n "$networks" ]; do
+      requests="$requests${requests:+,}{\"network\":\"$(json "${networks%%,*}")\",$vm$interface}"
+      case $networks in *,*) networks=${networks#*,} ;; *) networks='' ;; esac
+    done
+    number=$((number + 1))
+  done
 }
 
 # offer_and_allocate BODY: a retry repeats the offer too, because ippool may have come back without its data.
@@ -465,31 +456,46 @@ offer_and_allocate() {
   esac
 }
 
+not_from_ippool() {
+  fail "the response from $url is not from ippool"
+}
+
+# Whether a text has only the characters of an IP address or a CIDR.
+is_address() {
+  case $1 in '' | *[!0-9A-Fa-f.:/]*) return 1 ;; esac
+}
+
 # Prints the variables of each allocation in $body, all of them or nothing.
 variables() {
+  case $body in *'"allocation":{'*) ;; *) not_from_ippool ;; esac
   output=''
   suffix=''
   count=1
   rest=$body
   while :; do
     case $rest in *'"allocation":{'*) rest=${rest#*'"allocation":{'} ;; *) break ;; esac
-    one=${rest%%'"labels":{'*} # a label may have the name of a member
-    one=${one%%'"allocation":{'*}
-    read_members "$one" ip gateway prefix_length network mac fixed_mac
+    one=${rest%%'"allocation":{'*}
+    one=${one%%'"labels":{'*} # a label may have the name of a member, and those below all come before the labels
+    ip=$(member ip "$one")
+    gateway=$(member gateway "$one")
+    length=$(member prefix_length "$one")
+    network=$(member network "$one")
+    fixed_mac=$(member fixed_mac "$one")
     [ "$gateway" != null ] || gateway=''
-    case $ip$gateway$network in *[!0-9A-Fa-f.:/]*) ip='' ;; esac
-    case $prefix_length in '' | *[!0-9]*) ip='' ;; esac
-    if [ -z "$ip" ] || [ -z "$network" ]; then break; fi
+
+    # The caller passes the output to eval, so it may contain only addresses and numbers.
+    case $length in '' | *[!0-9]*) not_from_ippool ;; esac
+    is_address "$ip" || not_from_ippool
+    is_address "$network" || not_from_ippool
+    [ -z "$gateway" ] || is_address "$gateway" || not_from_ippool
 
     output="${output}IP$suffix='$ip'${lf}GATEWAY$suffix='$gateway'$lf"
-    output="${output}PREFIX_LENGTH$suffix=$prefix_length${lf}NETWORK$suffix='$network'$lf"
-    case $mac in *[!0-9a-f:]*) mac='' ;; esac
-    [ "$wanted_mac" != auto ] || output="${output}MAC$suffix='$mac'$lf"
+    output="${output}PREFIX_LENGTH$suffix=$length${lf}NETWORK$suffix='$network'$lf"
+    [ "$wanted_mac" != auto ] || output="${output}MAC$suffix='$(member mac "$one" | tr -cd '0-9a-f:')'$lf"
     case $fixed_mac in '' | *[!0-9a-f:]*) ;; *) output="${output}FIXED_MAC$suffix='$fixed_mac'$lf" ;; esac
     count=$((count + 1))
     suffix=_$count
   done
-  [ -n "$output" ] || fail "the response from $url is not from ippool"
   printf %s "$output"
 }
 
@@ -502,11 +508,8 @@ release() {
   true 2>/dev/null >"$own_file" || own_file=''
   forget_responses "$2" # first, or a hook that is killed after the release would leave them to be offered
 
-  encode encoded_id "$1"
-  encode encoded_host "$hypervisor"
-  encode encoded_ip "$2"
   while :; do
-    send 5 DELETE "ip/release/$encoded_id?network=*&host=$encoded_host${2:+&ip=$encoded_ip}"
+    send 5 DELETE "ip/release/$(encoded "$1")?network=*&host=$(encoded "$hypervisor")${2:+&ip=$(encoded "$2")}"
     if ! failed_temporarily || ! wait_to_retry; then break; fi
     if [ -n "$own_file" ] && [ ! -e "$own_file" ]; then
       warn "$1 is starting again, so it keeps its addresses"
@@ -515,13 +518,13 @@ release() {
   done
 
   check_response
-  read_members "$body" error code host
-  case $status:$code in
+  reason=$(member error "$body")
+  case $status:$(member code "$body") in
     200:*) forget_responses ;; # the VM may have got this IP after its last start
     404:allocation_not_found) ;; # already released, or never allocated
-    409:address_mismatch) warn "$error. If the VM has not started again, release its current address with a call without an IP." ;;
+    409:address_mismatch) warn "$reason. If the VM has not started again, release its current address with a call without an IP." ;;
     409:host_mismatch)
-      warn "$error. That is normal after a migration. If both names mean this host, set IPPOOL_HYPERVISOR to $host and repeat this call."
+      warn "$reason. That is normal after a migration. If both names mean this host, set IPPOOL_HYPERVISOR to $(member host "$body") and repeat this call."
       ;;
     *) refused ;;
   esac
@@ -533,7 +536,7 @@ offer_completely() {
   start_clock
   open_folders || fail "$unusable: run this with the user and the IPPOOL_RUN_DIR that start the VMs. It must be a real folder that this user owns"
   check_saved_files
-  check_host_name
+  check_other_host_names
   own_file=$host_folder/$$.offer
 
   offer_until_deadline '"complete":true'
@@ -572,10 +575,10 @@ If this host uses two services, give each its own IPPOOL_RUN_DIR, and move that 
 }
 
 # An empty offer counts as complete. If the folder has responses only under another host's name, the name is probably wrong.
-check_host_name() {
+check_other_host_names() {
   set -- "$service_folder"/*.json
   [ ! -e "$1" ] || return 0
-  set -- "$base"/*@"$boot_id"/"$encoded_url"/*.json
+  set -- "$base"/*@"$boot_id"/"${service_folder##*/}"/*.json
   [ -e "$1" ] || return 0
   fail "nothing was offered, because $hypervisor has no responses, but ${1%/*/*} has some.
 Set IPPOOL_HYPERVISOR to the name with which the VMs are started. If several hosts share this folder, give each its own IPPOOL_RUN_DIR."
@@ -585,6 +588,7 @@ Set IPPOOL_HYPERVISOR to the name with which the VMs are started. If several hos
 offer_until_deadline() {
   while :; do
     print_offer "$@" 2>/dev/null >"$own_file" || fail "cannot write $own_file: make that folder writable, or make room in it"
+    left=$(seconds_left)
     send $((left > 5 ? left : 5)) POST reconcile/offer "@$own_file"
     if ! failed_temporarily || ! wait_to_retry; then break; fi
   done
@@ -592,7 +596,8 @@ offer_until_deadline() {
 
 # Fails if ippool still waits for this host, or if an address has not come back.
 check_offer_taken() {
-  read_members "$(printf '%s\n' "$answer" | sed -n 's/.*\("not_heard":\)/\1/p')" not_heard # the shell would be slow with a long answer
+  ending=$(printf '%s\n' "$answer" | sed -n 's/.*\("not_heard":\)/\1/p') # the shell would be slow with a long answer
+  not_heard=$(member not_heard "$ending")
   [ -z "$not_heard" ] || fail "$not_heard"
 
   case $answer in
@@ -605,7 +610,11 @@ check_offer_taken() {
 # libvirt OPERATION NAME: the XML of the domain is on stdin. https://libvirt.org/hooks.html
 libvirt() {
   release_on=${IPPOOL_RELEASE:-stop}
-  case $1:$release_on in prepare:* | migrate:* | release:stop) ;; *) return 0 ;; esac
+  case $1 in
+    prepare | migrate) ;;
+    release) [ "$release_on" = stop ] || return 0 ;;
+    *) return 0 ;;
+  esac
 
   domain=$(tr '<' '\n') # one element per line
   uuid=$(printf '%s\n' "$domain" | sed -n 's/^uuid>\([0-9A-Fa-f-]*\)$/\1/p' | sed 1q)
@@ -621,12 +630,16 @@ libvirt() {
 
 case $seconds in '' | 0* | *[!0-9]*) fail "IPPOOL_SECONDS is $seconds: it must be a positive number of seconds" 2 ;; esac
 case $release_on in destroy | stop | never) ;; *) fail "IPPOOL_RELEASE is $IPPOOL_RELEASE: it must be destroy, stop, or never" 2 ;; esac
-case $#:${1:-} in 1:offer) ;; [234]:*) [ -n "$2" ] || usage ;; *) usage ;; esac
+case $# in
+  1) [ "$1" = offer ] || usage ;;
+  2 | 3 | 4) [ -n "$2" ] || usage ;;
+  *) usage ;;
+esac
 check_defaults
 umask 077
 trap '[ ! -e "$own_file" ] || rm -f "$own_file" || true' EXIT
 trap 'exit 1' HUP INT TERM
-if [ $# -eq 4 ]; then
+if [ $# -eq 4 ]; then # libvirt passes NAME OPERATION begin|end -
   case $3 in begin | end) libvirt "$2" "$1" ;; *) usage ;; esac
   exit
 fi

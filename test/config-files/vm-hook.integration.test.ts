@@ -347,11 +347,17 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
   });
 
   it('vm-hook.sh exits with 1 and prints no address if the response comes from a server other than ippool', async (t) => {
-    const other = createServer((_, response) => response.end('{"ip":"10.0.0.2"}'));
+    const good = { ip: '10.0.0.2', gateway: null, prefix_length: 24, network: '10.0.0.0/24' };
+    const halfGood = { results: [{ allocation: good }, { allocation: { ...good, ip: "';id;'" } }] };
+    let body = {};
+    const other = createServer((_, response) => response.end(JSON.stringify(body)));
     await once(other.listen(0, '127.0.0.1'), 'listening');
     t.after(() => other.close());
     const url = `http://127.0.0.1:${(other.address() as AddressInfo).port}`;
-    const { code, stdout } = await runHook({ folder, url }, ['start', 'vm-1']);
-    assert.deepEqual([code, stdout], [1, '']);
+
+    for (body of [good, halfGood]) {
+      const { code, stdout } = await runHook({ folder, url }, ['start', 'vm-1']);
+      assert.deepEqual([code, stdout], [1, '']);
+    }
   });
 });
