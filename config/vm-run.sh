@@ -26,7 +26,7 @@
 # A VM is alive while its lock is held, or its tap is open. The tap of a dead VM is deleted before its address is released, so a
 # wrong guess cuts a guest off, but never lets two guests share an address.
 #
-# Each $(…) and each pipe starts a process, so the small functions that run most often return their result in a variable.
+# Processes are most of this script's cost, so a builtin or a `case` takes the place of a program wherever the usual input allows it.
 set -eu
 
 # An assignment to a variable that the caller has exported would reach COMMAND, so `start` restores these values.
@@ -41,7 +41,9 @@ url=${IPPOOL_URL:-http://127.0.0.1:8080}
 seconds=${IPPOOL_SECONDS:-15}
 # IPPOOL_HOST and IPPOOL_NETWORK are older names, which the server reads with other meanings.
 host=${IPPOOL_HYPERVISOR:-${IPPOOL_HOST:-}}
-[ -n "$host" ] || read -r host 2>/dev/null </proc/sys/kernel/hostname || host=$(uname -n)
+if [ -z "$host" ]; then
+  read -r host 2>/dev/null </proc/sys/kernel/hostname || host=$(uname -n)
+fi
 locks=/run/ippool-vm-run
 # For each IPv4 address on a bridge, a link BRIDGE-ADDRESS to the name of the last tap that has had it.
 last_taps=/var/lib/ippool-vm-run
@@ -95,12 +97,13 @@ request() {
   [ -n "$status" ] || fail "no response from $url"
 }
 
-# member NAME JSON: sets $value to the first member NAME, a number or a text without escapes; empty if it is absent or null.
+# member NAME JSON: prints the first member NAME, a number or a text without escapes; nothing if it is absent or null.
 member() {
-  case $2 in *"\"$1\":"*) value=${2#*"\"$1\":"} ;; *) value='' ;; esac
-  case $value in
-    \"*) value=${value#\"} && value=${value%%\"*} ;;
-    *) value=${value%%[!0-9]*} ;;
+  case $2 in *"\"$1\":"*) set -- "${2#*"\"$1\":"}" ;; *) return 0 ;; esac
+  case $1 in
+    null*) ;;
+    \"*) set -- "${1#\"}" && printf %s "${1%%\"*}" ;;
+    *) printf %s "${1%%[!0-9]*}" ;;
   esac
 }
 
@@ -122,11 +125,11 @@ refused() {
   fail "${reason:-status $status from $url}${1:+. $1}"
 }
 
-# Sets $escaped to a text as it stands between the quotes of JSON.
-escape() {
+# Prints a text as it stands between the quotes of JSON.
+json() {
   case $1 in
-    *[\\\"]* | *[[:space:]]) escaped=$(printf %s "$1" | sed 's/[\\"]/\\&/g') ;;
-    *) escaped=$1 ;;
+    *[\\\"]*) printf %s "$1" | sed 's/[\\"]/\\&/g' ;;
+    *) printf %s "$1" ;;
   esac
 }
 
@@ -141,8 +144,7 @@ list() {
 release() {
   request "ip/release/$id" --get --request DELETE --data-urlencode "network=$network" --data-urlencode "host=$host" \
     --data-urlencode "ip=$ip" ${lifetime:+--data "if_lifetime=$lifetime"}
-  member code "$body"
-  case $status:$value in
+  case $status:$(member code "$body") in
     200:*) printf 'Released %s of %s\n' "$ip" "$id" ;;
     404:allocation_not_found | 409:address_mismatch | 409:host_mismatch | 409:lifetime_mismatch) ;;
     *) refused ;;
@@ -189,24 +191,20 @@ lock() {
 look() {
   state=absent mark=''
   link=$(ip -json -stats -stats link show dev "$tap" 2>/dev/null) || return 0
-  state=closed
-  member ifindex "$link" && mark=$value
-  member carrier_changes "$link" && mark=$mark.$value
+  state=closed mark=$(member ifindex "$link").$(member carrier_changes "$link")
   read -r unopened deadline <"$locks/$tap" || true
-  read_uptime
-  if [ "$mark" = "$unopened" ] && [ "$uptime" -lt "$deadline" ]; then state=unopened; fi
+  if [ "$mark" = "$unopened" ] && [ "$(seconds_since_boot)" -lt "$deadline" ]; then state=unopened; fi
   case $link in *'"LOWER_UP"'*) state=open ;; esac
 }
 
 # Notes that the tap has not been opened yet, and starts the time that the VMM has for it. The second line is for vacate_address.
 expect_vmm() {
-  read_uptime
-  printf '%s\n' "$mark $((uptime + open_seconds))" "$VM_IP $bridge" >"$locks/$tap"
+  printf '%s\n' "$mark $(($(seconds_since_boot) + open_seconds))" "$VM_IP $bridge" >"$locks/$tap"
 }
 
-# Sets $uptime to the whole seconds since the host has booted.
-read_uptime() {
+seconds_since_boot() {
   IFS=. read -r uptime _ </proc/uptime
+  echo "$uptime"
 }
 
 # Succeeds if the tap is gone afterwards. Unlike `ip link delete`, this cannot delete a tap that a VMM has opened since the last look.
@@ -228,29 +226,19 @@ allocate() {
   # An earlier release would ignore take_over and lifetime, but it refuses this query.
   list --data-urlencode "vm_id=$id"
   earlier=$body
-
-  escape "$host" && members="\"vm_id\":\"$id\",\"host\":\"$escaped\""
-  escape "$network" && members="$members,\"network\":\"$escaped\""
-  escape "${IPPOOL_MAC:-auto}" && members="$members,\"mac\":\"$escaped\""
-  request ip/allocate --header 'Content-Type: application/json' --data-binary "{$members,\"lifetime\":\"$wanted\",\"take_over\":$take_over}"
-  member code "$body"
-  case $status:$value in
+  request ip/allocate --header 'Content-Type: application/json' --data-binary "{\"vm_id\":\"$id\",\"host\":\"$(json "$host")\",
+    \"network\":\"$(json "$network")\",\"mac\":\"$(json "${IPPOOL_MAC:-auto}")\",\"lifetime\":\"$wanted\",\"take_over\":$take_over}"
+  case $status:$(member code "$body") in
     20[01]:*) ;;
-    409:host_mismatch) member host "$body" && fail "$id runs on host $value: use another ID, or add --take-over once it has stopped there" ;;
+    409:host_mismatch) fail "$id runs on host $(member host "$body"): use another ID, or add --take-over once it has stopped there" ;;
     *) refused ;;
   esac
-  case $headers$body in *[Ww]arning*) warnings | while read -r warning; do warn "$warning"; done ;; esac
-
-  VM_TAP=$tap
-  member mac "$body" && VM_MAC=$value
-  member ip "$body" && VM_IP=$value
-  member index "$body" && VM_INDEX=$value
-  member gateway "$body" && VM_GATEWAY=$value
-  member prefix_length "$body" && VM_PREFIX_LENGTH=$value
-  member mtu "$body" && VM_MTU=$value
-  member subnet "$body" && subnet=$value
-  member lifetime "$body" && lifetime=$value
-
+  case $headers$body in
+    *[Ww]arning*) warnings | while read -r warning; do warn "$warning"; done ;;
+  esac
+  VM_TAP=$tap VM_MAC=$(member mac "$body") VM_IP=$(member ip "$body") VM_INDEX=$(member index "$body")
+  VM_GATEWAY=$(member gateway "$body") VM_PREFIX_LENGTH=$(member prefix_length "$body") VM_MTU=$(member mtu "$body")
+  subnet=$(member subnet "$body") lifetime=$(member lifetime "$body")
   case $VM_IP in '' | *[!0-9a-f.:]*) fail "the response from $url is not from ippool" ;; esac
   # If a response is lost, curl's next attempt gets 200 for a new allocation.
   case $status:$lifetime:$take_over:$earlier in 201:* | 200:run:false:) is_new=true ;; *) is_new=false ;; esac
@@ -262,8 +250,9 @@ allocate() {
 refuse_lease() {
   request allocations --get --data-urlencode "host=$host" --data-urlencode "vm_id=$id" --data-urlencode "ip=$VM_IP"
   [ "$status" = 200 ] || refused
-  # A label may have the name of a member.
-  case $body in *'"labels":{'*) body=$(printf '%s\n' "$body" | sed -E 's/"labels":\{("([^"\\]|\\.)*"[:,]?)*\}//g') ;; esac
+  case $body in # a label may have the name of a member, so remove the labels
+    *'"labels":{'*) body=$(printf '%s\n' "$body" | sed -E 's/"labels":\{("([^"\\]|\\.)*"[:,]?)*\}//g') ;;
+  esac
   case $body in
     *'"expires_at":"'*) fail "$VM_IP is a lease, and would expire while $id runs: use a network whose pool has neither ttl nor max_ttl" ;;
   esac
@@ -282,7 +271,7 @@ kernel_ip() {
 
 # The tap of a dead VM stays until the next reap. If its address was released by hand, it would get the traffic of the new guest.
 vacate_subnet() {
-  member dev "$(ip -json route show exact "$subnet")" && other=$value
+  other=$(member dev "$(ip -json route show exact "$subnet")")
   case $other in
     '') ;;
     vm-*) vacate_tap "$other" "$subnet" ;;
@@ -308,7 +297,7 @@ vacate_address() {
 vacate_tap() {
   link=$(ip -json link show dev "$1" 2>/dev/null) || return 0
   if (delete_other_tap "$1"); then return; fi
-  member ifalias "$link" && owner=$value
+  owner=$(member ifalias "$link")
   fail "$2 is already in use on $1${owner:+ by the VM $owner}, but ippool has no record of that. If ippool has started with the wrong data folder, restart it with the right one. Otherwise, stop that VM"
 }
 
@@ -452,9 +441,8 @@ run() {
   case $user in *[!0-9]*) id -u -- "$user" >/dev/null 2>&1 || fail "the user \"$user\" does not exist: create it, or give --user a number" ;; esac
   if [ -n "$bridge" ]; then
     link=$(ip -json -details link show dev "$bridge" 2>/dev/null) || true
-    member info_kind "$link"
-    [ "$value" = bridge ] || fail "$bridge is not a Linux bridge of this host: create it first"
-    member mtu "$link" && bridge_mtu=$value
+    [ "$(member info_kind "$link")" = bridge ] || fail "$bridge is not a Linux bridge of this host: create it first"
+    bridge_mtu=$(member mtu "$link")
   fi
 
   tap=$(tap_of "$id")
@@ -515,12 +503,9 @@ reap_each() {
 # Prints a line for each allocation in $body, and then for each lock, because a VM that keeps its address leaves a tap behind too.
 candidates() {
   printf '%s\n' "$body" | while read -r line; do
-    member lifetime "$line"
-    [ "$value" = run ] || continue
-    member vm_id "$line" && id=$value
-    member ip "$line" && ip=$value
-    member network_id "$line" && network=$value
-    echo "$(tap_of "$id") $id $ip $network"
+    [ "$(member lifetime "$line")" = run ] || continue
+    id=$(member vm_id "$line")
+    echo "$(tap_of "$id") $id $(member ip "$line") $(member network_id "$line")"
   done
   for file in "$locks"/vm-*; do
     [ ! -e "$file" ] || echo "${file##*/} - - -"
