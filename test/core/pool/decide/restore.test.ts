@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { restoreAllocation, restoreReleased } from '../../../../src/core/pool/decide/restore.ts';
+import { restoreAllocation, restoreReleased, restoreReservation } from '../../../../src/core/pool/decide/restore.ts';
 import { decideRestoreDeleted } from '../../../../src/core/pool/decide/restore-deleted.ts';
 import { ownerOf, refusalOf, Setting } from '../setting.ts';
 import { added, reserved } from '../two-vms.ts';
@@ -33,6 +33,20 @@ describe('the records of an export', () => {
       code: 'invalid_address',
       message: /is not in 10\.0\.0\.0/,
     });
+  });
+
+  it('a reservation may fill its network to either end, but is refused if it reaches beyond', () => {
+    const { setting, network } = busy();
+    const reserve = (range: string) =>
+      restoreReservation(network, { id: 'r', range, reason: '', created_at: 1 }, setting.origin);
+
+    for (const range of ['10.0.0.0-10.0.0.3', '10.0.0.250-10.0.0.255']) assert.equal(reserve(range).range, range);
+    for (const range of ['9.255.255.255-10.0.0.3', '10.0.0.250-10.0.1.0']) {
+      assert.deepEqual(
+        refusalOf(() => reserve(range)),
+        { code: 'invalid_address', details: { field: 'range' } },
+      );
+    }
   });
 
   it('a cool-down is left out if its address is allocated, or is cooling for another owner', () => {
