@@ -35,6 +35,9 @@ export interface FactSource {
  */
 export type AddressEnding = 'released' | 'replaced';
 
+/** The value of {@link ListFact.withheldFor} if an offered address is withheld only until its cool-down ends. */
+export const FOR_COOLDOWN = 'cool-down';
+
 export interface ListFact {
   readonly source: FactSource;
   /** See {@link factKey}. */
@@ -55,7 +58,7 @@ export interface ListFact {
   history?: { readonly times: string; ending: AddressEnding | undefined } | undefined;
   /** Why the pool cannot record what the fact says. There is no `reason` if another owner has the address: findings.ts describes that. */
   problem?: { readonly code: ErrorCode; readonly reason?: string } | undefined;
-  /** If the address is withheld, a key for the present or just released allocation that justifies it; see withheld.ts. */
+  /** If the address is withheld, a key for the present or just released allocation that justifies it, or {@link FOR_COOLDOWN}; see withheld.ts. */
   withheldFor?: string | undefined;
   /** Whether the list's response had an alarm for it, which the next list then does not log again. */
   hasAlarmed?: boolean;

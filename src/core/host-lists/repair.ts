@@ -12,7 +12,15 @@ import { isSameVm } from '../pool/owner/normalize.ts';
 import type { Reservation } from '../pool/reservation/reservation.ts';
 import { mismatchProblem, noNetworkProblem } from './advice.ts';
 import { findEndings } from './endings.ts';
-import { factKeyOf, isRepeatedFact, type ListFact, ownerAt, recordedPlaceOf, recordFor } from './facts.ts';
+import {
+  factKeyOf,
+  FOR_COOLDOWN,
+  isRepeatedFact,
+  type ListFact,
+  ownerAt,
+  recordedPlaceOf,
+  recordFor,
+} from './facts.ts';
 import type { LocatedEntry, ReceivedList } from './list.ts';
 import type { ListEntry } from './request.ts';
 
@@ -145,7 +153,7 @@ export class ListRepair {
 
     // The address is cooling down, and its last owner would get it back with the next start.
     if (error.code === 'address_taken' && located.fact.source.kind === 'offer') {
-      located.fact.withheldFor = located.fact.key;
+      located.fact.withheldFor = FOR_COOLDOWN;
     }
     if (!network || error.code !== 'mac_taken') return;
 

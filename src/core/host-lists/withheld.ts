@@ -12,7 +12,7 @@ import type { Span } from '../../base/collections/span.ts';
 import { parseAddress } from '../../base/net/address.ts';
 import type { Network } from '../pool/network/network.ts';
 import type { Strangers } from '../pool/network/strangers.ts';
-import type { ListFact } from './facts.ts';
+import { FOR_COOLDOWN, type ListFact } from './facts.ts';
 import type { HostWait } from './host-wait.ts';
 import type { ListMemory } from './memory.ts';
 
@@ -32,7 +32,7 @@ export function avoidingListed(strangers: Strangers, memory: ListMemory, wait: H
     const fact = withheld()
       .get(id)
       ?.get(origin + offset);
-    return fact && restsOnCooldown(fact) && !cooldown.at(offset) ? undefined : fact?.vm_id;
+    return fact?.withheldFor === FOR_COOLDOWN && !cooldown.at(offset) ? undefined : fact?.vm_id;
   };
   const offsetsIn = (network: Network) => {
     const {
@@ -73,17 +73,13 @@ export function avoidingListed(strangers: Strangers, memory: ListMemory, wait: H
   };
 }
 
-/** A list names its own key for a guest that is recorded for another host. An offer moves nothing, and does so only for a cool-down. */
-function restsOnCooldown({ source, key, withheldFor }: ListFact): boolean {
-  return source.kind === 'offer' && withheldFor === key;
-}
-
 function indexOf(facts: readonly ListFact[]): WithheldIndex {
   // If several addresses rest on one allocation, that of a running guest wins, and that of an offer loses.
   const justified = new Map<string | undefined, ListFact>();
   for (const fact of facts) {
-    const rival = justified.get(fact.withheldFor);
-    if (!rival || (rival.says !== 'runs' && fact.source.kind !== 'offer')) justified.set(fact.withheldFor, fact);
+    const basis = fact.withheldFor === FOR_COOLDOWN ? fact.key : fact.withheldFor;
+    const rival = justified.get(basis);
+    if (!rival || (rival.says !== 'runs' && fact.source.kind !== 'offer')) justified.set(basis, fact);
   }
 
   const index: WithheldIndex = new Map();
