@@ -79,8 +79,9 @@ function startOf({ entry: { allocatedAt = Infinity, isRunning, isFloating }, fac
 function judge(located: LocatedEntry, event: Loss): boolean {
   const { entry, fact } = located;
   const isVrfKnown = (entry.vrf ?? fact.networkId) !== undefined;
+  const isSameAllocation = entry.allocatedAt !== undefined && entry.allocatedAt === event.allocated_at;
   const isSameNetwork = [entry.networkId, fact.networkId].includes(event.network);
-  if (isVrfKnown && !isSameNetwork && fact.vrf !== (event.vrf ?? DEFAULT_VRF)) return false;
+  if (isVrfKnown && !isSameAllocation && !isSameNetwork && fact.vrf !== (event.vrf ?? DEFAULT_VRF)) return false;
 
   // A release in the very millisecond of an allocation may have ended the allocation before it.
   const start = startOf(located);

@@ -102,7 +102,7 @@ function locate(list: ReceivedList, entry: ListEntry): LocatedEntry | undefined 
 /** Returns the networks that an entry may mean. There are several if VRFs overlap, and nothing tells them apart. */
 function networksOf(
   { core, scope, request, source, network: only }: ReceivedList,
-  { ip, networkId, cidr, vrf: ownVrf, isRunning }: ListEntry,
+  { ip, networkId, cidr, vrf: ownVrf, allocatedAt, isRunning }: ListEntry,
   recordIn: (network: Network) => Allocation | undefined,
 ): Network[] {
   const all = core.visibility.containing(scope, ip);
@@ -115,6 +115,11 @@ function networksOf(
   // The ID still finds a network that has moved to another VRF. But after a loss, the ID `default` may belong to any new network.
   const named = all.filter(({ id, vrf }) => id === networkId && (id !== 'default' || vrf === (ownVrf ?? vrf)));
   if (named.length > 0) return named;
+
+  // Without a usable ID, the time of the allocation finds a network that has moved. The record of a namesake has another time.
+  const withAllocation =
+    allocatedAt === undefined ? [] : all.filter((network) => recordIn(network)?.allocated_at === allocatedAt);
+  if (withAllocation.length === 1) return withAllocation;
 
   // A response of /ip/allocate has no network ID. If it is from the default VRF, its network may have moved to another.
   const isShort = networkId === undefined && cidr !== undefined;

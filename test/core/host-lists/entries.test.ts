@@ -85,6 +85,51 @@ describe('what an entry brings back', () => {
     );
   });
 
+  for (const vrf of ['default', 'blue']) {
+    it(`a response follows its network out of the VRF ${vrf}, although the range is added there again`, async (t) => {
+      const { app, admin, allocate, send, rows } = await start(t);
+      await admin.networks.add({ name: 'web', cidr: '10.8.0.0/29', vrf, strategy: 'lowest' });
+      const entries = [await allocate('a', { network: 'web' }), await allocate('b', { network: 'web' })];
+      app.pass(1000);
+      await admin.networks.move('web', { vrf: 'red' });
+      await admin.networks.add({ name: 'new', cidr: '10.8.0.0/29', vrf, strategy: 'lowest' });
+      assert.equal((await allocate('c', { network: 'new', host: 'hv2' })).ip, entries[0].ip);
+
+      assert.deepEqual(await send(entries), NOTHING);
+      assert.deepEqual((await rows()).map((row) => `${row.vm_id} ${row.vrf}`).sort(), ['a red', 'b red', `c ${vrf}`]);
+    });
+  }
+
+  it('a full response follows the network with the ID default to another VRF', async (t) => {
+    const { admin, send } = await start(t);
+    const entry = await admin.allocations.create({ network: 'lan', vm_id: 'a', host: 'hv1' });
+    await admin.networks.move('lan', { vrf: 'red' });
+    await admin.networks.add({ name: 'new', cidr: '10.9.0.0/29' });
+
+    assert.deepEqual(await send([entry]), NOTHING);
+  });
+
+  it('a file undoes no release that its VM made after its network had moved to another VRF', async (t) => {
+    const { app, admin, allocate, send } = await start(t);
+    const entry = await allocate('a');
+    app.pass(1000);
+    await admin.networks.move('lan', { vrf: 'red' });
+    await admin.networks.add({ name: 'new', cidr: '10.9.0.0/29' });
+    await admin.ip.release('a');
+
+    assert.deepEqual((await send([entry])).restored, []);
+  });
+
+  it('a lost address comes back, although a namesake has the same address in another VRF', async (t) => {
+    const entry = await (await start(t)).allocate('a');
+    const { app, admin, allocate, send } = await start(t);
+    app.clock.now = Date.parse(entry.allocated_at) + 1000;
+    await admin.networks.add({ name: 'red', cidr: '10.9.0.0/29', vrf: 'red' });
+    assert.equal((await allocate('a', { network: 'red', ip: entry.ip })).ip, entry.ip);
+
+    assert.deepEqual((await send([entry])).restored, [{ vm_id: 'a', ip: entry.ip }]);
+  });
+
   it('the network ID default does not outweigh another VRF', async (t) => {
     const { allocate, send } = await start(t);
     const { ip } = await allocate('other', { network: 'default' });

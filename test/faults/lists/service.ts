@@ -71,6 +71,16 @@ export class Service {
     await this.cases.networks.add(OPERATOR, { name: LAB, vrf: LAB, cidr: parseCidr('10.1.0.0/27')!, gateway: 'first' });
   }
 
+  /** Moves the network `lan` out of the default VRF, and gives its range to a new network there. */
+  async moveLan(): Promise<void> {
+    await this.cases.reshaping.move(OPERATOR, LAN, 'moved', {});
+    await this.cases.networks.add(OPERATOR, { name: 'new', cidr: parseCidr(this.#network.cidr)!, gateway: 'first' });
+  }
+
+  vrfOf(name: string): string {
+    return [...this.pool.networks].find(({ settings }) => settings.name === name).vrf;
+  }
+
   /** As `POST /ip/allocate`. */
   async allocate(scope, body) {
     return asJson((await new SidecarCalls(this.cases).allocate(scope, LAN, body)).body);

@@ -89,6 +89,8 @@ export class Site {
   readonly #checks: Checks;
   readonly #random: Random;
   readonly #hasTokens: boolean;
+  /** On half of the healthy sites, a network moves to another VRF, which outdates its saved responses. */
+  readonly #movesLan: boolean;
   /** The number of IDs that each network has used. The two networks use the same ones. */
   readonly #ids = { [LAN]: 0, [LAB]: 0 };
   #migration: { source: Guest; target: Guest } | undefined;
@@ -100,6 +102,7 @@ export class Site {
   constructor(seed: number, counts: Map<string, number>) {
     const random = (this.#random = new Random(seed));
     this.faults = new Set(seed % 4 === 0 ? [] : FAULTS.filter(() => this.#chance(0.35)));
+    this.#movesLan = seed % 8 === 0;
     this.#hasTokens = this.#chance(0.3);
 
     const networks = this.#chance(0.4) ? [LAN, LAN, LAN, LAB] : [LAN, LAN, LAN];
@@ -138,6 +141,10 @@ export class Site {
     await this.service.start();
     for (; this.#minute < WORK_MINUTES; this.#minute++) {
       this.now += MINUTE;
+      if (this.#movesLan && this.#minute === WORK_MINUTES / 2) {
+        this.#note('lan moves to another VRF');
+        await this.service.moveLan();
+      }
       await this.#tendLeases();
       if (this.#chance(0.3)) await this.#endMigration();
       for (let left = this.#random.below(3); left > 0; left--) await this.#work();
@@ -220,7 +227,7 @@ export class Site {
   async #release(guest: Guest, scope, host?: string): Promise<void> {
     const { service } = this;
     const from = service.events.length;
-    await usual(service.cases.vms.release(scope, { vmId: guest.id, vrf: vrfOf(guest), host }));
+    await usual(service.cases.vms.release(scope, { vmId: guest.id, vrf: service.vrfOf(guest.network), host }));
     guest.release ??= service.events
       .slice(from)
       .find(({ type, ip, reason }) => type === 'ip_released' && ip === guest.entry.ip && !reason);
@@ -395,7 +402,7 @@ export class Site {
       } else if (reason.includes('ippool vm move')) {
         await this.service.cases.vmMoves.move(
           OPERATOR,
-          { vmId: vm_id, vrf: vrfOf(guest), host: host.name, force: true },
+          { vmId: vm_id, vrf: this.service.vrfOf(guest.network), host: host.name, force: true },
           {},
         );
       } else if (/stop|another ID|another MAC|choose another/i.test(reason)) {
@@ -438,7 +445,6 @@ export class Site {
 }
 
 const hostnameOf = ({ id, network }) => `${network}-${id}`;
-const vrfOf = ({ network }: Guest) => (network === LAB ? LAB : 'default');
 
 function liveOf(guests: readonly Guest[], style: Host['sends']): unknown[] {
   // A list of names has a VM whose name is its ID.
