@@ -49,6 +49,13 @@ describe('the import page', () => {
     await shows('The first 200 of 201 columns are shown.');
   });
 
+  it('beside the refused rows, the import page counts the records of the other rows, of which a row may have several', async (t) => {
+    const { page, choose } = await start(t);
+    await choose('lab.csv', 'Name,IP\nfir,10.6.0.11 10.6.0.111\noak,10.6.0.12 10.6.0.112\nelm,10.6.0.999');
+    const verdict = await page.getByRole('alert').filter({ hasText: 'refused' }).innerText();
+    assert.match(verdict, /1 row refused\. The other rows would add or change 4 records\./);
+  });
+
   it("the console's refusal names the option that leaves out what is invalid", async (t) => {
     const { page, choose, shows } = await start(t);
     await choose('lab.csv', 'Name,IP,MAC,Notes\nfir,10.6.0.10,see the sticker,its card has 10.6.0.2');

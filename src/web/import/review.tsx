@@ -204,7 +204,7 @@ interface VerdictProps {
 
 function Verdict({ totals, checked, isDry }: VerdictProps) {
   const { refused, leftOut, lists } = importOutcomeOf(totals, checked?.rows);
-  const good = lists.reduce((sum, { take, change }) => sum + take + change, 0);
+  const records = lists.reduce((sum, { take, change }) => sum + take + change, 0);
   const nothing = describeNothing(totals, checked?.rows);
 
   if (nothing !== undefined) {
@@ -230,7 +230,7 @@ function Verdict({ totals, checked, isDry }: VerdictProps) {
         {totals.imported === 0 ? 'Nothing is imported' : 'The import stopped partway'}: {counted(refused.length, 'row')}{' '}
         refused.
       </strong>{' '}
-      {isDry && good > 0 && `${counted(good, 'row is', 'rows are')} good. `}
+      {isDry && records > 0 && `The other rows would add or change ${counted(records, 'record')}. `}
       Correct the meaning of the columns, or correct the file and choose it again.
       {checked?.rows && ` ${reworded(NO_STRICT_REMEDY)}.`}
     </p>
