@@ -1,7 +1,7 @@
 /*
- * This folder has the list of allocations. `allocate.tsx` and `forms.tsx` have the dialogs that allocate,
- * release, renew, tag, and label, each with a dry run. `timeline.tsx` shows the history of an address or a VM, and other pages reuse it. The page
- * of a single allocation is in `../allocation/`.
+ * This folder has the list of allocations. `allocate.tsx` and `forms.tsx` have the dialogs that allocate, release, renew, tag, and label,
+ * each with a dry run. `timeline.tsx` shows the history of an address or a VM, and other pages reuse it. The page of a single allocation is
+ * in `../allocation/`.
  */
 
 import type { NetworkAllocation } from '../../client/client.ts';
@@ -136,7 +136,6 @@ export function AllocationsPage({ client, live, route, can }: PageProps) {
   const text = route.query.get('text')?.trim() ?? '';
   const vrf = route.query.get('vrf');
   const canAllocate = can('allocate');
-
   const search = new URLSearchParams(searchQuery(filtersIn(route.query, FILTERS))).toString();
 
   return (

@@ -60,13 +60,7 @@ export function Timeline({ client, live, of, title }: TimelineProps) {
           {vrf !== 'default' && ` in VRF ${vrf}`}
         </h2>
         <label class="hint">
-          On this day{' '}
-          <input
-            type="date"
-            aria-label="On this day"
-            value={day}
-            onInput={({ currentTarget }) => setDay(currentTarget.value)}
-          />
+          On this day <input type="date" value={day} onInput={({ currentTarget }) => setDay(currentTarget.value)} />
         </label>
         <Weekdays day={day} onChoose={setDay} />
       </div>

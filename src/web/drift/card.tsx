@@ -87,6 +87,7 @@ function Sides({ drift }: { readonly drift: Drift }) {
   const sides = overlaps
     ? [observedSide(observed), observedSide(overlaps)]
     : [plannedSide(drift), observedSide(observed)];
+
   return (
     <table class="sides">
       <thead>
@@ -102,6 +103,7 @@ function Sides({ drift }: { readonly drift: Drift }) {
           const values = sides.map(({ facts }) => facts[fact] ?? '');
           if (values.every((value) => value === '')) return null;
           if (!siteUses(session, fact.toLowerCase()) && kind !== 'moved') return null;
+
           const isAtIssue = ABOUT[kind]?.includes(fact) && (kind === 'overlap' || values[0] !== values[1]);
           return (
             <tr key={fact}>

@@ -99,7 +99,7 @@ export function ReservationTable({
   );
 
   const [error, setError] = useState<unknown>();
-  const end = (id: string) => {
+  const remove = (id: string) => {
     setError(undefined);
     client.networks.unreserve(network.id, id).catch(setError);
   };
@@ -120,7 +120,7 @@ export function ReservationTable({
               </span>
             </span>
             {can('operate') && (
-              <button class="danger" aria-label={`Remove reservation ${range}`} onClick={() => end(id)}>
+              <button class="danger" aria-label={`Remove reservation ${range}`} onClick={() => remove(id)}>
                 Remove reservation
               </button>
             )}

@@ -9,8 +9,10 @@ const SHOWN = 5;
 /** The hypervisors with the most VMs. */
 export function Hypervisors({ hosts }: Pick<NonNullable<Summary['vms']>, 'hosts'>) {
   if (hosts.length === 0) return null;
+
   const most = Math.max(1, hosts[0]?.vms ?? 0);
   const hasAgents = hosts.some(({ status }) => typeof status === 'string');
+
   return (
     <Panel
       title="VMs by hypervisor"

@@ -40,31 +40,34 @@ export function pageOf<Row extends object>(
 function hasValue<Row extends object>(row: Row, columns: readonly Valued<Row>[], name: string, wanted: string) {
   const fields = row as Readonly<Record<string, unknown>>;
   const address = String(fields.cidr ?? fields.ip);
-  const here = parseRange(address);
-  if (name === 'text') {
-    let text = columns.map((column) => column.value(row)).join('\n');
-    if (here) {
-      const search = readSearch(wanted);
-      if (findsRange(search, here)) return true;
-      if (search.texts.length === 0) return false;
-      if (isAddressSearch(search)) text = text.replaceAll(address, '');
-    }
-    return wanted
-      .toLowerCase()
-      .split(/\s+/)
-      .every((word) => text.toLowerCase().includes(word));
-  }
+  if (name === 'text') return isFound(columns.map((column) => column.value(row)).join('\n'), address, wanted);
+
   if (name === 'within' || name === 'containing') {
+    const here = parseRange(address);
     const place = parseRange(wanted);
     return here !== undefined && place !== undefined && isPlaced(here, { [name]: place });
   }
+
   if (name === 'label') {
     const [key = '', value] = wanted.split(/=(.*)/s);
     const labels = (fields.labels ?? {}) as Readonly<Record<string, string>>;
     return Object.hasOwn(labels, key) && (value === undefined || labels[key] === value);
   }
+
   const values = [fields[name] ?? fields[`${name}s`]].flat().map(String); // a plural field such as `tags` is a list
   return wanted.split(',').some((each) => values.includes(each));
+}
+
+/** Whether a search finds a row: by the row's address if it has one, or because the row's text contains every word. */
+function isFound(text: string, address: string, wanted: string): boolean {
+  const range = parseRange(address);
+  const search = range && readSearch(wanted);
+  if (search && findsRange(search, range)) return true;
+  if (search?.texts.length === 0) return false;
+
+  const searched = (search && isAddressSearch(search) ? text.replaceAll(address, '') : text).toLowerCase();
+  const words = wanted.toLowerCase().split(/\s+/);
+  return words.every((word) => searched.includes(word));
 }
 
 type Value = ReturnType<Valued<never>['value']>;
