@@ -50,6 +50,14 @@ describe("the console's search, on a site with 1,477 VMs", () => {
   const open = (hash: string) => openPage(browser, `${server.url}/${hash}`);
   const vmsOf = (found: NetworkAllocation[]) => [...new Set(found.flatMap(({ vm_id }) => vm_id ?? []))];
 
+  /** Goes to a list by way of a page without one, so that no row of the previous list can pass for a result. */
+  async function visitAfresh(page: Page, hash: string): Promise<void> {
+    const { visit } = tablePage(page);
+    await visit('#/access/roles');
+    await page.locator('.roles').waitFor();
+    await visit(hash);
+  }
+
   /** Pages through the list, and returns a text of each row. It checks each page's count of rows on the way. */
   async function rowsOf(page: Page, read: string): Promise<string[]> {
     const rows: string[] = [];
@@ -88,14 +96,12 @@ describe("the console's search, on a site with 1,477 VMs", () => {
   for (const [name, { filter, read, expected, exported }] of Object.entries(LISTS)) {
     it(`the page ${name} shows and exports exactly the matches of each search, with and without a filter`, async () => {
       const { page, problems } = await open('#/api');
-      const { visit, csv } = tablePage(page);
+      const { csv } = tablePage(page);
       for (const [text, isFound] of Object.entries(SEARCHES)) {
         assert.ok(all.some(isFound), `the site has a match for ${text}`);
         for (const [query, isKept] of [['', () => true], filter] as const) {
           const wanted = expected(all.filter(isFound).filter(isKept)).sort();
-          await visit('#/access/roles');
-          await page.locator('.roles').waitFor();
-          await visit(`#/${name}?text=${encodeURIComponent(text)}&${query}`);
+          await visitAfresh(page, `#/${name}?text=${encodeURIComponent(text)}&${query}`);
           assert.deepEqual((await rowsOf(page, read)).sort(), wanted, `${text} ${query}`);
 
           const [head = [], ...lines] = (await csv())
@@ -112,19 +118,17 @@ describe("the console's search, on a site with 1,477 VMs", () => {
 
   it("the list of networks, a network's addresses, and the utilization report read a search in the same way", async () => {
     const { page } = await open('#/api');
-    const { visit, rows, row } = tablePage(page);
+    const { rows, row } = tablePage(page);
     for (const text of ['10.10.2.', '10.10.2.0/24', '10.10.2.7']) {
       for (const hash of ['networks?view=table&', 'reports/utilization?']) {
-        await visit(`#/${hash}text=${text}`);
+        await visitAfresh(page, `#/${hash}text=${text}`);
         await row('prod').waitFor();
         assert.equal(await rows.count(), 1, `${hash}${text}`);
       }
     }
 
     for (const text of ['DB-01', '10.10.2.', 'rack-3']) {
-      await visit('#/access/roles');
-      await page.locator('.roles').waitFor();
-      await visit(`#/networks/prod?state=allocated&text=${text}`);
+      await visitAfresh(page, `#/networks/prod?state=allocated&text=${text}`);
       const wanted = all.filter(SEARCHES[text]!).filter(inCidr('10.10.0.0', 21));
       assert.deepEqual(await rowsOf(page, LISTS.allocations.read), LISTS.allocations.expected(wanted));
     }

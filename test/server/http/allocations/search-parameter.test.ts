@@ -94,6 +94,7 @@ describe('the parameter search', () => {
   it('search finds nothing outside the networks of a limited token', async (t) => {
     const { admin, clientWith } = await start(t);
     const viewer = clientWith((await admin.tokens.create({ name: 'v', role: 'viewer', networks: ['b'] })).secret);
+    assert.equal((await take(viewer.allocations.list({ search: 'fd00' }))).length, 2);
     for (const search of ['10.1.', 'db-01', '0.0.0.0/0']) {
       assert.deepEqual(await take(viewer.allocations.list({ search })), []);
       assert.deepEqual((await viewer.networks.page({ search })).rows, []);
