@@ -14,7 +14,7 @@ import { type Server, startServer } from '../support/server.ts';
 import { until } from '../support/until.ts';
 import { ipIn, runHook } from './hook-run.ts';
 
-describe('config/nginx.conf', { skip: missingEtcd() || missingNginx() || missingTools({ gcc: 'gcc' }) }, () => {
+describe('config/nginx.conf', { skip: missingEtcd() || missingNginx() }, () => {
   let etcd: Etcd;
   let nodes: Server[];
   let nginx: Awaited<ReturnType<typeof startNginx>>;
@@ -89,7 +89,8 @@ describe('config/nginx.conf', { skip: missingEtcd() || missingNginx() || missing
     assert.equal(((await response.json()) as { code: string }).code, 'allocation_not_found');
   });
 
-  it('nginx accepts nginx.conf if the kernel reports pages of 64 KiB, as some do on arm64', async (t) => {
+  const skip = missingTools({ gcc: 'gcc' });
+  it('nginx accepts nginx.conf if the kernel reports pages of 64 KiB, as some do on arm64', { skip }, async (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'ippool-pages-'));
     t.after(() => rmSync(folder, { recursive: true }));
     const library = join(folder, 'pages.so');
