@@ -18,3 +18,9 @@ export function nodeFolder(path: string, { data_dir }: Pick<ClusterFile, 'data_d
   const isInUse = existsSync(join(literal, 'etcd')) && !existsSync(join(literal, 'cluster.json'));
   return isWrittenByInit && !isInUse ? ofFile : literal;
 }
+
+/** Recognizes the data folder of a node. A node that has never started has only its cluster.json. */
+export function nodeStateIn(folder: string): 'started' | 'new' | undefined {
+  if (existsSync(join(folder, 'etcd/member'))) return 'started';
+  return existsSync(join(folder, 'cluster.json')) ? 'new' : undefined;
+}

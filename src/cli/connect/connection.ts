@@ -12,6 +12,7 @@ import { join } from 'node:path';
 import { Client } from '../../client/client.ts';
 import { canLearnFrom } from '../../client/known-nodes.ts';
 import { nodeFetch } from '../../client/node-fetch.ts';
+import { nodeStateIn } from '../../config/node-folder.ts';
 import { setIn } from '../../config/environment.ts';
 import type { Raw } from '../../config/setting-values.ts';
 import { PoolError } from '../../base/errors.ts';
@@ -117,13 +118,10 @@ async function withNotice<T>(stderr: OutputStream, db: string, open: () => Promi
   return open().finally(() => clearTimeout(notice));
 }
 
-/**
- * Refuses the folder of a cluster's node, which would look like an empty pool. A node that has never started has only its cluster.json, and
- * a single server's journal beside that file still opens.
- */
+/** Refuses the folder of a cluster's node, which would look like an empty pool. A single server's journal beside a new node still opens. */
 function refuseNodeFolder(db: string): void {
-  const has = (name: string) => existsSync(join(db, name));
-  if (!has('etcd/member') && (!has('cluster.json') || has('LOCK'))) return;
+  const state = nodeStateIn(db);
+  if (state === undefined || (state === 'new' && existsSync(join(db, 'LOCK')))) return;
   const text = `${db} is the folder of a cluster node, which keeps its data in etcd: use --server with the URL of a running node instead of --db`;
   throw new PoolError('data_mismatch', text, { dir: db });
 }

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
-import { join } from 'node:path';
 import { PoolError } from '../../../base/errors.ts';
 import { shellWord } from '../../../base/shell-quote.ts';
+import { nodeStateIn } from '../../../config/node-folder.ts';
 import { DATABASES } from '../../backup/source.ts';
 import type { Command } from '../../command.ts';
 import { databaseConfigOf, NODE_FLAGS, databaseNameOf, type DataLocation, locationsOf } from '../../flags/database.ts';
@@ -142,13 +142,12 @@ async function refuseNodeFolder(folder: string, file: string): Promise<void> {
       `this machine is a cluster node, and keeps its data in etcd. To take the whole service back to this backup, stop ippool on every node, and run here: ippool setup server --restore ${shellWord(file)}`,
     );
   }
-  const problem = `${folder} is the folder of a cluster node, which keeps its data in etcd`;
-  if (existsSync(join(folder, 'etcd/member'))) {
-    throw refusal(`${problem}. Choose another folder, or see "Backup and recovery" in docs/operate/etcd.md`);
-  }
-  if (existsSync(join(folder, 'cluster.json'))) {
-    throw refusal(
-      `${problem}. To start a new cluster from the backup, run: ippool restore ${shellWord(file)} --node-data ${shellWord(folder)}`,
-    );
-  }
+
+  const state = nodeStateIn(folder);
+  if (state === undefined) return;
+  const remedy =
+    state === 'started'
+      ? 'Choose another folder, or see "Backup and recovery" in docs/operate/etcd.md'
+      : `To start a new cluster from the backup, run: ippool restore ${shellWord(file)} --node-data ${shellWord(folder)}`;
+  throw refusal(`${folder} is the folder of a cluster node, which keeps its data in etcd. ${remedy}`);
 }
