@@ -5,7 +5,7 @@ import { isIn } from '../dnsmasq/datagrams.ts';
 import type { Dnsmasq } from '../dnsmasq/dnsmasq.ts';
 import type { DnsmasqEntry, DnsmasqSubnet } from '../dnsmasq/entry.ts';
 import { type Fault, faultsOf } from '../dnsmasq/faults.ts';
-import { Keeper, unreachedText } from '../dnsmasq/keeper.ts';
+import { Keeper } from '../dnsmasq/keeper.ts';
 import type { TextLog } from '../../../base/text-log.ts';
 import type { NameFault } from '../dnsmasq/name-claims.ts';
 import { overlaps, parseCidr } from '../../../base/net/cidr.ts';
@@ -127,6 +127,20 @@ export class Segment {
   async confirm(entries: readonly DhcpEntry[]): Promise<DhcpFailure | undefined> {
     if (entries.length > 0 && entries.every((entry) => this.isLeftToRouter(entries, entry))) return undefined;
 
+    const failure = await this.#sync(entries);
+    const [first] = entries;
+    const isUnreached = () => entries.every(({ network }) => this.#dnsmasq.unreached.includes(network));
+    if (failure || !first || !isUnreached()) return failure;
+
+    await waitWhile(isUnreached, ADDRESS_WAIT_MS, POLL_MS);
+    // On a slow host, dnsmasq may be listening by now, but not have answered yet. So only a new pass can tell.
+    const later = await this.#sync(entries);
+    if (later || !isUnreached()) return later;
+    return { text: this.#dnsmasq.whyUnreached(first.network), isTransient: true };
+  }
+
+  /** Waits for a new pass. @returns why a NIC's entries are not served, apart from a missing address of the bridge */
+  async #sync(entries: readonly DhcpEntry[]): Promise<DhcpFailure | undefined> {
     const problem = await within(
       START_WAIT_MS,
       (isLate) => this.#answered(isLate),
@@ -140,13 +154,7 @@ export class Segment {
       const text = problem ?? this.keeper.problem;
       return text === undefined ? undefined : { text, isTransient: !isStale && !conflict };
     }
-    if (conflict) return { text: conflict.text, isTransient: false };
-
-    const [first] = entries;
-    const isUnreached = () => entries.every(({ network }) => this.#dnsmasq.unreached.includes(network));
-    if (!first || !isUnreached()) return undefined;
-    await waitWhile(isUnreached, ADDRESS_WAIT_MS, POLL_MS);
-    return isUnreached() ? { text: unreachedText(first.network), isTransient: true } : this.confirm(entries);
+    return conflict && { text: conflict.text, isTransient: false };
   }
 
   /** Waits until dnsmasq has forgotten the entries that were removed. @throws Error if it may still serve one */

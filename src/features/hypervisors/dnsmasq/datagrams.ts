@@ -60,10 +60,10 @@ export function isIn(cidr: Cidr, ip: string): boolean {
  * Sends a DNS query as a barrier. dnsmasq has one thread, and handles signals and changed files before queries, so an answer means that it
  * has handled all earlier signals and changes. dnsmasq does not promise this order; the integration test checks it.
  *
- * @returns the answer, or undefined if nothing listens on that address
+ * @returns the answer, or the error of the socket, which is ECONNREFUSED if nothing listens on that address
  * @throws NoAnswer
  */
-export async function roundTrip(serverIp: string, waitMs = ANSWER_MS): Promise<Buffer | undefined> {
+export async function roundTrip(serverIp: string, waitMs = ANSWER_MS): Promise<Buffer | NodeJS.ErrnoException> {
   try {
     const [answer] = await connected(serverIp, 53, (socket) => {
       socket.send(QUERY);
@@ -71,7 +71,7 @@ export async function roundTrip(serverIp: string, waitMs = ANSWER_MS): Promise<B
     });
     return answer;
   } catch (cause) {
-    if ((cause as Error).name !== 'AbortError') return undefined;
+    if ((cause as Error).name !== 'AbortError') return cause as NodeJS.ErrnoException;
     const remedy = 'Check that it is neither stopped nor overloaded, and that no firewall drops UDP port 53';
     throw new NoAnswer(`dnsmasq did not answer a DNS query on ${serverIp}. ${remedy}`, { cause });
   }

@@ -55,6 +55,15 @@ interface Server {
   readonly answer: Buffer;
 }
 
+/** The results of one query in each subnet in which this host has an address. */
+interface Answers {
+  readonly servers: readonly Server[];
+  /** The errors of the other queries, by CIDR. */
+  readonly errors: ReadonlyMap<string, NodeJS.ErrnoException>;
+}
+
+const NO_ANSWERS: Answers = { servers: [], errors: new Map() };
+
 /** Where a running dnsmasq got its ranges: from our current configuration file, an earlier version of it, or another program's files. */
 type Source = 'current' | 'outdated' | 'foreign';
 
@@ -95,6 +104,7 @@ export class Dnsmasq {
   /** A subnet in which dnsmasq answered at its last confirmation. */
   #answeredIn: DnsmasqSubnet | undefined;
   #unreached: readonly Cidr[] = [];
+  #queryErrors = NO_ANSWERS.errors;
   /** The CIDRs of the subnets whose ranges the running dnsmasq has read. */
   #loaded: ReadonlySet<string> = new Set();
   #pid: number | undefined;
@@ -174,6 +184,17 @@ export class Dnsmasq {
   /** The CIDRs of the subnets in which the running dnsmasq has no address. {@link sync} confirms nothing about them. */
   get unreached(): string[] {
     return this.#unreached.map(formatCidr);
+  }
+
+  /** Returns the cause and the remedy for a subnet that is {@link unreached}. */
+  whyUnreached(cidr: string): string {
+    const error = this.#queryErrors.get(cidr);
+    if (error && error.code !== 'ECONNREFUSED') {
+      return `Cannot query dnsmasq in ${cidr} (${error.message}). If that lasts, check that no firewall or routing rule rejects UDP port 53`;
+    }
+    const remedy =
+      'Give the bridge an address in that network, and start dnsmasq with --interface=BRIDGE and with DNS on';
+    return `dnsmasq does not listen on an address in ${cidr}. ${remedy}`;
   }
 
   /** Returns, for each subnet, what this host still needs in order to serve all of it. */
@@ -388,14 +409,15 @@ export class Dnsmasq {
     // A tentative address is no fault: dnsmasq will listen on it by itself when a guest starts.
     const idle = cidrs.filter(hasTentativeAddress);
     const hasEnded = () => findDnsmasq(this.#pidFile) !== pid;
-    const servers = await findServers([...this.#formerSubnets, ...subnets]).catch((error: unknown) => {
-      if (hasEnded()) return [];
+    const { servers, errors } = await findServers([...this.#formerSubnets, ...subnets]).catch((error: unknown) => {
+      if (hasEnded()) return NO_ANSWERS;
       throw error;
     });
 
     const unanswered = cidrs.filter((cidr) => !servers.some((server) => server.cidr === cidr));
     if (unanswered.length > 0 && hasEnded()) return false;
     this.#unreached = unanswered.filter((cidr) => !idle.includes(cidr));
+    this.#queryErrors = errors;
     this.#answeredIn = subnets.find(({ cidr }) => servers.some((server) => server.cidr === cidr));
 
     const [first] = servers;
@@ -449,7 +471,7 @@ export class Dnsmasq {
   async #leaseEnds(): Promise<(entry: DnsmasqEntry) => number> {
     const first = this.#readLeases();
     // A later step of the pass reports a dnsmasq that does not answer.
-    if (this.isRunning) await findServers(this.#files.subnets).catch(() => []);
+    if (this.isRunning) await findServers(this.#files.subnets).catch(() => NO_ANSWERS);
     const readings = [first, this.#readLeases()];
     const leases = new Map(readings.flatMap((each) => each.leases).map((lease) => [lease.ip, lease]));
     const expiries = new Map(readings.flatMap((each) => [...each.expiries]));
@@ -462,7 +484,7 @@ export class Dnsmasq {
   /** Sends one query, and returns whether dnsmasq has answered it soon. A later step of the pass reports a failure. */
   async #catchUp(): Promise<boolean> {
     if (!this.#isServing || !this.#answeredIn) return false;
-    const servers = await findServers([this.#answeredIn], CATCH_UP_MS).catch(() => []);
+    const { servers } = await findServers([this.#answeredIn], CATCH_UP_MS).catch(() => NO_ANSWERS);
     return servers.length > 0;
   }
 
@@ -483,15 +505,17 @@ async function ownGatewayOf(subnet: DnsmasqSubnet): Promise<string | undefined> 
   return single && localAddressIn(single);
 }
 
-/** Queries dnsmasq in each subnet, and returns the addresses that answer. Of two subnets with the same CIDR, only the last is used. */
-async function findServers(subnets: readonly DnsmasqSubnet[], waitMs?: number): Promise<Server[]> {
+/** Queries dnsmasq in each subnet. Of two subnets with the same CIDR, only the last is used. */
+async function findServers(subnets: readonly DnsmasqSubnet[], waitMs?: number): Promise<Answers> {
   const servers: Server[] = [];
+  const errors = new Map<string, NodeJS.ErrnoException>();
   for (const subnet of new Map(subnets.map((each) => [formatCidr(each.cidr), each])).values()) {
     const { cidr } = subnet;
     const ip = (await ownGatewayOf(subnet)) ?? (await localAddressIn(cidr));
     if (ip === undefined) continue;
     const answer = await roundTrip(ip, waitMs);
-    if (answer) servers.push({ cidr, ip, answer });
+    if (Buffer.isBuffer(answer)) servers.push({ cidr, ip, answer });
+    else errors.set(formatCidr(cidr), answer);
   }
-  return servers;
+  return { servers, errors };
 }

@@ -1,5 +1,4 @@
 import type { Dnsmasq } from './dnsmasq.ts';
-import { unreachedText } from './keeper.ts';
 
 /** A reason why dnsmasq does not serve some addresses. */
 export interface Fault {
@@ -16,13 +15,13 @@ export interface Fault {
  * @param cidrs the CIDRs of all subnets
  */
 export function faultsOf(
-  { unreached, conflicts }: Pick<Dnsmasq, 'unreached' | 'conflicts'>,
+  dnsmasq: Pick<Dnsmasq, 'unreached' | 'whyUnreached' | 'conflicts'>,
   problem: string | undefined,
   cidrs: readonly string[],
 ): Fault[] {
   return [
     ...(problem === undefined ? [] : [{ subjects: cidrs, text: problem }]),
-    ...unreached.map((cidr) => ({ subjects: [cidr], text: unreachedText(cidr) })),
-    ...conflicts.map(({ displaced, text }) => ({ subjects: displaced, text })),
+    ...dnsmasq.unreached.map((cidr) => ({ subjects: [cidr], text: dnsmasq.whyUnreached(cidr) })),
+    ...dnsmasq.conflicts.map(({ displaced, text }) => ({ subjects: displaced, text })),
   ];
 }

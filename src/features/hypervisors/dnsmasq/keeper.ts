@@ -115,10 +115,3 @@ export class Keeper {
     if (this.#problem !== undefined) this.#options.log.warn(this.#problem);
   }
 }
-
-/** Returns the message for a subnet in which dnsmasq has no address; see {@link Dnsmasq.unreached}. */
-export function unreachedText(cidr: string): string {
-  const remedy =
-    'Give the bridge an address in that network, and start dnsmasq with --interface=BRIDGE and with DNS on';
-  return `dnsmasq does not listen on an address in ${cidr}. ${remedy}`;
-}

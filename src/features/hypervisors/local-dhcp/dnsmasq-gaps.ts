@@ -1,5 +1,4 @@
 import type { Dnsmasq } from '../dnsmasq/dnsmasq.ts';
-import { unreachedText } from '../dnsmasq/keeper.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
 import type { DnsmasqEntries, DnsmasqEntriesOptions } from './dnsmasq-entries.ts';
 
@@ -16,10 +15,10 @@ export interface Gap {
 
 export function findGaps(
   { served, sharedMacs }: DnsmasqEntries,
-  { unreached, conflicts }: Pick<Dnsmasq, 'unreached' | 'conflicts'>,
+  dnsmasq: Pick<Dnsmasq, 'unreached' | 'whyUnreached' | 'conflicts'>,
   { pool, renumberings }: DnsmasqEntriesOptions,
 ): Gap[] {
-  const ofMacs = conflicts.map(({ cidrs, text }) => ({
+  const ofMacs = dnsmasq.conflicts.map(({ cidrs, text }) => ({
     networks: served.filter(({ cidrText }) => cidrs.includes(cidrText)).map(({ id }) => id),
     text,
   }));
@@ -30,11 +29,11 @@ export function findGaps(
     if (target && !served.includes(target)) {
       gaps.push({ networks: [network.id, target.id], text: unservedTargetText(network, target) });
     }
-    if (unreached.includes(network.cidrText)) {
+    if (dnsmasq.unreached.includes(network.cidrText)) {
       const sources = [...renumberings.all.values()].filter((each) => each.target === network.id);
       gaps.push({
         networks: [network.id, ...sources.map(({ source }) => source)],
-        text: unreachedText(network.cidrText),
+        text: dnsmasq.whyUnreached(network.cidrText),
       });
     }
     const macs = [...(sharedMacs.get(network) ?? [])];

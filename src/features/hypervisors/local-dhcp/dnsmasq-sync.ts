@@ -27,7 +27,7 @@ const SCOPE: Scope = { actor: 'ippool', requestId: 'dnsmasq' };
 
 type Target = Pick<
   Dnsmasq,
-  'files' | 'unreached' | 'conflicts' | 'expiries' | 'coverage' | 'sync' | 'repair' | 'close'
+  'files' | 'unreached' | 'whyUnreached' | 'conflicts' | 'expiries' | 'coverage' | 'sync' | 'repair' | 'close'
 >;
 
 /** @throws PoolError as {@link Dnsmasq.open} */

@@ -12,7 +12,16 @@ const ENTRY = { ip: '10.1.0.2', network: '10.1.0.0/24' } as DhcpEntry;
 function booting(t: TestContext, problem?: string) {
   t.mock.timers.enable({ apis: ['setTimeout'] });
   const sync = () => Promise.resolve(problem);
-  const dnsmasq = { conflicts: [], unwritten: [], unreached: [ENTRY.network], isServing: true, sync, close: sync };
+  const whyUnreached = (cidr: string) => `no address in ${cidr}`;
+  const dnsmasq = {
+    conflicts: [],
+    unwritten: [],
+    unreached: [ENTRY.network],
+    whyUnreached,
+    isServing: true,
+    sync,
+    close: sync,
+  };
   const warnings: string[] = [];
   const log = { info: () => undefined, warn: (text: string) => warnings.push(text) };
   const segment = new Segment({ dnsmasq: '/dnsmasq' }, dnsmasq as unknown as SegmentDnsmasq, log);
@@ -32,9 +41,19 @@ describe('a segment after a boot', () => {
     await pass(6);
     dnsmasq.unreached = [];
     await pass(1);
-    assert.match((await early).text, /does not listen on an address in 10\.1\.0\.0\/24/);
+    assert.equal((await early).text, 'no address in 10.1.0.0/24');
     assert.equal((await early).isTransient, true);
     assert.equal(await late, undefined);
+  });
+
+  it('a VM starts if dnsmasq has begun to listen during its wait, but is too slow to answer within it', async (t) => {
+    const { segment, dnsmasq, pass } = booting(t);
+    const start = segment.confirm([ENTRY]);
+    await pass(1);
+    const answer = new Promise((resolve) => setTimeout(resolve, 12_000)).then(() => void (dnsmasq.unreached = []));
+    dnsmasq.sync = () => answer;
+    await pass(14);
+    assert.equal(await start, undefined);
   });
 
   for (const [fault, state] of Object.entries({

@@ -7,7 +7,7 @@ import { Host, missingHost } from './host.ts';
 
 const SCRIPT = fileURLToPath(new URL('mid-pass.ts', import.meta.url));
 
-/** Returns the problem of a sync, and every subnet that was reported as unreached before, during, or after it. */
+/** Returns the problem of a sync, and the fault of every subnet that was reported as unreached before, during, or after it. */
 async function sync(t, { beforePass = 'true', beforeEachQuery = 'true' }) {
   const host = await Host.make();
   t.after(() => host.machine.stop());
@@ -22,6 +22,14 @@ describe('a sync that waits for dnsmasq', { skip: missingHost() }, () => {
   it('an IPv6 address that has just become usable is not reported as a fault while ippool waits for dnsmasq', async (t) => {
     const beforePass = 'ip link set guest up; until ss -uln | grep -F "[fd88::1]:53"; do sleep 0.1; done';
     assert.deepEqual(await sync(t, { beforePass }), { unreached: [] });
+  });
+
+  it('an error of the query is named, and not mistaken for a dnsmasq that does not listen', async (t) => {
+    const beforePass = `ip rule add pref 10 table local; ip rule del pref 0
+      ip rule add pref 5 to 10.88.0.1 ipproto udp dport 53 prohibit`;
+    const { problem, unreached } = await sync(t, { beforePass });
+    assert.equal(problem, undefined);
+    assert.match(unreached.join(), /^Cannot query dnsmasq in 10\.88\.0\.0\/24 \(connect EACCES/);
   });
 
   it('a dnsmasq that dies during a sync is reported as not running, and not as lacking an address', async (t) => {

@@ -19,5 +19,6 @@ subscribe('udp.socket', () => {
   unreached.push(...dnsmasq.unreached);
 });
 const problem = await dnsmasq.sync();
-process.stdout.write(JSON.stringify({ problem, unreached: [...new Set([...unreached, ...dnsmasq.unreached])] }));
+const texts = [...new Set([...unreached, ...dnsmasq.unreached])].map((cidr) => dnsmasq.whyUnreached(cidr));
+process.stdout.write(JSON.stringify({ problem, unreached: texts }));
 await dnsmasq.close();
