@@ -2,7 +2,7 @@
  * New or restored data lacks addresses that guests still use, and only their hosts know which. So with `serve --wait-for`, the allocator
  * chooses no unused address until each named host has been heard: it has sent all that it knows, in a complete offer or a complete list.
  */
-import { PoolError } from '../../base/errors.ts';
+import { type ErrorCode, PoolError } from '../../base/errors.ts';
 import { shellWord } from '../../base/shell-quote.ts';
 import { type Scope, seesHosts } from '../engine/scope/scope.ts';
 import type { ListFact } from './facts.ts';
@@ -26,6 +26,14 @@ const REMEDY =
   'Let each awaited host run vm-hook.sh offer, or send its complete list, with addresses and without filters. If a host stays awaited, read its log, and check that its token exists. If a host is gone for good, restart ippool without its name in --wait-for';
 const LIMITED_TOKEN =
   "its token is limited to some networks, and cannot speak for a whole host. Use the host's own token (--own), or one without limits";
+
+/** The refusals of a repair that keep new VMs from the address too. */
+const UNAVAILABLE: ReadonlySet<ErrorCode> = new Set([
+  'address_taken',
+  'address_reserved',
+  'invalid_address',
+  'network_draining',
+]);
 
 export class HostWait {
   readonly #named: readonly string[];
@@ -119,13 +127,14 @@ function problemOf(hosts: readonly string[]): string {
 }
 
 function obstacleOf({ vm_id, ip, problem }: ListFact): string {
-  const obstacle = `${ip} of ${vm_id} is not back. ${problem?.reason ?? ''}`;
-  if (problem?.code !== 'network_not_found') return obstacle;
+  const token =
+    problem?.code === 'network_not_found' ? '. If the network exists, give the host a token that sees it' : '';
   const destroy = `vm-hook.sh destroy ${shellWord(vm_id)} ${ip}`;
-  return `${obstacle}. If the network exists, give the host a token that sees it. If ${vm_id} is gone, run ${destroy} on the host, or remove it from the host's list`;
+  const ifGone = `If ${vm_id} is gone, run ${destroy} on the host, or remove it from the host's list`;
+  return `${ip} of ${vm_id} is not back. ${problem?.reason ?? ''}${token}. ${ifGone}`;
 }
 
-/** Whether a new VM could get an entry's address later: when its network has been added again, or the agents have registered. */
-function mustComeBackFirst({ networkId, problem }: ListFact): boolean {
-  return problem !== undefined && (networkId === undefined || problem.code === 'agents_pending');
+/** Whether a new VM could get the address of an entry whose repair has failed, now or once a lost network has been added again. */
+function mustComeBackFirst({ problem, withheldFor }: ListFact): boolean {
+  return problem !== undefined && withheldFor === undefined && !UNAVAILABLE.has(problem.code);
 }

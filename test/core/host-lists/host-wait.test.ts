@@ -190,6 +190,38 @@ describe('hearing a host', () => {
     assert.deepEqual((await wait()).hosts, ['hv1', 'hv2']);
   });
 
+  it('a host is not heard while a quota keeps its address from coming back', async (t) => {
+    const { admin, allocate, offer, limitedTo } = await startWaiting(t);
+    const client = await limitedTo('lan', { name: 'hv1', own: true, addresses: 1 });
+    await admin.allocations.create({ network: 'lan', vm_id: 'gone', ip: '10.9.0.6', host: 'hv1' });
+    await offer('hv2');
+
+    assert.match((await offer('hv1', [LOST], client)).not_heard, /ask for a larger quota.*If lost is gone/);
+    await assert.rejects(allocate('new'), PENDING);
+
+    await admin.ip.release('gone', { network: 'lan' });
+    assert.equal((await offer('hv1', [LOST], client)).not_heard, undefined);
+  });
+
+  it("a host is not heard while its own token cannot bring back the address of another host's VM", async (t) => {
+    const { admin, offer, limitedTo } = await startWaiting(t);
+    const { id } = await admin.networks.add({ cidr: '10.7.0.0/24' });
+    const client = await limitedTo('lan', { name: 'hv1', own: true, networks: ['lan', id] });
+    await offer('hv2', [{ ...ELSEWHERE, vm_id: LOST.vm_id }]);
+
+    assert.match((await offer('hv1', [LOST], client)).not_heard, /its current host must hand it over/);
+  });
+
+  it('an address that is excluded, or withheld for its VM, does not prolong the wait', async (t) => {
+    const { admin, allocate, offer } = await startWaiting(t);
+    await admin.networks.update('lan', { excluded: ['10.9.0.3'] });
+    await admin.allocations.create({ network: 'lan', vm_id: LOST.vm_id, ip: '10.9.0.6', host: 'hv1' });
+
+    assert.equal((await offer('hv1', [LOST, { vm_id: 'old', ip: '10.9.0.3' }])).not_restored.length, 2);
+    await offer('hv2');
+    assert.doesNotMatch((await allocate('new')).ip, /\.[23]$/);
+  });
+
   it('a conflict does not prolong the wait, because no new VM can get that address', async (t) => {
     const { offer, wait } = await startWaiting(t);
     await offer('hv1', [LOST]);
