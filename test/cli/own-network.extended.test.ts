@@ -284,6 +284,12 @@ describe("a network of the user's own in place of the example", () => {
     assert.equal(await site.allocate({}, 'vm-1'), '10.10.0.2 via 10.10.0.1');
   });
 
+  it('a site with the name default in several VRFs can give it to one more', async (t) => {
+    const site = await withoutExample(t);
+    const adding = (vrf: string) => `network add 10.20.0.0/24 --vrf ${vrf} --name default`;
+    await site.run(adding('blue'), adding('green'), 'allocate --vm vm-1 --vrf blue', adding('red'));
+  });
+
   it('the deleted example cannot be restored while a network of any VRF has the name default', async (t) => {
     const site = await withoutExample(t);
     await site.run('network add 10.20.0.0/24 --vrf blue --name default');

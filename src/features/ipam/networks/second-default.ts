@@ -17,11 +17,13 @@ export function refuseSecondDefault({ pool, tenants }: CoreState, events: readon
     if (event.name !== DEFAULT_NETWORK_ID || pool.find(event.network)?.settings.name === event.name) continue;
 
     const rivals = [undefined, tenants.ownerOf(event.vrf ?? DEFAULT_VRF)];
-    const other = networksNamed(pool, event.name).find(
-      ({ vrf, count }) => count > 0 && rivals.includes(tenants.ownerOf(vrf)),
-    );
-    if (!other) continue;
-    const text = `VMs use the network ${other.id} of VRF ${other.vrf} by the name default: choose another name`;
-    throw new PoolError('network_exists', text, { field: 'name', network: other.id });
+    for (const owner of rivals) {
+      const [other, another] = networksNamed(pool, event.name).filter(({ vrf }) => tenants.ownerOf(vrf) === owner);
+      // If several VRFs have the name, their hooks already say which one they mean.
+      if (!other || another || other.count === 0) continue;
+
+      const text = `VMs use the network ${other.id} of VRF ${other.vrf} by the name default: choose another name`;
+      throw new PoolError('network_exists', text, { field: 'name', network: other.id });
+    }
   }
 }
