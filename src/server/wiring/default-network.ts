@@ -7,7 +7,6 @@ import { type Cidr, contains, firstHost, formatCidr, lastAddress, overlaps } fro
 import { parseRange } from '../../base/net/range.ts';
 import { DEFAULT_VRF } from '../../base/net/vrf.ts';
 import { decideAddNetwork, decideUpdateNetwork, type NetworkSpec } from '../../core/pool/decide/network.ts';
-import { networksNamed } from '../../core/pool/decide/network-validation.ts';
 import { PoolError } from '../../base/errors.ts';
 import type { Origin, PoolEvent } from '../../core/pool/events/events.ts';
 import type { Network } from '../../core/pool/network/network.ts';
@@ -49,10 +48,9 @@ export class DefaultNetwork {
 
   /** The network that has `default` as its ID, or else as its name. In a tenant's VRF, that name is only the tenant's own default. */
   get network(): Network | undefined {
-    return (
-      this.#pool.find(DEFAULT_NETWORK_ID) ??
-      networksNamed(this.#pool, DEFAULT_NETWORK_ID).find((each) => this.#isShared(each))
-    );
+    // eslint-disable-next-line ippool/no-unfiltered-lookup -- there is no caller: these are the operator's settings
+    const named = this.#pool.labelled(DEFAULT_NETWORK_ID);
+    return this.#pool.find(DEFAULT_NETWORK_ID) ?? named.find((each) => this.#isShared(each));
   }
 
   #isShared({ vrf }: Network): boolean {

@@ -83,11 +83,6 @@ export function findNamesake(pool: AddressSpace, own: Block | undefined, vrf: st
   return others.find((other) => other && other !== own && (other.vrf === vrf || other.id === name));
 }
 
-/** Returns the networks of all VRFs that have a name. A new network with that ID would take over the requests that use the name. */
-export function networksNamed(pool: AddressSpace, name: string): readonly Network[] {
-  return pool.labelled(name);
-}
-
 /** @throws PoolError `invalid_request` for a network with addresses that no VM can use, such as 127.0.0.0/8 */
 export function refuseUnreachable(cidr: Cidr, settings: NetworkSettings): void {
   const use = usedBlocksOf(cidr, settings)

@@ -4,7 +4,7 @@ import type { Origin, PoolEvent } from '../events/events.ts';
 import type { AddressSpace } from '../address-space.ts';
 import { addressSpaceOf } from '../snapshot/snapshot.ts';
 import { decideAddContainer } from './container.ts';
-import { assertValidNetwork, assertUniqueName, networksNamed } from './network-validation.ts';
+import { assertValidNetwork, assertUniqueName } from './network-validation.ts';
 
 /**
  * Adds a deleted network or container again, with its id, settings, and reservations.
@@ -17,7 +17,9 @@ export function decideRestoreDeleted(pool: AddressSpace, { network: id, kept }: 
   for (const { vrf, cidr, settings } of tree.containers) {
     decideAddContainer(pool, id, { vrf, cidr, name: settings.name }, origin);
   }
-  const [namesake] = networksNamed(pool, id);
+
+  // The ID would take over the requests for a network of any VRF that has it as its name.
+  const [namesake] = pool.labelled(id);
   if (namesake) {
     const text = `The ID ${id} is now the name of network ${namesake.id}: rename that network first`;
     throw new PoolError('network_exists', text, { field: 'name', network: namesake.id });

@@ -1,7 +1,6 @@
 import { PoolError } from '../../../base/errors.ts';
 import { DEFAULT_VRF } from '../../../base/net/vrf.ts';
 import type { CoreState } from '../../../core/engine/state.ts';
-import { networksNamed } from '../../../core/pool/decide/network-validation.ts';
 import type { PoolEvent } from '../../../core/pool/events/events.ts';
 import { DEFAULT_NETWORK_ID } from './networks.ts';
 
@@ -16,9 +15,11 @@ export function refuseSecondDefault({ pool, tenants }: CoreState, events: readon
     if (event.type !== 'network_added' && event.type !== 'network_updated') continue;
     if (event.name !== DEFAULT_NETWORK_ID || pool.find(event.network)?.settings.name === event.name) continue;
 
+    // eslint-disable-next-line ippool/no-unfiltered-lookup -- hidden networks need this protection too, and the error conceals them
+    const namesakes = pool.labelled(event.name);
     const rivals = [undefined, tenants.ownerOf(event.vrf ?? DEFAULT_VRF)];
     for (const owner of rivals) {
-      const [other, another] = networksNamed(pool, event.name).filter(({ vrf }) => tenants.ownerOf(vrf) === owner);
+      const [other, another] = namesakes.filter(({ vrf }) => tenants.ownerOf(vrf) === owner);
       // If several VRFs have the name, their hooks already say which one they mean.
       if (!other || another || other.count === 0) continue;
 
