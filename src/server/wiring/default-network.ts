@@ -25,6 +25,12 @@ interface Surroundings {
   readonly tenants: Pick<TenantTable, 'ownerOf'>;
 }
 
+/** What a stored network may have, although the settings cannot create it: special-use addresses, and a gateway outside it. */
+interface Leniency {
+  readonly special?: boolean;
+  readonly isOnLink?: boolean | undefined;
+}
+
 /**
  * Manages the network that the settings of `serve` define. It is added to an empty store. Afterwards, the settings replace it only while it
  * is still the README's example.
@@ -61,9 +67,7 @@ export class DefaultNetwork {
   #configures(known: Network): boolean {
     const { network } = this.#config;
     if (known.id === DEFAULT_NETWORK_ID) return true;
-    if (!network) return false;
-    const wasResized = new StartSettings(this.#config, known).isUnchanged('network') && overlaps(known.cidr, network);
-    return formatCidr(network) === known.cidrText || wasResized;
+    return network !== undefined && isSameNetwork(network, known, new StartSettings(this.#config, known));
   }
 
   /** Checks the settings before anything is created. @throws PoolError `usage` */
@@ -71,7 +75,7 @@ export class DefaultNetwork {
     const { network, memory, data, etcd } = this.#config;
     const isNew = !etcd && (memory || !existsSync(data));
     // Existing data may already contain a special-use network or a gateway outside it, so these are refused only for a new store.
-    if (network !== undefined || etcd || isNew) this.#create(origin, { special: !isNew, isOnLink: !isNew });
+    if (network !== undefined || etcd || isNew) this.#validate(origin, { special: !isNew, isOnLink: !isNew });
   }
 
   /**
@@ -92,7 +96,7 @@ export class DefaultNetwork {
 
     // Flags that contradict each other are a mistake of their own.
     const isOnLink = known.settings.meta?.gateway_on_link;
-    if (this.#config.network) this.#create(origin, { pool: new AddressSpace(), special: true, isOnLink });
+    if (this.#config.network) this.#validate(origin, { special: true, isOnLink });
     const change = changeFor(this.#config, known);
     throw this.#advice.mismatchError({ known, flag, change, hasAgent: this.#hosts.isGuarded(known.id) }, origin);
   }
@@ -103,7 +107,9 @@ export class DefaultNetwork {
     const { network, gateway, subnetLength } = this.#config;
     const start = new StartSettings(this.#config, known);
 
-    if (network && !isSameNetwork(network, known, start)) return `--network ${formatCidr(network)}`;
+    if (network && !isSameNetwork(network, known, start) && !mayHaveGrownFrom(network, known, start)) {
+      return `--network ${formatCidr(network)}`;
+    }
     if (gateway && gateway.value !== known.gateway && !start.isUnchanged('gateway')) {
       return `--gateway ${formatAddress(gateway.family, gateway.value)}`;
     }
@@ -113,10 +119,10 @@ export class DefaultNetwork {
     return undefined;
   }
 
-  /** Returns the change with which the settings replace the example, or undefined if they cannot. */
+  /** Returns the change with which conflicting settings replace the example, or undefined if they cannot. */
   #replacementOf(known: Network, origin: Origin): NetworkSpec | undefined {
     const { network: cidr = known.cidr, gateway = 'first', exclude, subnetLength } = this.#config;
-    if (subnetLength || this.#conflictingFlag(known) === undefined || !this.#isExample(known)) return undefined;
+    if (subnetLength || !this.#isExample(known)) return undefined;
 
     // Exclusions outside the new network mean nothing there.
     const stored = known.settings.excluded.flatMap((text) => parseRange(text) ?? []);
@@ -176,7 +182,7 @@ export class DefaultNetwork {
       return [];
     }
 
-    const replacement = this.#replacementOf(known, origin);
+    const replacement = this.#conflictingFlag(known) === undefined ? undefined : this.#replacementOf(known, origin);
     this.differences = replacement ? start.replacements() : start.differences();
     const settings = {
       excluded: start.isUnchanged('exclude') ? undefined : exclude,
@@ -199,8 +205,23 @@ export class DefaultNetwork {
     return [`--network ${formatCidr(cidr)} ${effect}. ${remedy}`];
   }
 
+  /** Checks that the settings describe a valid network, whatever is stored. @throws PoolError `usage` */
+  #validate(origin: Origin, leniency: Leniency): void {
+    this.#decideAdd(new AddressSpace(), origin, leniency);
+  }
+
   /** Returns the events that add the network, or none if the settings name no network. */
-  #create(origin: Origin, { pool = this.#pool, special = false, isOnLink = false } = {}): PoolEvent[] {
+  #create(origin: Origin): PoolEvent[] {
+    try {
+      return this.#decideAdd(this.#pool, origin);
+    } catch (error) {
+      if (!(error instanceof PoolError) || error.code !== 'network_overlap') throw error;
+      const other = this.#pool.find(String(error.details.network));
+      throw other ? this.#advice.overlapError(error, other) : error;
+    }
+  }
+
+  #decideAdd(pool: AddressSpace, origin: Origin, { special = false, isOnLink }: Leniency = {}): PoolEvent[] {
     const {
       network: cidr = this.#config.initialNetwork,
       gateway,
@@ -223,14 +244,7 @@ export class DefaultNetwork {
       flags: new StartSettings({ ...this.#config, network: cidr }).flags,
       meta: isOnLink && gateway && !contains(cidr, gateway) ? { gateway_on_link: true } : undefined,
     };
-
-    try {
-      return asFlags(() => decideAddNetwork(pool, DEFAULT_NETWORK_ID, spec, origin));
-    } catch (error) {
-      if (!(error instanceof PoolError) || error.code !== 'network_overlap') throw error;
-      const other = this.#pool.find(String(error.details.network));
-      throw other ? this.#advice.overlapError(error, other) : error;
-    }
+    return asFlags(() => decideAddNetwork(pool, DEFAULT_NETWORK_ID, spec, origin));
   }
 
   /** dnsmasq serves only networks with unique MACs. @returns true, or undefined to leave the network's setting unchanged */
@@ -241,8 +255,11 @@ export class DefaultNetwork {
 
 /** Whether `--network` names the stored network, at its present size or at the size that it had before a resize through the API. */
 function isSameNetwork(flag: Cidr, known: Network, start: StartSettings): boolean {
-  if (formatCidr(flag) === known.cidrText) return true;
-  if (start.isUnchanged('network')) return overlaps(known.cidr, flag);
+  return formatCidr(flag) === known.cidrText || (start.isUnchanged('network') && overlaps(known.cidr, flag));
+}
+
+/** Whether `--network` may be an earlier size of the stored network, although the data does not record that. */
+function mayHaveGrownFrom(flag: Cidr, known: Network, start: StartSettings): boolean {
   return !start.knowsLastNetwork && contains(known.cidr, flag);
 }
 

@@ -14,8 +14,8 @@ type Texts = Readonly<Partial<Record<Name, string>>>;
  * since then yields to what an operator has set through the API, and a changed setting replaces it. The exceptions are the gateway and the
  * subnet length: if a changed one differs from the network's, `DefaultNetwork.accept` refuses the start.
  *
- * `--network` changes no existing network but the example. A cluster records it only when it creates the network: after a resize, the nodes may get
- * the new value one at a time, and must not lock each other out.
+ * `--network` changes no existing network but the example. A cluster records it only when it creates the network: after a resize, the
+ * nodes may get the new value one at a time, and must not lock each other out.
  */
 export class StartSettings {
   readonly #current: Texts;
