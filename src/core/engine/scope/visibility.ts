@@ -20,7 +20,7 @@ import { isMove } from '../../pool/events/reshape-event.ts';
 import type { Block } from '../../pool/tree/tree.ts';
 import { findById } from '../../pool/allocation/allocation-id.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
-import { containerError, networkNotFoundError, onlyNetwork } from '../wording/network-errors.ts';
+import { containerError, defaultNetworkRemedy, networkNotFoundError, onlyNetwork } from '../wording/network-errors.ts';
 import type { DomainEvent } from '../../store/reducers.ts';
 import type { Within } from '../../store/history.ts';
 import { containersIn, networksIn, ownEvents, type OwnVrf, ownVrfs, refuseForeignAccount } from './own-blocks.ts';
@@ -308,9 +308,9 @@ export class Visibility {
   }
 
   #notFound(scope: Scope, text: string, vrf: string | undefined): PoolError {
-    // If the network is only in another VRF, its name cannot be given to a second one.
-    const isElsewhere = this.named(scope, text).length > 0;
-    return networkNotFoundError(scope, text, vrf, isElsewhere ? undefined : () => this.ordered(scope, vrf));
+    // If `default` is only in another VRF, that name cannot be given to a second network.
+    if (text !== 'default' || this.named(scope, text).length > 0) return networkNotFoundError(text, vrf);
+    return networkNotFoundError(text, vrf, defaultNetworkRemedy(scope, this.ordered(scope, vrf)));
   }
 
   /** As {@link resolveNetwork}; undefined when there is none. @throws PoolError `ambiguous_vrf` */

@@ -9,36 +9,32 @@ export function containerError({ id, cidrText }: Container): PoolError {
   return new PoolError('network_not_found', text, { network: id, kind: 'container' });
 }
 
-/**
- * @param network the ID, name, or CIDR as the request gave it
- * @param existing returns the networks that the caller could name `default`, if that would help
- */
+/** @param network the ID, name, or CIDR as the request gave it */
 export function networkNotFoundError(
-  scope: Scope,
   network: string,
   vrf?: string,
-  existing?: () => readonly Block[],
+  remedy = 'see GET /api/v1/networks or ippool network list',
 ): PoolError {
   const text = network.slice(0, 64);
   const where = vrf === undefined ? '' : ` in VRF ${vrf}`;
-  const remedy =
-    text === 'default' && existing
-      ? defaultNetworkRemedy(scope, existing)
-      : 'see GET /api/v1/networks or ippool network list';
   return new PoolError('network_not_found', `No network${where} has the id, name or CIDR ${text}: ${remedy}`, {
     network: text,
     ...(vrf === undefined ? {} : { vrf }),
   });
 }
 
-/** A request that names no network means `default`, which may exist although a limited token cannot see it. */
-function defaultNetworkRemedy({ networks, tenant }: Scope, existing: () => readonly Block[]): string {
+/**
+ * A request that names no network means `default`, which may exist although a limited token cannot see it.
+ *
+ * @param existing the networks that the caller could name `default`
+ */
+export function defaultNetworkRemedy({ networks, tenant }: Scope, existing: readonly Block[]): string {
   const ways = '?network=, -n, or IPPOOL_VM_NETWORK';
   if ((networks ?? tenant) !== undefined) {
     return `this token is limited to certain networks, so specify one of them (${ways}). To release a VM in all of them, use ?network=*`;
   }
 
-  const [first, second] = existing();
+  const [first, second] = existing;
   if (!first) return 'add it with ippool network add CIDR --gateway first --name default';
   const command = `ippool network update ${second ? 'NETWORK' : first.id} --name default`;
   const which = second ? 'one that name' : `${first.cidrText} that name${renamingCaveatOf(first)}`;

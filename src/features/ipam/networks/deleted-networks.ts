@@ -58,7 +58,7 @@ export class DeletedNetworks {
     await transactions.latest();
     const deletion = this.#find(scope, text, vrf);
     const block = deletion
-      ? await this.#begin(scope, deletion, () => networkNotFoundError(scope, text, vrf))
+      ? await this.#begin(scope, deletion, () => networkNotFoundError(text, vrf))
       : visibility.resolveBlock(scope, text, vrf);
     const missing = await this.#missingIn(block.id);
     const lost = await this.#complete(scope, block.id, missing).catch((error: unknown) => {
