@@ -21,11 +21,13 @@ import type { HostOptions } from './options.ts';
 export function termsOfRecovery({ hosts }: HostOptions, _scope: Scope, situation: VmSituation): DeclarationTerms {
   const { local, request, nics, holders, isOrphan, stored } = situation;
   const { vmId, epoch: sent } = request;
-  const lead = sent === undefined || stored === undefined ? 0 : sent - stored;
-  const restoredAt = local.awaitedFor(vmId) === 'this_host' ? hosts.all.get(local.name)?.report.restored_at : undefined;
   const [holder] = holders;
+  const restoredAt = local.awaitedFor(vmId) === 'this_host' ? hosts.all.get(local.name)?.report.restored_at : undefined;
+  const isRepair = restoredAt !== undefined;
+
+  const lead = sent === undefined || stored === undefined ? 0 : sent - stored;
   const laterHost = (lead < 0 ? holder : undefined) ?? laterHostOfDeleted(situation);
-  if (restoredAt === undefined) {
+  if (!isRepair) {
     if (lead < 0) throw staleRequestError(vmId, sent ?? 0, stored ?? 0, holder);
     for (const nic of nics) refuseReserved(vmId, nic);
   } else if (laterHost !== undefined) {
@@ -34,15 +36,13 @@ export function termsOfRecovery({ hosts }: HostOptions, _scope: Scope, situation
   } else if (lead === 0) {
     refuseRegistered(hosts, restoredAt, situation);
   }
-  const force = request.force || isOrphan || (restoredAt !== undefined && holder !== undefined);
-  const epoch = stored === undefined ? undefined : latestStartOf(stored, sent);
-  // The backup may be older than a VM that a user has recorded in a reservation.
-  const isRepair = restoredAt !== undefined;
+
   return {
     report: { host: local.name },
-    force,
-    epoch,
+    force: request.force || isOrphan || (isRepair && holder !== undefined),
+    epoch: stored === undefined ? undefined : latestStartOf(stored, sent),
     outsideRanges: true,
+    // The backup may be older than a VM that a user has recorded in a reservation.
     inReservation: isRepair,
     isInUse: isRepair,
   };
