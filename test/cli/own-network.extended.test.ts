@@ -154,7 +154,9 @@ describe('new flags on the example', () => {
 
   it('an IPv6 --network does not replace the example, and the advice adds it', async (t) => {
     const site = await siteWith(t);
-    await follow(await site.refusal({ network: 'fd00:1::/64' }));
+    const message = await site.refusal({ network: 'fd00:1::/64' });
+    assert.match(message, /It is an IPv4 network, so it cannot move/);
+    await follow(message);
     assert.equal(await site.allocate({}, 'web', 'fd00:1::/64'), 'fd00:1::2 via fd00:1::1');
   });
 

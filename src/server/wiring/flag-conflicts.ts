@@ -72,7 +72,7 @@ export class FlagAdvice {
     const release = refusal?.code === 'network_in_use' ? this.#wayByRelease(conflict, origin) : undefined;
     if (release !== undefined) return release;
 
-    const use = known.count > 0 ? `has ${plural(known.count, 'allocation')}` : 'is in use, or has other settings';
+    const use = cidr && cidr.family !== known.cidr.family ? `is an IPv${known.cidr.family} network` : useOf(known);
     if (cidr && isElsewhere) {
       const addition = command('network add', formatCidr(cidr), ...shapeFlagsOf(this.#config));
       const beside = `add ${formatCidr(cidr)} beside it, which new VMs then name in IPPOOL_VM_NETWORK or "network"`;
@@ -157,6 +157,10 @@ export function refusalOfChange(
     if (error instanceof PoolError) return error;
     throw error;
   }
+}
+
+function useOf({ count }: Network): string {
+  return count > 0 ? `has ${plural(count, 'allocation')}` : 'is in use, or has other settings';
 }
 
 function hasOnlyAllocations({ known, hasAgent }: FlagConflict): boolean {
