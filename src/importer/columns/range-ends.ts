@@ -3,9 +3,14 @@
 import type { Mention } from '../formats/mentions.ts';
 import { headingWordsOf } from './column-evidence.ts';
 
-export const RANGE_START = /\b(?:start|first|from|begin|von)\b/;
-export const RANGE_END = /\b(?:end|last|to|stop|bis)\b/;
+export const RANGE_START =
+  /\b(?:start(?:s|ing|adresse)?|first|from|begin(?:s|ning)?|low(?:er|est)?|min(?:imum)?|von|anfang)\b/;
+export const RANGE_END =
+  /\b(?:end(?:s|ing|e|adresse)?|last|to|until|through|stop|high(?:er|est)?|upper|max(?:imum)?|bis)\b/;
 export const OF_ROUTER = /\b(?:gateway|gw|router)\b/;
+
+/** The advice for ends that their headings do not reveal. */
+export const RANGE_ENDS_REMEDY = "if two columns are a range's ends, reserve FIRST-LAST";
 
 /** A range that may lie between two addresses of a file. */
 export interface PossibleRange extends Mention {

@@ -29,6 +29,7 @@ import {
 } from '../columns/layout.ts';
 import { convertNetworks } from './network-rows.ts';
 import { mapFlag, NO_STRICT_REMEDY, type ReadChoices } from '../columns/choices.ts';
+import { RANGE_END, RANGE_ENDS_REMEDY, RANGE_START, saysAny } from '../columns/range-ends.ts';
 import { conflictingLinesOf, isRvTools, rvToolsColumns } from './rvtools.ts';
 import { type KnownNetwork, Safeguards } from '../columns/safeguards.ts';
 import { splitByAddress } from './split-row.ts';
@@ -387,16 +388,16 @@ function unreadAddresses(column: InputColumn, { list, columns }: TableLayout, sa
     return `the column ${quotedExcerpt(name)} is not imported, because its addresses are not those of the listed machines`;
   }
   const mapTo = (field: string) => `add ${mapFlag(column, field)}`;
-  const hasFirst = columns.some(({ field }) => field === 'ip');
+  const first = columns.find(({ field }) => field === 'ip');
+  const isEnd = first && saysAny(first.heading, RANGE_START) && saysAny(heading, RANGE_END);
+  const further = isEnd ? 'end_ip' : 'second_ip';
   // As `ranges`, a single address would leave its network with only that address.
   const hasSingles = sample.some(({ cells }) => addressIn(cells[index] ?? ''));
-  const alternative = hasSingles
-    ? "if two columns are a range's ends, reserve FIRST-LAST"
-    : `if ippool may allocate only these, ${mapTo('ranges')}`;
+  const alternative = hasSingles ? RANGE_ENDS_REMEDY : `if ippool may allocate only these, ${mapTo('ranges')}`;
   const remedy =
     list === 'networks'
       ? `If VMs must not get them, run ippool reservation add RANGE for each; ${alternative}`
-      : `If they are in use, ${mapTo(hasFirst ? 'second_ip' : 'ip')}`;
+      : `If they are in use, ${mapTo(first ? further : 'ip')}`;
   return `the column ${quotedExcerpt(name)} contains addresses, which are not imported. ${remedy}`;
 }
 

@@ -6,6 +6,7 @@ import { addressIn, completed, endsIn, hasAddress, networkIn } from '../formats/
 import { type InputTable, isTitleRow } from '../formats/table.ts';
 import type { Passage } from '../formats/whole-text.ts';
 import type { Purpose } from '../columns/layout.ts';
+import { RANGE_ENDS_REMEDY } from '../columns/range-ends.ts';
 import { headingsOf } from './tables.ts';
 
 const REMEDY =
@@ -26,9 +27,11 @@ export function noColumnError(
 }
 
 export function whyIgnored({ header, rows }: InputTable): string {
-  return [header, ...rows].some(({ cells }) => cells.some(hasAddress))
-    ? `it contains addresses, but no known heading: ${REMEDY}`
-    : 'it has no column of addresses or networks';
+  const all = [header, ...rows];
+  if (!all.some(({ cells }) => cells.some(hasAddress))) return 'it has no column of addresses or networks';
+
+  const hasPairs = all.some(({ cells }) => cells.filter((cell) => addressIn(cell)).length > 1);
+  return `it contains addresses, but no known heading: ${REMEDY}${hasPairs ? `; ${RANGE_ENDS_REMEDY}` : ''}`;
 }
 
 /** Whether --map cannot help, because the addresses are only in sentences, or the file has neither addresses nor columns. */

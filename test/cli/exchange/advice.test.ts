@@ -20,6 +20,12 @@ async function follow(site: Site, output: string, words: string): Promise<string
   return commands;
 }
 
+/** Returns the first --map that the output advises for a named column. */
+function advisedFlag(output: string): string[] {
+  const [, choice] = /--map '((?!HEADING)[^']+)'/.exec(output) ?? assert.fail(output);
+  return ['--map', choice];
+}
+
 /** Allocates every address of 10.7.0.0/28 that a VM can get, and returns their last numbers. */
 async function exhaust(site: Site): Promise<number[]> {
   const allocateAll = async () => {
@@ -57,6 +63,10 @@ describe('the advice for a range with its ends in two cells protects the whole r
     'a list of machines': `Hostname,IP,Subnet,Gateway,Scope Start,Scope End\nfir,10.7.0.2,${NETWORK},10.7.0.4,10.7.0.12\noak,10.7.0.3,${NETWORK},10.7.0.4,10.7.0.12`,
     'a table that is skipped':
       TITLE + markdown('Hostname|IP', 'fir|10.7.0.2') + markdown('For|From|To', 'guests|10.7.0.4|10.7.0.12'),
+    'a skipped table under other words': `${TITLE}${markdown('Hostname|IP', 'fir|10.7.0.2')}${markdown('Starting Address|Ending Address', '10.7.0.4|10.7.0.12')}`,
+    'columns for the lowest and the highest address': `Subnet,Gateway,Lowest,Highest\n${NETWORK},10.7.0.4,10.7.0.12`,
+    'columns with German headings': `Subnet;Gateway;Startadresse;Endadresse\n10.7.0.0/28;10.7.0.1;10.7.0.4;10.7.0.12`,
+    'two sentences': `${TITLE}DHCP starts at 10.7.0.4\nand ends at 10.7.0.12\n\nHostname,IP\nfir,10.7.0.2`,
     'two lines of a title': `${TITLE}DHCP start,10.7.0.4\nDHCP end,10.7.0.12\n\nHostname,IP\nfir,10.7.0.2`,
   };
   for (const [name, file] of Object.entries(files)) {
@@ -91,6 +101,20 @@ describe('two addresses in a row', () => {
     const output = await site.import(`Subnet,Gateway,Firewall,Début,Fin\n${NETWORK},10.7.0.2,10.7.0.4,10.7.0.12`);
     assert.match(output, /"Début".*if two columns are a range's ends, reserve FIRST-LAST/);
     assert.doesNotMatch(output, /\d-10\.7|=ranges/);
+  });
+
+  it('says how to reserve a range in a skipped table whose ends have unknown headings', async (t) => {
+    const site = await startSite(t);
+    const page = TITLE + markdown('Hostname|IP', 'fir|10.7.0.2');
+    assert.match(await site.import(page + markdown('Début|Fin', '10.7.0.4|10.7.0.12')), /reserve FIRST-LAST/);
+    assert.doesNotMatch(await site.import(page + markdown('Nom|Où', 'oak|10.7.0.4')), /FIRST-LAST/);
+  });
+
+  it('imports the whole range with the advised flag if only its start has a known heading', async (t) => {
+    const site = await startSite(t);
+    const file = `${TITLE}Start IP,Ending IP\n10.7.0.4,10.7.0.12`;
+    await site.import(file, ...advisedFlag(await site.import(file, '--dry-run')));
+    assert.deepEqual(await exhaust(site), [2, 3, 13, 14]);
   });
 
   it('does not advise reserving all that lies between the first and the last usable address', async (t) => {
