@@ -77,6 +77,18 @@ it('importing a dhcpd.conf finds a subnet\'s gateway whether "option routers" is
   }
 });
 
+it('importing a dhcpd.conf skips the definition of an option whose type is a record', () => {
+  const host = 'host fir { fixed-address 10.7.0.10; }';
+  for (const text of [
+    `option site code 224 = { unsigned integer 16, ip-address };\n${host}`,
+    `option routes code 121 = array of {\n  ip-address, # to\n  integer 8\n};\n${host}`,
+    `group { OPTION lab.site CODE 1={text,array of {boolean}}; ${host} }`,
+  ]) {
+    assert.deepEqual(hostsOf(text), ['10.7.0.10 fir'], text);
+  }
+  assert.throws(() => read(`option site code 224 = { text }\n${host}`), { code: 'import_refused' });
+});
+
 it("an import of static hosts reports IP addresses that appear elsewhere in the file, such as an NTP server's, but ignores comments", () => {
   for (const text of [
     'host a { } # 10.7.0.9\noption ntp-servers 10.7.0.2;',

@@ -22,6 +22,8 @@ export function parseStatements(text: string, file: string): DhcpdStatement[] {
   for (const [token] of text.matchAll(new RegExp(TOKEN, 'g'))) {
     if (token === '\n') {
       line++;
+    } else if ((token === '{' || token === '}') && current && definesOption(current)) {
+      current.words.push(token);
     } else if (token === '}') {
       if (current || !open.pop()) {
         throw lineError(file, line, 'has an unexpected }: remove it, or add the missing ; before it');
@@ -44,6 +46,11 @@ export function parseStatements(text: string, file: string): DhcpdStatement[] {
     throw lineError(file, unfinished.line, problem);
   }
   return all;
+}
+
+/** The braces in `option NAME code 224 = { text, boolean };` enclose a record type, not a block. See dhcp-options(5). */
+function definesOption({ words: [keyword, , code] }: DhcpdStatement): boolean {
+  return keyword?.toLowerCase() === 'option' && code?.toLowerCase() === 'code';
 }
 
 /** Finds the first statement that begins with `keywords`, such as `hardware ethernet`, and returns its other words. Ignores case. */
