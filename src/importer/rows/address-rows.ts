@@ -1,6 +1,6 @@
 import { METADATA_FIELDS } from '../../api/metadata/metadata-fields.ts';
 import { macsIn } from '../formats/address-list.ts';
-import { type Fields, headingKeyOf } from '../formats/columns.ts';
+import { type Fields, headingKeyOf, IGNORE } from '../formats/columns.ts';
 import { dateIn } from '../formats/date.ts';
 import { lineError, quotedExcerpt } from '../../base/input/file-error.ts';
 import { addressIn, completed, endsIn, networkIn, prefixLengthIn, withoutPadding } from '../formats/spelling.ts';
@@ -14,7 +14,7 @@ import type { Converted, ImpliedNetwork } from './file-rows.ts';
 import type { VrfNames } from '../columns/foreign-names.ts';
 import { aliasesAmong, ptrIn } from './further-names.ts';
 import type { TableLayout } from '../columns/layout.ts';
-import type { ReadChoices } from '../columns/choices.ts';
+import { mapFlag, type ReadChoices } from '../columns/choices.ts';
 import { type TitledNetwork, titledNetworksOf, whyTitle } from '../columns/titled-network.ts';
 import type { VlanCell } from './vlans.ts';
 
@@ -222,8 +222,10 @@ export class AddressRows {
     // NetBox writes every address with its prefix length. In a /31 or /32, the first address is a host's too.
     const subnet = text === first || this.#options.layout.isNetBox ? undefined : parseCidr(withoutPadding(first));
     if (subnet && subnet.prefixLength < BITS[subnet.family] - 1 && last === undefined) {
-      const remedy = "write it as a range, or add --map 'HEADING=cidr' if the file lists networks";
-      return { invalid: `${cell} is a network, not an address: ${remedy}`, field: 'ip' };
+      return {
+        invalid: `${cell} is a network, not an address: ${remedyForNetwork(this.#options.layout)}`,
+        field: 'ip',
+      };
     }
 
     if (around && around.prefixLength < BITS[around.family] - 1) this.#options.onPrefix(around);
@@ -287,6 +289,14 @@ interface Block {
 interface Place {
   readonly network: string | undefined;
   readonly cidr: string | undefined;
+}
+
+/** Returns the advice for a network in the column of addresses. A list of networks can have no such column. */
+function remedyForNetwork({ columns }: TableLayout): string {
+  const addresses = columns.find(({ field }) => field === 'ip');
+  return addresses && columns.some(({ field, isChosen }) => field === 'cidr' && isChosen)
+    ? `a run imports only one column of networks, so add ${mapFlag(addresses, IGNORE)}`
+    : "write it as a range, or add --map 'HEADING=cidr' if the file lists networks";
 }
 
 function isLength(cell: string | undefined): boolean {

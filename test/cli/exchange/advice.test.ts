@@ -201,6 +201,24 @@ describe('a gateway under an unknown heading', () => {
   });
 });
 
+describe('two columns of networks', () => {
+  const files = {
+    'a CSV file': 'VLAN,IPv4,IPv6,Name\n7,10.7.0.0/24,fd07::/64,office',
+    'a page': markdown('IPv6 Address|IPv4 Address', 'fd07::/64|10.7.0.0/24'),
+  };
+  for (const [name, file] of Object.entries(files)) {
+    it(`imports each column of ${name} with the advised flags`, async (t) => {
+      const site = await startSite(t);
+      for (const heading of file.match(/IPv[46](?: Address)?/g) ?? []) {
+        const chosen = ['--map', `${heading}=cidr`];
+        const { stdout, stderr } = await site.tryImport(file, ...chosen);
+        await site.import(file, ...chosen, ...advisedFlag(stdout + stderr));
+      }
+      assert.deepEqual(await site.added(), ['10.7.0.0/24', 'fd07::/64']);
+    });
+  }
+});
+
 describe('a file without a known heading', () => {
   it('asks for a CSV file if a page has no table, and imports the file that it describes', async (t) => {
     const site = await startSite(t);
