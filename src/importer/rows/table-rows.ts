@@ -2,15 +2,16 @@ import { VM_ID } from '../../api/values/vm-id.ts';
 import { saysNoAddress } from '../formats/address-list.ts';
 import { ColumnReader, type Fields, headingKeyOf, type InputColumn } from '../formats/columns.ts';
 import { quotedExcerpt } from '../../base/input/file-error.ts';
+import { mentionsIn } from '../formats/mentions.ts';
 import { addressIn, hasAddress, networkIn } from '../formats/spelling.ts';
 import { type HeadingCounter, type InputRow, type InputTable, isTitleRow } from '../formats/table.ts';
 import type { Passage } from '../formats/whole-text.ts';
 import type { Warn } from '../../base/input/decode.ts';
 import { PoolError } from '../../base/errors.ts';
-import { formatCidr } from '../../base/net/cidr.ts';
+import { contains, formatCidr } from '../../base/net/cidr.ts';
 import type { Progress } from '../requests/progress.ts';
 import { AddressRows } from './address-rows.ts';
-import { cellValuesOf, rangeTextOf, saysInUse, withWholeVmId } from '../columns/cells.ts';
+import { cellValuesOf, cidrOf, rangeTextOf, saysInUse, withWholeVmId } from '../columns/cells.ts';
 import { type Converted, describePlace, FileRows } from './file-rows.ts';
 import { VrfNames } from '../columns/foreign-names.ts';
 import { type DescribeReading, inferColumns, type Inferred, type TableSample } from '../columns/inferred-columns.ts';
@@ -382,23 +383,48 @@ function withoutAddress(values: Fields, hasIps: boolean): Converted | undefined 
 }
 
 function unreadAddresses(column: InputColumn, { list, columns }: TableLayout, sample: readonly InputRow[]): string {
-  const { heading, index, isJudged } = column;
-  const name = heading || `#${index + 1}`;
-  if (isJudged) {
-    return `the column ${quotedExcerpt(name)} is not imported, because its addresses are not those of the listed machines`;
+  const name = quotedExcerpt(column.heading || `#${column.index + 1}`);
+  if (column.isJudged) {
+    return `the column ${name} is not imported, because its addresses are not those of the listed machines`;
   }
-  const mapTo = (field: string) => `add ${mapFlag(column, field)}`;
+
+  const problem = `the column ${name} contains addresses, which are not imported`;
+  if (list === 'networks') return `${problem}. ${adviceBesideNetworks(column, columns, sample)}`;
+
   const first = columns.find(({ field }) => field === 'ip');
-  const isEnd = first && saysAny(first.heading, RANGE_START) && saysAny(heading, RANGE_END);
+  const isEnd = first && saysAny(first.heading, RANGE_START) && saysAny(column.heading, RANGE_END);
   const further = isEnd ? 'end_ip' : 'second_ip';
+  return `${problem}. If they are in use, add ${mapFlag(column, first ? further : 'ip')}`;
+}
+
+/** Returns the advice for an unread column in a list of networks. It depends on where the addresses lie relative to their row's network. */
+function adviceBesideNetworks(
+  column: InputColumn,
+  columns: readonly InputColumn[],
+  sample: readonly InputRow[],
+): string {
+  const reader = new ColumnReader(columns);
+  const found = sample.flatMap((row) => {
+    const network = networkIn(cidrOf(reader.read(row)) ?? '');
+    return network ? mentionsIn(row.line, row.cells[column.index] ?? '').map((each) => ({ ...each, network })) : [];
+  });
+  const areOutside =
+    found.length > 0 &&
+    !found.some(({ range: { family, first, last }, network }) =>
+      [first, last].every((value) => contains(network, { family, value })),
+    );
+  if (areOutside) {
+    return found.every(({ cidr, network }) => cidr && !contains(cidr, network))
+      ? `To import them as networks, run the import again and add ${mapFlag(column, 'cidr')}`
+      : "They are not within their row's network";
+  }
+
   // As `ranges`, a single address would leave its network with only that address.
-  const hasSingles = sample.some(({ cells }) => addressIn(cells[index] ?? ''));
-  const alternative = hasSingles ? RANGE_ENDS_REMEDY : `if ippool may allocate only these, ${mapTo('ranges')}`;
-  const remedy =
-    list === 'networks'
-      ? `If VMs must not get them, run ippool reservation add RANGE for each; ${alternative}`
-      : `If they are in use, ${mapTo(first ? further : 'ip')}`;
-  return `the column ${quotedExcerpt(name)} contains addresses, which are not imported. ${remedy}`;
+  const hasSingles = sample.some(({ cells }) => addressIn(cells[column.index] ?? ''));
+  const alternative = hasSingles
+    ? RANGE_ENDS_REMEDY
+    : `if ippool may allocate only these, add ${mapFlag(column, 'ranges')}`;
+  return `If VMs must not get them, run ippool reservation add RANGE for each; ${alternative}`;
 }
 
 function readAsPlan({ columns }: TableLayout): string {

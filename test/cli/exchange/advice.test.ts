@@ -219,6 +219,39 @@ describe('two columns of networks', () => {
   }
 });
 
+describe('an unread column in a list of networks', () => {
+  const files = {
+    'IPv6 networks': [`Subnet,Gateway,IPv6 Subnet,Name\n${NETWORK},fd07::/64,office`, 'fd07::/64'],
+    'other IPv4 networks': [markdown('Subnet|VLAN|Storage', '10.7.0.0/28|7|10.8.0.0/24'), '10.8.0.0/24'],
+  };
+  for (const [name, [file, cidr]] of Object.entries(files)) {
+    it(`imports a column of ${name} in a second run with the advised flag`, async (t) => {
+      const site = await startSite(t);
+      const output = await site.import(file);
+      assert.doesNotMatch(output, /=ranges|reservation add/);
+
+      await site.import(file, ...advisedFlag(output));
+      assert.deepEqual(await site.added(), ['10.7.0.0/28', cidr]);
+    });
+  }
+
+  it('names a column whose addresses are outside the networks, and advises nothing', async (t) => {
+    const site = await startSite(t);
+    for (const cell of ['fd07::1', 'fd07::10-fd07::1f', '8.8.8.8', '10.7.0.0/16']) {
+      const output = await site.import(`Subnet,Gateway,Other\n${NETWORK},${cell}`, '--dry-run');
+      assert.match(output, /"Other" contains addresses/);
+      assert.doesNotMatch(output, /--map|reserv/);
+    }
+  });
+
+  it('limits a network to a prefix inside it with the advised flag', async (t) => {
+    const site = await startSite(t);
+    const file = `Subnet,Gateway,For VMs\n${NETWORK},10.7.0.8/30`;
+    await site.import(file, ...advisedFlag(await site.import(file, '--dry-run')));
+    assert.deepEqual(await exhaust(site), [8, 9, 10, 11]);
+  });
+});
+
 describe('a file without a known heading', () => {
   it('asks for a CSV file if a page has no table, and imports the file that it describes', async (t) => {
     const site = await startSite(t);
