@@ -9,11 +9,13 @@ import {
   type InputRow,
   type InputTable,
   isSettingRow,
+  isTitleRow,
 } from '../formats/table.ts';
 import { parseAddress } from '../../base/net/address.ts';
 import { contains } from '../../base/net/cidr.ts';
+import { headingWordsOf, namesAddresses } from './column-evidence.ts';
 import { SAMPLE_ROWS, type TableSample } from './inferred-columns.ts';
-import { IP_HEADINGS, isAddressHeader, type RowInContext } from './layout.ts';
+import { counterOf, IP_HEADINGS, isAddressHeader, type RowInContext } from './layout.ts';
 import { titledNetworksOf } from './titled-network.ts';
 
 /** The rows between two tables that describe the network of the second. */
@@ -55,7 +57,7 @@ function* withTitles(table: InputTable, count: HeadingCounter): Generator<{ head
   let titles: InputRow[] = [];
   for (const context of withNeighbors(table)) {
     const { previous, row } = context;
-    if (isAddressHeader(context, count)) {
+    if (isAddressHeader(context, count) && !(previous === header && hasWordsForAddress(row, header))) {
       if (titles.length > 0) yield* withHostsApart(titles.splice(0), header);
       header = row;
       yield { header };
@@ -68,6 +70,16 @@ function* withTitles(table: InputTable, count: HeadingCounter): Generator<{ head
     }
   }
   yield* titles;
+}
+
+/** Whether the row directly below a header resembles another header only by words in place of its address, as in `modem, Public IP`. */
+function hasWordsForAddress(row: InputRow, header: InputRow): boolean {
+  const saysAddress = ({ cells }: InputRow, index: number) => namesAddresses(headingWordsOf(cells[index] ?? ''));
+  const column = header.cells.findIndex((_, index) => saysAddress(header, index) && saysAddress(row, index));
+  if (column === -1 || isTitleRow(header)) return false;
+
+  // The name of a machine, such as `gateway`, may be a known heading by chance.
+  return isSettingRow(row) || counterOf([])(row.cells.with(column, 'ip')) === 1;
 }
 
 /** A row such as `dns1, 10.0.1.2` below `Name, IP` may be a setting or a host. It counts as a host, so that no VM gets its address. */

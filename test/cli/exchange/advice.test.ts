@@ -288,6 +288,31 @@ describe('a file without a known heading', () => {
   });
 });
 
+describe('words in place of the address in the first row', () => {
+  const WEB = 'web|10.6.0.10|52:54:00:12:34:01';
+  const files = {
+    'a page': markdown('Hostname|IP Address|MAC Address', 'modem|Public IP|', WEB),
+    'a page with a machine named like a heading': markdown('Name|LAN IP|MAC', 'gateway|WAN IP|', WEB),
+    'a CSV file with an empty line': `Hostname|IP Address|MAC\n\nmodem|Public IP|\n${WEB}`.replaceAll('|', ','),
+    'a workbook whose words are a known heading': workbookOf({
+      Lab: [['Hostname', 'IP Address', 'MAC'], ['modem', 'Static IP'], WEB.split('|')],
+    }),
+  };
+  for (const [name, file] of Object.entries(files)) {
+    it(`leaves out only that row of ${name}`, async (t) => {
+      const site = await startSite(t);
+      assert.match(await site.import(file), /Left out line \d.*"\w+ IP" is not an IP address/);
+      assert.deepEqual(await site.held('hostname', 'mac'), ['10.6.0.10 web 52:54:00:12:34:01']);
+    });
+  }
+
+  it('takes the first row for a header if it has other known headings', async (t) => {
+    const site = await startSite(t);
+    await site.import(markdown('Machines|Address|Hardware', 'Hostname|Mgmt IP|MAC', WEB));
+    assert.deepEqual(await site.held('hostname', 'mac'), ['10.6.0.10 web 52:54:00:12:34:01']);
+  });
+});
+
 describe('similar notes', () => {
   it('prints many similar notes once on a terminal, and keeps them all in a pipe and in JSON', async (t) => {
     const site = await startSite(t);
