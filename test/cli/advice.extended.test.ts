@@ -27,6 +27,15 @@ it("if network delete fails halfway, the CLI's error begins by saying that part 
   );
 });
 
+it('the command that is advised for a VRF without networks adds the network to that VRF', async () => {
+  const db = ['--db', join(dir, 'empty-vrf')];
+  await ippool(['network', 'add', '10.3.0.0/24', ...db]);
+  const allocate = () => ippool(['allocate', '--vrf', 'green', ...db]);
+  const [, advised] = /add one with ippool (.*) \(/.exec((await allocate()).stderr) ?? assert.fail();
+  await ippool([...advised.replace('CIDR', '10.4.0.0/24').split(' '), ...db]);
+  assert.match((await allocate()).stdout, /10\.4\.0\.2\b/);
+});
+
 describe('an error of the service advises commands and flags:', () => {
   before(async () => {
     writeFileSync(join(dir, 'empty'), '');

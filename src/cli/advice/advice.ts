@@ -44,9 +44,10 @@ const WRITERS: Readonly<Partial<Record<ErrorCode, Writer>>> = {
       return `${network} is a container: choose one of its networks from ippool network tree ${network}`;
     }
     const where = typeof vrf === 'string' ? ` in VRF ${vrf}` : '';
+    const vrfFlag = typeof vrf === 'string' ? ` --vrf ${shellWord(vrf)}` : '';
     const remedy =
       network === 'default' && hasFlag('network')
-        ? 'choose one with --network, or add one with ippool network add CIDR --gateway first --name default'
+        ? `choose one with --network, or add one with ippool network add CIDR --gateway first --name default${vrfFlag}`
         : 'see ippool network list';
     return `No network${where} has the ID, name, or CIDR ${network}: ${remedy}`;
   },
