@@ -3,9 +3,22 @@ export function environment(): NodeJS.ProcessEnv {
   return process.env;
 }
 
+/**
+ * A service may work with a line end in these variables, so it must stay. Without it, the service would open another folder or database
+ * and give out addresses that are in use, create another CA, or send another secret than its provider has.
+ */
+const LITERAL_VARIABLES: readonly string[] = [
+  'IPPOOL_DATA',
+  'IPAM_DB_PATH',
+  'DATABASE_URL',
+  'IPPOOL_TLS_DIR',
+  'IPPOOL_OIDC_CLIENT_SECRET',
+];
+
 /** The value of a variable. An empty variable counts as not set, and so does one that {@link isServiceLink} matches. */
 export function setIn(env: NodeJS.ProcessEnv, name: string): string | undefined {
-  const value = withoutLineEnd(env[name] ?? '');
+  const text = env[name] ?? '';
+  const value = LITERAL_VARIABLES.includes(name) ? text : withoutLineEnd(text);
   return value === '' || isServiceLink(env, name) ? undefined : value;
 }
 

@@ -23,7 +23,6 @@ describe('the environment of the service', () => {
       IPPOOL_OIDC_ISSUER: 'https://login.example',
       IPPOOL_OIDC_AUDIENCE: 'ippool',
       IPPOOL_OIDC_CLIENT_ID: 'ippool',
-      IPPOOL_OIDC_CLIENT_SECRET: 'secret',
       IPPOOL_PUBLIC_URL: 'https://ippool.example',
     };
     for (const [name, value] of Object.entries(secrets)) {
@@ -31,6 +30,20 @@ describe('the environment of the service', () => {
         assert.deepEqual(read({ ...secrets, [name]: value + end }), read(secrets), name);
       }
     }
+  });
+
+  it('a line end stays where removing it would lead a service to other data, another CA, or another secret', () => {
+    for (const name of ['IPPOOL_DATA', 'IPAM_DB_PATH']) assert.equal(read({ [name]: 'data\r' }).data, 'data\r');
+    assert.equal(read({ IPPOOL_TLS_DIR: 'ca\n' }, { 'tls-auto': true }).autoTls.dir, 'ca\n');
+    assert.equal(read({ DATABASE_URL: 'postgres://db/app\n' }, { 'postgres-schema': 'ippool' }).postgres, undefined);
+
+    const login = {
+      'oidc-issuer': 'https://login.example',
+      'oidc-audience': 'ippool',
+      'oidc-client-id': 'ippool',
+      'public-url': 'https://ippool.example',
+    };
+    assert.equal(read({ IPPOOL_OIDC_CLIENT_SECRET: 'secret\n' }, login).oidc.browser.clientSecret, 'secret\n');
   });
 
   it("the scripts' IPPOOL_HYPERVISOR and IPPOOL_VM_NETWORK change no setting, and cause no warning", () => {
