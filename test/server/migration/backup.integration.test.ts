@@ -68,6 +68,12 @@ describe('a restored backup', { skip: missingPostgres() || missingEtcd() }, () =
     rmSync(dir, { recursive: true });
   });
 
+  it('only a restore to a data folder advises --wait-for, which a cluster refuses', async () => {
+    const hints = async (...place: string[]) => (await runCli(['restore', FIXTURE, ...place], { env })).stdout;
+    assert.match(await hints('--db', join(dir, 'hints')), /with serve --wait-for or by draining/);
+    assert.match(await hints('--etcd', etcd.endpoints.join(','), '--etcd-prefix', '/hints/'), /for them by draining/);
+  });
+
   const stores: readonly (readonly [name: string, place: () => string[], args: string[]])[] = [
     ['a data folder', () => ['--db', join(dir, 'data')], []],
     ['etcd', () => ['--etcd', etcd.endpoints.join(',')], ['--node-id', 'a']],

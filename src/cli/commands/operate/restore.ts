@@ -111,8 +111,9 @@ export const restore: Command = {
       ]);
 
       if (place && !isDry && !out.isJson) {
+        const how = place.kind === 'folder' ? 'with serve --wait-for or by draining' : 'by draining';
         await out.line(
-          `Hint: addresses allocated after ${created} are free again. If several hosts have no agent, make new VMs wait for them, with serve --wait-for or by draining the networks. See docs/operate/recovery.md`,
+          `Hint: addresses allocated after ${created} are free again. If several hosts have no agent, make new VMs wait for them ${how} the networks. See docs/operate/recovery.md`,
         );
         if (changes.has('host_reported')) {
           await out.line(
