@@ -79,7 +79,9 @@ function hasWordsForAddress(row: InputRow, header: InputRow): boolean {
   if (column === -1 || isTitleRow(header)) return false;
 
   // The name of a machine, such as `gateway`, may be a known heading by chance.
-  return isSettingRow(row) || counterOf([])(row.cells.with(column, 'ip')) === 1;
+  const name = isSettingRow(row) ? filledCellsOf(row)[0] : undefined;
+  const others = row.cells.filter((cell, index) => index !== column && cell !== name);
+  return counterOf([])(['ip', ...others]) === 1;
 }
 
 /** A row such as `dns1, 10.0.1.2` below `Name, IP` may be a setting or a host. It counts as a host, so that no VM gets its address. */

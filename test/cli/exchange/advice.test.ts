@@ -306,6 +306,12 @@ describe('words in place of the address in the first row', () => {
     });
   }
 
+  it('takes a row below an empty table for a header, although it begins like a setting', async (t) => {
+    const site = await startSite(t);
+    await site.import('Name,IP\n\nVLAN,IP,Hostname,MAC\n,10.6.0.10,web,52:54:00:12:34:01');
+    assert.deepEqual(await site.held('hostname', 'mac'), ['10.6.0.10 web 52:54:00:12:34:01']);
+  });
+
   it('takes the first row for a header if it has other known headings', async (t) => {
     const site = await startSite(t);
     await site.import(markdown('Machines|Address|Hardware', 'Hostname|Mgmt IP|MAC', WEB));
