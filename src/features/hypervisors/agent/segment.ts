@@ -127,15 +127,29 @@ export class Segment {
   async confirm(entries: readonly DhcpEntry[]): Promise<DhcpFailure | undefined> {
     if (entries.length > 0 && entries.every((entry) => this.isLeftToRouter(entries, entry))) return undefined;
 
+    // Two slow passes would outlast the hook, which then refuses even a VM that may start without DHCP.
+    return within(
+      START_WAIT_MS + ADDRESS_WAIT_MS,
+      () => this.#reach(entries),
+      () => this.#unreachedFailure(entries) ?? { text: SLOW, isTransient: false },
+    );
+  }
+
+  /** Like {@link #sync}, but also waits for the bridge to get an address. */
+  async #reach(entries: readonly DhcpEntry[]): Promise<DhcpFailure | undefined> {
     const failure = await this.#sync(entries);
-    const [first] = entries;
-    const isUnreached = () => entries.every(({ network }) => this.#dnsmasq.unreached.includes(network));
-    if (failure || !first || !isUnreached()) return failure;
+    const isUnreached = () => this.#unreachedFailure(entries) !== undefined;
+    if (failure || !isUnreached()) return failure;
 
     await waitWhile(isUnreached, ADDRESS_WAIT_MS, POLL_MS);
     // On a slow host, dnsmasq may be listening by now, but not have answered yet. So only a new pass can tell.
-    const later = await this.#sync(entries);
-    if (later || !isUnreached()) return later;
+    return (await this.#sync(entries)) ?? this.#unreachedFailure(entries);
+  }
+
+  /** Returns undefined unless dnsmasq has answered in none of a NIC's networks. */
+  #unreachedFailure(entries: readonly DhcpEntry[]): DhcpFailure | undefined {
+    const [first] = entries;
+    if (!first || !entries.every(({ network }) => this.#dnsmasq.unreached.includes(network))) return undefined;
     return { text: this.#dnsmasq.whyUnreached(first.network), isTransient: true };
   }
 

@@ -56,6 +56,17 @@ describe('a segment after a boot', () => {
     assert.equal(await start, undefined);
   });
 
+  it('a start in a network that dnsmasq does not reach gets its answer before the hook gives up', async (t) => {
+    const { segment, dnsmasq, pass } = booting(t);
+    let ms = 15_000;
+    dnsmasq.sync = () => new Promise((resolve) => setTimeout(resolve, ms));
+    const start = segment.confirm([ENTRY]);
+    await pass(16);
+    ms = 90_000;
+    await pass(42);
+    assert.deepEqual(await Promise.race([start, nextTurn()]), { text: 'no address in 10.1.0.0/24', isTransient: true });
+  });
+
   for (const [fault, state] of Object.entries({
     'the files are stale': { isBehind: true },
     "the NIC's file could not be written": { unwritten: [ENTRY.ip] },
