@@ -167,6 +167,21 @@ describe('new flags on the example', () => {
     assert.equal(await site.allocate(OWN, 'vm-1'), '10.10.0.2 via 10.10.0.1');
   });
 
+  for (const [network, container] of [
+    ['10.10.0.0/16', '10.10.4.0/22'],
+    ['172.16.0.0/16', '172.16.0.0/20'],
+  ]) {
+    it(`--network ${network} is refused because it includes a container, until that is deleted`, async (t) => {
+      const site = await siteWith(t);
+      await site.run(`network add ${container} --container`);
+      const message = await site.refusal({ network });
+      assert.ok(message.includes(`includes the container ${container}`), message);
+
+      await follow(message);
+      assert.equal((await site.serve({ network }, ({ networks }) => networks.get('default'))).cidr, network);
+    });
+  }
+
   it('a --network that no VM can use is refused for that reason', async (t) => {
     const site = await siteWith(t);
     assert.match(await site.refusal({ network: '127.0.0.0/24' }), /VMs cannot use .*: choose another$/);

@@ -62,6 +62,13 @@ export class FlagAdvice {
 
     const other = cidr && this.#pool.overlapping(cidr, DEFAULT_VRF, known);
     if (other) return this.#wayTo(other, conflict);
+
+    const container = cidr && this.#pool.tree.within(cidr, known.vrf);
+    if (container) {
+      const problem = `That --network includes the container ${container.cidrText}, which no network may do`;
+      return `${problem}: choose another. To delete the container instead, ${this.#run(command('network delete', container.id))}`;
+    }
+
     if (refusal?.details.special_use !== undefined) {
       return 'VMs cannot use the addresses of that --network: choose another';
     }
