@@ -130,8 +130,8 @@ function obstacleOf({ vm_id, ip, problem }: ListFact): string {
   const token =
     problem?.code === 'network_not_found' ? '. If the network exists, give the host a token that sees it' : '';
   const destroy = `vm-hook.sh destroy ${shellWord(vm_id)} ${ip}`;
-  const ifGone = `If ${vm_id} is gone, run ${destroy} on the host, or remove it from the host's list`;
-  return `${ip} of ${vm_id} is not back. ${problem?.reason ?? ''}${token}. ${ifGone}`;
+  const ifStale = `If ${vm_id} no longer has ${ip} on that host, run ${destroy} there, or remove it from the host's list`;
+  return `${ip} of ${vm_id} is not back. ${problem?.reason ?? ''}${token}. ${ifStale}`;
 }
 
 /** Whether a new VM could get the address of an entry whose repair has failed, now or once a lost network has been added again. */

@@ -151,7 +151,7 @@ describe('hearing a host', () => {
   it('a host is not heard until the network of its entry is back, and both the host and the operator learn why', async (t) => {
     const { admin, offer, send, wait } = await startWaiting(t);
     const why =
-      /10\.7\.0\.5 of far is not back.*ippool network add 10\.7\.0\.0\/24.*If far is gone, run vm-hook\.sh destroy far 10\.7\.0\.5/;
+      /10\.7\.0\.5 of far is not back.*ippool network add 10\.7\.0\.0\/24.*If far no longer has 10\.7\.0\.5 on that host, run vm-hook\.sh destroy far 10\.7\.0\.5/;
     assert.match((await offer('hv1', [LOST, ELSEWHERE])).not_heard, why);
     assert.match((await send([LOST, ELSEWHERE])).warnings.join(), why);
     assert.match((await wait()).problem, why);
@@ -196,7 +196,7 @@ describe('hearing a host', () => {
     await admin.allocations.create({ network: 'lan', vm_id: 'gone', ip: '10.9.0.6', host: 'hv1' });
     await offer('hv2');
 
-    assert.match((await offer('hv1', [LOST], client)).not_heard, /ask for a larger quota.*If lost is gone/);
+    assert.match((await offer('hv1', [LOST], client)).not_heard, /ask for a larger quota/);
     await assert.rejects(allocate('new'), PENDING);
 
     await admin.ip.release('gone', { network: 'lan' });
@@ -209,7 +209,9 @@ describe('hearing a host', () => {
     const client = await limitedTo('lan', { name: 'hv1', own: true, networks: ['lan', id] });
     await offer('hv2', [{ ...ELSEWHERE, vm_id: LOST.vm_id }]);
 
-    assert.match((await offer('hv1', [LOST], client)).not_heard, /its current host must hand it over/);
+    // The VM is not gone, but this host's file may be stale.
+    const why = /its current host must hand it over.*If lost no longer has 10\.9\.0\.2 on that host, run/;
+    assert.match((await offer('hv1', [LOST], client)).not_heard, why);
   });
 
   it('an address that is excluded, or withheld for its VM, does not prolong the wait', async (t) => {
