@@ -4,21 +4,15 @@ export function environment(): NodeJS.ProcessEnv {
 }
 
 /**
- * A service may work with a line end in these variables, so it must stay. Without it, the service would open another folder or database
- * and give out addresses that are in use, create another CA, or send another secret than its provider has.
+ * The secrets that are never valid with a line end, so that it can be ignored. Elsewhere, as in a folder's name or a password, a working
+ * service may depend on it.
  */
-const LITERAL_VARIABLES: readonly string[] = [
-  'IPPOOL_DATA',
-  'IPAM_DB_PATH',
-  'DATABASE_URL',
-  'IPPOOL_TLS_DIR',
-  'IPPOOL_OIDC_CLIENT_SECRET',
-];
+const ONE_LINE_SECRETS: readonly string[] = ['IPPOOL_TOKEN', 'IPPOOL_POSTGRES'];
 
 /** The value of a variable. An empty variable counts as not set, and so does one that {@link isServiceLink} matches. */
 export function setIn(env: NodeJS.ProcessEnv, name: string): string | undefined {
   const text = env[name] ?? '';
-  const value = LITERAL_VARIABLES.includes(name) ? text : withoutLineEnd(text);
+  const value = ONE_LINE_SECRETS.includes(name) ? withoutLineEnd(text) : text;
   return value === '' || isServiceLink(env, name) ? undefined : value;
 }
 

@@ -17,18 +17,10 @@ describe('the environment of the service', () => {
     assert.throws(() => read({ IPPOOL_PORT: 'http://10.96.0.5' }), { code: 'usage' });
   });
 
-  it('a line end after a value, as when a container gets a secret from a file, is ignored', () => {
-    const secrets = {
-      IPPOOL_POSTGRES: 'postgres://ippool:secret@db.example/ippool',
-      IPPOOL_OIDC_ISSUER: 'https://login.example',
-      IPPOOL_OIDC_AUDIENCE: 'ippool',
-      IPPOOL_OIDC_CLIENT_ID: 'ippool',
-      IPPOOL_PUBLIC_URL: 'https://ippool.example',
-    };
-    for (const [name, value] of Object.entries(secrets)) {
-      for (const end of ['\n', '\r\n']) {
-        assert.deepEqual(read({ ...secrets, [name]: value + end }), read(secrets), name);
-      }
+  it("a line end after the database's URL, as when a container gets a secret from a file, is ignored", () => {
+    const url = 'postgres://ippool:secret@db.example/ippool';
+    for (const end of ['\n', '\r\n']) {
+      assert.deepEqual(read({ IPPOOL_POSTGRES: url + end }), read({ IPPOOL_POSTGRES: url }));
     }
   });
 
