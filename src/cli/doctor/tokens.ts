@@ -78,8 +78,7 @@ function isVital(token: Token, all: readonly Token[]): boolean {
 
 /** Advises a new token with the same limits and life, because a rotation keeps the expiry. @param existing the IDs of all networks */
 function replacementOf(token: Token, existing: ReadonlySet<string>): WithRemedy {
-  const name = shellWord(token.name);
-  const revoke = `ippool token revoke ${name}`;
+  const revoke = `ippool token revoke ${shellWord(token.name)}`;
   const networks = token.networks?.filter((id) => existing.has(id));
   if (networks?.length === 0) return { remedy: 'revoke it, because its networks no longer exist', command: revoke };
 
@@ -89,9 +88,10 @@ function replacementOf(token: Token, existing: ReadonlySet<string>): WithRemedy 
   const flags = Object.entries(values).flatMap(([flag, value]) =>
     value === null ? [] : `--${flag} ${shellWord(String(value))}`,
   );
+  const create = `ippool token create ${shellWord(token.name)} --role ${role}${own ? ' --own' : ''}`;
   return {
     remedy:
       'if it is unused, only revoke it. Otherwise replace it, and put the new secret wherever the old one is used',
-    command: `${revoke} && ippool token create ${name} --role ${role}${own ? ' --own' : ''} ${flags.join(' ')}`,
+    command: `${revoke} && ${create} ${flags.join(' ')}`,
   };
 }
