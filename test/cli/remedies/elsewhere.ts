@@ -13,7 +13,9 @@ export const TESTED_ELSEWHERE: Readonly<Record<string, readonly string[]>> = {
   'test/cli/own-network.extended.test.ts': [
     'server/wiring/flag-conflicts.ts: release',
     'server/wiring/flag-conflicts.ts: network delete',
+    'server/wiring/flag-conflicts.ts: network delete',
   ],
+  'test/cli/status-check.extended.test.ts': ['cli/doctor/tokens.ts: token revoke'],
   'test/cli/journal-repair.integration.test.ts': [
     'core/store/journal/codec/format.ts: journal repair',
     'core/store/journal/folder.ts: journal repair',

@@ -739,7 +739,7 @@ const HOSTS: readonly Situation[] = [
 const TOKENS: readonly Situation[] = [
   {
     title: 'doctor finds an expired token',
-    advice: ['cli/doctor/service.ts: token revoke'],
+    advice: ['cli/doctor/tokens.ts: token revoke'],
     make: async ({ app, admin }) => {
       await admin.tokens.create({
         name: 'old',
