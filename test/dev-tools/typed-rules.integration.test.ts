@@ -56,6 +56,14 @@ const VIOLATIONS = {
   'use-unknown-in-catch-callback-variable': 'Promise.resolve().catch((error) => {})',
 };
 
+/** The rules of `strictTypeChecked` that oxlint does not have. */
+const UNAVAILABLE = [
+  'no-unnecessary-type-annotations',
+  'no-unsafe-never',
+  'no-unused-destructure-type-properties',
+  'restrict-comparison-operands',
+];
+
 /** Runs oxlint on these files, and returns `FILE: SEVERITY RULE` for each finding. */
 function lint(t: TestContext, files: Record<string, string>): string[] {
   const configs = Object.fromEntries(CONFIGS.map((path) => [path, readFileSync(join(ROOT, path), 'utf8')]));
@@ -68,11 +76,22 @@ function lint(t: TestContext, files: Record<string, string>): string[] {
 }
 
 describe('the lint rules that need types', () => {
-  it("the linter's test has a sample violation for every type-aware rule of typescript-eslint's strictTypeChecked", () => {
+  it("the linter's test has a sample violation for every type-aware rule of typescript-eslint's strictTypeChecked that oxlint has", () => {
     const rules = tseslint.configs.strictTypeCheckedOnly
       .flatMap((config) => Object.keys(config.rules ?? {}))
       .flatMap((name) => name.split('@typescript-eslint/').slice(1));
-    assert.deepEqual(Object.keys(VIOLATIONS), rules.sort());
+    assert.deepEqual([...Object.keys(VIOLATIONS), ...UNAVAILABLE].sort(), rules.sort());
+  });
+
+  it('oxlint has none of the rules that are listed as unavailable', () => {
+    const args = ['node_modules/.bin/oxlint', '--rules', '--format=json'];
+    const { stdout } = spawnSync(process.execPath, args, { cwd: ROOT, encoding: 'utf8' });
+    const available = (JSON.parse(stdout) as { value: string }[]).map(({ value }) => value);
+    assert.ok(available.includes('await-thenable'));
+    assert.deepEqual(
+      UNAVAILABLE.filter((rule) => available.includes(rule)),
+      [],
+    );
   });
 
   it('the type-aware linter reports a sample violation of each rule in server code, web console code, and scripts', (t) => {
