@@ -131,7 +131,9 @@ function obstacleOf({ vm_id, ip, problem }: ListFact): string {
     problem?.code === 'network_not_found' ? '. If the network exists, give the host a token that sees it' : '';
   const destroy = `vm-hook.sh destroy ${shellWord(vm_id)} ${ip}`;
   const ifStale = `If ${vm_id} no longer has ${ip} on that host, run ${destroy} there, or remove it from the host's list`;
-  return `${ip} of ${vm_id} is not back. ${problem?.reason ?? ''}${token}. ${ifStale}`;
+  // The command also removes the files of the VM's other networks, which a start saves again.
+  const ifRunning = `After that command, repeat the start of ${vm_id} if it runs there`;
+  return `${ip} of ${vm_id} is not back. ${problem?.reason ?? ''}${token}. ${ifStale}. ${ifRunning}`;
 }
 
 /** Whether a new VM could get the address of an entry whose repair has failed, now or once a lost network has been added again. */

@@ -151,7 +151,7 @@ describe('hearing a host', () => {
   it('a host is not heard until the network of its entry is back, and both the host and the operator learn why', async (t) => {
     const { admin, offer, send, wait } = await startWaiting(t);
     const why =
-      /10\.7\.0\.5 of far is not back.*ippool network add 10\.7\.0\.0\/24.*If far no longer has 10\.7\.0\.5 on that host, run vm-hook\.sh destroy far 10\.7\.0\.5/;
+      /10\.7\.0\.5 of far is not back.*ippool network add 10\.7\.0\.0\/24.*If far no longer has 10\.7\.0\.5 on that host, run vm-hook\.sh destroy far 10\.7\.0\.5.*repeat the start of far/;
     assert.match((await offer('hv1', [LOST, ELSEWHERE])).not_heard, why);
     assert.match((await send([LOST, ELSEWHERE])).warnings.join(), why);
     assert.match((await wait()).problem, why);
