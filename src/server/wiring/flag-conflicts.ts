@@ -65,7 +65,7 @@ export class FlagAdvice {
 
     const container = cidr && this.#pool.tree.within(cidr, known.vrf);
     if (container) {
-      const problem = `That --network includes the container ${container.cidrText}, which no network may do`;
+      const problem = `That --network includes the container ${container.cidrText}, and a network cannot contain a container`;
       return `${problem}: choose another. To delete the container instead, ${this.#run(command('network delete', container.id))}`;
     }
 
