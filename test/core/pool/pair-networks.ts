@@ -163,8 +163,8 @@ function refusals(pair: Pair, model: ModelNetwork | undefined, after: Settings):
     if (other === model) continue;
     const isInVrf = other.settings.vrf === vrf;
     if (isInVrf && overlaps(other.settings.cidr, cidr)) refused.push('network_overlap');
-    // An id is unique everywhere.
-    if (name !== undefined && ((isInVrf && other.settings.name === name) || id === name)) {
+    // An id is unique everywhere, but a network may keep the name that it has.
+    if (name !== undefined && name !== before?.name && ((isInVrf && other.settings.name === name) || id === name)) {
       refused.push('network_exists');
     }
   }
