@@ -8,7 +8,7 @@ import { countInstructions, type Counts } from './count.ts';
 import { PATHS } from './paths.ts';
 
 /** The release that is the reference. scripts/test-setup.sh builds it. */
-const RELEASE = { version: '1.0.0', build: 'release-7787ef6e' };
+const RELEASE = { version: '1.1.0', build: 'release-f9e94783' };
 
 interface Round {
   readonly own: Counts;

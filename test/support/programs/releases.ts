@@ -9,6 +9,7 @@ export const RELEASES = {
   '0.7.0': '752e8ec9',
   '0.8.0': 'c472916e',
   '1.0.0': '7787ef6e',
+  '1.1.0': 'f9e94783',
 };
 
 type Version = keyof typeof RELEASES;
