@@ -13,6 +13,12 @@ const WRAPPER = '/etc/libvirt/hooks/qemu';
 const LIBRARIES = '/srv/rust/usr/lib/x86_64-linux-gnu';
 const RUST = `${LIBRARIES}/ld-linux-x86-64.so.2 --library-path ${LIBRARIES} /srv/rust/usr/bin/coreutils`;
 const USE_RUST = ['install', 'cat', 'chmod', 'mv'].map((name) => `${name}() { ${RUST} ${name} "$@"; }`).join('; ');
+/** Stands in for systemctl, and prints each change. As with systemd, a restart starts a stopped unit, and fails for a missing one. */
+const SYSTEMCTL = `#!/bin/sh
+for unit; do :; done
+case $1 in is-active) [ "$unit" = "$ACTIVE" ] || exit 3; exit ;; esac
+case " $INSTALLED " in *" $unit "*) echo "$*" ;; *) exit 5 ;; esac
+`;
 
 const skip = missingRealHost() || missingProgram(() => cached('real-host-coreutils'));
 
@@ -32,7 +38,8 @@ describe("the manual's libvirt wrapper", { skip }, () => {
   before(async () => {
     host = await RealHost.make({ config: resolve('config'), rust: cached('real-host-coreutils') });
     // These tests need no running libvirt, whose start is dear.
-    await host.run('ln -s /bin/true /usr/local/bin/systemctl');
+    await host.write('systemctl', SYSTEMCTL);
+    await host.run('install systemctl /usr/local/bin');
   });
   after(() => host.stop());
 
@@ -49,6 +56,19 @@ describe("the manual's libvirt wrapper", { skip }, () => {
     assert.deepEqual(paths.trim().split('\n').map(isAllowed), [true, true], paths);
     assert.equal(isAllowed('/usr/local/bin/vm-hook.sh'), false);
   });
+
+  for (const [installed, active] of [
+    ['libvirtd', 'libvirtd'],
+    ['virtqemud', 'virtqemud'],
+    ['libvirtd virtqemud', 'libvirtd'],
+    ['libvirtd virtqemud', 'virtqemud'],
+    ['libvirtd virtqemud', ''],
+  ]) {
+    it(`with ${installed.replace(' ', ' and ')} installed, the commands restart ${active ? `only the active ${active}` : 'nothing if neither is active'}`, async () => {
+      const changes = await paste('first', `export INSTALLED='${installed}' ACTIVE=${active}`);
+      assert.equal(changes, active && `restart ${active}\n`);
+    });
+  }
 
   it("pasting the wrapper again replaces it, also with Rust's coreutils", async () => {
     assert.match(await host.run(`${USE_RUST}; install --version`), /uutils/);
