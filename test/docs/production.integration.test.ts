@@ -77,8 +77,32 @@ describe(PAGE, { skip: missingHypervisor() }, () => {
     await other.run(`${lines[0]} --restore .`);
     assert.equal(await statusOn(other, HOST_TOKEN), '200');
     await other.run(blocksFrom('docs/operate/backup.md', 'Restore under systemd')[0]!);
+    await other.run('systemctl start ippool');
     assert.equal(await statusOn(other, HOST_TOKEN), '200');
     await other.run('ippool stats; systemctl start ippool-backup');
+  });
+
+  it('setup server prints the steps by which a trial becomes the service, with its networks and addresses', async (t) => {
+    const host = await makeHost(t);
+    const list = () => host.run('ippool network list --json; ippool list --json');
+    await host.machine.start(`sh -c 'echo $$ > trial.pid; exec ippool serve --network 10.20.0.0/24'`, 'trial.log');
+    await host.machine.until('ippool allocate --vm vm-1');
+    const before = await list();
+
+    const { stderr } = await host.machine.run('ippool setup server --name ippool.example.com');
+    const [backUp, restore] = stderr.match(/(?<=run )ippool .*?(?=[,.] )/g) ?? assert.fail(stderr);
+    const [pageBackUp, pageRestore] = blocksFrom(PAGE, 'Keep the data of a trial');
+    assert.ok(backUp.startsWith(pageBackUp), backUp);
+    assert.equal(restore.replace(' --name=ippool.example.com', ''), pageRestore);
+
+    await host.run(backUp);
+    await assertFails(host, restore, /Then stop it, and repeat this command/);
+    await host.run('kill $(cat trial.pid)');
+    await host.machine.until('! ss --listening --tcp --numeric | grep :8080');
+    await host.run(`${restore}; cp /etc/ippool/server-ca.pem ca.pem`);
+    assert.equal(await list(), before);
+    assert.equal(await statusOn(host), '401');
+    assert.match(await host.run('ippool allocate --vm vm-2 --quiet'), /^10\.20\.0\.(?!2$)\d+$/m);
   });
 
   it('a server refuses to start after its data folder is lost, until it is restored or told to begin anew', async (t) => {
