@@ -18,6 +18,7 @@ import { ownerLockKey } from '../engine/commit/inflight.ts';
 import { AllocationIds } from '../pool/allocation/allocation-id.ts';
 import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
 import { requireReservationAccess, type Scope } from '../engine/scope/scope.ts';
+import { handOverError, permittedReport, vmAllocationsOf } from '../engine/scope/host-token.ts';
 import { newAllocationOf } from './new-allocation.ts';
 import type { AllocationResult, RequestedAllocation, RequestPart } from './request-types.ts';
 import { decideWishes } from './wishes.ts';
@@ -32,9 +33,9 @@ export function partOf(forwarding: Forwarding, scope: Scope, request: RequestedA
   const { network, isForwarded } = forwarding.resolve(scope, request);
   const owner = ownerIn(network, request);
   const { host } = scope;
-  const own =
-    owner === request.owner && host === undefined ? request : { ...request, owner, report: reportOf(request, host) };
-  return { network, request: own, index, subject: ownerLockKey(network, owner), host, isForwarded };
+  const isPlain = owner === request.owner && host === undefined;
+  const own = isPlain ? request : { ...request, owner, report: permittedReport(host, request.report) };
+  return { network, request: own, index, subject: ownerLockKey(network, owner), scope, isForwarded };
 }
 
 /**
@@ -46,26 +47,20 @@ function ownerIn(network: Network, { owner, attributes, ip, count, prefixLength 
   return ownerForHook(network, owner, attributes.mac === 'auto' ? undefined : (attributes.mac ?? undefined));
 }
 
-/**
- * Returns the host report of a request. A caller that is limited to a host may only allocate for that host, or hand a VM over to another.
- *
- * @throws PoolError `forbidden`
- */
-function reportOf({ report }: RequestedAllocation, host: string | undefined): VmHostReport | undefined {
-  if (host === undefined) return report;
-  if (report === undefined) return { host };
-  if (report.host === host || report.migrating) return report;
-  const text = `The token can allocate only for the host ${host}: to hand a VM over to ${report.host}, set migrating`;
-  throw new PoolError('forbidden', text, { field: 'host' });
-}
-
 /** @throws PoolError `host_mismatch` if the caller is limited to a host, and the request is for an allocation that is not on that host */
-function refuseOtherHost({ network, request, host }: RequestPart): void {
-  if (host === undefined) return;
-  const current = network.byOwner(request.owner) ?? claimedBy(network, request);
-  if (!current || isOnHost(current.attributes, host)) return;
-  const text = "This VM has an address that this token cannot manage: the VM's current host must hand it over first";
-  throw new PoolError('host_mismatch', text, { field: 'vm_id' });
+function refuseOtherHost(core: Core, { network, request, scope }: RequestPart, at: number): void {
+  if (scope?.host === undefined) return;
+  const allocation = network.byOwner(request.owner) ?? claimedBy(network, request);
+  if (!allocation || isOnHost(allocation.attributes, scope.host)) return;
+
+  const { vm_id } = allocation;
+  if (vm_id === '' || vm_id !== request.owner.vm_id) {
+    const text =
+      'This token cannot take over an address that is not on its host: use a token that is not limited to a host';
+    throw new PoolError('host_mismatch', text, { field: 'vm_id' });
+  }
+  const all = vmAllocationsOf(core, scope, { network: network.id, vrf: network.vrf, vm_id, at });
+  throw handOverError(scope.host, { network, allocation }, all);
 }
 
 /** @throws PoolError `host_mismatch` if the VM may be running on a host other than the one that the request reports */
@@ -100,7 +95,7 @@ export function decidePart(
   mac: string | undefined,
   origin: Origin,
 ): Decision<AllocationResult> {
-  refuseOtherHost(part);
+  refuseOtherHost(core, part, origin.at);
   if (part.request.takesOver === false) refuseTakeOver(part);
   if (part.request.isRepair && (part.network.byOwner(part.request.owner) || claimedBy(part.network, part.request))) {
     throw new PoolError('address_mismatch', 'The NIC or the address already has an allocation');

@@ -2,6 +2,7 @@ import type { AllocationSpec } from '../pool/decide/allocate.ts';
 import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
 import type { Network } from '../pool/network/network.ts';
 import type { LockKey } from '../engine/commit/inflight.ts';
+import type { Scope } from '../engine/scope/scope.ts';
 
 /** The optional preferences of a request for one address. As in DHCP, a wish that cannot be granted never makes the request fail. */
 export interface Wishes {
@@ -50,8 +51,8 @@ export interface RequestPart {
   readonly request: RequestedAllocation;
   readonly index: number;
   readonly subject: LockKey | undefined;
-  /** The host that the caller is limited to; see {@link Scope.host}. */
-  readonly host: string | undefined;
+  /** The caller, if it may be limited to a host. */
+  readonly scope: Scope | undefined;
   /** Whether the request names a network that is renumbered into this one. */
   readonly isForwarded: boolean;
   /** Set if the wish for a MAC has been decided together with the NIC's other networks. */

@@ -60,9 +60,9 @@ function withMac(request: RequestedAllocation, mac: string | undefined): Request
 }
 
 function whyNotMac(part: RequestPart, mac: string, decide: Decide): string | undefined {
-  const { network, request, host } = part;
+  const { network, request, scope } = part;
   const other = findSameMac(network, { vm_id: request.owner.vm_id, mac });
-  if (other) return `${mac} is already used by ${host === undefined ? other.vm_id : 'another VM'}`;
+  if (other) return `${mac} is already used by ${scope?.host === undefined ? other.vm_id : 'another VM'}`;
   // Only fixed MACs can still stand in the way.
   if (!hasFixedMacs(network)) return undefined;
   try {
@@ -87,7 +87,7 @@ function whyMacStays(result: AllocationResult, wished: string | undefined): stri
 
 function whyIpWasIgnored(
   { pool, strangers }: Core,
-  { network, request, host }: RequestPart,
+  { network, request, scope }: RequestPart,
   { allocation, created }: AllocationResult,
   now: number,
 ): string | undefined {
@@ -97,7 +97,7 @@ function whyIpWasIgnored(
   const reason = whyNotWished(network, wish, needOf(pool, network, request, strangers, 1n), now);
   if (!(reason instanceof PoolError)) return reason ?? `${network.ipAt(wish)} does not suit the NIC's MAC`;
   // The token of a host must not learn about the VMs of other hosts.
-  const isConcealed = host !== undefined && reason.code === 'address_taken';
+  const isConcealed = scope?.host !== undefined && reason.code === 'address_taken';
   if (isConcealed) return `${network.ipAt(wish)} is not free`;
   // The error's remedy is of no use here, because the VM gets another address.
   const setAside = setAsideOf(reason.details);

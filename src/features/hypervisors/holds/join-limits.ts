@@ -12,8 +12,9 @@ import { isExistingPool } from '../../../core/pool/network/ranges.ts';
 import { isOneAddress } from '../../../core/pool/reservation/reservation-kind.ts';
 import type { HostTable } from '../host-state/table.ts';
 import type { Decision } from '../../../core/engine/commit/decision.ts';
+import { vmAllocationsOf } from '../../../core/engine/scope/host-token.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
-import { isHeldElsewhere, vmAllocationsOf } from './vm-ownership.ts';
+import { isHeldElsewhere } from './vm-ownership.ts';
 import type { HoldOptions } from './options.ts';
 
 /**

@@ -4,9 +4,9 @@ import { allocationAt } from '../../../core/pool/events/event-records.ts';
 import { isOnHost } from '../../../core/pool/decide/host.ts';
 import type { IpAdopted, IpAllocated, IpUpdated, PoolEvent } from '../../../core/pool/events/events.ts';
 import { outlivesDomain } from '../../../core/pool/owner/link.ts';
-import { DEFAULT_VRF } from '../../../base/net/vrf.ts';
 import type { Decision } from '../../../core/engine/commit/decision.ts';
 import { heldOfVm } from './held-addresses.ts';
+import { handOverError, vmAllocationsOf } from '../../../core/engine/scope/host-token.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
 import type { CoreState } from '../../../core/engine/state.ts';
 
@@ -28,10 +28,10 @@ export function refuseForeignVms(options: CoreState, scope: Scope, decision: Dec
     if ((event.type !== 'ip_allocated' && event.type !== 'ip_adopted') || event.vm_id === '') continue;
     const existing = vmAllocationsOf(options, scope, event);
     if (existing.some(({ allocation }) => isOnHost(allocation.attributes, host))) continue;
-    if (existing.length === 0 && !isHeldElsewhere(options.pool, event, host)) continue;
+    if (existing[0]) throw handOverError(host, existing[0], existing);
+    if (!isHeldElsewhere(options.pool, event, host)) continue;
     const text =
-      `This VM has addresses, but none on the host ${host}: its current host must hand it over first, ` +
-      'or a token that is not limited to a host must assign it';
+      'Another host may still be running this VM: wait until its address is no longer held, or use a token that is not limited to a host';
     throw new PoolError('host_mismatch', text, { field: 'vm_id' });
   }
 }
@@ -53,15 +53,4 @@ function refuseLinked(pool: AddressSpace, event: PoolEvent): void {
 export function isHeldElsewhere(pool: AddressSpace, { network: id, vm_id }: VmEvent, host: string): boolean {
   const network = pool.find(id);
   return network !== undefined && heldOfVm(vm_id, network).some(({ hosts }) => !hosts.includes(host));
-}
-
-/** Returns the existing allocations of an event's VM. Networks that the scope cannot see are left out, so that they stay secret. */
-export function vmAllocationsOf({ pool, visibility, tenants }: CoreState, scope: Scope, event: VmEvent) {
-  const { network: id, vrf = DEFAULT_VRF, vm_id, at } = event;
-  const tenant = tenants.nameOf({ id, vrf });
-  return pool.ofVm(vm_id).filter(({ network, allocation }) => {
-    // The same ID in another VRF, or in a network of another tenant, may be another VM.
-    if (network.vrf !== vrf || tenants.nameOf(network) !== tenant) return false;
-    return visibility.canSee(scope, network) && (allocation.attributes.expires_at ?? Infinity) > at;
-  });
 }

@@ -82,7 +82,7 @@ export class Devices {
     const kept = merge(allocation.attributes, leaseChange({ old, network, ip }, origin));
     const { expires_at, ttl, missing_since, ...attributes } = kept;
     const request = { ...place, network: network.id, owner, attributes, expires_at, ttl, isReplacement };
-    const part = { network, request, index: 0, subject: undefined, host: undefined, isForwarded: false };
+    const part = { network, request, index: 0, subject: undefined, scope: undefined, isForwarded: false };
     const { events, result } = decideRequest(this.#options, part, undefined, origin);
     return { events: [...decideRelease(old.network, allocation, 'released', origin), ...events], result };
   }

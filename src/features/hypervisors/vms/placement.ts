@@ -5,6 +5,7 @@ import { latestStartOf } from '../../../core/pool/allocation/epoch.ts';
 import type { Attributes } from '../../../core/pool/events/events.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
 import type { HostTable } from '../host-state/table.ts';
+import { handOverError, permittedReport } from '../../../core/engine/scope/host-token.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { placedOn } from '../holds/serving-hosts.ts';
 import type { Declaration } from './declaration.ts';
@@ -36,12 +37,13 @@ export function placementOf(
   allocations: readonly LocatedAllocation[],
 ): VmPlacement {
   const all = allocations.map(({ allocation }) => allocation.attributes);
-  const report = reportOf(scope, declaration);
   const { host: caller } = scope;
-  if (caller !== undefined && !all.every((attributes) => isOnHost(attributes, caller))) {
-    const text = 'This VM belongs to another host, which must hand it over first';
-    throw new PoolError('host_mismatch', text, { field: 'vm_id' });
+  const report = permittedReport(caller, declaration.report);
+  if (caller !== undefined) {
+    const foreign = allocations.find(({ allocation }) => !isOnHost(allocation.attributes, caller));
+    if (foreign) throw handOverError(caller, foreign, allocations);
   }
+
   const placed = all.filter(({ host }) => host !== undefined);
   if (report && !report.migrating && !declaration.force) refuseTakeover(declaration.vmId, report, placed);
   const current = placed.find(({ migrating_to }) => migrating_to !== undefined) ?? placed[0] ?? {};
@@ -116,18 +118,6 @@ function changeOf(before: Attributes, report: VmHostReport | undefined, { force 
   // Change nothing if the VM is already on this host. A declaration may be repeated at any time, so it neither means that the VM starts nor
   // ends a migration.
   return isOnHost(before, report.host) ? {} : hostChange(before, report);
-}
-
-/**
- * Returns the host that a declaration reports. For a token that is limited to a host, it defaults to that host, and may name another host
- * only as the target of a migration.
- */
-function reportOf({ host }: Scope, { report }: Declaration): VmHostReport | undefined {
-  if (host === undefined) return report;
-  if (report === undefined) return { host };
-  if (report.host === host || report.migrating) return report;
-  const text = `This token is limited to the host ${host}: to hand the VM over to ${report.host}, set migrating to true`;
-  throw new PoolError('forbidden', text, { field: 'host' });
 }
 
 function refuseTakeover(vm_id: string, report: VmHostReport, placed: readonly Attributes[]): void {

@@ -1,4 +1,3 @@
-import { PoolError } from '../../../base/errors.ts';
 import { decideMirror } from '../../../core/renumbering/addresses.ts';
 import type { RenumberingTable } from '../../../core/renumbering/table.ts';
 import { attributesOf, ownerOf } from '../../../core/pool/allocation/allocation.ts';
@@ -8,6 +7,7 @@ import type { Network } from '../../../core/pool/network/network.ts';
 import type { AddressSpace } from '../../../core/pool/address-space.ts';
 import { storedOwner } from '../../../core/pool/owner/normalize.ts';
 import type { Affected } from '../../../core/engine/commit/decision.ts';
+import { handOverError } from '../../../core/engine/scope/host-token.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
 import type { Visibility } from '../../../core/engine/scope/visibility.ts';
 
@@ -58,9 +58,9 @@ export class RenumberingMirror {
     if (event.type !== 'ip_allocated' && event.type !== 'ip_adopted') return;
     const partner = this.#partnerOf(event.network);
     const other = partner?.byOwner(storedOwner(partner, ownerOf(event)));
-    if (!other || this.#visibility.visible(scope, other)) return;
-    const text = "This VM has an address that this token cannot manage: the VM's current host must hand it over first";
-    throw new PoolError('host_mismatch', text, { field: 'vm_id' });
+    if (!partner || !other || scope.host === undefined || this.#visibility.visible(scope, other)) return;
+    const refused = { network: partner, allocation: other };
+    throw handOverError(scope.host, refused, [refused]);
   }
 
   #mirrored(scope: Scope, events: readonly PoolEvent[], origin: Origin): readonly PoolEvent[] {

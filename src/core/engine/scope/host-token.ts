@@ -1,0 +1,71 @@
+// What a token that is limited to one host may report, and the advice when it meets a VM that is not on that host.
+import { PoolError } from '../../../base/errors.ts';
+import { DEFAULT_VRF } from '../../../base/net/vrf.ts';
+import { shellWord } from '../../../base/shell-quote.ts';
+import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
+import { isOnHost, type VmHostReport } from '../../pool/decide/host.ts';
+import type { IpAllocated } from '../../pool/events/events.ts';
+import type { CoreState } from '../state.ts';
+import { command, vrfFlagOf } from '../wording/remedy.ts';
+import type { Scope } from './scope.ts';
+
+type VmEvent = Pick<IpAllocated, 'network' | 'vrf' | 'vm_id' | 'at'>;
+
+/**
+ * Returns the host report of a request. A caller that is limited to a host may only allocate for that host, or hand a VM over to another.
+ *
+ * @throws PoolError `forbidden`
+ */
+export function permittedReport(host: string | undefined, report: VmHostReport | undefined): VmHostReport | undefined {
+  if (host === undefined) return report;
+  if (report === undefined) return { host };
+  if (report.host === host || report.migrating) return report;
+
+  // A host that changes its name loses access to the VMs that it has started, so the token's name comes first.
+  const text =
+    `This token is limited to the host ${host}, but the request names ${report.host}: use a token with that name. ` +
+    `If both names mean this host, and it has no VMs yet, set IPPOOL_HYPERVISOR=${shellWord(host)} instead. To hand a VM over, set migrating`;
+  throw new PoolError('forbidden', text, { field: 'host' });
+}
+
+/** Returns the existing allocations of an event's VM. Networks that the scope cannot see are left out, so that they stay secret. */
+export function vmAllocationsOf(
+  { pool, visibility, tenants }: CoreState,
+  scope: Scope,
+  event: VmEvent,
+): LocatedAllocation[] {
+  const { network: id, vrf = DEFAULT_VRF, vm_id, at } = event;
+  const tenant = tenants.nameOf({ id, vrf });
+  return pool.ofVm(vm_id).filter(({ network, allocation }) => {
+    // The same ID in another VRF, or in a network of another tenant, may be another VM.
+    if (network.vrf !== vrf || tenants.nameOf(network) !== tenant) return false;
+    return visibility.canSee(scope, network) && (allocation.attributes.expires_at ?? Infinity) > at;
+  });
+}
+
+/**
+ * Returns the refusal of a host's request for a VM with an address that is not on that host. It does not name any other host.
+ *
+ * @param all the VM's allocations
+ */
+export function handOverError(host: string, refused: LocatedAllocation, all: readonly LocatedAllocation[]): PoolError {
+  const text = `This VM has an address that this token cannot manage: ${handOverAdvice(host, refused, all)}`;
+  return new PoolError('host_mismatch', text, { field: 'vm_id' });
+}
+
+function handOverAdvice(host: string, refused: LocatedAllocation, all: readonly LocatedAllocation[]): string {
+  const { network, allocation } = refused;
+  const { nic } = allocation;
+  // A linked VM has two IDs, and the caller may know only one of them.
+  const id = allocation.attributes.linked_uuid === undefined ? allocation.vm_id : 'VM';
+  const placed = all.map((each) => each.allocation.attributes).filter((attributes) => attributes.host !== undefined);
+  const move = command('vm move', id, '--to', host, ...vrfFlagOf(network.vrf));
+  if (!placed.every((attributes) => isOnHost(attributes, host))) {
+    return `its current host must hand it over first. Or stop the VM there, and have an admin run ${move} --force`;
+  }
+
+  // Once a VM has a host, `vm move` skips the addresses that have none.
+  const nicFlag = nic === '' ? [] : ['--nic', nic];
+  const assign = command('allocate', '--vm', id, ...nicFlag, '--network', network.id, '--host', host);
+  return `that address has no host yet, so have an admin run ${placed.length === 0 ? move : assign}`;
+}

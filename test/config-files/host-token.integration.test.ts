@@ -1,0 +1,118 @@
+// The generic hook with a token for each host. Each test follows the advice of a refusal as the admin, and repeats the start.
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, it, type TestContext } from 'node:test';
+import { ippool, startService } from '../cli/in-process.ts';
+import { missingTools } from '../support/programs/tools.ts';
+import { type Env, ipIn, runHook } from './hook-run.ts';
+
+async function makeSite(t: TestContext) {
+  const folder = mkdtempSync(join(tmpdir(), 'ippool-host-token-'));
+  const { url, stop } = await startService({ memory: true, network: '10.20.0.0/24' });
+  t.after(() => stop().then(() => rmSync(folder, { recursive: true })));
+
+  const secrets = new Map<string, string>();
+  const attempt = (line: string, token = 'admin') =>
+    ippool(line.replaceAll("'", '').split(' '), {
+      env: { IPPOOL_SERVER: url, IPPOOL_TOKEN: secrets.get(token) ?? '' },
+    });
+  const run = async (line: string) => {
+    const { code, stdout, stderr } = await attempt(line);
+    assert.equal(code, 0, `${line}: ${stderr}`);
+    return stdout.trim();
+  };
+  const addToken = async (name: string, role = 'allocator --own') =>
+    secrets.set(name, await run(`token create ${name} --role ${role} --quiet`));
+  await addToken('admin', 'admin');
+  await addToken('hv1');
+  await addToken('hv2');
+  await run('network add 10.30.0.0/24 --name storage --gateway first');
+
+  const hook = (host: string, line: string, more: Env = {}) => {
+    const own = { IPPOOL_TOKEN: secrets.get(host), IPPOOL_HYPERVISOR: host, IPPOOL_RUN_DIR: join(folder, host) };
+    return runHook({ folder, url, env: { ...own, ...more } }, line.split(' '));
+  };
+  return {
+    attempt,
+    run,
+    hook,
+    addToken,
+    follow: (message: string) =>
+      run(/have an admin run ippool (.*?)(?: \(\w+\))?$/m.exec(message)?.[1] ?? assert.fail(message)),
+    /** Starts a VM, and returns its first address. */
+    start: async (host: string, vm: string, more?: Env) => {
+      const { code, stdout, stderr } = await hook(host, `start ${vm}`, more);
+      assert.deepEqual([code, stderr], [0, '']);
+      return ipIn(stdout);
+    },
+  };
+}
+
+describe('vm-hook.sh with the token of a host', { skip: missingTools({ curl: 'curl' }) }, () => {
+  it('a fixed address without a host reaches its VM after the advised move, which needs no --force', async (t) => {
+    const { run, hook, follow, start } = await makeSite(t);
+    await run('allocate mail{1} --ip 10.20.0.150');
+
+    const { stderr } = await hook('hv1', 'start mail{1}');
+    assert.match(stderr, /vm move 'mail\{1\}' --to hv1$/m);
+    await follow(stderr);
+    assert.equal(await start('hv1', 'mail{1}'), '10.20.0.150');
+  });
+
+  it('the advice also works if the address is in another network, or in another VRF than the default', async (t) => {
+    const { run, hook, follow, start } = await makeSite(t);
+    await run('allocate mail1 --ip 10.30.0.150');
+    await run('network add 10.40.0.0/24 --name blue --vrf blue --gateway first');
+    await run('allocate mail2 --network blue --ip 10.40.0.150');
+    await start('hv2', 'mail2');
+
+    await follow((await hook('hv1', 'start mail1')).stderr);
+    assert.equal(await start('hv1', 'mail1', { IPPOOL_VM_NETWORK: 'storage,default' }), '10.30.0.150');
+
+    await follow((await hook('hv1', 'start mail2', { IPPOOL_VM_NETWORK: 'blue' })).stderr);
+    assert.equal(await start('hv1', 'mail2', { IPPOOL_VM_NETWORK: 'blue' }), '10.40.0.150');
+    assert.equal(await start('hv2', 'mail2'), '10.20.0.2');
+  });
+
+  it('a fixed address that the admin adds to a VM on this host reaches it after the advised command', async (t) => {
+    const { run, hook, follow, start } = await makeSite(t);
+    const second = { IPPOOL_VM_NETWORK: 'storage', IPPOOL_NIC: 'eth1' };
+    const first = await start('hv1', 'mail1');
+    await run('allocate mail1 --nic eth1 --ip 10.30.0.150');
+
+    await follow((await hook('hv1', 'start mail1', second)).stderr);
+    assert.equal(await start('hv1', 'mail1', second), '10.30.0.150');
+    assert.equal(await start('hv1', 'mail1'), first);
+  });
+
+  it('a stopped VM keeps its address on another host after the advised move, which does not name its host', async (t) => {
+    const { attempt, hook, follow, start } = await makeSite(t);
+    const ip = await start('hv1', 'web1');
+    await hook('hv1', 'stop web1');
+
+    const { stderr } = await hook('hv2', 'start web1');
+    assert.match(stderr, /stop the VM there.* --force$/m);
+    assert.doesNotMatch(stderr, /hv1/);
+    assert.equal((await hook('hv2', 'migrate-begin web1')).stderr, stderr);
+    assert.ok((await attempt('vm set web1 --network default', 'hv2')).stderr.startsWith(stderr.trim()));
+
+    await follow(stderr);
+    assert.equal(await start('hv2', 'web1'), ip);
+    assert.notEqual(await start('hv1', 'web2'), ip);
+    assert.equal((await hook('hv1', 'start web1')).code, 1);
+  });
+
+  it("both remedies work for a token whose name is not the host's", async (t) => {
+    const { hook, addToken, start } = await makeSite(t);
+    const { stderr } = await hook('hv1', 'start web1', { IPPOOL_HYPERVISOR: 'hv1.example.com' });
+
+    const [, name] = /set IPPOOL_HYPERVISOR=(\S+)/.exec(stderr) ?? assert.fail(stderr);
+    assert.equal(await start('hv1', 'web1', { IPPOOL_HYPERVISOR: name }), '10.20.0.2');
+
+    const [, token] = /names (\S+): use a token with that name/.exec(stderr) ?? assert.fail(stderr);
+    await addToken(token);
+    assert.equal(await start('hv1.example.com', 'web2'), '10.20.0.3');
+  });
+});
