@@ -40,7 +40,7 @@ const STORED = `The network \`default\` is stored with its gateway, exclusions, 
 - A different \`--network\` or \`--gateway\` than at the last start is refused with exit code 78, unless it matches the stored network. The
   message has the commands that change the network.
 - On a single server, another IPv4 \`--network\` or \`--gateway\` does replace the example network, 172.16.0.0/24 with the gateway .1,
-  if that has no allocation, reservation, agent, or setting beyond these flags.
+  if that has default settings, at most three sticky addresses, and no allocation, reservation, or agent.
 - If the data does not tell what \`--network\` was at the last start, a part of the stored network is accepted with a warning, and has no effect.
   That also applies to the nodes of a cluster after a resize, so you can update their flags one at a time.
 - If you delete the network through the API, it stays deleted until \`--network\` names it again.

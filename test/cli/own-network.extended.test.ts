@@ -89,10 +89,22 @@ describe('new flags on the example', () => {
     });
   }
 
-  it("the example gives way although it has the settings of earlier flags, and drops an exclusion that doesn't fit", async (t) => {
-    const site = await siteWith(t, { ...README, exclude: '172.16.0.2', strategy: 'lowest', cooldown: '60' });
-    const { cidr, excluded, strategy } = await site.serve(OWN, ({ networks }) => networks.get('default'));
-    assert.deepEqual([cidr, excluded, strategy], [OWN.network, [], 'lowest']);
+  for (const flags of [{ exclude: '172.16.0.2' }, { strategy: 'lowest' }, { sticky: '7d' }, { cooldown: '60' }]) {
+    it(`a site on the example's addresses with ${JSON.stringify(flags)} refuses a mistyped --network`, async (t) => {
+      const site = await siteWith(t, { ...README, ...flags });
+      await site.refusal({ network: '172.16.1.0/24' });
+    });
+  }
+
+  it("a site on the example's addresses whose VMs are all off refuses a mistyped --network, and remembers them", async (t) => {
+    const site = await siteWith(t);
+    await site.serve(README, async ({ ip }) => {
+      for (const vm_id of ['a', 'b', 'c', 'd']) await ip.allocate({ vm_id });
+      for (const vm_id of ['a', 'b', 'c', 'd']) await ip.release(vm_id);
+    });
+
+    await site.refusal({ network: '172.16.1.0/24' });
+    assert.equal(await site.allocate(README, 'c'), '172.16.0.4 via 172.16.0.1');
   });
 
   for (const change of [

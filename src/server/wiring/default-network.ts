@@ -3,8 +3,7 @@ import { type Config, DEFAULT_NETWORK } from '../../config/config.ts';
 import { defaultOf } from '../../config/setting-values.ts';
 import { clusterBackend } from '../../config/cluster-backend.ts';
 import { formatAddress } from '../../base/net/address.ts';
-import { type Cidr, contains, firstHost, formatCidr, lastAddress, overlaps } from '../../base/net/cidr.ts';
-import { parseRange } from '../../base/net/range.ts';
+import { type Cidr, contains, firstHost, formatCidr, overlaps } from '../../base/net/cidr.ts';
 import { DEFAULT_VRF } from '../../base/net/vrf.ts';
 import { decideAddNetwork, decideUpdateNetwork, type NetworkSpec } from '../../core/pool/decide/network.ts';
 import { PoolError } from '../../base/errors.ts';
@@ -16,7 +15,7 @@ import { retryConflicts } from '../../core/engine/commit/attempts.ts';
 import type { Gate } from '../../core/engine/commit/gate.ts';
 import type { TenantTable } from '../../core/access/tenant-table.ts';
 import type { HostTable } from '../../features/hypervisors/host-state/table.ts';
-import { changeFor, FlagAdvice, refusalOfChange } from './flag-conflicts.ts';
+import { changeFor, FlagAdvice, MAX_TRIAL_ADDRESSES, refusalOfChange } from './flag-conflicts.ts';
 import { StartSettings } from './start-settings.ts';
 
 /** The state outside the pool on which the default network depends. */
@@ -124,27 +123,24 @@ export class DefaultNetwork {
     const { network: cidr = known.cidr, gateway = 'first', exclude, subnetLength } = this.#config;
     if (subnetLength || !this.#isExample(known)) return undefined;
 
-    // Exclusions outside the new network mean nothing there.
-    const stored = known.settings.excluded.flatMap((text) => parseRange(text) ?? []);
-    const kept = stored.filter(({ first, last }) => last >= cidr.base && first <= lastAddress(cidr));
-    const change: NetworkSpec = { cidr, gateway, excluded: exclude ?? kept };
+    const change: NetworkSpec = { cidr, gateway, excluded: exclude };
     return refusalOfChange(this.#pool, known, change, origin) ? undefined : change;
   }
 
   /**
-   * Whether a single server's network is still the README's example. No other empty network gives way, because a real site looks empty
-   * too if its hooks release on stop and all its VMs are off.
+   * Whether a single server's network is still the README's example, with default settings and few remembered addresses. No other empty
+   * network gives way, because a real site looks empty too if its hooks release on stop and all its VMs are off.
    */
   #isExample(known: Network): boolean {
     const { id, vrf, cidr, cidrText, gateway, settings } = known;
     if (clusterBackend(this.#config) || id !== DEFAULT_NETWORK_ID || vrf !== DEFAULT_VRF) return false;
     if (cidrText !== formatCidr(DEFAULT_NETWORK) || gateway !== firstHost(cidr)) return false;
     if (known.count > 0 || known.reservations.size > 0 || this.#hosts.isGuarded(id)) return false;
+    if ((known.released?.sticky.size ?? 0) > MAX_TRIAL_ADDRESSES) return false;
 
     const ofFlags = ['flags', 'excluded', 'strategy', 'sticky_seconds', 'cooldown_seconds'];
-    if (this.#needsUniqueMacs(vrf)) ofFlags.push('unique_mac');
     const hasOtherSettings = Object.keys(settings).some((name) => !ofFlags.includes(name));
-    return !hasOtherSettings && new StartSettings(this.#config, known).isAsFlagsLeftIt;
+    return !hasOtherSettings && new StartSettings(this.#config, known).hasDefaults;
   }
 
   /**

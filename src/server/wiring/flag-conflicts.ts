@@ -17,8 +17,8 @@ import { addressSpaceOf, networkAdded } from '../../core/pool/snapshot/snapshot.
 import type { Network } from '../../core/pool/network/network.ts';
 import { DEFAULT_NETWORK_ID } from '../../features/ipam/networks/networks.ts';
 
-/** With more allocations, a network is no trial, and nobody is advised to release them. */
-const MAX_RELEASES = 3;
+/** A network with more addresses is no trial, so nobody is advised to release them, and new flags do not replace it. */
+export const MAX_TRIAL_ADDRESSES = 3;
 
 export interface FlagConflict {
   readonly known: Network;
@@ -103,7 +103,7 @@ export class FlagAdvice {
   /** Returns the way for a trial with a few allocations, if nothing else prevents the change. */
   #wayByRelease(conflict: FlagConflict, origin: Origin): string | undefined {
     const { known, change } = conflict;
-    if (!hasOnlyAllocations(conflict) || known.count === 0 || known.count > MAX_RELEASES) return undefined;
+    if (!hasOnlyAllocations(conflict) || known.count === 0 || known.count > MAX_TRIAL_ADDRESSES) return undefined;
     // An address that cools down after its release prevents another subnet length.
     if (change.subnet_length !== undefined && known.settings.cooldown_seconds) return undefined;
     const emptied = addressSpaceOf([networkAdded(known)]);

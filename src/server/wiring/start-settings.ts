@@ -75,10 +75,10 @@ export class StartSettings {
     return this.#current[name] === this.#before[name];
   }
 
-  /** Whether each of the network's settings has the value of the last start that specified it, or else its default. */
-  get isAsFlagsLeftIt(): boolean {
+  /** Whether the network has the default settings, and the addresses of the last start that specified them. */
+  get hasDefaults(): boolean {
     const defaults = { exclude: 'none', strategy: defaultOf('strategy'), sticky: defaultOf('sticky'), cooldown: 0 };
-    const expected = Object.entries({ ...defaults, ...this.#before });
+    const expected = Object.entries({ ...this.#before, ...defaults });
     return expected.every(([name, value]) => this.#stored[name as Name] === String(value));
   }
 
