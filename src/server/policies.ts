@@ -69,7 +69,7 @@ export class Policies implements DecisionChecks {
     refuseForeignVms(this.#state, scope, decided);
     this.#joinLimits.check(scope, decided);
     refuseForeignDomains(this.#state, scope, decided.events);
-    refuseSecondDefault(this.#state, decided.events);
+    refuseSecondDefault(this.#state, scope, decided.events);
     refuseExposedGateways(this.#state, scope, decided.events);
 
     const decision = guard.permit(scope, decided);

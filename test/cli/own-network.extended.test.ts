@@ -302,14 +302,44 @@ describe("a network of the user's own in place of the example", () => {
     assert.equal(await site.allocate(README, 'vm-1'), '172.16.0.1 via 172.16.255.254');
   });
 
-  it('a network of another VRF cannot take the name default once VMs use it', async (t) => {
+  it('a second VRF gets the name default with a warning, and the advised ID keeps the addresses', async (t) => {
     const site = await withoutExample(t);
     await site.run('network update prod --name default', 'allocate --vm vm-1');
-    await site.run('tenant set acme --vrf red');
-    for (const vrf of ['blue', 'red']) {
-      const { stderr } = await site.attempt(`network add 10.20.0.0/24 --vrf ${vrf} --name default`);
-      assert.match(stderr, /choose another name \(network_exists\)/);
-    }
+
+    const { code, stderr } = await site.attempt('network add 10.20.0.0/24 --vrf blue --name default');
+    const [, id] = /as default must use its ID, (\S+),/.exec(stderr) ?? assert.fail(stderr);
+    assert.equal(code, 0);
+    assert.equal(await site.allocate({}, 'vm-1', id), '10.10.0.2 via 10.10.0.1');
+  });
+
+  it("a tenant's second default causes a warning, although another tenant has that name too", async (t) => {
+    const site = await withoutExample(t);
+    const adding = (vrf: string) => `network add 10.20.0.0/24 --vrf ${vrf} --name default`;
+    await site.run('tenant set acme --vrf red,pink', 'tenant set other --vrf blue', adding('red'), adding('blue'));
+    await site.run('allocate --vm vm-1 --vrf red');
+    assert.match((await site.attempt(adding('pink'))).stderr, /^Warning: .* as default must use .* VRF, red,/);
+  });
+
+  it('a tenant cannot take the name default from a hidden network that VMs use', async (t) => {
+    const site = await withoutExample(t);
+    await site.run('network update prod --name default', 'allocate --vm vm-1', 'tenant set acme --vrf red');
+    await site.run('token create root --role admin');
+    const token = (await site.run('token create acme --role operator --tenant acme --quiet')).trim();
+
+    await site.serve({}, async ({ server }) => {
+      const adding = new Client({ server, token }).networks.add({ cidr: '10.20.0.0/24', vrf: 'red', name: 'default' });
+      await assert.rejects(adding, { code: 'network_exists', details: { field: 'name' } });
+    });
+    assert.equal(await site.run('allocate --vm vm-1 --quiet'), '10.10.0.2\n');
+  });
+
+  it("the advice for a VRF without networks does not take the name default from the hooks' network", async (t) => {
+    const site = await withoutExample(t);
+    await site.run('network update prod --name default', 'allocate --vm vm-1');
+
+    const { stderr } = await site.attempt('allocate --vm x --vrf blue');
+    await site.run(adviceIn(stderr, 'network add').replace('CIDR', '10.20.0.0/24'));
+    assert.equal(await site.run('allocate --vm x --network 10.20.0.0/24 --quiet'), '10.20.0.2\n');
     assert.equal(await site.allocate({}, 'vm-1'), '10.10.0.2 via 10.10.0.1');
   });
 

@@ -44,10 +44,11 @@ const WRITERS: Readonly<Partial<Record<ErrorCode, Writer>>> = {
       return `${network} is a container: choose one of its networks from ippool network tree ${network}`;
     }
     const where = typeof vrf === 'string' ? ` in VRF ${vrf}` : '';
-    const vrfFlag = typeof vrf === 'string' ? ` --vrf ${shellWord(vrf)}` : '';
+    // Another VRF may have a default, which hooks could no longer find beside a second one.
+    const flag = typeof vrf === 'string' && vrf !== 'default' ? `--vrf ${shellWord(vrf)}` : '--name default';
     const remedy =
       network === 'default' && hasFlag('network')
-        ? `choose one with --network, or add one with ippool network add CIDR --gateway first --name default${vrfFlag}`
+        ? `choose one with --network, or add one with ippool network add CIDR --gateway first ${flag}`
         : 'see ippool network list';
     return `No network${where} has the ID, name, or CIDR ${network}: ${remedy}`;
   },

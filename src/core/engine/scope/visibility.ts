@@ -308,7 +308,7 @@ export class Visibility {
   }
 
   #notFound(scope: Scope, text: string, vrf: string | undefined): PoolError {
-    // If `default` is only in another VRF, that name cannot be given to a second network.
+    // If `default` is only in another VRF, a second network with that name would keep hooks from finding it.
     if (text !== 'default' || this.named(scope, text).length > 0) return networkNotFoundError(text, vrf);
     return networkNotFoundError(text, vrf, defaultNetworkRemedy(scope, this.ordered(scope, vrf)));
   }

@@ -4,6 +4,7 @@
  * hook uses, so it warns of each one, unless the network is empty.
  */
 import { DEFAULT_VRF } from '../../../base/net/vrf.ts';
+import type { TenantTable } from '../../../core/access/tenant-table.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
 import type { Visibility } from '../../../core/engine/scope/visibility.ts';
 import type { NetworksReshaped } from '../../../core/pool/events/events.ts';
@@ -14,6 +15,7 @@ import type { DomainEvent } from '../../../core/store/reducers.ts';
 
 export interface WordSources {
   readonly visibility: Visibility;
+  readonly tenants: TenantTable;
   readonly renumberings: Pick<RenumberingTable, 'all'>;
 }
 
@@ -44,15 +46,18 @@ class WordCheck {
 
     switch (event.type) {
       case 'network_added':
-        return this.#ofShared(event);
+        return this.#ofShared(event, event.vrf);
       case 'network_updated': {
         const cidr = event.cidr ?? this.#find(event.network)?.cidrText;
-        return [...this.#ofLost(event.network, { ...event, cidr }), ...this.#ofShared(event)];
+        return [...this.#ofLost(event.network, { ...event, cidr }), ...this.#ofShared(event, event.vrf)];
       }
       case 'network_removed':
         return this.#ofRemoved(event.network);
       case 'networks_reshaped':
-        return [...this.#ofReshaped(event), ...event.parts.flatMap((part) => this.#ofShared(part))];
+        return [
+          ...this.#ofReshaped(event),
+          ...event.parts.flatMap((part) => this.#ofShared(part, event.to_vrf ?? event.vrf)),
+        ];
       default:
         return [];
     }
@@ -102,10 +107,14 @@ class WordCheck {
   }
 
   /** Warns if a network takes a name or CIDR that so far leads to a network of another VRF, because the word becomes ambiguous. */
-  #ofShared({ network: id, name, cidr }: Words): string[] {
+  #ofShared({ network: id, name, cidr }: Words, vrf = DEFAULT_VRF): string[] {
+    const { visibility, tenants } = this.#sources;
+    const tenant = this.#scope.tenant ?? tenants.ownerOf(vrf);
     return [name, cidr].flatMap((word) => {
       if (word === undefined) return [];
-      const [other, another] = this.#named(word);
+      // A word that is already ambiguous for the caller may still be clear for the hooks of the VRF's tenant.
+      const all = this.#named(word);
+      const [other, another] = all.length > 1 ? all.filter((each) => visibility.canSee({ tenant }, each)) : all;
       if (!other || another || other.id === id || !this.#isUsed(other)) return [];
       return mustUse([word], `its ID, ${other.id}, or name its VRF, ${other.vrf}, because another VRF has ${word} too`);
     });
