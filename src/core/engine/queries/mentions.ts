@@ -29,7 +29,12 @@ export function blockTest(text: string): (block: Block) => boolean {
 export function mentionsBlock(block: Block, folded: string): boolean {
   const { meta } = block.settings;
   if (block.id.toLowerCase().includes(folded) || isDescribedBy(block, folded)) return true;
-  return meta !== undefined && hasText(textsOfMetadata(meta), folded);
+  return meta !== undefined && (namesVlan(folded, meta.vlan) || hasText(textsOfMetadata(meta), folded));
+}
+
+/** Whether a text is `20`, `vlan 20`, or the word `vlan` of such a search. A part of the number would find too many networks. */
+function namesVlan(folded: string, vlan: number | undefined): boolean {
+  return vlan !== undefined && (folded === 'vlan' || folded.replace(/^vlan ?/, '') === String(vlan));
 }
 
 /** Whether the name, the description, or a tag contains a text. @param folded the text in lower case */

@@ -69,6 +69,17 @@ describe('the parameter search', () => {
     assert.equal(await namesOf({ q: '10.1.' }), 'a c');
   });
 
+  it('a search finds a network by the whole number of its VLAN', async (t) => {
+    const { admin } = await start(t);
+    await admin.networks.add({ name: 'c', cidr: '10.7.0.0/24', vlan: 307 });
+    await admin.networks.add({ name: 'd', cidr: '10.8.0.0/24', vlan: 3071 });
+
+    for (const search of ['307', 'VLAN 307', 'vlan307']) {
+      const lists = [(await admin.networks.page({ search })).rows, (await admin.search(search)).networks];
+      for (const found of lists) assert.equal(found.map(({ name }) => name).join(' '), 'c', search);
+    }
+  });
+
   it('search finds discovered resources by the beginning of an address or a CIDR, and a whole address finds no longer one', async (t) => {
     const { admin } = await startSite(t);
     const resources = ['10.7.1.1', '10.7.1.10', '10.7.2.1'].map((ip) => ({
