@@ -159,7 +159,7 @@ export function UseBar({ stats }: { readonly stats: NetworkStats }) {
 export const STAY_OPEN = Symbol('stay open');
 
 /**
- * A modal dialog with a form. Escape closes it.
+ * A modal dialog with a form.
  *
  * @param onSubmit if it throws, the error is shown; otherwise the dialog closes, unless the result is {@link STAY_OPEN}
  */
@@ -169,6 +169,8 @@ export function Dialog(props: {
   readonly isDangerous?: boolean;
   /** If false, the submit button is disabled. */
   readonly isReady?: boolean;
+  /** If false, the dialog has no button "Cancel", and Escape does not close it. */
+  readonly canCancel?: boolean;
   /** If set, an error is shown only until this text changes. */
   readonly input?: string;
   /** Stays in view above the buttons, however long the form is. */
@@ -177,7 +179,7 @@ export function Dialog(props: {
   readonly onSubmit: () => Promise<unknown>;
   readonly children: ComponentChildren;
 }) {
-  const { title, action, isDangerous = false, isReady = true, onClose, onSubmit, children } = props;
+  const { title, action, isDangerous = false, isReady = true, canCancel = true, onClose, onSubmit, children } = props;
   const dialog = useRef<HTMLDialogElement>(null);
   const [error, setError] = useState<unknown>();
   const [isBusy, setBusy] = useState(false);
@@ -205,16 +207,19 @@ export function Dialog(props: {
   };
 
   return (
-    <dialog ref={dialog} onClose={onClose} aria-label={title}>
-      <form onSubmit={submit}>
+    // A page cannot prevent a second Escape from closing a dialog, so one that must stay is opened again.
+    <dialog ref={dialog} onClose={canCancel ? onClose : () => dialog.current?.showModal()} aria-label={title}>
+      <form onSubmit={submit} onInvalidCapture={({ currentTarget, target }) => unfold(currentTarget, target as Node)}>
         <h2>{title}</h2>
         {children}
         <footer>
           {props.note}
           <ErrorMessage error={error} />
-          <button type="button" onClick={onClose}>
-            Cancel
-          </button>
+          {canCancel && (
+            <button type="button" onClick={onClose}>
+              Cancel
+            </button>
+          )}
           <button type="submit" class={isDangerous ? 'danger' : 'primary'} disabled={isBusy || !isReady}>
             {action}
           </button>
@@ -229,8 +234,13 @@ function focusField(form: HTMLElement, name: unknown): void {
   if (typeof name !== 'string') return;
   const named = (text: string) => form.querySelector<HTMLElement>(`[name="${CSS.escape(text)}"]`);
   const field = named(name) ?? named(name.replace(/[.[].*/, ''));
-  for (const section of form.querySelectorAll('details')) if (section.contains(field)) section.open = true;
+  unfold(form, field);
   field?.focus();
+}
+
+/** Opens the sections of a form around a field, which cannot get the focus while it is hidden. */
+function unfold(form: HTMLElement, field: Node | null): void {
+  for (const section of form.querySelectorAll('details')) if (section.contains(field)) section.open = true;
 }
 
 /** A labelled checkbox. */
@@ -268,14 +278,17 @@ export function Field(props: {
   readonly placeholder?: string | undefined;
   /** A line of help below the field. */
   readonly hint?: string | undefined;
+  /** Why the value is invalid. It is shown in place of the hint, and the form cannot be submitted. */
+  readonly problem?: string | undefined;
   readonly isRequired?: boolean;
   readonly isSecret?: boolean;
   readonly isReadOnly?: boolean;
   readonly suggestions?: readonly (readonly [value: string, note: string])[];
 }) {
-  const { name, label, value, onInput, placeholder, hint, isRequired = false, isSecret = false } = props;
+  const { name, label, value, onInput, placeholder, hint, problem, isRequired = false, isSecret = false } = props;
   const list = useId();
   const shared = {
+    ref: (input: HTMLInputElement | null) => input?.setCustomValidity(problem ?? ''),
     name,
     value,
     placeholder,
@@ -303,7 +316,7 @@ export function Field(props: {
           ))}
         </datalist>
       )}
-      {hint !== undefined && <small class="text">{hint}</small>}
+      {(problem ?? hint) !== undefined && <small class={problem ? 'refused' : 'text'}>{problem ?? hint}</small>}
     </label>
   );
 }

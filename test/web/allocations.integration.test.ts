@@ -35,6 +35,35 @@ describe('the allocations in the console', () => {
     assert.deepEqual(problems, []);
   });
 
+  it('a lease lasts as long as typed, in hours unless it has a unit, or is refused beside its field', async () => {
+    const { id: network } = await site.client.networks.add({ cidr: '10.74.9.0/24' });
+    const { page, problems } = await site.open('#/allocations?within=10.74.9.0%2F24');
+    const { form, press, openAllocation } = allocationsPage(page);
+    /** Submits the form, and asserts that the lease ends this many seconds after some moment of the request. */
+    const assertLease = async (fields: Readonly<Record<string, string>>, seconds: number) => {
+      const before = Date.now();
+      await form.enter(fields);
+      await form.dialog.waitFor({ state: 'detached' });
+      const { rows } = await site.client.allocations.page({ network }, {});
+      const start = Date.parse(rows[0].expires_at) - seconds * 1000;
+      assert.ok(before - 1000 <= start && start <= Date.now() + 1000, rows[0].expires_at);
+    };
+
+    await press('Allocate');
+    await form.fill({ Network: network, Addresses: '10.74.9.9' });
+    assert.match(await form.problemBeside('Lease', 'tomorrow'), /such as/);
+    await assertAccessible(page);
+    await assertLease({ Lease: '24h' }, 86_400);
+
+    await openAllocation('10.74.9.9');
+    await press('Renew');
+    assert.match(await form.problemBeside('Hours', '1,5'), /such as/);
+    await assertLease({ Hours: '1.5' }, 5400);
+    await press('Renew');
+    await assertLease({ Hours: '7d' }, 604_800);
+    assert.deepEqual(problems, []);
+  });
+
   it("the console allocates an address to a device that is not a VM, such as a printer, and shows the device's name on a narrow screen", async () => {
     const { id: network } = await site.client.networks.add({ cidr: '10.74.0.0/24' });
     await site.client.allocations.create({ network, ip: '10.74.0.60', description: 'Door camera' });

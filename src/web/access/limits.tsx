@@ -18,7 +18,7 @@ export const NO_LIMITS: Limits = { addresses: '', prefixes: '', requests: '' };
 /** Returns the quotas that are filled in. A text that is not a number is sent unchanged, so that the service reports the mistake. */
 export function quotasOf(limits: Limits): Partial<Record<keyof Limits, number>> {
   const set = Object.entries(limits).filter(([, text]) => (text as string).trim() !== '');
-  return Object.fromEntries(set.map(([name, text]) => [name, Number.isNaN(Number(text)) ? text : Number(text)]));
+  return Object.fromEntries(set.map(([name, text]) => [name, Number.isFinite(Number(text)) ? Number(text) : text]));
 }
 
 export function LimitFields({
@@ -33,6 +33,7 @@ export function LimitFields({
       {LIMITS.map(([name, label]) => (
         <Field
           key={name}
+          name={name}
           label={label}
           value={value[name]}
           onInput={(text) => onChange({ ...value, [name]: text })}

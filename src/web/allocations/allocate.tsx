@@ -11,11 +11,13 @@ import { formatAddress } from '../../base/net/address.ts';
 import { parseRange } from '../../base/net/range.ts';
 import { plural } from '../../base/plural.ts';
 import { type SetAside, setAsideOf, termsOf } from '../../base/set-aside.ts';
+import { HOUR_SECONDS } from '../../base/time-units.ts';
 import { fullTitleOf } from '../../api/wording/network-title.ts';
 import { type Loaded, useLoaded } from '../live.ts';
 import { CurlCommand, Dialog, ErrorMessage, Field, STAY_OPEN } from '../parts.tsx';
 import { linkTo, routeOf } from '../route.ts';
 import { LABELS_SETTING, labelsIn } from '../settings/label-change.tsx';
+import { creationBodyOf, fieldProblemOf, type FormSetting } from '../settings/setting.ts';
 import { SettingField } from '../settings/setting-field.tsx';
 import { normalizeRange } from './addresses.ts';
 import { useSettled } from './dry-run.tsx';
@@ -23,6 +25,13 @@ import { SetAsideOffer } from './set-aside.tsx';
 
 /** The maximum number of networks that the network field suggests. */
 const SUGGESTIONS = 10;
+const LEASE: FormSetting = {
+  name: 'ttl',
+  label: 'Lease in hours',
+  kind: 'duration',
+  unit: HOUR_SECONDS,
+  example: 'no end',
+};
 
 interface AllocateProps {
   readonly client: Client;
@@ -49,7 +58,7 @@ export function Allocate({ client, network, range: selected = '', onClose }: All
   const [vms, setVms] = useState('');
   const [mac, setMac] = useState('');
   const [labels, setLabels] = useState('');
-  const [hours, setHours] = useState('');
+  const [lease, setLease] = useState('');
   const [lastOffer, setOffer] = useState<Offer>();
   const [refusedInput, setRefusedInput] = useState<string>();
 
@@ -63,7 +72,7 @@ export function Allocate({ client, network, range: selected = '', onClose }: All
     ...(description.trim() !== '' && { description: description.trim() }),
     ...(mac.trim() !== '' && { mac: mac.trim() }),
     ...(labels.trim() !== '' && { labels: labelsIn(labels) }),
-    ...(hours.trim() !== '' && { ttl_hours: Number(hours) }),
+    ...creationBodyOf([LEASE], { ttl: lease }),
   };
   const requests: BulkItem[] = ids.length === 0 ? [shared] : ids.map((vm_id) => ({ ...shared, vm_id }));
   const only = requests.length === 1 ? requests[0] : undefined;
@@ -73,7 +82,8 @@ export function Allocate({ client, network, range: selected = '', onClose }: All
   const offer = lastOffer?.place === place ? lastOffer : undefined;
   const terms = offer?.isAccepted ? termsOf(offer.setAside) : {};
   const input = JSON.stringify({ allocations: requests, outside_ranges: false, ...terms } satisfies ImportRequest);
-  const preview = usePreview(client, isAmbiguous || shared.network === '' ? '' : input);
+  const canPreview = !isAmbiguous && shared.network !== '' && !fieldProblemOf(LEASE, lease);
+  const preview = usePreview(client, canPreview ? input : '');
   const setAside = offer?.setAside ?? setAsideOf(preview.value?.refused[0] ?? {});
 
   const allocate = async () => {
@@ -121,7 +131,7 @@ export function Allocate({ client, network, range: selected = '', onClose }: All
         <Field name="hostname" label="Name" value={name} onInput={setName} placeholder="printer or web-1" />
         <Field name="description" label="Description" value={description} onInput={setDescription} />
         <Field name="mac" label="MAC" value={mac} onInput={setMac} placeholder="52:54:00:… or auto" />
-        <Field name="ttl_hours" label="Lease in hours" value={hours} onInput={setHours} placeholder="no end" />
+        <SettingField setting={LEASE} text={lease} onInput={setLease} />
       </div>
       <label class="field">
         <span>VM (optional)</span>

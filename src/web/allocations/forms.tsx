@@ -6,6 +6,8 @@ import { userLabelsOf } from '../../core/own-labels.ts';
 import type { PageProps } from '../page.ts';
 import { CurlCommand, Dialog, Field, formatLabels, LocalTime } from '../parts.tsx';
 import { useLabelChange } from '../settings/label-change.tsx';
+import { creationBodyOf, fieldProblemOf, type FormSetting } from '../settings/setting.ts';
+import { SettingField } from '../settings/setting-field.tsx';
 import { formatAllocation } from './addresses.ts';
 import { DryRun, isGone } from './dry-run.tsx';
 import { withSameOwner } from './same-owner.ts';
@@ -85,9 +87,17 @@ function durationOf(seconds: number): string {
   return `${Math.round(seconds / HOUR_SECONDS)} h`;
 }
 
+const RENEWAL: FormSetting = {
+  name: 'ttl',
+  label: 'Hours from now',
+  kind: 'duration',
+  unit: HOUR_SECONDS,
+  example: 'as long as before',
+};
+
 export function Renew({ client, allocations, onClose }: FormProps) {
-  const [hours, setHours] = useState('');
-  const body = hours.trim() === '' ? undefined : { ttl_hours: Number(hours) };
+  const [lease, setLease] = useState('');
+  const body = lease.trim() === '' ? undefined : creationBodyOf([RENEWAL], { ttl: lease });
   const [first] = allocations;
 
   return (
@@ -97,26 +107,28 @@ export function Renew({ client, allocations, onClose }: FormProps) {
       onClose={onClose}
       onSubmit={() => each(client, allocations, ({ id }) => client.allocations.renew(id, body))}
     >
-      <Field label="Hours from now" value={hours} onInput={setHours} placeholder="as long as before" />
-      <DryRun
-        of={allocations}
-        input={hours}
-        effect={async ({ id }) => {
-          const { expires_at, limited_ttl } = await client.allocations.previewRenew(id, body);
-          return (
-            <>
-              {expires_at === null ? (
-                'never ends'
-              ) : (
-                <>
-                  ends <LocalTime at={expires_at} hasDay />
-                </>
-              )}
-              {limited_ttl !== undefined && `: its pool permits ${durationOf(limited_ttl)}`}
-            </>
-          );
-        }}
-      />
+      <SettingField setting={RENEWAL} text={lease} onInput={setLease} />
+      {!fieldProblemOf(RENEWAL, lease) && (
+        <DryRun
+          of={allocations}
+          input={lease}
+          effect={async ({ id }) => {
+            const { expires_at, limited_ttl } = await client.allocations.previewRenew(id, body);
+            return (
+              <>
+                {expires_at === null ? (
+                  'never ends'
+                ) : (
+                  <>
+                    ends <LocalTime at={expires_at} hasDay />
+                  </>
+                )}
+                {limited_ttl !== undefined && `: its pool permits ${durationOf(limited_ttl)}`}
+              </>
+            );
+          }}
+        />
+      )}
       <CurlCommand method="POST" path={`/api/v1/allocations/${first?.id ?? ''}/renew`} {...(body && { body })} />
     </Dialog>
   );

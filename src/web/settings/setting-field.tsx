@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact';
 import { Check, Dropdown, Field } from '../parts.tsx';
-import type { FormSetting } from './setting.ts';
+import { fieldProblemOf, type FormSetting } from './setting.ts';
 
 interface SettingProps {
   readonly setting: FormSetting;
@@ -37,6 +37,7 @@ export function SettingField({ setting, text = '', onInput, isRequired = false }
         name={name}
         label={label}
         hint={hint}
+        problem={fieldProblemOf(setting, text)}
         isRequired={isRequired}
         onInput={onInput}
         value={text}

@@ -7,6 +7,8 @@ export interface FormSetting {
   readonly label: string;
   /** A `list` is separated by commas. `labels` and `routes` have one entry per line, because a value may contain a comma. */
   readonly kind: 'text' | 'number' | 'duration' | 'flag' | 'list' | 'labels' | 'routes';
+  /** For a duration: the seconds that a number without a unit stands for; 1 by default. */
+  readonly unit?: number;
   /** The allowed values, with their titles. */
   readonly choices?: Readonly<Record<string, string>>;
   readonly example?: string;
@@ -65,8 +67,14 @@ function fieldTextOf({ kind }: FormSetting, value: unknown): string {
   }
 }
 
-/** Parses a field's text. An invalid number or duration is sent unchanged, so that the service refuses it and explains the rule. */
-function valueOf({ kind, empty }: FormSetting, text: string): unknown {
+/** Says why a form must not be submitted with this text in a field, if there is a reason. */
+export function fieldProblemOf({ kind }: FormSetting, text: string): string | undefined {
+  const isInvalid = kind === 'duration' && text.trim() !== '' && parseDurationField(text) === undefined;
+  return isInvalid ? 'Enter a duration such as 90m, 1.5h, or 7 days.' : undefined;
+}
+
+/** Parses a field's text. An invalid number or duration stays unchanged, so that the service refuses it and explains the rule. */
+function valueOf({ kind, empty, unit }: FormSetting, text: string): unknown {
   if (kind === 'flag') return text === 'true';
   if (text === '') return empty ?? null;
   const lines = text.split('\n').filter((line) => line.trim() !== '');
@@ -74,7 +82,7 @@ function valueOf({ kind, empty }: FormSetting, text: string): unknown {
     case 'number':
       return /^\d{1,16}(?:\.\d+)?$/.test(text) ? Number(text) : text;
     case 'duration':
-      return parseDurationField(text) ?? text;
+      return parseDurationField(text, unit) ?? text;
     case 'list':
       return text.split(',').flatMap((item) => item.trim() || []);
     case 'labels':
@@ -98,9 +106,16 @@ function formatDuration(seconds: number): string {
   return seconds === size ? `1 ${unit.slice(0, -1)}` : `${seconds / size} ${unit}`;
 }
 
-/** Parses a duration such as `3600`, `12h`, or `7 days` into seconds. */
-export function parseDurationField(text: string): number | undefined {
-  const [, count, unit = ''] = /^(\d{1,12})\s*([a-z]*)$/.exec(text.trim().toLowerCase()) ?? [];
-  const found = UNITS.findLast(([name]) => name.startsWith(unit));
-  return count === undefined || !found ? undefined : Number(count) * found[1];
+/**
+ * Parses a duration such as `3600`, `1.5h`, or `7 days` into whole seconds.
+ *
+ * @param bareUnit the seconds that a number without a unit stands for
+ */
+export function parseDurationField(text: string, bareUnit = 1): number | undefined {
+  const [, count, unit = ''] = /^(\d{1,12}(?:\.\d*)?|\.\d+)\s*([a-z]*)$/.exec(text.trim().toLowerCase()) ?? [];
+  const size = unit === '' ? bareUnit : UNITS.find(([name]) => name.startsWith(unit))?.[1];
+  if (count === undefined || size === undefined) return undefined;
+
+  // Round before `Math.ceil`, because in floating point, 1.1 * 3600 is 3960.0000000000005.
+  return Math.ceil(Number((Number(count) * size).toFixed(6)));
 }

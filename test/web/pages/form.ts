@@ -22,13 +22,17 @@ export async function pressButton(within: Page | Locator, name: string, exact = 
 export function openForm(page: Page) {
   const dialog = page.getByRole('dialog');
   const button = (name: string) => dialog.getByRole('button', { name, exact: true });
+  // A label ends with its hint, so only its beginning is known.
+  const field = (label: string) => page.locator('dialog').getByLabel(new RegExp(`^${label}`));
   const fill = async (fields: Fields) => {
-    // A label ends with its hint, so only its beginning is known.
     for (const [label, text] of Object.entries(fields)) {
-      const field = page.locator('dialog').getByLabel(new RegExp(`^${label}`));
-      await unfold(field);
-      await field.fill(text);
+      await unfold(field(label));
+      await field(label).fill(text);
     }
+  };
+  const enter = async (fields: Fields = {}) => {
+    await fill(fields);
+    await page.locator('dialog :focus').press('Enter');
   };
   const send = async (action: string, fields: Fields = {}) => {
     await fill(fields);
@@ -37,7 +41,15 @@ export function openForm(page: Page) {
   return {
     dialog,
     button,
+    field,
     fill,
+    /** Fills it and presses Enter, after which it may stay open. */
+    enter,
+    /** Enters a text that the form must refuse, and returns the reason that is shown beside the field. */
+    problemBeside: async (label: string, text: string) => {
+      await enter({ [label]: text });
+      return dialog.locator('.field:has(:invalid:focus) small').innerText();
+    },
     /** Fills it and presses a button, after which it may stay open. */
     send,
     /** Sends it, and waits until it has closed. */
