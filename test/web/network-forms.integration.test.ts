@@ -75,6 +75,68 @@ describe('the forms for networks', () => {
     await page.getByRole('button', { name: 'Drain', includeHidden: true }).waitFor({ state: 'attached' });
   });
 
+  it("a network's durations are saved as typed, and an invalid one is refused beside its field, even in a closed section", async () => {
+    const { client, open } = await consoleSite();
+    const { id } = await client.networks.add({ cidr: '10.141.2.0/24' });
+    const { page, problems } = await open(`#/networks/${id}`);
+    const { form, press } = networkPage(page);
+    await press('Edit');
+    await form.fill({ 'Sticky period': '1.5d', 'Cool-down': 'soon' });
+    await form.dialog.getByText('Allocation rules').click();
+    await form.enter({ Description: 'lab' });
+    await form.dialog.locator('.field:has(:focus)', { hasText: /^Cool-down.*Enter a duration/ }).waitFor();
+
+    await form.enter({ 'Cool-down': '90' });
+    await form.dialog.waitFor({ state: 'detached' });
+    const { sticky_seconds, cooldown_seconds } = await client.networks.get(id);
+    assert.deepEqual([sticky_seconds, cooldown_seconds], [129_600, 90]);
+    assert.deepEqual(problems, []);
+  });
+
+  it('the parts of a split get a gateway only if the network has one of its own, or the user chooses one', async () => {
+    const { client, open } = await consoleSite();
+    const { page } = await open('#/networks?within=10.142.0.0/16');
+    const { form, press, select } = networksPage(page);
+    const cases = [
+      [{ gateway: 'none' }, undefined, [null, null]],
+      [{ gateway: 'none' }, 'Last address', ['10.142.1.126', '10.142.1.254']],
+      [{ gateway: 'first' }, undefined, ['10.142.2.1', '10.142.2.129']],
+      [{ gateway: '192.0.2.1', gateway_on_link: true }, undefined, ['192.0.2.1', '192.0.2.1']],
+    ] as const;
+
+    for (const [index, [settings, choice, gateways]] of cases.entries()) {
+      const { cidr } = await client.networks.add({ cidr: `10.142.${index}.0/24`, ...settings });
+      await select(cidr);
+      await press('Split');
+      if (choice) await form.field('Gateway').selectOption({ label: choice });
+      await form.submit('Split');
+      const { rows } = await client.networks.page({ within: cidr });
+      assert.deepEqual(
+        rows.map(({ gateway }) => gateway),
+        gateways,
+      );
+    }
+  });
+
+  it('the dialogs for selected networks name each of them, also one that a search has hidden', async () => {
+    const { client, open } = await consoleSite();
+    await client.networks.add({ cidr: '10.143.0.0/24', name: 'hidden' });
+    await client.networks.add({ cidr: '10.143.1.0/24', name: 'tagged', vlan: 3071 });
+    const { page } = await open('#/networks?text=hidden');
+    const { form, press, select, row } = networksPage(page);
+    await select('10.143.0.0/24');
+    await page.getByRole('searchbox').fill('3071');
+    await select('10.143.1.0/24');
+    assert.equal(await row('hidden').count(), 0);
+
+    for (const action of ['Drain', 'Edit', 'Delete']) {
+      await press(action);
+      await form.says('hidden');
+      await form.says('tagged (VLAN 3071)');
+      await form.submit('Cancel');
+    }
+  });
+
   it('if one of several selected networks cannot be deleted, the console names that network, and lets the user retry', async () => {
     const { client, open } = await consoleSite();
     for (const cidr of ['10.173.0.0/24', '10.173.1.0/24']) await client.networks.add({ cidr });

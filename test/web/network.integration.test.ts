@@ -123,7 +123,7 @@ describe('the page of a network', () => {
     const { client, open } = await consoleSite();
     const { id } = await client.networks.add({ cidr: '10.12.0.0/28', name: 'before' });
     const { page, problems } = await open(`#/networks/${id}?tab=usage`);
-    const { press, shows, chart, tab } = networkPage(page);
+    const { form, press, shows, chart, tab } = networkPage(page);
     await chart.waitFor();
     await shows('There is no forecast yet');
     await client.networks.update(id, { name: 'after', excluded: ['10.12.0.9'] });
@@ -134,6 +134,9 @@ describe('the page of a network', () => {
     await client.networks.reserve(id, { range: '10.12.0.4', reason: 'a printer' });
     await tab('Map');
     await press('Remove reservation 10.12.0.4');
+    await form.says('Reason: a printer');
+    assert.equal((await client.networks.reservations(id)).length, 1);
+    await form.submit('Remove');
     await tab('Changes');
     await shows('Removed the reservation of 10.12.0.4');
     assert.deepEqual(await client.networks.reservations(id), []);

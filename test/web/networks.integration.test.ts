@@ -21,8 +21,8 @@ describe('the page of networks', () => {
     await select('10.62.2.0/24');
     await press('Split');
     await form.says('10.62.2.128/25');
-    await form.send('Split');
-    await select('10.62.2.128/25');
+    await form.submit('Split');
+    for (const cidr of ['10.62.2.0/25', '10.62.2.128/25']) await select(cidr);
     await shows('2 selected');
     await assertAccessible(page);
     await client.networks.update('10.62.2.0/25', { labels: { rack: '7' } });

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import type { Client, Network } from '../../client/client.ts';
+import type { Client, Network, Reservation } from '../../client/client.ts';
 import { fullTitleOf } from '../../api/wording/network-title.ts';
 import { parseRange } from '../../base/net/range.ts';
 import { DEFAULT_VRF } from '../../base/net/vrf.ts';
@@ -121,6 +121,29 @@ export function Reserve({
         the range keep their addresses.
       </p>
       <CurlCommand method="POST" path={`/api/v1/networks/${current?.id ?? 'NETWORK'}/reservations`} body={body} />
+    </Dialog>
+  );
+}
+
+export function RemoveReservation({
+  client,
+  network,
+  reservation: { id, range, reason },
+  onClose,
+}: Omit<FormProps, 'range'> & { readonly reservation: Reservation }) {
+  return (
+    <Dialog
+      title={`Remove the reservation of ${range}?`}
+      action="Remove"
+      isDangerous
+      onClose={onClose}
+      onSubmit={() => client.networks.unreserve(network.id, id)}
+    >
+      <p class="text">Reason: {reason}</p>
+      <p>
+        {range === network.gateway ? 'The address stays the gateway.' : 'Afterwards, any VM can get these addresses.'}
+      </p>
+      <CurlCommand method="DELETE" path={`/api/v1/networks/${network.id}/reservations/${id}`} />
     </Dialog>
   );
 }

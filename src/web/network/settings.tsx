@@ -7,6 +7,7 @@ import { amount, CurlCommand, ErrorMessage } from '../parts.tsx';
 import { FreeCount } from '../fill.tsx';
 import { NETWORK_FORM_SETTINGS } from '../settings/network-settings.ts';
 import { textsOf } from '../settings/setting.ts';
+import { RemoveReservation } from './range-forms.tsx';
 
 /** The settings that the page's title already shows. */
 const IN_TITLE: readonly string[] = ['cidr', 'name'];
@@ -91,25 +92,20 @@ export function ReservationTable({
   reservation_count,
 }: ReservationsProps) {
   const [hasAll, setAll] = useState(false);
-  const { value: reservations = first, error: failure } = useLoaded(
+  const [removed, setRemoved] = useState<Reservation>();
+  const { value: reservations = first, error } = useLoaded(
     live,
     async () => (hasAll ? client.networks.reservations(network.id) : undefined),
     [hasAll, network.id],
     ({ type, network_id }) => hasAll && network_id === network.id && !type.startsWith('ip_'),
   );
 
-  const [error, setError] = useState<unknown>();
-  const remove = (id: string) => {
-    setError(undefined);
-    client.networks.unreserve(network.id, id).catch(setError);
-  };
-
   return (
     <section>
       <h2>Reservations</h2>
-      <ErrorMessage error={error ?? failure} />
+      <ErrorMessage error={error} />
       <ul class="reservations">
-        {reservations.map(({ id, range, reason, owner, vm_id }) => (
+        {reservations.map(({ id, range, reason, owner, vm_id }, index) => (
           <li key={id}>
             <span>
               <span class="address">{range}</span>{' '}
@@ -120,7 +116,11 @@ export function ReservationTable({
               </span>
             </span>
             {can('operate') && (
-              <button class="danger" aria-label={`Remove reservation ${range}`} onClick={() => remove(id)}>
+              <button
+                class="danger"
+                aria-label={`Remove reservation ${range}`}
+                onClick={() => setRemoved(reservations[index])}
+              >
                 Remove reservation
               </button>
             )}
@@ -134,6 +134,14 @@ export function ReservationTable({
       )}
       {reservations.length === 0 && (
         <p class="empty">There is no reservation. Select addresses in the map to reserve them.</p>
+      )}
+      {removed && (
+        <RemoveReservation
+          client={client}
+          network={network}
+          reservation={removed}
+          onClose={() => setRemoved(undefined)}
+        />
       )}
     </section>
   );

@@ -39,6 +39,19 @@ async function forEach(networks: readonly ListedNetwork[], act: (network: Listed
   }
 }
 
+/** Lists the selected networks, because a search or a collapsed container may hide some of their rows. */
+function NetworkNames({ networks }: Pick<BulkProps, 'networks'>) {
+  return (
+    <ul class="changes preview">
+      {networks.map(({ id, cidr, name, vlan }) => (
+        <li key={id}>
+          <NetworkName network={{ cidr, name, vlan }} />
+        </li>
+      ))}
+    </ul>
+  );
+}
+
 /** Changes the same fields of several networks; those that are left empty stay as they are. */
 export function BulkEdit({ client, networks, onClose }: BulkProps) {
   const [change, setChange] = useState<Readonly<Record<string, string>>>({});
@@ -61,6 +74,7 @@ export function BulkEdit({ client, networks, onClose }: BulkProps) {
       onClose={onClose}
       onSubmit={() => forEach(networks, save)}
     >
+      <NetworkNames networks={networks} />
       <p class="hint">Fields that stay empty do not change.</p>
       <div class="pairs">
         <Choice label="Status" options={STATUSES} value={change.status} onChange={set('status')} />
@@ -107,6 +121,7 @@ export function Drain({ client, networks, onClose }: BulkProps) {
       onSubmit={() => forEach(networks, ({ id }) => client.networks.update(id, body))}
     >
       <p>What is allocated stays, and leases are renewed. Nobody gets anything new.</p>
+      <NetworkNames networks={networks} />
       <CurlCommand method="PATCH" path={`/api/v1/networks/${networks[0]?.id ?? ''}`} body={body} />
     </Dialog>
   );
@@ -127,13 +142,7 @@ export function Delete({ client, networks, onClose, onDone }: BulkProps & { read
       onSubmit={() => forEach(networks, remove).then(onDone)}
     >
       <p>What is in a container stays. A network with allocations is not deleted: drain it first.</p>
-      <ul class="changes preview">
-        {networks.map(({ id, cidr, name, vlan }) => (
-          <li key={id}>
-            <NetworkName network={{ cidr, name, vlan }} />
-          </li>
-        ))}
-      </ul>
+      <NetworkNames networks={networks} />
       <CurlCommand method="DELETE" path={`/api/v1/networks/${networks[0]?.id ?? ''}`} />
     </Dialog>
   );

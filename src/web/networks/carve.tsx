@@ -96,13 +96,16 @@ export function Carve({ client, network: container, onClose }: FormProps) {
 }
 
 /** The dialog that splits a network into smaller ones, with a preview of the result. */
-export function Split({ client, network, onClose }: FormProps) {
+export function Split({ client, network, onClose, onDone }: FormProps & { readonly onDone: () => void }) {
   const [length, setLength] = useState(lengthOf(network.cidr) + 1);
-  const body = { prefix_length: length, ...(network.subnet_length === undefined && { gateway: 'first' as const }) };
+  // The empty choice sends no gateway, so that all parts share the network's on-link gateway.
+  const [choice, choose] = useState<Gateway | ''>(network.gateway ? (network.gateway_on_link ? '' : 'first') : 'none');
+  const body = { prefix_length: length, ...(choice !== '' && { gateway: choice }) };
   const preview = useLoaded<Reshaped>(undefined, () => client.networks.split(network.id, { ...body, dry_run: true }), [
     client,
     network.id,
     length,
+    choice,
   ]);
 
   return (
@@ -110,9 +113,18 @@ export function Split({ client, network, onClose }: FormProps) {
       title={`Split ${fullTitleOf(network)}`}
       action="Split"
       onClose={onClose}
-      onSubmit={() => client.networks.split(network.id, body)}
+      onSubmit={() => client.networks.split(network.id, body).then(onDone)}
     >
       <PrefixLength label="Size of each part" cidr={network.cidr} most={8} value={length} onChange={setLength} />
+      {network.subnet_length === undefined && (
+        <Dropdown<string>
+          name="gateway"
+          label="Gateway of each part that has none"
+          value={choice}
+          options={{ ...(network.gateway && network.gateway_on_link && { '': network.gateway }), ...GATEWAYS }}
+          onChange={(next) => choose(next as typeof choice)}
+        />
+      )}
       <ErrorMessage error={preview.error} />
       {preview.error === undefined && (
         <ul class="changes preview">

@@ -48,7 +48,7 @@ export function SelectionBar({ client, selection }: { readonly client: Client; r
       {form === 'edit' && <BulkEdit {...props} />}
       {form === 'drain' && <Drain {...props} />}
       {form === 'delete' && <Delete {...props} onDone={selection.clear} />}
-      {form === 'split' && <Split client={client} network={first} onClose={props.onClose} />}
+      {form === 'split' && <Split client={client} network={first} onClose={props.onClose} onDone={selection.clear} />}
     </>
   );
 }

@@ -2,12 +2,12 @@ import { useState } from 'preact/hooks';
 import type { ListedAddress, Network, NetworkSummary, Reservation } from '../../../client/client.ts';
 import { useSelectionActions } from '../../allocations/forms.tsx';
 import type { PageProps } from '../../page.ts';
-import { CurlCommand, Dialog, ErrorMessage } from '../../parts.tsx';
+import { ErrorMessage } from '../../parts.tsx';
 import type { TableColumn } from '../../table/column.ts';
 import { ADDRESS_SEARCH, filtersIn, searchQuery, type TableFilter } from '../../table/filter.ts';
 import { changeQuery } from '../../table/filter-bar.tsx';
 import { Table } from '../../table/table.tsx';
-import type { RangeForm } from '../range-forms.tsx';
+import { type RangeForm, RemoveReservation } from '../range-forms.tsx';
 import { columnsOf, formatListedRange } from './columns.tsx';
 import { explainStates, SHOWN_STATES, type ShownState, shownStateOf } from './states.ts';
 
@@ -123,7 +123,7 @@ export function AddressTable({ client, live, route, can, network, stats, reserva
         <RemoveReservation
           client={client}
           reservation={removed}
-          isGateway={removed.range === network.gateway}
+          network={network}
           onClose={() => setRemoved(undefined)}
         />
       )}
@@ -179,32 +179,5 @@ function RecordDevice({
         Record
       </button>
     </>
-  );
-}
-
-interface RemoveProps extends Pick<PageProps, 'client'> {
-  readonly reservation: Reservation;
-  readonly isGateway: boolean;
-  readonly onClose: () => void;
-}
-
-function RemoveReservation({
-  client,
-  reservation: { id, network_id, range, reason },
-  isGateway,
-  onClose,
-}: RemoveProps) {
-  return (
-    <Dialog
-      title={`Remove the reservation of ${range}?`}
-      action="Remove"
-      isDangerous
-      onClose={onClose}
-      onSubmit={() => client.networks.unreserve(network_id, id)}
-    >
-      <p class="text">Reason: {reason}</p>
-      <p>{isGateway ? 'The address stays the gateway.' : 'Afterwards, any VM can get these addresses.'}</p>
-      <CurlCommand method="DELETE" path={`/api/v1/networks/${network_id}/reservations/${id}`} />
-    </Dialog>
   );
 }
