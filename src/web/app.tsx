@@ -16,27 +16,34 @@ import type { PageProps } from './page.ts';
 import { Palette } from './palette/palette.tsx';
 import { ErrorMessage } from './parts.tsx';
 import { linkTo } from './route.ts';
+import { SecretDialog } from './secrets.tsx';
 import type { ConsoleSession } from './session.ts';
 import { ShownPage } from './shown-page.tsx';
 import { type ConsoleStore, StoreContext } from './store.ts';
 
-/** The root component. Once the session has loaded, it shows the sign-in page or the page that the URL selects. */
+/** The root component. New secrets are shown above whatever else it shows. */
 export function App({ store }: { readonly store: ConsoleStore }) {
-  const { error, session, live } = store;
-  if (error !== undefined) {
-    return (
-      <main class="login">
-        <h1>ippool</h1>
-        <ErrorMessage error={error} />
-      </main>
-    );
-  }
-  if (!session) return null;
-  if (!live) return <LoginPage session={session} onDone={store.identify} />;
   return (
     <StoreContext.Provider value={store}>
-      <Shell store={store} session={session} live={live} />
+      <Screen store={store} />
+      {store.secrets.map((secret) => (
+        <SecretDialog key={secret} secret={secret} onDone={() => store.dismissSecret(secret)} />
+      ))}
     </StoreContext.Provider>
+  );
+}
+
+/** Once the session has loaded, shows the sign-in page or the page that the URL selects. A later outage leaves that page open. */
+function Screen({ store }: { readonly store: ConsoleStore }) {
+  const { error, session, live } = store;
+  if (session && live) return <Shell store={store} session={session} live={live} />;
+  if (session) return <LoginPage session={session} onDone={store.identify} />;
+  if (error === undefined) return null;
+  return (
+    <main class="login">
+      <h1>ippool</h1>
+      <ErrorMessage error={error} />
+    </main>
   );
 }
 
@@ -74,6 +81,8 @@ function Shell({ store, session, live }: ShellProps) {
         {session.is_demo && (
           <p class="caution demo">This is a demo: its hypervisors and VMs are invented, and nothing is saved.</p>
         )}
+        {/* The overview shows an outage in place of its verdict. */}
+        {route.page !== '' && <ErrorMessage error={store.error} />}
         {warnings.map((text) => (
           <p key={text} class="caution" role="alert">
             <span>{text}</span>

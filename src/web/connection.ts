@@ -16,17 +16,17 @@ export class LiveConnection {
   isLost = false;
   readonly #listeners = new Set<Listener>();
   readonly #onState: () => void;
-  readonly #onRefused: () => void;
+  readonly #onError: () => void;
   #source: EventSource;
   #retry: ReturnType<typeof setTimeout> | undefined;
 
   /**
    * @param onState called when {@link isLost} changes
-   * @param onRefused called when the service refuses the stream: the session may have ended
+   * @param onError called when the stream ends or cannot be opened: the session may have ended, or the service may be down
    */
-  constructor(onState: () => void, onRefused: () => void) {
+  constructor(onState: () => void, onError: () => void) {
     this.#onState = onState;
-    this.#onRefused = onRefused;
+    this.#onError = onError;
     this.#source = this.#connect();
     this.started = new Promise((resolve) => {
       for (const type of ['open', 'error']) this.#source.addEventListener(type, resolve);
@@ -54,10 +54,10 @@ export class LiveConnection {
     };
     source.onerror = () => {
       this.#setLost(true);
+      this.#onError();
       // The browser connects again by itself, except after a response with an error.
       if (source.readyState !== EventSource.CLOSED) return;
       this.#retry = setTimeout(() => (this.#source = this.#connect()), RETRY_MS);
-      this.#onRefused();
     };
     return source;
   }

@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks';
+import { Unreachable } from '../client/errors.ts';
 import { ErrorMessage, Field } from './parts.tsx';
 import { consoleUrlOf } from './root.ts';
 import { type ConsoleSession, signIn } from './session.ts';
@@ -9,9 +10,11 @@ export function LoginPage({ session, onDone }: { readonly session: ConsoleSessio
   const [error, setError] = useState<unknown>();
   const submit = (event: SubmitEvent) => {
     event.preventDefault();
-    setToken('');
     setError(undefined);
-    signIn(token.trim()).then(onDone, setError);
+    signIn(token.trim()).then(onDone, (problem: unknown) => {
+      if (!(problem instanceof Unreachable)) setToken('');
+      setError(problem);
+    });
   };
 
   // Over plain HTTP, anyone on the network path could read the token, and the browser would not store the session cookie.

@@ -1,5 +1,8 @@
 import { CLOUD_FIELDS } from '../api/values/cloud-fields.ts';
+import { Unreachable } from '../client/errors.ts';
+import { apiErrorOf } from '../client/response.ts';
 import { consoleUrlOf } from './root.ts';
+import { fetchFromService } from './service-fetch.ts';
 
 /** The response to GET /login/session. */
 export interface ConsoleSession {
@@ -53,30 +56,31 @@ export function isKnownUser(user: string | null): user is string {
   return user !== null && user !== 'anonymous';
 }
 
-/** Returns a successful response, and otherwise throws the service's error message. */
-async function checked(response: Response): Promise<Response> {
-  if (response.ok) return response;
-  const { error } = (await response.json()) as { readonly error: string };
-  throw new Error(error);
+/** Sends a request about the session, and returns the body of its response. @throws ApiError, Unreachable */
+async function call(path: string, init?: RequestInit): Promise<unknown> {
+  let response: Response;
+  try {
+    response = await fetchFromService(consoleUrlOf(path), init);
+    if (response.ok) return response.status === 204 ? undefined : await response.json();
+  } catch (error) {
+    throw new Unreachable(consoleUrlOf(''), error instanceof SyntaxError ? 'the response is not JSON' : error);
+  }
+  throw apiErrorOf(response, await response.text());
 }
 
 export async function loadSession(): Promise<ConsoleSession> {
-  const response = await checked(await fetch(consoleUrlOf('/login/session')));
-  return (await response.json()) as ConsoleSession;
+  return (await call('/login/session')) as ConsoleSession;
 }
 
 /** Exchanges a token for a cookie that no script can read. */
 export async function signIn(token: string): Promise<void> {
-  await checked(
-    await fetch(consoleUrlOf('/login/token'), { method: 'POST', headers: { Authorization: `Bearer ${token}` } }),
-  );
+  await call('/login/token', { method: 'POST', headers: { Authorization: `Bearer ${token}` } });
 }
 
 /** Ends the session in ippool, and then opens the OpenID Connect provider's sign-out page if the service names one. */
 export async function signOut({ csrf_token }: ConsoleSession): Promise<void> {
   const headers = { 'X-CSRF-Token': csrf_token ?? '' };
-  const response = await checked(await fetch(consoleUrlOf('/logout'), { method: 'POST', headers }));
-  const { location: next } = (await response.json()) as { readonly location: string };
+  const { location: next } = (await call('/logout', { method: 'POST', headers })) as { readonly location: string };
   // Behind a proxy that does not pass on its path prefix, the service does not know that prefix, so the URL is built here.
   location.assign(next.startsWith('/') ? consoleUrlOf('/') : next);
 }

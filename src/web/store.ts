@@ -1,4 +1,4 @@
-import { createContext } from 'preact';
+import { type ComponentChildren, createContext } from 'preact';
 import { useContext } from 'preact/hooks';
 import { ALL_ROLES } from '../core/access/roles.ts';
 import { isPermitted, type Permission } from '../core/access/permissions.ts';
@@ -8,7 +8,8 @@ import { LiveConnection } from './connection.ts';
 import type { Load } from './load.ts';
 import { consoleUrlOf } from './root.ts';
 import { routeOf } from './route.ts';
-import { type ConsoleSession, isSameSession, loadSession, mayChangeFlags } from './session.ts';
+import { fetchFromService } from './service-fetch.ts';
+import { type ConsoleSession, isSameSession, loadSession, mayChangeFlags, signIn } from './session.ts';
 
 /** The delay before a retry when the session could not be loaded, in milliseconds. */
 const RETRY_MS = 2000;
@@ -17,6 +18,12 @@ const SHOWN_WARNINGS = 5;
 
 /** Whether a change affects the loaded data. @param activity the stream message that reports the change */
 export type Concerns = (change: Change, activity: Activity) => boolean;
+
+/** The dialog for a secret that the service cannot tell again. */
+export interface ShownSecret {
+  readonly title: string;
+  readonly content: ComponentChildren;
+}
 
 type Follower = Pick<Load<unknown>, 'run' | 'changed' | 'hurry'>;
 
@@ -33,10 +40,16 @@ export class ConsoleStore {
   live: LiveConnection | undefined;
   /** The warnings from the service's responses to changes. Each stays until the user dismisses it. */
   warnings: readonly string[] = [];
+  /** The secrets that the user has not dismissed yet. They are kept here, so that they outlast their page and the session. */
+  secrets: readonly ShownSecret[] = [];
   readonly client = this.createClient();
   readonly #onChange: (store: ConsoleStore) => void;
   /** The loads that are rerun after changes, each with its test for relevant changes. */
   readonly #loads = new Map<Follower, Concerns>();
+  /** The numbers of the latest request for the session, and of the latest one that has been answered. */
+  #asked = 0;
+  #answered = 0;
+  #retry: ReturnType<typeof setTimeout> | undefined;
 
   /** @param onChange called when one of the public members has changed */
   constructor(onChange: (store: ConsoleStore) => void) {
@@ -62,8 +75,13 @@ export class ConsoleStore {
 
   /** Loads the session, and retries until that succeeds. If the session has changed, the stream is opened anew. */
   readonly identify = (): void => {
+    const request = ++this.#asked;
     loadSession().then(
       async (session) => {
+        // A request that was sent before a sign-in may be answered after it, and would sign the user out again.
+        if (request < this.#answered) return;
+        this.#answered = request;
+
         if (this.session && isSameSession(session, this.session)) this.session = session;
         else this.#begin(session);
         this.error = undefined;
@@ -74,10 +92,26 @@ export class ConsoleStore {
       (error: unknown) => {
         this.error = error;
         this.#onChange(this);
-        setTimeout(this.identify, RETRY_MS);
+        clearTimeout(this.#retry);
+        this.#retry = setTimeout(this.identify, RETRY_MS);
       },
     );
   };
+
+  /** Continues the session with a new secret. If that fails, the sign-in page appears, where the user can paste the secret. */
+  signInWith(secret: string): Promise<void> {
+    return signIn(secret).then(this.identify, this.identify);
+  }
+
+  showSecret(title: string, content: ComponentChildren): void {
+    this.secrets = [...this.secrets, { title, content }];
+    this.#onChange(this);
+  }
+
+  dismissSecret(secret: ShownSecret): void {
+    this.secrets = this.secrets.filter((each) => each !== secret);
+    this.#onChange(this);
+  }
 
   /**
    * Runs a load, and reruns it after each relevant change.
@@ -151,7 +185,7 @@ export class ConsoleStore {
 
   readonly #fetch: Fetch = async (url, { headers, ...init }) => {
     const token = this.session?.csrf_token ?? null;
-    const response = await fetch(url, {
+    const response = await fetchFromService(url, {
       ...init,
       headers: { ...headers, ...(token !== null && { 'X-CSRF-Token': token }) },
     });
@@ -169,6 +203,11 @@ function isDryRun(url: string, body: unknown): boolean {
 }
 
 export const StoreContext = createContext<ConsoleStore | undefined>(undefined);
+
+/** Returns the store. Every component is rendered inside its provider. */
+export function useStore(): ConsoleStore {
+  return useContext(StoreContext) as ConsoleStore;
+}
 
 /** Returns the session, whose flags say which features the site uses. */
 export function useSession(): Partial<ConsoleSession> {

@@ -19,7 +19,9 @@ describe('the page for access', () => {
         await form.fill({ Name: name });
         const secret = await accessPage(page).secret();
         await assertAccessible(page);
-        await form.send('Create');
+        await form.enter();
+        assert.equal(await accessPage(page).newSecret(), secret);
+        await form.submit('Done');
         await page.getByRole('cell', { name, exact: true }).first().waitFor();
         return secret;
       };
@@ -30,7 +32,7 @@ describe('the page for access', () => {
 
       await pressIn('hv-7', 'Replace');
       await form.send('Replace');
-      const next = await accessPage(page).secret();
+      const next = await accessPage(page).newSecret();
       await form.send('Done');
       await assert.rejects(guest.networks.list());
       assert.equal((await new Client({ server: server.url, token: next }).networks.list()).length, 1);
@@ -45,12 +47,25 @@ describe('the page for access', () => {
       await link('Webhooks').click();
       await press('Add a webhook');
       await form.send('Add', { URL: 'http://192.0.2.1/hook' });
+      await press('Done');
       await press('Test');
       await form.refusal('Send');
       await assertAccessible(page);
     } finally {
       await server.stop();
     }
+  });
+
+  it('"Add a tenant" refuses a name that exists, and a quota that is not a number', async () => {
+    const { client, open } = await consoleSite();
+    const { form, press } = accessPage((await open('#/access/tenants')).page);
+    await press('Add a tenant');
+    const tenant = await client.tokens.setTenant({ name: 'acme', vrfs: ['blue'] });
+    assert.match(await form.refusal('Save', { Name: 'acme' }), /acme already exists/);
+
+    await form.enter({ Name: 'other', 'Addresses at most': 'Infinity' });
+    await form.says(/addresses is invalid/);
+    assert.deepEqual(await client.tokens.tenants(), [tenant]);
   });
 
   it("the console's access page lists a webhook's failed deliveries as text, and resends them", async () => {

@@ -13,8 +13,10 @@ describe('Add hypervisor', () => {
     const server = await startServer({ args: ['--memory'] });
     t.after(() => server.stop());
     const { page } = await openPage(browser, `${server.url}/#/access`);
-    const { form, press, act } = accessPage(page);
-    await act('Create a token', 'Create', { Name: 'root' });
+    const { form, press, newSecret } = accessPage(page);
+    await press('Create a token');
+    await form.enter({ Name: 'root' });
+    await press('Done');
     await page.getByTitle('role admin').getByText('root').waitFor();
     await page.goto(`${server.url}/#/hypervisors`);
 
@@ -23,9 +25,10 @@ describe('Add hypervisor', () => {
     await page.getByRole('dialog').getByRole('combobox').selectOption('proxmox');
     assert.match(await form.refusal('Create command'), /no https URL/);
     await assertAccessible(page);
-    await form.fill({ 'Service URLs': 'https://ippool.test' });
-    await press('Create command');
-    const [command, secret] = (await page.locator('.secret code').textContent()).split(' --join ');
+    await form.enter({ 'Service URLs': 'https://ippool.test' });
+    await newSecret();
+    for (const key of ['Enter', 'Escape']) await page.keyboard.press(key);
+    const [command, secret] = (await newSecret()).split(' --join ');
     await assertAccessible(page);
     assert.equal(command, 'ippool setup proxmox --bridge vmbr0');
     const { host, token } = parseJoinSecret(secret);

@@ -6,6 +6,8 @@ import { describe, it } from 'node:test';
 import { Client } from '../../src/client/client.ts';
 import { openPage } from '../support/programs/chromium.ts';
 import { startServer } from '../support/server.ts';
+import { openNewSite } from './new-site.ts';
+import { overviewPage } from './pages/overview.ts';
 import { consoleSite } from './site.ts';
 
 describe('an open page', () => {
@@ -54,6 +56,30 @@ describe('an open page', () => {
     const requests = Array.from({ length: 700 }, (_, index) => ({ network, vm_id: `counted-${index}` }));
     await client.allocations.bulk({ requests, atomic: true });
     await page.locator('.latest li:first-child', { hasText: 'counted-699, among other changes' }).waitFor();
+  });
+
+  it('the overview stops saying "All is well" when its server hangs or is killed', async (t) => {
+    const { server, client, page } = await openNewSite(t, '');
+    const { heading, link } = overviewPage(page);
+    await client.ip.allocate({ vm_id: 'first' });
+    await page.clock.install();
+    await page.reload();
+    await heading('All is well').waitFor();
+
+    server.child.kill('SIGSTOP');
+    try {
+      await page.clock.runFor(45_000);
+      await page.locator('.attention').getByRole('alert').getByText('has not answered').waitFor();
+      assert.equal(await heading('All is well').count(), 0);
+    } finally {
+      server.child.kill('SIGCONT');
+    }
+    await heading('All is well').waitFor();
+
+    await server.kill('SIGKILL');
+    await page.locator('.attention').getByRole('alert').getByText(`Cannot reach ${server.url}`).waitFor();
+    assert.equal(await heading('All is well').count(), 0);
+    await link('More in Reports').waitFor();
   });
 
   it('a console page retries loading its data after an API request that got no response', async () => {

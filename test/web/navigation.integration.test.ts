@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { paletteEntriesFor } from '../../src/web/navigation/pages.ts';
 import { assertAccessible } from '../support/programs/chromium.ts';
 import { openNewSite } from './new-site.ts';
 import { consolePage } from './pages/console.ts';
+import { palette } from './pages/palette.ts';
 import { push } from './sample-discovery.ts';
 import { consoleSite } from './site.ts';
 
@@ -57,6 +59,30 @@ describe('the sidebar', () => {
     await link('Audit').press('Enter');
     await heading('Audit').waitFor();
     await page.locator('.menu[aria-expanded=false]:focus').waitFor();
+  });
+});
+
+describe('Ctrl-K', () => {
+  it('every page and action of Ctrl-K opens without an error in a script', async (t) => {
+    const { page, problems } = await openNewSite(t, '#/access/roles');
+    const { form, link } = consolePage(page);
+    const { type, selected } = palette(page);
+    await page.locator('.roles').waitFor();
+
+    for (const { title, href } of paletteEntriesFor(() => true)) {
+      await type(title);
+      await selected(title).waitFor();
+      await page.keyboard.press('Enter');
+      await page.waitForURL((url) => url.hash === href);
+      if (/[?&](?:add|restore|reserve)=/.test(href)) await form.submit('Cancel');
+      await page.locator('main h1').first().waitFor();
+      assert.deepEqual(problems, [], title);
+
+      // The next entry starts from another page, which also proves that links still work.
+      await link('Access').click();
+      await link('Roles').click();
+      await page.locator('.roles').waitFor();
+    }
   });
 });
 

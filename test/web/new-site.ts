@@ -9,5 +9,5 @@ export async function openNewSite(t: TestContext, hash: string, args: readonly s
   const server = await startServer({ args: ['--memory', ...args] });
   t.after(() => server.stop());
   const opened = await openPage((await consoleSite()).browser, `${server.url}/${hash}`);
-  return { client: new Client({ server: server.url }), ...opened };
+  return { server, client: new Client({ server: server.url }), ...opened };
 }

@@ -77,6 +77,26 @@ describe('below a path of nginx', { skip: missingNginx() }, () => {
     assert.equal(page.url(), `${url}/`);
   });
 
+  it('while nginx answers 502 with its own page, the console says that the service cannot be reached, and keeps the open form', async (t) => {
+    const [port = 0, upstream = 0] = await freePorts(2);
+    let server = await startServer({ args: ['--memory'], port: upstream });
+    t.after(() => server.stop());
+    const url = await startProxy(t, port, server.url);
+    const { page } = await openPage((await consoleSite()).browser, `${url}/#/networks?add=1`);
+    const { form } = loginPage(page);
+    const banner = page.locator('main > .problem', { hasText: `Cannot reach ${url}: a proxy answered 502` }).first();
+    await form.fill({ CIDR: '10.2.0.0/24', Name: 'typed' });
+
+    await server.kill('SIGKILL');
+    await banner.waitFor();
+    assert.equal(await form.refusal('Add'), `Cannot reach ${url}: a proxy answered 502`);
+
+    server = await startServer({ args: ['--memory'], port: upstream });
+    await banner.waitFor({ state: 'detached' });
+    await form.submit('Add');
+    assert.equal((await new Client({ server: url }).networks.get('typed')).cidr, '10.2.0.0/24');
+  });
+
   it('behind nginx, a user signs in at the identity provider and returns to the same page', async (t) => {
     const [port = 0] = await freePorts(1);
     const site = await startWithPeople(t, { alice: ['operator'] }, `http://127.0.0.1:${port}/ippool`);

@@ -11,7 +11,7 @@ export function newBrowserSecret(prefix: string): string {
   return prefix + (prefix === 'ipp_' ? text.replaceAll('+', '-').replaceAll('/', '_').replace(/=+$/, '') : text);
 }
 
-/** Shows a secret that cannot be retrieved later. */
+/** Shows a secret that cannot be retrieved later, with a button that copies it. */
 export function SecretNotice({ value, hint }: { readonly value: string; readonly hint: string }) {
   return (
     <div class="secret">

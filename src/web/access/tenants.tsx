@@ -98,13 +98,20 @@ function EditTenant({ client, tenant, onClose }: EditProps) {
   });
 
   const body = { name: name.trim(), vrfs: listOf(vrfs), networks: listOf(networks), ...quotasOf(limits) };
+  const save = async () => {
+    // The API would silently replace an existing tenant with the same name.
+    if (tenant.name === '' && (await client.tokens.tenants()).some((each) => each.name === body.name)) {
+      throw new Error(`The tenant ${body.name} already exists: edit it, or choose another name`);
+    }
+    await client.tokens.setTenant(body);
+  };
 
   return (
     <Dialog
       title={tenant.name === '' ? 'Add a tenant' : `Edit ${tenant.name}`}
       action="Save"
       onClose={onClose}
-      onSubmit={() => client.tokens.setTenant(body)}
+      onSubmit={save}
     >
       {tenant.name === '' && <Field label="Name" value={name} onInput={setName} placeholder="acme" isRequired />}
       <Field label="VRFs" value={vrfs} onInput={setVrfs} placeholder="blue, green" />

@@ -1,12 +1,16 @@
-import { useEffect, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
 import { TOKEN_ROLES } from '../../core/access/roles.ts';
 import type { Token } from '../../client/client.ts';
+import { Unreachable } from '../../client/errors.ts';
 import { HOUR_SECONDS } from '../../base/time-units.ts';
 import type { PageProps } from '../page.ts';
 import { CurlCommand, Dialog, Field, LocalTime } from '../parts.tsx';
-import { setQuery } from '../route.ts';
-import { signIn } from '../session.ts';
+import { isKnownUser } from '../session.ts';
+import { creationBodyOf, type FormSetting } from '../settings/setting.ts';
+import { SettingField } from '../settings/setting-field.tsx';
+import { useStore } from '../store.ts';
 import { NETWORK_FILTERS, splitFilters, TEXT_FILTER } from '../table/filter.ts';
+import { changeQuery } from '../table/filter-bar.tsx';
 import type { TableColumn } from '../table/column.ts';
 import { pageOf } from '../table/rows.ts';
 import { Table } from '../table/table.tsx';
@@ -23,14 +27,9 @@ const MAY: Readonly<Record<(typeof TOKEN_ROLES)[number], string>> = {
   backup: 'downloads backups, and nothing else',
 };
 
-type Form =
-  | { readonly kind: 'create'; readonly isFirst: boolean }
-  | { readonly kind: 'rotate' | 'revoke'; readonly token: Token }
-  | { readonly kind: 'show'; readonly name: string; readonly secret: string };
-
 /** The list of tokens, with dialogs to create, rotate, and revoke them. A secret is shown only once. */
 export function TokensTab({ client, live, route }: PageProps) {
-  const [form, setForm] = useState<Form>();
+  const [form, setForm] = useState<{ readonly kind: 'rotate' | 'revoke'; readonly token: Token }>();
 
   const columns: readonly TableColumn<Token>[] = [
     { name: 'name', title: 'Name', value: ({ name }) => name, canSort: true, look: 'text' },
@@ -69,21 +68,7 @@ export function TokensTab({ client, live, route }: PageProps) {
     },
   ];
 
-  // If another dialog has replaced this one, as after a rotation, closing this one leaves the new dialog open.
-  const close = () => setForm((now) => (now === form ? undefined : now));
-  const create = async () => setForm({ kind: 'create', isFirst: (await client.tokens.list()).length === 0 });
-
-  // The command palette opens the dialog by linking to `?add=1`.
-  useEffect(() => {
-    if (!route.query.has('add')) return;
-    setQuery({});
-    void create();
-  }, [route.query.has('add')]);
-  const rotate = async ({ id, name }: Token, seconds: number) => {
-    const { secret } = await client.tokens.rotate(id, seconds);
-    setForm({ kind: 'show', name, secret });
-  };
-
+  const close = () => setForm(undefined);
   return (
     <>
       <Table
@@ -106,24 +91,12 @@ export function TokensTab({ client, live, route }: PageProps) {
           </p>
         }
       >
-        <button type="button" class="primary" onClick={() => void create()}>
+        <button type="button" class="primary" onClick={() => changeQuery(route.query, { add: '1' })}>
           Create a token
         </button>
       </Table>
-      {form?.kind === 'create' && <CreateToken client={client} isFirst={form.isFirst} onClose={close} />}
-      {form?.kind === 'rotate' && (
-        <Rotate token={form.token} onClose={close} onSubmit={(seconds) => rotate(form.token, seconds)} />
-      )}
-      {form?.kind === 'show' && (
-        <Dialog
-          title={`The new secret of ${form.name}`}
-          action="Done"
-          onClose={close}
-          onSubmit={() => Promise.resolve()}
-        >
-          <SecretNotice value={form.secret} hint={STORED} />
-        </Dialog>
-      )}
+      {route.query.has('add') && <CreateToken client={client} onClose={() => changeQuery(route.query, { add: '' })} />}
+      {form?.kind === 'rotate' && <Rotate client={client} token={form.token} onClose={close} />}
       {form?.kind === 'revoke' && (
         <Dialog
           title={`Revoke ${form.token.name}?`}
@@ -142,12 +115,14 @@ export function TokensTab({ client, live, route }: PageProps) {
 
 const STORED = 'The service stores only its hash, so nobody can read it later.';
 
-interface CreateProps extends Pick<PageProps, 'client'> {
-  readonly isFirst: boolean;
+interface FormProps extends Pick<PageProps, 'client'> {
   readonly onClose: () => void;
 }
 
-function CreateToken({ client, isFirst, onClose }: CreateProps) {
+function CreateToken({ client, onClose }: FormProps) {
+  const store = useStore();
+  // Only a service without tokens lets a user in who has not signed in.
+  const isFirst = !isKnownUser(store.session?.actor ?? null);
   const [secret] = useState(() => newBrowserSecret('ipp_'));
   const [name, setName] = useState('');
   const [role, setRole] = useState<string>(isFirst ? 'admin' : 'allocator');
@@ -164,12 +139,20 @@ function CreateToken({ client, isFirst, onClose }: CreateProps) {
     ...(expires !== '' && { expires_at: expires }),
     ...quotasOf(limits),
   };
+  const show = (hint: string) =>
+    store.showSecret(`The secret of ${body.name}`, <SecretNotice value={secret} hint={hint} />);
   const create = async () => {
-    await client.tokens.create({ ...body, secret });
+    try {
+      await client.tokens.create({ ...body, secret });
+    } catch (error) {
+      // If the first token exists although its response was lost, the sign-in page replaces this form.
+      if (isFirst && error instanceof Unreachable) show('The service did not answer, but may have created the token.');
+      throw error;
+    }
+
+    show(STORED);
     // The first token turns authentication on, so this page has to sign in with it.
-    if (!isFirst) return;
-    await signIn(secret);
-    location.reload();
+    if (isFirst) await store.signInWith(secret);
   };
 
   return (
@@ -190,7 +173,13 @@ function CreateToken({ client, isFirst, onClose }: CreateProps) {
         <div class="pairs">
           <Field label="Tenant" value={tenant} onInput={setTenant} placeholder="all" />
           <Field label="Networks" value={networks} onInput={setNetworks} placeholder="all, or web, 10.1.0.0/24" />
-          <Field label="Expires on" value={expires} onInput={setExpires} placeholder="never, or 2027-01-31" />
+          <Field
+            name="expires_at"
+            label="Expires on"
+            value={expires}
+            onInput={setExpires}
+            placeholder="never, or 2027-01-31"
+          />
         </div>
         <LimitFields value={limits} onChange={setLimits} />
       </details>
@@ -201,24 +190,29 @@ function CreateToken({ client, isFirst, onClose }: CreateProps) {
   );
 }
 
-interface RotateProps {
-  readonly token: Token;
-  readonly onClose: () => void;
-  readonly onSubmit: (seconds: number) => Promise<void>;
-}
+const GRACE: FormSetting = {
+  name: 'grace_seconds',
+  label: 'Hours for which the old one is still accepted',
+  kind: 'duration',
+  unit: HOUR_SECONDS,
+};
 
-function Rotate({ token, onClose, onSubmit }: RotateProps) {
-  const [hours, setHours] = useState('0');
-  const seconds = Number(hours) * HOUR_SECONDS;
+function Rotate({ client, token: { id, name }, onClose }: FormProps & { readonly token: Token }) {
+  const store = useStore();
+  const [grace, setGrace] = useState('0');
+  const body = creationBodyOf([GRACE], { grace_seconds: grace });
+
+  const rotate = async () => {
+    const isOwn = name === store.session?.actor;
+    const { secret } = await client.tokens.rotate(id, body.grace_seconds as number | undefined);
+    store.showSecret(`The new secret of ${name}`, <SecretNotice value={secret} hint={STORED} />);
+    if (isOwn) await store.signInWith(secret);
+  };
+
   return (
-    <Dialog
-      title={`Replace the secret of ${token.name}`}
-      action="Replace"
-      onClose={onClose}
-      onSubmit={() => onSubmit(seconds)}
-    >
-      <Field label="Hours for which the old one is still accepted" value={hours} onInput={setHours} />
-      <CurlCommand method="POST" path={`/api/v1/tokens/${token.id}/rotate`} body={{ grace_seconds: seconds }} />
+    <Dialog title={`Replace the secret of ${name}`} action="Replace" onClose={onClose} onSubmit={rotate}>
+      <SettingField setting={GRACE} text={grace} onInput={setGrace} />
+      <CurlCommand method="POST" path={`/api/v1/tokens/${id}/rotate`} body={body} />
     </Dialog>
   );
 }

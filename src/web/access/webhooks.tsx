@@ -4,6 +4,7 @@ import type { FailedEvent, Webhook } from '../../client/client.ts';
 import { useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
 import { counted, CurlCommand, Dialog, ErrorMessage, Field, LocalTime } from '../parts.tsx';
+import { useStore } from '../store.ts';
 import { TEXT_FILTER } from '../table/filter.ts';
 import type { TableColumn } from '../table/column.ts';
 import { pageOf } from '../table/rows.ts';
@@ -106,21 +107,24 @@ interface FormProps extends Pick<PageProps, 'client'> {
 }
 
 function AddWebhook({ client, onClose }: FormProps) {
+  const store = useStore();
   const [secret] = useState(() => newBrowserSecret('whsec_'));
   const [url, setUrl] = useState('');
   const [types, setTypes] = useState('');
   const chosen = listOf(types) as (typeof EVENT_TYPES)[number][];
   const body = { url: url.trim(), ...(chosen.length > 0 && { types: chosen }) };
+
+  const notice = <SecretNotice value={secret} hint="The receiver checks the signatures with it." />;
+  const add = async () => {
+    await client.webhooks.add({ ...body, secret });
+    store.showSecret('The secret of the webhook', notice);
+  };
+
   return (
-    <Dialog
-      title="Add a webhook"
-      action="Add"
-      onClose={onClose}
-      onSubmit={() => client.webhooks.add({ ...body, secret })}
-    >
+    <Dialog title="Add a webhook" action="Add" onClose={onClose} onSubmit={add}>
       <Field label="URL" value={url} onInput={setUrl} placeholder="https://example.com/hook" isRequired />
       <Field label="Events" value={types} onInput={setTypes} placeholder="all, or ip_allocated, ip_released" />
-      <SecretNotice value={secret} hint="The receiver checks the signatures with it." />
+      {notice}
       <CurlCommand method="POST" path="/api/v1/webhooks" body={body} />
     </Dialog>
   );

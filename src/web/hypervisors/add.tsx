@@ -3,38 +3,28 @@ import { joinCommand, USUAL_BRIDGES } from '../../api/joining/join-command.ts';
 import type { NewJoinSecret } from '../../api/schemas/joining.ts';
 import type { Client } from '../../client/client.ts';
 import { listOf } from '../access/limits.tsx';
-import { CommandText, CopyButton, CurlCommand, Dialog, Field, STAY_OPEN } from '../parts.tsx';
+import { CommandText, CopyButton, CurlCommand, Dialog, Field } from '../parts.tsx';
+import { useStore } from '../store.ts';
 
 /** Creates a join secret, and shows the line to run on the new host. */
 export function AddHypervisor({ client, onClose }: { readonly client: Client; readonly onClose: () => void }) {
+  const store = useStore();
   const [name, setName] = useState('');
   const [networks, setNetworks] = useState('');
   const [hypervisor, setHypervisor] = useState<keyof typeof USUAL_BRIDGES>('libvirt');
   const [bridge, setBridge] = useState('');
   const [urls, setUrls] = useState('');
-  const [added, setAdded] = useState<NewJoinSecret>();
   const body = {
     ...(listOf(networks).length > 0 && { networks: listOf(networks) }),
     ...(listOf(urls).length > 0 && { urls: listOf(urls) }),
   };
 
-  if (added) {
-    return (
-      <Dialog
-        title={`Run this as root on ${added.host}`}
-        action="Done"
-        onClose={onClose}
-        onSubmit={() => Promise.resolve()}
-      >
-        <JoinLine added={added} line={joinCommand(body, added, hypervisor, bridge.trim() || undefined)} />
-      </Dialog>
-    );
-  }
-
   const add = async () => {
-    setAdded(await client.hosts.add(name.trim(), body));
-    return STAY_OPEN;
+    const added = await client.hosts.add(name.trim(), body);
+    const line = joinCommand(body, added, hypervisor, bridge.trim() || undefined);
+    store.showSecret(`Run this as root on ${added.host}`, <JoinLine added={added} line={line} />);
   };
+
   return (
     <Dialog
       title="Add hypervisor"

@@ -31,7 +31,6 @@ export function OverviewPage(props: PageProps) {
   const isNew = key === '{}' && isNewSite(summary);
   return (
     <div class="overview">
-      <ErrorMessage error={error} />
       {key === '{}' && <FirstSteps {...props} summary={summary} />}
       {!isNew && (
         <>
@@ -45,7 +44,7 @@ export function OverviewPage(props: PageProps) {
           <Facets groups={summary.groups} selection={selection} />
         </>
       )}
-      <Problems {...props} summary={summary} selection={selection} isQuiet={isNew} />
+      <Problems {...props} summary={summary} error={error} selection={selection} isQuiet={isNew} />
       {!isNew && (
         <div class="answers">
           <Capacity summary={summary} selection={selection} forecast={forecast} />

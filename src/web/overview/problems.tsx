@@ -1,30 +1,45 @@
+import { useEffect, useState } from 'preact/hooks';
 import type { Summary } from '../../client/client.ts';
 import type { PageProps } from '../page.ts';
 import { CommandText, counted, ErrorMessage } from '../parts.tsx';
+import { useStore } from '../store.ts';
 import type { FacetSelection } from './facets.tsx';
 import { type ProblemRow, problemRowsOf } from './remedies.ts';
 import { useAttention } from './use-attention.ts';
 
 /** Further problems are folded, so that they do not push the rest of the page out of sight. */
 const SHOWN = 5;
+/** The age at which a summary is outdated, in seconds. By then, the next poll has long been sent. */
+const OUTDATED_S = 30;
 
 interface ProblemsProps extends Pick<PageProps, 'client' | 'live'> {
   readonly summary: Summary;
+  /** Why the summary could not be reloaded. */
+  readonly error: unknown;
   readonly selection: FacetSelection;
   /** Whether to show nothing if there is no problem. */
   readonly isQuiet: boolean;
 }
 
-/** Says "All is well", or lists each problem with its remedy. */
-export function Problems({ client, live, summary, selection, isQuiet }: ProblemsProps) {
-  const { value = [], error, isPending } = useAttention({ client, live }, summary);
-  const rows = problemRowsOf(value, summary, selection);
-  if (rows.length === 0 && isQuiet) return null;
-  const verdict = rows.every(({ canWait }) => canWait) ? 'Worth a look' : 'Needs attention';
+/** Says "All is well", or lists each problem with its remedy. During an outage, it says so, and keeps the last known problems. */
+export function Problems({ client, live, summary, error, selection, isQuiet }: ProblemsProps) {
+  const attention = useAttention({ client, live }, summary);
+  const silence = useSilence(summary);
+  const outage = useStore().error ?? error ?? attention.error ?? silence;
+  const rows = problemRowsOf(attention.value ?? [], summary, selection);
+  if (rows.length === 0 && outage === undefined && isQuiet) return null;
+
+  const isWell = rows.length === 0 && outage === undefined && !attention.isPending;
+  const verdict = () => {
+    if (outage !== undefined) return 'Status unknown';
+    if (rows.length === 0) return isWell ? 'All is well' : 'Checking …';
+    return rows.every(({ canWait }) => canWait) ? 'Worth a look' : 'Needs attention';
+  };
+
   return (
-    <section class={`panel attention ${rows.length === 0 && !isPending ? 'well' : ''}`}>
-      <h2 aria-live="polite">{rows.length > 0 ? verdict : isPending ? 'Checking …' : 'All is well'}</h2>
-      <ErrorMessage error={error} />
+    <section class={`panel attention ${isWell ? 'well' : ''}`}>
+      <h2 aria-live="polite">{verdict()}</h2>
+      <ErrorMessage error={outage} />
       {rows.length > 0 && <Rows rows={rows.slice(0, SHOWN)} />}
       {rows.length > SHOWN && (
         <details>
@@ -34,6 +49,16 @@ export function Problems({ client, live, summary, selection, isQuiet }: Problems
       )}
     </section>
   );
+}
+
+/** Returns an error once the summary is outdated, because a request to a service that hangs fails only after minutes. */
+function useSilence(summary: Summary): Error | undefined {
+  const [outdated, setOutdated] = useState<Summary>();
+  useEffect(() => {
+    const timer = setTimeout(() => setOutdated(summary), OUTDATED_S * 1000);
+    return () => clearTimeout(timer);
+  }, [summary]);
+  return outdated === summary ? new Error(`The service has not answered for ${OUTDATED_S} seconds`) : undefined;
 }
 
 function Rows({ rows }: { readonly rows: readonly ProblemRow[] }) {

@@ -3,7 +3,7 @@ import { type Loaded, useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
 import type { FacetSelection } from './facets.tsx';
 
-/** The polling interval, in milliseconds. The page polls because a failing cluster member or a silent agent causes no event. */
+/** The polling interval, in milliseconds. The page polls because many problems begin and end without an event, such as a silent agent. */
 const POLL_MS = 10_000;
 /** The polling interval in a cluster, in milliseconds, so that a lost quorum shows soon. */
 const CLUSTER_MS = 4000;
@@ -17,8 +17,7 @@ export function useSummary(
 ): Loaded<Summary> {
   const load = () => client.summary({ ...selection, include: 'cluster', vms: true });
   return useLoaded(live, load, [client, JSON.stringify(selection)], undefined, (value) => {
-    if (!value || (value.vms && !value.cluster_mode && value.hosts.total === 0)) return undefined;
-    if (!value.vms) return COUNTING_MS;
-    return value.cluster_mode ? CLUSTER_MS : POLL_MS;
+    if (value && !value.vms) return COUNTING_MS;
+    return value?.cluster_mode ? CLUSTER_MS : POLL_MS;
   });
 }

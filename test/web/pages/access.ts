@@ -8,6 +8,8 @@ export function accessPage(page: Page) {
     ...base,
     /** The token that the open form shows. */
     secret: () => base.form.dialog.locator('.secret code').innerText(),
+    /** The secret in the dialog that follows a change. */
+    newSecret: () => page.locator('dialog:has(button:text-is("Done")) .secret code').innerText(),
     /** For each role, whether it may do something. */
     rights: (name: string) => page.getByRole('row', { name }).getByRole('cell').allTextContents(),
   };
