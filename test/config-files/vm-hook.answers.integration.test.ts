@@ -243,7 +243,7 @@ describe('config/vm-hook.sh and the answer to its offer', { skip: missingTools({
 
     const { stderr } = await attempt('hv1 start b');
     assert.ok(
-      stderr.endsWith(`destroy a ${former}. After that command, repeat the start of a if it runs here\n`),
+      stderr.endsWith(`destroy a ${former}. After that command, repeat the start of a if it runs on hv1\n`),
       stderr,
     );
     await attempt(`hv1 destroy a ${former}`);

@@ -1,5 +1,6 @@
 // The texts that explain why a listed address is not recorded, and what to do about it.
 import { parseCidr } from '../../base/net/cidr.ts';
+import { shellWord } from '../../base/shell-quote.ts';
 import type { Core } from '../engine/core.ts';
 import type { Scope } from '../engine/scope/scope.ts';
 import { command, vrfFlagOf } from '../engine/wording/remedy.ts';
@@ -8,7 +9,7 @@ import { AllocationIds } from '../pool/allocation/derived-id.ts';
 import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
 import { isOnHost } from '../pool/decide/host.ts';
 import { coolingAt } from '../pool/space/network-pools.ts';
-import { factKeyOf, type ListFact, statesAddress } from './facts.ts';
+import { factKeyOf, type FactSource, type ListFact, statesAddress } from './facts.ts';
 import type { LocatedEntry, ReceivedList } from './list.ts';
 
 type Problem = NonNullable<ListFact['problem']>;
@@ -84,6 +85,17 @@ export function releaseAdvice(core: Core, scope: Scope, located: LocatedAllocati
   // A start during the cool-down would get another address, and replace the saved response.
   const mustWait = isOffer && ip === fact.ip && coolingAt(network, allocation.offset).cooldown_seconds > 0;
   return `run ${release}, ${mustWait ? 'wait until the cool-down has ended, ' : ''}and ${retryAdvice(fact)}`;
+}
+
+/** Says what to do if an entry is outdated. The advised `destroy` has the IP, so it releases no address that the VM has on another host. */
+export function staleAdvice({ kind, host }: FactSource, vmId: string, ip: string): string {
+  const ifStale = `If ${vmId} no longer has ${ip} on ${host}`;
+  if (kind !== 'offer') return `${ifStale}, remove it from that host's list`;
+
+  const destroy = `vm-hook.sh destroy ${shellWord(vmId)} ${ip}`;
+  // That also removes the files of the VM's other networks, which a start saves again.
+  const ifRunning = `After that command, repeat the start of ${vmId} if it runs on ${host}`;
+  return `${ifStale}, take the hook's user and variables on that host, and run ${destroy}. ${ifRunning}`;
 }
 
 /** Says how to try a repair again. A hook sends its offer with each start. */

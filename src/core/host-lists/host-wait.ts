@@ -3,8 +3,8 @@
  * chooses no unused address until each named host has been heard: it has sent all that it knows, in a complete offer or a complete list.
  */
 import { type ErrorCode, PoolError } from '../../base/errors.ts';
-import { shellWord } from '../../base/shell-quote.ts';
 import { type Scope, seesHosts } from '../engine/scope/scope.ts';
+import { staleAdvice } from './advice.ts';
 import type { ListFact } from './facts.ts';
 import type { ReceivedList } from './list.ts';
 
@@ -126,14 +126,10 @@ function problemOf(hosts: readonly string[]): string {
   return `The data is new or restored, so ippool gives out no new address until it has heard from ${hosts.join(', ')}`;
 }
 
-function obstacleOf({ vm_id, ip, problem }: ListFact): string {
+function obstacleOf({ source, vm_id, ip, problem }: ListFact): string {
   const token =
     problem?.code === 'network_not_found' ? '. If the network exists, give the host a token that sees it' : '';
-  const destroy = `vm-hook.sh destroy ${shellWord(vm_id)} ${ip}`;
-  const ifStale = `If ${vm_id} no longer has ${ip} on that host, run ${destroy} there, or remove it from the host's list`;
-  // The command also removes the files of the VM's other networks, which a start saves again.
-  const ifRunning = `After that command, repeat the start of ${vm_id} if it runs there`;
-  return `${ip} of ${vm_id} is not back. ${problem?.reason ?? ''}${token}. ${ifStale}. ${ifRunning}`;
+  return `${ip} of ${vm_id} is not back. ${problem?.reason ?? ''}${token}. ${staleAdvice(source, vm_id, ip)}`;
 }
 
 /** Whether a new VM could get the address of an entry whose repair has failed, now or once a lost network has been added again. */

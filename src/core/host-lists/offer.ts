@@ -1,9 +1,9 @@
 // What follows the repairs of an offer: the search skips ahead, and the hook learns what to delete and what to tell its user.
-import { shellWord } from '../../base/shell-quote.ts';
 import { GLANCE, TimeSlicer } from '../../base/timing/time-slicer.ts';
 import { foldVm } from '../../base/uuid.ts';
 import { cursorAt, SKIP_WINDOW, skipAhead } from '../pool/space/network-pools.ts';
 import type { SearchCursor } from '../pool/space/search-cursor.ts';
+import { staleAdvice } from './advice.ts';
 import { type ListFindings, reportFindings } from './findings.ts';
 import type { ReceivedList } from './list.ts';
 import { isFormerAddress } from './repair.ts';
@@ -63,7 +63,12 @@ async function endedOf({ core, entries, recorded }: ReceivedList): Promise<Offer
   return ended;
 }
 
-function messagesOf({ scope }: ReceivedList, { conflicts, not_restored }: ListFindings): OfferMessage[] {
+function messagesOf({ scope, source }: ReceivedList, { conflicts, not_restored }: ListFindings): OfferMessage[] {
+  const messageOf = (vmId: string, ip: string, text: string) => ({
+    vm_id: foldVm(vmId),
+    ip,
+    text: `${text}. ${staleAdvice(source, vmId, ip)}`,
+  });
   const messages = conflicts.map(({ vm_id, ip, owner, problem, remedy }) => ({
     ...messageOf(vm_id, ip, `${problem}. ${remedy}`),
     ...(owner !== undefined && { owner: foldVm(owner) }),
@@ -78,13 +83,4 @@ function messagesOf({ scope }: ReceivedList, { conflicts, not_restored }: ListFi
     messages.push(messageOf(vm_id, ip, code === 'network_not_found' ? problem : problem + start));
   }
   return messages;
-}
-
-/** The advised `destroy` has the IP, so it removes the VM's files, but releases no address that the VM has on another host. */
-function messageOf(vmId: string, ip: string, text: string): OfferMessage {
-  const destroy = `vm-hook.sh destroy ${shellWord(vmId)} ${ip}`;
-  const ifStale = `If ${vmId} no longer has ${ip} on this host, take the hook's user and variables, and run ${destroy}`;
-  // That also removes the files of the VM's other networks, which a start saves again.
-  const ifRunning = `After that command, repeat the start of ${vmId} if it runs here`;
-  return { vm_id: foldVm(vmId), ip, text: `${text}. ${ifStale}. ${ifRunning}` };
 }

@@ -151,10 +151,11 @@ describe('hearing a host', () => {
   it('a host is not heard until the network of its entry is back, and both the host and the operator learn why', async (t) => {
     const { admin, offer, send, wait } = await startWaiting(t);
     const why =
-      /10\.7\.0\.5 of far is not back.*ippool network add 10\.7\.0\.0\/24.*If far no longer has 10\.7\.0\.5 on that host, run vm-hook\.sh destroy far 10\.7\.0\.5.*repeat the start of far/;
+      /10\.7\.0\.5 of far is not back.*ippool network add 10\.7\.0\.0\/24.*If far no longer has 10\.7\.0\.5 on hv1, .* run vm-hook\.sh destroy far 10\.7\.0\.5.*repeat the start of far/;
     assert.match((await offer('hv1', [LOST, ELSEWHERE])).not_heard, why);
-    assert.match((await send([LOST, ELSEWHERE])).warnings.join(), why);
     assert.match((await wait()).problem, why);
+    const { warnings } = await send([LOST, ELSEWHERE]);
+    assert.match(warnings.join(), /10\.7\.0\.5 of far is not back.*on hv1, remove it from that host's list/);
 
     await admin.networks.add({ cidr: '10.7.0.0/24' });
     assert.equal((await offer('hv1', [LOST, ELSEWHERE])).not_heard, undefined);
@@ -210,7 +211,7 @@ describe('hearing a host', () => {
     await offer('hv2', [{ ...ELSEWHERE, vm_id: LOST.vm_id }]);
 
     // The VM is not gone, but this host's file may be stale.
-    const why = /its current host must hand it over.*If lost no longer has 10\.9\.0\.2 on that host, run/;
+    const why = /its current host must hand it over.*If lost no longer has 10\.9\.0\.2 on hv1, /;
     assert.match((await offer('hv1', [LOST], client)).not_heard, why);
   });
 

@@ -62,7 +62,7 @@ export async function followWarnings(site: Site, count: (name: string) => void):
 
 /** Takes the first remedy of a warning whose condition is true, and returns its name. */
 async function follow(site: Site, host: string, warning: string): Promise<string> {
-  const [, id, ip] = /on this host, .* run vm-hook\.sh destroy (\S+) ([\d.]*\d)/.exec(warning);
+  const [, id, ip] = /on that host, and run vm-hook\.sh destroy (\S+) ([\d.]*\d)/.exec(warning);
   const vm = site.find(id);
   if (vm.state === 'gone' || vm.host !== host) {
     assert.equal((await site.call(host, 'destroy', id, ip)).code, 0);
