@@ -49,6 +49,7 @@ answer='' # the body of the response to the offer
 backoff=1
 has_waited=''
 unusable='' # why the hook cannot use its folder
+folder_header='' # tells ippool which folder this call uses
 key=''      # the VM's part of a file name
 own_file='' # the one temporary file of this process, which it removes when it ends
 cr=$(printf '\r')
@@ -84,6 +85,7 @@ send() {
   limit=$1 method=$2 path=$3
   shift 3
   [ $# -eq 0 ] || set -- --header 'Content-Type: application/json' --data-binary "$1"
+  [ -z "$folder_header" ] || set -- --header "$folder_header" "$@"
   [ -z "${IPPOOL_CACERT:-}" ] || set -- --cacert "$IPPOOL_CACERT" "$@"
   # --disable and --noproxy: ignore .curlrc and proxies, because the request stays on this host.
   # --path-as-is: without it, curl would turn release/.. into another route.
@@ -239,18 +241,18 @@ is_uuid() {
 #   HOST@BOOT_ID/PID.offer             the scratch file of the command `offer`
 # HOST and URL are percent-encoded. The URL keeps the addresses of one service from being offered to another.
 
+find_default_folder() {
+  if [ -w /run ]; then default_folder=/run/ippool-vm-hook; else default_folder=/dev/shm/ippool-vm-hook-$(id -u); fi
+}
+
 # Sets $host_folder and $service_folder, and creates them. If the hook cannot use them, it sets $unusable to the reason, and fails.
 open_folders() {
-  if [ -n "${IPPOOL_RUN_DIR:-}" ]; then
-    base=$IPPOOL_RUN_DIR
-  elif [ -w /run ]; then
-    base=/run/ippool-vm-hook
-  else
-    base=/dev/shm/ippool-vm-hook-$(id -u)
-  fi
+  [ -n "${IPPOOL_RUN_DIR:-}" ] || find_default_folder
+  base=${IPPOOL_RUN_DIR:-$default_folder}
   read -r boot_id 2>/dev/null </proc/sys/kernel/random/boot_id || boot_id=''
   host_folder=$base/$(encoded "$hypervisor")@$boot_id
   service_folder=$host_folder/$(encoded "${url%/}")
+  name_folder
   for folder in "$base" "$host_folder" "$service_folder"; do
     [ -d "$folder" ] || mkdir -p "$folder" 2>/dev/null || true
     # Another user could choose what the hook offers.
@@ -264,6 +266,13 @@ open_folders() {
     fi
     [ -z "$unusable" ] || return 1
   done
+}
+
+# With --wait-for, `ippool status` warns if the timer reads another folder than the starts. A header tells it, because earlier servers
+# refuse unknown members.
+name_folder() {
+  case $host_folder in /*) named=$host_folder ;; *) named=$PWD/$host_folder ;; esac
+  case $named in *[[:cntrl:]]*) ;; *) folder_header="X-Hook-Folder: $named" ;; esac
 }
 
 # find_vm_files VM_ID: opens the folders, and sets $key. If the hook cannot keep files, $key stays empty, and the functions below do nothing.
@@ -533,10 +542,16 @@ release() {
 # The command `offer`. Unlike a start, it fails unless all is well, because ippool may now give out every address that was not offered.
 offer_completely() {
   check_host
+  check_expanded
   start_clock
   open_folders || fail "$unusable: run this with the user and the IPPOOL_RUN_DIR that start the VMs. It must be a real folder that this user owns"
   check_saved_files
-  check_other_host_names
+  # An empty offer counts as complete, so look for signs that the starts use other settings.
+  set -- "$service_folder"/*.json
+  if [ ! -e "$1" ]; then
+    check_other_host_names
+    check_default_folder
+  fi
   own_file=$host_folder/$$.offer
 
   offer_until_deadline '"complete":true'
@@ -554,6 +569,13 @@ offer_completely() {
   forget_ended
   print_warnings
   check_offer_taken
+}
+
+# cron and systemd expand neither variables nor ~. Such a path is right only if the starts have saved responses under it too.
+check_expanded() {
+  case ${IPPOOL_RUN_DIR:-} in '~'* | *'$'[A-Za-z_\{]*) ;; *) return 0 ;; esac
+  set -- "$IPPOOL_RUN_DIR"/*/*/*.json
+  [ -e "$1" ] || fail "nothing was offered, because IPPOOL_RUN_DIR is $IPPOOL_RUN_DIR, which no shell has expanded: write the full path"
 }
 
 # Fails if a complete offer would leave out a response that may be from this service.
@@ -574,14 +596,22 @@ If this host uses two services, give each its own IPPOOL_RUN_DIR, and move that 
   [ -z "$torn" ] || fail "nothing was offered, because $torn is incomplete: repeat that VM's start if it runs, or else delete the file"
 }
 
-# An empty offer counts as complete. If the folder has responses only under another host's name, the name is probably wrong.
 check_other_host_names() {
-  set -- "$service_folder"/*.json
-  [ ! -e "$1" ] || return 0
   set -- "$base"/*@"$boot_id"/"${service_folder##*/}"/*.json
   [ -e "$1" ] || return 0
   fail "nothing was offered, because $hypervisor has no responses, but ${1%/*/*} has some.
 Set IPPOOL_HYPERVISOR to the name with which the VMs are started. If several hosts share this folder, give each its own IPPOOL_RUN_DIR."
+}
+
+check_default_folder() {
+  find_default_folder
+  folder=$default_folder${service_folder#"$base"}
+  set -- "$folder"/*.json
+  # shellcheck disable=SC3067 # any user can create the folder in /dev/shm
+  if [ ! -e "$1" ] || [ ! -O "$default_folder" ]; then return 0; fi
+  fail "nothing was offered, because $base has no responses, but the default folder has some.
+If the starts use that folder, set IPPOOL_RUN_DIR to $default_folder. If they no longer do, take the responses over. In $service_folder, run:
+  cp -pu $folder/*.json . && rm -r $folder"
 }
 
 # offer_until_deadline [MEMBER]: each attempt reads the responses anew.

@@ -126,6 +126,11 @@ const PROBLEMS: Record<string, Problem> = {
     shows: /Old service.*old:8080.*\n.*→/,
   },
   offers_awaited: { cause: ({ app }) => app.hostWait.restart(), shows: /heard from hv9.*vm-hook\.sh offer/s },
+  host_unprepared: {
+    // hv1 has an agent, so it need not be named.
+    cause: ({ admin }) => Promise.all(['hv1', 'hv8'].map((host) => admin.offer({ host, allocations: [] }))),
+    shows: /hv8 is not in --wait-for/,
+  },
   address_conflict: { cause: seeRival, shows: /10\.9\.0\.2.*52:54:00:00:00:07/s, vm: 'vm1' },
   conflict_accepted: {
     cause: async (site) => {

@@ -6,6 +6,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { json } from 'node:stream/consumers';
 import { describe, it, type TestContext } from 'node:test';
 import { Client } from '../../src/client/client.ts';
@@ -13,9 +14,10 @@ import { cached } from '../support/programs/cache.ts';
 import { missingProgram, missingTools } from '../support/programs/tools.ts';
 import { type Server, startServer } from '../support/server.ts';
 import { until } from '../support/until.ts';
-import { type Env, fakeClock, forward, ipIn, runHook } from './hook-run.ts';
+import { type Env, fakeClock, forward, HOOK, ipIn, runHook } from './hook-run.ts';
 
 const FIXTURE = new URL('../compatibility/hook/fixture-v1', import.meta.url);
+const MACHINE = fileURLToPath(new URL('../faults/hook/machine.sh', import.meta.url));
 const UUID = '0b2f4a0e-1c5d-4e7a-9f3b-6d8c2e1a7b90';
 
 type Call = 'offer' | 'bulk' | 'release';
@@ -388,6 +390,47 @@ describe('config/vm-hook.sh offer', { skip: missingTools({ curl: 'curl' }) }, ()
     assert.equal(code, 1);
     assert.match(stderr, /hv1 has no responses, but \S+\/real@\S+ has some/);
     await site.hook('offer', { IPPOOL_HYPERVISOR: 'real' });
+  });
+
+  it('"offer" refuses a path that no shell has expanded, unless the starts use that path too', async (t) => {
+    const site = await makeSite(t);
+    for (const IPPOOL_RUN_DIR of ['$HOME/hook', '${HOME}/hook', '~/hook']) {
+      site.calls.length = 0;
+      const { code, stderr } = await site.attempt('offer', { IPPOOL_RUN_DIR });
+      assert.deepEqual([code, site.calls], [1, []]);
+      assert.ok(stderr.includes(`IPPOOL_RUN_DIR is ${IPPOOL_RUN_DIR}, which no shell has expanded`), stderr);
+      assert.ok(!fs.existsSync(join(site.runDir, '..', dirname(IPPOOL_RUN_DIR))));
+
+      await site.hook('start web', { IPPOOL_RUN_DIR });
+      await site.hook('offer', { IPPOOL_RUN_DIR });
+    }
+    await site.hook('offer', { IPPOOL_RUN_DIR: 'machine$/hook~' });
+  });
+
+  it('"offer" refuses to send an empty offer if the default folder has responses, and its command takes them over', async (t) => {
+    const site = await makeSite(t);
+    const folder = dirname(site.runDir);
+    const onMachine = (args: string[], more: Env = {}) => {
+      const env = { HOOK, MACHINE: join(folder, 'machine'), MACHINE_NAME: 'hv1', ...more };
+      return runHook({ folder, url: site.url, seconds: '100', wrapper: MACHINE, env }, args);
+    };
+    await onMachine(['start', 'web'], { IPPOOL_RUN_DIR: '' });
+    assert.equal((await onMachine(['offer'], { IPPOOL_HYPERVISOR: 'hv2' })).code, 0);
+    await site.loseData();
+
+    site.calls.length = 0;
+    const { code, stderr } = await onMachine(['offer']);
+    assert.deepEqual([code, site.calls], [1, []]);
+
+    const [, cwd, command] = /In (\S+), run:\n(.*)/.exec(stderr);
+    await onMachine(['-c', `cd ${cwd} && ${command}`], { HOOK: 'sh' });
+    assert.equal((await onMachine(['offer'])).code, 0);
+    assert.deepEqual(await site.pool(), ['172.16.0.2 web hv1']);
+  });
+
+  it('a start works with a folder whose name cannot stand in a header', async (t) => {
+    const site = await makeSite(t);
+    for (const IPPOOL_RUN_DIR of ['two\nlines', 'jürgen\'s "VMs"']) await site.hook('start web', { IPPOOL_RUN_DIR });
   });
 
   it('a start accepts a line end after IPPOOL_VM_NETWORK', async (t) => {

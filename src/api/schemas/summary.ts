@@ -185,6 +185,11 @@ export const Summary = Type.Object({
       },
     ),
   ),
+  unprepared_hosts: Type.Optional(
+    Type.Array(Type.Object({ host: Type.String(), problem: Type.String(), remedy: Type.String() }), {
+      description: 'the hosts that --wait-for would miss or wait for in vain; absent as host_wait is',
+    }),
+  ),
   failed_syncs: Type.Optional(Type.Array(Type.String(), { description: 'the providers whose last sync had errors' })),
   pending_proposals: Type.Integer({
     description: "proposals that await approval, regardless of the request's filters",

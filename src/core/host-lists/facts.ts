@@ -15,6 +15,9 @@ export interface FactSource {
   readonly host: string;
   /** The tenant and the networks to which the token is limited. They tell apart senders that use the same host name. */
   readonly limits: string;
+  readonly seesAllNetworks: boolean;
+  /** Whether the token may speak for the whole host. A tenant can send any host's name. */
+  readonly speaksForHost: boolean;
   /** Tells the timers of one host apart, such as two that cover different networks. Empty for a complete list without filters. */
   readonly filters: string;
   /** Lists are numbered in the order of their arrival, so no host's clock matters. */

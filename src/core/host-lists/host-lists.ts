@@ -17,7 +17,8 @@
  *
  * An offer comes from a hook, which has saved responses but cannot see guests. It only passes through repair.ts and offer.ts.
  *
- * After a loss, a complete list or offer can end the wait for its host (host-wait.ts).
+ * After a loss, a complete list or offer can end the wait for its host (host-wait.ts). Before a loss, they show whether that would work
+ * (preparation.ts).
  */
 import { PoolError } from '../../base/errors.ts';
 import { TimeSlicer } from '../../base/timing/time-slicer.ts';
@@ -28,11 +29,11 @@ import { VmAddresses } from '../allocations/vm-addresses.ts';
 import { type Committing, withoutCommit } from '../engine/commit/dry-run.ts';
 import type { Core } from '../engine/core.ts';
 import type { Approvals, Permit } from '../engine/ports/approvals.ts';
-import { isLimited, type Scope } from '../engine/scope/scope.ts';
+import { isLimited, type Scope, seesHosts } from '../engine/scope/scope.ts';
 import { isSameVm } from '../pool/owner/normalize.ts';
 import { ListComparison } from './compare.ts';
 import { listWarningsOf, unsafeListError, whyListIsUnsafe } from './doubts.ts';
-import { type FactSource, limitsKeyOf } from './facts.ts';
+import { type FactSource, limitsKeyOf, type ListFact } from './facts.ts';
 import {
   ALARM_COST,
   alarmOf,
@@ -44,7 +45,8 @@ import {
 import type { HostWait } from './host-wait.ts';
 import type { ListContext, ReceivedList } from './list.ts';
 import { moveRunningGuests } from './move.ts';
-import { answerOffer, type OfferAnswer, skipLostAddresses } from './offer.ts';
+import { answerOffer, failsOffer, type OfferAnswer, offerRemedyOf, skipLostAddresses } from './offer.ts';
+import { type HookFolder, Preparation, type UnpreparedHost } from './preparation.ts';
 import { cleanUpActionOf, clearMarks, judgeMissing, markOrRelease, type MissingAllocation } from './release.ts';
 import { ListRepair, REPAIR_BATCH } from './repair.ts';
 import type { CleanUpRequest, HostListRequest } from './request.ts';
@@ -76,6 +78,7 @@ interface CleanUpResult extends Partial<ListFindings> {
 export class HostLists {
   readonly #context: ListContext;
   readonly #wait: HostWait;
+  readonly #preparation: Preparation;
   readonly #destructions: Approvals;
   readonly #working: WorkingMemory;
   readonly #bulk: Bulk;
@@ -86,6 +89,7 @@ export class HostLists {
     const { forwarding } = shared;
     this.#context = { ...shared, core, vms: new VmAddresses(core) };
     this.#wait = wait;
+    this.#preparation = new Preparation(core, wait.named);
     this.#destructions = destructions;
     this.#working = new WorkingMemory(heapLimit);
 
@@ -160,7 +164,9 @@ export class HostLists {
       return { ...findings, ...remarksOn(list, comparison), missing, unsafe };
     }
 
-    const notHeard = hasAllAddresses(list) ? await this.#wait.hear(list) : undefined;
+    const isWhole = hasAllAddresses(list);
+    if (isWhole) this.#preparation.noteList(list);
+    const notHeard = isWhole ? await this.#wait.hear(list) : undefined;
 
     // 4. Release. That may free addresses that this list has for other VMs.
     const missing = await markOrRelease(list, request, comparison.missing, permit);
@@ -173,11 +179,13 @@ export class HostLists {
   /**
    * Brings back the offered addresses that the pool has lost, and changes no other allocation.
    *
+   * @param folder from which the hook has read the responses, if it says so
    * @throws PoolError `invalid_request`, `forbidden`; as {@link WorkingMemory.run}
    */
   async offer(
     scope: Scope,
     { isComplete, ...offered }: Pick<HostListRequest, 'hosts' | 'live' | 'isComplete'>,
+    folder?: HookFolder,
   ): Promise<OfferAnswer> {
     const request = { ...offered, hosts: hostsOf(scope, offered) };
     requireHost(request, 'An offer');
@@ -188,29 +196,69 @@ export class HostLists {
       await new ListRepair(list, this.#bulk, list.source.host).run(list.entries);
       await skipLostAddresses(list);
 
-      // The facts of an offer spare nothing and raise no alarm. They withhold addresses, and save the next offer its searches and log lines.
+      // The facts of an offer spare nothing. They withhold addresses, and save the next offer its searches and log lines.
       await list.memory.add(list.source, list.facts, list.ids);
+      if (isComplete) this.#preparation.noteCompleteOffer(list, folder);
+      else this.#preparation.noteStart(scope, list.source.host);
+
       const not_heard = isComplete ? await this.#wait.hear(list) : undefined;
       return { ...(not_heard !== undefined && { not_heard }), ...(await answerOffer(list)) };
     });
   }
 
-  /** Returns the first of the alarms that the latest lists have raised, and that still last. @param vmId only those about this VM */
+  /** Notes that the hook has started a VM, and has saved the response in that folder. */
+  noteStart(scope: Scope, host: string, vmId: string, folder: HookFolder): void {
+    // A host's token may name another host, to hand a VM over.
+    if ((scope.host ?? host) === host) this.#preparation.noteStart(scope, host, { vmId, folder });
+  }
+
+  /** The hosts that a recovery would miss or wait for in vain. Only for a caller who may see the whole site. */
+  get unprepared(): UnpreparedHost[] {
+    // An agent has its own way to recover.
+    return this.#preparation.unprepared.filter(({ host }) => !this.#context.agents.all.has(host));
+  }
+
+  /**
+   * Returns the first of the alarms that the latest lists and offers have raised, and that still last. Shared addresses come first.
+   *
+   * @param vmId only those about this VM
+   */
   async conflicts(scope: Scope, vmId?: string): Promise<ListConflict[]> {
-    const { memory } = this.#context;
     const slicer = new TimeSlicer(scope.isAbandoned);
-    const found = new Map<string, ListConflict>();
-    for (const fact of memory.unusual()) {
-      if (slicer.isDue(ALARM_COST + memory.size)) await slicer.pause();
-      const alarm = alarmOf(this.#context, scope, fact);
-      // A dry run has not tried to repair anything, so only its conflicts count.
-      if (!alarm || (alarm.code && fact.source.kind === 'dry run')) continue;
+    const shared = new Map<string, ListConflict>();
+    const refused = new Map<string, ListConflict>();
+    for (const fact of this.#suspects(scope)) {
+      if (slicer.isDue(ALARM_COST + this.#context.memory.size)) await slicer.pause();
+      const alarm = this.#lastingAlarmOf(scope, fact);
+      if (!alarm) continue;
 
       const isWanted = vmId === undefined || isSameVm(alarm.vm_id, vmId) || isSameVm(alarm.owner ?? '', vmId);
-      if (isWanted) found.set(`${alarm.vrf} ${alarm.problem}`, alarm);
-      if (found.size === MAX_LIST_ALARMS) break;
+      const found = alarm.code ? refused : shared;
+      if (isWanted && found.size < MAX_LIST_ALARMS) found.set(`${alarm.vrf} ${alarm.problem}`, alarm);
+      if (shared.size === MAX_LIST_ALARMS) break;
     }
-    return [...found.values()];
+    return [...shared.values(), ...refused.values()].slice(0, MAX_LIST_ALARMS);
+  }
+
+  /** A saved response may be stale, so an offer counts only if a recovery relies on its host. */
+  *#suspects(scope: Scope): Generator<ListFact> {
+    const { memory } = this.#context;
+    yield* memory.unusual();
+    if (!seesHosts(scope)) return;
+
+    for (const fact of memory.offered()) {
+      if (fact.source.speaksForHost && this.#preparation.isLatest(fact.source)) yield fact;
+    }
+  }
+
+  #lastingAlarmOf(scope: Scope, fact: ListFact): ListConflict | undefined {
+    const { source } = fact;
+    const alarm = alarmOf(this.#context, scope, fact);
+    if (!alarm || source.kind === 'list') return alarm;
+
+    // A dry run has not tried to repair anything, so only its conflicts count.
+    if (source.kind === 'dry run') return alarm.code ? undefined : alarm;
+    return failsOffer(source, alarm.code) ? { ...alarm, remedy: offerRemedyOf(source, alarm) } : undefined;
   }
 
   /** @throws PoolError `network_not_found`, `ambiguous_vrf` */
@@ -233,6 +281,8 @@ export class HostLists {
       kind,
       host,
       limits: limitsKeyOf(scope),
+      seesAllNetworks: (scope.networks ?? scope.tenant) === undefined,
+      speaksForHost: seesHosts(scope),
       filters: isComplete && filters.every((each) => each === undefined) ? '' : JSON.stringify([isComplete, filters]),
       number: ++this.#received,
       at: now(),

@@ -36,7 +36,7 @@ const UNAVAILABLE: ReadonlySet<ErrorCode> = new Set([
 ]);
 
 export class HostWait {
-  readonly #named: readonly string[];
+  readonly named: readonly string[];
   readonly #record: WaitRecord | undefined;
   /** The hosts that have not been heard, each with the reason why its last attempt did not count. */
   readonly #awaited = new Map<string, string | undefined>();
@@ -45,7 +45,7 @@ export class HostWait {
 
   /** The wait begins at once, so that no request can slip in before the record has been read. */
   constructor(hosts: readonly string[] = [], record?: WaitRecord) {
-    this.#named = hosts;
+    this.named = hosts;
     this.#record = record;
     for (const host of hosts) this.#awaited.set(host, undefined);
   }
@@ -74,7 +74,7 @@ export class HostWait {
 
   /** Waits for all hosts again, because the data has turned out to be outdated. */
   async restart(): Promise<void> {
-    for (const host of this.#named) this.#awaited.set(host, undefined);
+    for (const host of this.named) this.#awaited.set(host, undefined);
     await this.#record?.erase();
   }
 
@@ -102,7 +102,7 @@ export class HostWait {
       return `This report does not count for --wait-for, because ${LIMITED_TOKEN}`;
     }
 
-    if (!this.#named.includes(host)) {
+    if (!this.named.includes(host)) {
       this.#unnamed = host;
       const others = [...this.#awaited.keys()].join(', ');
       return `ippool waits for ${others}, and does not know the name ${host}: add it to --wait-for, or correct the name on this host`;
@@ -123,7 +123,7 @@ export class HostWait {
 }
 
 function problemOf(hosts: readonly string[]): string {
-  return `The data is new or restored, so ippool gives out no new address until it has heard from ${hosts.join(', ')}`;
+  return `The data is new or restored, or --wait-for is new, so ippool gives out no new address until it has heard from ${hosts.join(', ')}`;
 }
 
 function obstacleOf({ source, vm_id, ip, problem }: ListFact): string {

@@ -13,6 +13,8 @@ import type { ListEntry, HostListRequest } from './request.ts';
 
 /** What lists must know about the hosts that run an agent. */
 export interface GuardingHosts {
+  /** By name. */
+  readonly all: ReadonlyMap<string, unknown>;
   /** Whether a host's guests may have addresses in the network with this ID, because the host serves it or used to. */
   guards(host: string, network: string): boolean;
 }

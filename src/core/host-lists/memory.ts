@@ -140,6 +140,11 @@ export class ListMemory {
     for (const list of this.#current()) if (list.source.kind !== 'offer') yield* list.unusual;
   }
 
+  /** Yields the facts of offers. An offer has facts only for the addresses that were not recorded. */
+  *offered(): Generator<ListFact> {
+    for (const list of this.#current()) if (list.source.kind === 'offer') yield* list.unusual;
+  }
+
   /** Sets {@link ListFact.withheldFor} in a fact that is already remembered. */
   withhold(fact: ListFact, key: string | undefined): void {
     fact.withheldFor = key;

@@ -1,10 +1,12 @@
 // What follows the repairs of an offer: the search skips ahead, and the hook learns what to delete and what to tell its user.
+import type { ErrorCode } from '../../base/errors.ts';
 import { GLANCE, TimeSlicer } from '../../base/timing/time-slicer.ts';
 import { foldVm } from '../../base/uuid.ts';
 import { cursorAt, SKIP_WINDOW, skipAhead } from '../pool/space/network-pools.ts';
 import type { SearchCursor } from '../pool/space/search-cursor.ts';
 import { staleAdvice } from './advice.ts';
-import { type ListFindings, reportFindings } from './findings.ts';
+import type { FactSource } from './facts.ts';
+import { type ListConflict, type ListFindings, reportFindings } from './findings.ts';
 import type { ReceivedList } from './list.ts';
 import { isFormerAddress } from './repair.ts';
 
@@ -63,24 +65,34 @@ async function endedOf({ core, entries, recorded }: ReceivedList): Promise<Offer
   return ended;
 }
 
-function messagesOf({ scope, source }: ReceivedList, { conflicts, not_restored }: ListFindings): OfferMessage[] {
-  const messageOf = (vmId: string, ip: string, text: string) => ({
-    vm_id: foldVm(vmId),
-    ip,
-    text: `${text}. ${staleAdvice(source, vmId, ip)}`,
-  });
+function messagesOf({ source }: ReceivedList, { conflicts, not_restored }: ListFindings): OfferMessage[] {
   const messages = conflicts.map(({ vm_id, ip, owner, problem, remedy }) => ({
-    ...messageOf(vm_id, ip, `${problem}. ${remedy}`),
+    vm_id: foldVm(vm_id),
+    ip,
+    text: `${problem}. ${offerRemedyOf(source, { vm_id, ip, remedy })}`,
     ...(owner !== undefined && { owner: foldVm(owner) }),
   }));
 
   for (const { vm_id, ip, code, reason } of not_restored) {
-    // A host may use a different token for each network, and then offers responses that this token cannot see.
-    if (code === 'network_not_found' && (scope.networks ?? scope.tenant) !== undefined) continue;
-    const problem = `Cannot bring back ${ip} for ${vm_id}: ${reason}`;
-    // A start in another network leaves the file of the former one.
-    const start = `. Until that is resolved, a start of ${vm_id} fails, or changes its address and ends this warning`;
-    messages.push(messageOf(vm_id, ip, code === 'network_not_found' ? problem : problem + start));
+    if (!failsOffer(source, code)) continue;
+    const remedy = offerRemedyOf(source, { vm_id, ip, code, remedy: reason });
+    messages.push({ vm_id: foldVm(vm_id), ip, text: `Cannot bring back ${ip} for ${vm_id}: ${remedy}` });
   }
   return messages;
+}
+
+/** A host may use a different token for each network, and then offers responses that this token cannot see. Those are no problem. */
+export function failsOffer({ seesAllNetworks }: FactSource, code: ErrorCode | undefined): boolean {
+  return code !== 'network_not_found' || seesAllNetworks;
+}
+
+/** Completes the remedy for an offered address, for the hook's warning and for `ippool status`. */
+export function offerRemedyOf(
+  source: FactSource,
+  { vm_id, ip, code, remedy }: Pick<ListConflict, 'vm_id' | 'ip' | 'code' | 'remedy'>,
+): string {
+  // A start in another network leaves the file of the former one.
+  const isEndedByStart = code !== undefined && code !== 'network_not_found';
+  const start = `. Until that is resolved, a start of ${vm_id} fails, or changes its address and ends this warning`;
+  return `${remedy}${isEndedByStart ? start : ''}. ${staleAdvice(source, vm_id, ip)}`;
 }

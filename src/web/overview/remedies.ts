@@ -76,6 +76,7 @@ function rowOf(item: Attention, selection: FacetSelection): ProblemRow | undefin
     command,
     link: subject ? ['View network', linkTo('networks', subject)] : networks,
   };
+  const ofWait: ProblemRow = { problem, advice: `${item.remedy ?? ''}:`, command };
   const ofCheck: ProblemRow = {
     problem,
     advice: `${item.remedy ?? ''}:`,
@@ -85,7 +86,8 @@ function rowOf(item: Attention, selection: FacetSelection): ProblemRow | undefin
 
   const rows: Record<AttentionKind, ProblemRow | undefined> = {
     replaced_service: { problem, command },
-    offers_awaited: { problem, advice: `${item.remedy ?? ''}:`, command },
+    offers_awaited: ofWait,
+    host_unprepared: ofWait,
     address_conflict: command.startsWith('ippool drift')
       ? {
           problem,

@@ -3,11 +3,14 @@ import { describe, it } from 'node:test';
 import { missingTools } from '../../support/programs/tools.ts';
 import { sized } from '../../support/size.ts';
 import { SEED } from '../random.ts';
+import { PreparedRun, SLIPS } from './prepared-run.ts';
 import { Run } from './run.ts';
 import { HOSTS, UnattendedRun } from './unattended-run.ts';
 
 const RUNS = Number(process.env.IPPOOL_RUNS ?? sized(6, 200));
 const UNATTENDED_RUNS = Number(process.env.IPPOOL_RUNS ?? sized(4, 200));
+const QUIET_RUNS = Number(process.env.IPPOOL_RUNS ?? sized(3, 200));
+const SLIP_RUNS = sized(1, 6);
 /** Any 200 seeds reach these. A refusal is too rare, so test/config-files/vm-hook.answers.integration.test.ts has its cases. */
 const CASES = ['a deleted VM is back', 'another address', 'remedy: destroy', 'remedy: release'];
 
@@ -68,3 +71,30 @@ describe(
     });
   },
 );
+
+describe('a site that has prepared for a loss', { skip: missingTools({ curl: 'curl' }), concurrency: 3 }, () => {
+  const check = (seed: number, steps: (run: PreparedRun) => Promise<void>) => async (t) => {
+    const run = new PreparedRun(seed);
+    await run.run(steps).catch((error) => {
+      t.diagnostic(run.site.steps.join('\n'));
+      throw error;
+    });
+  };
+
+  for (let seed = SEED; seed < SEED + QUIET_RUNS; seed++) {
+    it(
+      `without a slip or a loss, status --check stays silent (IPPOOL_SEED=${seed} IPPOOL_RUNS=1)`,
+      check(seed, (run) => run.work(18)),
+    );
+  }
+
+  for (const [index, [name, slip]] of Object.entries(SLIPS).entries()) {
+    for (let seed = SEED; seed < SEED + SLIP_RUNS; seed++) {
+      const outcome = slip.tells ? 'the site is told, and after the remedy ' : '';
+      it(
+        `if ${name}, ${outcome}a loss shares no address (IPPOOL_SEED=${seed})`,
+        check(seed + index, (run) => run.slip(slip)),
+      );
+    }
+  }
+});

@@ -50,6 +50,12 @@ export class Service {
     for (const event of backup) await store.commit([event]);
   }
 
+  /** Restarts with all data, from which the hosts have already been heard. */
+  async restart(waitFor: readonly string[]): Promise<void> {
+    await this.restartWith(this.events, waitFor);
+    this.#app.hostWait.skip();
+  }
+
   pass(ms: number): void {
     this.now += ms;
     this.#app.pass(ms);

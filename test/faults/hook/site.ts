@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { ipIn, runHook } from '../../config-files/hook-run.ts';
+import { type Env, ipIn, runHook } from '../../config-files/hook-run.ts';
 import type { Service } from './service.ts';
 
 export type ReleaseMode = 'destroy' | 'stop' | 'never';
@@ -43,6 +43,8 @@ export class Site {
   refusal: RegExp | undefined;
   /** Exception: a VM gets its address in the backup, even if it has released it since, and another guest had it at the restore. */
   reused: { ip: string; recorded: Vm; guest: Vm }[] = [];
+  /** Lets a run choose the script that calls the hook, and change its variables. A reboot removes the host's folder. */
+  launch: (host: string, verb: string, folder: string) => { wrapper?: string; env?: Env } = () => ({});
   readonly #folder = mkdtempSync(join(tmpdir(), 'ippool-hook-'));
   readonly #count: (name: string) => void;
 
@@ -203,8 +205,10 @@ export class Site {
 
   async #run(host: string, ...args: string[]) {
     this.service.pass(1000);
-    const env = { IPPOOL_HOST: host, IPPOOL_RELEASE: this.mode, IPPOOL_RUN_DIR: join(this.#folder, host) };
-    const surroundings = { folder: this.#folder, url: this.service.url, seconds: '100', env };
+    const folder = join(this.#folder, host);
+    const { wrapper, env: changes } = this.launch(host, args[0], folder);
+    const env = { IPPOOL_HOST: host, IPPOOL_RELEASE: this.mode, IPPOOL_RUN_DIR: folder, ...changes };
+    const surroundings = { folder: this.#folder, url: this.service.url, seconds: '100', env, wrapper };
     const { code, stdout, stderr } = await runHook(surroundings, args);
 
     // On a loaded machine, curl may report an attempt that has timed out.

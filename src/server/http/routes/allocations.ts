@@ -20,6 +20,7 @@ import type { SightingUseCases } from '../../../features/hypervisors/sightings/u
 import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { TimeSlicer } from '../../../base/timing/time-slicer.ts';
 import type { Bulk } from '../../../core/allocations/bulk.ts';
+import type { HostLists } from '../../../core/host-lists/host-lists.ts';
 import type { HistoryService } from '../../../features/ipam/history/history.ts';
 import type { NetworkPicker } from '../../../core/allocations/network-picker.ts';
 import type { AllocationWaitQueue } from '../../../core/allocations/wait-queue.ts';
@@ -44,6 +45,7 @@ import { warnOfStrangers } from '../stranger-warning.ts';
 import type { Devices } from '../../../features/hypervisors/vms/devices.ts';
 import type { VmDirectory } from '../../../features/hypervisors/vms/directory.ts';
 import { scopeOf } from '../access.ts';
+import { hookFolderOf } from '../requests/hook-folder.ts';
 import { requestKeyOf } from '../requests/idempotency-key.ts';
 import { type Serializable, Views } from '../views/view.ts';
 import { waitOf } from '../wait.ts';
@@ -54,6 +56,7 @@ interface Services extends Pick<SightingUseCases, 'sightings' | 'strangers'> {
   readonly bulk: Bulk;
   readonly listing: AllocationListing;
   readonly history: HistoryService;
+  readonly hostLists: HostLists;
   readonly networkPicker: NetworkPicker;
   readonly waitQueue: AllocationWaitQueue;
   readonly vmDirectory: VmDirectory;
@@ -174,6 +177,11 @@ export function allocationHandlers(
       for await (const outcomes of atomic ? allocateAll(scope, requests) : bulk.allocate(scope, requests)) {
         add(outcomes);
       }
+
+      // The hook sends one atomic request for all addresses of a VM, so its start has succeeded by now.
+      const folder = hookFolderOf(ctx);
+      const { host, vm_id } = items[0] ?? {};
+      if (folder && host && vm_id) services.hostLists.noteStart(scope, host, vm_id, folder);
 
       ctx.state.refusals = response.refusals;
       sameMacs.report(ctx);
