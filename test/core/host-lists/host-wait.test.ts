@@ -112,7 +112,7 @@ describe('while hosts are awaited', () => {
     await app.renumberingJob.run();
 
     const { problem } = await admin.renumberings.get('lan');
-    assert.match(problem, /lost gets no new address: The data is new or restored/);
+    assert.match(problem, /lost gets no new address: .* until its hosts have reported/);
     assert.doesNotMatch(problem, /hv2/);
   });
 
