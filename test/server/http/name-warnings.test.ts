@@ -24,7 +24,7 @@ describe('warnings about names', () => {
       assert.equal(await warningFor({ hostname }), '');
     }
     for (const hostname of ['shop,www', 'my_vm', 'a'.repeat(64), 'é"\\', 'a b.vm.test']) {
-      assert.match(await warningFor({ hostname }), /^299 - "[^"]*no DNS record: use only[^"]*"$/);
+      assert.match(await warningFor({ hostname }), /^299 - "(?:[^"\\]|\\.)*no DNS record: use only[^"]*"$/);
     }
     assert.match(await warningFor({ hostname: 'mx.example.org.' }), /resolves as mx\.example\.org\.vm\.test/);
     assert.match(await warningFor({ hostname: 'db.lab' }), /another network/);

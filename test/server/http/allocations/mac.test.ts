@@ -84,7 +84,7 @@ describe('a MAC that another VM of the network has', () => {
     assert.equal(restored.status, 200, restored.text);
     const response = await ask('b', { network: 'old' });
     assert.equal(response.status, 201, response.text);
-    assert.match(response.get('Warning') ?? '', /also used by \?\?\? \(10\.3\.0\.1\)/);
+    assert.match(response.get('Warning') ?? '', /also used by \?\\"\? \(10\.3\.0\.1\)/);
   });
 });
 
