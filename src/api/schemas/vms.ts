@@ -210,6 +210,7 @@ const ReleasedAddress = Type.Object({
       description: 'the ID of the reservation that keeps a replaced address, if no agent watches its guest',
     }),
   ),
+  in_reserved_range: Type.Optional(Type.Boolean({ description: 'true if that reservation has other addresses too' })),
 });
 
 export const DeclaredVm = Type.Object({

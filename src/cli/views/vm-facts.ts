@@ -18,13 +18,17 @@ export function releasesOf({ released }: DeclaredVm): [string, string][] {
   const replaced = released.filter(({ replaced_by }) => replaced_by !== undefined);
   return [
     ['Released', dropped.map(({ ip }) => ip).join(', ')],
-    ...replaced.map(({ ip, network_id, reservation }): [string, string] => [
-      'Replaced',
-      reservation === undefined
-        ? `${ip}, which stays held until the guest has stopped or has renewed the lease of its new address`
-        : `${ip}, which stays reserved. When the guest no longer uses it, run: ippool reservation delete ${ip} --network ${network_id}`,
-    ]),
+    ...replaced.map((address): [string, string] => ['Replaced', `${address.ip}, which ${protectionOf(address)}`]),
   ];
+}
+
+/** Says what keeps a replaced address from other VMs, and how that ends. */
+function protectionOf({ ip, network_id, reservation, in_reserved_range }: DeclaredVm['released'][number]): string {
+  if (reservation === undefined) {
+    return 'stays held until the guest has stopped or has renewed the lease of its new address';
+  }
+  if (in_reserved_range) return `stays in its reserved range (${reservation}), so there is nothing to release`;
+  return `stays reserved. When the guest no longer uses it, run: ippool reservation delete ${ip} --network ${network_id}`;
 }
 
 export function vmFactsOf({

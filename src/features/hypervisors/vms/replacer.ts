@@ -41,6 +41,8 @@ export interface GivenUpAddress extends LocatedAllocation {
   readonly replacedBy?: string;
   /** The ID of the reservation that keeps a replaced address from other VMs, if no agent watches its guest. */
   readonly reservation?: string | undefined;
+  /** Whether that reservation has other addresses too, so that it must not be deleted for the sake of this one. */
+  readonly isInReservedRange?: boolean;
 }
 
 export interface Replaced {
@@ -89,7 +91,12 @@ export class Replacer {
         ...(returnedTo?.kind === 'former_address' ? decideUnreserve(network, returnedTo.id, 'removed', origin) : []),
       ],
       allocated: { network, allocation, created: true },
-      released: { ...old, replacedBy: event.ip, reservation: existing?.id ?? added?.reservation },
+      released: {
+        ...old,
+        replacedBy: event.ip,
+        reservation: existing?.id ?? added?.reservation,
+        isInReservedRange: existing !== undefined && existing.last > existing.first,
+      },
     };
   }
 

@@ -29,12 +29,14 @@ export class VmViews {
     allocation,
     replacedBy,
     reservation,
+    isInReservedRange,
   }: GivenUpAddress): DeclaredVm['released'][number] => ({
     nic: allocation.nic,
     ip: network.ipAt(allocation.offset),
     network_id: network.id,
     ...(replacedBy !== undefined && { replaced_by: replacedBy }),
     ...(reservation !== undefined && { reservation }),
+    ...(isInReservedRange && { in_reserved_range: true }),
   });
 
   #nics({ hostname, aliases, nics }: Pick<Vm, 'hostname' | 'aliases' | 'nics'>): VmResponse['nics'] {
