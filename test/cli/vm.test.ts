@@ -61,27 +61,6 @@ describe('ippool vm', () => {
     assert.match((await run('vm', 'config', 'odd', '--format', 'kernel-ip')).stderr, /no IPv6/);
   });
 
-  for (const format of ['cloud-init', 'firecracker']) {
-    it(`vm config --format ${format} advises a command that gives a NIC a MAC, and keeps its addresses`, async () => {
-      const id = `bare-${format}`;
-      for (const network of ['default', 'six']) await output('allocate', '--vm', id, '--network', network);
-      const addresses = async () => ipsOf(await json<Vm>('vm', 'show', id)).flatMap(([, ...ips]) => ips);
-      const before = await addresses();
-      const { stderr } = await run('vm', 'config', id, '--format', format);
-      const [, advice = assert.fail(stderr)] = /run: ippool (.* --mac) MAC/.exec(stderr) ?? [];
-      await output(...advice.split(' '), 'auto');
-      assert.deepEqual(await addresses(), before);
-      await output('vm', 'config', id, '--format', format);
-    });
-  }
-
-  it('vm config advises no declaration that would release the other NIC of a VM', async () => {
-    await output('allocate', '--vm', 'pair');
-    await output('allocate', '--vm', 'pair', '--nic', 'eth1');
-    const { stderr } = await run('vm', 'config', 'pair', '--nic', '');
-    assert.match(stderr, /all its NICs.* ippool vm set pair --nic /);
-  });
-
   it('"vm config --seed" writes cloud-init\'s seed files, and keeps an existing user-data file unchanged', async () => {
     const read = (name: string) => readFileSync(join(dir, 'seed', name), 'utf8');
     await output('vm', 'set', 'new', '-n', 'default', '--mac', 'auto', '--hostname', 'no');

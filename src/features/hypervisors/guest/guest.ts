@@ -1,6 +1,6 @@
-import { shellWord } from '../../../base/shell-quote.ts';
 import { PoolError } from '../../../base/errors.ts';
 import { DEFAULT_VRF } from '../../../base/net/vrf.ts';
+import { networkWordsOf } from '../../../base/remedy.ts';
 import {
   conflictsOf,
   familyOf,
@@ -39,14 +39,6 @@ export interface ConfiguredAddress extends NicAddress {
   readonly replaced_by?: string;
 }
 
-type AddressPlace = Pick<ConfiguredAddress, 'vrf' | 'network' | 'floating' | 'replaced_by' | 'end_ip'>;
-
-/** A VM with only the networks and kinds of its addresses. */
-interface PlacedVm {
-  readonly vm_id: string;
-  readonly nics: readonly { readonly addresses: readonly AddressPlace[] }[];
-}
-
 /** The network configuration of a guest, independent of any output format. */
 export interface GuestNetworking {
   readonly id: string;
@@ -56,8 +48,6 @@ export interface GuestNetworking {
   readonly nicNames: readonly string[];
   /** The highest number of a NIC, plus one. */
   readonly nicCount: number;
-  /** Says how to give a NIC a MAC without changing the VM's addresses. */
-  readonly macAdvice: string;
 }
 
 export interface GuestInterface extends InterfaceSettings {
@@ -118,25 +108,14 @@ export function guestOf(vm: GuestVm, { nic, family }: Selection, warn: WarnAbout
   }
 
   const nicCount = Math.max(...nics.map(({ position }) => position)) + 1;
-  return {
-    id: vm.vm_id,
-    hostname: vm.hostname ?? undefined,
-    interfaces,
-    nicNames,
-    nicCount,
-    macAdvice: macAdviceFor(vm),
-  };
+  return { id: vm.vm_id, hostname: vm.hostname ?? undefined, interfaces, nicNames, nicCount };
 }
 
-/** A declaration releases the addresses that it omits, so the command is complete only for one NIC with one address in each network. */
-export function macAdviceFor({ vm_id, nics }: PlacedVm): string {
-  const addresses = nics.flatMap((nic) => nic.addresses);
-  const networks = new Set(addresses.filter(isStatic).flatMap(({ network }) => network ?? []));
-  const vrf = addresses[0]?.vrf ?? DEFAULT_VRF;
-  const command = `ippool vm set ${shellWord(vm_id)}${vrf === DEFAULT_VRF ? '' : ` --vrf ${shellWord(vrf)}`}`;
-  return nics.length === 1 && networks.size === addresses.length
-    ? `To set its MAC and keep its address, run: ${command} --network ${[...networks].join(',')} --mac MAC (or --mac auto)`
-    : `Declare the VM with all its NICs, because an omitted NIC loses its addresses: ${command} --nic eth0,network=NETWORK,mac=MAC --nic ...`;
+/** Says how to give a NIC a MAC. One address is enough, because the NIC's other addresses then count as having that MAC. */
+export function macAdviceFor([address]: readonly Pick<ConfiguredAddress, 'ip' | 'vrf'>[]): string {
+  const { ip = 'IP', vrf = DEFAULT_VRF } = address ?? {};
+  const place = networkWordsOf(ip, vrf === DEFAULT_VRF ? undefined : vrf);
+  return `To set its MAC and keep its address, run: ippool allocation edit ${place} --mac MAC (or --mac auto)`;
 }
 
 /** The number in a name such as `eth1` or `net1`. */
@@ -161,7 +140,7 @@ export function onlyAddress(nic: GuestInterface, family: 4 | 6, format: string):
   );
 }
 
-function isStatic({ floating, replaced_by, end_ip }: AddressPlace): boolean {
+function isStatic({ floating, replaced_by, end_ip }: ConfiguredAddress): boolean {
   return !floating && replaced_by === undefined && end_ip === undefined;
 }
 

@@ -3,6 +3,7 @@ import {
   formatError,
   type GuestInterface,
   type GuestNetworking,
+  interfaceNumberIn,
   onlyAddress,
   onlyInterface,
 } from './guest.ts';
@@ -74,10 +75,11 @@ function deviceOf({ nicNames }: GuestNetworking, nic: GuestInterface, warn: Warn
       'nic',
     );
   }
-  if (position === 0) return '';
-  if (isDeclared) return isInterfaceName(name) ? name : `eth${position}`;
-  warn(
-    `The format kernel-ip takes ${describeNic(nic)} for the guest's only NIC: if there are others, declare all NICs`,
-  );
+  if (isDeclared && position > 0) return isInterfaceName(name) ? name : `eth${position}`;
+  if ((interfaceNumberIn(name) ?? position) > 0) {
+    warn(
+      `The format kernel-ip does not name ${describeNic(nic)}, but takes it for the guest's only NIC: if there are others, insert its name before :off`,
+    );
+  }
   return '';
 }

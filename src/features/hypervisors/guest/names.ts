@@ -1,5 +1,12 @@
 import { isHostName } from '../../../base/net/host-name.ts';
-import { describeNic, formatError, type GuestInterface, type GuestNetworking, interfaceNumberIn } from './guest.ts';
+import {
+  describeNic,
+  formatError,
+  type GuestInterface,
+  type GuestNetworking,
+  interfaceNumberIn,
+  macAdviceFor,
+} from './guest.ts';
 import type { WarnAboutGuest } from './settings.ts';
 
 // Validates interface and host names, because ippool accepts names that a guest does not.
@@ -18,10 +25,10 @@ export function isInterfaceName(name: string): boolean {
  *
  * @throws PoolError `invalid_request` if the guest can find the NIC neither by its MAC nor by its name
  */
-export function interfaceNameOf({ nicNames, nicCount, macAdvice }: GuestNetworking, nic: GuestInterface): string {
+export function interfaceNameOf({ nicNames, nicCount }: GuestNetworking, nic: GuestInterface): string {
   if (isInterfaceName(nic.name)) return nic.name;
   if (nic.mac === undefined) {
-    const text = `The guest cannot find ${describeNic(nic)}, which has neither a MAC nor the name of an interface. ${macAdvice}`;
+    const text = `The guest cannot find ${describeNic(nic)}, which has neither a MAC nor the name of an interface. ${macAdviceFor(nic.addresses)}`;
     throw formatError(text, 'nic');
   }
   let number = nic.position;
@@ -30,8 +37,17 @@ export function interfaceNameOf({ nicNames, nicCount, macAdvice }: GuestNetworki
   return `eth${number}`;
 }
 
-/** The number of a NIC's device, for formats that have no names. It warns if the number is a guess, or contradicts the name. */
-export function deviceNumberOf({ nicNames }: GuestNetworking, nic: GuestInterface, warn: WarnAboutGuest): number {
+/**
+ * The number of a NIC's device, for formats that have no names. It warns if the number is a guess, or contradicts the name.
+ *
+ * @param alternative a second remedy for that warning, which begins with a comma
+ */
+export function deviceNumberOf(
+  { nicNames }: GuestNetworking,
+  nic: GuestInterface,
+  warn: WarnAboutGuest,
+  alternative = '',
+): number {
   const { name, position, isDeclared } = nic;
   const isCertain =
     isDeclared || name === ''
@@ -39,7 +55,7 @@ export function deviceNumberOf({ nicNames }: GuestNetworking, nic: GuestInterfac
       : interfaceNumberIn(name) === position && position < nicNames.length;
   if (!isCertain) {
     warn(
-      `${describeNic(nic)} has the number ${position}: if that is not its device, declare all NICs in the order of their devices`,
+      `${describeNic(nic)} has the number ${position}: if that is not its device, declare all NICs in the order of their devices${alternative}`,
     );
   }
   return position;

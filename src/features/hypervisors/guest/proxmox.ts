@@ -1,4 +1,4 @@
-import { type GuestNetworking, onlyAddress } from './guest.ts';
+import { type GuestInterface, type GuestNetworking, interfaceNumberIn, onlyAddress } from './guest.ts';
 import { deviceNumberOf } from './names.ts';
 import { defaultRoutesOf, type WarnAboutGuest, withPrefix } from './settings.ts';
 
@@ -11,7 +11,8 @@ export function renderProxmox(guest: GuestNetworking, warn: WarnAboutGuest): str
     const six = onlyAddress(nic, 6, 'proxmox');
     const values = { ip: four && withPrefix(four), gw: nic.gateway4, ip6: six && withPrefix(six), gw6: nic.gateway6 };
     const pairs = Object.entries(values).flatMap(([key, value]) => (value === undefined ? [] : `${key}=${value}`));
-    return `ipconfig${hasDeviceNames ? nic.name.slice('net'.length) : deviceNumberOf(guest, nic, warn)}: ${pairs.join(',')}`;
+    const number = hasDeviceNames ? nic.name.slice('net'.length) : deviceNumberOf(guest, nic, warn, renamingOf(nic));
+    return `ipconfig${number}: ${pairs.join(',')}`;
   });
 
   const servers = [...new Set(interfaces.flatMap(({ dnsServers }) => dnsServers))];
@@ -32,6 +33,16 @@ export function renderProxmox(guest: GuestNetworking, warn: WarnAboutGuest): str
     ...(servers.length === 0 ? [] : [`nameserver: ${servers.join(' ')}`]),
     ...(domains.length === 0 ? [] : [`searchdomain: ${domains.join(' ')}`]),
   ];
+}
+
+/**
+ * Offers a declared NIC the name of its device, because a declaration cannot list an earlier NIC that gets its address elsewhere. A NIC
+ * that is renamed keeps only the addresses that the declaration names.
+ */
+function renamingOf({ name, isDeclared, addresses }: GuestInterface): string {
+  if (!isDeclared) return '';
+  const places = addresses.map(({ network, ip }) => `,network=${network ?? 'NETWORK'},ip=${ip}`).join('');
+  return `, or name each after its device: --nic net${interfaceNumberIn(name) ?? 'N'}${places}`;
 }
 
 /**

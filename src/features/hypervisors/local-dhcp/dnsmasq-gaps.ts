@@ -53,7 +53,7 @@ function sharedMacsText(network: Network, macs: readonly string[]): string {
   const vmsOf = (mac: string) => [...new Set(network.byMac(mac).map(({ vm_id }) => vm_id))].filter((id) => id !== '');
   const shared = listOf(macs.map((mac) => `${mac} (VMs ${listOf(vmsOf(mac).sort())})`));
   const remedy =
-    'Give each VM its own MAC with ippool allocate --vm VM --mac MAC, or release the addresses of the others';
+    'Give each VM its own MAC with ippool allocation edit VM --mac MAC, or release the addresses of the others';
   return `MACs that several VMs share in ${network.cidrText} get no DHCP: ${shared}. ${remedy}`;
 }
 

@@ -5,7 +5,7 @@ import { dhcpObstacleOf } from '../guest/dhcp.ts';
 import { macAdviceFor } from '../guest/guest.ts';
 import { isInterfaceName } from '../guest/names.ts';
 import { isFixedAddress } from '../vms/replacer.ts';
-import type { Vm, VmAddress } from '../vms/vm.ts';
+import type { Vm } from '../vms/vm.ts';
 import { isStartedByScript, resemblesAgent } from '../../../core/pool/allocation/script-hosts.ts';
 import { guestIdOf } from '../../../core/pool/owner/link.ts';
 import { foldVm } from '../../../base/uuid.ts';
@@ -101,15 +101,11 @@ function withoutDhcp(
 /** A guest's configuration finds each interface by its MAC or its name, so `vm config` refuses a NIC that has neither. */
 function configAdviceFor({ id, nics }: Vm): string {
   const advice = `see ${command('vm config', id)}`;
-  if (nics.every(({ name, mac }) => mac !== undefined || isInterfaceName(name))) return advice;
-
-  const placeOf = ({ network, allocation, replacedBy }: VmAddress) => ({
-    network: network.cidrText,
-    vrf: network.vrf,
-    floating: !isFixedAddress({ network, allocation }) || replacedBy !== undefined,
-  });
-  const placed = nics.map(({ addresses }) => ({ addresses: addresses.map(placeOf) }));
-  return `${advice}, which first needs a MAC for the NIC. ${macAdviceFor({ vm_id: id, nics: placed })}`;
+  const bare = nics.find(({ name, mac }) => mac === undefined && !isInterfaceName(name));
+  const places = (bare?.addresses ?? [])
+    .filter(isFixedAddress)
+    .map(({ network, allocation }) => ({ ip: network.ipAt(allocation.offset), vrf: network.vrf }));
+  return places.length === 0 ? advice : `${advice}, which first needs a MAC for the NIC. ${macAdviceFor(places)}`;
 }
 
 function followAgent({ hosts, statuses }: Sources, subject: WhySubject, host: Host): LinkFindings {
