@@ -19,6 +19,7 @@ import type { LocatedAllocation } from '../../../core/pool/allocation/located-al
 import type { Scope } from '../../../core/engine/scope/scope.ts';
 import type { Visibility } from '../../../core/engine/scope/visibility.ts';
 import { type VmNames, vmNamesOf } from './names.ts';
+import { interfaceNumberIn } from '../guest/guest.ts';
 import type { Realms } from '../../../core/engine/scope/realms.ts';
 import type { CoreState } from '../../../core/engine/state.ts';
 
@@ -32,7 +33,7 @@ export interface Vm extends VmNames {
   readonly hostname: string | undefined;
   readonly host: string | undefined;
   readonly migratingTo: string | undefined;
-  /** Declared NICs in the order of their declaration, followed by the others. */
+  /** Declared NICs in the order of their declaration, followed by the others; but see {@link withHooksNicFirst}. */
   readonly nics: readonly VmNic[];
 }
 
@@ -42,7 +43,7 @@ export interface VmNic {
   readonly mac: string | undefined;
   /** Its position in the VM's declaration. */
   readonly position: number | undefined;
-  /** IPv4 before IPv6. */
+  /** IPv4 before IPv6. The guest's main address is the first of its family. */
   readonly addresses: readonly VmAddress[];
 }
 
@@ -132,7 +133,7 @@ export class VmFinder {
       linkedUuid: linked?.attributes.linked_uuid,
       ...facts,
       ...vmNamesOf(sorted, facts.hostname),
-      nics: [...nics.values()].map(nicOf),
+      nics: withHooksNicFirst([...nics.values()].map(nicOf)),
     };
   }
 
@@ -238,7 +239,31 @@ function nicOf(addresses: VmAddress[]): VmNic {
   const isFloating = addresses.every(({ allocation }) => allocation.attributes.floating);
   const mac = isFloating ? first?.allocation.attributes.mac : macsOf(addresses)[0];
   const position = first && declaredPosition(first.allocation.attributes);
-  return { name: first ? nicNameOf(first) : '', mac, position, addresses: addresses.sort(byAddress) };
+  return { name: first ? nicNameOf(first) : '', mac, position, addresses: addresses.sort(byRank) };
+}
+
+/** A hook leaves a VM's first NIC unnamed. That NIC stays first if a later declaration begins with a NIC such as `eth1`. */
+function withHooksNicFirst(nics: VmNic[]): VmNic[] {
+  const [first] = nics;
+  const unnamed = nics.find(({ name }) => name === '');
+  if (!first || !unnamed || !interfaceNumberIn(first.name)) return nics;
+  const startOf = ({ addresses }: VmNic) => Math.min(...addresses.map(({ allocation }) => allocation.allocated_at));
+  return startOf(unnamed) <= startOf(first) ? [unnamed, ...nics.filter((nic) => nic !== unnamed)] : nics;
+}
+
+/** Orders the addresses of a NIC. An address that was added beside the NIC's own must not become the first, even if it is lower. */
+function byRank(a: VmAddress, b: VmAddress): number {
+  return (
+    a.network.cidr.family - b.network.cidr.family ||
+    suffixOf(a) - suffixOf(b) ||
+    Number(b.isDeclared) - Number(a.isDeclared) ||
+    byAddress(a, b)
+  );
+}
+
+/** Returns the number after `#` in the NIC name, or 0. */
+function suffixOf({ allocation: { nic } }: LocatedAllocation): number {
+  return Number(/#(\d+)$/.exec(nic)?.[1] ?? 0);
 }
 
 /** Returns the NIC name without a list suffix: the further addresses of a list (`eth0#1`, `eth0#2`) belong to `eth0`. */
