@@ -56,7 +56,7 @@ describe('a first guess', () => {
       await declare(2, 'db1.vm.test');
       assert.match(await output('allocation edit db1.vm.test -d Shop'), /^10\.1\.0\.12 updated/);
       assert.match(await output('renew db1.vm.test --ttl 1d'), /^10\.1\.0\.12 renewed/);
-      await output(`allocate --vm ${uuid(2)} --ip 10.50.0.99`);
+      await output(`allocate --vm ${uuid(2)} --nic eth1 --ip 10.50.0.99`);
       assert.match((await run('allocation edit db1.vm.test -d No')).stderr, /several addresses .*10\.50\.0\.99/);
       assert.match(await output('allocation edit db1.vm.test -n default -d Backup'), /^10\.50\.0\.99 updated/);
     });
@@ -102,7 +102,7 @@ describe('a first guess', () => {
 
     it('if a VM\'s second address has its own host name, "ippool release" with that name suggests releasing only that address', async () => {
       await declare(8, 'nas');
-      await output(`allocate --vm ${uuid(8)} --ip 10.50.0.98 --hostname nas-backup`);
+      await output(`allocate --vm ${uuid(8)} --nic eth1 --ip 10.50.0.98 --hostname nas-backup`);
       await output('vm set nas --ip 10.1.0.38 --replace');
       assert.equal(await lineFor('release nas'), `release --vm=${uuid(8)}`);
       await output(await lineFor('release nas-backup'));

@@ -1,6 +1,7 @@
 import { BULK_LIMIT, COUNT_LIMIT, WAIT_LIMIT } from '../../api/values/limits.ts';
 import type { AllocationRequest, Client, NetworkAllocation } from '../../client/client.ts';
 import { showsLabelChanges, withWholeLabels } from '../../api/metadata/label-changes.ts';
+import { warnOfLooseAddresses } from '../advice/loose-addresses.ts';
 import { warnOfRouterAddresses } from '../advice/router-address.ts';
 import { ALLOCATIONS, expandAddresses, printAllocation } from '../views/allocation.ts';
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
@@ -151,6 +152,7 @@ export const allocate: Command = {
       await printAllocation(context, response, titleOf(response));
     }
     if (request.ip === undefined) await warnOfRouterAddresses(context, [response].flat());
+    await warnOfLooseAddresses(context, [response].flat());
     return 0;
   },
 };
