@@ -131,8 +131,10 @@ export class ImportDraft {
     if (isNew && row.ip === undefined && pool === this.#fresh) this.#options.strangers.refuseChoice?.();
 
     const isInUse = row.ip !== undefined;
-    // The import does not change the lease of an allocation that already exists.
-    const lease = isNew || row.expires_at === undefined ? {} : { expires_at: undefined, ttl: undefined };
+    // The import does not change the lease of an allocation that already exists, except that `ttl` alone renews one. A permanent
+    // address must stay so, because a lease cannot be removed again.
+    const mayRenew = row.expires_at === undefined && current?.attributes.expires_at !== undefined;
+    const lease = isNew || mayRenew ? {} : { expires_at: undefined, ttl: undefined };
     // A linked VM may have migrated since the file was written, and its agents report where it runs.
     const report = this.#isLinked(network, owner) ? undefined : row.report;
     const terms = { owner, isInUse, outsideRanges: row.outsideRanges ?? true, report, ...lease };
