@@ -180,13 +180,20 @@ export function hasVmNames({ columns, isNetBox }: TableLayout): boolean {
   return !isExport && columns.some(({ field, heading }) => field === 'vm_id' && !headingKeyOf(heading).endsWith('id'));
 }
 
-/** Returns the heading of a column that is unused or guessed to have host names, and may name the VM, such as `Owner` or `Server`. */
-export function possibleOwnerOf({ list, columns }: TableLayout): string | undefined {
-  if (list === 'networks' || columns.some(({ field }) => field === 'vm_id')) return undefined;
-  const isOwner = ({ heading }: InputColumn) => suggestionFor(plainOf(heading), ['vm_id'], () => false) !== undefined;
-  const isOpen = ({ field, isChosen, isJudged }: InputColumn) =>
-    !isChosen && field === (isJudged ? 'hostname' : undefined);
-  return columns.find((column) => isOpen(column) && isOwner(column))?.heading;
+/**
+ * Returns the columns that may have the IDs of VMs, in a table of addresses that names no VMs: its host names, and an unused column such
+ * as `Server`. Beside host names, an `Owner` is a person or a team.
+ */
+export function possibleVmColumnsOf({
+  list,
+  columns,
+}: TableLayout): Partial<Record<'names' | 'other', InputColumn | undefined>> {
+  if (list === 'networks' || columns.some(({ field }) => field === 'vm_id')) return {};
+  const names = columns.find(({ field }) => field === 'hostname');
+  const mayNameVm = (heading: string) =>
+    suggestionFor(heading, ['vm_id'], () => false) !== undefined && !(names && /owne[dr]/.test(heading));
+  const isUnused = ({ field, isChosen, isJudged }: InputColumn) => field === undefined && !isChosen && !isJudged;
+  return { names, other: columns.find((column) => isUnused(column) && mayNameVm(plainOf(column.heading))) };
 }
 
 /**

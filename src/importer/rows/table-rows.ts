@@ -24,7 +24,7 @@ import {
   isExportHeader,
   layoutOf,
   MAPPABLE_FIELDS,
-  possibleOwnerOf,
+  possibleVmColumnsOf,
   type Purpose,
   type TableLayout,
 } from '../columns/layout.ts';
@@ -286,6 +286,7 @@ function startSection(
   const isOurNetwork = !isVmList && header.cells.includes('network');
   const isOurHost = !isVmList && layout.columns.some(({ heading }) => heading === 'host');
 
+  let hasNamedRows = false;
   const addAllocations = (values: Fields, row: InputRow, vlan: string | undefined) => {
     const line = offset + row.line;
     const { vm_id, network } = values;
@@ -313,6 +314,7 @@ function startSection(
     if ('item' in outcome) safeguards?.check(first, row, line);
     else if (first.ip === undefined && isTitleRow(row)) text.mention([row]);
     rows.add('allocations', line, outcome);
+    hasNamedRows ||= 'item' in outcome && first.hostname !== undefined;
     for (const other of others) rows.addSecond(line, addresses.convert(other, row));
   };
 
@@ -356,8 +358,9 @@ function startSection(
     const unused = { ...table, ...(isImport && { prose: undefined }) };
     warnOfUnused(isLater ? { ...unused, titles: [], remarks: [] } : unused, reader.ignored, warn);
 
-    const owner = possibleOwnerOf(layout);
-    if (owner !== undefined) warn(`If the column ${owner} has the IDs of VMs, add --map '${owner}=vm_id'`);
+    const { names, other } = possibleVmColumnsOf(layout);
+    if (names && hasNamedRows) warn(`These addresses belong to no VM. ${vmColumnAdvice(names)}`);
+    if (other) warn(vmColumnAdvice(other));
     if (isImport) {
       for (const column of reader.ignoredAddresses) warn(`${file}: ${unreadAddresses(column, layout, sample)}`);
     }
@@ -367,6 +370,12 @@ function startSection(
   };
 
   return { add, finish };
+}
+
+/** If two flags name one column, the first wins, so a column that the user has mapped needs its flag replaced. */
+function vmColumnAdvice(column: InputColumn): string {
+  const advice = `If the column ${column.heading || `#${column.index + 1}`} has the IDs of VMs, add ${mapFlag(column, 'vm_id')}`;
+  return column.isChosen ? `${advice} instead` : advice;
 }
 
 function withRangeExcluded({ ranges, end_ip, excluded, ...others }: Fields): Fields {

@@ -351,3 +351,45 @@ describe('similar notes', () => {
     assert.deepEqual(condenseNotes(notes), notes);
   });
 });
+
+describe('a sheet of host names', () => {
+  const SHEET = 'Hostname;IP Address;Hypervisor;Owner\ngitlab;10.6.0.110;hv1;alice';
+
+  it('the import says that the addresses belong to no VM, and after its advice the hook gets the imported address', async (t) => {
+    const site = await startSite(t);
+    const output = await site.import(SHEET);
+    assert.match(output, /belong to no VM/);
+    assert.doesNotMatch(output, /Owner=vm_id/);
+
+    assert.doesNotMatch(await site.import(SHEET, ...advisedFlag(output)), /vm_id/);
+    await site.client.ip.allocate({ vm_id: 'gitlab', hostname: 'gitlab', host: 'hv1' });
+    assert.deepEqual(await site.held('vm_id', 'hostname', 'host'), ['10.6.0.110 gitlab gitlab hv1']);
+  });
+
+  it('advises each column that may name the VMs, and none that is empty', async (t) => {
+    const site = await startSite(t);
+    const adviceFor = async (file: string, ...flags: string[]) =>
+      (await site.import(file, '--dry-run', ...flags)).match(/--map .*=vm_id.*/g) ?? [];
+
+    assert.deepEqual(await adviceFor('IP,Name,Server\n10.6.0.9,a,vm-1'), [
+      "--map 'Name=vm_id'",
+      "--map 'Server=vm_id'",
+    ]);
+    assert.deepEqual(await adviceFor('IP,Wer\n10.6.0.9,a', '--map', 'Wer=hostname'), ["--map 'Wer=vm_id' instead"]);
+    assert.deepEqual(await adviceFor('IP,Hostname,Status\n10.6.0.9,,used'), []);
+  });
+});
+
+describe('a row with a ttl', () => {
+  it('renews a lease, but leaves a permanent address permanent, and says so', async (t) => {
+    const site = await startSite(t);
+    await site.import('ip,vm_id,ttl\n10.6.0.9,fixed,\n10.6.0.10,leased,600');
+    const before = await site.held('expires_at');
+
+    const output = await site.import('ip,vm_id,ttl\n10.6.0.9,fixed,900\n10.6.0.10,leased,900');
+    const [leased, fixed] = await site.held('expires_at');
+    assert.match(output, /10\.6\.0\.9 stays permanent/);
+    assert.equal(fixed, '10.6.0.9');
+    assert.ok(leased > before[0], leased);
+  });
+});

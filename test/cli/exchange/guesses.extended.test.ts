@@ -75,7 +75,11 @@ const IMPORTED: [input: string, held: string[], output?: RegExp][] = [
   ['vm_id,network,mgmt_ip\nmaple,lan,192.168.1.5', FREE, /"mgmt_ip" contains addresses/],
   ['vm_id,network,ns1,default_route\nmaple,lan,10.0.1.53,10.0.1.254', FREE],
   [`VM,Web Server,DHCP Host,IP\nalder,nginx,www,${A}\nalder,apache,mail,10.6.0.9`, [VMS[0]!, '10.6.0.9 alder alder']],
-  [`Hostname,IP,VM\nalder,${A},yes\nbirch,${B},no`, NAMED, /^Warning: [^\n]*virtual[^\n]*\nImported/],
+  [
+    `Hostname,IP,VM\nalder,${A},yes\nbirch,${B},no`,
+    NAMED,
+    /^Warning: [^\n]*no VM.*\nWarning: [^\n]*virtual[^\n]*\nImported/,
+  ],
   ['vm_id,network,via,DNS\nmaple,lan,10.0.1.1,10.0.1.53', FREE],
   [`# VMs\n\nName | **IP** | Notes\n:-- | --- | -\n[alder](http://a) | **${A}** | a \\| b\n_birch_ | ${B} |`, NAMED],
 ];
