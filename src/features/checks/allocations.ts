@@ -1,3 +1,4 @@
+import { abbreviateNames } from '../../base/abbreviate.ts';
 import { BITS } from '../../base/net/address.ts';
 import { formatCidr } from '../../base/net/cidr.ts';
 import { plural } from '../../base/plural.ts';
@@ -129,10 +130,4 @@ export class AllocationCheck {
     const remedy = ['Let it shrink', `ippool network resize ${network.id} --cidr ${smaller} --dry-run`] as const;
     return findingOf('oversized', [subjectOf(network)], problem, remedy, { block: smaller });
   }
-}
-
-/** Joins the first three names of a list, and counts the rest. */
-export function abbreviateNames(names: readonly string[]): string {
-  const more = names.length - 3;
-  return more > 0 ? `${names.slice(0, 3).join(', ')}, and ${more} more` : names.join(', ');
 }

@@ -4,7 +4,7 @@ import { shellWord } from '../../base/shell-quote.ts';
 import { type CheckFinding, findingOf, MAX_SUBJECTS, type FindingSubject } from './finding.ts';
 import { isMeantToBeShared } from './intended-names.ts';
 import { dnsNameOf } from './name-hashes.ts';
-import { abbreviateNames } from './allocations.ts';
+import { abbreviateNames } from '../../base/abbreviate.ts';
 
 /** The maximum number of names that are compared exactly. Nobody would read more findings than this. */
 const MAX_NAMES = 100_000;

@@ -1,5 +1,5 @@
 // Checks the `dns` link: whether a VM's host name and aliases resolve.
-import { abbreviateNames } from '../../checks/allocations.ts';
+import { abbreviateNames } from '../../../base/abbreviate.ts';
 import { isMeantToBeShared } from '../../checks/intended-names.ts';
 import { dnsNameOf } from '../../checks/name-hashes.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
