@@ -47,6 +47,11 @@ interface DryRunOptions extends VmOptions {
   readonly dry_run?: boolean | undefined;
 }
 
+interface RestoreOptions extends DryRunOptions {
+  /** Only these former addresses. The VM need not be deleted then, and keeps the addresses that it has. */
+  readonly ips?: readonly string[] | undefined;
+}
+
 interface ChangeOptions extends DryRunOptions {
   /** An ID for one instance of the VM. `delete` releases nothing if `set` has since named another instance. */
   readonly instance?: string | undefined;
@@ -180,8 +185,12 @@ export class VmsClient {
   }
 
   /** Gives a deleted VM its addresses and metadata back, all or none, apart from the addresses listed in `skipped`. Safe to repeat. */
-  restore(vmId: string, options: DryRunOptions = {}): Promise<RestoredVm> {
-    return this.#transport.json('POST /api/v1/vms/{vm_id}/restore', { params: { vm_id: vmId }, query: { ...options } });
+  restore(vmId: string, options: RestoreOptions = {}): Promise<RestoredVm> {
+    const { ips, ...query } = { ...options };
+    return this.#transport.json('POST /api/v1/vms/{vm_id}/restore', {
+      params: { vm_id: vmId },
+      query: { ...query, ips: ips?.join() },
+    });
   }
 
   /** Releases all addresses of a VM, and returns the VM as it was. With `ifExists`, the result is undefined if it has no address. */

@@ -49,6 +49,7 @@ describe('releasing the addresses of a running guest', () => {
     [`release --vm ${UUID}`, { count: 1 }],
     [`release --vm ${UUID}`, { count: 2 }],
     [`release ${IPS[0]}`, { count: 2 }],
+    [`release ${IPS[1]}`, { count: 2, declaredAs: 'declared' }],
     ['release --vm declared', { count: 2, declaredAs: 'declared' }],
     [`vm delete ${UUID}`, { count: 2 }],
   ] as const;
@@ -85,7 +86,7 @@ describe('releasing the addresses of a running guest', () => {
     ['range', '--ip 10.9.0.3 --count 4'],
     ['prefix', '--network six --ip fd00:9:0:4:: --prefix-length 64'],
   ]) {
-    it(`the advised allocate takes back a whole ${kind}, and the warning says what stays lost`, async (t) => {
+    it(`the advised command takes back a whole ${kind}`, async (t) => {
       const { admin, run, undo, spans } = await start(t);
       await admin.networks.add({ cidr: 'fd00:9::/48', name: 'six' });
       assert.equal((await run(`allocate --vm ${UUID} --nic extra --host hv1 ${flags}`)).code, 0);
@@ -94,7 +95,6 @@ describe('releasing the addresses of a running guest', () => {
       const { stderr } = await run(`release --vm ${UUID} --nic extra`);
       await undo(stderr);
       assert.deepEqual(await spans(), before);
-      assert.match(stderr, /without the expiry, description, tags, labels/);
     });
   }
 
@@ -112,17 +112,6 @@ describe('releasing the addresses of a running guest', () => {
     );
     const { code, stderr } = await run(`vm delete ${UUID}`);
     assert.deepEqual([code, stderr], [0, '']);
-  });
-
-  it('a linked VM gets one released address back when it is declared again, as the warning says', async (t) => {
-    const { run, served } = await start(t, { count: 2, declaredAs: 'declared' });
-    const before = await served();
-    assert.match((await run(`release ${IPS[0]}`)).stderr, /still runs.* declare the VM again/);
-
-    const nics = IPS.map((ip, at) => `--nic eth${at},network=lan,mac=${macOf(at + 1)},ip=${ip}`);
-    const { code, stderr } = await run(`vm set declared --hostname web1 ${nics.join(' ')}`);
-    assert.equal(code, 0, stderr);
-    assert.deepEqual(await served(), before);
   });
 
   it('release and vm delete do not warn if the guest is stopped', async (t) => {

@@ -1,8 +1,9 @@
 import type { TSchema } from 'typebox';
+import { formatAddress } from '../../base/net/address.ts';
 import { isVrfName, VRF_RULE } from '../../base/net/vrf.ts';
 import { readSearch, type SearchTerms } from '../../base/net/search-text.ts';
 import { DAY_MS } from '../../base/time-units.ts';
-import { cidrField, rangeField, invalid, macField, timeField, vmIdField } from '../validation/fields.ts';
+import { addressField, cidrField, rangeField, invalid, macField, timeField, vmIdField } from '../validation/fields.ts';
 import { identifierFault } from '../validation/identifier-fault.ts';
 import { isDay } from '../values/time.ts';
 import { Vrf } from '../schemas/networks.ts';
@@ -73,6 +74,14 @@ export const TIME_OR_DAY: ParameterType<{ readonly first: number; readonly last:
 export const CIDR = { schema: TEXT.schema, parse: cidrField } as const;
 /** An address, a range, or a CIDR. */
 export const RANGE = { schema: TEXT.schema, parse: rangeField } as const;
+/** Addresses separated by commas, each in its canonical form. */
+export const ADDRESSES: ParameterType<string[]> = {
+  schema: TEXT.schema,
+  parse(name, text) {
+    const addresses = text.split(',').map((each) => addressField(name, each));
+    return [...new Set(addresses.map(({ family, value }) => formatAddress(family, value)))];
+  },
+};
 export const MAC: ParameterType<string> = { schema: TEXT.schema, parse: macField };
 
 export const VRF: ParameterType<string> = {

@@ -16,6 +16,7 @@ import {
 } from '../schemas/vms.ts';
 import { ACTOR, CHANGE, HOST_QUERY, type Operations, PAGE, SEARCH_QUERY } from './operation.ts';
 import {
+  ADDRESSES,
   FLAG,
   ID_TEXT,
   NAME,
@@ -151,10 +152,16 @@ export const VM_OPERATIONS = {
   },
   '/api/v1/vms/{vm_id}/restore': {
     post: {
-      summary: 'Restore a deleted VM from the history, with its addresses and metadata',
+      summary: 'Restore a deleted VM, or some former addresses of a VM, from the history',
       permission: 'allocate',
       rateClass: 'allocate',
-      parameters: [vmId, vrf, dryRun, ACTOR],
+      parameters: [
+        vmId,
+        vrf,
+        query('ips', 'only these former addresses, separated by commas; the VM may still have others', ADDRESSES),
+        dryRun,
+        ACTOR,
+      ],
       responses: { 200: RestoredVm },
       errors: [400, 404, 409, ...CHANGE],
     },

@@ -14,10 +14,10 @@ export async function askIfGuestRuns(client: Client, vmId: string, vrf: string |
   return chain !== undefined && isGuestRunning(chain);
 }
 
-/** @param remedy how to get the addresses back */
-export function warnOfRunningGuest({ out }: Context, vmId: string, remedy: string): void {
+/** @param line the command that gets the addresses back */
+export function warnOfRunningGuest({ out }: Context, vmId: string, line: string): void {
   out.warn(
-    `The guest of VM ${vmId} still runs, but has lost DHCP and DNS for what was released. To undo that, ${remedy}`,
+    `The guest of VM ${vmId} still runs, but has lost DHCP and DNS for what was released. To undo that, run: ${line}`,
   );
 }
 
@@ -48,7 +48,7 @@ export class GuestReleases {
   async warn(context: Context): Promise<void> {
     for (const guest of this.#guests.values()) {
       if (guest && guest.released.length > 0) {
-        warnOfRunningGuest(context, guest.vmId, await this.#remedyFor(context.input, guest));
+        warnOfRunningGuest(context, guest.vmId, await this.#undoLineOf(context.input, guest));
       }
     }
   }
@@ -64,25 +64,10 @@ export class GuestReleases {
     return this.#guests.get(key);
   }
 
-  async #remedyFor(input: Input, { vmId, vrf, released }: Guest): Promise<string> {
-    const lineOf = (words: string, operands: string[], flags: Input['flags']) =>
-      commandLine(words, { operands, flags: { ...flags, ...connectionFlagsOf(input) } });
-
-    // A VM can be restored only if it has no address left.
+  async #undoLineOf(input: Input, { vmId, vrf, released }: Guest): Promise<string> {
+    // A VM that has an address left must be told which ones to bring back.
     const left = await this.#client.allocations.page({ vm_id: vmId, vrf }, { limit: 1 }).catch(() => undefined);
-    if (left?.rows.length === 0) return `run: ${lineOf('vm restore', [vmId], { vrf })}`;
-
-    // The address of a linked VM is held under the guest's UUID, so `allocate` would be refused.
-    if (released.some(({ linked_uuid }) => linked_uuid)) return 'declare the VM again with all its addresses';
-    const lines = released.map((each) => lineOf('allocate', [], flagsFor(each)));
-    return `but without the expiry, description, tags, labels, and other details, run: ${lines.join(' && ')}`;
+    const ip = left?.rows.length === 0 ? undefined : released.map((each) => each.ip).join();
+    return commandLine('vm restore', { operands: [vmId], flags: { ip, vrf, ...connectionFlagsOf(input) } });
   }
-}
-
-/** The flags of `allocate` that bring back an allocation's DHCP and DNS entries. */
-function flagsFor(allocation: NetworkAllocation): Input['flags'] {
-  const { vm_id, network_id, ip, end_ip, count, prefix, nic, mac, host, hostname, aliases } = allocation;
-  const size = prefix ? { 'prefix-length': prefix.split('/')[1] } : { count: end_ip && String(count) };
-  const flags = { vm: vm_id, network: network_id, ip, ...size, nic, mac, host, hostname, aliases: aliases?.join() };
-  return Object.fromEntries(Object.entries(flags).flatMap(([name, value]) => (value ? [[name, value]] : [])));
 }

@@ -31,7 +31,7 @@ const vmSet: Command = {
   operand: '<vm>',
   help: 'Declare the NICs of a VM, or change its address or name',
   flags: [
-    { ...NETWORK_FLAG, kind: 'list', help: 'Networks of a VM whose only NIC is eth0' },
+    { ...NETWORK_FLAG, kind: 'list', help: 'All networks of a VM whose only NIC is eth0; replaces its NICs' },
     { name: 'mac', kind: 'text', help: 'With --network: MAC address, or auto' },
     { name: 'ip', kind: 'list', help: 'With --network or --replace: request these addresses' },
     {
@@ -43,7 +43,7 @@ const vmSet: Command = {
     {
       name: 'nic',
       kind: 'list',
-      help: 'A NIC as NAME,network=NET, optionally with mac=, ip=, pool=, vrf=, primary=yes|no|NET; repeat for each NIC',
+      help: 'A NIC as NAME,network=NET, optionally with mac=, ip=, pool=, vrf=, primary=yes|no|NET; replaces its NICs, so repeat it for each',
     },
     { name: 'hostname', kind: 'text', allowsEmpty: true, help: 'Host name of the guest; an empty value removes it' },
     ...NAME_FLAGS,
@@ -220,15 +220,19 @@ const vmRestore: Command = {
   group: 'Addresses',
   operand: '<vm>',
   help: 'Bring back a deleted VM with its addresses, by ID or host name',
-  flags: [VRF_FLAG, DRY_RUN_FLAG],
-  examples: ['vm restore web1'],
+  flags: [
+    { name: 'ip', kind: 'list', help: 'Bring back only these former addresses; the VM keeps those that it has' },
+    VRF_FLAG,
+    DRY_RUN_FLAG,
+  ],
+  examples: ['vm restore web1', 'vm restore web1 --ip 10.1.0.7'],
   run: async ({ input, out, client }) => {
     const service = await client();
-    const options = optionsOf(input);
+    const options = { ...optionsOf(input), ips: input.list('ip') };
     const vm = await service.vms.restore(await formerVmIdOf(service, input.operand ?? '', options.vrf), options);
     await out.value(vm, vmTitleOf(`VM ${vm.vm_id} ${vm.restored ? 'restored' : 'was already restored'}`, vm), [
       ...vmFactsOf(vm),
-      ['Deleted at', vm.deleted_at],
+      [options.ips ? 'Released at' : 'Deleted at', vm.deleted_at],
       [
         'Left out',
         vm.skipped
@@ -308,7 +312,7 @@ const vmDelete: Command = {
     const removeById = async (id: string) => {
       const isRunning = await askIfGuestRuns(service, id, options.vrf);
       await service.vms.delete(id, options);
-      if (isRunning) warnOfRunningGuest(context, id, `run: ${lineInVrf(input, 'vm restore', id)}`);
+      if (isRunning) warnOfRunningGuest(context, id, lineInVrf(input, 'vm restore', id));
     };
     const remove = (name: string) =>
       removeById(name).catch(async (error: unknown) => {

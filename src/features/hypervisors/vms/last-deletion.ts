@@ -1,3 +1,4 @@
+import { PoolError } from '../../../base/errors.ts';
 import type { IpReleased } from '../../../core/pool/events/events.ts';
 import { isSameVm } from '../../../core/pool/owner/normalize.ts';
 import { isPoolEvent } from '../../../core/pool/reducer.ts';
@@ -28,13 +29,44 @@ export async function findLastDeletion(
   scope: Scope,
   { vmId, vrf }: VmReference,
 ): Promise<IpReleased[]> {
-  const within = source.visibility.within(scope);
-  const types = ['ip_allocated', 'ip_adopted', 'ip_released'];
-  const query = { types, ...(within && { within }), ...(vrf !== undefined && { vrf }) };
+  const query = { ...limitsOf(source, scope, vrf), types: ['ip_allocated', 'ip_adopted', 'ip_released'] };
   const own = await search(source, scope, { ...query, vm_id: vmId });
   if (own.length > 0 || !isUuid(vmId)) return own;
   const [linked] = await search(source, scope, { ...query, linked_uuid: foldVm(vmId) });
   return linked ? search(source, scope, { ...query, vm_id: linked.vm_id }) : [];
+}
+
+/** Searches the history for the last release of each of these addresses by a VM. @throws PoolError `allocation_not_found` */
+export async function findLastReleases(
+  source: DeletionSource,
+  scope: Scope,
+  { vmId, vrf }: VmReference,
+  ips: readonly string[],
+): Promise<IpReleased[]> {
+  const { history, visibility } = source;
+  const isOwn = ({ vm_id, linked_uuid = vm_id }: IpReleased) => isSameVm(vm_id, vmId) || isSameVm(linked_uuid, vmId);
+  const find = async (ip: string) => {
+    for await (const { event } of history.search({ ...limitsOf(source, scope, vrf), types: ['ip_released'], ip })) {
+      const isRelease = isPoolEvent(event) && event.type === 'ip_released';
+      if (isRelease && isOwn(event) && visibility.canSeeEvent(scope, event)) return event;
+    }
+    const text = `Nothing was restored: the history has no release of ${ip} by VM ${vmId}. Declare the VM with that address`;
+    throw new PoolError('allocation_not_found', text, { vm_id: vmId, ip });
+  };
+
+  // Two of the addresses may belong to one range.
+  const releases = new Map<string, IpReleased>();
+  for (const ip of ips) {
+    const release = await find(ip);
+    releases.set(`${release.network} ${release.ip}`, release);
+  }
+  return [...releases.values()];
+}
+
+/** Limits a search to what a caller may see, and to a VRF. */
+function limitsOf({ visibility }: DeletionSource, scope: Scope, vrf: string | undefined): HistorySearch {
+  const within = visibility.within(scope);
+  return { ...(within && { within }), ...(vrf !== undefined && { vrf }) };
 }
 
 async function search(

@@ -2,7 +2,7 @@ import { PoolError } from '../../../base/errors.ts';
 import { DEFAULT_VRF } from '../../../base/net/vrf.ts';
 import { attributesOf, ownerOf } from '../../../core/pool/allocation/allocation.ts';
 import { DETACHED } from '../../../core/pool/allocation/attachment.ts';
-import { merge } from '../../../core/pool/decide/update.ts';
+import { decideUpdate, merge } from '../../../core/pool/decide/update.ts';
 import { allocationOf } from '../../../core/pool/events/event-records.ts';
 import type { Attributes, IpReleased, Origin } from '../../../core/pool/events/events.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
@@ -10,19 +10,26 @@ import { pausedLifetime } from '../../../core/pool/allocation/lifetime.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
 import { isSameVm } from '../../../core/pool/owner/normalize.ts';
 import { isForNobody, letsReturn } from '../../../core/pool/reservation/reservation.ts';
+import { allocationAfter } from '../../../core/allocations/allocation-request.ts';
 import type { AllocationResult } from '../../../core/allocations/request-types.ts';
 import type { Affected, Decision } from '../../../core/engine/commit/decision.ts';
 import { heldOfVm } from '../holds/held-addresses.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { affectedOf } from './changes.ts';
 import { type ChangeOptions, commitOnLatest } from './commit.ts';
-import { findLastDeletion, isSameDeletion, withoutDeletedHosts } from './last-deletion.ts';
+import { findLastDeletion, findLastReleases, isSameDeletion, withoutDeletedHosts } from './last-deletion.ts';
 import { decideReallocation } from './reallocation.ts';
+import { changeForVm, nicPositionsOf, positionChangeOf } from './rejoining.ts';
 import type { Vm, VmReference } from './vm.ts';
 import type { VmOptions } from './options.ts';
 
 /** How many addresses a message names. */
 const MAX_NAMED = 8;
+
+interface RestoreRequest extends VmReference {
+  /** Restores these former addresses, instead of those of the last deletion. The VM may then still have others. */
+  readonly ips?: readonly string[] | undefined;
+}
 
 interface Skipped {
   readonly ip: string;
@@ -56,8 +63,8 @@ interface Subject extends Affected {
 }
 
 /**
- * Undoes the deletion of a VM. The history only supplies the addresses to request. They are then allocated under the usual rules, all or
- * none.
+ * Undoes the deletion of a VM, or the release of some of its addresses. The history only supplies the addresses to request. They are then
+ * allocated under the usual rules, all or none.
  */
 export class VmRestores {
   readonly #options: VmOptions;
@@ -67,34 +74,37 @@ export class VmRestores {
   }
 
   /** @throws PoolError `allocation_not_found`, `network_not_found`, `address_mismatch`, and as an allocation */
-  async restore(scope: Scope, reference: VmReference, options: ChangeOptions): Promise<Restored> {
+  async restore(scope: Scope, reference: RestoreRequest, options: ChangeOptions): Promise<Restored> {
     const { finder, transactions, counters } = this.#options;
     await transactions.latest();
     // Release expired leases first. Otherwise the history would not show the expiry, and an earlier deletion would be taken for the last.
     for (const network of new Set(finder.visible(scope, reference).map((each) => each.network))) {
       await transactions.settle(network);
     }
-    const releases = await withoutDeletedHosts(this.#options, await findLastDeletion(this.#options, scope, reference));
+    const found = reference.ips
+      ? await findLastReleases(this.#options, scope, reference, reference.ips)
+      : await findLastDeletion(this.#options, scope, reference);
+    const releases = await withoutDeletedHosts(this.#options, found);
     const result = await commitOnLatest(
       transactions,
       scope,
       () => this.#subjectOf(scope, reference, releases),
-      (origin, _earmark, subject) => this.#decide(subject, origin),
+      (origin, _earmark, subject) => this.#decide(reference, subject, origin),
       options,
     );
     if (!options.dryRun) counters.allocated(result.allocated);
     return result;
   }
 
-  #subjectOf(scope: Scope, reference: VmReference, releases: readonly IpReleased[]): Subject {
+  #subjectOf(scope: Scope, reference: RestoreRequest, releases: readonly IpReleased[]): Subject {
     const { finder, realms, transactions } = this.#options;
     const now = transactions.now();
-    const last = releases.find(({ floating }) => !floating);
+    const last = reference.ips ? undefined : releases.find(({ floating }) => !floating);
     const skipped = releases.flatMap((release) => skippedOf(release, last, now) ?? []);
     const wanted = releases.filter((each) => !skippedOf(each, last, now)).map((each) => this.#locate(scope, each));
     const newest = wanted[0]?.release;
     if (!newest) {
-      const current = finder.visible(scope, reference);
+      const current = reference.ips ? [] : finder.visible(scope, reference);
       throw current.length > 0 ? existsError(reference.vmId, current) : nothingError(reference.vmId, skipped);
     }
     const own = realms.of(wanted);
@@ -122,21 +132,33 @@ export class VmRestores {
     throw new PoolError('network_not_found', text, { ip, network: release.network });
   }
 
-  #decide({ newest, wanted, skipped, existing }: Subject, origin: Origin): Decision<Restored> {
+  #decide({ ips }: RestoreRequest, subject: Subject, origin: Origin): Decision<Restored> {
     const { finder } = this.#options;
+    const { newest, skipped, existing } = subject;
     const { vm_id, at: deletedAt } = newest;
     const isBack = ({ network, first }: Wanted) => isSameVm(network.byOffset(first)?.vm_id ?? '', vm_id);
-    if (wanted.every(isBack)) {
-      return { events: [], result: { vm: finder.assemble(vm_id, existing), deletedAt, allocated: [], skipped } };
-    }
+    const wanted = subject.wanted.filter((each) => !isBack(each));
+    const before = finder.assemble(vm_id, existing);
+    if (wanted.length === 0) return { events: [], result: { vm: before, deletedAt, allocated: [], skipped } };
 
-    if (existing.length > 0) throw existsError(vm_id, existing);
+    const obstacles = ips ? existing.filter(({ allocation }) => !isSameVm(allocation.vm_id, vm_id)) : existing;
+    if (obstacles.length > 0) throw existsError(vm_id, obstacles);
     refuseTaken(vm_id, wanted);
-    refuseSameNic(vm_id, wanted);
+    refuseSameNic(vm_id, wanted, existing);
+
+    const positions = nicPositionsOf(
+      existing,
+      wanted.map(({ release }) => release),
+    );
+    const kept = existing.map(({ network, allocation }) => {
+      const events = decideUpdate(network, allocation, positionChangeOf(allocation, positions), origin);
+      return { events, network, allocation: allocationAfter(allocation, events[0]) };
+    });
 
     const networks = [...new Set(wanted.map(({ network }) => network))];
     const allocated = wanted.map(({ release, network, first, last }) => {
-      const attributes = restoredAttributes(release, networks);
+      const own = merge(restoredAttributes(release, networks), changeForVm(before, release));
+      const attributes = merge(own, positionChangeOf({ nic: release.nic, attributes: own }, positions));
       const request = {
         network,
         ip: release.ip,
@@ -151,8 +173,9 @@ export class VmRestores {
       return { event, network, allocation: allocationOf(network, event), created: true };
     });
 
-    const vm = finder.assemble(vm_id, allocated);
-    return { events: allocated.map(({ event }) => event), result: { vm, deletedAt, allocated, skipped } };
+    const vm = finder.assemble(vm_id, [...kept, ...allocated]);
+    const events = [...kept.flatMap((each) => each.events), ...allocated.map(({ event }) => event)];
+    return { events, result: { vm, deletedAt, allocated, skipped } };
   }
 }
 
@@ -200,9 +223,11 @@ function refuseTaken(vmId: string, wanted: readonly Wanted[]): void {
   throw new PoolError('address_taken', text, { ip: one.ip, network: one.network.id, vm_id: one.other.vm_id });
 }
 
-/** Refuses two addresses of one NIC in the same network, which a merge of networks can cause. */
-function refuseSameNic(vmId: string, wanted: readonly Wanted[]): void {
-  const seen = new Map<string, string>();
+/** Refuses two addresses of one NIC in the same network. The NIC may have got a new one, or two networks may have been merged. */
+function refuseSameNic(vmId: string, wanted: readonly Wanted[], existing: readonly LocatedAllocation[]): void {
+  const seen = new Map(
+    existing.map(({ network, allocation }) => [`${network.id} ${allocation.nic}`, network.ipAt(allocation.offset)]),
+  );
   for (const { network, release } of wanted) {
     const key = `${network.id} ${release.nic}`;
     const other = seen.get(key);
@@ -217,7 +242,7 @@ function existsError(vm_id: string, existing: readonly LocatedAllocation[]): Poo
   const ips = existing.slice(0, MAX_NAMED).map(({ network, allocation }) => network.ipAt(allocation.offset));
   const owner = existing[0]?.allocation.vm_id ?? vm_id;
   const text = isSameVm(owner, vm_id)
-    ? `VM ${vm_id} is not deleted: it has ${ips.join(', ')}. To give it a former address, declare it with that address`
+    ? `VM ${vm_id} is not deleted: it has ${ips.join(', ')}. To give it a former address too, name that address (ips, or --ip)`
     : `The domain of ${vm_id} now has ${ips.join(', ')} as VM ${owner}: use that VM instead`;
   return new PoolError('address_mismatch', text, { field: 'vm_id', vm_id: owner });
 }

@@ -132,10 +132,10 @@ export function vmHandlers(
       respondJson(ctx, 200, { ...view.vm(vm), moved_from: from ?? null, dry_run } satisfies MovedVm);
     },
 
-    'POST /api/v1/vms/{vm_id}/restore': async (ctx, { params, query: { vrf, dry_run = false } }) => {
+    'POST /api/v1/vms/{vm_id}/restore': async (ctx, { params, query: { vrf, ips, dry_run = false } }) => {
       const scope = scopeOf(ctx);
-      const reference = { vmId: params.vm_id, vrf };
-      const { vm, deletedAt, allocated, skipped } = await vmRestores.restore(scope, reference, { dryRun: dry_run });
+      const request = { vmId: params.vm_id, vrf, ips };
+      const { vm, deletedAt, allocated, skipped } = await vmRestores.restore(scope, request, { dryRun: dry_run });
       if (!dry_run) new SameMacs(log).add(allocated).report(ctx);
       warnOfStrangers(ctx, strangers, allocated);
       addWarnings(ctx, ...chains.warningsOf(scope, vm));

@@ -318,7 +318,8 @@ export const SCOPED_REQUESTS: Table = {
   'PATCH /api/v1/vms/{vm_id}': ({ vms }) => vms.map((vm) => ({ at: `/vms/${vm}`, body: { aliases: ['www'] } })),
   'POST /api/v1/vms/{vm_id}/move': ({ vms }) =>
     vms.map((vm) => ({ at: `/vms/${vm}/move`, body: { host: 'hv', force: true } })),
-  'POST /api/v1/vms/{vm_id}/restore': ({ vms }) => vms.flatMap((vm) => lists(`/vms/${vm}/restore`, {})),
+  'POST /api/v1/vms/{vm_id}/restore': ({ vms, addresses }) =>
+    vms.flatMap((vm) => lists(`/vms/${vm}/restore`, { ips: addresses })),
   'DELETE /api/v1/vms/{vm_id}': ({ vms }) => vms.flatMap((vm) => lists(`/vms/${vm}`, { all_vrfs: ['true'] })),
   'GET /api/v1/allocations/{id}': (targets) => ['', '?names=dotmac'].flatMap((query) => ofAllocations(query)(targets)),
   'PATCH /api/v1/allocations/{id}': (targets) => [
