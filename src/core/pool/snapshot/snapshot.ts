@@ -105,13 +105,16 @@ export function* coolingEventsOf(network: CapturedNetwork): Generator<IpCooling>
  * @param ms how long it can be restored; with 0, the result is undefined
  */
 export function restorableFor(block: Block, ms: number, { at }: Origin): { readonly kept: Restorable } | undefined {
-  if (ms === 0) return undefined;
-  const until = at + ms;
-  if (block.kind === 'container') return { kept: { until, events: [containerAdded(block)] } };
+  return ms === 0 ? undefined : { kept: { until: at + ms, events: blockEventsOf(block) } };
+}
+
+/** The events that recreate a network or container, with its reservations but without its allocations. */
+export function blockEventsOf(block: Block): Restorable['events'] {
+  if (block.kind === 'container') return [containerAdded(block)];
   const where = whereOf(block);
   const text = writer(block);
   const reservations = [...block.reservations.values()].map((each) => reserved(where, text, each));
-  return { kept: { until, events: [networkAdded(block), ...reservations] } };
+  return [networkAdded(block), ...reservations];
 }
 
 function* coolingEvents(

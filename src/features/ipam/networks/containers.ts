@@ -9,7 +9,8 @@ import {
   decideUpdateContainer,
 } from '../../../core/pool/decide/container.ts';
 import type { Origin, PoolEvent } from '../../../core/pool/events/events.ts';
-import { addressSpaceOf } from '../../../core/pool/snapshot/snapshot.ts';
+import { type Committing, withoutCommit } from '../../../core/engine/commit/dry-run.ts';
+import { addressSpaceOf, blockEventsOf } from '../../../core/pool/snapshot/snapshot.ts';
 import type { Block } from '../../../core/pool/tree/tree.ts';
 import { nextSlice, stopIfAbandoned } from '../../../base/timing/time-slicer.ts';
 import { newId } from '../../../core/engine/id.ts';
@@ -77,7 +78,21 @@ export class Containers {
     spec: ContainerSpec & { readonly cidr: Cidr },
     id = newId('net', this.#core.random),
   ): Promise<Container> {
-    const { pool, transactions, visibility } = this.#core;
+    return this.#add(this.#core.transactions, scope, spec, id);
+  }
+
+  /** Decides as {@link add} does, and changes nothing. */
+  previewAddition(scope: Scope, spec: ContainerSpec & { readonly cidr: Cidr }): Promise<Container> {
+    return this.#add(withoutCommit(this.#core.transactions), scope, spec, newId('net', this.#core.random));
+  }
+
+  #add(
+    transactions: Committing,
+    scope: Scope,
+    spec: ContainerSpec & { readonly cidr: Cidr },
+    id: string,
+  ): Promise<Container> {
+    const { pool, visibility } = this.#core;
     return transactions.commitExclusive(
       scope,
       () => id,
@@ -100,6 +115,30 @@ export class Containers {
     const { pool } = this.#core;
     return this.#change(scope, text, vrf, (container, origin) =>
       decideIf(precondition?.(container), () => decideUpdateContainer(pool, container, spec, origin)),
+    );
+  }
+
+  /** Decides as {@link update} does, and changes nothing. Returns a changed copy of the container. */
+  previewUpdate(
+    scope: Scope,
+    text: string,
+    spec: ContainerSpec,
+    vrf?: string,
+    precondition?: Precondition<Container>,
+  ): Promise<Container> {
+    const { pool, transactions, visibility } = this.#core;
+    const find = () => visibility.resolveContainer(scope, text, vrf);
+    return withoutCommit(transactions).commitExclusive(
+      scope,
+      () => find().id,
+      (origin) => {
+        const container = find();
+        const events = decideIf(precondition?.(container), () => decideUpdateContainer(pool, container, spec, origin));
+        return {
+          events,
+          result: addressSpaceOf([...blockEventsOf(container), ...events]).tree.container(container.id),
+        };
+      },
     );
   }
 

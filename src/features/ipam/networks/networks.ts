@@ -45,9 +45,10 @@ import type { Scope } from '../../../core/engine/scope/scope.ts';
 import type { Transactions } from '../../../core/engine/commit/transactions.ts';
 import type { Visibility } from '../../../core/engine/scope/visibility.ts';
 import type { AddressSpace } from '../../../core/pool/address-space.ts';
-import { addressSpaceOf } from '../../../core/pool/snapshot/snapshot.ts';
+import { addressSpaceOf, blockEventsOf } from '../../../core/pool/snapshot/snapshot.ts';
 import type { Origin } from '../../../core/pool/events/events.ts';
 import type { Decision } from '../../../core/engine/commit/decision.ts';
+import { withoutCommit } from '../../../core/engine/commit/dry-run.ts';
 import { TimeSlicer } from '../../../base/timing/time-slicer.ts';
 import { newId } from '../../../core/engine/id.ts';
 import { asIncomplete } from '../../../core/engine/wording/incomplete.ts';
@@ -118,6 +119,12 @@ export class Networks {
     return this.#transactions.commitExclusive(scope, () => id, this.addition(scope, spec, id));
   }
 
+  /** Decides as {@link add} does, and changes nothing. */
+  previewAddition(scope: Scope, spec: NetworkSpec & { readonly cidr: Cidr }): Promise<Network> {
+    const id = newId('net', this.#random);
+    return withoutCommit(this.#transactions).commitExclusive(scope, () => id, this.addition(scope, spec, id));
+  }
+
   /** Returns the decision function of {@link add}, for a caller that commits it together with other events. */
   addition(scope: Scope, spec: NetworkSpec & { readonly cidr: Cidr }, id = newId('net', this.#random)) {
     const gateway = gatewayOrDefault(spec, sizeOf(spec.cidr), this.#defaultGateway);
@@ -141,14 +148,38 @@ export class Networks {
     vrf?: string,
     precondition?: Precondition<Network>,
   ): Promise<Network> {
-    return this.#transactions.commitExclusive(scope, this.#idOf(scope, text, vrf), (origin) => {
+    return this.#transactions.commitExclusive(scope, this.#idOf(scope, text, vrf), (origin) =>
+      this.#decideUpdate(scope, this.#visibility.resolveNetwork(scope, text, vrf), spec, precondition, origin),
+    );
+  }
+
+  /** Decides as {@link update} does, and changes nothing. Returns a changed copy of the network, without its allocations. */
+  previewUpdate(
+    scope: Scope,
+    text: string,
+    spec: NetworkSpec,
+    vrf?: string,
+    precondition?: Precondition<Network>,
+  ): Promise<Network> {
+    return withoutCommit(this.#transactions).commitExclusive(scope, this.#idOf(scope, text, vrf), (origin) => {
       const network = this.#visibility.resolveNetwork(scope, text, vrf);
-      const decide = () => {
-        if (spec.cidr && !contains(network.cidr, spec.cidr)) this.#visibility.requireVrf(scope, network.vrf);
-        return decideUpdateNetwork(this.#pool, network, spec, origin);
-      };
-      return { events: decideIf(precondition?.(network), decide), result: network };
+      const { events } = this.#decideUpdate(scope, network, spec, precondition, origin);
+      return { events, result: addressSpaceOf([...blockEventsOf(network), ...events]).network(network.id) };
     });
+  }
+
+  #decideUpdate(
+    scope: Scope,
+    network: Network,
+    spec: NetworkSpec,
+    precondition: Precondition<Network> | undefined,
+    origin: Origin,
+  ): Decision<Network> {
+    const decide = () => {
+      if (spec.cidr && !contains(network.cidr, spec.cidr)) this.#visibility.requireVrf(scope, network.vrf);
+      return decideUpdateNetwork(this.#pool, network, spec, origin);
+    };
+    return { events: decideIf(precondition?.(network), decide), result: network };
   }
 
   /**
