@@ -53,8 +53,12 @@ const set: Command = {
   operand: '<name>',
   help: 'Let hosts that a cluster manager fences take over VMs from each other',
   flags: [
-    { name: 'hosts', kind: 'list', help: 'All hosts of the group, separated by commas' },
-    { name: 'vms', kind: 'list', help: 'All VMs that the cluster manager runs, by UUID, ID, or host name' },
+    { name: 'hosts', kind: 'list', help: 'All hosts of the group, separated by commas; replaces the list' },
+    {
+      name: 'vms',
+      kind: 'list',
+      help: 'All VMs that the cluster manager runs, by UUID, ID, or host name; replaces the list',
+    },
   ],
   examples: ['fenced-group set ha --hosts hv1,hv2 --vms web1,db1'],
   run: async (context) => {

@@ -18,7 +18,7 @@ export const hostAdd: Command = {
       short: 'n',
       kind: 'list',
       completes: 'network',
-      help: "Networks of its VMs (default: a known host's current ones)",
+      help: "All networks of its VMs; replaces a known host's list (default: that list)",
     },
     {
       name: 'hypervisor',

@@ -23,7 +23,13 @@ const POLICIES = ['refuse', 'oldest'] as const;
 
 const SETTINGS_FLAGS: readonly Flag[] = [
   { name: 'description', short: 'd', kind: 'text', allowsEmpty: true, help: 'Description' },
-  { name: 'tags', short: 't', kind: 'list', allowsEmpty: true, help: 'Tags, separated by commas; none clears them' },
+  {
+    name: 'tags',
+    short: 't',
+    kind: 'list',
+    allowsEmpty: true,
+    help: 'Tags, separated by commas; replaces the list, and none clears it',
+  },
   { name: 'name', kind: 'text', help: 'Name by which other commands can refer to the network' },
   { name: 'gateway', short: 'g', kind: 'text', help: 'Gateway, never allocated: an address, first, last, or none' },
   SUBNET_LENGTH_FLAG,
@@ -31,9 +37,9 @@ const SETTINGS_FLAGS: readonly Flag[] = [
   {
     name: 'range',
     kind: 'list',
-    help: 'Choose only from these: addresses, ranges a-b, CIDRs; none: the whole network',
+    help: 'Choose only from these addresses, ranges a-b, or CIDRs; replaces the list, and none allows the whole network',
   },
-  { name: 'exclude', kind: 'list', help: 'Never allocate these; none clears them' },
+  { name: 'exclude', kind: 'list', help: 'Never allocate these; replaces the list, and none clears it' },
   { name: 'cooldown', kind: 'text', help: 'Time before another VM can get a released address: seconds, 90m, 12h, 7d' },
   {
     name: 'cooldown-policy',

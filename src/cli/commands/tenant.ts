@@ -36,15 +36,15 @@ export const tenantSet: Command = {
   words: 'tenant set',
   group: 'Service',
   operand: '<name>',
-  help: 'Create a tenant, or replace its VRFs and networks',
+  help: 'Create a tenant, or replace its VRFs, networks, and quota',
   flags: [
-    { name: 'vrf', kind: 'list', help: 'VRFs that belong to the tenant' },
+    { name: 'vrf', kind: 'list', help: 'All VRFs of the tenant; replaces the list, even if omitted' },
     {
       name: 'network',
       short: 'n',
       kind: 'list',
       completes: 'network',
-      help: 'Networks in shared VRFs that belong to the tenant',
+      help: 'All its networks in shared VRFs; replaces the list, even if omitted',
     },
     ...QUOTA_FLAGS,
     REQUESTS_FLAG,

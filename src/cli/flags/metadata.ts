@@ -18,6 +18,8 @@ const PAIR_RULES: Readonly<Partial<Record<MetadataField['kind'], string>>> = {
   macs: 'a list of IP=MAC that has each address once',
 };
 
+const LISTS: readonly MetadataField['kind'][] = ['labels', 'addresses', 'domains', 'routes', 'macs'];
+
 const LABEL_FLAG: Flag = {
   name: 'label',
   kind: 'list',
@@ -28,7 +30,7 @@ export const METADATA_FLAGS: readonly Flag[] = FIELDS.flatMap(([name, { kind, he
   {
     name: flagOf(name),
     ...(kind === 'flag' ? { kind: 'switch' } : { kind: 'text', allowsEmpty: true }),
-    help,
+    help: LISTS.includes(kind) ? `${help}; replaces the list` : help,
     ...(choices && { choices: [...choices, 'none'] }),
   },
   ...(kind === 'labels' ? [LABEL_FLAG] : []),
@@ -41,7 +43,12 @@ export const ALLOCATION_METADATA_FLAGS: readonly Flag[] = METADATA_FLAGS.filter(
 
 /** The flags for the additional DNS names of a VM or an allocation. */
 export const NAME_FLAGS: readonly Flag[] = [
-  { name: 'aliases', kind: 'list', allowsEmpty: true, help: "Further DNS names in the network's DNS domain, or none" },
+  {
+    name: 'aliases',
+    kind: 'list',
+    allowsEmpty: true,
+    help: "Further DNS names in the network's DNS domain; replaces the list, and none clears it",
+  },
   { name: 'ptr', kind: 'text', allowsEmpty: true, help: "Name for the PTR record in the site's DNS, or none" },
 ];
 
