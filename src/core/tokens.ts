@@ -5,6 +5,7 @@ import type { Token } from './access/token-table.ts';
 import { PoolError } from '../base/errors.ts';
 import { newId } from './engine/id.ts';
 import { peopleOf, type Scope } from './engine/scope/scope.ts';
+import type { Network } from './pool/network/network.ts';
 import type { Core } from './engine/core.ts';
 
 export type { TenantSet, Token };
@@ -64,6 +65,14 @@ export class Tokens {
   async tenants(scope?: Scope): Promise<TenantSet[]> {
     await this.#core.transactions.latest(scope);
     return [...this.#core.tokens.tenants];
+  }
+
+  /** Returns the VRFs of a tenant, and those of its networks that still exist. An unknown tenant has none. */
+  async shareOf(scope: Scope, name: string): Promise<{ vrfs: string[]; networks: Network[] }> {
+    const { tokens, transactions, visibility } = this.#core;
+    await transactions.latest();
+    const { vrfs = [], networks = [] } = tokens.tenants.find(name) ?? {};
+    return { vrfs: vrfs.map(([vrf]) => vrf), networks: networks.flatMap(([id]) => visibility.find(scope, id) ?? []) };
   }
 
   /**

@@ -33,7 +33,10 @@ export const PLACEMENT = {
 /** The fields of a request that may create a proposal. */
 export const TERMS = {
   dry_run: Type.Optional(
-    Type.Boolean({ description: 'true or false, only with realize; default: true if the request proposes something' }),
+    Type.Boolean({
+      description:
+        'true or false; default: true if the request proposes something. Carving and plans accept true only with realize',
+    }),
   ),
   ...REASON,
 } as const;

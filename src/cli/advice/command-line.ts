@@ -8,13 +8,21 @@ export function commandLine(
   { operands, flags }: Pick<Input, 'operands' | 'flags'>,
   added: readonly string[] = [],
 ): string {
-  const given = Object.entries(flags).flatMap(([name, values]) =>
+  return ['ippool', ...words.split(' '), ...operands, ...flagWordsOf(flags), ...added].map(shellWord).join(' ');
+}
+
+/** Completes a command that the service has suggested, so that it reaches the same service as the command that the user has typed. */
+export function withConnectionFlags(line: string, input: Input): string {
+  return [line, ...flagWordsOf(connectionFlagsOf(input)).map(shellWord)].join(' ');
+}
+
+function flagWordsOf(flags: Input['flags']): string[] {
+  return Object.entries(flags).flatMap(([name, values]) =>
     [values ?? []].flat().flatMap((value) => {
       if (typeof value === 'boolean') return value ? `--${name}` : `--no-${name}`;
       return `--${name}=${name === 'token' ? 'TOKEN' : value}`;
     }),
   );
-  return ['ippool', ...words.split(' '), ...operands, ...given, ...added].map(shellWord).join(' ');
 }
 
 /** The flags that a suggested command needs to reach the same service as the command that the user has typed. */

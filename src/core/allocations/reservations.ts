@@ -21,6 +21,7 @@ import type { Visibility } from '../engine/scope/visibility.ts';
 import { reservedWithoutOwner } from './hidden-owners.ts';
 import type { Core } from '../engine/core.ts';
 import type { ReadOnlyStore } from '../store/store.ts';
+import type { Span } from '../../base/collections/span.ts';
 import { reservationWarningOf } from './reservation-warning.ts';
 
 export type { Reservation };
@@ -120,12 +121,15 @@ export class Reservations {
 
   /** Finds the VMs inside a reservation for nobody, if there are any. Devices do not count, because a range is usually reserved for them. */
   async vmsInside(scope: Scope, { network, reservation }: LocatedReservation): Promise<VmsInside | undefined> {
-    if (!isForNobody(reservation)) return undefined;
+    return isForNobody(reservation) ? this.vmsIn(scope, network, [network.assignable.around(reservation)]) : undefined;
+  }
 
+  /** Finds the VMs that have addresses in these spans of offsets, if there are any. @param spans sorted and merged */
+  async vmsIn(scope: Scope, network: Network, spans: readonly Span[]): Promise<VmsInside | undefined> {
     const ids = new Set<string>();
     const first: VmsInside['first'] = [];
     const slicer = new TimeSlicer();
-    for (const allocation of network.touching([network.assignable.around(reservation)])) {
+    for (const allocation of network.touching(spans)) {
       if (slicer.isDue(DECODE)) await slicer.pause();
       const { vm_id, offset } = allocation;
       if (vm_id === '' || ids.has(vm_id) || !this.#visibility.visible(scope, allocation)) continue;

@@ -183,7 +183,7 @@ function nodeHandlers(
   const callerIds = new CallerIds(useCases);
   return {
     ...ipHandlers(useCases),
-    ...networkHandlers(useCases, templates),
+    ...networkHandlers(useCases, templates, log),
     ...containerHandlers(useCases, templates),
     ...reshapingHandlers(useCases),
     ...planHandlers(useCases, templates),
@@ -195,8 +195,8 @@ function nodeHandlers(
     ...allocationHandlers(useCases, log, callerIds),
     ...vmHandlers(useCases, log),
     ...hostHandlers(useCases, health),
-    ...joinHandlers(useCases.joins, { cluster, advertiseUrl, tls }),
-    ...fencedGroupHandlers(useCases),
+    ...joinHandlers(useCases.joins, { cluster, advertiseUrl, tls }, log),
+    ...fencedGroupHandlers(useCases, log),
     ...filterHandlers(useCases),
     ...sightingHandlers(useCases),
     ...whyHandlers(useCases),
@@ -213,7 +213,7 @@ function nodeHandlers(
     ...eventHandlers(useCases, callerIds, limits),
     ...importHandlers(useCases, ignoredNames, log),
     ...backupHandlers(useCases.backups, version),
-    ...tokenHandlers(useCases),
+    ...tokenHandlers(useCases, log),
     ...webhookHandlers(useCases, deliveries),
     ...nodeListHandlers({ cluster, advertiseUrl, tls }, health),
     ...healthHandlers(health, ignoredNames, version, identify),

@@ -28,9 +28,8 @@ export interface Realizing {
 export function takeRealizing<Body extends RealizationRequest>(body: Body) {
   const { realize, provider, provider_network, zone, range_of, dry_run, reason, ...rest } = body;
   const placement = { provider, provider_network, zone, range_of };
-  const needless = { ...(!realize && placement), ...(realize === undefined && { dry_run: dry_run || undefined }) };
-  const [stray] = Object.entries(needless).find(([, value]) => value !== undefined) ?? [];
-  if (stray !== undefined) throw invalid(stray, ONLY_WITH);
+  const [stray] = Object.entries(placement).find(([, value]) => value !== undefined) ?? [];
+  if (stray !== undefined && !realize) throw invalid(stray, ONLY_WITH);
   if (range_of !== undefined && (provider_network ?? zone) !== undefined) {
     throw invalid('range_of', 'an additional range has the location of its subnet, so omit provider_network and zone');
   }
@@ -42,9 +41,13 @@ export function takeRealizing<Body extends RealizationRequest>(body: Body) {
   return { realizing, rest };
 }
 
-/** Refuses `realize` and `dry_run` in a request that creates no subnet, such as one for a container. @throws PoolError `invalid_request` */
-export function refuseRealizing({ realize, terms }: Realizing): void {
+/** Refuses `dry_run` in a request that has a dry run only for its proposals. @throws PoolError `invalid_request` */
+export function refusePlainDryRun({ realize, terms }: Realizing): void {
   if (!realize && terms.isDryRun) throw invalid('dry_run', ONLY_WITH);
+}
+
+/** Refuses `realize` in a request for a container. @throws PoolError `invalid_request` */
+export function refuseRealizing({ realize }: Realizing): void {
   if (realize) {
     throw invalid('realize', 'only a network can be realized, not a container, because ippool does not create VPCs');
   }

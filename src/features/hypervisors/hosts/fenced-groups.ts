@@ -6,7 +6,7 @@ import { requireWholeSite, type Scope } from '../../../core/engine/scope/scope.t
 import { requireHost } from './access.ts';
 import type { HostOptions } from './options.ts';
 
-interface FencedGroup {
+export interface FencedGroup {
   readonly name: string;
   readonly hosts: string[];
   readonly vms: string[];
@@ -36,6 +36,19 @@ export class FencedGroups {
     return groupOf(this.#require(name));
   }
 
+  /** Returns a group without the hosts and VMs that no longer exist. An unknown group has no members. */
+  async membersOf(scope: Scope, name: string): Promise<FencedGroup> {
+    const { hosts, transactions } = this.#options;
+    requireWholeSite(scope, 'fenced groups');
+    await transactions.latest();
+    const { hosts: names = [], vms = [] } = hosts.groups.all.get(name) ?? {};
+    return {
+      name,
+      hosts: names.filter((host) => hosts.all.has(host)),
+      vms: vms.filter((vmId) => this.#mayBeVm(scope, vmId)),
+    };
+  }
+
   /** Creates or replaces a group. Only new members are checked. @throws PoolError `invalid_request`, `host_not_found` */
   async set(scope: Scope, { name, hosts: names, vms }: FencedGroup): Promise<FencedGroup> {
     const { hosts, changes } = this.#options;
@@ -46,7 +59,7 @@ export class FencedGroups {
       const before = hosts.groups.all.get(name);
       if (before && JSON.stringify(groupOf(before)) === JSON.stringify(group)) return [];
       for (const host of group.hosts) if (!before?.hosts.includes(host)) requireHost(hosts, scope, host);
-      for (const vmId of group.vms) if (!isUuid(vmId) && !before?.vms.includes(vmId)) this.#requireVm(scope, vmId);
+      for (const vmId of group.vms) if (!before?.vms.includes(vmId)) this.#requireVm(scope, vmId);
       return [{ type: 'fenced_group_set', ...group, ...origin }];
     });
     return group;
@@ -76,9 +89,14 @@ export class FencedGroups {
     throw new PoolError('fenced_group_not_found', `Fenced group ${name} not found. See ippool fenced-group list`);
   }
 
+  /** A UUID always counts, because its domain has no address until its first start. */
+  #mayBeVm(scope: Scope, vmId: string): boolean {
+    return isUuid(vmId) || this.#options.finder.onAnyHost(scope, { vmId }).length > 0;
+  }
+
   /** Refuses an unknown VM ID, because a misspelled ID would otherwise go unnoticed until a host fails. */
   #requireVm(scope: Scope, vmId: string): void {
-    if (this.#options.finder.onAnyHost(scope, { vmId }).length > 0) return;
+    if (this.#mayBeVm(scope, vmId)) return;
     throw invalid(
       'vms',
       `no VM has the ID ${JSON.stringify(vmId)}. Use the UUID of its libvirt domain, from virsh domuuid`,

@@ -39,6 +39,13 @@ interface OtherHost extends StoredHostSettings {
   readonly network: string;
 }
 
+interface AddedJoinToken {
+  readonly token: Token;
+  readonly networks: Network[];
+  /** The networks that the host serves so far. */
+  readonly served: Network[];
+}
+
 /** The use cases of joining; see core/access/decide-join.ts. */
 export class Joins {
   readonly #options: HostOptions;
@@ -48,19 +55,20 @@ export class Joins {
   }
 
   /** @throws PoolError `invalid_request`, `network_not_found`, `ambiguous_vrf`, and as {@link decideAddJoinToken} */
-  async add(scope: Scope, host: string, request: JoinTokenRequest): Promise<{ token: Token; networks: Network[] }> {
+  async add(scope: Scope, host: string, request: JoinTokenRequest): Promise<AddedJoinToken> {
     const { tokens, hosts, changes, transactions, visibility, random } = this.#options;
     await transactions.latest();
     const known = hosts.all.get(host);
     const named = request.networks?.map((name) => visibility.resolveNetwork(scope, name));
-    const networks = [...new Set(named ?? (known ? guardedNetworksOf(visibility, scope, known) : []))];
+    const served = known ? [...new Set(guardedNetworksOf(visibility, scope, known))] : [];
+    const networks = named ? [...new Set(named)] : served;
     if (networks.length === 0) {
       const text = `${host} serves no network yet: name the networks of its VMs (networks, or --network)`;
       throw new PoolError('invalid_request', text, { field: 'networks' });
     }
     const spec = { ...request, networks: networks.map(({ id }) => id), people: peopleOf(scope) };
     await changes.run(scope, (origin) => decideAddJoinToken(tokens, newId('token', random), host, spec, origin));
-    return { token: resolveToken(tokens, joinTokenName(host)), networks };
+    return { token: resolveToken(tokens, joinTokenName(host)), networks, served };
   }
 
   /**

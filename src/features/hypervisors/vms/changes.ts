@@ -30,6 +30,10 @@ export interface DeclarationResult {
   readonly released: readonly GivenUpAddress[];
 }
 
+interface DeclarationChange extends DeclarationResult {
+  readonly before: Vm;
+}
+
 interface Removal extends VmReference {
   /** Release nothing if the VM runs on another host. */
   readonly host?: string | undefined;
@@ -72,7 +76,7 @@ export class VmChanges {
    *
    * @throws PoolError as {@link SlotMatcher.match}, {@link placementOf}, and an allocation; `ambiguous_vrf`
    */
-  declare(scope: Scope, declaration: Declaration, options: ChangeOptions = {}): Promise<DeclarationResult> {
+  declare(scope: Scope, declaration: Declaration, options: ChangeOptions = {}): Promise<DeclarationChange> {
     const { transactions } = this.#options;
     const declared = transactions.order.runRelease((turn) =>
       commitOnLatest(
@@ -105,7 +109,7 @@ export class VmChanges {
     scope: Scope,
     prepare: () => Promise<() => Declaration>,
     assurances: Assurances,
-  ): Promise<DeclarationResult> {
+  ): Promise<DeclarationChange> {
     const { transactions } = this.#options;
     const turn = transactions.order.nextTurn();
     await transactions.latest();
@@ -123,7 +127,7 @@ export class VmChanges {
   }
 
   /** Updates the allocation counters with the outcome. @param wanted the number of addresses to count if the declaration fails */
-  async #counted(declared: Promise<DeclarationResult>, wanted: number): Promise<DeclarationResult> {
+  async #counted(declared: Promise<DeclarationChange>, wanted: number): Promise<DeclarationChange> {
     const { counters } = this.#options;
     try {
       const result = await declared;
@@ -206,7 +210,7 @@ export class VmChanges {
     subject: Subject,
     origin: Origin,
     earmark: Earmark,
-  ): Decision<DeclarationResult> {
+  ): Decision<DeclarationChange> {
     const { finder, hosts } = this.#options;
     const { slots, existing, releasable } = subject;
     const superseded = request.link?.superseded ?? [];
@@ -261,7 +265,7 @@ export class VmChanges {
       events,
       confirmed: declared,
       workload: request.workload,
-      result: { vm, created: existing.length === 0 && declared.length > 0, declared, released },
+      result: { vm, before, created: existing.length === 0 && declared.length > 0, declared, released },
     };
   }
 }

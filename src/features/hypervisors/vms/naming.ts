@@ -22,6 +22,11 @@ interface NamingRequest extends VmReference {
   readonly names: NamesChange;
 }
 
+interface Renamed {
+  readonly before: Vm;
+  readonly vm: Vm;
+}
+
 /**
  * Changes the names of a VM. Unlike a declaration, it needs no list of the VM's NICs, which an agent may be maintaining.
  */
@@ -33,7 +38,7 @@ export class VmNaming {
   }
 
   /** @throws PoolError `allocation_not_found`, `ambiguous_vrf`, `invalid_request` */
-  update(scope: Scope, request: NamingRequest, options: ChangeOptions): Promise<Vm> {
+  update(scope: Scope, request: NamingRequest, options: ChangeOptions): Promise<Renamed> {
     const { finder, transactions } = this.#options;
     const affected = () => {
       const all = finder.visible(scope, request);
@@ -48,7 +53,11 @@ export class VmNaming {
     );
   }
 
-  #decide({ vmId, hostname, names }: NamingRequest, all: readonly LocatedAllocation[], origin: Origin): Decision<Vm> {
+  #decide(
+    { vmId, hostname, names }: NamingRequest,
+    all: readonly LocatedAllocation[],
+    origin: Origin,
+  ): Decision<Renamed> {
     const { finder, realms } = this.#options;
     if (all.length === 0) throw vmNotFoundError(vmId);
     if (realms.of(all).length > 1) throw severalRealmsError(vmId, all, 'declare it with all its NICs');
@@ -68,7 +77,7 @@ export class VmNaming {
         : [];
       return { events, network, allocation: allocationAfter(allocation, events[0]) };
     });
-    return { events: updates.flatMap(({ events }) => events), result: finder.assemble(vmId, updates) };
+    return { events: updates.flatMap(({ events }) => events), result: { before, vm: finder.assemble(vmId, updates) } };
   }
 
   /** Refuses a name that the VM's next start would replace. A VM that a user has entered under another ID than its UUID keeps its name. */

@@ -13,7 +13,7 @@ import { containerSpecOf } from '../requests/container-spec.ts';
 import type { Handlers } from '../endpoints.ts';
 import { idPartOf } from '../requests/idempotency-key.ts';
 import { filterSlices, parseCursor, respondList, pageRequestOf } from '../pagination.ts';
-import { realizationFor, realizedViews, refuseRealizing, takeRealizing } from '../realization.ts';
+import { realizationFor, realizedViews, refusePlainDryRun, refuseRealizing, takeRealizing } from '../realization.ts';
 import { respondJson } from '../respond.ts';
 import type { Templates } from '../requests/templates.ts';
 import { Views } from '../views/view.ts';
@@ -48,6 +48,7 @@ export function containerHandlers(
 
     'POST /api/v1/networks/{network}/children': async (ctx, { params, query, body }) => {
       const { realizing, rest } = takeRealizing(body);
+      refusePlainDryRun(realizing);
       const request = { ...carveRequestOf(rest, templates), key: idPartOf(ctx) };
       if (realizing.realize && request.kind === 'network') {
         const scope = scopeOf(ctx);

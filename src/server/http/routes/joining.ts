@@ -4,20 +4,24 @@ import type { NewJoinSecret, OtherHosts } from '../../../api/schemas/joining.ts'
 import type { Joins } from '../../../features/hypervisors/hosts/joins.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
+import type { HttpLog } from '../error-handler.ts';
+import { warnOfLosses } from '../loss-warnings.ts';
+import { lostByJoining } from '../losses.ts';
 import { bestUrls, type Directions, nodesFor, trustFor } from '../join-directions.ts';
 import { agentOf } from '../requests/agent-headers.ts';
 import { respondEmpty, respondJson } from '../respond.ts';
 import { newIdKey, newSecret, secretDigestOf } from '../../../base/process/secret.ts';
 
 /** The handlers with which a host joins. */
-export function joinHandlers(joins: Joins, directions: Directions): Handlers<typeof JOIN_OPERATIONS> {
+export function joinHandlers(joins: Joins, directions: Directions, log: HttpLog): Handlers<typeof JOIN_OPERATIONS> {
   return {
     'POST /api/v1/hosts/{host}/join-secret': async (ctx, { params: { host }, body }) => {
       const candidates = await nodesFor(ctx, directions, body.urls);
       const trust = trustFor(directions, body.ca);
       const secret = newSecret();
       const request = { networks: body.networks, digest: secretDigestOf(secret), id_key: newIdKey() };
-      const { token, networks } = await joins.add(scopeOf(ctx), host, request);
+      const { token, networks, served } = await joins.add(scopeOf(ctx), host, request);
+      warnOfLosses(ctx, log, lostByJoining(host, served, networks));
       const nodes = candidates.map((urls) => bestUrls(urls, networks));
       respondJson(ctx, 201, {
         host,

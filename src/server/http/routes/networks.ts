@@ -8,7 +8,7 @@ import { matcherOf } from '../../../core/engine/queries/network-filter.ts';
 import { TimeSlicer } from '../../../base/timing/time-slicer.ts';
 import { sortTree } from '../../../features/ipam/networks/tree-order.ts';
 import { isLimited, type Scope } from '../../../core/engine/scope/scope.ts';
-import { isScattered, type Networks, usedBlocksOf } from '../../../features/ipam/networks/networks.ts';
+import { isScattered, type Network, type Networks, usedBlocksOf } from '../../../features/ipam/networks/networks.ts';
 import type { Carving } from '../../../features/ipam/networks/carving.ts';
 import type { DeletedNetworks } from '../../../features/ipam/networks/deleted-networks.ts';
 import type { NetworkDeletions } from '../../../features/ipam/networks/deletions.ts';
@@ -30,6 +30,14 @@ import { warnOfClearedRanges, warnOfGrowth, warnOfReservedPool, warnOfStrayMacs,
 import { viewStats } from '../views/stats-view.ts';
 import type { Templates } from '../requests/templates.ts';
 import { Views } from '../views/view.ts';
+import { subtractSpans } from '../../../base/collections/span.ts';
+import type { Reservations } from '../../../core/allocations/reservations.ts';
+import type { NetworkSettings } from '../../../core/pool/network/network-settings.ts';
+import type { HttpLog } from '../error-handler.ts';
+import { warnOfLosses } from '../loss-warnings.ts';
+import { exclusionsOf, lostProtections } from '../losses.ts';
+import { describeVmsInside } from '../vms-inside.ts';
+import { addWarnings } from '../warning.ts';
 
 interface Services {
   readonly networks: Networks;
@@ -39,6 +47,7 @@ interface Services {
   readonly deletions: NetworkDeletions;
   readonly listing: AllocationListing;
   readonly realizations: Realizations;
+  readonly reservations: Reservations;
 }
 
 /** Maximum number of free ranges, and of cooling ranges, in a network's statistics. */
@@ -46,8 +55,9 @@ const MAX_RANGES = 10_000;
 
 /** The handlers of networks. Paths name a network by its id, name, or CIDR. */
 export function networkHandlers(
-  { networks, containers, carving, deleted, deletions, listing, realizations }: Services,
+  { networks, containers, carving, deleted, deletions, listing, realizations, reservations }: Services,
   templates: Templates,
+  log: HttpLog,
 ): Handlers<typeof NETWORK_OPERATIONS> {
   const view = new Views();
   const realization = (ctx: Context, block: Block) => realizationFor(realizations, scopeOf(ctx), block);
@@ -56,6 +66,13 @@ export function networkHandlers(
   const respondRealized = (ctx: Context, status: number, realized: Realized) => {
     const body = realizedViews(view, realizations, scopeOf(ctx), realized)(realized.result);
     respondTagged(ctx, realized.isDryRun ? 200 : status, body);
+  };
+  const respondChanged = (ctx: Context, block: Block, isDryRun: boolean) =>
+    respondTagged(ctx, 200, shown(ctx, block), isDryRun ? { dry_run: true } : undefined);
+  const respondAdded = (ctx: Context, block: Block, isDryRun: boolean) => {
+    if (isDryRun) return respondChanged(ctx, block, isDryRun);
+    ctx.set('Location', `${pathPrefixOf(ctx)}/api/v1/networks/${block.id}`);
+    respondTagged(ctx, 201, shown(ctx, block));
   };
 
   /**
@@ -69,6 +86,26 @@ export function networkHandlers(
       if (inBody === undefined || !(error instanceof PoolError) || error.code !== 'ambiguous_vrf') throw error;
       return containers.resolve(scopeOf(ctx), text, inBody);
     }
+  };
+
+  /**
+   * Warns of the addresses that a change no longer keeps from VMs, and of the VMs that it newly excludes.
+   *
+   * @param after may be the preview of a dry run, which has no allocations
+   */
+  const warnOfLists = async (
+    ctx: Context,
+    before: NetworkSettings,
+    after: Network,
+    stored: Network,
+    isDryRun: boolean,
+  ) => {
+    warnOfLosses(ctx, log, lostProtections(before, after, stored), isDryRun);
+
+    const added = subtractSpans(exclusionsOf(after.settings), exclusionsOf(before));
+    const spans = added.map(({ first, last }) => ({ first: first - stored.origin, last: last - stored.origin }));
+    const inside = await reservations.vmsIn(scopeOf(ctx), stored, spans);
+    if (inside) addWarnings(ctx, describeVmsInside(inside));
   };
 
   return {
@@ -148,12 +185,12 @@ export function networkHandlers(
     'POST /api/v1/networks': async (ctx, { body }) => {
       const { realizing, rest } = takeRealizing(body);
       const spec = newNetworkOf(templates.complete(rest));
+      const { isDryRun = false } = realizing.terms;
+      const add = isDryRun ? 'previewAddition' : 'add';
 
       if (spec.kind === 'container') {
         refuseRealizing(realizing);
-        const container = await containers.add(scopeOf(ctx), containerSpecOf(spec));
-        ctx.set('Location', `${pathPrefixOf(ctx)}/api/v1/networks/${container.id}`);
-        respondTagged(ctx, 201, shown(ctx, container));
+        respondAdded(ctx, await containers[add](scopeOf(ctx), containerSpecOf(spec)), isDryRun);
         return;
       }
 
@@ -165,12 +202,10 @@ export function networkHandlers(
         return;
       }
 
-      refuseRealizing(realizing);
-      const network = await networks.add(scopeOf(ctx), spec);
-      ctx.set('Location', `${pathPrefixOf(ctx)}/api/v1/networks/${network.id}`);
+      const network = await networks[add](scopeOf(ctx), spec);
       warnOfUse(ctx, usedBlocksOf(network.cidr, network.settings));
       warnOfStrayMacs(ctx, network);
-      respondTagged(ctx, 201, shown(ctx, network));
+      respondAdded(ctx, network, isDryRun);
     },
 
     'GET /api/v1/networks/{network}': async (ctx, { params, query }) => {
@@ -185,6 +220,8 @@ export function networkHandlers(
       if ((requestedKind ?? kind) !== kind) {
         throw invalid('kind', `a ${kind} cannot become a ${String(requestedKind)}; delete it, and add it again`);
       }
+      const { isDryRun = false } = realizing.terms;
+      const update = isDryRun ? 'previewUpdate' : 'update';
 
       if (kind === 'container') {
         refuseRealizing(realizing);
@@ -194,33 +231,35 @@ export function networkHandlers(
           cidr: cidr === undefined ? undefined : cidrField('cidr', cidr),
         });
         const precondition = parseIfMatch(ctx, view.block);
-        const changed = await containers.update(scopeOf(ctx), params.network, spec, vrf, precondition);
-        respondTagged(ctx, 200, shown(ctx, changed));
+        const changed = await containers[update](scopeOf(ctx), params.network, spec, vrf, precondition);
+        respondChanged(ctx, changed, isDryRun);
         return;
       }
 
       const change = { ...(cidr === undefined ? {} : { cidr: cidrField('cidr', cidr) }), ...specOf(rest) };
       const precondition = parseIfMatch(ctx, view.network);
+      const before = block.settings;
 
       if (realizing.realize !== undefined) {
         const { realize, request, terms } = realizing;
         const choice = { network: params.network, vrf, precondition };
         const changed = realize
-          ? realizations.realize(scopeOf(ctx), choice, change, request, terms)
-          : realizations.letGo(scopeOf(ctx), choice, change, terms);
-        respondRealized(ctx, 200, await changed);
+          ? await realizations.realize(scopeOf(ctx), choice, change, request, terms)
+          : await realizations.letGo(scopeOf(ctx), choice, change, terms);
+        await warnOfLists(ctx, before, changed.networks.get(block.id) ?? block, block, changed.isDryRun);
+        respondRealized(ctx, 200, changed);
         return;
       }
 
-      const formerPools = block.settings.pools;
-      const wasScattered = isScattered(block.cidr, block.settings);
-      const network = await networks.update(scopeOf(ctx), params.network, change, vrf, precondition);
+      const wasScattered = isScattered(block.cidr, before);
+      const network = await networks[update](scopeOf(ctx), params.network, change, vrf, precondition);
+      await warnOfLists(ctx, before, network, block, isDryRun);
       if (wasScattered) warnOfClearedRanges(ctx, network);
-      warnOfReservedPool(ctx, network, formerPools);
+      warnOfReservedPool(ctx, network, before.pools);
       warnOfStrayMacs(ctx, network);
       if (cidr !== undefined) warnOfUse(ctx, usedBlocksOf(network.cidr, network.settings));
       if (cidr !== undefined) warnOfGrowth(ctx, network);
-      respondTagged(ctx, 200, shown(ctx, network));
+      respondChanged(ctx, network, isDryRun);
     },
 
     'DELETE /api/v1/networks/{network}': async (ctx, { params, query }) => {

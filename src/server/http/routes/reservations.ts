@@ -1,7 +1,6 @@
 import type { RESERVATION_OPERATIONS } from '../../../api/operations/reservations.ts';
-import { plural } from '../../../base/plural.ts';
 import { isPlaced } from '../../../base/net/placement.ts';
-import type { Reservations, VmsInside } from '../../../core/allocations/reservations.ts';
+import type { Reservations } from '../../../core/allocations/reservations.ts';
 import type { Handlers } from '../endpoints.ts';
 import { parseIfMatch, respondTagged } from '../etag.ts';
 import { respondAll } from '../pagination.ts';
@@ -9,6 +8,7 @@ import { reservationRequestOf } from '../requests/reservation-body.ts';
 import { respondEmpty } from '../respond.ts';
 import { scopeOf } from '../access.ts';
 import { Views } from '../views/view.ts';
+import { describeVmsInside } from '../vms-inside.ts';
 import { addWarnings } from '../warning.ts';
 
 interface Services {
@@ -47,11 +47,4 @@ export function reservationHandlers({ reservations }: Services): Handlers<typeof
       respondEmpty(ctx);
     },
   };
-}
-
-/** Long IDs are cut, because the text becomes a header. */
-function describeVmsInside({ count, first }: VmsInside): string {
-  const names = first.map(({ vm_id, ip }) => `${vm_id.slice(0, 64)} at ${ip}`);
-  if (count > first.length) names.push(`${plural(count - first.length, 'VM')} not shown`);
-  return `VMs in this range keep their addresses: ${names.join(', ')}`;
 }

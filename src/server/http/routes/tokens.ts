@@ -5,6 +5,9 @@ import { timeField } from '../../../api/validation/fields.ts';
 import type { TenantSet, Token, Tokens } from '../../../core/tokens.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
+import type { HttpLog } from '../error-handler.ts';
+import { warnOfLosses } from '../loss-warnings.ts';
+import { lostByTenant } from '../losses.ts';
 import { respondAll } from '../pagination.ts';
 import { respondEmpty, respondJson } from '../respond.ts';
 import { newIdKey, newSecret, secretDigestOf } from '../../../base/process/secret.ts';
@@ -14,7 +17,7 @@ interface Services {
 }
 
 /** The handlers of tokens and tenants. The use cases get only the hash of a token's secret. */
-export function tokenHandlers({ tokens }: Services): Handlers<typeof TOKEN_OPERATIONS> {
+export function tokenHandlers({ tokens }: Services, log: HttpLog): Handlers<typeof TOKEN_OPERATIONS> {
   return {
     'GET /api/v1/tokens': async (ctx) => {
       await respondAll(ctx, (await tokens.list(scopeOf(ctx))).map(viewToken));
@@ -51,8 +54,10 @@ export function tokenHandlers({ tokens }: Services): Handlers<typeof TOKEN_OPERA
         requests: requests ?? undefined,
       };
       const spec = { name, vrfs: vrfs ?? [], networks: networks ?? [], id_key: newIdKey(), ...quota };
-      const tenant = await tokens.setTenant(scopeOf(ctx), spec);
-      respondJson(ctx, 200, viewTenant(tenant));
+      const before = await tokens.shareOf(scopeOf(ctx), name);
+      const tenant = viewTenant(await tokens.setTenant(scopeOf(ctx), spec));
+      warnOfLosses(ctx, log, lostByTenant(before, { ...tenant, ...quota }, body));
+      respondJson(ctx, 200, tenant);
     },
 
     'DELETE /api/v1/tenants/{tenant}': async (ctx, { params }) => {

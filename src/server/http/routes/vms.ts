@@ -9,6 +9,8 @@ import { keptMacWarnings, unmetPinWarnings } from '../../../features/hypervisors
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
 import type { HttpLog } from '../error-handler.ts';
+import { warnOfLosses } from '../loss-warnings.ts';
+import { lostVmAliases, omittedAddresses } from '../losses.ts';
 import { pageRequestOf, parseCursor, respondList } from '../pagination.ts';
 import { declarationOf } from '../requests/vm-body.ts';
 import { respondJson } from '../respond.ts';
@@ -82,7 +84,11 @@ export function vmHandlers(
     'PUT /api/v1/vms/{vm_id}': async (ctx, { params, query: { vrf, instance, dry_run = false }, body }) => {
       const scope = scopeOf(ctx);
       const declaration = { ...declarationOf({ vmId: params.vm_id, vrf }, body), instance };
-      const { vm, created, declared, released } = await vmChanges.declare(scope, declaration, { dryRun: dry_run });
+      const { vm, before, created, declared, released } = await vmChanges.declare(scope, declaration, {
+        dryRun: dry_run,
+      });
+      const omitted = declaration.nics.length === 0 ? [] : omittedAddresses(vm, released);
+      warnOfLosses(ctx, log, [...omitted, ...(body.aliases ? lostVmAliases(before, vm) : [])], dry_run);
       // The warning names the other VM, which a host's token may not see.
       if (!dry_run && scope.host === undefined) new SameMacs(log).add(declared).report(ctx);
       warnOfStrangers(ctx, strangers, declared);
@@ -100,7 +106,8 @@ export function vmHandlers(
       const { aliases, ptr } = body;
       const hostname = body.hostname === '' ? null : body.hostname;
       const request = { vmId: params.vm_id, vrf, hostname, names: { aliases, ptr } };
-      const vm = await vmNaming.update(scopeOf(ctx), request, { dryRun: dry_run });
+      const { before, vm } = await vmNaming.update(scopeOf(ctx), request, { dryRun: dry_run });
+      if (aliases) warnOfLosses(ctx, log, lostVmAliases(before, vm), dry_run);
       respondJson(ctx, 200, { ...view.vm(vm), released: [], dry_run } satisfies DeclaredVm);
     },
 

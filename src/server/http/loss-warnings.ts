@@ -1,0 +1,30 @@
+import type { Context } from 'koa';
+import { UNDO_HEADER } from '../../api/values/undo-header.ts';
+import type { HttpLog } from './error-handler.ts';
+import type { Loss } from './losses.ts';
+import { addWarnings } from './warning.ts';
+
+/** Proxies refuse a response whose headers exceed about 4 KiB in total, although the change has been made by then. */
+const MAX_UNDO_LENGTH = 2000;
+
+/** Warns of what a request takes away. Unless it was a dry run, the response also gets the commands that undo the losses. */
+export function warnOfLosses(ctx: Context, log: HttpLog, losses: readonly Loss[], isDryRun = false): void {
+  addWarnings(ctx, ...losses.map(({ warning }) => warning));
+  const commands = losses.flatMap(({ undo }) => undo);
+  if (isDryRun || commands.length === 0) return;
+
+  const header = JSON.stringify(commands).replaceAll(/[^ -~]/g, escapeForJson);
+  if (header.length <= MAX_UNDO_LENGTH) {
+    ctx.set(UNDO_HEADER, header);
+    return;
+  }
+  log.warn(
+    { command: commands.join(' && ') },
+    'a request has replaced a long list; this command brings back what it lost',
+  );
+  addWarnings(ctx, "The command that brings it back is too long for a response: copy it from the service's log");
+}
+
+function escapeForJson(character: string): string {
+  return `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
+}

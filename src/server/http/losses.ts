@@ -1,0 +1,183 @@
+/*
+ * Many requests replace a list, although their callers often mean to add to it. This file decides what such a request takes away unasked.
+ * An empty list is a deliberate removal, so it loses nothing.
+ */
+import { formatMetadata } from '../../api/metadata/metadata-text.ts';
+import { METADATA_FIELDS } from '../../api/metadata/metadata-fields.ts';
+import { abbreviateNames } from '../../base/abbreviate.ts';
+import { clipSpans, joinSpans, subtractSpans } from '../../base/collections/span.ts';
+import { lastAddress } from '../../base/net/cidr.ts';
+import { formatRange, normalizeRanges, parseRange, type Range } from '../../base/net/range.ts';
+import { inflect } from '../../base/plural.ts';
+import type { CallerQuota } from '../../core/access/quota.ts';
+import { command, vrfFlagOf } from '../../core/engine/wording/remedy.ts';
+import type { LocatedAllocation } from '../../core/pool/allocation/located-allocation.ts';
+import type { NetworkSettings } from '../../core/pool/network/network-settings.ts';
+import type { Network } from '../../core/pool/network/network.ts';
+import type { FencedGroup } from '../../features/hypervisors/hosts/fenced-groups.ts';
+import type { GivenUpAddress } from '../../features/hypervisors/vms/replacer.ts';
+import type { Vm } from '../../features/hypervisors/vms/vm.ts';
+
+export interface Loss {
+  readonly warning: string;
+  /** The commands that bring back what was lost, and keep what was added. */
+  readonly undo: readonly string[];
+}
+
+const REPLACES = 'because the new list replaces the old one';
+
+/** The lists, besides `excluded`, that keep an address from being given to any VM. */
+const PROTECTING_LISTS = ['dns_servers', 'ntp_servers', 'routes', 'fixed_macs'] as const;
+
+/** @param released the addresses that a declaration with at least one NIC has given up */
+export function omittedAddresses({ id }: Vm, released: readonly GivenUpAddress[]): Loss[] {
+  const omitted = released
+    .filter(({ replacedBy }) => !replacedBy)
+    .map(({ network, allocation }) => ({ vrf: network.vrf, ip: network.ipAt(allocation.offset), nic: allocation.nic }));
+  if (omitted.length === 0) return [];
+
+  const names = abbreviateNames(omitted.map(({ ip, nic }) => (nic ? `${ip} (${nic})` : ip)));
+  const undo = [...new Set(omitted.map(({ vrf }) => vrf))].map((vrf) => {
+    const ips = omitted.filter((each) => each.vrf === vrf).map(({ ip }) => ip);
+    return command('vm restore', id, '--ip', ips.join(), ...vrfFlagOf(vrf));
+  });
+  return [
+    { warning: `VM ${id} loses ${names}, because a declaration must list every NIC and network that stays`, undo },
+  ];
+}
+
+export function lostVmAliases(before: Vm, { id, aliases, nics }: Vm): Loss[] {
+  const vrfs = new Set(nics.flatMap(({ addresses }) => addresses.map(({ network }) => network.vrf)));
+  const [vrf] = vrfs.size === 1 ? vrfs : [];
+  const undoWith = (all: string) => command('vm set', id, '--aliases', all, ...vrfFlagOf(vrf));
+  return lostAliases(`VM ${id}`, before.aliases, aliases, undoWith);
+}
+
+export function lostAddressAliases(before: LocatedAllocation, { network, allocation }: LocatedAllocation): Loss[] {
+  const ip = network.ipAt(allocation.offset);
+  const undoWith = (all: string) => command('allocation edit', ip, '--network', network.id, '--aliases', all);
+  return lostAliases(ip, before.allocation.attributes.meta?.aliases, allocation.attributes.meta?.aliases, undoWith);
+}
+
+function lostAliases(
+  subject: string,
+  before: readonly string[] | undefined,
+  after: readonly string[] | undefined,
+  undoWith: (all: string) => string,
+): Loss[] {
+  const lost = missingFrom(after ?? [], before ?? []);
+  if (!after || lost.length === 0) return [];
+
+  const warning = `${subject} loses the DNS ${inflect(lost.length, 'name')} ${abbreviateNames(lost)}, ${REPLACES}`;
+  return [{ warning, undo: [undoWith([...lost, ...after].join())] }];
+}
+
+/**
+ * Finds the addresses that a network no longer keeps from VMs.
+ *
+ * @param after may be the preview of a dry run, which has no allocations
+ * @param stored the network with its allocations
+ */
+export function lostProtections(before: NetworkSettings, after: Network, stored: Network): Loss[] {
+  const isFree = (ip: string) => {
+    const offset = after.offsetOf(ip);
+    const inStored = stored.offsetOf(ip);
+    if (offset === undefined || after.assignable.unassignableAt(offset) !== undefined) return false;
+    return inStored === undefined || !stored.byOffset(inStored);
+  };
+
+  const ofLists = PROTECTING_LISTS.flatMap((field): Loss[] => {
+    const entriesIn = ({ meta }: NetworkSettings) =>
+      formatMetadata(METADATA_FIELDS[field].kind, meta?.[field]).match(/[^,]+/g) ?? [];
+    const kept = entriesIn(after.settings);
+    // An entry such as IP=MAC was changed on purpose if the new list still has one of its halves.
+    const keptHalves = kept.flatMap(halvesOf);
+    const dropped = entriesIn(before).filter((entry) => !halvesOf(entry).some((half) => keptHalves.includes(half)));
+    const freed = dropped.flatMap(halvesOf).filter(isFree);
+    if (kept.length === 0 || freed.length === 0) return [];
+
+    const warning = `${after.cidrText}: Any VM can get ${abbreviateNames(freed)}, because the new ${field} replace the old ones`;
+    const flag = `--${field.replace('_', '-')}`;
+    return [{ warning, undo: [command('network update', after.id, flag, [...dropped, ...kept].join())] }];
+  });
+  return [...lostExclusions(before, after), ...ofLists];
+}
+
+function lostExclusions(before: NetworkSettings, { id, cidr, cidrText, settings }: Network): Loss[] {
+  const kept = exclusionsOf(settings);
+  const former = [...clipSpans(exclusionsOf(before), cidr.base, lastAddress(cidr))];
+  const lost = subtractSpans(former, kept);
+  if (kept.length === 0 || lost.length === 0) return [];
+
+  const textsOf = (spans: typeof lost) => spans.map((span) => formatRange({ ...span, family: cidr.family }));
+  const warning = `${cidrText} no longer excludes ${abbreviateNames(textsOf(lost))}, ${REPLACES}`;
+  return [
+    { warning, undo: [command('network update', id, '--exclude', textsOf(joinSpans([...lost, ...kept])).join())] },
+  ];
+}
+
+/** Returns the excluded ranges of a network, sorted and merged. */
+export function exclusionsOf({ excluded }: NetworkSettings): Range[] {
+  return normalizeRanges(excluded.flatMap((text) => parseRange(text) ?? []));
+}
+
+interface TenantShare {
+  readonly vrfs: readonly string[];
+  /** The IDs of the delegated networks. */
+  readonly networks: readonly string[];
+}
+
+/**
+ * @param before the VRFs and the existing networks that the tenant had
+ * @param requested a list that is omitted counts as empty, but is no deliberate removal
+ */
+export function lostByTenant(
+  before: { readonly vrfs: readonly string[]; readonly networks: readonly Network[] },
+  after: TenantShare & CallerQuota & { readonly name: string },
+  requested: { readonly [Name in keyof TenantShare]?: readonly string[] | null | undefined },
+): Loss[] {
+  const vrfs = requested.vrfs?.length === 0 ? [] : missingFrom(after.vrfs, before.vrfs);
+  const isLost = ({ id, vrf }: Network) => !after.networks.includes(id) && !after.vrfs.includes(vrf);
+  const networks = requested.networks?.length === 0 ? [] : before.networks.filter(isLost);
+  if (vrfs.length + networks.length === 0) return [];
+
+  const names = [...vrfs.map((vrf) => `the VRF ${vrf}`), ...networks.map(({ cidrText }) => cidrText)];
+  const flags = {
+    '--vrf': [...vrfs, ...after.vrfs].join(),
+    '--network': [...networks.map(({ id }) => id), ...after.networks].join(),
+    '--quota': after.addresses,
+    '--prefixes': after.prefixes,
+    '--requests': after.requests,
+  };
+  const words = Object.entries(flags).flatMap(([flag, value = '']) => (value === '' ? [] : [flag, String(value)]));
+  const warning = `The tenant ${after.name} loses ${abbreviateNames(names)}, because a change must list every VRF and network that stays`;
+  return [{ warning, undo: [command('tenant set', after.name, ...words)] }];
+}
+
+/** @param before the members that the group had, if they still exist */
+export function lostByFencedGroup(before: FencedGroup, after: FencedGroup): Loss[] {
+  const hosts = missingFrom(after.hosts, before.hosts);
+  const vms = missingFrom(after.vms, before.vms);
+  if (hosts.length + vms.length === 0) return [];
+
+  const warning = `The fenced group ${after.name} loses ${abbreviateNames([...hosts, ...vms])}, ${REPLACES}`;
+  const flags = ['--hosts', [...hosts, ...after.hosts].join(), '--vms', [...vms, ...after.vms].join()];
+  return [{ warning, undo: [command('fenced-group set', after.name, ...flags)] }];
+}
+
+/** Joining replaces a host's token. Nothing is lost until then, so there is nothing to undo. */
+export function lostByJoining(host: string, served: readonly Network[], granted: readonly Network[]): Loss[] {
+  const lost = missingFrom(granted, served).map(({ cidrText }) => cidrText);
+  if (lost.length === 0) return [];
+
+  const problem = `If ${host} joins with this secret, it loses its access to ${abbreviateNames(lost)}, ${REPLACES}`;
+  return [{ warning: `${problem}. To keep that access, ask for another secret that lists all networks`, undo: [] }];
+}
+
+function missingFrom<T>(list: readonly T[], wanted: readonly T[]): T[] {
+  return wanted.filter((each) => !list.includes(each));
+}
+
+function halvesOf(entry: string): string[] {
+  return entry.split('=');
+}
