@@ -1,6 +1,7 @@
 import { shellWord } from '../../base/shell-quote.ts';
 import type { Network, NetworkChange } from '../../client/client.ts';
 import { commandLine, didYouMeanLines } from '../advice/command-line.ts';
+import { hintAtExample } from '../advice/example-network.ts';
 import { unprotectedRouter } from '../advice/router-address.ts';
 import { type Command, type Context, VRF_FLAG } from '../command.ts';
 import { sendLabelChanges, withWholeLabels } from '../../api/metadata/label-changes.ts';
@@ -112,7 +113,8 @@ export const networkAdd: Command = {
     'network add fd00:1::/64 --name v6 --gateway fd00:1::1',
   ],
   missingFolder: 'create',
-  run: async ({ input, out, client }) => {
+  run: async (context) => {
+    const { input, out, client } = context;
     const cidr = input.operand ?? input.text('cidr');
     if (cidr === undefined) {
       throw missingInputError('the network', 'network add 10.1.0.0/16 --name lan --gateway first');
@@ -147,6 +149,7 @@ export const networkAdd: Command = {
         await out.line(`Hint: a VM can get ${router}, usually a router's address: ${await out.named(command)}`);
       }
     }
+    await hintAtExample(context, network);
     return 0;
   },
 };

@@ -10,7 +10,9 @@ export const TESTED_ELSEWHERE: Readonly<Record<string, readonly string[]>> = {
     'cli/commands/vm.ts: vm move',
     'cli/commands/vm.ts: vm delete',
   ],
+  'test/config-files/host-token.integration.test.ts': ['core/engine/scope/host-token.ts: vm move'],
   'test/cli/own-network.extended.test.ts': [
+    'cli/advice/example-network.ts: network delete',
     'server/wiring/flag-conflicts.ts: release',
     'server/wiring/flag-conflicts.ts: network delete',
     'server/wiring/flag-conflicts.ts: network delete',
