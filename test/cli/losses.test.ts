@@ -33,7 +33,7 @@ async function start(t: TestContext) {
   };
   const undo = async (stderr: string) => {
     const [, line] = UNDO.exec(stderr) ?? assert.fail(stderr);
-    for (const command of commandsIn(line)) assert.doesNotMatch(await run(command), /loses|no longer|Any VM/);
+    for (const command of commandsIn(line)) assert.doesNotMatch(await run(command), /takes|loses|no longer|Any VM/);
   };
   /** Each NIC of a VM, as its name followed by its addresses. */
   const nicsOf = async (id: string, vrf?: string) => {
@@ -65,7 +65,7 @@ describe('a declaration that omits an address', () => {
       const { code, stdout, stderr } = await attempt(`vm set web1 ${flags}`);
       assert.equal(code, 0);
       assert.match(stdout, /Released: +10\.1\.0\.2\n/);
-      assert.match(stderr, /^Warning: VM web1 loses 10\.1\.0\.2 \(eth0\), because/);
+      assert.match(stderr, /^Warning: This declaration takes 10\.1\.0\.2 \(eth0\) away from VM web1, because/);
 
       await undo(stderr);
       assert.deepEqual(await nicsOf('web1'), nics);
@@ -81,7 +81,7 @@ describe('a declaration that omits an address', () => {
     const before = await nicsOf('web1');
 
     const stderr = await run('vm set web1 --nic c,network=office');
-    assert.match(stderr, /loses 10\.1\.0\.2 \(e\), 10\.1\.0\.3 \(d\), 10\.1\.0\.5 \(b\), and 1 more, because/);
+    assert.match(stderr, /takes 10\.1\.0\.2 \(e\), 10\.1\.0\.3 \(d\), 10\.1\.0\.5 \(b\), and 1 more away/);
     await undo(stderr);
     assert.deepEqual(await nicsOf('web1'), before);
   });
@@ -89,7 +89,10 @@ describe('a declaration that omits an address', () => {
   it('a dry run warns, but advises no line', async (t) => {
     const { run, nicsOf } = await start(t);
     await run('vm set web1 --network office');
-    assert.match(await run('vm set web1 --network storage --dry-run'), /^Warning: VM web1 loses 10\.1\.0\.2 .*\n$/);
+    assert.match(
+      await run('vm set web1 --network storage --dry-run'),
+      /^Warning: This declaration takes 10\.1\.0\.2 .*\n$/,
+    );
     assert.deepEqual(await nicsOf('web1'), ['eth0 10.1.0.2']);
   });
 

@@ -3,10 +3,11 @@ import { describe, it } from 'node:test';
 import { served } from './served.ts';
 
 const service = served('10.50.0.0/24');
+const run = (line: string) => service.run(...line.split(' '));
 const output = (line: string) => service.output(...line.split(' '));
 
 async function refusal(line: string): Promise<string> {
-  const { code, stderr } = await service.run(...line.split(' '));
+  const { code, stderr } = await run(line);
   assert.notEqual(code, 0, line);
   return stderr;
 }
@@ -30,9 +31,10 @@ describe('ippool vm set --replace', () => {
     const refused = await refusal('vm set db --network default --ip 10.50.0.77 --replace');
     assert.match(refused, /omits 10\.51\.0\.9, which would be released/);
     assert.doesNotMatch(await output('vm show db'), /10\.50\.0\.77/);
-    assert.match(await output('vm set db --network default --ip 10.50.0.77 --replace --dry-run'), /Released: +10\.51/);
+    const preview = await run('vm set db --network default --ip 10.50.0.77 --replace --dry-run');
+    assert.match(preview.stdout, /Released: +10\.51/);
     assert.match(await output('vm set db --ip 10.50.0.76 --replace'), /10\.51\.0\.9/);
-    assert.match(await output(/run: ippool (.*)/.exec(refused)[1]), /Released: +10\.51\.0\.9/);
+    assert.match((await run(/run: ippool (.*)/.exec(refused)[1])).stdout, /Released: +10\.51\.0\.9/);
     assert.match(await output('vm set db --network default --ip 10.50.0.78 --replace'), /Replaced: +10\.50\.0\.77/);
   });
 

@@ -4,6 +4,7 @@
  */
 import { formatMetadata } from '../../api/metadata/metadata-text.ts';
 import { METADATA_FIELDS } from '../../api/metadata/metadata-fields.ts';
+import type { FencedGroup } from '../../api/schemas/fenced-groups.ts';
 import { abbreviateNames } from '../../base/abbreviate.ts';
 import { clipSpans, joinSpans, subtractSpans } from '../../base/collections/span.ts';
 import { lastAddress } from '../../base/net/cidr.ts';
@@ -14,7 +15,6 @@ import { command, vrfFlagOf } from '../../core/engine/wording/remedy.ts';
 import type { LocatedAllocation } from '../../core/pool/allocation/located-allocation.ts';
 import type { NetworkSettings } from '../../core/pool/network/network-settings.ts';
 import type { Network } from '../../core/pool/network/network.ts';
-import type { FencedGroup } from '../../features/hypervisors/hosts/fenced-groups.ts';
 import type { GivenUpAddress } from '../../features/hypervisors/vms/replacer.ts';
 import type { Vm } from '../../features/hypervisors/vms/vm.ts';
 
@@ -42,7 +42,10 @@ export function omittedAddresses({ id }: Vm, released: readonly GivenUpAddress[]
     return command('vm restore', id, '--ip', ips.join(), ...vrfFlagOf(vrf));
   });
   return [
-    { warning: `VM ${id} loses ${names}, because a declaration must list every NIC and network that stays`, undo },
+    {
+      warning: `This declaration takes ${names} away from VM ${id}, because it must list every NIC and network that stays`,
+      undo,
+    },
   ];
 }
 
@@ -104,8 +107,8 @@ export function lostProtections(before: NetworkSettings, after: Network, stored:
 }
 
 function lostExclusions(before: NetworkSettings, { id, cidr, cidrText, settings }: Network): Loss[] {
-  const kept = exclusionsOf(settings);
-  const former = [...clipSpans(exclusionsOf(before), cidr.base, lastAddress(cidr))];
+  const kept = excludedRangesOf(settings);
+  const former = [...clipSpans(excludedRangesOf(before), cidr.base, lastAddress(cidr))];
   const lost = subtractSpans(former, kept);
   if (kept.length === 0 || lost.length === 0) return [];
 
@@ -117,7 +120,7 @@ function lostExclusions(before: NetworkSettings, { id, cidr, cidrText, settings 
 }
 
 /** Returns the excluded ranges of a network, sorted and merged. */
-export function exclusionsOf({ excluded }: NetworkSettings): Range[] {
+export function excludedRangesOf({ excluded }: NetworkSettings): Range[] {
   return normalizeRanges(excluded.flatMap((text) => parseRange(text) ?? []));
 }
 

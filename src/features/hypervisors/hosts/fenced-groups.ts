@@ -6,7 +6,7 @@ import { requireWholeSite, type Scope } from '../../../core/engine/scope/scope.t
 import { requireHost } from './access.ts';
 import type { HostOptions } from './options.ts';
 
-export interface FencedGroup {
+interface FencedGroup {
   readonly name: string;
   readonly hosts: string[];
   readonly vms: string[];

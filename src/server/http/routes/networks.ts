@@ -35,7 +35,7 @@ import type { Reservations } from '../../../core/allocations/reservations.ts';
 import type { NetworkSettings } from '../../../core/pool/network/network-settings.ts';
 import type { HttpLog } from '../error-handler.ts';
 import { warnOfLosses } from '../loss-warnings.ts';
-import { exclusionsOf, lostProtections } from '../losses.ts';
+import { excludedRangesOf, lostProtections } from '../losses.ts';
 import { describeVmsInside } from '../vms-inside.ts';
 import { addWarnings } from '../warning.ts';
 
@@ -102,7 +102,7 @@ export function networkHandlers(
   ) => {
     warnOfLosses(ctx, log, lostProtections(before, after, stored), isDryRun);
 
-    const added = subtractSpans(exclusionsOf(after.settings), exclusionsOf(before));
+    const added = subtractSpans(excludedRangesOf(after.settings), excludedRangesOf(before));
     const spans = added.map(({ first, last }) => ({ first: first - stored.origin, last: last - stored.origin }));
     const inside = await reservations.vmsIn(scopeOf(ctx), stored, spans);
     if (inside) addWarnings(ctx, describeVmsInside(inside));
