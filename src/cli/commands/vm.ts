@@ -7,6 +7,7 @@ import { confirmOmittedNics, refuseNameOfVm } from '../actions/declare-by-name.t
 import { confirmByName } from '../actions/release-by-name.ts';
 import { askIfGuestRuns, warnOfRunningGuest } from '../actions/running-guests.ts';
 import { commandLine, didYouMeanLines, lineInVrf } from '../advice/command-line.ts';
+import { warnOfUnnamedNic } from '../advice/loose-addresses.ts';
 import { warnOfRouterAddresses } from '../advice/router-address.ts';
 import { exitCodeOf } from '../exit.ts';
 import { formerVmIdOf, isOnTerminal, ownVmIdOf, shownVmIdOf, vmIdToShow, vmIdOf } from '../find/find-vm.ts';
@@ -108,10 +109,12 @@ async function declare(context: Context): Promise<DeclaredVm> {
   }
 
   const vm = await service.vms.set(id, { ...request, nics }, options);
+  if (vm.dry_run) return vm;
 
   const requested = nics.flatMap(({ ips }) => ips ?? []);
   const chosen = vm.nics.flatMap(({ addresses }) => addresses).filter(({ ip }) => !requested.includes(ip));
-  if (!vm.dry_run) await warnOfRouterAddresses(context, chosen);
+  await warnOfRouterAddresses(context, chosen);
+  await warnOfUnnamedNic(context, vm);
   return vm;
 }
 
@@ -183,7 +186,8 @@ const vmMove: Command = {
   unknownFlagHints: {
     '--network':
       'vm move changes only the hypervisor. If an agent serves the VM, connect its NIC to the other network in libvirt or Proxmox, and ' +
-      'start it again. Otherwise, get its ID from ippool vm show, and see the effect first with: ippool vm set ID --network NETWORK --dry-run',
+      'start it again. If a hook starts it, stop it, release its address, and start it with the other network in IPPOOL_VM_NETWORK. ' +
+      'Otherwise, get its ID from ippool vm show, and see the effect first with: ippool vm set ID --network NETWORK --dry-run',
   },
   flags: [
     { name: 'to', kind: 'text', help: 'Hypervisor that gets the VMs' },

@@ -26,7 +26,7 @@ export const TESTED_ELSEWHERE: Readonly<Record<string, readonly string[]>> = {
   'test/cli/exchange/whole-file.extended.test.ts': ['importer/checks/stored-devices.ts: allocation renew'],
   'test/cli/vm-changes.test.ts': ['cli/actions/declare-by-name.ts: vm set'],
   'test/cli/find-vm.test.ts': ['cli/actions/declare-by-name.ts: vm set'],
-  'test/cli/vm.test.ts': ['features/hypervisors/guest/guest.ts: vm set'],
+  'test/cli/nics.test.ts': ['cli/advice/loose-addresses.ts: release', 'cli/advice/loose-addresses.ts: vm set'],
   'test/libvirt/pins.integration.test.ts': ['features/hypervisors/dnsmasq/static-hosts.ts: vm set'],
   'test/features/clouds/service/realization/deletion.extended.test.ts': [
     'features/clouds/service/proposals/subnet-change.ts: network decommission',
