@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
+import { SETTINGS_FILE } from '../docs/pasted-blocks.ts';
 import { pageText } from '../support/page.ts';
 import type { Server } from '../support/server.ts';
 import { missingTools } from '../support/programs/tools.ts';
@@ -90,10 +91,12 @@ describe('config/vm-hook.sh as a hook of libvirt', { skip: missingTools({ curl: 
   });
 
   /** Calls the manual's wrapper with a fake clock. @param curl a line of shell that responds in place of the server */
-  async function callWrapper(operation: string, curl: string) {
+  async function callWrapper(operation: string, curl: string, settings = '') {
     const [, text] = /<<'EOF'\n([^]*?)^EOF$/m.exec(pageText('docs/reference/generic-hook.md'))!;
     const wrapper = join(folder, 'qemu');
-    await writeFile(wrapper, text.replace('/etc/libvirt/hooks/vm-hook.sh', `'${HOOK}'`), { mode: 0o755 });
+    const local = text.replace('/etc/libvirt/hooks/vm-hook.sh', `'${HOOK}'`).replace(SETTINGS_FILE, './settings');
+    await writeFile(wrapper, local, { mode: 0o755 });
+    await writeFile(join(folder, 'settings'), settings);
 
     const clock = fakeClock(folder, curl);
     const stdin = '<domain><uuid>3c9f6a0e-6f3c-4a6e-9d0e-6f1f7d1b2c3d</uuid></domain>';
@@ -113,6 +116,12 @@ describe('config/vm-hook.sh as a hook of libvirt', { skip: missingTools({ curl: 
     for (const operation of ['start', 'started', 'stopped', 'restore', 'reconnect', 'attach']) {
       assert.deepEqual(await callWrapper(operation, down), { code: 0, seconds: 0, longestPause: 0 });
     }
+  });
+
+  it("with a broken settings file, the manual's wrapper refuses a start, but does not make libvirt kill a running guest", async () => {
+    const broken = 'export IPPOOL_TOKEN="unfinished\n';
+    assert.deepEqual(await callWrapper('prepare', 'exit 7', broken), { code: 2, seconds: 0, longestPause: 0 });
+    assert.equal((await callWrapper('reconnect', 'exit 7', broken)).code, 0);
   });
 
   it('vm-hook.sh pauses for at most 5 seconds, and gives up early only if the first Retry-After is beyond its deadline', async () => {

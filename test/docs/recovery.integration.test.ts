@@ -1,14 +1,15 @@
-// Follows docs/operate/recovery.md on three hosts, with the page's own commands, timer, and script.
+// Follows docs/operate/recovery.md on three hosts, with the manual's own commands, settings, timer, and script.
 import assert from 'node:assert/strict';
-import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { ippool, type Service, startService } from '../cli/in-process.ts';
 import { freePort, HOOK, ipIn, runHook } from '../config-files/hook-run.ts';
 import { pageText, unwrappedText } from '../support/page.ts';
 import { missingTools } from '../support/programs/tools.ts';
 import { MAIN } from '../support/server.ts';
+import { INSTALL_OFFER_TIMER, QUICK_LEAK_SCRIPT, SETTINGS_FILE, WRITE_SETTINGS } from './pasted-blocks.ts';
 
 const PAGE = 'docs/operate/recovery.md';
 const HOSTS = ['hv1', 'hv2', 'hv3'];
@@ -19,9 +20,6 @@ function commandWith(text: string): string {
   const commands = unwrappedText(PAGE).match(/(?<=^ *)(?:ippool|xargs) .*|(?<=`)ippool [^`]*/gm);
   return commands.find((command) => command.includes(text)) ?? assert.fail(`no command has ${text}`);
 }
-
-const blockOf = (language: string, start: string) =>
-  new RegExp(`^\`\`\`${language}\n(${start}[^]*?)^\`\`\`$`, 'm').exec(pageText(PAGE))[1];
 
 /** A site whose network `web` and whose tokens were made as the page says. Its server is stopped. */
 async function makeSite(t: TestContext) {
@@ -43,7 +41,9 @@ async function makeSite(t: TestContext) {
   install('ippool', `#!/bin/sh\nexec '${process.execPath}' '${MAIN}' "$@"\n`);
   install('logger', '#!/bin/sh\ncat\n');
   install('virsh', '#!/bin/sh\ncat "$IPPOOL_HYPERVISOR.vms"\n');
-  install('end-leaks', blockOf('sh', '#!/bin/sh').replace('dry_run: false', '$&, grace_seconds: 0'));
+  install('end-leaks', QUICK_LEAK_SCRIPT);
+  install('runuser', '#!/bin/sh\nshift 3\nexec "$@"\n');
+  symlinkSync(dirname(HOOK), join(folder, 'config'));
 
   const shell = (line: string, env: object) =>
     runHook({ folder, url, shell: 'sh', wrapper: '-c', env: { PATH: `${folder}:${process.env.PATH}`, ...env } }, [
@@ -62,19 +62,28 @@ async function makeSite(t: TestContext) {
     for (const host of HOSTS) await run(commandWith('--from-file').replaceAll('hv1', host));
   };
 
-  /** The variables and the command of a host's file in /etc/cron.d. */
-  const timerOf = (host: string) => {
-    const text = blockOf('text', 'IPPOOL_URL')
-      .replace(/http:\S+/, url)
-      .replace('SECRET', secretOf(host))
-      .replace('hv1', host)
-      .replace('/root', join(folder, host))
-      .replace('/usr/lib/ippool/config/vm-hook.sh', HOOK);
-    const env = Object.fromEntries(Array.from(text.matchAll(/^(\w+)=(.*)$/gm), ([, name, value]) => [name, value]));
-    return { env, line: /^(?:\* ){5}root ([^%]*)$/m.exec(text)[1] };
+  /** Pastes a block as a host, whose files from /etc lie in the site's folder. */
+  const paste = (host: string, block: string) => {
+    const local = block
+      .replace('user=root', 'user=$(id -u)')
+      .replaceAll(SETTINGS_FILE, `./${host}.env`)
+      .replace('/etc/cron.d/ippool-offer', `${host}.cron`);
+    return shell(local, { HOME: join(folder, host), IPPOOL_SECONDS: '100' });
   };
+  const withSettings = (host: string, line: string) => paste(host, `. ${SETTINGS_FILE}; ${line}`);
   const hook = (host: string, line: string, seconds = '100') =>
-    shell(`${HOOK} ${line}`, { ...timerOf(host).env, IPPOOL_VM_NETWORK: 'web', IPPOOL_SECONDS: seconds });
+    withSettings(host, `IPPOOL_SECONDS=${seconds} ${HOOK} ${line}`);
+
+  /** Prepares the hosts, which needs a running server. */
+  const prepare = async () => {
+    for (const host of HOSTS) {
+      const settings = WRITE_SETTINGS.replace(/http:\S+/, url)
+        .replace('TOKEN=', `$&${secretOf(host)}`)
+        .replace('NETWORK=default', 'NETWORK=web')
+        .replace('$(uname -n)', host);
+      assert.match((await paste(host, settings + INSTALL_OFFER_TIMER)).stdout, /timer is installed/);
+    }
+  };
 
   await addWhatIsMissing();
   return {
@@ -84,6 +93,7 @@ async function makeSite(t: TestContext) {
     attempt,
     run,
     addWhatIsMissing,
+    prepare,
     hook,
     asAdmin: (line: string) => shell(line, admin),
     serve: async (flags: object = { 'wait-for': WAIT_FOR }) => {
@@ -92,8 +102,9 @@ async function makeSite(t: TestContext) {
     /** Runs every host's timer. Returns what they have logged. */
     tick: async () => {
       let log = '';
-      for (const { line, env } of HOSTS.map(timerOf)) {
-        log += (await shell(line, { ...env, IPPOOL_SECONDS: '100' })).stdout;
+      for (const host of HOSTS) {
+        const [, line] = /^(?:\* ){5}\S+ ([^%]*)$/.exec(readFileSync(join(folder, `${host}.cron`), 'utf8'));
+        log += (await paste(host, line)).stdout;
       }
       return log;
     },
@@ -101,7 +112,7 @@ async function makeSite(t: TestContext) {
     endLeaks: (host: string, vms?: string) => {
       rmSync(join(folder, `${host}.vms`), { force: true });
       if (vms !== undefined) writeFileSync(join(folder, `${host}.vms`), vms);
-      return shell('end-leaks', timerOf(host).env);
+      return withSettings(host, 'end-leaks');
     },
     owners: async () => {
       const rows = JSON.parse(await run('ippool list --json'));
@@ -112,8 +123,10 @@ async function makeSite(t: TestContext) {
 
 describe('the page on recovery', { skip: missingTools({ curl: 'curl', jq: 'jq' }) }, () => {
   it('three hosts recover without a backup after a migration, and the script then releases only the VM that is gone', async (t) => {
-    const { data, serve, stop, tick, hook, run, attempt, addWhatIsMissing, endLeaks, owners } = await makeSite(t);
+    const { data, serve, stop, prepare, tick, hook, run, attempt, addWhatIsMissing, endLeaks, owners } =
+      await makeSite(t);
     await serve();
+    await prepare();
     assert.equal(await tick(), '');
     for (const vm of ['kept', 'moved', 'crashed']) await hook('hv1', `start ${vm}`);
     await run('ippool vm move moved --to hv2 --force');
@@ -145,10 +158,27 @@ describe('the page on recovery', { skip: missingTools({ curl: 'curl', jq: 'jq' }
     assert.deepEqual(await owners(), rest);
   });
 
-  it('a copy of the folder waits for the hosts once it has been backed up and restored', async (t) => {
-    const { folder, data, serve, stop, tick, hook, run, attempt, owners } = await makeSite(t);
+  it('the leak script sends no empty list, and prints why the server refuses a list', async (t) => {
+    const { serve, prepare, hook, endLeaks, owners } = await makeSite(t);
     await serve();
-    await tick();
+    await prepare();
+    await hook('hv1', 'start kept');
+    const before = await owners();
+
+    for (const vms of ['', '\n', ' \n\n']) {
+      const { code, stderr } = await endLeaks('hv1', vms);
+      assert.deepEqual([code, stderr], [0, 'No VM is listed, so no address is released\n']);
+    }
+    const { code, stderr } = await endLeaks('hv1', 'a-name\n');
+    assert.equal(code, 1);
+    assert.match(stderr, /No listed VM has an address/);
+    assert.deepEqual(await owners(), before);
+  });
+
+  it('a copy of the folder waits for the hosts once it has been backed up and restored', async (t) => {
+    const { folder, data, serve, stop, prepare, tick, hook, run, attempt, owners } = await makeSite(t);
+    await serve();
+    await prepare();
     mkdirSync(join(folder, 'copy'));
     cpSync(data, join(folder, 'copy'), { recursive: true });
     const ip = ipIn((await hook('hv2', 'start later')).stdout);
@@ -165,8 +195,9 @@ describe('the page on recovery', { skip: missingTools({ curl: 'curl', jq: 'jq' }
   });
 
   it('drained networks take the offers and refuse new VMs, and only the formerly active ones become active again', async (t) => {
-    const { data, serve, stop, tick, hook, run, asAdmin, addWhatIsMissing, owners } = await makeSite(t);
+    const { data, serve, stop, prepare, tick, hook, run, asAdmin, addWhatIsMissing, owners } = await makeSite(t);
     await serve({});
+    await prepare();
     const ip = ipIn((await hook('hv2', 'start lost')).stdout);
 
     await stop();

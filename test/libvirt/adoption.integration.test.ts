@@ -48,10 +48,11 @@ describe('ippool setup libvirt --adopt', { skip }, () => {
     await host.run('ippool release --vm other');
   });
 
-  it("setup libvirt recognizes the manual's wrapper, also with the script in /usr/local/bin, as in release 1.0.0", async (t) => {
+  it("setup libvirt recognizes the manual's wrapper, also with its own variables and the script in /usr/local/bin, as in release 1.0.0", async (t) => {
     t.after(() => host.run('rm /etc/libvirt/hooks/qemu.d/wrapper'));
     const [, current] = /<<'EOF'\n([^]*?)^EOF$/m.exec(pageText('docs/reference/generic-hook.md'))!;
-    for (const text of [current, current.replace(/\S+vm-hook\.sh/, '/usr/local/bin/vm-hook.sh')]) {
+    const former = '#!/bin/sh\nexport IPPOOL_VM_NETWORK=default   # or another\nexec /usr/local/bin/vm-hook.sh "$@"\n';
+    for (const text of [current, former]) {
       host.write('wrapper', text);
       const steps = await host.run(`install wrapper /etc/libvirt/hooks/qemu.d
         ippool setup libvirt --adopt default --dry-run`);

@@ -1,13 +1,12 @@
-// The cheap checks of the manual's libvirt wrapper. At full size, test/real-host/own-kernel runs it while AppArmor enforces.
+// The cheap checks of the manual's settings file and libvirt wrapper. At full size, test/real-host/own-kernel runs them under AppArmor.
 import assert from 'node:assert/strict';
 import { resolve } from 'node:path';
 import { after, before, describe, it } from 'node:test';
+import { INSTALL_OFFER_TIMER, INSTALL_WRAPPER, SETTINGS_FILE, WRITE_SETTINGS } from '../docs/pasted-blocks.ts';
 import { cached } from '../support/programs/cache.ts';
 import { missingProgram } from '../support/programs/tools.ts';
 import { missingRealHost, RealHost } from './host.ts';
-import { scriptBelow } from './libvirt.ts';
 
-const BLOCK = scriptBelow('Use the hook with libvirt', 'docs/reference/generic-hook.md');
 const WRAPPER = '/etc/libvirt/hooks/qemu';
 /** Rust's coreutils come from a later release of Debian, so they run with its libraries. */
 const LIBRARIES = '/srv/rust/usr/lib/x86_64-linux-gnu';
@@ -33,21 +32,21 @@ function executablesIn(profile: string): RegExp[] {
   });
 }
 
-describe("the manual's libvirt wrapper", { skip }, () => {
+describe("the manual's settings file and libvirt wrapper", { skip }, () => {
   let host: RealHost;
   before(async () => {
     host = await RealHost.make({ config: resolve('config'), rust: cached('real-host-coreutils') });
     // These tests need no running libvirt, whose start is dear.
     await host.write('systemctl', SYSTEMCTL);
-    await host.run('install systemctl /usr/local/bin');
+    await host.run(`install systemctl /usr/local/bin; useradd --create-home alice\n${WRITE_SETTINGS}`);
   });
   after(() => host.stop());
 
-  const paste = (token: string, prefix = '', block = BLOCK) =>
-    host.run(`cd /srv; ${prefix}\n${block.replace('=default', `=default IPPOOL_TOKEN=${token}`)}`);
+  const paste = (prefix = '', block = INSTALL_WRAPPER) => host.run(`cd /srv; ${prefix}\n${block}`);
+  const settingsFor = (user: string) => WRITE_SETTINGS.replace('user=root', `user=${user}`);
 
   it("libvirt's AppArmor profile allows every script that the wrapper runs", async () => {
-    await paste('first');
+    await paste();
     const rules = executablesIn(await host.run('cat /etc/apparmor.d/usr.sbin.libvirtd'));
     const isAllowed = (path: string) => rules.some((rule) => rule.test(path));
 
@@ -65,38 +64,52 @@ describe("the manual's libvirt wrapper", { skip }, () => {
     ['libvirtd virtqemud', ''],
   ]) {
     it(`with ${installed.replace(' ', ' and ')} installed, the commands restart ${active ? `only the active ${active}` : 'nothing if neither is active'}`, async () => {
-      const changes = await paste('first', `export INSTALLED='${installed}' ACTIVE=${active}`);
+      const changes = await paste(`export INSTALLED='${installed}' ACTIVE=${active}`);
       assert.equal(changes, active && `restart ${active}\n`);
     });
   }
 
   it("pasting the wrapper again replaces it, also with Rust's coreutils", async () => {
     assert.match(await host.run(`${USE_RUST}; install --version`), /uutils/);
-    await paste('second', USE_RUST);
-    await paste('third', USE_RUST);
+    await paste(`echo former > ${WRAPPER}; ${USE_RUST}`);
 
-    assert.match(await host.run(`cat ${WRAPPER}`), /IPPOOL_TOKEN=third/);
+    assert.match(await host.run(`cat ${WRAPPER}`), /^#!.*vm-hook/s);
     assert.equal(await host.run(`stat -c %a ${WRAPPER}; ls /etc/libvirt/hooks`), '700\nqemu\nvm-hook.sh\n');
   });
 
-  it('other users can never read the token, even if the former files were readable', async () => {
-    const listReadable = 'find /etc/libvirt -type f -perm /044 -exec grep -l =fourth {} + || true';
-    const prefix = `touch ${WRAPPER}.new; chmod 755 ${WRAPPER}*; umask 022; set -T; trap '${listReadable}' DEBUG EXIT`;
-    assert.equal(await paste('fourth', prefix), '');
-    await host.run(`grep =fourth ${WRAPPER}; : > ${WRAPPER}`);
-
-    assert.match(await paste('fourth', prefix, BLOCK.replace('umask 077', '')), /qemu\.new/);
-  });
-
   it('in the wrong folder, the commands fail and leave the former wrapper alone', async () => {
-    const former = await host.run(`cat ${WRAPPER}`);
-    await assert.rejects(paste('other', 'cd /; set +e'), /cannot stat .config\/vm-hook\.sh/);
+    const former = await host.run(`echo '# edited' >> ${WRAPPER}; cat ${WRAPPER}`);
+    await assert.rejects(paste('cd /; set +e'), /cannot stat .config\/vm-hook\.sh/);
     assert.equal(await host.run(`cat ${WRAPPER}`), former);
   });
 
   it('if the former hook is a link to the script, the wrapper replaces only the link', async () => {
     await host.run(`cp /srv/config/vm-hook.sh .; ln -sf /root/vm-hook.sh ${WRAPPER}`);
-    await paste('fifth');
-    await host.run(`cmp /srv/config/vm-hook.sh vm-hook.sh; grep =fifth ${WRAPPER}`);
+    await paste();
+    await host.run(`cmp /srv/config/vm-hook.sh vm-hook.sh; test ! -L ${WRAPPER}`);
+  });
+
+  it('pasting the settings again leaves the edited file alone', async () => {
+    await host.run(`echo '# edited' >> ${SETTINGS_FILE}`);
+    await assert.rejects(paste('set +e', WRITE_SETTINGS), /cannot overwrite existing file/);
+    await host.run(`grep edited ${SETTINGS_FILE}`);
+  });
+
+  it('no timer is installed if its first offer fails', async () => {
+    await assert.rejects(paste('cd /; set +e', INSTALL_OFFER_TIMER), /vm-hook\.sh: not found/);
+    await host.run('test ! -e /etc/cron.d/ippool-offer');
+  });
+
+  it("only the hook's user can read the settings, and an unknown user gets none", async () => {
+    await assert.rejects(paste(`rm ${SETTINGS_FILE}; set +e`, settingsFor('alise')), /user alise does not exist/);
+    await paste('umask 022', settingsFor('alice'));
+    assert.equal(await host.run(`stat -c '%U %a' ${SETTINGS_FILE}`), 'alice 600\n');
+  });
+
+  it("no wrapper is installed if the settings are missing, or are another user's", async () => {
+    for (const prefix of [`rm ${WRAPPER}`, `rm ${SETTINGS_FILE}`]) {
+      await assert.rejects(paste(`${prefix}; set +e`), { message: /^First write/ });
+      await host.run(`test ! -e ${WRAPPER}`);
+    }
   });
 });

@@ -2,11 +2,12 @@
 // needs control groups.
 import assert from 'node:assert/strict';
 import { after, before, beforeEach, describe, it } from 'node:test';
+import { INSTALL_WRAPPER, SETTINGS_FILE, WRITE_SETTINGS } from '../../docs/pasted-blocks.ts';
 import { pageText, shellBlocks, tableRows, unwrappedText } from '../../support/page.ts';
 import { KERNEL_FLAGS } from '../../support/programs/guest.ts';
 import { quoted } from '../../support/programs/machine.ts';
 import { IS_FULL_SIZE } from '../../support/size.ts';
-import { define, scriptBelow } from '../libvirt.ts';
+import { define } from '../libvirt.ts';
 import { missingDockerHost } from './engine.ts';
 import { Site } from './site.ts';
 
@@ -27,8 +28,8 @@ const [BACK_UP, RESTORE, UPGRADE, [MOVE], RESTORE_CLUSTER, [UPGRADE_CLUSTER]] = 
 
 /** The manual's forms for a single server, in the order of its blocks. */
 const FORMS = [
-  { name: 'docker run', enter: 'cd .', container: 'ippool' },
-  { name: 'Compose', enter: 'cd config', container: 'config-ippool-1' },
+  { name: 'docker run', enter: 'cd .', container: 'ippool', resume: 'docker start ippool' },
+  { name: 'Compose', enter: 'cd config', container: 'config-ippool-1', resume: 'docker compose up -d' },
 ];
 const CLUSTERS = ['compose.cluster.yaml', 'compose.postgres.yaml'];
 const NODES = ['ippool-1', 'ippool-2', 'ippool-3'];
@@ -158,10 +159,10 @@ describe('ippool under Docker', { skip: missingDockerHost() }, () => {
   it("after a reboot with a late network, the manual's libvirt wrapper starts an autostart guest on its old address", async (t) => {
     const { host } = site;
     t.after(() =>
-      host.attempt(`set +e; rm /etc/libvirt/hooks/qemu; systemctl disable late-network; systemctl restart libvirtd
+      host.attempt(`set +e; rm /etc/libvirt/hooks/qemu ${SETTINGS_FILE}; systemctl disable late-network; systemctl restart libvirtd
         virsh destroy vm1; virsh undefine vm1; virsh net-autostart --disable default; virsh net-destroy default`),
     );
-    await site.run(BUILD, RUN, scriptBelow('Use the hook with libvirt', 'docs/reference/generic-hook.md'));
+    await site.run(BUILD, RUN, WRITE_SETTINGS, INSTALL_WRAPPER);
     await define(host, 1, 'network', 'default');
     // The gap at 172.16.0.2 tells the old address from a new one.
     await site.allocate('vm-1');
@@ -204,7 +205,7 @@ describe('ippool under Docker', { skip: missingDockerHost() }, () => {
     assert.match(await refusal(), /it is empty\. Nothing was changed/);
   });
 
-  for (const [form, { name, enter, container }] of FORMS.entries()) {
+  for (const [form, { name, enter, container, resume }] of FORMS.entries()) {
     it(`with ${name}, a restore returns to the backup, and a failed backup keeps the earlier file`, async () => {
       await install(form);
       await site.allocate('vm-1');
@@ -212,7 +213,8 @@ describe('ippool under Docker', { skip: missingDockerHost() }, () => {
       await site.allocate('vm-2');
       await site.run(`docker exec ${container} ippool token create admin --role admin`);
       assert.notEqual((await site.attempt(enter, ...BACK_UP[form])).code, 0);
-      await site.run(enter, ...RESTORE[form]);
+      const [onFolder] = RESTORE[FORMS.length + form];
+      assert.match(await site.run(enter, ...RESTORE[form], onFolder, resume), /172\.16\.0\.0\/24/);
       await site.assertPool(ONE_VM);
     });
 
@@ -224,16 +226,21 @@ describe('ippool under Docker', { skip: missingDockerHost() }, () => {
       await site.run(BUILD, `sed -i "/environment:/a\\\\${variables}" config/compose.yaml`, enter, start);
       await site.host.until('curl -sSfk https://127.0.0.1:8080/readyz');
       const [token] = /ipp_\S+/.exec(await site.run(enter, ...commands)) ?? assert.fail('no token');
-      const allocate = (vmId: string) =>
+      const allocate = (vmId: string, bearer = token) =>
         site.host.until(
-          `cd ippool; ${enter}; ${curl}/api/v1/ip/allocate --oauth2-bearer ${token} --json '{"vm_id":"${vmId}"}'`,
+          `cd ippool; ${enter}; ${curl}/api/v1/ip/allocate --oauth2-bearer ${bearer} --json '{"vm_id":"${vmId}"}'`,
         );
       await allocate('vm-1');
       await site.run(enter, `export IPPOOL_TOKEN=${token}`, ...BACK_UP[form], save);
 
       await site.run(`docker rm --force ${container}`, 'docker volume prune --all --force');
       await site.run(enter, start.replace(/(?:run|up) -d/, 'create'), putBack, ...RESTORE[form]);
-      assert.match(await allocate('vm-2'), /"ip":"172\.16\.0\.3"/);
+      const secret = 'former'.repeat(6);
+      const addToken = RESTORE[FORMS.length + form][0]
+        .replace('run', 'run -e IPPOOL_TOKEN')
+        .replace('network list', 'token create hv1 --role allocator --from-env');
+      await site.run(enter, `export IPPOOL_TOKEN=${secret}`, addToken, resume);
+      assert.match(await allocate('vm-2', secret), /"ip":"172\.16\.0\.3"/);
     });
   }
 

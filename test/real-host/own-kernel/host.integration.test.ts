@@ -2,13 +2,14 @@
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, it } from 'node:test';
 import { mac } from '../../libvirt/checks.ts';
+import { INSTALL_WRAPPER, WRITE_SETTINGS } from '../../docs/pasted-blocks.ts';
 import { sharedPackage } from '../../package/shared.ts';
 import { shellBlocks } from '../../support/page.ts';
 import { IS_FULL_SIZE } from '../../support/size.ts';
 import { complaints, define, failure, lease, scriptBelow } from '../libvirt.ts';
 import { EMULATED_LIMIT_MS, EmulatedHost, missingEmulatedHost } from './emulated-host.ts';
 
-const PASTE_WRAPPER = scriptBelow('Use the hook with libvirt', 'docs/reference/generic-hook.md');
+const PASTE_WRAPPER = WRITE_SETTINGS + INSTALL_WRAPPER;
 const ALLOW_DNSMASQ = scriptBelow('AppArmor', 'docs/reference/dnsmasq.md');
 const [BRIDGE, [SERVE], [DNSMASQ, , ALLOCATE]] = shellBlocks('docs/guides/dhcp-dns.md', '## Boot a VM', 'shell');
 const [[, SETUP]] = shellBlocks('docs/start/first-vm.md', '## 1. Set up the host', 'shell');

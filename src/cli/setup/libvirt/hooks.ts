@@ -29,8 +29,14 @@ const DAEMONS: readonly string[] = ['libvirtd', 'virtqemud', 'virtnetworkd'];
 
 /** Recognizes a copy of config/vm-hook.sh by a usage line that every release of the script contains. */
 const COPY = /^# +vm-hook\.sh start VM_ID/m;
-/** The lines of the wrapper in docs/reference/generic-hook.md: comments, variables, and the call. */
-const WRAPPER_LINE = /^\s*(?:#.*|(?:export +)?IPPOOL_\w+.*|(?:exec +)?\S*vm-hook\.sh "\$@"\s*)?$/;
+/** The lines of the wrapper in docs/reference/generic-hook.md. */
+const WRAPPER_LINES: readonly RegExp[] = [
+  /^(?:#|$)/,
+  /^\[ "\$2" != reconnect \] \|\| exit 0\s*(?:#|$)/,
+  /^\. \/etc\/ippool-hook\.env$/,
+  /^(?:export +)?IPPOOL_\w/,
+  /^(?:exec +)?\S*vm-hook\.sh "\$@"$/,
+];
 
 /**
  * Installs the agent's hook in place of config/vm-hook.sh. With both, a VM would get two allocations, and by default, vm-hook.sh releases
@@ -111,7 +117,8 @@ export function oldHooks(): string[] {
 }
 
 function isOnlyOldHook(text: string): boolean {
-  return COPY.test(text) || text.split('\n').every((line) => WRAPPER_LINE.test(line));
+  const isWrapperLine = (line: string) => WRAPPER_LINES.some((pattern) => pattern.test(line.trim()));
+  return COPY.test(text) || text.split('\n').every(isWrapperLine);
 }
 
 /** Lists the hooks of one of libvirt's drivers in a folder, including dangling symbolic links. */

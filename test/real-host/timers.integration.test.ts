@@ -1,0 +1,120 @@
+// The manual's settings file and timers, under Debian's cron and with libvirt. Each test continues from the one before.
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import {
+  INSTALL_LEAK_TIMER,
+  INSTALL_OFFER_TIMER,
+  INSTALL_WRAPPER,
+  QUICK_LEAK_SCRIPT,
+  SETTINGS_FILE,
+  WAIT_FOR_LINE,
+  WRITE_SETTINGS,
+} from '../docs/pasted-blocks.ts';
+import { sharedPackage } from '../package/shared.ts';
+import { cached } from '../support/programs/cache.ts';
+import { missingProgram } from '../support/programs/tools.ts';
+import { missingRealHost, RealHost } from './host.ts';
+import { define, failure } from './libvirt.ts';
+
+const skip = missingRealHost() || missingProgram(() => cached('real-host-cron'));
+
+describe("a host with the manual's timers", { skip }, () => {
+  let host: RealHost;
+  let token: string;
+  before(async () => {
+    host = await RealHost.make({ 'ippool.deb': await sharedPackage(), cron: cached('real-host-cron') });
+    await host.run(`dpkg --no-triggers --install /srv/ippool.deb
+      echo 127.0.0.1 ippool.example.com >> /etc/hosts; ippool setup server --name ippool.example.com
+      cp -r /srv/cron/etc/pam.d /etc; mkdir -p /var/spool/cron/crontabs; rm -f /etc/cron.d/*
+      useradd --create-home --groups libvirt alice; virsh net-start default`);
+    token = (await host.run('ippool token create hv1 --role allocator --own --quiet')).trim();
+
+    // cron loads /etc/environment. Nothing listens on the proxy's port, and the option would spoil every request.
+    await host.run(`echo https_proxy=http://127.0.0.1:9 > /etc/environment
+      echo 'request = PUT' | tee /root/.curlrc > /home/alice/.curlrc`);
+  });
+  after(() => host?.stop());
+
+  const paste = (block: string) => host.run(`cd /usr/lib/ippool\n${block}`);
+
+  async function prepare(user: string): Promise<void> {
+    await host.run(`rm -f ${SETTINGS_FILE}\n${WRITE_SETTINGS.replace('user=root', `user=${user}`)}
+      sed -i -e 's|URL=.*|URL=https://ippool.example.com:8080/|' -e 's|TOKEN=|&${token}|' \\
+        -e 's|CACERT=|&/etc/ippool/server-ca.pem|' ${SETTINGS_FILE}`);
+    await host.write('/usr/local/bin/ippool-end-leaks', QUICK_LEAK_SCRIPT);
+    await paste(`${INSTALL_OFFER_TIMER}${INSTALL_LEAK_TIMER}`);
+  }
+
+  /** Lets cron run both timers now, and returns what they have logged. With -N, cron ends after one job, so it gets one file at a time. */
+  function tick(): Promise<string> {
+    return host.run(`mkdir -p timers; find /etc/cron.d -type f -exec mv {} timers ';'
+      journalctl --sync; rm -f cursor; journalctl --lines 1 --cursor-file cursor >/dev/null
+      for timer in timers/*; do cp -p $timer /etc/cron.d; /srv/cron/usr/sbin/cron -f -N; rm /etc/cron.d/*; done
+      journalctl --sync; journalctl --cursor-file cursor --identifier ippool --output cat _TRANSPORT=syslog`);
+  }
+
+  async function addresses(): Promise<Record<string, string>> {
+    const allocations = JSON.parse(await host.run('ippool list --json'));
+    return Object.fromEntries(allocations.map(({ hostname, ip }) => [hostname, ip]));
+  }
+
+  /** Deletes a domain without the hook's call, and asserts that the timer releases and logs only its address. */
+  async function assertEndsLeak(vm: string, crash: string): Promise<void> {
+    const { [vm]: leaked, ...others } = await addresses();
+    const uuid = (await host.run(`virsh domuuid ${vm}`)).trim();
+    assert.equal((await tick()) + (await tick()), '');
+
+    await host.run(crash);
+    assert.equal((await tick()) + (await tick()), `Released ${leaked} of ${uuid}\n`);
+    assert.deepEqual(await addresses(), others);
+  }
+
+  it('the offer of a host without VMs ends the wait, and the leak script says that it has no list', async () => {
+    await prepare('root');
+    await paste(INSTALL_WRAPPER);
+    await host.run(
+      `sed -i '1i ${WAIT_FOR_LINE.trim().replace(/=.*/, '=hv1')}' /etc/default/ippool; systemctl restart ippool`,
+    );
+    assert.match(await failure(host, 'ippool allocate --vm early'), /heard from hv1/);
+
+    assert.match(await tick(), /^No VM is listed[^\n]*\n$/);
+    assert.equal(await host.run('ippool status --check'), '');
+  });
+
+  it("root's timer releases only the domain that is gone", async () => {
+    for (const number of [1, 2]) await define(host, number, 'network', 'default');
+    await host.run('virsh start --paused vm1; virsh start --paused vm2');
+
+    const withoutRelease = `echo export IPPOOL_RELEASE=never >> ${SETTINGS_FILE}`;
+    await assertEndsLeak('vm2', `${withoutRelease}; virsh destroy vm2; virsh undefine vm2`);
+  });
+
+  it("after a restore, the timer brings back the wrapper's addresses, although the machine has been renamed", async () => {
+    await host.run('ippool backup old.gz');
+    await define(host, 3, 'network', 'default');
+    await host.run('virsh start --paused vm3');
+    const before = await addresses();
+
+    await host.run(`hostname renamed; systemctl stop ippool; ippool restore old.gz --data /var/lib/ippool --replace
+      chown -R --reference=/var/lib/ippool/ /var/lib/ippool/; systemctl start ippool`);
+    assert.equal((await addresses()).vm3, undefined);
+    assert.equal(await tick(), '');
+    assert.deepEqual(await addresses(), before);
+    await host.run('hostname hv1');
+  });
+
+  it("the timer of a member of the group libvirt keeps that user's running domains, and releases the one that is gone", async () => {
+    await host.run('rm /etc/libvirt/hooks/qemu');
+    await prepare('alice');
+    await define(host, 4, 'network', 'default');
+    await host.write(
+      '/tmp/start-vm4',
+      `. ${SETTINGS_FILE}; export LIBVIRT_DEFAULT_URI=qemu:///system
+      /usr/lib/ippool/config/vm-hook.sh start "$(virsh domuuid vm4)" vm4; virsh start --paused vm4`,
+    );
+    await host.run('runuser -u alice -- sh -e /tmp/start-vm4');
+    assert.match(await paste(INSTALL_OFFER_TIMER), /from \/home\/alice\/.*: 1\n/);
+
+    await assertEndsLeak('vm3', 'virsh destroy vm3; virsh undefine vm3');
+  });
+});
