@@ -54,8 +54,14 @@ const withGuest = (inputs: string, { name = 'vm', source = './config/terraform' 
   }`;
 
 describe('config/terraform', { skip: missingAutomation() }, () => {
-  it('the Terraform module works as written in its guide', async (t) => {
-    await (await terminalWithTools(t)).follow(scriptOf('docs/guides/terraform.md'));
+  it("the Terraform module works as written in its guide, and the guide's Ansible task counts a release as a change", async (t) => {
+    const { terminal, client, addressesOf } = await startProject(t);
+    await terminal.follow(scriptOf('docs/guides/terraform.md'));
+
+    const before = await addressesOf('db-1');
+    await client.vms.set('db-1', { nics: ['eth0', 'eth1'].map((name) => ({ name, networks: ['default'] })) });
+    assert.match(terminal.run('ansible-playbook --inventory db-1, addresses.yaml').output, /changed=1/);
+    assert.deepEqual(await addressesOf('db-1'), before);
   });
 
   it('the Terraform module recovers from a refused change, an address released outside Terraform, and a changed VM ID', async (t) => {
