@@ -42,7 +42,7 @@ const TAKEN: Readonly<Partial<Record<ErrorCode, string>>> = {
 /** The replacement messages for errors that have `host` or `hosts` in their details, for a caller who may not learn those names. */
 const WITHOUT_HOSTS: Readonly<Partial<Record<ErrorCode, string>>> = {
   agents_pending:
-    'The data is new or restored, so this network gives out no new address until its hosts have reported their VMs. Try again later, or ask an operator',
+    'This network gives out no new address until its hosts have reported their VMs, as after a restore. Try again later, or ask an operator',
   address_reserved:
     'The address is kept for a hypervisor, or for a guest that may still use it. Choose another, or ask an operator',
   network_in_use: 'The agent of a hypervisor serves this network, and could not follow this change. Ask an operator',
