@@ -63,6 +63,18 @@ describe('ippool setup server after setup libvirt', { skip }, () => {
     assert.match(await host.run('ippool setup libvirt'), /^Nothing to do/);
   });
 
+  it('a --name that drops an earlier name warns, and the advised command serves both names', async () => {
+    const ask = (name: string) =>
+      `curl -fsS --cacert /etc/ippool/server-ca.pem --resolve ${name}:8080:127.0.0.1 https://${name}:8080/readyz`;
+    const output = await host.run(`${SETUP} --name new.example.com 2>&1`);
+    await assertFails(host, ask('ippool.example.com'), /subject name/);
+
+    const [, both] =
+      /^Warning: .* ippool\.example\.com can no longer .* run: (.*)$/m.exec(output) ?? assert.fail(output);
+    assert.doesNotMatch(await host.run(`${both} 2>&1`), /Warning/);
+    await host.run(`${ask('ippool.example.com')}; ${ask('new.example.com')}`);
+  });
+
   it('after setup server, the service accepts TLS on a newly added IP address without a restart, and requires a token there', async () => {
     await host.run('ip address add 10.50.0.11/32 dev lo');
     await host.machine.until(

@@ -6,7 +6,11 @@ export const setupServer: Command = {
   group: 'Service',
   help: 'Open the service to other hosts, with TLS, tokens, and nightly backups',
   flags: [
-    { name: 'name', kind: 'list', help: "Names and addresses of the service besides the machine's own, or none" },
+    {
+      name: 'name',
+      kind: 'list',
+      help: "Names and addresses of the service besides the machine's own, or none; replaces the list",
+    },
     { name: 'port', kind: 'text', help: 'Port of the service, if setup starts it (default: 8080)' },
     { name: 'cacert', kind: 'text', completes: 'file', help: 'PEM file with the private CA of your own certificate' },
     { name: 'cluster', kind: 'switch', help: 'Make the service the first node of a cluster, with all its data' },

@@ -4,6 +4,7 @@ import { serversOf } from '../../../features/hypervisors/agent/settings.ts';
 import { parseTlsNames, TLS_NAMES_RULE } from '../../../config/auto-tls.ts';
 import type { Config } from '../../../config/config.ts';
 import { isLoopback } from '../../../config/setting-parsers.ts';
+import { command } from '../../../core/engine/wording/remedy.ts';
 import type { Context } from '../../command.ts';
 import { readText } from '../../input/file.ts';
 import { flagError, type Input } from '../../parse/input.ts';
@@ -119,7 +120,7 @@ export async function planStart(
 }
 
 /** Plans everything after {@link planStart}. @throws PoolError, ApiError, Unreachable */
-export async function planServer(goal: Goal, { input, env }: Context, programs: Programs): Promise<StepPlan> {
+export async function planServer(goal: Goal, { input, env, out }: Context, programs: Programs): Promise<StepPlan> {
   const { names, variables, config, endpoint, hasCa } = goal;
   // Read the settings again, because the steps of `planStart` may have changed the port.
   const settings = new ServiceSettings(programs);
@@ -139,6 +140,8 @@ export async function planServer(goal: Goal, { input, env }: Context, programs: 
   }
 
   const former = readRecord();
+  for (const text of droppedNameWarnings(goal, former.server?.names ?? [])) out.warn(text);
+
   const agentToken = agent ? await agentTokenSteps(agent, admin, former, programs) : [];
   const has_timer = former.server?.has_timer === true || !(await backupUnits(programs).timer.isEnabled());
   const record = {
@@ -161,6 +164,18 @@ export async function planServer(goal: Goal, { input, env }: Context, programs: 
     planOf(isLoggedIn(endpoint, admin.secret, env) ? [] : [loginStep(endpoint, admin.secret, env)]),
     planOf(await backupSteps(backup, admin, programs)),
   );
+}
+
+/** Warns if a new `--name` takes earlier names out of the automatic certificate. `--name none` asks for that. */
+function droppedNameWarnings({ names, config: { autoTls } }: Goal, former: readonly string[]): string[] {
+  if (!autoTls || names.length === 0) return [];
+  const dropped = former.filter((name) => !autoTls.names.includes(name) && !autoTls.machineNames.includes(name));
+  if (dropped.length === 0) return [];
+
+  const both = command('setup server', '--name', [...names, ...dropped].join(','));
+  return [
+    `--name replaces the list, so hosts that use ${dropped.join(' or ')} can no longer connect. To keep all names, run: ${both}`,
+  ];
 }
 
 function publicCaSteps({ ca }: ServiceEndpoint): SetupStep[] {
