@@ -6,6 +6,7 @@ import { assertFails } from '../proxmox/node.ts';
 import { unwrappedText } from '../support/page.ts';
 import { makeCertificates } from '../support/programs/certificates.ts';
 import { Hypervisor, missingHypervisor } from '../support/programs/hypervisor.ts';
+import { MAIN } from '../support/server.ts';
 import { eventually } from '../support/until.ts';
 
 const PAGE = 'docs/operate/production.md';
@@ -103,6 +104,12 @@ describe(PAGE, { skip: missingHypervisor() }, () => {
     assert.equal(await list(), before);
     assert.equal(await statusOn(host), '401');
     assert.match(await host.run('ippool allocate --vm vm-2 --quiet'), /^10\.20\.0\.(?!2$)\d+$/m);
+
+    // Like a container's proxy, this process is not recognizable as ippool. The service has data now, which no trial may replace.
+    await host.run(`systemctl stop ippool; ln -s ${shellQuoted(MAIN)} other.js`);
+    await host.machine.start('node other.js serve --memory', 'other.log');
+    await host.machine.until('curl --fail http://127.0.0.1:8080/readyz');
+    await assertFails(host, 'ippool setup server', /Another ippool answers at \S+ Stop it first/);
   });
 
   it('a server refuses to start after its data folder is lost, until it is restored or told to begin anew', async (t) => {

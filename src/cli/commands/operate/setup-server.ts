@@ -25,7 +25,7 @@ export const setupServer: Command = {
       name: 'restore',
       kind: 'text',
       completes: 'folder',
-      help: 'Replace a failed service, from a folder with its backups, CA, and admin token',
+      help: 'Replace a failed service or a trial, from a backup, or a folder with backups, CA, and admin token',
     },
     { name: 'start-empty', kind: 'switch', help: 'Begin with an empty pool if the data of the service is lost' },
     { name: 'dry-run', kind: 'switch', help: 'Print the steps, and change nothing' },

@@ -9,13 +9,7 @@ import type { Context } from '../../command.ts';
 import { readText } from '../../input/file.ts';
 import { flagError, type Input } from '../../parse/input.ts';
 import { readTextIfExists, removeSteps, writeSetupFile } from '../files.ts';
-import {
-  isOurService,
-  planServiceLaunch,
-  refuseEmptyRestart,
-  SERVICE_ENV_FILE,
-  trialServerAt,
-} from '../local-service.ts';
+import { isOurService, planServiceLaunch, refuseEmptyRestart, SERVICE_ENV_FILE } from '../local-service.ts';
 import type { Programs } from '../programs.ts';
 import { readRecord, recordSteps } from '../record.ts';
 import { joinPlans, planOf, setupRefusal, type SetupStep, type StepPlan } from '../steps.ts';
@@ -34,6 +28,7 @@ import {
 import { agentOfLocalService, agentTokenSteps, isConnected, planReconnection, readAgent } from './local-agent.ts';
 import { isLoggedIn, loginStep } from './root-login.ts';
 import { ServiceSettings } from './settings.ts';
+import { refuseTrial } from './trial.ts';
 import type { Variables } from './variables.ts';
 
 /** The service as it should be after the setup. */
@@ -107,10 +102,7 @@ export async function planStart(
     );
   }
   if (!input.on('start-empty')) await refuseEmptyRestart(unit);
-  const trial = await trialServerAt(serviceUrlOf('http', LOOPBACK, port), programs);
-  if (trial !== undefined) {
-    throw setupRefusal(`${trial}. Stop it first. Setup starts a permanent service with separate data`);
-  }
+  await refuseTrial(config, input, programs);
 
   const variables = { ...(server && settings.tlsVariables(names)), ...settings.loopbackVariables() };
   return joinPlans(

@@ -30,6 +30,7 @@ import { isNode, readNode, retireNodeSteps, timedName } from '../node/node.ts';
 import { giveToService } from '../ownership.ts';
 import { type Goal, goalOf } from '../plan.ts';
 import { ServiceSettings } from '../settings.ts';
+import { trialOn } from '../trial.ts';
 import { findAuthority } from './authority.ts';
 import { type Backup, describeContent, openBackup, readRecoveryFile, timeWithAge } from './backup.ts';
 import { backupAsSource, chooseSource, type RecoverySource } from './node-data.ts';
@@ -143,7 +144,14 @@ async function isRestored(backup: Backup, { config, settings }: Goal): Promise<b
 async function requireStartable({ goal: { config, settings }, programs }: RecoverySituation): Promise<void> {
   await requireRunnable(settings.unit, programs);
   const isOwnPort = config.port === settings.users.port && (await settings.unit.shouldRun());
-  const listener = isOwnPort ? undefined : await listenerOn(config.port, programs);
+  if (isOwnPort) return;
+
+  const trial = await trialOn(config.port, programs);
+  if (trial !== undefined) {
+    throw setupRefusal(`${trial}. If its data has changed, back it up again. Then stop it, and repeat this command`);
+  }
+
+  const listener = await listenerOn(config.port, programs);
   if (listener) {
     throw setupRefusal(
       `Port ${config.port} belongs to ${listener.name} (process ${listener.pid}). Stop it, or choose another port with --port`,
@@ -238,7 +246,9 @@ function warningsOf({ backup, agent }: RecoverySituation, { authority }: Secrets
       : []),
     ...(isFound
       ? []
-      : [`The old service cannot find this one. Before its machine reconnects, run this there: ${RETIRE_COMMAND}`]),
+      : [
+          `The old service cannot find this one, so it must stay off. If it ran on another machine, run this there before that machine reconnects: ${RETIRE_COMMAND}`,
+        ]),
     `Any addresses that were allocated after ${timeWithAge(backup.asOf)} are free again, except those that an agent registers. See docs/operate/recovery.md.`,
   ];
 }
