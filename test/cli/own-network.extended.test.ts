@@ -217,6 +217,25 @@ describe('new flags on the example', () => {
 });
 
 describe('commands on the example', () => {
+  it("network add says that hooks still use the example, and its advice gives them the user's network", async (t) => {
+    const site = await siteWith(t);
+    const { stderr } = await site.attempt('network add 10.10.0.0/24 --name lan --gateway first');
+    assert.match(stderr, /^Hint: hooks still use default/);
+
+    await follow(stderr.trim());
+    assert.equal(await site.allocate(README, 'vm-1'), '10.10.0.2 via 10.10.0.1');
+  });
+
+  it("network add says nothing of a default that VMs use or that is the user's own, nor in another VRF", async (t) => {
+    const add = async (site: typeof example, rest: string) =>
+      assert.equal((await site.attempt(`network add --gateway first ${rest}`)).stderr, '');
+    const example = await siteWith(t);
+    await add(example, '10.20.0.0/24 --vrf blue');
+    await example.run('allocate --vm vm-1');
+    await add(example, '10.30.0.0/24');
+    await add(await siteWith(t, OWN), '10.20.0.0/24');
+  });
+
   it('network resize to a CIDR without the gateway advises a command that works', async (t) => {
     const site = await siteWith(t);
     const { stderr } = await site.attempt('network resize default --cidr 10.10.0.0/24');
