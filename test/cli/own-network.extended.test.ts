@@ -256,9 +256,9 @@ describe('commands on the example', () => {
     await site.allocate(README, 'web1');
 
     const advice = await site.run('why web1');
-    await site.run(adviceIn(advice, 'vm set').replace('MAC', 'auto'));
+    await site.run(adviceIn(advice, 'allocation edit').replace('MAC', 'auto'));
     assert.match(await site.run(adviceIn(advice, 'vm config')), /172\.16\.0\.2\/24/);
-    assert.doesNotMatch(await site.run('why web1'), /vm set/);
+    assert.doesNotMatch(await site.run('why web1'), /allocation edit/);
     assert.equal(await site.allocate(README, 'web1'), '172.16.0.2 via 172.16.0.1');
   });
 });
