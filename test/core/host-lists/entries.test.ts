@@ -32,6 +32,22 @@ describe('what an entry brings back', () => {
     assert.match(not_restored[1].reason, /network resize \S+ --cidr 10.9.0.0\/24,/);
   });
 
+  it('the advice for a missing network does not name a smaller one that the token cannot see', async (t) => {
+    const { admin, send, clientWith } = await start(t);
+    await admin.networks.add({ cidr: '10.8.0.0/29' });
+    const { secret } = await admin.tokens.create({ name: 'of-lan', role: 'operator', networks: ['lan'] });
+    const live = [{ vm_id: 'a', ip: '10.8.0.99', network: '10.8.0.0/24' }];
+    assert.match((await send(live, {}, clientWith(secret))).not_restored[0].reason, /run ippool network add /);
+  });
+
+  it("a namesake's release of the same address in another VRF does not end an entry", async (t) => {
+    const { admin, allocate, send } = await start(t);
+    await admin.networks.add({ name: 'red', cidr: '10.9.0.0/29', vrf: 'red' });
+    const { ip } = await allocate('a', { network: 'red', ip: '10.9.0.2' });
+    await admin.ip.release('a', { network: 'red' });
+    assert.deepEqual((await send([{ vm_id: 'a', ip, vrf: 'default' }])).restored, [{ vm_id: 'a', ip }]);
+  });
+
   it('the short response names its VRF, so that it is not restored in another', async (t) => {
     const old = await start(t);
     await old.admin.networks.add({ name: 'red', cidr: '10.9.0.0/29', vrf: 'red' });

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { runAdvice } from '../../cli/remedies/advice.ts';
+import { IP, ROW, start as startLinking } from '../../features/hypervisors/hosts/entered.ts';
 import { codesOf, start } from './site.ts';
 
 const UUID = '0B2F4A0E-1C5D-4E7A-9F3B-6D8C2E1A7B90';
@@ -188,5 +189,32 @@ describe('a network that is not active', () => {
     const answer = await admin.offer({ host: 'hv1', allocations });
     assert.deepEqual([codesOf(answer), answer.restored], [['10.9.0.5 network_draining'], [allocations[1]]]);
     assert.equal((await allocate('moved')).ip, ip);
+  });
+});
+
+describe('what an offer finds in the pool', () => {
+  it('a change of owner in the millisecond of the allocation ends the response', async (t) => {
+    const { admin, owners } = await start(t);
+    const saved = await admin.allocations.create({ network: 'lan', vm_id: 'a', host: 'hv1' });
+    await admin.allocations.update(saved.id, { vm_id: 'b', force: true });
+
+    const { ended } = await admin.offer({ host: 'hv1', allocations: [saved] });
+    assert.deepEqual([ended.length, await owners()], [1, [`b ${saved.ip}`]]);
+  });
+
+  it("a lease that has just expired does not stand in the way of another VM's address", async (t) => {
+    const { app, admin } = await start(t);
+    const { ip } = await admin.allocations.create({ network: 'lan', vm_id: 'former', ttl: 60 });
+    app.pass(60_000);
+
+    const allocations = [{ vm_id: 'a', ip }];
+    assert.deepEqual((await admin.offer({ host: 'hv1', allocations })).restored, allocations);
+  });
+
+  it('a VM that is linked to a libvirt domain is still recorded under its own ID', async (t) => {
+    const { admin, hv1 } = await startLinking(t);
+    await hv1.start();
+    const { conflicts } = await admin.offer({ host: 'hv1', allocations: [{ vm_id: ROW.vm_id, ip: IP }] });
+    assert.deepEqual(conflicts, []);
   });
 });

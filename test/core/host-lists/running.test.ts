@@ -70,6 +70,67 @@ describe('a list that says which guests run', () => {
     assert.equal((await send([fixed, 'b'])).conflicts[0]?.owner, 'b');
   });
 
+  it('a guest that has lost its own address in a failover does not get it back', async (t) => {
+    const { admin, send, owners } = await start(t);
+    const entry = await admin.allocations.create({ network: 'lan', vm_id: 'a', nic: 'vip', host: 'hv1' });
+    await admin.allocations.release(entry.id);
+    const floating = { network: 'lan', nic: 'vip', ip: entry.ip, floating: true, host: 'hv1' };
+    await admin.allocations.create({ ...floating, vm_id: 'a' });
+    const { id } = await admin.allocations.create({ ...floating, vm_id: 'b' });
+    await admin.allocations.release(id);
+
+    await send([running(entry)]);
+    assert.deepEqual(await owners(), []);
+  });
+
+  it("a list with another token's limits does not count as the host's previous list", async (t) => {
+    const { admin, allocate, send, clientWith } = await start(t);
+    const { secret } = await admin.tokens.create({ name: 'of-lan', role: 'operator', networks: ['lan'] });
+    const first = await allocate('a');
+    await admin.ip.release('a', { network: 'lan' });
+    const live = [first, await allocate('b')].map(running);
+
+    await send(live, {}, clientWith(secret));
+    assert.deepEqual((await send(live)).conflicts, []);
+  });
+
+  it('only a complete list shows that a guest has left its recorded host', async (t) => {
+    const site = await start(t);
+    const { allocate, send } = site;
+    const live = [await allocate('a'), await allocate('own', HV2)].map(running);
+    await send(['a'], { complete: false });
+    await send(live, HV2);
+    assert.deepEqual(await hostsOf(site), ['a hv1', 'own hv2']);
+
+    await send(['a']);
+    await send(live, HV2);
+    assert.deepEqual(await hostsOf(site), ['a hv2', 'own hv2']);
+  });
+
+  it('a guest that runs with a later address of its range takes the whole range to its host', async (t) => {
+    const site = await start(t);
+    const { admin, allocate, send } = site;
+    await admin.allocations.create({ network: 'lan', vm_id: 'a', host: 'hv1', count: 2 });
+    const own = await allocate('own', HV2);
+    await send(['a']);
+    await send([running({ vm_id: 'a', ip: '10.9.0.3' }), own], HV2);
+    assert.deepEqual(await hostsOf(site), ['a hv2', 'own hv2']);
+  });
+
+  it("a refused list's alarm ends when the host's next list is accepted without that guest", async (t) => {
+    const { admin, allocate, send, alarms } = await start(t);
+    const own = await allocate('own');
+    const entry = await allocate('a');
+    await admin.ip.release('a', { network: 'lan' });
+    await allocate('rival', { host: 'hv4', ip: entry.ip });
+    const live = [running(entry), await allocate('moved', HV2)];
+    for (let round = 0; round < 2; round++) await assert.rejects(send(live), { code: 'unsafe_reconcile' });
+    assert.equal((await alarms()).length, 1);
+
+    await send([own]);
+    assert.deepEqual(await alarms(), []);
+  });
+
   for (const migrating of [undefined, true]) {
     it(`one VM on two hosts raises ${migrating ? 'no alarm in a migration' : 'an alarm after two lists from each'}`, async (t) => {
       const { allocate, send, alarms } = await start(t);
