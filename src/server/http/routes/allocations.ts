@@ -36,6 +36,8 @@ import { BulkBody } from '../views/bulk-response.ts';
 import type { CallerIds } from '../caller-ids.ts';
 import type { Handlers } from '../endpoints.ts';
 import type { HttpLog } from '../error-handler.ts';
+import { warnOfLosses } from '../loss-warnings.ts';
+import { lostAddressAliases } from '../losses.ts';
 import { tagsAndLabels } from '../requests/own-names.ts';
 import { parseCursor, respondList, pageRequestOf } from '../pagination.ts';
 import { ignoredOf } from '../ignored-warnings.ts';
@@ -227,12 +229,14 @@ export function allocationHandlers(
         mac: mac === undefined ? undefined : mac === null || mac === '' ? null : parseMacField(mac),
       };
 
+      const before = body.aliases ? await listing.byId(scopeOf(ctx), params.id) : undefined;
       const isAdopted = vm_id !== undefined || (nic !== undefined && nic !== null);
       const adoption = { vm_id, nic: nic ?? undefined, attributes, force: force ?? false };
       const changed = isAdopted
         ? await allocationsFor(query).adopt(scopeOf(ctx), params.id, adoption)
         : await allocationsFor(query).update(scopeOf(ctx), params.id, attributes);
 
+      if (before) warnOfLosses(ctx, log, lostAddressAliases(before, changed), query.dry_run);
       if (!query.dry_run) new SameMacs(log).add([changed]).report(ctx);
       respondJson(ctx, 200, view.allocation(changed));
     },
