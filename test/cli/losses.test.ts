@@ -189,7 +189,7 @@ describe('a declaration that omits an address', () => {
 });
 
 describe('a new list of aliases', () => {
-  for (const command of ['vm set web1', 'vm set web1 --network office']) {
+  for (const command of ['vm set web1', 'vm set web1 --network office', 'allocation edit 10.1.0.2']) {
     it(`"${command} --aliases" warns of a name that it lacks, and the advised line keeps both`, async (t) => {
       const { admin, run, undo } = await start(t);
       await run('vm set web1 --network office --aliases www');
