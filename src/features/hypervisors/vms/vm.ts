@@ -251,12 +251,17 @@ function withHooksNicFirst(nics: VmNic[]): VmNic[] {
   return startOf(unnamed) <= startOf(first) ? [unnamed, ...nics.filter((nic) => nic !== unnamed)] : nics;
 }
 
-/** Orders the addresses of a NIC. An address that was added beside the NIC's own must not become the first, even if it is lower. */
+/**
+ * Orders the addresses of a NIC. An address that was added beside the NIC's own must not become the first, even if it is lower. Declared
+ * addresses ignore their age, so that equal declarations give equal configurations.
+ */
 function byRank(a: VmAddress, b: VmAddress): number {
   return (
     a.network.cidr.family - b.network.cidr.family ||
+    Number(a.allocation.attributes.floating ?? false) - Number(b.allocation.attributes.floating ?? false) ||
     suffixOf(a) - suffixOf(b) ||
     Number(b.isDeclared) - Number(a.isDeclared) ||
+    (a.isDeclared ? 0 : a.allocation.allocated_at - b.allocation.allocated_at) ||
     byAddress(a, b)
   );
 }

@@ -403,7 +403,7 @@ describe('addresses with the same NIC name and different MACs', () => {
     await give({ network: 'lan', vm_id: 'a', nic: 'eth0', ip: '10.1.0.9', floating: true, mac: OTHER_MAC });
     await give({ network: 'wan', vm_id: 'a', nic: 'eth0', mac: MAC });
     await give({ network: 'lan6', vm_id: 'a', nic: 'eth0' });
-    assert.deepEqual(macsOf(await vm('a')), [[MAC, '10.1.0.9', '10.2.0.2', 'fd00:1::2']]);
+    assert.deepEqual(macsOf(await vm('a')), [[MAC, '10.2.0.2', '10.1.0.9', 'fd00:1::2']]);
   });
 });
 
