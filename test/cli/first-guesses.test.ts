@@ -474,7 +474,7 @@ describe('a first guess', () => {
       const { code, stderr } = await run('vm move web1 --network lab');
       const line = /with: ippool (.*)\n$/.exec(stderr)?.[1] ?? assert.fail(stderr);
       const before = await addressesOf(uuid(1));
-      assert.match(await output(line.replace('ID', uuid(1)).replace('NETWORK', 'lab')), /10\.3\.0\./);
+      assert.match((await run(line.replace('ID', uuid(1)).replace('NETWORK', 'lab'))).stdout, /10\.3\.0\./);
       assert.deepEqual([code, await addressesOf(uuid(1))], [2, before]);
     });
   });

@@ -46,6 +46,12 @@ describe("a VM's NICs", () => {
     assert.deepEqual(await firstOf('web'), ['10.50.0.173', '10.50.0.1']);
   });
 
+  it("a hook's address stays first when allocate adds one in a lower network", async () => {
+    const ip = await startByHook('older');
+    await output('allocate older --network lower');
+    assert.deepEqual(await firstOf('older'), [ip, '10.50.0.1']);
+  });
+
   it("a hook's NIC stays first when a declaration adds eth1", async () => {
     const ip = await startByHook('hooked');
     await output('vm set hooked --nic eth1,network=lower,ip=10.40.0.110');
@@ -97,6 +103,28 @@ describe("a VM's NICs", () => {
       await output(`vm config ${vm}`);
     });
   }
+
+  for (const [vm, declared, names] of [
+    ['adds-six', '--network six', ['eth0']],
+    ['adds-storage', '--nic storage,network=lower', ['eth0', 'storage']],
+  ] as const) {
+    it(`after "vm set ${declared}" for a hook's VM, the advised declaration makes its address the first again`, async () => {
+      const ip = await startByHook(vm);
+      await output(adviceIn(await stderrOf(`vm set ${vm} ${declared}`), 'vm set').replaceAll("'", ''));
+
+      const nics = await nicsOf(vm);
+      assert.deepEqual([nics.map(([name]) => name), nics[0][1]], [names, ip]);
+      assert.equal(await startByHook(vm), ip);
+    });
+  }
+
+  it("a hook's VM that is declared in another network has only its new address after the advised release", async () => {
+    await startByHook('moved');
+    await output(adviceIn(await stderrOf('vm set moved --network lower --ip 10.40.0.136'), 'release'));
+
+    assert.equal(await startByHook('moved', 'lower'), '10.40.0.136');
+    assert.deepEqual(await nicsOf('moved'), [['eth0', '10.40.0.136']]);
+  });
 
   it('the other advice for an address without a NIC name releases only that address', async () => {
     await output('vm set spare --network default --ip 10.50.0.135');

@@ -1,6 +1,5 @@
 // An address that `allocate` adds to a VM inherits nothing from the VM's NICs, and a declaration leaves the addresses that it does not list
 // alone. The service does not check a plain allocation, so that it stays cheap. These warnings therefore come from the command line.
-import { DEFAULT_VRF } from '../../base/net/vrf.ts';
 import type { NetworkAllocation, Vm } from '../../client/client.ts';
 import { newNicName } from '../../core/pool/owner/nic-name.ts';
 import type { Context } from '../command.ts';
@@ -61,7 +60,7 @@ export async function warnOfUnnamedNic(context: Context, vm: Vm): Promise<void> 
   const [address] = loose;
   if (!address) return;
 
-  const isOldest = all.every((each) => each.nic === '' || each.allocated_at > address.allocated_at);
+  const isOldest = all.every((each) => each.nic === '' || each.allocated_at >= address.allocated_at);
   const nics = nicsWith(vm, loose, isOldest).map(({ name, addresses }) =>
     [`--nic=${name}`, ...addresses.map(({ network_id }) => `network=${network_id}`)].join(),
   );
@@ -103,7 +102,7 @@ async function allocationsOf({ input, client }: Context, vm_id: string): Promise
 }
 
 function placeFlagsOf({ input }: Context, { vrf }: Address): Context['input']['flags'] {
-  return { vrf: vrf === DEFAULT_VRF ? input.flags.vrf : vrf, ...connectionFlagsOf(input) };
+  return { vrf, ...connectionFlagsOf(input) };
 }
 
 function isDeclared({ addresses }: Nic): boolean {
