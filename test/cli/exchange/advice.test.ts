@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { describe, it } from 'node:test';
+import { describe, it, type TestContext } from 'node:test';
 import { condenseNotes } from '../../../src/importer/requests/outcome.ts';
 import { workbookOf } from '../../importer/formats/workbook.ts';
 import { ippool } from '../in-process.ts';
@@ -391,5 +391,38 @@ describe('a row with a ttl', () => {
     assert.match(output, /10\.6\.0\.9 stays permanent/);
     assert.equal(fixed, '10.6.0.9');
     assert.ok(leased > before[0], leased);
+  });
+});
+
+describe('an export that replaces an unused network', () => {
+  async function exportWith(t: TestContext, ...flags: string[]): Promise<string> {
+    const source = await startSite(t);
+    await source.run('network', 'add', '10.7.0.0/28', '--gateway', 'first', ...flags);
+    return (await source.run('export')).stdout;
+  }
+
+  it('warns of the addresses that become free, and its line keeps them and the imported exclusions from VMs', async (t) => {
+    const file = await exportWith(t, '--exclude', '10.7.0.14');
+    const site = await startSite(t);
+    await site.run('network', 'add', '10.7.0.0/28', '--range', '10.7.0.4-10.7.0.15', '--exclude', '10.7.0.6-10.7.0.12');
+
+    const dry = await site.import(file, '--dry-run');
+    assert.match(dry, /any VM can get .*10\.7\.0\.6-10\.7\.0\.12/);
+    assert.doesNotMatch(dry, /network update/);
+
+    const output = await site.import(file);
+    const [, line] = /run: ippool (network update .*)/.exec(output) ?? assert.fail(output);
+    assert.equal((await ippool(line.replaceAll("'", '').split(' '))).code, 0);
+    assert.deepEqual(await exhaust(site), [4, 5, 13]);
+  });
+
+  it('warns that a tenant loses the network, and is silent if nothing is lost', async (t) => {
+    const file = await exportWith(t, '--exclude', '10.7.0.4-10.7.0.9');
+    const site = await startSite(t);
+    await site.run('network', 'add', '10.7.0.0/28', '--exclude', '10.7.0.5');
+    assert.doesNotMatch(await site.import(file, '--dry-run'), /Warning/);
+
+    await site.run('tenant', 'set', 'acme', '--network', '10.7.0.0/28');
+    assert.match(await site.import(file), /tenants that are limited to it lose it/);
   });
 });

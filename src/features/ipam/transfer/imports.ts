@@ -16,6 +16,7 @@ import { asIncomplete } from '../../../core/engine/wording/incomplete.ts';
 import { ALL } from '../../../core/engine/commit/inflight.ts';
 import { InconclusiveRehearsal } from './rehearsal.ts';
 import { RestoreDraft, type RestoreRow } from './restore-draft.ts';
+import type { ReplacedNetwork } from './restore-networks.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
 import type { Approvals } from '../../../core/engine/ports/approvals.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
@@ -48,6 +49,8 @@ interface Draft<R> {
 export interface CompletedImport extends ImportSummary {
   /** Allocations with a MAC that the import has made or changed. */
   readonly withMac: readonly LocatedAllocation[];
+  /** Only the networks of an export replace others. */
+  readonly replaced?: readonly ReplacedNetwork[];
 }
 
 /** The cost of reading or deciding a row; see {@link TimeSlicer.isDue}. */
@@ -93,11 +96,13 @@ export class Imports {
   }
 
   /** Restores the records of an export as they were. @throws PoolError as {@link import} */
-  restore(scope: Scope, rows: Iterable<RestoreRow>, dryRun: boolean): Promise<CompletedImport> {
+  async restore(scope: Scope, rows: Iterable<RestoreRow>, dryRun: boolean): Promise<CompletedImport> {
     const ids = new Map<string, string>();
+    const replacements = new Map<string, ReplacedNetwork>();
     const draftOf = (origin: Origin, earmark?: Earmark) =>
-      new RestoreDraft({ ...this.#options, scope, origin, earmark, ids });
-    return this.#run({ scope, draftOf, withMac: [] }, rows, dryRun);
+      new RestoreDraft({ ...this.#options, scope, origin, earmark, ids, replacements });
+    const completed = await this.#run({ scope, draftOf, withMac: [] }, rows, dryRun);
+    return { ...completed, replaced: [...replacements.values()] };
   }
 
   async #run<R extends Listed>(run: Run<R>, all: Iterable<R>, dryRun: boolean): Promise<CompletedImport> {

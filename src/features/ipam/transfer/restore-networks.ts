@@ -29,6 +29,16 @@ export interface RestoreNetworksOptions extends Core {
   readonly destructions: Pick<Approvals, 'needsApproval'>;
   /** Maps each network ID in the export to the ID on this server. It is filled by {@link RestoreNetworks.add}. */
   readonly ids: Map<string, string>;
+  /** Is filled in the same way. It is a map because a cluster decides each row more than once. */
+  readonly replacements: Map<string, ReplacedNetwork>;
+}
+
+/** An unused network that an import removes, and an imported network that has some of its addresses. */
+export interface ReplacedNetwork {
+  readonly former: Network;
+  readonly successor: Network;
+  /** Whether a token or a tenant is limited to the former network. */
+  readonly wasGranted: boolean;
 }
 
 /** The outcome of restoring one network of an export, with its events. */
@@ -146,7 +156,17 @@ export class RestoreNetworks {
     for (const each of replaced) this.#removed.add(each);
     this.#added.apply(added);
     ids.set(row.id, spec.id);
+    this.#noteReplacements(this.find(row.id).network);
     return { outcome: removed.length > 0 ? 'changed' : 'new', removed, added };
+  }
+
+  #noteReplacements(successor: Network): void {
+    const { tokens, replacements } = this.#options;
+    for (const former of this.#removed) {
+      if (former.vrf !== successor.vrf || !overlaps(former.cidr, successor.cidr)) continue;
+      const wasGranted = tokens.namedNetworks().includes(former.id);
+      replacements.set(`${former.id} ${successor.cidrText}`, { former, successor, wasGranted });
+    }
   }
 
   #isUnused({ id, count, reservations, cooldown }: Network): boolean {

@@ -19,6 +19,8 @@ import { respondJson, respondText } from '../respond.ts';
 import { importRowOf } from '../requests/allocation-body.ts';
 import type { HttpLog } from '../error-handler.ts';
 import { handlingOf, type IgnoredNames } from '../ignored-names.ts';
+import { lostByImport } from '../import-losses.ts';
+import { warnOfLosses } from '../loss-warnings.ts';
 import { acceptExported, findSpellingTwins } from '../requests/earlier-export.ts';
 import { readRowStepwise } from '../requests/import-row.ts';
 import { restoreRowsOf } from '../requests/restore-rows.ts';
@@ -60,7 +62,11 @@ export function importHandlers(
       const accountSpecs = (body.accounts ?? []).map(accountSpecOf);
       let accountCount = await accounts.restore(scope, accountSpecs, true);
 
-      const { withMac, ...summary } = isExport(body)
+      const {
+        withMac,
+        replaced = [],
+        ...summary
+      } = isExport(body)
         ? await imports.restore(scope, restoreRowsOf(body), dryRun)
         : await imports.import(
             scope,
@@ -77,6 +83,7 @@ export function importHandlers(
 
       if (ignored.size > 0) ignoredNames.report(ctx, 'POST /api/v1/import', [...ignored.values()]);
       warnOfUse(ctx, cidrsOf(body));
+      warnOfLosses(ctx, log, replaced.flatMap(lostByImport), dryRun);
       new SameMacs(log).add(withMac).report(ctx);
       respondJson(ctx, 200, {
         dry_run: dryRun,
