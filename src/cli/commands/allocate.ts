@@ -27,7 +27,7 @@ export const ATTRIBUTE_FLAGS: readonly Flag[] = [
   { name: 'hostname', short: 'H', kind: 'text', help: 'Hostname' },
   { name: 'mac', kind: 'text', help: 'MAC address, or auto to generate one' },
   { name: 'description', short: 'd', kind: 'text', allowsEmpty: true, help: 'Description' },
-  { name: 'tags', short: 't', kind: 'list', allowsEmpty: true, help: 'Tags, separated by commas' },
+  { name: 'tags', short: 't', kind: 'list', allowsEmpty: true, help: 'Tags, separated by commas; replaces the list' },
 ];
 
 export const allocate: Command = {
