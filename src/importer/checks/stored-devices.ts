@@ -129,8 +129,9 @@ function* hostAndLeaseOf(row: Row, stored: NetworkAllocation): Generator<string>
 
   const listed = typeof row.expires_at === 'string' ? Date.parse(row.expires_at) : undefined;
   if (!expires_at) {
-    if ((listed ?? row.ttl) !== undefined)
+    if ((listed ?? row.ttl) !== undefined) {
       yield `without its expiry: ${ip} stays permanent, because an import changes no lease`;
+    }
   } else if (listed === undefined ? vm_id === null : listed !== Date.parse(expires_at)) {
     yield `the lease of ${ip} still ends at ${expires_at}: to change that, run ippool allocation renew ${addressWordsOf(stored)} --ttl TIME`;
   }
