@@ -359,7 +359,7 @@ function startSection(
     warnOfUnused(isLater ? { ...unused, titles: [], remarks: [] } : unused, reader.ignored, warn);
 
     const { names, other } = possibleVmColumnsOf(layout);
-    if (names && hasNamedRows) warn(`These addresses belong to no VM. ${vmColumnAdvice(names)}`);
+    if (isImport && names && hasNamedRows) warn(`These addresses belong to no VM. ${vmColumnAdvice(names)}`);
     if (other) warn(vmColumnAdvice(other));
     if (isImport) {
       for (const column of reader.ignoredAddresses) warn(`${file}: ${unreadAddresses(column, layout, sample)}`);
