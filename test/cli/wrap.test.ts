@@ -9,6 +9,17 @@ describe('wrap', () => {
     assert.equal(wrap(text, 4, 120), text);
   });
 
+  it("a firewall's command stays on one line, because its first words alone would open every port", () => {
+    const command =
+      'ufw allow in on br0 to any port 67 proto udp && ufw allow in on br0 from 10.1.0.0/24 to any port 53';
+    for (const fill of [wrap, wrapAdvice]) {
+      assert.equal(
+        fill(`if guests get no lease or no DNS: ${command}`, 0, 25),
+        `if guests get no lease or\nno DNS:\n${command}`,
+      );
+    }
+  });
+
   it('wrap keeps an overlong word whole, and uses at least 20 columns', () => {
     assert.equal(
       wrap('see http://127.0.0.1:8080/api/v1 there', 10, 12),

@@ -1,6 +1,9 @@
 /** The minimum length to wrap at, even if the indentation leaves less room. */
 const SHORTEST = 20;
 
+/** Matches a firewall's command, which ends its text. It is never broken, because a pasted first line could open every port. */
+const FIREWALL_COMMAND = String.raw`\s*(?:ufw (?:allow|route) |firewall-cmd --|iptables -I ).*`;
+
 /**
  * Breaks a text between words, so that help fits a terminal.
  *
@@ -8,7 +11,7 @@ const SHORTEST = 20;
  * @param columns the width to wrap at; `Infinity` keeps the text on one line
  */
 export function wrap(text: string, indent: number, columns: number): string {
-  return fillLines(text.match(/\s*\S+/g) ?? [], indent, columns);
+  return fillLines(text.match(new RegExp(String.raw`${FIREWALL_COMMAND}|\s*\S+`, 'g')) ?? [], indent, columns);
 }
 
 /** Matches a command that a sentence suggests. It ends with the clause, or at a word that continues the sentence. */
@@ -16,7 +19,11 @@ const SUGGESTED = String.raw`(?<=\b(?:[Rr]un|[Ss]ee|with)|:|&&) ippool .*?(?=[.,
 
 /** Like {@link wrap}, but keeps each suggested command on one line, even a line that is too long, so that the command can be copied. */
 export function wrapAdvice(text: string, indent: number, columns: number): string {
-  return fillLines(text.match(new RegExp(String.raw`${SUGGESTED}|\s*\S+`, 'g')) ?? [], indent, columns);
+  return fillLines(
+    text.match(new RegExp(String.raw`${SUGGESTED}|${FIREWALL_COMMAND}|\s*\S+`, 'g')) ?? [],
+    indent,
+    columns,
+  );
 }
 
 /** @param words each with the space before it */
