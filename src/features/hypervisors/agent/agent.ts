@@ -207,8 +207,12 @@ export class Agent {
     return this.#status.local();
   }
 
-  /** Like {@link status}, but the service learns of a repaired dnsmasq first, so that `ippool why` agrees as soon as setup has ended. */
+  /**
+   * Like {@link status}, but notices a dnsmasq that has just started, as when the caller has woken libvirt's network daemon. The service
+   * learns of the repair first, so that `ippool why` agrees as soon as setup has ended.
+   */
   async reportedStatus(): Promise<AgentStatus> {
+    await Promise.all(this.book.segments.map((segment) => segment.recheck()));
     const status = this.status();
     if (this.isConnected) await this.guests.reportRepairs();
     return status;

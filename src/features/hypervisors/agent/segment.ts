@@ -23,6 +23,8 @@ const WAIT_MS = 20_000;
 const START_WAIT_MS = 45_000;
 /** How long a VM's start waits for its bridge to get an address, as from DHCP after a boot; milliseconds. */
 const ADDRESS_WAIT_MS = 10_000;
+/** How long a request for the status waits for dnsmasq; milliseconds. */
+const RECHECK_MS = 3000;
 const POLL_MS = 250;
 /** How long after startup a problem with dnsmasq causes no warning, because at boot dnsmasq starts after the agent. */
 const GRACE_MS = 120_000;
@@ -102,6 +104,16 @@ export class Segment {
     }
     const remedy = 'Create it again or, if it was renamed, follow docs/guides/changed-addresses.md';
     return [{ subjects: cidrs, text: `The bridge ${bridge} does not exist. ${remedy}` }];
+  }
+
+  /** Looks at a faulty dnsmasq again, which may have started since the last sync. A silent one would only delay the caller. */
+  async recheck(): Promise<void> {
+    if (this.keeper.problem === undefined || this.#dnsmasq.isSilent) return;
+    await within(
+      RECHECK_MS,
+      () => this.keeper.sync(),
+      () => undefined,
+    );
   }
 
   get dnsmasqProblems(): string[] {

@@ -106,6 +106,14 @@ describe('a segment after a boot', () => {
     assert.deepEqual(warnings, ['not running']);
   });
 
+  it('a request for the status notices a dnsmasq that has started since the last sync', async (t) => {
+    const { segment, dnsmasq } = booting(t, 'not running');
+    await segment.keeper.start();
+    Object.assign(dnsmasq, { sync: () => Promise.resolve(undefined), unreached: [] });
+    await segment.recheck();
+    assert.deepEqual(segment.problems, []);
+  });
+
   it('the agent reports its host as starting until dnsmasq has been missing for two minutes', async (t) => {
     const { segment, pass } = booting(t, 'not running');
     await segment.keeper.start();
