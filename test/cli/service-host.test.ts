@@ -42,9 +42,12 @@ async function cutOffHost(t: TestContext): Promise<LibvirtHost> {
 }
 
 describe('a refused start', () => {
-  it('if a VM cannot start because the service is down, the error suggests restoring the service first, and "ippool force" second', async (t) => {
+  it('if a VM cannot start because the service is down, the error suggests starting or unblocking it, then a restore, and "ippool force" last', async (t) => {
     const hv2 = await cutOffHost(t);
-    await assert.rejects(hv2.start(2), /ippool setup server --restore FOLDER.*ippool force/);
+    await assert.rejects(
+      hv2.start(2),
+      /firewall.*systemctl enable --now ippool.*ippool setup server --restore FOLDER.*ippool force/,
+    );
   });
 });
 

@@ -32,9 +32,7 @@ export async function unreachableRemedy(
 ): Promise<string> {
   const login = usableLogin(env);
   const nodes = agent ? knownServers(agent) : [];
-  const check = isLocalServer(server)
-    ? 'check that the service is running'
-    : 'check that the service is running, and that no firewall blocks its port';
+  const check = checkAdviceFor([server]);
   const withRecovery = async (advice: string, urls = [server]) => {
     if (deadHost !== undefined && (await areOn(deadHost, urls))) {
       return `the service at ${urls.join(' and ')} ran on ${deadHost}. Recover it first, with ippool setup server --restore FOLDER, and then repeat this command. See docs/guides/host-failure.md`;
@@ -49,13 +47,20 @@ export async function unreachableRemedy(
     const answers = await Promise.all(nodes.map(acceptsConnections));
     const node = nodes.find((_, index) => answers[index]);
     return node === undefined
-      ? withRecovery(`this host is set up for ${nodes.join(' and ')}, which does not answer either`, nodes)
+      ? withRecovery(
+          `this host is set up for ${nodes.join(' and ')}, which does not answer either; ${checkAdviceFor(nodes)}`,
+          nodes,
+        )
       : `this host is set up for ${node}; to use that service, run ippool login ${shellWord(node)}`;
   }
 
   const isRemote = /^https?:/.test(server) && !isLocalServer(server);
   const advice = `${isRemote || existsSync(RECORD_PATH) ? check : 'start it with ippool serve'}, or ${SET_ADDRESS}`;
   return deadHost === undefined ? advice : withRecovery(advice);
+}
+
+function checkAdviceFor(urls: readonly string[]): string {
+  return `check that the service is running${urls.every(isLocalServer) ? '' : ', and that no firewall blocks its port'}`;
 }
 
 /** Whether all URLs point to the given host, judging by its name and by the addresses that the name resolves to. */

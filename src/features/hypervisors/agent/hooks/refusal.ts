@@ -8,6 +8,8 @@ import { RECOVERY_ADVICE } from '../commands.ts';
 const SECOND_GUEST = 'it may run twice, and both guests would use the same addresses';
 const NO_ADDRESS = 'it may get no address by DHCP';
 const SHARED_ADDRESS = 'it may use an address that another guest has';
+const RESTART_ADVICE =
+  'The service may only be stopped, or blocked by a firewall. If it is a systemd unit, run this on its machine: systemctl enable --now ippool';
 
 /** What can go wrong after a forced start, by the code of the refusal. */
 const RISKS: Readonly<Record<string, string>> = {
@@ -41,7 +43,8 @@ export interface HypervisorTerms {
 export function refusalOf(error: unknown, { vm, remove }: HypervisorTerms, hint?: string): Error {
   const code = error instanceof ApiError || error instanceof PoolError ? error.code : '';
   const sentences = [causeOf(error, remove)].concat(hint ?? []);
-  if (isOutage(error)) sentences.push(RECOVERY_ADVICE);
+  if (isUnanswered(error)) sentences.push(RESTART_ADVICE);
+  if (isUnanswered(error) || hasLostDatabase(error)) sentences.push(RECOVERY_ADVICE);
   if (vm !== undefined) {
     sentences.push(
       `If the VM starts anyway, ${RISKS[code] ?? GENERAL_RISK}`,
@@ -51,14 +54,16 @@ export function refusalOf(error: unknown, { vm, remove }: HypervisorTerms, hint?
   return Object.assign(new Error(sentences.join('. '), { cause: error }), { code });
 }
 
-/** Whether the service is unreachable, or has lost its database. A lost quorum comes with its own advice. */
-function isOutage(error: unknown): boolean {
-  if (error instanceof ApiError) return error.code === 'store_unavailable' && !lostQuorumIn(error);
-  return error instanceof PoolError && error.code === 'store_unavailable' && isUnanswered(error.cause);
+/** Whether the service is unreachable, or something else answers in its place. */
+function isUnanswered(error: unknown): boolean {
+  if (!(error instanceof PoolError) || error.code !== 'store_unavailable') return false;
+  const { cause } = error;
+  return cause instanceof Unreachable || (cause instanceof ApiError && cause.code === 'unknown');
 }
 
-function isUnanswered(cause: unknown): boolean {
-  return cause instanceof Unreachable || (cause instanceof ApiError && cause.code === 'unknown');
+/** A lost quorum does not count, because it comes with its own advice. */
+function hasLostDatabase(error: unknown): boolean {
+  return error instanceof ApiError && error.code === 'store_unavailable' && !lostQuorumIn(error);
 }
 
 /** Rewords API errors where needed, because the hypervisor's user sees only the message, and cannot set the fields of a request. */
