@@ -125,4 +125,26 @@ describe('the start of the units on a real host', { skip: missingRealHost() }, (
     const twoHoursLater = 'unshare --time --monotonic 7200 --fork';
     assert.match(await failure(host, `${twoHoursLater} ippool status --check`), /^warning backup: .* days old/m);
   });
+
+  it('doctor names a disabled service that has not started, and setup enables one that the user has started', async () => {
+    // Without this entry, the service is the user's own.
+    await host.run(`sed -i 's/"has_service": true/"has_service": false/' /etc/ippool/setup.json
+      systemctl reset-failed; systemctl disable --now ippool`);
+    assert.match(await complaints(host), /^systemd: ippool\.service is disabled.* run: systemctl enable --now ippool/m);
+
+    await host.run('systemctl start ippool; ippool setup libvirt; systemctl is-enabled ippool');
+  });
+
+  it('if libvirt is stopped, doctor advises starting only the kind of daemon that the host has enabled', async () => {
+    await host.run(`systemctl stop 'libvirtd*'`);
+    assert.match(await complaints(host), /^libvirt: .* → systemctl start libvirtd$/m);
+
+    // Debian packages no modular daemons.
+    await host.write(
+      '/etc/systemd/system/virtqemud.service',
+      '[Service]\nExecStart=true\n[Install]\nWantedBy=multi-user.target',
+    );
+    await host.run('systemctl enable virtqemud');
+    assert.match(await complaints(host), /^libvirt: .* → systemctl start virtqemud virtnetworkd$/m);
+  });
 });

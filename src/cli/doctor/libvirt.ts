@@ -4,6 +4,7 @@ import { HOOK_PATHS, isCurrentHook, missingHooks, oldHooks } from '../setup/libv
 import { Libvirtd, type LibvirtNetwork } from '../setup/libvirt/libvirtd.ts';
 import { ANNOUNCE_DHCPV6, includeOption, networkFactsOf } from '../setup/libvirt/network-xml.ts';
 import type { Programs } from '../setup/programs.ts';
+import { hasSystemd } from '../setup/systemd.ts';
 import { checkHookSettings } from './chain.ts';
 import { type CheckList, lazily, RESTART_MS } from './check.ts';
 import { type Diagnosis, doctorOnly, ok, problem, warning } from './diagnosis.ts';
@@ -50,9 +51,7 @@ export function libvirtChecks(
       graceMs: RESTART_MS,
       run: async () => {
         const all = await networks();
-        return all instanceof Error
-          ? [problem('libvirt', all.message, 'start libvirtd, or virtqemud and virtnetworkd')]
-          : [];
+        return all instanceof Error ? [problem('libvirt', all.message, await startAdvice(programs))] : [];
       },
     },
     libvirtNetworks: {
@@ -68,6 +67,13 @@ export function libvirtChecks(
     fencedVms: { code: 'runs_twice', run: () => checkFencedVms(settings, libvirtd) },
   };
   return [platform, hooks];
+}
+
+/** Names only the kind of daemon that this host uses, because starting the other kind would replace it. */
+async function startAdvice(programs: Programs): Promise<string> {
+  if (!hasSystemd()) return 'start libvirt';
+  const modular = await programs.attempt('systemctl', 'is-enabled', '--quiet', 'virtqemud.socket', 'virtqemud.service');
+  return `systemctl start ${modular.isSuccess ? 'virtqemud virtnetworkd' : 'libvirtd'}`;
 }
 
 function checkLibvirtNetwork(

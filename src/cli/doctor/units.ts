@@ -1,7 +1,11 @@
+import { clusterBackend } from '../../config/cluster-backend.ts';
+import { acceptsConnections } from '../connect/identify.ts';
 import { agentUnit } from '../setup/agent.ts';
 import { shadowingProgram } from '../setup/installation.ts';
 import { serviceUnit, trialServerAt } from '../setup/local-service.ts';
 import { Programs } from '../setup/programs.ts';
+import { isThisService } from '../setup/server/endpoint.ts';
+import { environmentOf, hasJournal, serviceConfigOf } from '../setup/service-data.ts';
 import { hasSystemd, type SystemdUnit } from '../setup/systemd.ts';
 import { programFault } from '../setup/unit-program.ts';
 import { type AlarmingCheck, type CheckList, RESTART_MS } from './check.ts';
@@ -26,6 +30,10 @@ export function ownUnitChecks(
   return {
     serviceUnit: unitCheck('service', () => (applies() ? [serviceUnit(programs)] : []), programs),
     agentUnit: unitCheck('agent', () => (applies() ? [agentUnit(programs)] : []), programs),
+    disabledService: {
+      doctorOnly: 'advice',
+      run: async () => (applies() ? checkDisabledService(programs, await agentsServer()) : []),
+    },
     installation: {
       doctorOnly: 'advice',
       run: async () => (applies() ? checkInstallation(programs, await agentsServer()) : []),
@@ -49,6 +57,27 @@ export function unitCheck(
     run: () => checkEach((unit) => programFault(unit.text('now'), programs)),
     unattended: () => checkEach(),
   };
+}
+
+/**
+ * Reports that the agent's service has not started at boot. The package installs the unit on every host, so it counts only if it has data
+ * and the agent's address. An empty service would give out addresses that are in use.
+ */
+async function checkDisabledService(programs: Programs, agentsServer: string | undefined): Promise<Diagnosis[]> {
+  if (agentsServer === undefined || !canAskSystemd() || (await acceptsConnections(agentsServer))) return [];
+  const unit = serviceUnit(programs);
+  const obstacle = await unit.obstacle();
+  if (!obstacle) return [];
+
+  try {
+    const config = serviceConfigOf(unit, environmentOf(unit));
+    const hasData = clusterBackend(config) !== undefined || hasJournal(config.data);
+    if (!hasData || !(await isThisService(agentsServer, config.port))) return [];
+  } catch {
+    return []; // the unit cannot start with invalid settings
+  }
+  const remedy = `unless a container or a tunnel belongs at that address, run: ${obstacle.command}`;
+  return [problem(ABOUT, `${obstacle.cause}, and nothing answers at ${agentsServer}`, remedy)];
 }
 
 /** Looks for a second installation, and for a service that was started by hand. */

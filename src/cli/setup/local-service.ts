@@ -168,16 +168,18 @@ export async function planServiceUpgrade(programs: Programs): Promise<StepPlan> 
   return { steps: [...unit.updateSteps(), ...restart], notes: copy.notes };
 }
 
-/** Plans the maintenance of a running service: upgrades it if setup has started it, and warns if it was started by hand. */
+/** Plans the maintenance of a running service: enables it, upgrades it if setup has started it, and warns if it runs outside systemd. */
 export async function planServiceUpkeep(service: Service, programs: Programs): Promise<StepPlan> {
   if (!hasSystemd()) return planOf([]);
   const unit = serviceUnit(programs);
   if (!(await unit.isActive())) {
     const trial = await trialServerAt(service.client.server, programs);
-    const remedy = 'Stop it and repeat this command, which then starts a permanent service with data of its own.';
+    const remedy =
+      'Stop it and repeat this command, which then starts an empty permanent service. To keep its data, run ippool setup server instead, which prints the steps.';
     return { steps: [], notes: trial === undefined ? [] : [`${trial}. ${remedy}`] };
   }
-  if (!isOurService(programs)) return planOf([]);
+  // The user's own service is not upgraded, but the agent needs it after a reboot too.
+  if (!isOurService(programs)) return planOf(service.isRemote ? [] : await unit.startSteps(false));
   const isOtherVersion = !service.isRemote && (await service.client.health()).version !== packageVersion();
   const upgrade = isOtherVersion || unit.updateSteps().length > 0 ? await planServiceUpgrade(programs) : planOf([]);
   return joinPlans(upgrade, planOf(await unit.startSteps(false)));

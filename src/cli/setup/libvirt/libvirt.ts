@@ -5,6 +5,7 @@
  * `Libvirtd` wraps virsh.
  */
 
+import { restartLibvirtCommand } from '../../../features/hypervisors/agent/commands.ts';
 import { isDeepStrictEqual } from 'node:util';
 import { shellWord } from '../../../base/shell-quote.ts';
 import type { Network } from '../../../client/client.ts';
@@ -126,7 +127,7 @@ export class LibvirtSetup implements Hypervisor {
     const isCurrent = isServed && !isRenamed && hasOptions(stored, segment) && hasOptions(live ?? stored, segment);
     if (isCurrent && live === undefined) {
       const isUsed = (await this.#vmsOn(segment)).some(({ isRunning }) => isRunning);
-      const note = `Running VMs were detached when ${name} stopped. Restart them, or libvirtd, which attaches them again.`;
+      const note = `Running VMs were detached when ${name} stopped. Restart them, or attach them again with: ${restartLibvirtCommand('virtqemud')}`;
       return { steps: [start, ...last], used: [], notes: isUsed ? [note] : [] };
     }
 

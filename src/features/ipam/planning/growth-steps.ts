@@ -64,7 +64,7 @@ export function growthOf(options: DhcpServersOptions, scope: Scope, resize: Resi
     on(
       'restart',
       'restart dnsmasq: systemctl restart ippool-dnsmasq@BRIDGE, if ippool setup installed it. ' +
-        'For a libvirt network, run virsh net-destroy and net-start. That disconnects its VMs until you run systemctl restart libvirtd (or virtqemud).',
+        'For a libvirt network, run virsh net-destroy and net-start. That disconnects its VMs until you restart the daemon that the host uses, which is libvirtd or virtqemud.',
     ),
     settings.ranges !== undefined &&
       `The network allocates only from its ranges. Add the new addresses that VMs may get: ippool network update ${id} --range ${[...settings.ranges, 'FIRST-LAST'].join()}`,
