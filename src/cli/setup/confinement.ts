@@ -69,7 +69,7 @@ export async function seLinuxChanges(programs: Programs): Promise<PolicyChange[]
   const { stdout: context } = await programs.attempt('stat', '--format=%C', DNSMASQ_FOLDER);
   if (!context.includes(':dnsmasq_')) {
     changes.push({
-      reason: `dnsmasq needs a label on ${DNSMASQ_FOLDER}, or guests get no address`,
+      reason: `dnsmasq needs a label on ${DNSMASQ_FOLDER}, or guests get no address. For a plain bridge, this label is probably not enough, because dnsmasq must also write there`,
       commands: `semanage fcontext --add --type dnsmasq_etc_t '${DNSMASQ_FOLDER}(/.*)?'; mkdir -p ${DNSMASQ_FOLDER}; restorecon -R ${DNSMASQ_FOLDER}`,
     });
   }
