@@ -102,6 +102,7 @@ install_all() {
     cached real-host-etcd unpack_from_release trixie etcd-server etcd-client
     cached real-host-docker unpack_from_release trixie docker.io docker-cli docker-buildx docker-compose containerd runc tini
     cached real-host-nginx unpack_from_release trixie nginx
+    cached real-host-firewalls unpack_from_release trixie ufw firewalld python3-firewall python3-nftables python3-dbus
     cached real-host-cron unpack_from_release trixie cron cron-daemon-common
     # Debian 13's version is older than that of recent Ubuntu releases, and behaves differently.
     cached real-host-coreutils unpack_from_release forky rust-coreutils libc6 libgcc-s1 libpcre2-8-0 libselinux1 libssl3t64 libsystemd0

@@ -143,7 +143,7 @@ describe('a Proxmox node', { skip: missingHypervisor() }, () => {
     const rules = pageText('docs/guides/proxmox.md').match(/^IN .*/gm) ?? [];
     assert.equal(rules.length, 2);
     for (const rule of rules) assert.ok(stdout.includes(rule), stdout);
-    assert.match((await node.machine.run('ippool status --check')).stdout, /^error firewall: .*gets no offer/m);
+    assert.match((await node.machine.run('ippool status --check')).stdout, /^error firewall: .*guests get no lease/m);
     // What pve-firewall makes of the macro DHCPfwd.
     await node.run('iptables -I PVEFW-HOST-IN -i vmbr0 -p udp --sport 67:68 --dport 67:68 -j RETURN');
     assert.deepEqual(await faults(), []);

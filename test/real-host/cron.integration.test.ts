@@ -89,7 +89,7 @@ describe('two hosts with the cron line', { skip: missingRealHost() }, () => {
       hv2.run(`nft 'table inet own { chain in { type filter hook input priority 0; }; }; flush table inet own'
         nft 'add rule inet own in iifname br0 ${rule}'`);
     await input('udp dport 67 drop');
-    assert.match(await alarm(hv2, 'UDP port 67'), /^1 error firewall: .* gets no offer.*\n.*\n$/);
+    assert.match(await alarm(hv2, 'UDP port 67'), /^1 error firewall: .* guests get no lease.*\n.*\n$/);
     await input('udp dport 53 drop');
     assert.match(await alarm(hv2, 'port 53'), /^1 error firewall: .* guests have no DNS.*\n.*\n$/);
     await input('udp dport != { 53, 67 } drop');

@@ -122,7 +122,10 @@ describe('the package on a fresh Debian 13', { skip }, () => {
   it('with the Debian package installed, setup libvirt --bridge gives a guest on that bridge a DHCP lease from the chosen range', async () => {
     await host.run(LATE_BRIDGE);
     await host.until('ip route | grep "default via 10.1.0.1"');
-    assert.match(await host.run('ippool setup libvirt --bridge br0 --range 10.1.0.100-10.1.0.199'), /firewall.* 67/);
+    assert.doesNotMatch(
+      await host.run('ippool setup libvirt --bridge br0 --range 10.1.0.100-10.1.0.199 2>&1'),
+      /firewall/i,
+    );
     assert.equal(await host.run(`jq -j '.bindings[-1].filter' /etc/ippool/agent.json`), 'report');
     await define(host, 2, 'bridge', 'br0');
     await host.run('virsh start --paused vm2');

@@ -114,7 +114,7 @@ describe('setup and doctor under real systemd', { skip: missingRealHost() }, () 
     ],
     [
       'iptables --insert INPUT --protocol udp --dport 67 --jump DROP',
-      /^DHCP: .*gets no offer.* → .*UDP port 67/,
+      /^DHCP: .*guests get no lease.* → .*UDP port 67.*$/,
       'iptables --delete INPUT 1',
     ],
   ] as const;

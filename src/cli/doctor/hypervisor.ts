@@ -26,10 +26,11 @@ import { AGENT_TO_SERVICE, type Diagnosis, offer, ok, problem, unknown, warning 
 import { checkFilter, checkLeftoverFilter } from './filter.ts';
 import { checkFirewallOf } from './firewall/binding.ts';
 import { checkGateway } from './gateway.ts';
-import { checkBlockedOffer, checkChecksums, checkConfinement, checkOffer, diagnosePorts } from './guests.ts';
+import { checkChecksums, checkConfinement, diagnosePorts } from './guests.ts';
 import { checkKeepDhcp } from './keep-dhcp.ts';
 import { libvirtChecks } from './libvirt.ts';
 import { agentLogAdvice, checkWatch, silentAgentProblem } from './local-agent.ts';
+import { checkOffer, DHCP } from './offer.ts';
 import { checkOtherServers } from './other-dhcp.ts';
 import { proxmoxChecks } from './proxmox.ts';
 import { checkResolver } from './resolver.ts';
@@ -90,6 +91,12 @@ function checksFor(settings: AgentSettings, segments: readonly SetupSegment[], p
   const bridges = bindings.filter(
     ({ libvirt_network, bridge }) => libvirt_network === undefined && bridge !== undefined,
   );
+  const firewalls = new Map<ServedBinding, Promise<Diagnosis[]>>();
+  const firewallOf = (served: ServedBinding) => {
+    const findings = firewalls.get(served) ?? checkFirewallOf(served, programs);
+    firewalls.set(served, findings);
+    return findings;
+  };
   const links = lazily(() => readHostInterfaces(programs));
   const dhcp = { code: 'hosts_not_in_step', graceMs: RESTART_MS, effect: () => routerRiskOn(bindings) } as const;
   const [platform, hooks] =
@@ -125,9 +132,11 @@ function checksFor(settings: AgentSettings, segments: readonly SetupSegment[], p
     },
     dnsmasq: { ...dhcp, run: each(bindings, async (binding) => [checkDnsmasq(binding, await status(), repair)]) },
     offers: {
-      code: 'firewall',
-      run: eachServed((binding) => checkOffer(binding, programs)),
-      unattended: eachServed((binding) => checkBlockedOffer(binding, programs)),
+      doctorOnly: 'writes',
+      run: eachServed(async (binding, served) => {
+        const isExplained = (await firewallOf(served)).some(({ about }) => about === DHCP);
+        return isExplained ? [] : checkOffer(binding, served.networks, programs);
+      }),
     },
     keepDhcp: {
       code: 'wrong_lease',
@@ -138,7 +147,7 @@ function checksFor(settings: AgentSettings, segments: readonly SetupSegment[], p
     firewall: {
       code: 'firewall',
       graceMs: RECHECK_MS,
-      run: eachServed((_, served) => checkFirewallOf(served, programs)),
+      run: eachServed((_, served) => firewallOf(served)),
     },
     hostNames: {
       doctorOnly: 'advice',
@@ -288,7 +297,8 @@ async function checkAccess(settings: AgentSettings, server: string): Promise<Dia
     return findings;
   } catch (error) {
     if (error instanceof ApiError && error.status === 401) return [refusedTokenProblem(settings, server)];
-    const remedy = 'start the service or correct its address; until then, only VMs that this host knows can start';
+    const remedy =
+      'start the service, open its port in the firewall, or correct its address; until then, only VMs that this host knows can start';
     return [problem(about, (error as Error).message, remedy)];
   }
 }

@@ -116,7 +116,6 @@ export function bridgeNotes(segment: SetupSegment, ...more: readonly string[]): 
   if (readRecord().segments.some((each) => bindingLabelOf(each) === bindingLabelOf(segment))) return [];
   return [
     `ippool's range must lie outside the pool of any other DHCP server on ${bridge}, or two devices may get one address.`,
-    `If this host has a firewall, let it accept UDP ports 67 and 547 (DHCP) and port 53 (DNS) from ${bridge}.`,
     `dnsmasq resolves names for anyone who can reach ${bridge}. If its address is public, let only the VMs' subnet reach port 53.`,
     ...more,
   ];

@@ -9,6 +9,7 @@ const PACKAGES = {
   cp: 'coreutils',
   curl: 'curl',
   dnsmasq: 'dnsmasq-base',
+  'firewall-cmd': 'firewalld',
   ip: 'iproute2',
   ipset: 'ipset',
   iptables: 'iptables',

@@ -15,6 +15,7 @@ import { ProviderError } from '../../base/provider-error.ts';
 import type { Context } from '../command.ts';
 import { Adoption } from './adoption/adoption.ts';
 import { seLinuxChanges } from './confinement.ts';
+import { reportFirewall } from './firewall.ts';
 import type { Hypervisor } from './hypervisor.ts';
 import { routerLinesOf } from './domain.ts';
 import { joinOf } from './join/flags.ts';
@@ -125,9 +126,17 @@ async function carryOut(setup: Setup, context: Context): Promise<number> {
     }
   }
 
+  const firewall = await reportFirewall(plan.segments, setup);
+  if (plan.steps.length > 0) progress.note(firewall.notes);
+
   const lines = (await Promise.all(plan.named.map((segment) => routerLinesOf(segment, setup.programs)))).flat();
   const summary = [...plan.segments.map(summaryOf), ...(lines.length > 0 ? [ROUTER_ADVICE, ...lines] : [])];
-  return progress.finish(summary, { vms: setup.adoption.rows, ...(lines.length > 0 && { router_lines: lines }) });
+  const fields = { vms: setup.adoption.rows, ...(lines.length > 0 && { router_lines: lines }) };
+  const code = await progress.finish(summary, fields);
+
+  // These come last, because the summary would otherwise suggest that all is well.
+  for (const text of firewall.warnings) out.warn(text);
+  return code;
 }
 
 function summaryOf(segment: SetupSegment): string {

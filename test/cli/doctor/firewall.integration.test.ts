@@ -12,6 +12,7 @@ import { missingProgram } from '../../support/programs/tools.ts';
 const skip =
   missingMachine({ 'iptables-nft': 'iptables' }) || missingProgram(() => ['nftables', 'chroot-firewalls'].map(cached));
 const IPTABLES = ['iptables-nft', 'iptables-legacy'].flatMap((name) => [name, `${name}-save`, `${name}-restore`]);
+const NAT = '--uplink eth0';
 const bridgeNetfilter = (value: 0 | 1) => `echo ${value} > /proc/sys/net/bridge/bridge-nf-call-iptables`;
 
 /** The essence of Docker's rules for its default bridge. There is no Docker engine in the tests. */
@@ -48,14 +49,17 @@ async function startHost(t: TestContext) {
     mount -t overlay none -o lowerdir=${quoted(cached('chroot-firewalls'))},upperdir=upper,workdir=work root; cd root
     mount -t proc -o ro none proc; mount --rbind /dev dev
     for name in ip{,6}tables{,-restore,-save}; do ln -s xtables-nft-multi usr/sbin/$name; done`);
-  /** Checks the level and the text of all findings. @returns the first remedy */
-  const finds = async (pattern: RegExp, uplink = '') => {
+  const ask = async (flags: string) => {
     program ??= compiled(join(import.meta.dirname, 'check-firewall.ts'));
-    const findings: Diagnosis[] = JSON.parse(await run([process.execPath, ...(await program), uplink].join(' ')));
+    return run([process.execPath, ...(await program), flags].join(' '));
+  };
+  /** Checks the level and the text of all findings. @returns the first remedy */
+  const finds = async (pattern: RegExp, flags = '') => {
+    const findings: Diagnosis[] = JSON.parse(await ask(flags));
     assert.match(findings.map(({ level, what }) => `${level} ${what}`).join('\n'), pattern);
     return findings[0]?.remedy ?? '';
   };
-  return { machine, run, finds };
+  return { machine, run, ask, finds };
 }
 
 describe("the check of a host's firewall", { skip }, () => {
@@ -65,11 +69,11 @@ describe("the check of a host's firewall", { skip }, () => {
       await run(dockerRules(iptables));
       const remedy = await finds(/^problem br0: bridged traffic is dropped.*$/);
       await run(bridgeNetfilter(0));
-      await finds(/^warning br0: traffic between guests and eth0 is dropped$/, 'eth0');
+      await finds(/^warning br0: traffic between guests and eth0 is dropped$/, NAT);
       await run(`${bridgeNetfilter(1)}; ${remedy.replace(/.*: iptables/, iptables)}; ${natRules(iptables)}`);
       await finds(
         /^ok br0: its rules allow DNS, bridged traffic, and NAT\. Not checked: IPv6, TCP, and the rules of bridges and single VMs$/,
-        'eth0',
+        NAT,
       );
     });
   }
@@ -81,12 +85,12 @@ describe("the check of a host's firewall", { skip }, () => {
     );
     const state = () => run('nft list ruleset; ip -o link | cut -d: -f2');
     const before = await state();
-    await finds(/^ok .*NAT/, 'eth0');
+    await finds(/^ok .*NAT/, NAT);
     assert.equal(await state(), before);
     await run('nft flush ruleset');
-    assert.match(await finds(/^problem br0: there is no NAT rule.*$/, 'eth0'), /systemctl restart libvirtd/);
+    assert.match(await finds(/^problem br0: there is no NAT rule.*$/, NAT), /systemctl restart libvirtd/);
     await run('echo 0 > /proc/sys/net/ipv4/ip_forward');
-    await finds(/^problem br0: IP forwarding is off/, 'eth0');
+    await finds(/^problem br0: IP forwarding is off/, NAT);
   });
 
   it('ippool doctor reports "unknown" if it cannot determine whether the host\'s firewall blocks guests', async (t) => {
@@ -94,7 +98,13 @@ describe("the check of a host's firewall", { skip }, () => {
     const input = (rule: string) =>
       `nft flush ruleset; nft 'table inet own { chain in { type filter hook input priority 0; policy drop; ${rule}; }; }'`;
     await run(input('ether saddr 52:54:00:00:00:01 accept'));
-    await finds(/^unknown .*unless the rules for single guests/);
+    assert.match(
+      await finds(/^unknown .*unless the rules for single guests.*$/),
+      /^if guests get no lease.* UDP port 67/,
+    );
+    await finds(/^problem br0: guests get no lease.*$/, '--offer no');
+    await run(input('udp dport 53 accept; ether saddr 52:54:00:00:00:01 accept'));
+    await finds(/^ok /, '--offer yes');
     await run(`ip link add br1 type bridge; ${input('iif br1 accept')}`);
     await finds(/^unknown br0: cannot test a copy of the rules/);
   });
@@ -108,11 +118,11 @@ describe("the check of a host's firewall", { skip }, () => {
       'FORWARD -d 203.0.113.0/24 -j DROP',
     ]) {
       await run(`iptables-nft -I ${rule}`);
-      await finds(/^unknown br0: cannot test forwarding.*$/, 'eth0');
+      await finds(/^unknown br0: cannot test forwarding.*$/, NAT);
       await run(`iptables-nft -D ${rule}`);
     }
     await run('iptables-nft -I INPUT -p udp --dport 53 -j DROP');
-    await finds(/^problem br0: guests have no DNS.*$/, 'eth0');
+    await finds(/^problem br0: guests have no DNS.*$/, NAT);
     await run('iptables-nft -t nat -I PREROUTING -d 10.20.0.1 -p udp --dport 53 -j DNAT --to 172.17.0.2');
     await finds(/^unknown br0: cannot test DNS.*$/);
   });
@@ -123,32 +133,53 @@ describe("the check of a host's firewall", { skip }, () => {
       'iptables-legacy -N PVEFW-HOST-IN; iptables-legacy -A PVEFW-HOST-IN -j DROP; iptables-legacy -A INPUT -j PVEFW-HOST-IN',
     );
     assert.match(
-      await finds(/^problem br0: guests have no DNS.*$/),
+      await finds(/^problem br0: guests get no lease and no DNS.*$/),
       /"IN DNS\(ACCEPT\) -i br0 -source 10\.20\.0\.0\/24"/,
     );
   });
 
   it('if ufw blocks guests, doctor prints the commands to allow their traffic, and passes once the commands have run', async (t) => {
-    const { run, finds } = await startHost(t);
+    const { run, ask, finds } = await startHost(t);
     await run(`cp layers/root/usr/share/ufw/{iptables/*.rules,ufw.conf} layers/root/etc/ufw
       sed -i /^IPT_SYSCTL/d layers/root/etc/default/ufw
-      ufw logging off; ufw allow 67/udp; ufw --force enable`);
-    await run(await finds(/^problem br0: guests have no DNS.*$/));
+      ufw logging off; ufw --force enable`);
+    await run(await finds(/^problem br0: guests get no lease and no DNS, because ufw blocks ports 67 and 53$/));
+    await run((await ask('--port 8080')).replace(/^Open TCP port 8080 in ufw .*?: /, ''));
+    assert.deepEqual((await run('ufw show added')).match(/(?<=^ufw allow ).*/gm)?.sort(), [
+      '8080/tcp',
+      'in on br0 from 10.20.0.0/24 to any port 53',
+      'in on br0 from fd00:20::/64 to any port 53',
+      'in on br0 to any port 547 proto udp',
+      'in on br0 to any port 67 proto udp',
+    ]);
     await run(bridgeNetfilter(1));
     await run(await finds(/^problem br0: bridged traffic is dropped.*$/));
     await run(natRules('iptables-nft'));
-    await finds(/^ok .*NAT/, 'eth0');
+    await finds(/^ok .*NAT/, NAT);
   });
 
   it('if firewalld blocks guests, doctor prints the commands to allow their traffic, and passes once the commands have run', async (t) => {
-    const { machine, run, finds } = await startHost(t);
+    const { machine, run, ask, finds } = await startHost(t);
     await run(`cd layers/root; mkdir -p run/dbus; ln -sfn /run var/run; echo messagebus:x:100:100::/:/bin/false >> etc/passwd
       dbus-daemon --system --fork`);
     await machine.start('firewalld --nofork --nopid --log-target console', 'firewalld.log');
     await machine.until('nft list table inet firewalld && firewall-cmd --state');
-    await run(await finds(/^problem br0: guests have no DNS.*$/));
+    await run(await finds(/^problem br0: guests get no lease and no DNS, because firewalld blocks ports 67 and 53$/));
+    await run((await ask('--port 8080')).replace(/^Open TCP port 8080 in firewalld .*?: /, ''));
+    const zone = await run('firewall-cmd --permanent --list-all');
+    assert.match(zone, /services: dhcp dhcpv6 dhcpv6-client ssh\n +ports: 8080\/tcp\n/);
+    assert.deepEqual(zone.match(/(?<=address=")[^"]+(?=" service name="dns")/g)?.sort(), [
+      '10.20.0.0/24',
+      'fd00:20::/64',
+    ]);
     await run(bridgeNetfilter(1));
     await run(await finds(/^problem br0: bridged traffic is dropped.*$/));
+    await finds(/^ok /);
+
+    // The bridge's zone gets a guest's first request, and the zone of its subnet all later packets.
+    await run(`${bridgeNetfilter(0)}; firewall-cmd --permanent --zone=dmz --change-interface=br0
+      firewall-cmd --permanent --zone=work --add-source=10.0.0.0/8; firewall-cmd --reload`);
+    await run(await finds(/^problem br0: guests get no lease and no DNS.*$/));
     await finds(/^ok /);
   });
 });

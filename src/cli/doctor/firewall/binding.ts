@@ -8,21 +8,35 @@ import { below, rootOf } from '../../../base/linux/libvirt/definition.ts';
 import { Libvirtd } from '../../setup/libvirt/libvirtd.ts';
 import type { Programs } from '../../setup/programs.ts';
 import { type Diagnosis, unknown } from '../diagnosis.ts';
+import { requestOffer } from '../offer.ts';
 import { servedLines } from '../served-lines.ts';
-import { checkFirewall, FIREWALL } from './firewall.ts';
+import { checkFirewall, FIREWALL, NEEDS_SUBNET } from './firewall.ts';
+
+type TestedBinding = Pick<AgentStatus['bindings'][number], 'dnsmasq' | 'bridge' | 'libvirt_network' | 'networks'>;
 
 /** @param preferred the guest addresses to send the test packets from; by default, those of any served VMs are used */
 export async function checkFirewallOf(
-  { dnsmasq, bridge: named, libvirt_network, networks }: AgentStatus['bindings'][number],
+  binding: TestedBinding,
   programs: Programs,
   preferred: readonly string[] = [],
 ): Promise<Diagnosis[]> {
+  const { dnsmasq, bridge: named, libvirt_network, networks } = binding;
   const name = named ?? libvirt_network ?? dnsmasq;
   const cidr = networks.flatMap((text) => parseCidr(text) ?? []).find(({ family }) => family === 4);
   const own = cidr && readOwnAddresses().find((address) => contains(cidr, address));
   const bridge = named ?? own?.devices[0];
-  if (!cidr || !own || bridge === undefined || cidr.prefixLength > 30) {
-    return [unknown(FIREWALL, `${name}: testing the rules needs an IPv4 subnet that this host shares with its guests`)];
+  // libvirt adds the rules that open its network only when it starts that network.
+  if (bridge === undefined || (libvirt_network !== undefined && !own))
+    return [unknown(FIREWALL, `${name}: ${NEEDS_SUBNET}`)];
+
+  const getsOffer = async () => {
+    const answer = await requestOffer(bridge, dnsmasq, programs);
+    return 'obstacle' in answer ? undefined : answer.offered !== undefined;
+  };
+  // Without a bridge in the binding, the requests may come through a relay.
+  const path = { bridge, networks, getsOffer: cidr && named !== undefined ? getsOffer : undefined };
+  if (!cidr || !own || cidr.prefixLength > 30) {
+    return checkFirewall({ ...path, layout: undefined, usesHostDns: true }, programs);
   }
 
   // The address is the third field of each line in dnsmasq's DHCP hosts file.
@@ -45,8 +59,8 @@ export async function checkFirewallOf(
     return [unknown(FIREWALL, `${name}: cannot tell whether it needs NAT: ${(error as Error).message}`)];
   }
 
-  const { prefixLength } = cidr;
-  return checkFirewall({ bridge, prefixLength, hostIp: own.ip, guestIp, neighborIp, uplink, usesHostDns }, programs);
+  const layout = { bridge, prefixLength: cidr.prefixLength, hostIp: own.ip, guestIp, neighborIp, uplink };
+  return checkFirewall({ ...path, layout, usesHostDns }, programs);
 }
 
 /** Returns the interface through which a libvirt network's NAT traffic leaves, or undefined for a network without NAT. */

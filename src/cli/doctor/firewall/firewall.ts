@@ -1,14 +1,15 @@
 // Says what this host's firewall does to the guests of a bridge.
 import { restartLibvirtCommand } from '../../../features/hypervisors/agent/commands.ts';
-import { enclosingNetwork, formatCidr } from '../../../base/net/cidr.ts';
-import { shellWord } from '../../../base/shell-quote.ts';
 import type { Programs } from '../../setup/programs.ts';
-import { dnsRule, firewallAdvice, isProxmoxFirewall } from '../../setup/proxmox/firewall.ts';
 import { type Diagnosis, doctorOnly, ok, problem, unknown, warning } from '../diagnosis.ts';
-import { type Dump, readRules } from './rules.ts';
-import { isForwarding, type TrialAnswers, type TrialLayout, tryRules } from './trial.ts';
+import { DHCP } from '../offer.ts';
+import { bridgedTrafficAdvice, frontendOf, guestAccessAdvice } from './advice.ts';
+import { mayBlock, readRules, rulesTextOf } from './rules.ts';
+import { isForwarding, type TrialAnswers, type TrialLayout, tryDhcp, tryRules } from './trial.ts';
 
 export const FIREWALL = 'Firewall';
+export const NEEDS_SUBNET = 'testing the rules needs an IPv4 subnet that this host shares with its guests';
+const UNLESS_SPECIFIC = ', unless the rules for single guests let it pass';
 /**
  * Matches a rule that may accept real guests, but not the simulated ones: it depends on a guest's port or MAC, on an interface group, or on
  * a program that reads a packet queue.
@@ -23,34 +24,77 @@ const DNS_REDIRECTION = /dport 53\b.*\b(?:dnat|redirect)\b/i;
  */
 const RULE_AGAINST_TRIAL = /dport 53\b.*\b(?:drop|reject)\b|203\.0\.113\.0\/24/i;
 
-export interface GuestPath extends TrialLayout {
+export interface GuestPath {
+  readonly bridge: string;
+  /** The networks that are served on the bridge. */
+  readonly networks: readonly string[];
+  /** Undefined if this host shares no IPv4 subnet with its guests. Only DHCP can be tested then. */
+  readonly layout: TrialLayout | undefined;
   /** Whether DHCP tells the guests to use this host as a DNS server. */
   readonly usesHostDns: boolean;
+  /** Asks for a VM's offer on the real bridge, and returns undefined if it cannot ask. Absent if DHCP is not to be tested. */
+  readonly getsOffer?: (() => Promise<boolean | undefined>) | undefined;
 }
 
 export async function checkFirewall(path: GuestPath, programs: Programs): Promise<Diagnosis[]> {
-  const { bridge, uplink, neighborIp, usesHostDns } = path;
-  if (uplink !== undefined && !isForwarding()) {
+  const { bridge, networks, layout, usesHostDns } = path;
+  if (layout?.uplink !== undefined && !isForwarding()) {
     const what = `${bridge}: IP forwarding is off, so guests reach nothing outside their network`;
     return [problem(FIREWALL, what, 'sysctl -w net.ipv4.ip_forward=1')];
   }
 
-  let rules: Dump[];
+  let rules = '';
+  const advice = () => guestAccessAdvice(bridge, networks, rules, programs);
+  const undecided = async (what: string) =>
+    unknown(FIREWALL, what, mayBlock(rules) ? `if guests get no lease or no DNS: ${await advice()}` : undefined);
+
   let answers: TrialAnswers;
+  let isDhcpDropped: boolean;
   try {
-    rules = await readRules(programs);
-    answers = await tryRules(path, rules, programs);
+    const dumps = await readRules(programs);
+    rules = rulesTextOf(dumps);
+    answers = layout ? await tryRules(layout, dumps, programs) : {};
+    isDhcpDropped = path.getsOffer !== undefined && mayBlock(rules) && !(await tryDhcp(bridge, dumps, programs));
   } catch (error) {
-    return [unknown(FIREWALL, `${bridge}: cannot test a copy of the rules: ${(error as Error).message}`)];
+    return [await undecided(`${bridge}: cannot test a copy of the rules: ${(error as Error).message}`)];
   }
 
-  const text = rules.map((dump) => dump.text).join('\n');
-  const faults = [...dnsFaultsOf(path, answers, text), ...forwardingFaultsOf(path, answers, text)];
-  if (faults.some(({ level }) => level !== 'unknown') && SPECIFIC_RULE.test(text)) {
-    return faults.map(({ what }) => unknown(FIREWALL, `${what}, unless the rules for single guests let it pass`));
-  }
-  if (faults.length > 0) return faults;
+  // A rule may accept real guests but not the simulated one, so a VM's own request decides.
+  const getsOffer = isDhcpDropped ? await path.getsOffer?.() : true;
+  const lacksDns = layout !== undefined && usesHostDns && answers.host === undefined;
+  const isRedirected = lacksDns && DNS_REDIRECTION.test(rules);
+  const blockade = blockadeOf(path, rules, { dhcp: getsOffer !== true, dns: lacksDns && !isRedirected });
+  const forwarding = layout ? forwardingFaultsOf(layout, answers, rules) : [];
 
+  const isSpecific = SPECIFIC_RULE.test(rules);
+  const findings: Diagnosis[] = [];
+  if (blockade && isSpecific && getsOffer !== false) findings.push(await undecided(blockade.what + UNLESS_SPECIFIC));
+  else if (blockade) findings.push(problem(blockade.about, blockade.what, await advice()));
+  if (isRedirected) findings.push(unknown(FIREWALL, `${bridge}: cannot test DNS, because a rule redirects it`));
+  for (const fault of forwarding) {
+    findings.push(isSpecific && fault.level !== 'unknown' ? unknown(FIREWALL, fault.what + UNLESS_SPECIFIC) : fault);
+  }
+
+  if (findings.length > 0) return findings;
+  return layout ? passedOf(layout, usesHostDns, programs) : [await undecided(`${bridge}: ${NEEDS_SUBNET}`)];
+}
+
+/** Describes blocked DHCP and blocked DNS as one fault, because one command opens both. */
+function blockadeOf(
+  { bridge, layout }: GuestPath,
+  rules: string,
+  blocked: Readonly<Record<'dhcp' | 'dns', boolean>>,
+): Pick<Diagnosis, 'about' | 'what'> | undefined {
+  const cause = `because ${frontendOf(rules) ?? "this host's firewall"} blocks`;
+  if (blocked.dhcp) {
+    const what = blocked.dns ? `no lease and no DNS, ${cause} ports 67 and 53` : `no lease, ${cause} UDP port 67`;
+    return { about: DHCP, what: `${bridge}: guests get ${what}` };
+  }
+  const what = `${bridge}: guests have no DNS, ${cause} port 53 of ${layout?.hostIp ?? 'this host'}`;
+  return blocked.dns ? { about: FIREWALL, what } : undefined;
+}
+
+function passedOf({ bridge, neighborIp, uplink }: TrialLayout, usesHostDns: boolean, programs: Programs): Diagnosis[] {
   const passed = [
     ...(usesHostDns ? ['DNS'] : []),
     ...(neighborIp === undefined ? [] : ['bridged traffic']),
@@ -61,29 +105,12 @@ export async function checkFirewall(path: GuestPath, programs: Programs): Promis
   return passed.length === 0 ? [] : [ok(FIREWALL, what)];
 }
 
-function dnsFaultsOf(
-  { bridge, hostIp, prefixLength, usesHostDns }: GuestPath,
-  { host }: TrialAnswers,
-  rules: string,
-): Diagnosis[] {
-  if (!usesHostDns || host !== undefined) return [];
-  if (DNS_REDIRECTION.test(rules)) {
-    return [unknown(FIREWALL, `${bridge}: cannot test DNS, because a rule redirects it`)];
-  }
-  const what = `${bridge}: guests have no DNS, because port 53 of ${hostIp} is blocked`;
-  const subnet = enclosingNetwork(`${hostIp}/${prefixLength}`);
-  if (subnet && isProxmoxFirewall(rules)) {
-    return [problem(FIREWALL, what, firewallAdvice([dnsRule(bridge, formatCidr(subnet))]))];
-  }
-  return [problem(FIREWALL, what, remediesFor(shellWord(bridge), rules).dns)];
-}
-
-function forwardingFaultsOf(path: GuestPath, { neighbor, outside }: TrialAnswers, rules: string): Diagnosis[] {
-  const { bridge, guestIp, neighborIp, uplink } = path;
+function forwardingFaultsOf(layout: TrialLayout, { neighbor, outside }: TrialAnswers, rules: string): Diagnosis[] {
+  const { bridge, guestIp, neighborIp, uplink } = layout;
   const faults: Diagnosis[] = [];
   if (neighborIp !== undefined && neighbor === undefined) {
     const what = `${bridge}: bridged traffic is dropped, because bridge netfilter sends it through the rules for forwarding`;
-    faults.push(problem(FIREWALL, what, remediesFor(shellWord(bridge), rules).bridged));
+    faults.push(problem(FIREWALL, what, bridgedTrafficAdvice(bridge, rules)));
   }
   const reload = `to restore libvirt's rules, run: ${restartLibvirtCommand('virtnetworkd')}`;
   if (outside === guestIp) {
@@ -99,24 +126,4 @@ function forwardingFaultsOf(path: GuestPath, { neighbor, outside }: TrialAnswers
   if (faults.length === 0 || !(DNS_REDIRECTION.test(rules) || RULE_AGAINST_TRIAL.test(rules))) return faults;
   const cause = 'there are special rules for port 53 or 203.0.113.0/24, which the test packets use';
   return [unknown(FIREWALL, `${bridge}: cannot test forwarding, because ${cause}`)];
-}
-
-/** Returns the remedies for blocked DNS and for blocked bridged traffic, for ufw, firewalld, or plain iptables. */
-function remediesFor(bridge: string, rules: string): Record<'dns' | 'bridged', string> {
-  if (rules.includes('ufw-user-input')) {
-    return {
-      dns: `ufw allow in on ${bridge} to any port 53`,
-      bridged: `ufw route allow in on ${bridge} out on ${bridge}`,
-    };
-  }
-  const zone = `--zone="$(firewall-cmd --get-zone-of-interface=${bridge} || firewall-cmd --get-default-zone)"`;
-  const inZone = (flags: string) => `firewall-cmd --permanent ${zone} ${flags} && firewall-cmd --reload`;
-  const isFirewalld = rules.includes('table inet firewalld');
-  const accept = `accept it in your firewall, for example with: iptables -I FORWARD -i ${bridge} -o ${bridge} -j ACCEPT`;
-  return {
-    dns: isFirewalld
-      ? inZone('--add-service=dns')
-      : `let this host's firewall accept UDP and TCP port 53 from ${bridge}`,
-    bridged: isFirewalld && !rules.includes('DOCKER') ? inZone(`--add-interface=${bridge}`) : accept,
-  };
 }

@@ -20,6 +20,20 @@ export async function readRules(programs: Programs): Promise<Dump[]> {
   return [{ command: ['ipset', 'restore'], text: await programs.run('ipset', 'save') }, ...dumps];
 }
 
+/** Returns all rules as one text, which is empty if they cannot be read. */
+export async function readRulesText(programs: Programs): Promise<string> {
+  return rulesTextOf(await readRules(programs).catch(() => []));
+}
+
+export function rulesTextOf(dumps: readonly Dump[]): string {
+  return dumps.map(({ text }) => text).join('\n');
+}
+
+/** Whether any rule or policy stops a packet. */
+export function mayBlock(rules: string): boolean {
+  return /\b(?:drop|reject|queue|nfqueue)\b/i.test(rules);
+}
+
 async function readLegacy(programs: Programs): Promise<Dump[]> {
   if (!readTextIfExists('/proc/net/ip_tables_names')) return [];
   return [{ command: ['iptables-legacy-restore', '--wait'], text: await programs.run('iptables-legacy-save') }];

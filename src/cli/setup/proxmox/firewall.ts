@@ -10,13 +10,9 @@ export function guestRules(bridge: string, networks: readonly string[]): string[
   const rules = networks.flatMap((text) => {
     const cidr = parseCidr(text);
     const dhcp = `IN ${cidr?.family === 6 ? 'DHCPv6' : 'DHCPfwd'}(ACCEPT) -i ${bridge}`;
-    return [dhcp, dnsRule(bridge, cidr ? text : 'SUBNET')];
+    return [dhcp, `IN DNS(ACCEPT) -i ${bridge} -source ${cidr ? text : 'SUBNET'}`];
   });
   return [...new Set(rules)];
-}
-
-export function dnsRule(bridge: string, cidr: string): string {
-  return `IN DNS(ACCEPT) -i ${bridge} -source ${cidr}`;
 }
 
 /** @param ruleset the rules in the kernel, which Proxmox writes with iptables or with nftables */

@@ -10,6 +10,7 @@ import { X509Certificate } from 'node:crypto';
 import { clusterBackend } from '../../../config/cluster-backend.ts';
 import { BACKUP_FOLDER } from '../../backup/series.ts';
 import type { Context } from '../../command.ts';
+import { openPortNote } from '../../doctor/firewall/advice.ts';
 import { Programs } from '../programs.ts';
 import { SetupProgress } from '../progress.ts';
 import { requireRoot } from '../run.ts';
@@ -52,7 +53,7 @@ export async function runServerSetup(context: Context): Promise<number> {
   const conversion = context.input.on('cluster') ? await planFirstNode(goal, context.input, programs) : undefined;
   await progress.run(await planStart(goal, context.input, programs));
   const { steps, notes } = await planServer(goal, context, programs);
-  await progress.run({ steps, notes: steps.length > 0 ? [...notes, ...adviceFor(goal)] : notes });
+  await progress.run({ steps, notes: steps.length > 0 ? [...notes, ...(await adviceFor(goal, programs))] : notes });
   if (conversion) await progress.run(conversion);
   progress.note(lastNotes);
 
@@ -72,12 +73,12 @@ export async function runServerSetup(context: Context): Promise<number> {
   return code;
 }
 
-function adviceFor({ config, endpoint, hasCa }: Goal): string[] {
+async function adviceFor({ config, endpoint, hasCa }: Goal, programs: Programs): Promise<string[]> {
   const { autoTls, port } = config;
   const ca = hasCa ? `, the CA in ${PUBLIC_CA_PATH} (IPPOOL_CACERT)` : '';
   const sharing = clusterBackend(config) && !isNode() ? ' All nodes of the cluster need the same copy.' : '';
   return [
-    `Open TCP port ${port} in your firewall for the other hosts.`,
+    await openPortNote(port, 'the other hosts', programs),
     `Local scripts need the URL ${endpoint.url} (IPPOOL_SERVER, or IPPOOL_URL in hooks)${ca}, and a token from ippool token create (IPPOOL_TOKEN). Root's ippool commands use the saved login.`,
     // The path ends in `/*`, because systemd makes the folder a symbolic link, and tar and cp would otherwise copy only the link.
     `Copy ${BACKUP_FOLDER}/* to another machine regularly.`,

@@ -20,7 +20,7 @@ import { planOf, runSteps, type SetupStep, type StepPlan } from '../../steps.ts'
 import { ADMIN_TOKEN_PATH, savedSecretIn } from '../admin.ts';
 import { requireEtcd } from '../node/etcd.ts';
 import { planJoinedNode } from '../node/joined.ts';
-import { isNode, nodeAdvice, readNode, requireClusterable } from '../node/node.ts';
+import { isNode, peerAdvice, readNode, requireClusterable } from '../node/node.ts';
 import { givenPeerAddress, peerAddressOf } from '../node/peer-address.ts';
 import { isNodeReady, readyStep } from '../node/ready.ts';
 import { giveToService } from '../ownership.ts';
@@ -84,7 +84,7 @@ export async function joinCluster(
   };
   // Plan once before the claim, without the CA's key, so that an error in the plan is found before the secret is used up.
   const preview = await plan('', new Admission(invitation.client, name, address));
-  await progress.run({ steps: invitation.claimSteps(), notes: adviceFor(address) });
+  await progress.run({ steps: invitation.claimSteps(), notes: await adviceFor(address, programs) });
   if (input.on('dry-run')) {
     await progress.run(planOf(preview));
     return finishDryRun(`Log root in, and set up nightly backups in ${BACKUP_FOLDER}`);
@@ -152,9 +152,9 @@ async function leave(
   ]);
 }
 
-function adviceFor(address: string): string[] {
+async function adviceFor(address: string, programs: Programs): Promise<string[]> {
   return [
-    ...nodeAdvice(address).slice(0, 1),
+    ...(await peerAdvice(address, programs)),
     `Each node reads its own ${SERVICE_ENV_FILE}. Copy the settings that you have added on the other nodes, such as those for sign-in or DNS.`,
   ];
 }

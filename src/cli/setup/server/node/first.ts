@@ -15,10 +15,11 @@ import type { Goal } from '../plan.ts';
 import { requireEtcd } from './etcd.ts';
 import { copyToMember } from './move.ts';
 import {
+  clusterAdvice,
   clusterFileSteps,
   isNode,
   NODE_VARIABLES,
-  nodeAdvice,
+  peerAdvice,
   readNode,
   requireClusterable,
   retirementSteps,
@@ -55,7 +56,7 @@ export async function planFirstNode(goal: Goal, input: Input, programs: Programs
     journalStep(config.data),
   ];
   const alone = 'The site survives the loss of a node once it has three. Two nodes stop if either of them fails.';
-  return { steps, notes: [...nodeAdvice(address), alone, ...etcd.notes] };
+  return { steps, notes: [...(await peerAdvice(address, programs)), clusterAdvice(), alone, ...etcd.notes] };
 }
 
 /** If anything fails before the node has started, the single server starts again with its journal. */

@@ -14,8 +14,10 @@ import { clusterBackend } from '../../../../config/cluster-backend.ts';
 import { checkClusterFile, type ClusterFile, nodeIdOf, readClusterFile } from '../../../../config/cluster-file.ts';
 import { SETTING_ROWS } from '../../../../config/settings.ts';
 import { SUCCESSION_FILE } from '../../../../config/succession.ts';
+import { openPortNote } from '../../../doctor/firewall/advice.ts';
 import { jsonText, readTextIfExists, removeSteps, SETTINGS_FOLDER, writeSteps } from '../../files.ts';
 import { SERVICE_ENV_FILE } from '../../local-service.ts';
+import type { Programs } from '../../programs.ts';
 import { setupRefusal, type SetupStep } from '../../steps.ts';
 import { giveEntryToService } from '../ownership.ts';
 import type { ServiceSettings } from '../settings.ts';
@@ -101,12 +103,18 @@ export function readNode(): ClusterFile | undefined {
   return existsSync(CLUSTER_PATH) ? readClusterFile(CLUSTER_PATH) : undefined;
 }
 
-export function nodeAdvice(address: string): string[] {
-  const { fallback, fallbackInCluster } = SETTING_ROWS['audit-retention'];
+/** Returns the notes about the address at which the other nodes reach this one. */
+export async function peerAdvice(address: string, programs: Programs): Promise<string[]> {
   return [
-    `Open TCP port ${portOf(address)} in your firewall for the other nodes. They reach this one at ${address}, so this machine must keep that address.`,
-    `A cluster keeps its history for ${fallbackInCluster} days instead of ${fallback} (IPPOOL_AUDIT_RETENTION), and at most 1 GiB of it. Addresses are not allocated in order, and one request can allocate about 5,000 at most. See docs/operate/etcd.md.`,
+    await openPortNote(portOf(address), 'the other nodes', programs),
+    `The other nodes reach this one at ${address}, so this machine must keep that address.`,
   ];
+}
+
+/** Returns the note about the ways in which a cluster differs from a single server. */
+export function clusterAdvice(): string {
+  const { fallback, fallbackInCluster } = SETTING_ROWS['audit-retention'];
+  return `A cluster keeps its history for ${fallbackInCluster} days instead of ${fallback} (IPPOOL_AUDIT_RETENTION), and at most 1 GiB of it. Addresses are not allocated in order, and one request can allocate about 5,000 at most. See docs/operate/etcd.md.`;
 }
 
 /** Returns a name for a subfolder of the data folder, such as `before-cluster-20260131T120000Z`. */

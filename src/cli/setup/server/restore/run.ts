@@ -1,5 +1,6 @@
 import { BACKUP_FOLDER } from '../../../backup/series.ts';
 import type { Context } from '../../../command.ts';
+import { openPortNote } from '../../../doctor/firewall/advice.ts';
 import { printable } from '../../../output/printable.ts';
 import type { Programs } from '../../programs.ts';
 import type { SetupProgress } from '../../progress.ts';
@@ -28,8 +29,11 @@ export async function runRecovery(
   const goal = await goalOf(input, programs);
   await progress.run(await planStart(goal, input, programs));
   const { steps, notes } = await planServer(goal, { ...context, input }, programs);
-  const advice = `Open TCP port ${goal.config.port} in your firewall, and copy ${BACKUP_FOLDER}/* to another machine regularly.`;
-  await progress.run({ steps, notes: steps.length > 0 ? [...notes, advice] : notes });
+  const advice = [
+    await openPortNote(goal.config.port, 'the other hosts', programs),
+    `Copy ${BACKUP_FOLDER}/* to another machine regularly.`,
+  ];
+  await progress.run({ steps, notes: steps.length > 0 ? [...notes, ...advice] : notes });
   if (input.on('dry-run')) return progress.finish([]);
 
   progress.note(await waitForOwnHost(context.env, programs));
