@@ -38,17 +38,17 @@ const WRITERS: Readonly<Partial<Record<ErrorCode, Writer>>> = {
     if (typeof special_use !== 'string') return undefined;
     return `The CIDR overlaps a special-use range (${special_use}) that no VM can use: choose another${hasFlag('special') ? ', or add --special' : ''}`;
   },
-  network_not_found: ({ network, vrf, kind, field }, _, hasFlag) => {
+  network_not_found: ({ network, vrf, kind, field, in_other_vrf }, _, hasFlag) => {
     if (typeof network !== 'string' || field !== undefined) return undefined;
     if (kind === 'container') {
       return `${network} is a container: choose one of its networks from ippool network tree ${network}`;
     }
     const where = typeof vrf === 'string' ? ` in VRF ${vrf}` : '';
-    // Another VRF may have a default, which hooks could no longer find beside a second one.
-    const flag = typeof vrf === 'string' && vrf !== 'default' ? `--vrf ${shellWord(vrf)}` : '--name default';
+    const vrfFlag = typeof vrf === 'string' ? ` --vrf ${shellWord(vrf)}` : '';
+    const nameFlag = in_other_vrf === true ? '' : ' --name default';
     const remedy =
       network === 'default' && hasFlag('network')
-        ? `choose one with --network, or add one with ippool network add CIDR --gateway first ${flag}`
+        ? `choose one with --network, or add one with ippool network add CIDR --gateway first${nameFlag}${vrfFlag}`
         : 'see ippool network list';
     return `No network${where} has the ID, name, or CIDR ${network}: ${remedy}`;
   },

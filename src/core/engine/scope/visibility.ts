@@ -308,8 +308,9 @@ export class Visibility {
   }
 
   #notFound(scope: Scope, text: string, vrf: string | undefined): PoolError {
+    if (text !== 'default') return networkNotFoundError(text, vrf);
     // If `default` is only in another VRF, a second network with that name would keep hooks from finding it.
-    if (text !== 'default' || this.named(scope, text).length > 0) return networkNotFoundError(text, vrf);
+    if (this.named(scope, text).length > 0) return networkNotFoundError(text, vrf, undefined, { in_other_vrf: true });
     return networkNotFoundError(text, vrf, defaultNetworkRemedy(scope, this.ordered(scope, vrf)));
   }
 

@@ -14,12 +14,14 @@ export function networkNotFoundError(
   network: string,
   vrf?: string,
   remedy = 'see GET /api/v1/networks or ippool network list',
+  details: PoolError['details'] = {},
 ): PoolError {
   const text = network.slice(0, 64);
   const where = vrf === undefined ? '' : ` in VRF ${vrf}`;
   return new PoolError('network_not_found', `No network${where} has the id, name or CIDR ${text}: ${remedy}`, {
     network: text,
     ...(vrf === undefined ? {} : { vrf }),
+    ...details,
   });
 }
 
