@@ -38,7 +38,7 @@ describe('--subnet-length', () => {
     const { run, attempt } = await start(t);
     const added = await run('network add 10.200.0.0/24 --name micro --subnet-length 30');
     assert.match(added, /Subnets: +a \/30 for each VM/);
-    assert.doesNotMatch(added, /Hint/);
+    assert.doesNotMatch(added, /router/);
     assert.match(await run('allocate -n micro --vm a'), /Subnet: +10\.200\.0\.0\/30\n.*Gateway: +10\.200\.0\.1\n/);
     await run('release 10.200.0.2');
     assert.match(await run('network update micro --subnet-length none'), /Gateway: +none/);
