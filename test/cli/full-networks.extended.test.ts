@@ -106,9 +106,9 @@ const CAUSES: Record<string, Cause> = {
     cure: { COUNT: '9' },
   },
   "its tenant's quota": {
-    fill: ({ must }) => must('tenant set acme --network vms --quota 2', 'allocate -n vms -k 2'),
+    fill: ({ must }) => must('tenant set acme --network vms --quota 2 --requests 600', 'allocate -n vms -k 2'),
     says: /quota of the tenant acme/,
-    advises: /tenant set acme/,
+    advises: /tenant set acme --network \S+ --quota COUNT --requests 600$/,
     cure: { COUNT: '9' },
   },
 };
@@ -238,7 +238,7 @@ describe('ippool list --free', () => {
     await must('tenant set acme --network vms --quota 1', 'allocate -n vms');
     assert.deepEqual(await free(), []);
     assert.match((await run('address 10.1.0.9')).stdout, /Available: +no/);
-    await must('tenant set acme --quota 2');
+    await must('tenant set acme --network vms --quota 2');
     assert.deepEqual(await free(), ['10.1.0.2-10.1.0.14']);
   });
 

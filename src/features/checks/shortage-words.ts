@@ -4,6 +4,8 @@ import { subtractSpans } from '../../base/collections/span.ts';
 import { PoolError } from '../../base/errors.ts';
 import { type Cidr, formatCidr } from '../../base/net/cidr.ts';
 import { DEFAULT_VRF } from '../../base/net/vrf.ts';
+import type { TenantSpec } from '../../core/access/decide-tenant.ts';
+import { tenantCommand } from '../../core/engine/wording/tenant-command.ts';
 import { assertValidNetwork, refuseUnreachable } from '../../core/pool/decide/network-validation.ts';
 import type { Network } from '../../core/pool/network/network.ts';
 import { networkStatusOf } from '../../core/pool/network/network-status.ts';
@@ -26,6 +28,8 @@ export interface RemedyContext {
   readonly isRealized: boolean;
   /** Whether the caller may see hosts, sightings, and tenants. */
   readonly seesSite: boolean;
+  /** The network's tenant with its existing networks, if it has a quota. */
+  readonly tenant: TenantSpec | undefined;
   readonly rooms: RoomFinder;
 }
 
@@ -72,7 +76,7 @@ function problemOf(
 /** Says what keeps the unallocated addresses from new VMs, and how to change that. It is empty if the network is simply too small. */
 function causeOf(
   { room, counts: { used: allocated, capacity } }: AddressShortage,
-  { seesSite }: RemedyContext,
+  { seesSite, tenant }: RemedyContext,
 ): [cause?: string, remedy?: CheckRemedy] {
   const { network, pool, limit, pin, quota } = room;
   const { id, cidrText } = network;
@@ -128,10 +132,9 @@ function causeOf(
         [RAISE_QUOTA, `ippool pool update ${shellWord(name)} -n ${id} --quota COUNT`],
       ];
     case 'tenant_quota':
-      return [
-        `the quota of the tenant ${name} allows no more`,
-        ofSite(RAISE_QUOTA, `ippool tenant set ${shellWord(name)} --quota COUNT`),
-      ];
+      return tenant
+        ? [`the quota of the tenant ${name} allows no more`, ofSite(RAISE_QUOTA, tenantCommand(tenant, 'COUNT'))]
+        : [];
     case 'addresses':
       // A few reservations are usual. They are the cause only if they take more addresses than the VMs do.
       if (!pool && network.reservations.size > 0 && sizeWithoutReservations(network) - capacity > allocated) {

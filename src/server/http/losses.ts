@@ -5,13 +5,15 @@
 import { formatMetadata } from '../../api/metadata/metadata-text.ts';
 import { METADATA_FIELDS } from '../../api/metadata/metadata-fields.ts';
 import type { FencedGroup } from '../../api/schemas/fenced-groups.ts';
+import type { TenantRequest } from '../../api/schemas/tokens.ts';
 import { abbreviateNames } from '../../base/abbreviate.ts';
 import { clipSpans, joinSpans, subtractSpans } from '../../base/collections/span.ts';
 import { lastAddress } from '../../base/net/cidr.ts';
 import { formatRange, normalizeRanges, parseRange, type Range } from '../../base/net/range.ts';
 import { inflect } from '../../base/plural.ts';
-import type { CallerQuota } from '../../core/access/quota.ts';
+import type { TenantSpec } from '../../core/access/decide-tenant.ts';
 import { command, vrfFlagOf } from '../../core/engine/wording/remedy.ts';
+import { tenantCommand } from '../../core/engine/wording/tenant-command.ts';
 import type { LocatedAllocation } from '../../core/pool/allocation/located-allocation.ts';
 import type { NetworkSettings } from '../../core/pool/network/network-settings.ts';
 import type { Network } from '../../core/pool/network/network.ts';
@@ -124,20 +126,14 @@ export function excludedRangesOf({ excluded }: NetworkSettings): Range[] {
   return normalizeRanges(excluded.flatMap((text) => parseRange(text) ?? []));
 }
 
-interface TenantShare {
-  readonly vrfs: readonly string[];
-  /** The IDs of the delegated networks. */
-  readonly networks: readonly string[];
-}
-
 /**
  * @param before the VRFs and the existing networks that the tenant had
  * @param requested a list that is omitted counts as empty, but is no deliberate removal
  */
 export function lostByTenant(
   before: { readonly vrfs: readonly string[]; readonly networks: readonly Network[] },
-  after: TenantShare & CallerQuota & { readonly name: string },
-  requested: { readonly [Name in keyof TenantShare]?: readonly string[] | null | undefined },
+  after: TenantSpec,
+  requested: Pick<TenantRequest, 'vrfs' | 'networks'>,
 ): Loss[] {
   const vrfs = requested.vrfs?.length === 0 ? [] : missingFrom(after.vrfs, before.vrfs);
   const isLost = ({ id, vrf }: Network) => !after.networks.includes(id) && !after.vrfs.includes(vrf);
@@ -145,16 +141,13 @@ export function lostByTenant(
   if (vrfs.length + networks.length === 0) return [];
 
   const names = [...vrfs.map((vrf) => `the VRF ${vrf}`), ...networks.map(({ cidrText }) => cidrText)];
-  const flags = {
-    '--vrf': [...vrfs, ...after.vrfs].join(),
-    '--network': [...networks.map(({ id }) => id), ...after.networks].join(),
-    '--quota': after.addresses,
-    '--prefixes': after.prefixes,
-    '--requests': after.requests,
+  const whole = {
+    ...after,
+    vrfs: [...vrfs, ...after.vrfs],
+    networks: [...networks.map(({ id }) => id), ...after.networks],
   };
-  const words = Object.entries(flags).flatMap(([flag, value = '']) => (value === '' ? [] : [flag, String(value)]));
   const warning = `The tenant ${after.name} loses ${abbreviateNames(names)}, because a change must list every VRF and network that stays`;
-  return [{ warning, undo: [command('tenant set', after.name, ...words)] }];
+  return [{ warning, undo: [tenantCommand(whole, after.addresses)] }];
 }
 
 /** @param before the members that the group had, if they still exist */

@@ -1,5 +1,6 @@
 import { type AddressShortage, shortagesOf } from '../../checks/fill.ts';
 import type { CheckFinding } from '../../checks/finding.ts';
+import type { TenantSpec } from '../../../core/access/decide-tenant.ts';
 import { undersized } from '../../checks/shortage-words.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
 import { type PlanSurroundings, RoomFinder } from '../../../core/pool/tree/surroundings.ts';
@@ -45,10 +46,19 @@ export class Shortages {
     for (const shortage of shortages) {
       const around = await this.#surroundingsOf(scope, shortage.room.network);
       const isRealized = this.#options.realized.has(shortage.room.network.id);
-      findings.push(undersized(shortage, { around, isRealized, seesSite, rooms }));
+      const tenant = this.#limitingTenantOf(shortage.room.network);
+      findings.push(undersized(shortage, { around, isRealized, seesSite, tenant, rooms }));
       if (slicer.isDue(DESCRIBE)) await slicer.pause();
     }
     return findings;
+  }
+
+  #limitingTenantOf(network: Network): TenantSpec | undefined {
+    const { tenants, pool } = this.#core;
+    const tenant = tenants.limitedBy(network);
+    if (!tenant) return undefined;
+    const networks = tenant.networks.flatMap(([id]) => (pool.find(id) ? id : []));
+    return { ...tenant, vrfs: tenant.vrfs.map(([vrf]) => vrf), networks };
   }
 
   /** Prepares the state for a search for free space next to a network. Returns undefined if the caller cannot see the whole VRF. */
