@@ -7,21 +7,18 @@
  */
 
 import { X509Certificate } from 'node:crypto';
-import { clusterBackend } from '../../../config/cluster-backend.ts';
-import { BACKUP_FOLDER } from '../../backup/series.ts';
 import type { Context } from '../../command.ts';
-import { openPortNote } from '../../doctor/firewall/advice.ts';
 import { Programs } from '../programs.ts';
 import { SetupProgress } from '../progress.ts';
 import { requireRoot } from '../run.ts';
 import { setupRefusal } from '../steps.ts';
 import { hasSystemd } from '../systemd.ts';
-import { PUBLIC_CA_PATH } from './endpoint.ts';
+import { serverAdvice } from './advice.ts';
 import { joinCluster } from './join/join.ts';
 import { planFirstNode } from './node/first.ts';
 import { isNode, readNode } from './node/node.ts';
 import { undoNode } from './node/undo.ts';
-import { type Goal, goalOf, planServer, planStart, publicUrlOf } from './plan.ts';
+import { goalOf, planServer, planStart, publicUrlOf } from './plan.ts';
 import { runRecovery } from './restore/run.ts';
 import { planServerUndo } from './undo.ts';
 
@@ -53,7 +50,7 @@ export async function runServerSetup(context: Context): Promise<number> {
   const conversion = context.input.on('cluster') ? await planFirstNode(goal, context.input, programs) : undefined;
   await progress.run(await planStart(goal, context.input, programs));
   const { steps, notes } = await planServer(goal, context, programs);
-  await progress.run({ steps, notes: steps.length > 0 ? [...notes, ...(await adviceFor(goal, programs))] : notes });
+  await progress.run({ steps, notes: steps.length > 0 ? [...notes, ...(await serverAdvice(goal, programs))] : notes });
   if (conversion) await progress.run(conversion);
   progress.note(lastNotes);
 
@@ -71,17 +68,4 @@ export async function runServerSetup(context: Context): Promise<number> {
     await context.out.line(`To log in elsewhere:  ippool login ${url}${trust}`);
   }
   return code;
-}
-
-async function adviceFor({ config, endpoint, hasCa }: Goal, programs: Programs): Promise<string[]> {
-  const { autoTls, port } = config;
-  const ca = hasCa ? `, the CA in ${PUBLIC_CA_PATH} (IPPOOL_CACERT)` : '';
-  const sharing = clusterBackend(config) && !isNode() ? ' All nodes of the cluster need the same copy.' : '';
-  return [
-    await openPortNote(port, 'the other hosts', programs),
-    `Local scripts need the URL ${endpoint.url} (IPPOOL_SERVER, or IPPOOL_URL in hooks)${ca}, and a token from ippool token create (IPPOOL_TOKEN). Root's ippool commands use the saved login.`,
-    // The path ends in `/*`, because systemd makes the folder a symbolic link, and tar and cp would otherwise copy only the link.
-    `Copy ${BACKUP_FOLDER}/* to another machine regularly.`,
-    ...(autoTls ? [`Keep a private copy of the CA in ${autoTls.dir}, which backups do not contain.${sharing}`] : []),
-  ];
 }

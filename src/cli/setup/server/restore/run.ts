@@ -1,10 +1,9 @@
-import { BACKUP_FOLDER } from '../../../backup/series.ts';
 import type { Context } from '../../../command.ts';
-import { openPortNote } from '../../../doctor/firewall/advice.ts';
 import { printable } from '../../../output/printable.ts';
 import type { Programs } from '../../programs.ts';
 import type { SetupProgress } from '../../progress.ts';
 import { planOf } from '../../steps.ts';
+import { serverAdvice } from '../advice.ts';
 import { goalOf, planServer, planStart, publicUrlOf } from '../plan.ts';
 import { adviceOnHosts, nearbyUrlOf, waitForOwnHost } from './next-steps.ts';
 import { planRecovery } from './plan.ts';
@@ -29,11 +28,7 @@ export async function runRecovery(
   const goal = await goalOf(input, programs);
   await progress.run(await planStart(goal, input, programs));
   const { steps, notes } = await planServer(goal, { ...context, input }, programs);
-  const advice = [
-    await openPortNote(goal.config.port, 'the other hosts', programs),
-    `Copy ${BACKUP_FOLDER}/* to another machine regularly.`,
-  ];
-  await progress.run({ steps, notes: steps.length > 0 ? [...notes, ...advice] : notes });
+  await progress.run({ steps, notes: steps.length > 0 ? [...notes, ...(await serverAdvice(goal, programs))] : notes });
   if (input.on('dry-run')) return progress.finish([]);
 
   progress.note(await waitForOwnHost(context.env, programs));
