@@ -7,6 +7,7 @@ import { amount, isPlenty } from './amount.ts';
 import { copyText } from './clipboard.ts';
 import { type CurlCall, useCurl } from './curl.ts';
 import { timeFormat } from './dates.ts';
+import { type FormDryRun, useDryRunWarnings } from './dry-run-warnings.ts';
 import { describeHuge } from '../api/wording/room.ts';
 
 export { amount, isPlenty };
@@ -171,8 +172,10 @@ export function Dialog(props: {
   readonly isReady?: boolean;
   /** If false, the dialog has no button "Cancel", and Escape does not close it. */
   readonly canCancel?: boolean;
-  /** If set, an error is shown only until this text changes. */
+  /** If set, errors and warnings are shown only until this text changes. A form with fields and a `dryRun` needs it. */
   readonly input?: string;
+  /** Runs before `onSubmit`. If the service warns, the dialog shows that instead, and waits for a second press. */
+  readonly dryRun?: FormDryRun | undefined;
   /** Stays in view above the buttons, however long the form is. */
   readonly note?: ComponentChildren;
   readonly onClose: () => void;
@@ -183,6 +186,7 @@ export function Dialog(props: {
   const dialog = useRef<HTMLDialogElement>(null);
   const [error, setError] = useState<unknown>();
   const [isBusy, setBusy] = useState(false);
+  const [warnings, mayProceed] = useDryRunWarnings(props.dryRun, props.input);
 
   useEffect(() => {
     const opener = document.activeElement;
@@ -200,8 +204,12 @@ export function Dialog(props: {
   };
   const submit = (event: SubmitEvent) => {
     event.preventDefault();
+    if (isBusy) return;
+
     setBusy(true);
-    onSubmit()
+    mayProceed()
+      // The user may have closed the dialog during the dry run.
+      .then((isConfirmed) => (isConfirmed && dialog.current ? onSubmit() : STAY_OPEN))
       .then((result) => (result === STAY_OPEN ? setError(undefined) : onClose()), refuse)
       .finally(() => setBusy(false));
   };
@@ -214,14 +222,31 @@ export function Dialog(props: {
         {children}
         <footer>
           {props.note}
+          {warnings.length > 0 && (
+            <div class="warnings" role="alert" tabIndex={0}>
+              {warnings.map((text) => (
+                <p key={text} class="caution">
+                  {text}
+                </p>
+              ))}
+            </div>
+          )}
           <ErrorMessage error={error} />
           {canCancel && (
             <button type="button" onClick={onClose}>
               Cancel
             </button>
           )}
-          <button type="submit" class={isDangerous ? 'danger' : 'primary'} disabled={isBusy || !isReady}>
-            {action}
+          <button
+            type="submit"
+            class={isDangerous ? 'danger' : 'primary'}
+            disabled={!isReady}
+            // Unlike `disabled`, this keeps the focus on the button for a second press.
+            aria-disabled={isBusy}
+            // A double click must not confirm a warning that its first click has caused.
+            onClick={(event) => event.detail > 1 && event.preventDefault()}
+          >
+            {warnings.length > 0 ? `${action} anyway` : action}
           </button>
         </footer>
       </form>

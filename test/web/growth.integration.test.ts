@@ -33,7 +33,7 @@ describe('the form of a served network', () => {
     const { page } = await open(`#/networks/${id}?tab=settings`);
     const { form, press } = networkPage(page);
     await press('Edit');
-    await form.fill({ CIDR: '10.175.0.0/23' });
+    await form.enter({ CIDR: '10.175.0.0/23' });
     await form.dialog.getByText('change the prefix length to /23 on the bridge and the router').waitFor();
   });
 
@@ -43,7 +43,7 @@ describe('the form of a served network', () => {
     const { page } = await open(`#/networks/${id}?tab=settings`);
     const { form, press } = networkPage(page);
     await press('Edit');
-    await form.fill({ CIDR: 'fd00:174::/63' });
+    await form.enter({ CIDR: 'fd00:174::/63' });
     const warning = 'Guests get no address by DHCP';
     await form.dialog.getByText(warning).waitFor();
     assert.equal(await page.getByText(warning).count(), 1, 'the page warns of a change that was not made');

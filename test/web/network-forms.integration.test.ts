@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { assertAccessible } from '../support/programs/chromium.ts';
 import { networkPage } from './pages/network.ts';
 import { networksPage } from './pages/networks.ts';
 import { tablePage } from './pages/table.ts';
@@ -149,6 +150,89 @@ describe('the forms for networks', () => {
     await client.allocations.release(id);
     await form.submit('Delete');
     await shows('No network matches');
+  });
+});
+
+describe('the warnings of a change to a network', () => {
+  /** Adds the network `used-N`, which is 10.144.N.0/24 and has a VM, and opens a page. */
+  async function openUsed(octet: number, hashOf: (id: string) => string) {
+    const { client, open } = await consoleSite();
+    const { id } = await client.networks.add({
+      cidr: `10.144.${octet}.0/24`,
+      name: `used-${octet}`,
+      excluded: [`10.144.${octet}.2-10.144.${octet}.20`],
+    });
+    await client.allocations.create({ network: id, vm_id: `user-${octet}`, ip: `10.144.${octet}.200` });
+    const { page, problems } = await open(hashOf(id));
+    return { ...networksPage(page), client, page, problems, read: () => client.networks.get(id) };
+  }
+
+  it('a rename and a lost exclusion are made only after their warnings, which end when the input changes', async () => {
+    const { page, problems, form, press, read } = await openUsed(0, (id) => `#/networks/${id}`);
+    const before = await read();
+    await press('Edit');
+    await form.enter({ Name: 'renamed' });
+    await form.says('refer to the network as used-0 must use renamed');
+    await assertAccessible(page);
+
+    await form.fill({ Name: 'used-0', Excluded: '10.144.0.250' });
+    await form.button('Save').waitFor();
+    await form.enter();
+    await form.says('no longer excludes 10.144.0.2-10.144.0.20');
+    assert.deepEqual(await read(), before);
+
+    await form.enter();
+    await form.dialog.waitFor({ state: 'detached' });
+    assert.deepEqual((await read()).excluded, ['10.144.0.250']);
+    assert.deepEqual(problems, []);
+  });
+
+  it('a split waits for a second press after its warning, and a double click does not confirm it', async () => {
+    const { form, press, select, read } = await openUsed(1, () => '#/networks?text=used-1');
+    await select('10.144.1.0/24');
+    await press('Split');
+    await form.button('Split').press('Enter');
+    await form.says('gets a second address');
+    await form.button('Split anyway').dispatchEvent('click', { detail: 2 });
+    assert.ok(await form.button('Split anyway').isEnabled());
+    assert.equal((await read()).cidr, '10.144.1.0/24');
+
+    await form.enter();
+    await form.dialog.waitFor({ state: 'detached' });
+    assert.equal((await read()).cidr, '10.144.1.0/25');
+  });
+
+  it('an exclusion first names the VMs in its range', async () => {
+    const { page, form, read } = await openUsed(2, (id) => `#/networks/${id}?tab=map`);
+    const { drag, choose } = networkPage(page);
+    await drag(200, 201);
+    await choose('Exclude this');
+    await form.enter();
+    await form.says('user-2 at 10.144.2.200');
+    assert.equal((await read()).excluded.length, 1);
+
+    await form.confirm('user-2');
+    assert.equal((await read()).excluded.length, 2);
+  });
+
+  it('editing or draining several networks changes none before the warnings of all are shown', async () => {
+    const { client, form, press, select, read } = await openUsed(3, () => '#/networks?within=10.144.0.0/16');
+    await client.networks.add({ cidr: '10.144.4.0/24', boot_file: 'pxelinux.0', unique_mac: false });
+    for (const cidr of ['10.144.3.0/24', '10.144.4.0/24']) await select(cidr);
+    await press('Edit');
+    await form.enter({ Site: 'ams1' });
+    await form.says('Only DHCP sends boot_file');
+    assert.equal((await read()).site, undefined);
+
+    await form.confirm('Only DHCP');
+    assert.equal((await read()).site, 'ams1');
+
+    await press('Drain');
+    await form.button('Drain').press('Enter');
+    await form.says('Only DHCP');
+    assert.equal((await read()).status, 'active');
+    await form.confirm('Only DHCP');
+    assert.equal((await read()).status, 'deprecated');
   });
 });
 

@@ -191,7 +191,11 @@ describe('the form of a network', () => {
     await form.dialog.getByLabel('Container').check();
     await form.submit('Add', { CIDR: '10.0.0.0/8' });
     assert.equal((await client.networks.get('10.0.0.0/8')).kind, 'container');
-    await act('Add a network', 'Add', { CIDR: '169.254.1.0/24' });
+    await press('Add a network');
+    await form.enter({ CIDR: '169.254.1.0/24' });
+    await form.says('link-local');
+    await assert.rejects(client.networks.get('169.254.1.0/24'), { code: 'network_not_found' });
+    await form.confirm('link-local');
     const warning = page.getByRole('alert').filter({ hasText: 'link-local' });
     await warning.getByRole('button', { name: 'Dismiss' }).click();
     await warning.waitFor({ state: 'detached' });

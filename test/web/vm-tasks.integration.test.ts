@@ -47,8 +47,11 @@ describe('one dialog of the console', () => {
     const { page } = await open('#/vms?add=1');
     const { form } = vmPage(page);
     await form.dialog.getByLabel(/^Network/).selectOption(network);
-    await form.submit('Add', { ID: 'unserved', Hypervisor: 'hv-misspelled' });
-    await page.getByRole('alert').filter({ hasText: 'hv-misspelled' }).waitFor();
+    await form.enter({ ID: 'unserved', Hypervisor: 'hv-misspelled' });
+    await form.dialog.getByRole('alert').waitFor();
+    await assert.rejects(client.vms.get('unserved'), { status: 404 });
+    await form.confirm('hv-misspelled');
+    assert.equal((await client.vms.get('unserved')).host, 'hv-misspelled');
   });
 
   it("the console's VM dialog changes an address, and keeps every field that it does not show", async () => {
@@ -118,7 +121,10 @@ describe('one dialog of the console', () => {
     await form.says('10.182.3.1 will be released');
     await press('Add a NIC');
     await form.dialog.getByRole('combobox', { name: 'Network' }).selectOption(network);
-    await form.submit('Save');
+    await form.enter({ Description: 'rewired' });
+    await form.says('10.182.3.1 (eth0) away from VM raced');
+    assert.deepEqual(ipsOf(await client.vms.get('raced')), ['10.182.3.1', '10.182.3.2']);
+    await form.confirm('10.182.3.1 (eth0)');
     assert.deepEqual(
       (await client.vms.get('raced')).nics.map(({ name }) => name),
       ['eth1', 'eth2'],
@@ -135,7 +141,8 @@ describe('one dialog of the console', () => {
     const { form, press, act, nic, dnsNames } = vmPage(page);
     await press('Edit');
     await form.dialog.getByLabel('Primary').first().check();
-    await form.submit('Save', { Aliases: 'smtp, imap', 'PTR name': 'mail.example.org' });
+    await form.enter({ Aliases: 'smtp, imap', 'PTR name': 'mail.example.org' });
+    await form.confirm('gets no DNS record');
     await nic('eth0').getByText('Default route').waitFor();
     for (const name of ['imap.example.net', 'mail.example.org']) await dnsNames.getByText(name).waitFor();
     await act('Edit', 'Save', { 'PTR name': '' });
@@ -144,6 +151,13 @@ describe('one dialog of the console', () => {
       [vm.aliases, vm.ptr, vm.nics.map(({ primary }) => primary)],
       [['smtp', 'imap'], undefined, [true, undefined]],
     );
+
+    await press('Edit');
+    await form.enter({ Aliases: 'pop' });
+    await form.says('loses the DNS names smtp, imap');
+    assert.deepEqual((await client.vms.get('relay')).aliases, ['smtp', 'imap']);
+    await form.confirm('loses');
+    assert.deepEqual((await client.vms.get('relay')).aliases, ['pop']);
   });
 
   it("for a NIC in two networks, the console's VM dialog lets the user choose which gateway is the default route, and undo that", async () => {
@@ -304,12 +318,46 @@ describe('one dialog of the console', () => {
     await press('Move');
     await chooseTarget();
     await form.dialog.getByLabel('no longer runs on hv-sink').check();
-    await form.submit('Move');
+    await form.enter();
+    await form.confirm('No agent has registered as bare');
     await visit('#/hypervisors');
     await pressIn('hv-source', 'Move VMs');
     await chooseTarget();
     await form.submit('Move');
     for (const id of ['resting', 'moving']) assert.equal((await client.vms.get(id)).host, 'bare');
+  });
+
+  it('restoring a VM, editing its address, and giving it another each show their warnings before the change', async () => {
+    const { client, open, network, nics } = await siteWith(12);
+    await client.networks.update(network, { domain: 'warned.example' });
+    await client.hosts.report('hv-warned', { bindings: [{ networks: [network] }] });
+    await client.vms.set('warned', { host: 'hv-typo', nics });
+    await client.vms.delete('warned');
+    const { form, press, visit } = vmPage((await open('#/vms?restore=1')).page);
+    const read = async () => (await client.allocations.page({ vm_id: 'warned' }, {})).rows;
+    const confirm = async (warning: string | RegExp, before: unknown) => {
+      await form.says(warning);
+      assert.deepEqual(await read(), before);
+      await form.confirm(warning);
+      return read();
+    };
+
+    await form.fill({ 'ID or host name': 'warned' });
+    await form.says('10.182.12.1');
+    await form.enter();
+    const restored = await confirm('No agent has registered as hv-typo', []);
+
+    await visit(`#/allocations/${restored[0].id}`);
+    await press('Edit');
+    await form.enter({ Name: 'not a name' });
+    const renamed = await confirm(/DNS/, restored);
+    assert.equal(renamed[0].hostname, 'not a name');
+
+    const device = await client.allocations.create({ network, hostname: 'nor this' });
+    await visit(`#/allocations/${device.id}`);
+    await press('Give to a VM');
+    await form.enter({ VM: 'warned' });
+    assert.equal((await confirm(/DNS|DHCP/, renamed)).length, 2);
   });
 
   it("the console restores a deleted VM by its host name, but names the new owner instead if the VM's address has been reallocated", async () => {

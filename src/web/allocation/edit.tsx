@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import type { Client, NetworkAllocation } from '../../client/client.ts';
+import type { AllocationChange, Client, NetworkAllocation } from '../../client/client.ts';
 import { updateWithLabels } from '../../api/metadata/label-changes.ts';
 import { userLabelsOf } from '../../core/own-labels.ts';
 import { CurlCommand, Dialog, Field } from '../parts.tsx';
@@ -41,11 +41,18 @@ export function EditAllocation({ client, allocation, onClose }: AllocationFormPr
   });
   const read = () => client.allocations.get(id);
   // The service replaces tags as a whole, so the edits are applied to the latest ones.
-  const save = async () =>
-    updateWithLabels(changeOf(await read()), (body) => client.allocations.update(id, body), read);
+  const save = async (send: (body: AllocationChange) => Promise<NetworkAllocation>) =>
+    updateWithLabels(changeOf(await read()), send, read);
 
   return (
-    <Dialog title={`Edit ${formatAllocation(allocation)}`} action="Save" onClose={onClose} onSubmit={save}>
+    <Dialog
+      title={`Edit ${formatAllocation(allocation)}`}
+      action="Save"
+      input={JSON.stringify(changeOf(allocation))}
+      dryRun={({ allocations }) => save((body) => allocations.previewUpdate(id, body))}
+      onClose={onClose}
+      onSubmit={() => save((body) => client.allocations.update(id, body))}
+    >
       <Field label="Name" value={hostname} onInput={setHostname} placeholder="web-1.example.net" />
       <Field label="MAC" value={mac} onInput={setMac} placeholder="52:54:00:12:34:56" />
       <Field label="Description" value={description} onInput={setDescription} />
@@ -72,6 +79,8 @@ export function GiveTo({ client, allocation, onClose }: AllocationFormProps) {
     <Dialog
       title={`Give ${formatAllocation(allocation)} to a VM`}
       action="Give"
+      input={JSON.stringify(body)}
+      dryRun={({ allocations }) => allocations.previewUpdate(id, body)}
       onClose={onClose}
       onSubmit={() => client.allocations.update(id, body)}
     >

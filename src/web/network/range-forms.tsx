@@ -151,13 +151,21 @@ export function RemoveReservation({
 function Exclude({ client, network, range: selected, onClose }: FormProps) {
   const [range, setRange] = useState(selected);
   const body = { excluded: [...network.excluded, range] };
-  const exclude = async () => {
+  const exclude = async ({ networks }: Client, terms = {}) => {
     // Read the exclusions again, because other users may have changed them since the page was loaded.
-    const { value, etag } = await client.networks.getTagged(network.id);
-    await client.networks.update(network.id, { excluded: [...value.excluded, range] }, { ifMatch: etag });
+    const { value, etag } = await networks.getTagged(network.id);
+    await networks.update(network.id, { excluded: [...value.excluded, range], ...terms }, { ifMatch: etag });
   };
+
   return (
-    <Dialog title="Exclude addresses" action="Exclude" onClose={onClose} onSubmit={exclude}>
+    <Dialog
+      title="Exclude addresses"
+      action="Exclude"
+      input={range}
+      dryRun={(previewer) => exclude(previewer, { dry_run: true })}
+      onClose={onClose}
+      onSubmit={() => exclude(client)}
+    >
       <Range range={range} onInput={setRange} />
       <p>
         {describeAddressCount(range)} will never be given out by ippool. Devices and VMs in the range keep their

@@ -39,6 +39,17 @@ async function forEach(networks: readonly ListedNetwork[], act: (network: Listed
   }
 }
 
+/** Makes the same change to each network. */
+function updateAll(client: Client, networks: readonly ListedNetwork[], change: NetworkChange) {
+  return forEach(networks, ({ id }) =>
+    updateWithLabels(
+      change,
+      (each) => client.networks.update(id, each),
+      () => client.networks.get(id),
+    ),
+  );
+}
+
 /** Lists the selected networks, because a search or a collapsed container may hide some of their rows. */
 function NetworkNames({ networks }: Pick<BulkProps, 'networks'>) {
   return (
@@ -60,19 +71,15 @@ export function BulkEdit({ client, networks, onClose }: BulkProps) {
 
   const filled = Object.fromEntries(Object.entries(change).filter(([, value]) => value.trim() !== '')) as NetworkChange;
   const body = { ...filled, ...(labelChange && { label_changes: labelChange }) };
-  const save = ({ id }: ListedNetwork) =>
-    updateWithLabels(
-      body,
-      (each) => client.networks.update(id, each),
-      () => client.networks.get(id),
-    );
 
   return (
     <Dialog
       title={`Edit ${countOf(networks)}`}
       action="Save"
       onClose={onClose}
-      onSubmit={() => forEach(networks, save)}
+      input={JSON.stringify(body)}
+      dryRun={(previewer) => updateAll(previewer, networks, { ...body, dry_run: true })}
+      onSubmit={() => updateAll(client, networks, body)}
     >
       <NetworkNames networks={networks} />
       <p class="hint">Fields that stay empty do not change.</p>
@@ -118,7 +125,8 @@ export function Drain({ client, networks, onClose }: BulkProps) {
       title={`Drain ${countOf(networks)}?`}
       action="Drain"
       onClose={onClose}
-      onSubmit={() => forEach(networks, ({ id }) => client.networks.update(id, body))}
+      dryRun={(previewer) => updateAll(previewer, networks, { ...body, dry_run: true })}
+      onSubmit={() => updateAll(client, networks, body)}
     >
       <p>What is allocated stays, and leases are renewed. Nobody gets anything new.</p>
       <NetworkNames networks={networks} />

@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
 import type { Client, ListedNetwork, Reshaped } from '../../client/client.ts';
 import { fullTitleOf } from '../../api/wording/network-title.ts';
-import { Check, CurlCommand, Dialog, Dropdown, ErrorMessage, Field } from '../parts.tsx';
+import { Check, counted, CurlCommand, Dialog, Dropdown, ErrorMessage, Field } from '../parts.tsx';
 import { useLoaded } from '../live.ts';
 import { ProposingForm } from '../proposals/proposing-form.tsx';
 import { Blocks } from './blocks.tsx';
@@ -101,17 +101,15 @@ export function Split({ client, network, onClose, onDone }: FormProps & { readon
   // The empty choice sends no gateway, so that all parts share the network's on-link gateway.
   const [choice, choose] = useState<Gateway | ''>(network.gateway ? (network.gateway_on_link ? '' : 'first') : 'none');
   const body = { prefix_length: length, ...(choice !== '' && { gateway: choice }) };
-  const preview = useLoaded<Reshaped>(undefined, () => client.networks.split(network.id, { ...body, dry_run: true }), [
-    client,
-    network.id,
-    length,
-    choice,
-  ]);
+  const dryRun = ({ networks }: Client) => networks.split(network.id, { ...body, dry_run: true });
+  const preview = useLoaded<Reshaped>(undefined, () => dryRun(client), [client, network.id, length, choice]);
 
   return (
     <Dialog
       title={`Split ${fullTitleOf(network)}`}
       action="Split"
+      input={JSON.stringify(body)}
+      dryRun={dryRun}
       onClose={onClose}
       onSubmit={() => client.networks.split(network.id, body).then(onDone)}
     >
@@ -132,7 +130,7 @@ export function Split({ client, network, onClose, onDone }: FormProps & { readon
             <li key={cidr}>
               <span class="address">{cidr}</span>{' '}
               <small>
-                {gateway === null ? 'no gateway' : `gateway ${gateway}`}, {allocations} allocations
+                {gateway === null ? 'no gateway' : `gateway ${gateway}`}, {counted(allocations, 'allocation')}
               </small>
             </li>
           ))}

@@ -1,5 +1,11 @@
 import { useRef, useState } from 'preact/hooks';
-import { ApiError, type Network, type NetworkAllocation, type NetworkChange } from '../../client/client.ts';
+import {
+  ApiError,
+  type Client,
+  type Network,
+  type NetworkAllocation,
+  type NetworkChange,
+} from '../../client/client.ts';
 import { updateWithLabels } from '../../api/metadata/label-changes.ts';
 import { fullTitleOf } from '../../api/wording/network-title.ts';
 import { allocationNameOf } from '../allocations/name.tsx';
@@ -37,15 +43,25 @@ export function EditNetwork({ client, network, onClose }: FormProps) {
     );
   };
 
-  const send = async (change: NetworkChange) => {
-    if (Object.keys(change).length === 0) return [];
-    const current = await client.networks.get(network.id);
-    const rivals = changesBetween(known.current, current, Object.keys(change));
+  const isChanged = Object.keys(body).length > 0;
+  const dryRun = async ({ networks }: Client) => {
+    if (!isChanged) return;
+    const current = await networks.get(network.id);
+    const rivals = changesBetween(known.current, current, Object.keys(body));
     known.current = current;
     if (rivals.length > 0) {
       throw new Error(`Somebody else has changed ${rivals.join(', and ')}. Save again to replace that with your entry`);
     }
 
+    const { gateway: _, ...others } = body;
+    const preview = (change: NetworkChange) => networks.update(network.id, { ...change, dry_run: true });
+    // The router's address is still allocated, so only the other settings can be tried. Their errors may come from the missing gateway.
+    if (offer?.isRouter) await preview(others).catch(() => undefined);
+    else await updateWithLabels(body, preview, () => Promise.resolve(current)).catch(explain);
+  };
+
+  const send = async (change: NetworkChange) => {
+    if (!isChanged) return [];
     if (offer?.isRouter && !('dry_run' in change && change.dry_run)) await reserveForRouter(client, offer.allocation);
     const update = (each: NetworkChange) => client.networks.update(network.id, each);
     return [await updateWithLabels(change, update, () => client.networks.get(network.id)).catch(explain)];
@@ -58,6 +74,7 @@ export function EditNetwork({ client, network, onClose }: FormProps) {
       method="PATCH"
       path={`/api/v1/networks/${network.id}`}
       body={body}
+      dryRun={dryRun}
       send={send}
       note={
         offer && (

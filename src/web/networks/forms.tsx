@@ -20,6 +20,7 @@ export function AddNetwork({
       method="POST"
       path="/api/v1/networks"
       body={body}
+      dryRun={({ networks }) => networks.add({ ...body, dry_run: true })}
       send={async (network) => [await client.networks.add(network)]}
       onClose={onClose}
     >

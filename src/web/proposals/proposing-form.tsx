@@ -1,6 +1,7 @@
 import type { ComponentChildren } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { Realization } from '../../client/client.ts';
+import type { FormDryRun } from '../dry-run-warnings.ts';
 import { CurlCommand, Dialog, Field, STAY_OPEN } from '../parts.tsx';
 import { Confirmations, type ProposalPreview } from './confirmation.tsx';
 
@@ -24,6 +25,7 @@ interface ProposingProps<Body> {
   readonly body: Body;
   /** Sends the request, and returns the networks that it adds or changes. */
   readonly send: (body: Body & Terms) => Promise<readonly Realized[]>;
+  readonly dryRun?: FormDryRun;
   /** Stays in view above the buttons. */
   readonly note?: ComponentChildren;
   readonly onClose: () => void;
@@ -33,16 +35,19 @@ interface ProposingProps<Body> {
 /** A form whose request may propose subnets. If it does, the first submit shows a dry run, and a second with the same input proposes. */
 export function ProposingForm<Body extends object>(props: ProposingProps<Body>) {
   const { title, action, method, path, body, send, onClose, children } = props;
-  const [dryRun, setDryRun] = useState<{ readonly key: string; readonly confirmations: readonly ProposalPreview[] }>();
+  const [preview, setPreview] = useState<{
+    readonly key: string;
+    readonly confirmations: readonly ProposalPreview[];
+  }>();
   const [reason, setReason] = useState('');
   const key = JSON.stringify(body);
-  const confirmations = dryRun?.key === key ? dryRun.confirmations : undefined;
+  const confirmations = preview?.key === key ? preview.confirmations : undefined;
 
   const shown = useRef<HTMLDivElement>(null);
   // Scroll to the dry run, because in a long form it may be out of view while the button is visible.
   useEffect(() => {
     shown.current?.scrollIntoView({ block: 'nearest' });
-  }, [dryRun]);
+  }, [preview]);
 
   const isRealizing = 'realize' in body && body.realize === true;
   const terms = confirmations ? { dry_run: false, ...reasonFieldOf(reason) } : isRealizing && { dry_run: true };
@@ -51,14 +56,22 @@ export function ProposingForm<Body extends object>(props: ProposingProps<Body>) 
     // The response says whether this was a dry run, because a plan's requirements can ask for subnets even if the form does not.
     const networks = await send(request);
     if (!networks.some(({ dry_run }) => dry_run)) return undefined;
-    setDryRun({ key, confirmations: networks.flatMap(({ realization }) => realization?.confirmation ?? []) });
+    setPreview({ key, confirmations: networks.flatMap(({ realization }) => realization?.confirmation ?? []) });
     return STAY_OPEN;
   };
 
   const first = isRealizing ? 'Preview' : action;
   const second = confirmations?.length === 0 ? action : 'Propose';
   return (
-    <Dialog title={title} action={confirmations ? second : first} note={props.note} onClose={onClose} onSubmit={submit}>
+    <Dialog
+      title={title}
+      action={confirmations ? second : first}
+      input={key}
+      dryRun={isRealizing && !confirmations ? undefined : props.dryRun}
+      note={props.note}
+      onClose={onClose}
+      onSubmit={submit}
+    >
       {children}
       {confirmations && (
         <div ref={shown}>

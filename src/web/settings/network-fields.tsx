@@ -86,7 +86,7 @@ export function useNetworkFields(client: Client, network?: Network, suggested: T
         )}
         {[MAIN.vlan, MAIN.vrf, MAIN.description].map(fieldOf)}
       </div>
-      {network && <GrowthSteps network={network} cidr={texts.cidr?.trim() ?? ''} />}
+      {network && <GrowthSteps client={client} network={network} cidr={texts.cidr?.trim() ?? ''} />}
       {!isContainer && (
         <Check
           label="Sticky addresses"

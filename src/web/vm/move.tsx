@@ -40,6 +40,8 @@ export function MoveVm({
       title={`Move ${vm.hostname ?? vm.vm_id}`}
       action="Move"
       isReady={host !== ''}
+      input={host}
+      dryRun={({ vms }) => vms.move(vm.vm_id, body, { vrf, dry_run: true })}
       onClose={onClose}
       onSubmit={move}
     >

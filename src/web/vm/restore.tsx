@@ -46,6 +46,8 @@ export function RestoreVm({ client, id, vrf, onClose }: RestoreProps) {
       title="Restore a deleted VM"
       action="Restore"
       isReady={vm?.restored === true}
+      input={vmId}
+      dryRun={({ vms }) => vms.restore(vmId, { vrf, dry_run: true })}
       onClose={onClose}
       onSubmit={restore}
     >

@@ -57,6 +57,12 @@ export function openForm(page: Page) {
       await send(action, fields);
       await dialog.waitFor({ state: 'detached' });
     },
+    /** Waits for a warning, sends it in spite of that, and waits until it has closed. */
+    confirm: async (warning: string | RegExp) => {
+      await dialog.getByRole('alert').filter({ hasText: warning }).waitFor();
+      await dialog.getByRole('button', { name: /anyway$/ }).press('Enter');
+      await dialog.waitFor({ state: 'detached' });
+    },
     /** Sends it, and returns the error that it shows. */
     refusal: async (action: string, fields?: Fields) => {
       await send(action, fields);

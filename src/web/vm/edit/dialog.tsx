@@ -52,7 +52,8 @@ export function VmDialog({ client, vm: latest, vrf, canUpdate = false, onClose }
   const networks = page?.rows.filter(({ kind, status }) => kind === 'network' && status === 'active') ?? [];
   const risks = vm && draft.host !== vm.host ? risksOf(place.hosts, vm, draft.host) : NO_RISKS;
   const force = needsForce(risks);
-  const requests = editRequestsOf({ client, vm, vrf, draft, force, canUpdate });
+  const edit = { client, vm, vrf, draft, force, canUpdate };
+  const requests = editRequestsOf(edit);
   const canDeclare = !vm || isDeclarable(vm);
 
   // The host name follows the ID until the user types another.
@@ -65,13 +66,15 @@ export function VmDialog({ client, vm: latest, vrf, canUpdate = false, onClose }
     change({ nics: nics.filter(({ addresses }) => addresses.length > 0) });
   };
 
-  const save = async () => {
-    if (requests.length === 0) return undefined;
+  const check = async (previewer: Client) => {
+    if (requests.length === 0) return;
     refuseAmbiguous(vm, draft);
     refuseOutdated(vm, await loadVm(client, draft.id, vrf));
     if (vm && force) await refuseUnconfirmed(client, [vm], draft.host, risks);
-    if (vm) refuseUnannounced(vm, draft, await dryRun(requests));
+    refuseUnannounced(vm, draft, await dryRun(editRequestsOf({ ...edit, client: previewer })));
+  };
 
+  const save = async () => {
     for (const { send } of requests) await send({});
     if (vm) return undefined;
     onClose(); // must come first, because closing changes the list's URL
@@ -83,6 +86,8 @@ export function VmDialog({ client, vm: latest, vrf, canUpdate = false, onClose }
     <Dialog
       title={vm ? `Edit ${vm.hostname ?? vm.vm_id}` : 'Add a VM'}
       action={vm ? 'Save' : 'Add'}
+      input={JSON.stringify(requests)}
+      dryRun={check}
       onClose={onClose}
       onSubmit={save}
       note={vm && <Consequences vm={vm} draft={draft} />}
