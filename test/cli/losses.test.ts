@@ -189,7 +189,12 @@ describe('a declaration that omits an address', () => {
 });
 
 describe('a new list of aliases', () => {
-  for (const command of ['vm set web1', 'vm set web1 --network office', 'allocation edit 10.1.0.2']) {
+  for (const command of [
+    'vm set web1',
+    'vm set web1 --network office',
+    'allocation edit 10.1.0.2',
+    'allocate web1 --network office --nic eth0',
+  ]) {
     it(`"${command} --aliases" warns of a name that it lacks, and the advised line keeps both`, async (t) => {
       const { admin, run, undo } = await start(t);
       await run('vm set web1 --network office --aliases www');

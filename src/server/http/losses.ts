@@ -18,7 +18,7 @@ import type { LocatedAllocation } from '../../core/pool/allocation/located-alloc
 import type { NetworkSettings } from '../../core/pool/network/network-settings.ts';
 import type { Network } from '../../core/pool/network/network.ts';
 import type { GivenUpAddress } from '../../features/hypervisors/vms/replacer.ts';
-import type { Vm } from '../../features/hypervisors/vms/vm.ts';
+import { isSameAllocation, type Vm } from '../../features/hypervisors/vms/vm.ts';
 
 export interface Loss {
   readonly warning: string;
@@ -58,10 +58,14 @@ export function lostVmAliases(before: Vm, { id, aliases, nics }: Vm): Loss[] {
   return lostAliases(`VM ${id}`, before.aliases, aliases, undoWith);
 }
 
-export function lostAddressAliases(before: LocatedAllocation, { network, allocation }: LocatedAllocation): Loss[] {
-  const ip = network.ipAt(allocation.offset);
-  const undoWith = (all: string) => command('allocation edit', ip, '--network', network.id, '--aliases', all);
-  return lostAliases(ip, before.allocation.attributes.meta?.aliases, allocation.attributes.meta?.aliases, undoWith);
+export function lostAddressAliases(before: readonly LocatedAllocation[], after: readonly LocatedAllocation[]): Loss[] {
+  return after.flatMap((located) => {
+    const { network, allocation } = located;
+    const former = before.find((each) => isSameAllocation(each, located))?.allocation;
+    const ip = network.ipAt(allocation.offset);
+    const undoWith = (all: string) => command('allocation edit', ip, '--network', network.id, '--aliases', all);
+    return lostAliases(ip, former?.attributes.meta?.aliases, allocation.attributes.meta?.aliases, undoWith);
+  });
 }
 
 function lostAliases(

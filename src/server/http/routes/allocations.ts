@@ -91,6 +91,11 @@ export function allocationHandlers(
       : allocations.allocateAll(scope, requests);
   }
 
+  async function addressesOf(scope: Scope, vmId: string): Promise<LocatedAllocation[]> {
+    const vm = await services.vmDirectory.get(scope, { vmId }).catch(() => undefined);
+    return vm?.nics.flatMap(({ addresses }) => addresses) ?? [];
+  }
+
   /** Like {@link Bulk.allocate}, but atomic: all requests succeed, or none. */
   async function* allocateAll(
     scope: Scope,
@@ -139,6 +144,8 @@ export function allocationHandlers(
       const scope = scopeOf(ctx);
       const { select } = body;
       const wait = waitOf(ctx.res, body.wait);
+      // A repeated request replaces the aliases of the address that it finds.
+      const before = body.aliases && body.vm_id ? await addressesOf(scope, body.vm_id) : undefined;
 
       if (select) {
         refuseJoinSecret(scope, 'select a network');
@@ -147,6 +154,7 @@ export function allocationHandlers(
         const result = await waitQueue.allocate(scope, [request], select, wait, allocate);
         new SameMacs(log).add([result]).report(ctx);
         warnOfStrangers(ctx, strangers, [result]);
+        if (before) warnOfLosses(ctx, log, lostAddressAliases(before, [result]));
         respondJson(ctx, statusOf([result]), view.allocation(result));
         return;
       }
@@ -158,6 +166,7 @@ export function allocationHandlers(
 
       new SameMacs(log).add(results).report(ctx);
       warnOfStrangers(ctx, strangers, results);
+      if (before) warnOfLosses(ctx, log, lostAddressAliases(before, results));
       const isList = body.contiguous === false || Array.isArray(body.networks);
       if (isList) await respondEntries(ctx, statusOf(results), results, view.allocation);
       else respondJson(ctx, statusOf(results), results.map(view.allocation)[0] ?? {});
@@ -236,7 +245,7 @@ export function allocationHandlers(
         ? await allocationsFor(query).adopt(scopeOf(ctx), params.id, adoption)
         : await allocationsFor(query).update(scopeOf(ctx), params.id, attributes);
 
-      if (before) warnOfLosses(ctx, log, lostAddressAliases(before, changed), query.dry_run);
+      if (before) warnOfLosses(ctx, log, lostAddressAliases([before], [changed]), query.dry_run);
       if (!query.dry_run) new SameMacs(log).add([changed]).report(ctx);
       respondJson(ctx, 200, view.allocation(changed));
     },
