@@ -100,7 +100,7 @@ describe(PAGE, { skip: missingHypervisor() }, () => {
     await assertFails(host, restore, /Then stop it, and repeat this command/);
     await host.run('kill $(cat trial.pid)');
     await host.machine.until('! ss --listening --tcp --numeric | grep :8080');
-    await host.run(`${restore}; cp /etc/ippool/server-ca.pem ca.pem`);
+    assert.match(await host.run(`${restore}; cp /etc/ippool/server-ca.pem ca.pem`), /Local scripts need the URL/);
     assert.equal(await list(), before);
     assert.equal(await statusOn(host), '401');
     assert.match(await host.run('ippool allocate --vm vm-2 --quiet'), /^10\.20\.0\.(?!2$)\d+$/m);
