@@ -26,8 +26,9 @@ export async function checkFirewallOf(
   const own = cidr && readOwnAddresses().find((address) => contains(cidr, address));
   const bridge = named ?? own?.devices[0];
   // libvirt adds the rules that open its network only when it starts that network.
-  if (bridge === undefined || (libvirt_network !== undefined && !own))
+  if (bridge === undefined || (libvirt_network !== undefined && !own)) {
     return [unknown(FIREWALL, `${name}: ${NEEDS_SUBNET}`)];
+  }
 
   const getsOffer = async () => {
     const answer = await requestOffer(bridge, dnsmasq, programs);
