@@ -106,6 +106,7 @@ describe("a VM's NICs", () => {
 
   for (const [vm, declared, names] of [
     ['adds-six', '--network six', ['eth0']],
+    ['adds-lower', '--network lower --mac auto', ['eth0', 'eth1']],
     ['adds-storage', '--nic storage,network=lower', ['eth0', 'storage']],
   ] as const) {
     it(`after "vm set ${declared}" for a hook's VM, the advised declaration makes its address the first again`, async () => {

@@ -16,6 +16,8 @@ type Address = Pick<NetworkAllocation, 'ip' | 'vrf' | 'network_id' | 'floating' 
 interface AdvisedNic {
   readonly name: string;
   readonly addresses: readonly Address[];
+  /** A NIC with a new name keeps its addresses only if the declaration names them. */
+  readonly isRenamed?: boolean;
 }
 
 /** Warns if `allocate` has given a VM an address that DHCP, DNS, or the guest's configuration cannot use. */
@@ -61,14 +63,13 @@ export async function warnOfUnnamedNic(context: Context, vm: Vm): Promise<void> 
   if (!address) return;
 
   const isOldest = all.every((each) => each.nic === '' || each.allocated_at >= address.allocated_at);
-  const nics = nicsWith(vm, loose, isOldest).map(({ name, addresses }) =>
-    [`--nic=${name}`, ...addresses.map(({ network_id }) => `network=${network_id}`)].join(),
-  );
+  const nics = nicsWith(vm, loose, isOldest).map(nicFlagOf);
   const flags = placeFlagsOf(context, address);
   const ips = loose.map(({ ip }) => ip);
+  const listed = ips.join(' or ');
   context.out.warn(
-    `No declared NIC of ${vm.vm_id} has ${ips.join(' or ')}, so vm config may fail or be wrong. ` +
-      `If the guest does not use that, run: ${commandLine('release', { operands: ips, flags })}. ` +
+    `No declared NIC of ${vm.vm_id} has ${listed}, so vm config may fail or be wrong. ` +
+      `If the guest does not need ${listed}, run: ${commandLine('release', { operands: ips, flags })}. ` +
       `To keep all addresses, run: ${commandLine('vm set', { operands: [vm.vm_id, ...nics], flags })}`,
   );
 }
@@ -85,7 +86,17 @@ function nicsWith({ nics }: Vm, loose: readonly NetworkAllocation[], isOldest: b
   if (first && loose.every((each) => !each.mac && !first.addresses.some((other) => isSameFamily(each, other)))) {
     return [{ ...first, addresses: [...first.addresses, ...loose] }, ...others];
   }
-  return [...declared, { name: newNicName((name) => name === 'eth0' || isTaken(name)), addresses: loose }];
+
+  const freeName = newNicName((name) => name === 'eth0' || isTaken(name));
+  if (!isOldest || !declared.some(({ name }) => name === 'eth0'))
+    return [...declared, { name: freeName, addresses: loose }];
+  const moved = declared.map((nic) => (nic.name === 'eth0' ? { ...nic, name: freeName, isRenamed: true } : nic));
+  return [{ name: 'eth0', addresses: loose }, ...moved];
+}
+
+function nicFlagOf({ name, addresses, isRenamed }: AdvisedNic): string {
+  const ips = isRenamed ? addresses.map(({ ip }) => `ip=${ip}`) : [];
+  return [`--nic=${name}`, ...addresses.map(({ network_id }) => `network=${network_id}`), ...ips].join();
 }
 
 function hasUnnamedNicBehind({ nics: [first, ...others] }: Vm): boolean {

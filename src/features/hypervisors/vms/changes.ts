@@ -30,7 +30,7 @@ export interface DeclarationResult {
   readonly released: readonly GivenUpAddress[];
 }
 
-interface DeclarationChange extends DeclarationResult {
+export interface DeclarationChange extends DeclarationResult {
   readonly before: Vm;
 }
 
@@ -251,7 +251,13 @@ export class VmChanges {
     };
     for (const [position, nic] of request.nics.entries()) {
       const own = slots.filter((slot) => slot.nic === nic);
-      const mac = macOf(nic, own, existing);
+      const isRenamed = (located: LocatedAllocation) =>
+        slots.some((slot) => slot.nic !== nic && slot.current && isSameAllocation(slot.current, located));
+      const mac = macOf(
+        nic,
+        own,
+        existing.filter((located) => !isRenamed(located)),
+      );
       claim(mac, position);
       for (const { network, allocation } of draft.addNic(own, mac)) {
         claim(fixedMacAt(network, allocation.offset), position);
