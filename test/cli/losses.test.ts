@@ -1,5 +1,8 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { machineOf, macOf, nicOf, startSite } from '../features/hypervisors/hosts/site.ts';
 import { ippool } from './in-process.ts';
@@ -33,7 +36,10 @@ async function start(t: TestContext) {
   };
   const undo = async (stderr: string) => {
     const [, line] = UNDO.exec(stderr) ?? assert.fail(stderr);
-    for (const command of commandsIn(line)) assert.doesNotMatch(await run(command), /takes|loses|no longer|Any VM/);
+    let warnings = '';
+    for (const command of commandsIn(line)) warnings += await run(command);
+    assert.doesNotMatch(warnings, UNDO);
+    return warnings;
   };
   /** Each NIC of a VM, as its name followed by its addresses. */
   const nicsOf = async (id: string, vrf?: string) => {
@@ -132,6 +138,19 @@ describe('a declaration that omits an address', () => {
     assert.deepEqual(await nicsOf('web1', 'red'), await nicsOf('web1'));
   });
 
+  it('the advised line for the default VRF does not restore the same address of a namesake in another VRF', async (t) => {
+    const { admin, run, undo, nicsOf } = await start(t);
+    await admin.networks.add({ name: 'twin', cidr: '10.1.0.0/24', gateway: 'first', strategy: 'lowest', vrf: 'red' });
+    await run('vm set web1 --vrf default --network office');
+    await run('allocate web1 --network twin');
+    const stderr = await run('vm set web1 --vrf default --nic eth1,network=storage');
+    await run('release 10.1.0.2 --vrf red');
+
+    await undo(stderr);
+    assert.deepEqual(await nicsOf('web1'), ['eth0 10.1.0.2', 'eth1 10.2.0.2']);
+    await assert.rejects(nicsOf('web1', 'red'), { code: 'allocation_not_found' });
+  });
+
   it('a running guest is served its address again after the advised line', async (t) => {
     const site = await start(t);
     const { run, undo } = site;
@@ -163,6 +182,64 @@ describe('a declaration that omits an address', () => {
       (await admin.vms.get('web1')).nics.map(({ primary }) => primary),
       [undefined, true],
     );
+  });
+
+  for (const flags of ['--network office,v6', '--network v6']) {
+    it(`a hook's address stays first if its VM loses eth1 to "vm set ${flags}", and all advice is followed`, async (t) => {
+      const { app, admin, run, undo, nicsOf } = await start(t);
+      await admin.ip.allocate({ vm_id: 'web1' }, { network: 'office' });
+      app.pass(1000);
+      await run('vm set web1 --nic eth1,network=storage');
+      app.pass(1000);
+
+      const stderr = await run(`vm set web1 ${flags}`);
+      assert.doesNotMatch(stderr, /To keep all/);
+      const [, declaration] = /To keep all addresses, run: (.*)/.exec(await undo(stderr)) ?? [];
+      if (flags === '--network v6') await run(commandsIn(declaration)[0]);
+      assert.deepEqual(await nicsOf('web1'), ['eth0 10.1.0.2 fd00:1::2', 'eth1 10.2.0.2']);
+    });
+  }
+
+  it('the advised line keeps the names and the lease that the declaration has set', async (t) => {
+    const { admin, run, undo } = await start(t);
+    await run('vm set web1 --network office --hostname old --aliases www --ttl 60');
+    await undo(await run('vm set web1 --nic eth1,network=storage --hostname new --aliases none --ttl 30d'));
+
+    const { rows } = await admin.allocations.page({ vm_id: 'web1' }, { limit: 2 });
+    const [restored, added] = rows.map(({ hostname, aliases, expires_at }) => ({ hostname, aliases, expires_at }));
+    assert.deepEqual([restored, added.hostname, added.aliases], [added, 'new', undefined]);
+  });
+
+  for (const [flags, nic, mac] of [
+    [`--nic ens3,network=v6,mac=${macOf(1)}`, 'ens3', macOf(1)],
+    [`--network v6 --mac ${macOf(2)}`, 'eth0', macOf(2)],
+  ]) {
+    it(`after "vm set ${flags}", the address comes back to the NIC as it is now`, async (t) => {
+      const { admin, run, undo, nicsOf } = await start(t);
+      await run(`vm set web1 --network office --mac ${macOf(1)}`);
+      await undo(await run(`vm set web1 ${flags}`));
+      assert.deepEqual(await nicsOf('web1'), [`${nic} 10.1.0.2 fd00:1::2`]);
+      assert.equal((await admin.vms.get('web1')).nics[0].mac, mac);
+    });
+  }
+
+  it("a host's token is told that only an admin can run the advised line", async (t) => {
+    const { url, run, undo, tokenOf, nicsOf } = await start(t);
+    await run('vm set web1 --network office --host hv1');
+    const env = { IPPOOL_SERVER: url, IPPOOL_TOKEN: await tokenOf('hv1') };
+    const { stderr } = await ippool('vm set web1 --nic eth1,network=storage'.split(' '), { env });
+    assert.match(stderr, /so ask an admin\n/);
+    await undo(stderr);
+    assert.deepEqual(await nicsOf('web1'), ['eth0 10.1.0.2', 'eth1 10.2.0.2']);
+  });
+
+  it('a declaration warns if a new address displaces the first, but not on a later NIC', async (t) => {
+    const { run, nicsOf } = await start(t);
+    await run('vm set web1 --network storage');
+    const warning = await run('vm set web1 --network storage,office --dry-run');
+    assert.match(warning, /puts 10\.1\.0\.2 before 10\.2\.0\.2, the first address of VM web1, .* a later NIC\n/);
+    assert.equal(await run('vm set web1 --nic eth0,network=storage --nic eth1,network=office'), '');
+    assert.deepEqual(await nicsOf('web1'), ['eth0 10.2.0.2', 'eth1 10.1.0.2']);
   });
 
   it('vm restore --ip restores nothing if one address is taken, was never released, or has a successor in its network', async (t) => {
@@ -280,6 +357,18 @@ describe("a change of a network's lists", () => {
       assert.equal((await admin.allocations.create({ network: 'office', mac: macOf(9) })).ip, '10.1.0.4');
     });
   }
+
+  it('with --db, which has no log, the command prints a long line itself', async (t) => {
+    const db = mkdtempSync(join(tmpdir(), 'ippool-losses-'));
+    t.after(() => rmSync(db, { recursive: true }));
+    const run = (line: string) => ippool([...line.split(' '), '--db', db]);
+    const excluded = Array.from({ length: 200 }, (_, index) => `fd00:1::${index + 1}:1`);
+    await run(`network add fd00:1::/64 --name v6 --exclude ${excluded.join()}`);
+
+    const { stderr } = await run('network update v6 --exclude fd00:1::5');
+    const { stdout } = await ippool([...commandsIn(UNDO.exec(stderr)![1])[0], '--json']);
+    assert.deepEqual(JSON.parse(stdout).excluded, ['fd00:1::5', ...excluded]);
+  });
 
   it('a new DNS server causes no warning if the old one is allocated, excluded, or in another network', async (t) => {
     const { run } = await start(t);

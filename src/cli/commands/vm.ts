@@ -114,7 +114,8 @@ async function declare(context: Context): Promise<DeclaredVm> {
   const requested = nics.flatMap(({ ips }) => ips ?? []);
   const chosen = vm.nics.flatMap(({ addresses }) => addresses).filter(({ ip }) => !requested.includes(ip));
   await warnOfRouterAddresses(context, chosen);
-  await warnOfUnnamedNic(context, vm);
+  // That advice would release the omitted addresses again after they have been restored, so it waits for `vm restore`.
+  if (vm.released.every(({ replaced_by }) => replaced_by !== undefined)) await warnOfUnnamedNic(context, vm);
   return vm;
 }
 
@@ -230,10 +231,12 @@ const vmRestore: Command = {
     DRY_RUN_FLAG,
   ],
   examples: ['vm restore web1', 'vm restore web1 --ip 10.1.0.7'],
-  run: async ({ input, out, client }) => {
+  run: async (context) => {
+    const { input, out, client } = context;
     const service = await client();
     const options = { ...optionsOf(input), ips: input.list('ip') };
     const vm = await service.vms.restore(await formerVmIdOf(service, input.operand ?? '', options.vrf), options);
+    if (!vm.dry_run) await warnOfUnnamedNic(context, vm);
     await out.value(vm, vmTitleOf(`VM ${vm.vm_id} ${vm.restored ? 'restored' : 'was already restored'}`, vm), [
       ...vmFactsOf(vm),
       [options.ips ? 'Released at' : 'Deleted at', vm.deleted_at],

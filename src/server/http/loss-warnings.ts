@@ -1,3 +1,4 @@
+import { Socket } from 'node:net';
 import type { Context } from 'koa';
 import { UNDO_HEADER } from '../../api/values/undo-header.ts';
 import type { HttpLog } from './error-handler.ts';
@@ -14,7 +15,8 @@ export function warnOfLosses(ctx: Context, log: HttpLog, losses: readonly Loss[]
   if (isDryRun || commands.length === 0) return;
 
   const header = JSON.stringify(commands).replaceAll(/[^ -~]/g, escapeForJson);
-  if (header.length <= MAX_UNDO_LENGTH) {
+  // A command that works on a data folder has neither a proxy nor a log.
+  if (header.length <= MAX_UNDO_LENGTH || !(ctx.req.socket instanceof Socket)) {
     ctx.set(UNDO_HEADER, header);
     return;
   }

@@ -1,6 +1,6 @@
 /*
- * Many requests replace a list, although their callers often mean to add to it. This file decides what such a request takes away unasked.
- * An empty list is a deliberate removal, so it loses nothing.
+ * Many requests replace a list, although their callers often mean to add to it. This file, vm-losses.ts, and import-losses.ts decide what
+ * such a request takes away unasked, and loss-warnings.ts tells the caller. An empty list is a deliberate removal, so it loses nothing.
  */
 import { formatMetadata } from '../../api/metadata/metadata-text.ts';
 import { METADATA_FIELDS } from '../../api/metadata/metadata-fields.ts';
@@ -10,15 +10,11 @@ import { abbreviateNames } from '../../base/abbreviate.ts';
 import { clipSpans, joinSpans, subtractSpans } from '../../base/collections/span.ts';
 import { lastAddress } from '../../base/net/cidr.ts';
 import { formatRange, normalizeRanges, parseRange, type Range } from '../../base/net/range.ts';
-import { inflect } from '../../base/plural.ts';
 import type { TenantSpec } from '../../core/access/decide-tenant.ts';
-import { command, vrfFlagOf } from '../../core/engine/wording/remedy.ts';
+import { command } from '../../core/engine/wording/remedy.ts';
 import { tenantCommand } from '../../core/engine/wording/tenant-command.ts';
-import type { LocatedAllocation } from '../../core/pool/allocation/located-allocation.ts';
 import type { NetworkSettings } from '../../core/pool/network/network-settings.ts';
 import type { Network } from '../../core/pool/network/network.ts';
-import type { GivenUpAddress } from '../../features/hypervisors/vms/replacer.ts';
-import { isSameAllocation, type Vm } from '../../features/hypervisors/vms/vm.ts';
 
 export interface Loss {
   readonly warning: string;
@@ -26,60 +22,10 @@ export interface Loss {
   readonly undo: readonly string[];
 }
 
-const REPLACES = 'because the new list replaces the old one';
+export const REPLACES = 'because the new list replaces the old one';
 
 /** The lists, besides `excluded`, that keep an address from being given to any VM. */
 const PROTECTING_LISTS = ['dns_servers', 'ntp_servers', 'routes', 'fixed_macs'] as const;
-
-/** @param released the addresses that a declaration with at least one NIC has given up */
-export function omittedAddresses({ id }: Vm, released: readonly GivenUpAddress[]): Loss[] {
-  const omitted = released
-    .filter(({ replacedBy }) => !replacedBy)
-    .map(({ network, allocation }) => ({ vrf: network.vrf, ip: network.ipAt(allocation.offset), nic: allocation.nic }));
-  if (omitted.length === 0) return [];
-
-  const names = abbreviateNames(omitted.map(({ ip, nic }) => (nic ? `${ip} (${nic})` : ip)));
-  const undo = [...new Set(omitted.map(({ vrf }) => vrf))].map((vrf) => {
-    const ips = omitted.filter((each) => each.vrf === vrf).map(({ ip }) => ip);
-    return command('vm restore', id, '--ip', ips.join(), ...vrfFlagOf(vrf));
-  });
-  return [
-    {
-      warning: `This declaration takes ${names} away from VM ${id}, because it must list every NIC and network that stays`,
-      undo,
-    },
-  ];
-}
-
-export function lostVmAliases(before: Vm, { id, aliases, nics }: Vm): Loss[] {
-  const vrfs = new Set(nics.flatMap(({ addresses }) => addresses.map(({ network }) => network.vrf)));
-  const [vrf] = vrfs.size === 1 ? vrfs : [];
-  const undoWith = (all: string) => command('vm set', id, '--aliases', all, ...vrfFlagOf(vrf));
-  return lostAliases(`VM ${id}`, before.aliases, aliases, undoWith);
-}
-
-export function lostAddressAliases(before: readonly LocatedAllocation[], after: readonly LocatedAllocation[]): Loss[] {
-  return after.flatMap((located) => {
-    const { network, allocation } = located;
-    const former = before.find((each) => isSameAllocation(each, located))?.allocation;
-    const ip = network.ipAt(allocation.offset);
-    const undoWith = (all: string) => command('allocation edit', ip, '--network', network.id, '--aliases', all);
-    return lostAliases(ip, former?.attributes.meta?.aliases, allocation.attributes.meta?.aliases, undoWith);
-  });
-}
-
-function lostAliases(
-  subject: string,
-  before: readonly string[] | undefined,
-  after: readonly string[] | undefined,
-  undoWith: (all: string) => string,
-): Loss[] {
-  const lost = missingFrom(after ?? [], before ?? []);
-  if (!after || lost.length === 0) return [];
-
-  const warning = `${subject} loses the DNS ${inflect(lost.length, 'name')} ${abbreviateNames(lost)}, ${REPLACES}`;
-  return [{ warning, undo: [undoWith([...lost, ...after].join())] }];
-}
 
 /**
  * Finds the addresses that a network no longer keeps from VMs.
@@ -105,7 +51,7 @@ export function lostProtections(before: NetworkSettings, after: Network, stored:
     const freed = dropped.flatMap(halvesOf).filter(isFree);
     if (kept.length === 0 || freed.length === 0) return [];
 
-    const warning = `${after.cidrText}: Any VM can get ${abbreviateNames(freed)}, because the new ${field} replace the old ones`;
+    const warning = `${after.cidrText}: Any VM can get ${abbreviateNames(freed)}, ${REPLACES}`;
     const flag = `--${field.replace('_', '-')}`;
     return [{ warning, undo: [command('network update', after.id, flag, [...dropped, ...kept].join())] }];
   });
@@ -174,7 +120,7 @@ export function lostByJoining(host: string, served: readonly Network[], granted:
   return [{ warning: `${problem}. To keep that access, ask for another secret that lists all networks`, undo: [] }];
 }
 
-function missingFrom<T>(list: readonly T[], wanted: readonly T[]): T[] {
+export function missingFrom<T>(list: readonly T[], wanted: readonly T[]): T[] {
   return wanted.filter((each) => !list.includes(each));
 }
 

@@ -1,14 +1,38 @@
 // A former address may be restored to a VM that still has others. The VM may have changed meanwhile, so the two are fitted together here.
 import { declaredPosition, instanceOf } from '../../../core/pool/allocation/declaration.ts';
+import { latestStartOf } from '../../../core/pool/allocation/epoch.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
 import type { AttributesSpec } from '../../../core/pool/decide/update.ts';
 import type { IpReleased } from '../../../core/pool/events/events.ts';
 import { highestEpochOf, type Vm } from './vm.ts';
-import { latestStartOf } from '../../../core/pool/allocation/epoch.ts';
+
+/**
+ * Follows a declared NIC that has since got another name or another MAC, and a lease that has since been renewed. The address would have
+ * shared these changes if the VM had kept it.
+ */
+export function withPresentNic(release: IpReleased, existing: readonly LocatedAllocation[]): IpReleased {
+  if (declaredPosition(release) === undefined) return release;
+  const declared = existing
+    .map(({ allocation }) => allocation)
+    .filter(({ attributes }) => declaredPosition(attributes) !== undefined && !attributes.floating);
+
+  const withMac = declared.filter(({ attributes }) => attributes.mac !== undefined);
+  const present =
+    withMac.find(({ attributes }) => attributes.mac === release.mac) ?? withMac.find(({ nic }) => nic === release.nic);
+  const renewed = declared.find(({ attributes }) => (attributes.expires_at ?? 0) > (release.expires_at ?? Infinity));
+  const { mac } = present?.attributes ?? {};
+  const { expires_at, ttl } = renewed?.attributes ?? {};
+  return {
+    ...release,
+    ...(present && mac !== undefined && { nic: present.nic, mac }),
+    ...(expires_at !== undefined && { expires_at }),
+    ...(ttl !== undefined && { ttl }),
+  };
+}
 
 /**
  * Returns the position of each declared NIC, by name. A NIC that comes back gets its former position, and moves any NIC that has taken that
- * position back, so that the guest's first NIC is first again.
+ * position back, so that the guest's first NIC is first again. It stays behind a NIC with an older address, such as the one from a hook.
  */
 export function nicPositionsOf(
   existing: readonly LocatedAllocation[],
@@ -21,15 +45,19 @@ export function nicPositionsOf(
   }
 
   const returning = releases.flatMap((release) => {
-    const position = declaredPosition(release);
-    return position === undefined ? [] : { nic: release.nic, position };
+    const former = declaredPosition(release);
+    return former === undefined ? [] : { release, former };
   });
-  for (const { nic, position } of returning.sort((a, b) => a.position - b.position)) {
-    if (positions.has(nic)) continue;
+  for (const { release, former } of returning.sort((a, b) => a.former - b.former)) {
+    if (positions.has(release.nic)) continue;
+    const older = existing.filter(({ allocation }) => allocation.allocated_at < (release.allocated_at ?? 0));
+    const isBehind = older.some(({ allocation: { nic } }) => (nic === '' ? 0 : positions.get(nic)) === former);
+    const position = isBehind ? former + 1 : former;
+
     if ([...positions.values()].includes(position)) {
       for (const [other, at] of positions) if (at >= position) positions.set(other, at + 1);
     }
-    positions.set(nic, position);
+    positions.set(release.nic, position);
   }
   return positions;
 }

@@ -19,7 +19,7 @@ import { affectedOf } from './changes.ts';
 import { type ChangeOptions, commitOnLatest } from './commit.ts';
 import { findLastDeletion, findLastReleases, isSameDeletion, withoutDeletedHosts } from './last-deletion.ts';
 import { decideReallocation } from './reallocation.ts';
-import { changeForVm, nicPositionsOf, positionChangeOf } from './rejoining.ts';
+import { changeForVm, nicPositionsOf, positionChangeOf, withPresentNic } from './rejoining.ts';
 import type { Vm, VmReference } from './vm.ts';
 import type { VmOptions } from './options.ts';
 
@@ -101,20 +101,21 @@ export class VmRestores {
     const now = transactions.now();
     const last = reference.ips ? undefined : releases.find(({ floating }) => !floating);
     const skipped = releases.flatMap((release) => skippedOf(release, last, now) ?? []);
-    const wanted = releases.filter((each) => !skippedOf(each, last, now)).map((each) => this.#locate(scope, each));
-    const newest = wanted[0]?.release;
+    const found = releases.filter((each) => !skippedOf(each, last, now)).map((each) => this.#locate(scope, each));
+    const newest = found[0]?.release;
     if (!newest) {
       const current = reference.ips ? [] : finder.visible(scope, reference);
       throw current.length > 0 ? existsError(reference.vmId, current) : nothingError(reference.vmId, skipped);
     }
-    const own = realms.of(wanted);
-    const uuids = new Set(wanted.flatMap(({ release }) => release.linked_uuid ?? []));
+    const own = realms.of(found);
+    const uuids = new Set(found.flatMap(({ release }) => release.linked_uuid ?? []));
     const existing = [
       ...finder.visible(scope, { vmId: newest.vm_id }),
       ...[...uuids]
         .flatMap((uuid) => finder.ofGuest(scope, uuid))
         .filter(({ allocation }) => !isSameVm(allocation.vm_id, newest.vm_id)),
     ].filter(({ network }) => own.includes(realms.keyOf(network)));
+    const wanted = found.map((each) => ({ ...each, release: withPresentNic(each.release, existing) }));
     const slots = wanted.map(({ network, release }) => ({ network, nic: { name: release.nic } }));
     return { ...affectedOf(newest.vm_id, existing, slots), newest, wanted, skipped, existing };
   }

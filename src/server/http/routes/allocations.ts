@@ -37,7 +37,7 @@ import type { CallerIds } from '../caller-ids.ts';
 import type { Handlers } from '../endpoints.ts';
 import type { HttpLog } from '../error-handler.ts';
 import { warnOfLosses } from '../loss-warnings.ts';
-import { lostAddressAliases } from '../losses.ts';
+import { lostAddressAliases } from '../vm-losses.ts';
 import { tagsAndLabels } from '../requests/own-names.ts';
 import { parseCursor, respondList, pageRequestOf } from '../pagination.ts';
 import { ignoredOf } from '../ignored-warnings.ts';

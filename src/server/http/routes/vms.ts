@@ -10,7 +10,7 @@ import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
 import type { HttpLog } from '../error-handler.ts';
 import { warnOfLosses } from '../loss-warnings.ts';
-import { lostVmAliases, omittedAddresses } from '../losses.ts';
+import { lostByDeclaration, lostVmAliases } from '../vm-losses.ts';
 import { pageRequestOf, parseCursor, respondList } from '../pagination.ts';
 import { declarationOf } from '../requests/vm-body.ts';
 import { respondJson } from '../respond.ts';
@@ -84,11 +84,9 @@ export function vmHandlers(
     'PUT /api/v1/vms/{vm_id}': async (ctx, { params, query: { vrf, instance, dry_run = false }, body }) => {
       const scope = scopeOf(ctx);
       const declaration = { ...declarationOf({ vmId: params.vm_id, vrf }, body), instance };
-      const { vm, before, created, declared, released } = await vmChanges.declare(scope, declaration, {
-        dryRun: dry_run,
-      });
-      const omitted = declaration.nics.length === 0 ? [] : omittedAddresses(vm, released);
-      warnOfLosses(ctx, log, [...omitted, ...(body.aliases ? lostVmAliases(before, vm) : [])], dry_run);
+      const change = await vmChanges.declare(scope, declaration, { dryRun: dry_run });
+      const { vm, created, declared, released } = change;
+      warnOfLosses(ctx, log, lostByDeclaration(scope, declaration, change), dry_run);
       // The warning names the other VM, which a host's token may not see.
       if (!dry_run && scope.host === undefined) new SameMacs(log).add(declared).report(ctx);
       warnOfStrangers(ctx, strangers, declared);
