@@ -88,8 +88,9 @@ function nicsWith({ nics }: Vm, loose: readonly NetworkAllocation[], isOldest: b
   }
 
   const freeName = newNicName((name) => name === 'eth0' || isTaken(name));
-  if (!isOldest || !declared.some(({ name }) => name === 'eth0'))
+  if (!isOldest || !declared.some(({ name }) => name === 'eth0')) {
     return [...declared, { name: freeName, addresses: loose }];
+  }
   const moved = declared.map((nic) => (nic.name === 'eth0' ? { ...nic, name: freeName, isRenamed: true } : nic));
   return [{ name: 'eth0', addresses: loose }, ...moved];
 }

@@ -70,7 +70,10 @@ export function networkHandlers(
   const respondChanged = (ctx: Context, block: Block, isDryRun: boolean) =>
     respondTagged(ctx, 200, shown(ctx, block), isDryRun ? { dry_run: true } : undefined);
   const respondAdded = (ctx: Context, block: Block, isDryRun: boolean) => {
-    if (isDryRun) return respondChanged(ctx, block, isDryRun);
+    if (isDryRun) {
+      respondChanged(ctx, block, isDryRun);
+      return;
+    }
     ctx.set('Location', `${pathPrefixOf(ctx)}/api/v1/networks/${block.id}`);
     respondTagged(ctx, 201, shown(ctx, block));
   };
