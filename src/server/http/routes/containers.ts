@@ -50,6 +50,7 @@ export function containerHandlers(
       const { realizing, rest } = takeRealizing(body);
       refusePlainDryRun(realizing);
       const request = { ...carveRequestOf(rest, templates), key: idPartOf(ctx) };
+
       if (realizing.realize && request.kind === 'network') {
         const scope = scopeOf(ctx);
         const decide = await carving.carving(
@@ -67,6 +68,7 @@ export function containerHandlers(
         );
         return;
       }
+
       refuseRealizing(realizing);
       const { blocks, isNew } = await carving.carve(scopeOf(ctx), params.network, request, query.vrf);
       respondJson(ctx, isNew ? 201 : 200, blocks.map(view.block));
