@@ -366,6 +366,19 @@ describe('a sheet of host names', () => {
     assert.deepEqual(await site.held('vm_id', 'hostname', 'host'), ['10.6.0.110 gitlab gitlab hv1']);
   });
 
+  it('repeating the import with the advised flag stores the same as a first import with that flag', async (t) => {
+    const repeated = await startSite(t);
+    const flag = advisedFlag(await repeated.import(SHEET));
+    await repeated.import(SHEET, ...flag);
+    assert.deepEqual(await repeated.held('vm_id', 'host'), ['10.6.0.110 gitlab hv1']);
+
+    const direct = await startSite(t);
+    await direct.import(SHEET, ...flag);
+    const recordsOf = async (site: Site) =>
+      JSON.parse((await site.run('export')).stdout).allocations.map(({ id, allocated_at, ...rest }) => rest);
+    assert.deepEqual(await recordsOf(repeated), await recordsOf(direct));
+  });
+
   it('advises each column that may name the VMs, and none that is empty', async (t) => {
     const site = await startSite(t);
     const adviceFor = async (file: string, ...flags: string[]) =>

@@ -152,7 +152,7 @@ export class ImportDraft {
       if (!existing) return decideAllocate(pool, network, spec, strategy, origin, strangers);
       return ownerKey(spec.owner) === undefined
         ? decideUpdate(network, existing, attributes, origin)
-        : decideAdopt(network, existing, { owner: spec.owner, attributes, force: false }, origin);
+        : decideAdopt(network, existing, { owner: spec.owner, attributes, report, force: false }, origin);
     };
     const strategy = strategyNamed(strategyIn(network, spec.pool), random);
     const events = this.#decide(spec, () =>
