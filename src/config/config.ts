@@ -65,6 +65,9 @@ export interface Config extends SettingFields, SharedSettings, MonitoringSetting
 
 export const DEFAULT_NETWORK: Cidr = defaultOf('network');
 
+/** A network with more addresses is no trial, so nobody is advised to release them, and new flags do not replace it. */
+export const MAX_TRIAL_ADDRESSES = 3;
+
 /** The settings for a command that works on a data folder without a running server. */
 export const OFFLINE: Config = {
   ...new SettingValues({ flags: {}, env: {} }).fields({ isCluster: false }),

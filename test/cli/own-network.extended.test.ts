@@ -236,6 +236,22 @@ describe('commands on the example', () => {
     await add(await siteWith(t, OWN), '10.20.0.0/24');
   });
 
+  it('network add calls the network an example only while it has default settings and few remembered addresses', async (t) => {
+    const hintAfter = async (...lines: string[]) => {
+      const site = await siteWith(t);
+      await site.run(...lines);
+      return (await site.attempt('network add 10.9.0.0/24 --name storage --gateway first')).stderr;
+    };
+    const visitsOf = (...vms: string[]) => vms.flatMap((vm) => [`allocate --vm ${vm}`, `release --vm ${vm}`]);
+
+    assert.match(await hintAfter(...visitsOf('a', 'b', 'c')), /the example network/);
+    assert.equal(await hintAfter(...visitsOf('a', 'b', 'c', 'd')), '');
+    assert.equal(await hintAfter('reservation add 172.16.0.9'), '');
+    for (const flag of ['--exclude 172.16.0.9', '--gateway last', '--strategy random', '--sticky 60', '--unique-mac']) {
+      assert.equal(await hintAfter(`network update default ${flag}`), '', flag);
+    }
+  });
+
   it('network resize to a CIDR without the gateway advises a command that works', async (t) => {
     const site = await siteWith(t);
     const { stderr } = await site.attempt('network resize default --cidr 10.10.0.0/24');

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { type Config, DEFAULT_NETWORK } from '../../config/config.ts';
+import { type Config, DEFAULT_NETWORK, MAX_TRIAL_ADDRESSES } from '../../config/config.ts';
 import { defaultOf } from '../../config/setting-values.ts';
 import { clusterBackend } from '../../config/cluster-backend.ts';
 import { formatAddress } from '../../base/net/address.ts';
@@ -15,7 +15,7 @@ import { retryConflicts } from '../../core/engine/commit/attempts.ts';
 import type { Gate } from '../../core/engine/commit/gate.ts';
 import type { TenantTable } from '../../core/access/tenant-table.ts';
 import type { HostTable } from '../../features/hypervisors/host-state/table.ts';
-import { changeFor, FlagAdvice, MAX_TRIAL_ADDRESSES, refusalOfChange } from './flag-conflicts.ts';
+import { changeFor, FlagAdvice, refusalOfChange } from './flag-conflicts.ts';
 import { StartSettings } from './start-settings.ts';
 
 /** The state outside the pool on which the default network depends. */

@@ -7,7 +7,7 @@ import { DEFAULT_VRF } from '../../base/net/vrf.ts';
 import { plural } from '../../base/plural.ts';
 import { shellWord } from '../../base/shell-quote.ts';
 import { clusterBackend } from '../../config/cluster-backend.ts';
-import type { Config } from '../../config/config.ts';
+import { type Config, MAX_TRIAL_ADDRESSES } from '../../config/config.ts';
 import { renamingCaveatOf } from '../../core/engine/wording/network-errors.ts';
 import { command } from '../../core/engine/wording/remedy.ts';
 import type { AddressSpace } from '../../core/pool/address-space.ts';
@@ -16,9 +16,6 @@ import type { Origin } from '../../core/pool/events/events.ts';
 import { addressSpaceOf, networkAdded } from '../../core/pool/snapshot/snapshot.ts';
 import type { Network } from '../../core/pool/network/network.ts';
 import { DEFAULT_NETWORK_ID } from '../../features/ipam/networks/networks.ts';
-
-/** A network with more addresses is no trial, so nobody is advised to release them, and new flags do not replace it. */
-export const MAX_TRIAL_ADDRESSES = 3;
 
 export interface FlagConflict {
   readonly known: Network;
