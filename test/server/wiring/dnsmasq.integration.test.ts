@@ -7,6 +7,7 @@ import { describe, it, type TestContext } from 'node:test';
 import request from 'supertest';
 import { type Running, start } from '../../../src/server/wiring/compose.ts';
 import { loadConfig, type Raw } from '../../../src/config/load.ts';
+import { runAdvice } from '../../cli/remedies/advice.ts';
 import { EVERY_TURN, until } from '../../support/until.ts';
 
 const A = '52:54:00:00:00:0a';
@@ -32,6 +33,7 @@ async function serve(t: TestContext, flags: Raw = {}) {
   return {
     dir,
     run,
+    url: () => running.url,
     send,
     allocate: (body: object) => send('post', 'allocations', { network: 'default', ...body }),
     restart: async (meanwhile: () => void) => {
@@ -103,6 +105,20 @@ describe('serve --dnsmasq', () => {
       .expect(200)
       .expect('Warning', /52:54:00:00:00:0b .*b, clone.*its own MAC/);
     assert.deepEqual(dhcp(), [`${A} 10.0.0.4`]);
+  });
+
+  it('VMs that share a MAC get DHCP at their addresses after the advised command', async (t) => {
+    const { send, allocate, dhcp, url } = await serve(t);
+    await send('patch', 'networks/default', { unique_mac: false }).expect(200);
+    await allocate({ vm_id: 'web', mac: A }).expect(201);
+    await allocate({ vm_id: 'clone', nic: 'ens3', mac: A }).expect(201);
+    const { headers } = await send('patch', 'networks/default', { unique_mac: true }).expect(200);
+    assert.deepEqual(dhcp(), []);
+
+    const advice = headers.warning.replace('edit VM --mac MAC', `edit clone --mac ${B}`);
+    const { code, stderr } = await runAdvice(advice, 'allocation edit', ['--server', url()]);
+    assert.equal(code, 0, stderr);
+    assert.deepEqual(dhcp(), [`${A} 10.0.0.2`, `${B} 10.0.0.3`]);
   });
 
   it('serve --dnsmasq warns when VMs are renumbered into a network that dnsmasq does not serve', async (t) => {
