@@ -4,7 +4,9 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
+import { Client } from '../../src/client/client.ts';
 import { ippool, startService } from '../cli/in-process.ts';
+import { adviceIn } from '../cli/remedies/advice.ts';
 import { missingTools } from '../support/programs/tools.ts';
 import { type Env, ipIn, runHook } from './hook-run.ts';
 
@@ -39,6 +41,7 @@ async function makeSite(t: TestContext) {
     run,
     hook,
     addToken,
+    clientOf: (host: string) => new Client({ server: url, token: secrets.get(host) }),
     follow: (message: string) =>
       run(/have an admin run ippool (.*?)(?: \(\w+\))?$/m.exec(message)?.[1] ?? assert.fail(message)),
     /** Starts a VM, and returns its first address. */
@@ -76,6 +79,73 @@ describe('vm-hook.sh with the token of a host', { skip: missingTools({ curl: 'cu
     assert.equal(await start('hv2', 'mail2'), '10.20.0.2');
   });
 
+  it('the advice works for a VM in the default VRF whose ID is also used in another VRF', async (t) => {
+    const { run, hook, follow, start } = await makeSite(t);
+    await run('network add 10.20.0.0/24 --name blue --vrf blue --gateway first');
+    await run('allocate mail --network default --ip 10.20.0.150');
+    await run('allocate mail --network blue --ip 10.20.0.150 --host hv3');
+
+    await follow((await hook('hv1', 'start mail')).stderr);
+    assert.equal(await start('hv1', 'mail'), '10.20.0.150');
+
+    await follow((await hook('hv2', 'start mail')).stderr);
+    assert.equal(await start('hv2', 'mail'), '10.20.0.150');
+    assert.equal(JSON.parse(await run('show 10.20.0.150 --vrf blue --json')).host, 'hv3');
+  });
+
+  it('the advice does not reveal a VRF that the token cannot see', async (t) => {
+    const { run, hook, addToken } = await makeSite(t);
+    await addToken('hv3', 'allocator --own --network default');
+    await run('allocate mail --ip 10.20.0.150');
+    const { stderr } = await hook('hv3', 'start mail');
+    assert.match(stderr, /vm move mail --to hv3$/m);
+
+    await run('network add 10.40.0.0/24 --name blue --vrf blue --gateway first');
+    await run('allocate mail --network blue');
+    assert.equal((await hook('hv3', 'start mail')).stderr, stderr);
+  });
+
+  it("the advice leads to the addresses of a VM that is also in a tenant's network", async (t) => {
+    const { attempt, run, hook, follow, start } = await makeSite(t);
+    const storage = { IPPOOL_VM_NETWORK: 'storage' };
+    await run('tenant set acme --network storage');
+    await run('allocate mail --ip 10.20.0.150');
+    await run('allocate mail --network storage --ip 10.30.0.150');
+
+    await follow((await hook('hv1', 'start mail')).stderr);
+    await follow((await hook('hv1', 'start mail', storage)).stderr);
+    assert.equal(await start('hv1', 'mail'), '10.20.0.150');
+    assert.equal(await start('hv1', 'mail', storage), '10.30.0.150');
+
+    // The first advice may not name the current host, so the admin's command asks for it.
+    const move = adviceIn((await hook('hv2', 'start mail')).stderr, 'vm move');
+    assert.match((await attempt(move)).stderr, /name its current host in from \(--from\)/);
+    await run(`${move} --from hv1`);
+    assert.equal(await start('hv2', 'mail'), '10.20.0.150');
+    assert.equal(await start('hv2', 'mail', storage), '10.30.0.150');
+  });
+
+  it('a linked VM moves with the advised command under either of its IDs, and the advice names neither', async (t) => {
+    const { run, hook, follow, start, clientOf } = await makeSite(t);
+    const uuid = 'abcdef00-0000-4000-8000-000000000001';
+    const mac = '52:54:00:00:00:01';
+    await run('network update default --unique-mac');
+    await run(`allocate shop --ip 10.20.0.150 --mac ${mac}`);
+    const { hosts } = clientOf('hv1');
+    await hosts.report('hv1', { bindings: [{ networks: ['default'] }] });
+    await hosts.declareVm('hv1', uuid, { reason: 'start', nics: [{ mac, networks: ['default'] }] });
+
+    for (const [host, id] of [
+      ['hv2', uuid],
+      ['hv1', 'shop'],
+    ]) {
+      const { stderr } = await hook(host, `start ${id}`);
+      assert.doesNotMatch(stderr, /shop|abcdef/);
+      await follow(stderr.replace('vm move VM', `vm move ${id}`));
+      assert.equal(await start(host, id), '10.20.0.150');
+    }
+  });
+
   it('a fixed address that the admin adds to a VM on this host reaches it after the advised command', async (t) => {
     const { run, hook, follow, start } = await makeSite(t);
     const second = { IPPOOL_VM_NETWORK: 'storage', IPPOOL_NIC: 'eth1' };
@@ -111,7 +181,7 @@ describe('vm-hook.sh with the token of a host', { skip: missingTools({ curl: 'cu
     const [, name] = /set IPPOOL_HYPERVISOR=(\S+)/.exec(stderr) ?? assert.fail(stderr);
     assert.equal(await start('hv1', 'web1', { IPPOOL_HYPERVISOR: name }), '10.20.0.2');
 
-    const [, token] = /names (\S+): use a token with that name/.exec(stderr) ?? assert.fail(stderr);
+    const [, token] = /names the host (\S+): use a token with that name/.exec(stderr) ?? assert.fail(stderr);
     await addToken(token);
     assert.equal(await start('hv1.example.com', 'web2'), '10.20.0.3');
   });

@@ -18,7 +18,7 @@ import { ownerLockKey } from '../engine/commit/inflight.ts';
 import { AllocationIds } from '../pool/allocation/allocation-id.ts';
 import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
 import { requireReservationAccess, type Scope } from '../engine/scope/scope.ts';
-import { handOverError, permittedReport, vmAllocationsOf } from '../engine/scope/host-token.ts';
+import { handOverError, namesakeNetworksOf, permittedReport, vmAllocationsOf } from '../engine/scope/host-token.ts';
 import { newAllocationOf } from './new-allocation.ts';
 import type { AllocationResult, RequestedAllocation, RequestPart } from './request-types.ts';
 import { decideWishes } from './wishes.ts';
@@ -60,7 +60,8 @@ function refuseOtherHost(core: Core, { network, request, scope }: RequestPart, a
     throw new PoolError('host_mismatch', text, { field: 'vm_id' });
   }
   const all = vmAllocationsOf(core, scope, { network: network.id, vrf: network.vrf, vm_id, at });
-  throw handOverError(scope.host, { network, allocation }, all);
+  const refused = { network, allocation };
+  throw handOverError(scope.host, refused, all, namesakeNetworksOf(core, scope, refused));
 }
 
 /** @throws PoolError `host_mismatch` if the VM may be running on a host other than the one that the request reports */

@@ -5,8 +5,10 @@ import { shellWord } from '../../../base/shell-quote.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import { isOnHost, type VmHostReport } from '../../pool/decide/host.ts';
 import type { IpAllocated } from '../../pool/events/events.ts';
+import type { Network } from '../../pool/network/network.ts';
 import type { CoreState } from '../state.ts';
 import { command, vrfFlagOf } from '../wording/remedy.ts';
+import { Realms } from './realms.ts';
 import type { Scope } from './scope.ts';
 
 type VmEvent = Pick<IpAllocated, 'network' | 'vrf' | 'vm_id' | 'at'>;
@@ -23,8 +25,9 @@ export function permittedReport(host: string | undefined, report: VmHostReport |
 
   // A host that changes its name loses access to the VMs that it has started, so the token's name comes first.
   const text =
-    `This token is limited to the host ${host}, but the request names ${report.host}: use a token with that name. ` +
-    `If both names mean this host, and it has no VMs yet, set IPPOOL_HYPERVISOR=${shellWord(host)} instead. To hand a VM over, set migrating`;
+    `This token is limited to the host ${host}, but the request names the host ${report.host}: use a token with that name. ` +
+    `If both names mean this host, and it has no VMs yet, set IPPOOL_HYPERVISOR=${shellWord(host)} instead. ` +
+    `To begin a live migration to the host ${report.host}, send "migrating": true`;
   throw new PoolError('forbidden', text, { field: 'host' });
 }
 
@@ -43,29 +46,52 @@ export function vmAllocationsOf(
   });
 }
 
+/** Returns the networks of other VRFs or tenants in which the VM's ID is used too, as far as the scope can see them. */
+export function namesakeNetworksOf(
+  { pool, visibility, tenants }: CoreState,
+  scope: Scope,
+  { network, allocation }: LocatedAllocation,
+): Network[] {
+  const realms = new Realms(tenants);
+  const networks = pool.ofVm(allocation.vm_id).map((each) => each.network);
+  return networks.filter((other) => realms.keyOf(other) !== realms.keyOf(network) && visibility.canSee(scope, other));
+}
+
 /**
  * Returns the refusal of a host's request for a VM with an address that is not on that host. It does not name any other host.
  *
  * @param all the VM's allocations
+ * @param namesakes see {@link namesakeNetworksOf}
  */
-export function handOverError(host: string, refused: LocatedAllocation, all: readonly LocatedAllocation[]): PoolError {
-  const text = `This VM has an address that this token cannot manage: ${handOverAdvice(host, refused, all)}`;
+export function handOverError(
+  host: string,
+  refused: LocatedAllocation,
+  all: readonly LocatedAllocation[],
+  namesakes: readonly Network[] = [],
+): PoolError {
+  const text = `This VM has an address that this token cannot manage: ${handOverAdvice(host, refused, all, namesakes)}`;
   return new PoolError('host_mismatch', text, { field: 'vm_id' });
 }
 
-function handOverAdvice(host: string, refused: LocatedAllocation, all: readonly LocatedAllocation[]): string {
-  const { network, allocation } = refused;
+function handOverAdvice(
+  host: string,
+  { network, allocation }: LocatedAllocation,
+  all: readonly LocatedAllocation[],
+  namesakes: readonly Network[],
+): string {
   const { nic } = allocation;
   // A linked VM has two IDs, and the caller may know only one of them.
   const id = allocation.attributes.linked_uuid === undefined ? allocation.vm_id : 'VM';
   const placed = all.map((each) => each.allocation.attributes).filter((attributes) => attributes.host !== undefined);
-  const move = command('vm move', id, '--to', host, ...vrfFlagOf(network.vrf));
+  const vrfFlag = namesakes.some(({ vrf }) => vrf !== network.vrf) ? ['--vrf', network.vrf] : vrfFlagOf(network.vrf);
+  const move = command('vm move', id, '--to', host, ...vrfFlag);
   if (!placed.every((attributes) => isOnHost(attributes, host))) {
     return `its current host must hand it over first. Or stop the VM there, and have an admin run ${move} --force`;
   }
 
-  // Once a VM has a host, `vm move` skips the addresses that have none.
+  // Once a VM has a host, `vm move` skips the addresses that have none. And it can tell the VMs of two tenants apart only by their hosts.
+  const canMove = placed.length === 0 && namesakes.every(({ vrf }) => vrf !== network.vrf);
   const nicFlag = nic === '' ? [] : ['--nic', nic];
   const assign = command('allocate', '--vm', id, ...nicFlag, '--network', network.id, '--host', host);
-  return `that address has no host yet, so have an admin run ${placed.length === 0 ? move : assign}`;
+  return `that address has no host yet, so have an admin run ${canMove ? move : assign}`;
 }

@@ -6,7 +6,7 @@ import type { IpAdopted, IpAllocated, IpUpdated, PoolEvent } from '../../../core
 import { outlivesDomain } from '../../../core/pool/owner/link.ts';
 import type { Decision } from '../../../core/engine/commit/decision.ts';
 import { heldOfVm } from './held-addresses.ts';
-import { handOverError, vmAllocationsOf } from '../../../core/engine/scope/host-token.ts';
+import { handOverError, namesakeNetworksOf, vmAllocationsOf } from '../../../core/engine/scope/host-token.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
 import type { CoreState } from '../../../core/engine/state.ts';
 
@@ -28,7 +28,8 @@ export function refuseForeignVms(options: CoreState, scope: Scope, decision: Dec
     if ((event.type !== 'ip_allocated' && event.type !== 'ip_adopted') || event.vm_id === '') continue;
     const existing = vmAllocationsOf(options, scope, event);
     if (existing.some(({ allocation }) => isOnHost(allocation.attributes, host))) continue;
-    if (existing[0]) throw handOverError(host, existing[0], existing);
+    const [refused] = existing;
+    if (refused) throw handOverError(host, refused, existing, namesakeNetworksOf(options, scope, refused));
     if (!isHeldElsewhere(options.pool, event, host)) continue;
     const text =
       'Another host may still be running this VM: wait until its address is no longer held, or use a token that is not limited to a host';
