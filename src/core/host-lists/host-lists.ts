@@ -21,6 +21,7 @@
  * (preparation.ts).
  */
 import { PoolError } from '../../base/errors.ts';
+import { shellWord } from '../../base/shell-quote.ts';
 import { TimeSlicer } from '../../base/timing/time-slicer.ts';
 import { foldVm } from '../../base/uuid.ts';
 import { Allocations } from '../allocations/allocations.ts';
@@ -346,7 +347,9 @@ function hostsOf({ host }: Scope, { hosts }: HostListRequest): HostListRequest['
   const other = [...(hosts ?? [])].find((each) => each !== host);
   if (other === undefined) return new Set([host]);
 
-  const text = `This token is limited to the host ${host}, and cannot reconcile ${other}: name ${host}, or use another token`;
+  const text =
+    `This token is limited to the host ${host}, and cannot reconcile ${other}: use a token with that name. ` +
+    `If both names mean this host, and it has no VMs under the name ${other}, set IPPOOL_HYPERVISOR=${shellWord(host)} instead`;
   throw new PoolError('forbidden', text, { field: 'host' });
 }
 

@@ -42,6 +42,21 @@ describe('while hosts are awaited', () => {
     assert.equal(await wait(), undefined);
   });
 
+  it('the message does not blame the data, because the flag may be new', async (t) => {
+    const { wait } = await startWaiting(t);
+    assert.match((await wait()).problem, /^The data is new or restored, or --wait-for is new, so /);
+  });
+
+  it('the refusal of a host whose token has another name says how to correct either', async (t) => {
+    const { offer, limitedTo } = await startWaiting(t);
+    const client = await limitedTo('lan', { name: 'hv1', own: true });
+    await assert.rejects(offer('hv1.example.com', [], client), {
+      code: 'forbidden',
+      message: /hv1\.example\.com: use a token with that name\. .* set IPPOOL_HYPERVISOR=hv1 instead$/,
+    });
+    assert.equal((await offer('hv1', [], client)).not_heard, undefined);
+  });
+
   it('repairs, recorded VMs, demands, and reservations work, and the service is healthy', async (t) => {
     const { admin, allocate, wait } = await startWaiting(t);
     await admin.offer({ host: 'hv1', allocations: [LOST] });
