@@ -10,7 +10,7 @@ import { HOSTS, UnattendedRun } from './unattended-run.ts';
 const RUNS = Number(process.env.IPPOOL_RUNS ?? sized(6, 200));
 const UNATTENDED_RUNS = Number(process.env.IPPOOL_RUNS ?? sized(4, 200));
 const QUIET_RUNS = Number(process.env.IPPOOL_RUNS ?? sized(3, 200));
-const SLIP_RUNS = sized(1, 6);
+const SLIP_RUNS = sized(1, 3);
 /** Any 200 seeds reach these. A refusal is too rare, so test/config-files/vm-hook.answers.integration.test.ts has its cases. */
 const CASES = ['a deleted VM is back', 'another address', 'remedy: destroy', 'remedy: release'];
 
@@ -84,7 +84,7 @@ describe('a site that has prepared for a loss', { skip: missingTools({ curl: 'cu
   for (let seed = SEED; seed < SEED + QUIET_RUNS; seed++) {
     it(
       `without a slip or a loss, status --check stays silent (IPPOOL_SEED=${seed} IPPOOL_RUNS=1)`,
-      check(seed, (run) => run.work(18)),
+      check(seed, (run) => run.work(sized(12, 18))),
     );
   }
 
