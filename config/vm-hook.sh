@@ -252,7 +252,6 @@ open_folders() {
   read -r boot_id 2>/dev/null </proc/sys/kernel/random/boot_id || boot_id=''
   host_folder=$base/$(encoded "$hypervisor")@$boot_id
   service_folder=$host_folder/$(encoded "${url%/}")
-  name_folder
   for folder in "$base" "$host_folder" "$service_folder"; do
     [ -d "$folder" ] || mkdir -p "$folder" 2>/dev/null || true
     # Another user could choose what the hook offers.
@@ -264,15 +263,23 @@ open_folders() {
     elif [ ! -O "$folder" ]; then
       unusable="$folder belongs to another user"
     fi
-    [ -z "$unusable" ] || return 1
+    [ -z "$unusable" ] || break
   done
+
+  name_folder
+  [ -z "$unusable" ]
 }
 
 # With --wait-for, `ippool status` warns if the timer reads another folder than the starts. A header tells it, because earlier servers
-# refuse unknown members.
+# refuse unknown members. A bind mount gives one folder two paths, so the header has the inode too, which Linux shows since 5.14.
 name_folder() {
+  inode=${unusable:+unusable}
+  [ -n "$inode" ] || while read -r field value; do
+    [ "$field" != ino: ] || inode=$value
+  done 2>/dev/null 3<"$host_folder" </proc/self/fdinfo/3 || true
+
   case $host_folder in /*) named=$host_folder ;; *) named=$PWD/$host_folder ;; esac
-  case $named in *[[:cntrl:]]*) ;; *) folder_header="X-Hook-Folder: $named" ;; esac
+  case $named in *[[:cntrl:]]*) ;; *) folder_header="X-Hook-Folder: $named:$inode" ;; esac
 }
 
 # find_vm_files VM_ID: opens the folders, and sets $key. If the hook cannot keep files, $key stays empty, and the functions below do nothing.
@@ -607,8 +614,9 @@ check_default_folder() {
   find_default_folder
   folder=$default_folder${service_folder#"$base"}
   set -- "$folder"/*.json
-  # shellcheck disable=SC3067 # any user can create the folder in /dev/shm
-  if [ ! -e "$1" ] || [ ! -O "$default_folder" ]; then return 0; fi
+  # Any user can create the folder in /dev/shm. If it is this call's folder, a start has just saved the first response.
+  # shellcheck disable=SC3013,SC3067 # dash, bash, and BusyBox have -O and -ef
+  if [ ! -e "$1" ] || [ ! -O "$default_folder" ] || [ "$folder" -ef "$service_folder" ]; then return 0; fi
   fail "nothing was offered, because $base has no responses, but the default folder has some.
 If the starts use that folder, set IPPOOL_RUN_DIR to $default_folder. If they no longer do, take the responses over. In $service_folder, run:
   cp -pu $folder/*.json . && rm -r $folder"

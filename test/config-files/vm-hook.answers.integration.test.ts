@@ -319,9 +319,37 @@ describe(
     }
 
     for (const name of ['dash', 'bash', 'BusyBox']) {
-      it(`in ${name}, and without a folder for temporary files, the hook saves, refuses, warns, deletes, and offers`, async (t) => {
+      const install = (t: TestContext) => {
         const PATH = name === 'BusyBox' ? installBusyBox(t) : process.env.PATH;
-        const shell = name === 'BusyBox' ? join(PATH, 'sh') : name;
+        return { PATH, shell: name === 'BusyBox' ? join(PATH, 'sh') : name };
+      };
+
+      it(`in ${name}, the server learns whether the timer reads the folder of a start, under whichever path`, async (t) => {
+        const { PATH, shell } = install(t);
+        const { folder, service, attempt } = await makeSite(t, { shell, env: { PATH, IPPOOL_RELEASE: 'never' } });
+        await service.restart(['hv1']);
+        const problemWith = async (IPPOOL_RUN_DIR: string) => {
+          for (let round = 0; round < 2; round++)
+            assert.equal((await attempt('hv1 offer', { IPPOOL_RUN_DIR })).code, 0);
+          return (await service.client.summary()).unprepared_hosts?.[0].problem ?? '';
+        };
+
+        const IPPOOL_RUN_DIR = 'Ärger\'s "VMs" \\ *';
+        for (const verb of ['start', 'destroy']) await attempt(`hv1 ${verb} web`, { IPPOOL_RUN_DIR });
+        assert.ok((await problemWith('other')).includes(`web with the folder ${folder}/${IPPOOL_RUN_DIR}, but`));
+        assert.equal(await problemWith(`./${IPPOOL_RUN_DIR}`), '');
+
+        // A start refuses a link, as it does a folder that the timer of another user has created.
+        fs.symlinkSync('other', join(folder, 'run'));
+        assert.equal((await attempt('hv1 start db')).code, 0);
+        fs.rmSync(join(folder, 'run'));
+        assert.match(await problemWith('run'), /^hv1 has started db, but could not use the folder \S+\/run,/);
+        await attempt('hv1 start db');
+        assert.equal(await problemWith('run'), '');
+      });
+
+      it(`in ${name}, and without a folder for temporary files, the hook saves, refuses, warns, deletes, and offers`, async (t) => {
+        const { PATH, shell } = install(t);
         const site = await restoreStoppedVm(t, 'a', { shell, env: { ...ON_STOP, PATH, TMPDIR: '/dev/null' } });
         assert.equal((await site.attempt('hv1 start a')).code, 1);
 

@@ -428,9 +428,30 @@ describe('config/vm-hook.sh offer', { skip: missingTools({ curl: 'curl' }) }, ()
     assert.deepEqual(await site.pool(), ['172.16.0.2 web hv1']);
   });
 
+  it('"offer" sends the first response of the default folder, if a start saves it just then', async (t) => {
+    const site = await makeSite(t);
+    const folder = dirname(site.runDir);
+    // Without a writable /run, the hook runs `id` each time it looks for the default folder.
+    const id = `for each in /dev/shm/*/*/*/; do [ ! -d "$each" ] || cp run/*/*/*.json "$each"; done; echo 0`;
+    fs.writeFileSync(join(folder, 'id'), `#!/bin/sh\n${id}\n`, { mode: 0o755 });
+    await site.hook('start web');
+
+    const script = `mount -n -t tmpfs -o ro none /run; mount -n -t tmpfs none /dev/shm; PATH=$PWD:$PATH exec '${HOOK}' offer`;
+    const env = {
+      HOOK: 'sh',
+      MACHINE: join(folder, 'machine'),
+      MACHINE_NAME: 'hv1',
+      IPPOOL_HOST: 'hv1',
+      IPPOOL_RUN_DIR: '',
+    };
+    const { stdout, stderr } = await runHook({ folder, url: site.url, wrapper: MACHINE, env }, ['-ec', script]);
+    assert.equal(stderr, '');
+    assert.match(stdout, /^Saved responses offered from \/dev\/shm\S+: 1\n/);
+  });
+
   it('a start works with a folder whose name cannot stand in a header', async (t) => {
     const site = await makeSite(t);
-    for (const IPPOOL_RUN_DIR of ['two\nlines', 'jürgen\'s "VMs"']) await site.hook('start web', { IPPOOL_RUN_DIR });
+    for (const IPPOOL_RUN_DIR of ['two\nlines', 'cr\r']) await site.hook('start web', { IPPOOL_RUN_DIR });
   });
 
   it('a start accepts a line end after IPPOOL_VM_NETWORK', async (t) => {

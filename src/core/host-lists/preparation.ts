@@ -15,6 +15,10 @@ export interface HookFolder {
   readonly path: string;
   /** The hook ignores the responses of earlier boots. */
   readonly bootId: string;
+  /** It is the same under each of the folder's paths. Empty if the host's kernel does not show it. */
+  readonly inode: string;
+  /** False if the hook saves nothing there, as in a folder that another user has created. */
+  readonly isUsable: boolean;
 }
 
 /** A host that a recovery would miss or wait for in vain, under the names of the API. */
@@ -26,15 +30,16 @@ export interface UnpreparedHost {
 
 interface HookStart {
   readonly vmId: string;
+  /** The folder of the start, or of the last offer that had the VM. */
   readonly folder: HookFolder;
-  /** The number of complete offers from another folder that have lacked the VM. */
+  /** The number of complete offers in a row that have lacked the VM, because they could not read its response. */
   misses: number;
 }
 
 interface NamedHost {
   /** The times of the first and the last start since the host's last complete offer or list. */
   unanswered?: { readonly first: number; readonly last: number } | undefined;
-  /** The starts that no complete offer has covered yet, by folded ID, the oldest first. */
+  /** The latest starts by folded ID, the oldest first. Those that were offered stay, or an offer by hand would hide a wrong timer. */
   readonly starts: Map<string, HookStart>;
   /** The last complete offer, and the path of its folder. */
   timer?: { readonly source: FactSource; readonly path: string | undefined };
@@ -67,14 +72,7 @@ export class Preparation {
     const now = this.#core.now();
     const { unanswered } = named;
     named.unanswered = { first: unanswered && this.#isRecent(unanswered.last) ? unanswered.first : now, last: now };
-    if (!started) return;
-
-    // A VM that starts again in the same folder keeps its misses, or the problem would flap.
-    const id = foldVm(started.vmId);
-    const former = named.starts.get(id);
-    if (former?.folder.path === started.folder.path && former.folder.bootId === started.folder.bootId) return;
-    named.starts.delete(id);
-    if (named.starts.size < MAX_STARTS) named.starts.set(id, { ...started, misses: 0 });
+    if (started) rememberStart(named, { ...started, misses: 0 });
   }
 
   /** Notes a list that has all addresses of its host. */
@@ -90,12 +88,9 @@ export class Preparation {
     named.unanswered = undefined;
     named.timer = { source, path: folder?.path };
 
-    // A bind mount gives one folder two paths. An offered VM shows that the timer reads the folder of that start and of the earlier ones.
-    const readPaths = new Set([folder?.path]);
-    for (const [id, start] of [...named.starts].reverse()) {
-      if (ids.has(id)) readPaths.add(start.folder.path);
-      const isSameBoot = start.folder.bootId === folder?.bootId;
-      if (isSameBoot && !readPaths.has(start.folder.path) && this.#isRecorded(start.vmId, host)) start.misses++;
+    for (const [id, start] of named.starts) {
+      if (folder && ids.has(id)) named.starts.set(id, { vmId: start.vmId, folder, misses: 0 });
+      else if (folder && isOutOfReach(start.folder, folder) && this.#isRecorded(start.vmId, host)) start.misses++;
       else named.starts.delete(id);
     }
   }
@@ -123,7 +118,7 @@ export class Preparation {
 
     const missed = [...starts.values()].find(({ misses }) => misses >= MIN_MISSES);
     if (!missed || timer?.path === undefined || !this.#isRecent(timer.source.at)) return undefined;
-    return otherFolderProblem(host, missed, timer.path);
+    return missed.folder.isUsable ? otherFolderProblem(host, missed, timer.path) : unusableFolderProblem(host, missed);
   }
 
   /** Returns the host if it is named, and otherwise notes its name. A tenant can send any host's name, so its word does not count. */
@@ -149,6 +144,27 @@ export class Preparation {
   }
 }
 
+function rememberStart({ starts }: NamedHost, start: HookStart): void {
+  // A VM that starts again in the same folder keeps its misses, or the problem would flap.
+  const id = foldVm(start.vmId);
+  const former = starts.get(id)?.folder;
+  const { path, bootId, isUsable } = start.folder;
+  if (former?.path === path && former.bootId === bootId && former.isUsable === isUsable) return;
+
+  starts.delete(id);
+  starts.set(id, start);
+  if (starts.size <= MAX_STARTS) return;
+
+  const [oldest = id] = [...starts].find(([, { misses }]) => misses === 0) ?? [];
+  starts.delete(oldest);
+}
+
+/** Whether a timer certainly cannot read what a start has saved. Otherwise, a reboot or `destroy` may have removed the response. */
+function isOutOfReach(saved: HookFolder, read: HookFolder): boolean {
+  if (saved.bootId !== read.bootId) return false;
+  return !saved.isUsable || (saved.path !== read.path && saved.inode !== read.inode);
+}
+
 function unnamedProblem(host: string): UnpreparedHost {
   return {
     host,
@@ -170,5 +186,13 @@ function otherFolderProblem(host: string, { vmId, folder }: HookStart, timerPath
     host,
     problem: `${host} has started ${vmId} with the folder ${folder.path}, but its timer reads ${timerPath}, so after a loss, a new VM could get that VM's address`,
     remedy: `Give the timer the user and the IPPOOL_RUN_DIR of the starts. If you change those of the starts instead, repeat the start of each VM on ${host}`,
+  };
+}
+
+function unusableFolderProblem(host: string, { vmId, folder }: HookStart): UnpreparedHost {
+  return {
+    host,
+    problem: `${host} has started ${vmId}, but could not use the folder ${folder.path}, so after a loss, a new VM could get that VM's address`,
+    remedy: `Make it a real folder that belongs to the user of the starts, with all its contents, and run the timer as that user. Then repeat the start of each VM on ${host}`,
   };
 }

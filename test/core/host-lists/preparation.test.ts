@@ -4,8 +4,8 @@ import { HOUR_MS, MINUTE_MS } from '../../../src/base/time-units.ts';
 import { HostWait } from '../../../src/core/host-lists/host-wait.ts';
 import { start } from './site.ts';
 
-const FOLDER = '/run/starts/hv1@boot-1';
-const OTHER = '/run/timer/hv1@boot-1';
+const FOLDER = '/run/starts/hv1@boot-1:11';
+const OTHER = '/run/timer/hv1@boot-1:22';
 const GUEST = { vm_id: 'guest', ip: '10.9.0.2' };
 const ELSEWHERE = { vm_id: 'far', ip: '10.7.0.5' };
 
@@ -120,7 +120,7 @@ describe('a host without a timer', () => {
 describe('a timer that reads another folder', () => {
   it('the second offer that lacks a started VM raises a warning, which lasts until the timer is corrected', async (t) => {
     const { startVm, offer, problems } = await startPrepared(t);
-    const folder = Buffer.from('/home/jürgen/hv1@boot-1').toString('latin1');
+    const folder = Buffer.from('/home/jürgen/hv1@boot-1:11').toString('latin1');
     await startVm('web', { folder });
     await offer([], { folder: OTHER });
     assert.equal(await problems(), '');
@@ -149,11 +149,32 @@ describe('a timer that reads another folder', () => {
     }
   });
 
+  it('a correct offer by hand does not hide the timer for good', async (t) => {
+    const { startVm, offer, problems } = await startPrepared(t);
+    await offer([await startVm('web')]);
+    await offer([], { folder: OTHER });
+    assert.equal(await problems(), '');
+    await offer([], { folder: OTHER });
+    assert.match(await problems(), /its timer reads/);
+  });
+
+  it('the last 20 starts are kept, but no start displaces a VM that an offer has lacked', async (t) => {
+    const { admin, startVm, offerTwice, problems } = await startPrepared(t);
+    await admin.networks.add({ name: 'big', cidr: '10.8.0.0/24' });
+    const startMany = async (prefix: string) => {
+      for (let number = 1; number <= 21; number++) await startVm(prefix + number, { network: 'big' });
+    };
+    await startMany('early');
+    await offerTwice([], { folder: OTHER });
+    await startMany('late');
+    assert.match(await problems(), /^hv1 has started early2 /);
+  });
+
   for (const [title, steps] of Object.entries({
     'the same folder': ({ offerTwice }) => offerTwice(),
-    'a reboot': ({ offerTwice }) => offerTwice([], { folder: '/run/timer/hv1@boot-2' }),
+    'a reboot': ({ offerTwice }) => offerTwice([], { folder: '/run/timer/hv1@boot-2:22' }),
     'a hook that names no folder': ({ offerTwice }) => offerTwice([], { folder: '' }),
-    'a path with a control character': ({ offerTwice }) => offerTwice([], { folder: '/run/\t/hv1@boot-1' }),
+    'a path with a control character': ({ offerTwice }) => offerTwice([], { folder: '/run/\t/hv1@boot-1:22' }),
     'a release': async ({ admin, offerTwice }) => {
       await admin.ip.release('web', { network: 'lan' });
       await offerTwice([], { folder: OTHER });
@@ -162,8 +183,12 @@ describe('a timer that reads another folder', () => {
       await startVm('web', { host: 'hv2', force: true, folder: '' });
       await offerTwice([], { folder: OTHER });
     },
-    'a bind mount, through which a later VM is offered': async ({ startVm, offerTwice }) =>
-      offerTwice([await startVm('db')], { folder: OTHER }),
+    'a bind mount': ({ offerTwice }) => offerTwice([], { folder: '/run/timer/hv1@boot-1:11' }),
+    'a folder that was emptied': ({ offerTwice }) => offerTwice([], { folder: '/run/starts/hv1@boot-1:22' }),
+    'a response that was moved, and then deleted': async ({ offer, offerTwice }) => {
+      await offer([{ ...GUEST, vm_id: 'web' }], { folder: OTHER });
+      await offerTwice([], { folder: OTHER });
+    },
   })) {
     it(`an offer that lacks a started VM raises nothing with ${title}`, async (t) => {
       const site = await startPrepared(t);

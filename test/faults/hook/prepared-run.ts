@@ -50,9 +50,8 @@ export class PreparedRun {
   readonly site: Site;
   readonly #service = new Service({ cidr: '10.0.1.0/24', strategy: 'lowest' });
   readonly #random: Random;
-  /** hv0 never has a VM. hv4 joins with a slip. */
-  readonly #timers = new Set(['hv0', ...HOSTS]);
-  #named = [...this.#timers];
+  readonly #timers = new Set<string>();
+  readonly #named: string[] = [];
   #slip: Slip = {};
   #domain = '';
 
@@ -66,7 +65,6 @@ export class PreparedRun {
   async run(steps: (run: PreparedRun) => Promise<void>): Promise<void> {
     await this.#service.open();
     try {
-      await this.#service.restart(this.#named);
       await steps(this);
     } finally {
       this.#service.close();
@@ -81,13 +79,16 @@ export class PreparedRun {
     if (host === 'hv4') return { ...usual, ...this.#slip.calls, ...(isTimer && this.#slip.timer) };
 
     // The timer of hv3 reads the same folder on the other side of the bind mount.
-    // Exception: with `never`, a VM that is destroyed before the timer has run looks like one in another folder.
-    const hasOtherPath = host === 'hv3' && isTimer && this.site.mode !== 'never';
+    const hasOtherPath = host === 'hv3' && isTimer;
     return hasOtherPath ? { ...usual, IPPOOL_RUN_DIR: `${folder}/run/ippool-vm-hook` } : usual;
   }
 
   /** Takes ordinary steps, during which nothing may raise an alarm. */
   async work(steps: number): Promise<void> {
+    // hv0 never has a VM.
+    for (const host of ['hv0', ...HOSTS]) this.#timers.add(host);
+    await this.#name(...this.#timers);
+
     for (let step = 1; step <= steps; step++) {
       await this.#step();
       if (step % 3 === 0) assert.equal(await this.#round(), '');
@@ -130,10 +131,11 @@ export class PreparedRun {
     return stdout;
   }
 
-  /** Adds hv4 with a slip, corrects that once the site is told, and then loses the data. */
+  /** Adds hv4 with a slip to a site of one host, corrects that once the site is told, and then loses the data. */
   async slip(slip: Slip): Promise<void> {
     const { site } = this;
-    await this.work(3);
+    this.#timers.add('hv1');
+    await this.#name('hv1');
 
     this.#slip = slip;
     if (!slip.hasNoTimer) this.#timers.add('hv4');
@@ -150,14 +152,14 @@ export class PreparedRun {
     this.#timers.add('hv4');
     if (slip.isUnnamed) await this.#name('hv4');
     await site.offer('hv4');
-    assert.equal(await this.#round(), '');
+    assert.equal(await this.#check(), '');
 
     await this.#lose();
   }
 
-  #name(host: string): Promise<void> {
-    this.#named = [...this.#named, host];
-    return this.#service.restart(this.#named);
+  #name(...hosts: string[]): Promise<void> {
+    this.#named.push(...hosts);
+    return this.#service.restart([...this.#named]);
   }
 
   async #lose(): Promise<void> {
@@ -168,7 +170,7 @@ export class PreparedRun {
 
     // The lowest free address comes first, so these VMs reach every address that has been in use.
     const count = site.vms.length;
-    for (let started = 0; started < count; started++) await site.start(site.create('hv0'));
+    for (let started = 0; started < count; started++) await site.start(site.create('hv1'));
     const addresses = site.running.map(({ ip }) => ip);
     assert.equal(new Set(addresses).size, addresses.length, 'two guests share an address');
   }
