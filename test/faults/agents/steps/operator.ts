@@ -104,6 +104,16 @@ function undoDeletion(vm: Vm, { stage, service, admin, homes }: Site): Action {
   });
 }
 
+/** Declares a VM with only its last NIC, and then brings back what that has released. */
+function undoOmission(vm: Vm, { stage, admin, homes }: Site): Action {
+  return call(vm.name, async () => {
+    const { released } = await admin.vms.set(vm.uuid, { nics: nicsOf(vm).slice(-1) });
+    await stage.wait(stage.between(1, 5000));
+    homes.delete(vm);
+    if (released.length > 0) await admin.vms.restore(vm.uuid, { ips: released.map(({ ip }) => ip) });
+  });
+}
+
 /** Twice, with a list that has only the guests that run. */
 function reconcile(network: string, site: Site): Action {
   const { guests, admin } = site;
@@ -163,6 +173,7 @@ export const OPERATOR: readonly Step[] = [
   step('evacuate', 2, ({ profile }) => profile.hosts, evacuate),
   step('replace an address', 5, vmsInPool, replaceAddress),
   step('vm restore', 4, ({ profile }) => profile.vms, undoDeletion),
+  step('omit a NIC and undo', 4, (site) => vmsInPool(site).filter(({ nics }) => nics.length > 1), undoOmission),
   step('reconcile', 2, networks, ({ name }, site) => reconcile(name, site)),
   step('clean up', 1, ({ profile }) => profile.hosts, cleanUp),
   step('add a namesake', 1, vmsInPool, addNamesake),

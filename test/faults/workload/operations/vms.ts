@@ -106,10 +106,10 @@ export const VMS: readonly Operation[] = [
     onlyOf: 'no VM',
     granted: addressesOf,
   })),
-  api('POST /vms/{vm_id}/restore', 2, async (draw) => {
-    const release = await draw.listed('/api/v1/allocations?status=released&limit=20');
+  api('POST /vms/{vm_id}/restore', 4, async (draw) => {
+    const release = await draw.listed('/api/v1/allocations?status=released&limit=20', ({ vm_id }) => vm_id);
     const query = { ips: release?.ip, vrf: release?.vrf };
-    return { path: [release?.vm_id || undefined], query, onlyOf: 'no VM', granted: addressesOf };
+    return { path: [release?.vm_id], query, onlyOf: 'no VM', granted: addressesOf };
   }),
   api('DELETE /vms/{vm_id}', 2, (draw) => {
     const vm = draw.vm();
