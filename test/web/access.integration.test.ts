@@ -63,8 +63,8 @@ describe('the page for access', () => {
     const tenant = await client.tokens.setTenant({ name: 'acme', vrfs: ['blue'] });
     assert.match(await form.refusal('Save', { Name: 'acme' }), /acme already exists/);
 
-    await form.enter({ Name: 'other', 'Addresses at most': 'Infinity' });
-    await form.says(/addresses is invalid/);
+    await form.fill({ Name: 'other' });
+    assert.match(await form.problemBeside('Addresses at most', '1.000'), /whole number/);
     assert.deepEqual(await client.tokens.tenants(), [tenant]);
   });
 

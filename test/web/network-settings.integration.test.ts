@@ -100,7 +100,7 @@ describe('the form of a network', () => {
       assert.deepEqual(network, { ...network, ...expected });
       return network;
     };
-    await form.fill({ CIDR: '10.151.0.0/24', Name: 'complete', 'Gateway address': '10.151.0.254', MTU: 'jumbo' });
+    await form.fill({ CIDR: '10.151.0.0/24', Name: 'complete', 'Gateway address': '10.151.0.254', MTU: '99999' });
     await form.dialog.getByText('Guest configuration').click();
     assert.match(await form.refusal('Add'), /mtu .*68 to 65535/);
     await page.locator('details[open] [name=mtu]:focus').waitFor();

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { parseDurationField } from '../../src/web/settings/setting.ts';
+import { POOL_SETTINGS } from '../../src/web/settings/network-settings.ts';
+import { fieldProblemOf, parseDurationField } from '../../src/web/settings/setting.ts';
 
 describe('a duration in a form', () => {
   it('a duration with a unit means the same in every field', () => {
@@ -19,5 +20,23 @@ describe('a duration in a form', () => {
     for (const text of ['', 'h', '.', '-1', '1,5', '1e3', '1.2.3', 'Infinity', '1 month', '1h30m', '5ms']) {
       assert.equal(parseDurationField(text), undefined, text);
     }
+  });
+});
+
+describe('a number in a form', () => {
+  const quota = { name: 'max_addresses', label: 'Quota', kind: 'number' } as const;
+
+  it('a whole number is refused if it has anything but digits', () => {
+    for (const text of ['', '0', ' 500 ']) assert.equal(fieldProblemOf(quota, text), undefined, text);
+    for (const text of ['ten', '1.000', '1,000', '-1', '1e3', '0x10', 'Infinity']) {
+      assert.match(fieldProblemOf(quota, text) ?? '', /whole number/, text);
+    }
+  });
+
+  it("a pool's share may have a fraction", () => {
+    const share = POOL_SETTINGS.find(({ name }) => name === 'share');
+    assert.ok(share);
+    assert.equal(fieldProblemOf(share, '12.5'), undefined);
+    assert.match(fieldProblemOf(share, '12,5') ?? '', /such as 12\.5/);
   });
 });

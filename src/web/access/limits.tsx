@@ -1,4 +1,5 @@
-import { Field } from '../parts.tsx';
+import { creationBodyOf } from '../settings/setting.ts';
+import { SettingField } from '../settings/setting-field.tsx';
 
 /** The quotas of a token or a tenant, as typed into a form. */
 export interface Limits {
@@ -7,18 +8,18 @@ export interface Limits {
   readonly requests: string;
 }
 
+const QUOTA = { kind: 'number', example: 'any number' } as const;
 const LIMITS = [
-  ['addresses', 'Addresses at most'],
-  ['prefixes', 'Prefixes at most'],
-  ['requests', 'Requests per minute'],
+  { ...QUOTA, name: 'addresses', label: 'Addresses at most' },
+  { ...QUOTA, name: 'prefixes', label: 'Prefixes at most' },
+  { ...QUOTA, name: 'requests', label: 'Requests per minute' },
 ] as const;
 
 export const NO_LIMITS: Limits = { addresses: '', prefixes: '', requests: '' };
 
-/** Returns the quotas that are filled in. A text that is not a number is sent unchanged, so that the service reports the mistake. */
+/** Returns the quotas that are filled in. */
 export function quotasOf(limits: Limits): Partial<Record<keyof Limits, number>> {
-  const set = Object.entries(limits).filter(([, text]) => (text as string).trim() !== '');
-  return Object.fromEntries(set.map(([name, text]) => [name, Number.isFinite(Number(text)) ? Number(text) : text]));
+  return creationBodyOf(LIMITS, { ...limits });
 }
 
 export function LimitFields({
@@ -30,14 +31,12 @@ export function LimitFields({
 }) {
   return (
     <div class="pairs">
-      {LIMITS.map(([name, label]) => (
-        <Field
-          key={name}
-          name={name}
-          label={label}
-          value={value[name]}
-          onInput={(text) => onChange({ ...value, [name]: text })}
-          placeholder="any number"
+      {LIMITS.map((setting) => (
+        <SettingField
+          key={setting.name}
+          setting={setting}
+          text={value[setting.name]}
+          onInput={(text) => onChange({ ...value, [setting.name]: text })}
         />
       ))}
     </div>

@@ -223,7 +223,7 @@ export const OF_CONTAINERS: readonly string[] = [
 export const POOL_SETTINGS: readonly FormSetting[] = [
   { name: 'name', label: 'Pool name', kind: 'text', example: 'dhcp' },
   { name: 'range', label: 'Pool range', kind: 'text', example: '10.1.0.100-10.1.0.199' },
-  { name: 'share', label: 'Share in percent', kind: 'number', example: 'instead of a range' },
+  { name: 'share', label: 'Share in percent', kind: 'number', isDecimal: true, example: 'instead of a range' },
   { name: 'purpose', label: 'Pool purpose', kind: 'text', example: 'dhcp, static, vip, or nat' },
   { name: 'strategy', label: 'Pool strategy', kind: 'text', choices: STRATEGIES },
   { name: 'ttl', label: 'Default lease', kind: 'duration', example: 'such as 12 hours' },

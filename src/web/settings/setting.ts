@@ -9,6 +9,8 @@ export interface FormSetting {
   readonly kind: 'text' | 'number' | 'duration' | 'flag' | 'list' | 'labels' | 'routes';
   /** For a duration: the seconds that a number without a unit stands for; 1 by default. */
   readonly unit?: number;
+  /** For a number: whether it may have a fraction. */
+  readonly isDecimal?: true;
   /** The allowed values, with their titles. */
   readonly choices?: Readonly<Record<string, string>>;
   readonly example?: string;
@@ -68,19 +70,21 @@ function fieldTextOf({ kind }: FormSetting, value: unknown): string {
 }
 
 /** Says why a form must not be submitted with this text in a field, if there is a reason. */
-export function fieldProblemOf({ kind }: FormSetting, text: string): string | undefined {
-  const isInvalid = kind === 'duration' && text.trim() !== '' && parseDurationField(text) === undefined;
-  return isInvalid ? 'Enter a duration such as 90m, 1.5h, or 7 days.' : undefined;
+export function fieldProblemOf(setting: FormSetting, text: string): string | undefined {
+  if (text.trim() === '' || typeof valueOf(setting, text.trim()) === 'number') return undefined;
+  if (setting.kind === 'duration') return 'Enter a duration such as 90m, 1.5h, or 7 days.';
+  if (setting.kind !== 'number') return undefined;
+  return setting.isDecimal ? 'Enter a number such as 12.5.' : 'Enter a whole number, with digits only.';
 }
 
-/** Parses a field's text. An invalid number or duration stays unchanged, so that the service refuses it and explains the rule. */
-function valueOf({ kind, empty, unit }: FormSetting, text: string): unknown {
+/** Parses a field's text. An invalid number or duration stays a text, because JSON would turn NaN into null, which clears a setting. */
+function valueOf({ kind, empty, unit, isDecimal }: FormSetting, text: string): unknown {
   if (kind === 'flag') return text === 'true';
   if (text === '') return empty ?? null;
   const lines = text.split('\n').filter((line) => line.trim() !== '');
   switch (kind) {
     case 'number':
-      return /^\d{1,16}(?:\.\d+)?$/.test(text) ? Number(text) : text;
+      return (isDecimal ? /^\d{1,16}(?:\.\d+)?$/ : /^\d{1,16}$/).test(text) ? Number(text) : text;
     case 'duration':
       return parseDurationField(text, unit) ?? text;
     case 'list':
