@@ -55,7 +55,7 @@ describe('the pages of discovery', () => {
     assert.match(await page.getByRole('alert').innerText(), /secret.*denied/s);
     await form.submit('Done');
     await newProvider('fake');
-    assert.match(await form.refusal('Add', { Name: 'lab' }), /There is a provider lab already/);
+    assert.match(await form.refusal('Add', { Name: 'lab' }), /The provider lab already exists/);
     assert.equal((await client.providers.get('lab')).settings.regions, '2');
   });
 

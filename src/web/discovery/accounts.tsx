@@ -147,7 +147,7 @@ function AccountForm({ client, account, all, onClose }: FormProps) {
   const save = async () => {
     // The API would silently replace an existing account with the same key.
     if (!account && all.some((each) => each.key === body.key)) {
-      throw new Error(`There is an account ${body.key} already: edit it`);
+      throw new Error(`The account ${body.key} already exists: edit it`);
     }
     await client.accounts.set(body);
   };

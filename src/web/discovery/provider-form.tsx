@@ -43,7 +43,7 @@ export function ProviderForm({ client, provider, taken = [], onClose }: FormProp
 
   const save = async () => {
     if (taken.includes(body.name)) {
-      throw new Error(`There is a provider ${body.name} already: edit it, or choose another name`);
+      throw new Error(`The provider ${body.name} already exists: edit it, or choose another name`);
     }
     await client.providers.set(body);
   };
