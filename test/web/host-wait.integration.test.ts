@@ -19,6 +19,10 @@ describe('the overview during a wait for hosts', () => {
     await client.offer({ host: 'hv2', allocations: [], complete: true });
     await page.clock.runFor(15_000);
     await problem('until it has heard').waitFor({ state: 'detached' });
+
+    await client.offer({ host: 'hv3', allocations: [], complete: true });
+    await page.clock.runFor(15_000);
+    await problem('hv3 is not in --wait-for').waitFor();
     assert.deepEqual(problems, []);
   });
 });

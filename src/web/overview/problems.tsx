@@ -1,4 +1,3 @@
-import { useEffect, useState } from 'preact/hooks';
 import type { Summary } from '../../client/client.ts';
 import type { PageProps } from '../page.ts';
 import { CommandText, counted, ErrorMessage } from '../parts.tsx';
@@ -9,8 +8,6 @@ import { useAttention } from './use-attention.ts';
 
 /** Further problems are folded, so that they do not push the rest of the page out of sight. */
 const SHOWN = 5;
-/** The age at which a summary is outdated, in seconds. By then, the next poll has long been sent. */
-const OUTDATED_S = 30;
 
 interface ProblemsProps extends Pick<PageProps, 'client' | 'live'> {
   readonly summary: Summary;
@@ -24,8 +21,7 @@ interface ProblemsProps extends Pick<PageProps, 'client' | 'live'> {
 /** Says "All is well", or lists each problem with its remedy. During an outage, it says so, and keeps the last known problems. */
 export function Problems({ client, live, summary, error, selection, isQuiet }: ProblemsProps) {
   const attention = useAttention({ client, live }, summary);
-  const silence = useSilence(summary);
-  const outage = useStore().error ?? error ?? attention.error ?? silence;
+  const outage = useStore().error ?? error ?? attention.error;
   const rows = problemRowsOf(attention.value ?? [], summary, selection);
   if (rows.length === 0 && outage === undefined && isQuiet) return null;
 
@@ -49,16 +45,6 @@ export function Problems({ client, live, summary, error, selection, isQuiet }: P
       )}
     </section>
   );
-}
-
-/** Returns an error once the summary is outdated, because a request to a service that hangs fails only after minutes. */
-function useSilence(summary: Summary): Error | undefined {
-  const [outdated, setOutdated] = useState<Summary>();
-  useEffect(() => {
-    const timer = setTimeout(() => setOutdated(summary), OUTDATED_S * 1000);
-    return () => clearTimeout(timer);
-  }, [summary]);
-  return outdated === summary ? new Error(`The service has not answered for ${OUTDATED_S} seconds`) : undefined;
 }
 
 function Rows({ rows }: { readonly rows: readonly ProblemRow[] }) {
