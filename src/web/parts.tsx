@@ -2,12 +2,13 @@ import type { ComponentChildren } from 'preact';
 import { useEffect, useId, useRef, useState } from 'preact/hooks';
 import { roundPercent } from '../api/wording/percent.ts';
 import { ApiError, type NetworkStats } from '../client/client.ts';
+import { Unreachable } from '../client/errors.ts';
 import { inflect } from '../base/plural.ts';
 import { amount, isPlenty } from './amount.ts';
 import { copyText } from './clipboard.ts';
 import { type CurlCall, useCurl } from './curl.ts';
 import { timeFormat } from './dates.ts';
-import { type FormDryRun, useDryRunWarnings } from './dry-run-warnings.ts';
+import { type FormDryRun, useDryRunWarnings } from './dry-run-warnings.tsx';
 import { describeHuge } from '../api/wording/room.ts';
 
 export { amount, isPlenty };
@@ -21,7 +22,7 @@ const ofAnotherYear = timeFormat({ ...DAY_AND_TIME, year: 'numeric' });
 export function ErrorMessage({ error }: { readonly error: unknown }) {
   if (error === undefined) return null;
   return (
-    <p class="problem" role="alert">
+    <p class={error instanceof Unreachable ? 'problem outage' : 'problem'} role="alert">
       {error instanceof Error ? error.message : 'The page has failed: load it again'}
       {error instanceof ApiError && error.requestId !== '' && <small>request {error.requestId}</small>}
     </p>
@@ -222,15 +223,7 @@ export function Dialog(props: {
         {children}
         <footer>
           {props.note}
-          {warnings.length > 0 && (
-            <div class="warnings" role="alert" tabIndex={0}>
-              {warnings.map((text) => (
-                <p key={text} class="caution">
-                  {text}
-                </p>
-              ))}
-            </div>
-          )}
+          {warnings}
           <ErrorMessage error={error} />
           {canCancel && (
             <button type="button" onClick={onClose}>
@@ -241,12 +234,12 @@ export function Dialog(props: {
             type="submit"
             class={isDangerous ? 'danger' : 'primary'}
             disabled={!isReady}
-            // Unlike `disabled`, this keeps the focus on the button for a second press.
+            // Unlike `disabled`, this keeps the focus on the button, in case the request fails.
             aria-disabled={isBusy}
             // A double click must not confirm a warning that its first click has caused.
             onClick={(event) => event.detail > 1 && event.preventDefault()}
           >
-            {warnings.length > 0 ? `${action} anyway` : action}
+            {warnings ? `${action} anyway` : action}
           </button>
         </footer>
       </form>

@@ -19,7 +19,7 @@ const SHOWN_WARNINGS = 5;
 /** Whether a change affects the loaded data. @param activity the stream message that reports the change */
 export type Concerns = (change: Change, activity: Activity) => boolean;
 
-/** The dialog for a secret that the service cannot tell again. */
+/** The dialog for a secret that cannot be retrieved later. */
 export interface ShownSecret {
   readonly title: string;
   readonly content: ComponentChildren;
@@ -90,6 +90,8 @@ export class ConsoleStore {
         this.#onChange(this);
       },
       (error: unknown) => {
+        if (request < this.#answered) return;
+
         this.error = error;
         this.#onChange(this);
         clearTimeout(this.#retry);

@@ -108,6 +108,22 @@ describe("the list of a network's addresses", () => {
     assert.deepEqual([hostname, mac], ['new-name', null]);
   });
 
+  it('an edit in place that causes a warning is saved only after a confirmation', async () => {
+    const { client, open } = await consoleSite();
+    const { id: network } = await client.networks.add({ cidr: '10.180.9.0/28', domain: 'cells.example' });
+    const { id } = await client.allocations.create({ network, ip: '10.180.9.5', vm_id: 'warned', hostname: 'old' });
+    const { page } = await open(`#/networks/${network}`);
+    const { type, press } = networkPage(page);
+    await type('name of 10.180.9.5', 'not a name');
+    await page.keyboard.press('Enter');
+    await page.locator('.editing').getByRole('alert').getByText('DNS').waitFor();
+    assert.equal((await client.allocations.get(id)).hostname, 'old');
+    await assertAccessible(page);
+
+    await press('Save anyway');
+    await page.locator('button:focus', { hasText: 'not a name' }).waitFor();
+  });
+
   it('the console neither edits nor releases an address that has since moved to another VM', async () => {
     const { client, open } = await consoleSite();
     const { id: network } = await client.networks.add({ cidr: '10.180.2.0/28' });

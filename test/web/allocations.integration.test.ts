@@ -139,6 +139,21 @@ describe('the allocations in the console', () => {
     assert.deepEqual(await stored(), [{ ip: '10.177.1.2', ...device }]);
   });
 
+  it("changing a device's address shows the warnings about its new network first", async () => {
+    const { client } = site;
+    const { id: network } = await client.networks.add({ cidr: '10.177.2.0/24' });
+    await client.networks.add({ cidr: '10.177.3.0/24', domain: 'named.example' });
+    const { id } = await client.allocations.create({ network, hostname: 'door camera' });
+    const { form, enterAddress, heading } = allocationPage((await site.open(`#/allocations/${id}`)).page);
+    await enterAddress('10.177.3.9');
+    await form.enter();
+    await form.says('DNS');
+    assert.equal((await client.allocations.get(id)).status, 'allocated');
+
+    await form.confirm('DNS');
+    await heading('10.177.3.9 door camera').waitFor();
+  });
+
   it('the console shows labels as a column, and sets and removes labels of the selected rows', async () => {
     const { client } = site;
     const { id: network } = await client.networks.add({ cidr: '10.178.0.0/24' });

@@ -84,6 +84,24 @@ describe('the import page', () => {
     );
   });
 
+  it('making a free address of an import the gateway shows its warnings first', async (t) => {
+    const { client, choose, shows, importButton, press, form } = await start(t);
+    await choose('lan.csv', 'IP Address,Netmask,Name\n10.7.0.1,/24,firewall');
+    await shows('you can make it the gateway here after the import');
+    await importButton.click();
+    await shows('Imported 1 network');
+    const [firewall] = await take(client.allocations.list({}));
+    await client.allocations.release(firewall?.id ?? '');
+    await client.networks.update('10.7.0.0/24', { boot_file: 'pxelinux.0', unique_mac: false });
+
+    await press('Make 10.7.0.1 the gateway');
+    await form.send('Make it the gateway');
+    await form.says('Only DHCP');
+    assert.equal((await client.networks.get('10.7.0.0/24')).gateway, null);
+    await form.confirm('Only DHCP');
+    await shows('10.7.0.1 is now the gateway');
+  });
+
   it("the console refuses to make an imported firewall's address the gateway if a VM has since taken that address", async (t) => {
     const { client, choose, shows, importButton, press, form } = await start(t);
     await choose('lan.csv', 'IP Address,Netmask,Name\n10.7.0.1,/24,firewall');

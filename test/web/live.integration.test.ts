@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { pipeline } from 'node:stream';
 import { describe, it } from 'node:test';
+import type { Route } from 'playwright-core';
 import { Client } from '../../src/client/client.ts';
 import { openPage } from '../support/programs/chromium.ts';
 import { startServer } from '../support/server.ts';
@@ -80,6 +81,43 @@ describe('an open page', () => {
     await page.locator('.attention').getByRole('alert').getByText(`Cannot reach ${server.url}`).waitFor();
     assert.equal(await heading('All is well').count(), 0);
     await link('More in Reports').waitFor();
+  });
+
+  it('an overview whose timers were suspended, as in a hidden tab, does not report an outage', async (t) => {
+    const { client, page } = await openNewSite(t, '');
+    const { heading } = overviewPage(page);
+    await client.ip.allocate({ vm_id: 'first' });
+    await page.clock.install();
+    await page.reload();
+    await heading('All is well').waitFor();
+    await page.clock.runFor(1000);
+
+    await page.route(/\/summary\?/, () => undefined);
+    await Promise.all([page.waitForRequest(/\/summary\?/), page.clock.fastForward(60_000)]);
+    assert.equal(await heading('All is well').count(), 1);
+  });
+
+  it('a page that is opened during an outage reports it once', async (t) => {
+    const { server, page } = await openNewSite(t, '#/vms');
+    await page.getByRole('heading', { level: 1 }).waitFor();
+    await server.kill('SIGKILL');
+    await page.getByRole('link', { name: 'Networks', exact: true }).click();
+    await page.getByText('Cannot reach').nth(1).waitFor({ state: 'attached' });
+    assert.equal(await page.getByRole('alert').count(), 1);
+  });
+
+  it('a request for the session that fails after a later one has succeeded is not reported as an outage', async () => {
+    const { page } = await (await consoleSite()).open('#/vms');
+    await page.route('**/activity', (route) => route.fulfill({ status: 503 }));
+    await page.reload();
+    await page.locator('.state.lost').waitFor();
+    // Each refusal of the stream makes the page ask for its session.
+    const stalled = await new Promise<Route>((resolve) => void page.route('**/login/session', resolve, { times: 1 }));
+    await (await page.waitForResponse('**/login/session')).finished();
+
+    await Promise.all([page.waitForEvent('requestfailed', (each) => each === stalled.request()), stalled.abort()]);
+    await page.evaluate('new Promise(requestAnimationFrame)');
+    assert.equal(await page.getByRole('alert').count(), 0);
   });
 
   it('a console page retries loading its data after an API request that got no response', async () => {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import type { Route } from 'playwright-core';
 import { assertAccessible } from '../support/programs/chromium.ts';
 import { networkPage } from './pages/network.ts';
 import { networksPage } from './pages/networks.ts';
@@ -37,7 +38,8 @@ describe('the forms for networks', () => {
     );
     await shows('query=x=1');
     await press('Edit');
-    assert.match(await form.refusal('Save', { VLAN: 'ten' }), /vlan .*1 to 4094/);
+    assert.match(await form.problemBeside('VLAN', 'ten'), /whole number/);
+    assert.match(await form.refusal('Save', { VLAN: '5000' }), /vlan .*1 to 4094/);
     await press('Cancel');
     assert.deepEqual(await edit({ VLAN: '', Labels: '', 'DNS servers': '' }), [undefined, undefined, undefined]);
   });
@@ -181,25 +183,52 @@ describe('the warnings of a change to a network', () => {
     await form.says('no longer excludes 10.144.0.2-10.144.0.20');
     assert.deepEqual(await read(), before);
 
-    await form.enter();
-    await form.dialog.waitFor({ state: 'detached' });
+    await form.confirm('no longer excludes');
     assert.deepEqual((await read()).excluded, ['10.144.0.250']);
     assert.deepEqual(problems, []);
   });
 
-  it('a split waits for a second press after its warning, and a double click does not confirm it', async () => {
+  it('a split waits for a second press after its warning, and neither a double click nor a repeated Enter confirms it', async () => {
     const { form, press, select, read } = await openUsed(1, () => '#/networks?text=used-1');
     await select('10.144.1.0/24');
     await press('Split');
     await form.button('Split').press('Enter');
     await form.says('gets a second address');
     await form.button('Split anyway').dispatchEvent('click', { detail: 2 });
+    await form.enter();
+    assert.equal(await form.dialog.locator(':focus').getAttribute('role'), 'alert');
     assert.ok(await form.button('Split anyway').isEnabled());
     assert.equal((await read()).cidr, '10.144.1.0/24');
 
-    await form.enter();
-    await form.dialog.waitFor({ state: 'detached' });
+    await form.confirm('gets a second address');
     assert.equal((await read()).cidr, '10.144.1.0/25');
+  });
+
+  it('a value that the user corrects during its dry run is not saved', async () => {
+    const { page, form, press, read } = await openUsed(5, (id) => `#/networks/${id}`);
+    const correct = async (route: Route) => {
+      await form.fill({ Description: 'corrected' });
+      await route.continue();
+    };
+    await press('Edit');
+    await page.route('**/networks/net*', correct, { times: 1 });
+    const answered = page.waitForResponse((response) => response.request().method() === 'PATCH');
+    await form.enter({ Description: 'mistyped' });
+    await answered;
+    await form.submit('Save');
+    assert.equal((await read()).description, 'corrected');
+  });
+
+  it('"Drain" on the page of a network shows its warnings first', async () => {
+    const { client, form, press, read } = await openUsed(6, (id) => `#/networks/${id}`);
+    await client.networks.update('used-6', { boot_file: 'pxelinux.0', unique_mac: false });
+    await press('Drain');
+    await form.send('Drain');
+    await form.says('Only DHCP');
+    assert.equal((await read()).status, 'active');
+
+    await form.confirm('Only DHCP');
+    assert.equal((await read()).status, 'deprecated');
   });
 
   it('an exclusion first names the VMs in its range', async () => {

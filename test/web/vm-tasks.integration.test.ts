@@ -323,7 +323,10 @@ describe('one dialog of the console', () => {
     await visit('#/hypervisors');
     await pressIn('hv-source', 'Move VMs');
     await chooseTarget();
-    await form.submit('Move');
+    await form.send('Move');
+    await form.says('No agent has registered as bare');
+    assert.equal((await client.vms.get('resting')).host, 'hv-source');
+    await form.confirm('No agent');
     for (const id of ['resting', 'moving']) assert.equal((await client.vms.get(id)).host, 'bare');
   });
 

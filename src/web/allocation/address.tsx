@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
 import { setAsideOf, termsOf } from '../../base/set-aside.ts';
-import { ApiError, type NetworkAllocation } from '../../client/client.ts';
+import { ApiError, type Client, type NetworkAllocation } from '../../client/client.ts';
 import { lengthAdvice, parseCidr } from '../../base/net/cidr.ts';
 import { useSettled } from '../allocations/dry-run.tsx';
 import { SetAsideOffer } from '../allocations/set-aside.tsx';
@@ -51,6 +51,11 @@ export function ChangeAddress({ client, allocation: { id, ip }, onClose }: Alloc
   const isAccepted = accepted === text;
   const body = { ...placeOf(text), ...(setAside && isAccepted && termsOf(setAside)) };
 
+  const findWarnings = ({ allocations }: Client) =>
+    allocations.replaceAddress(id, body, { dryRun: true }).catch((problem: unknown) => {
+      // The change itself is refused in the same way, and this form then shows the reason or an offer.
+      if (!(problem instanceof ApiError)) throw problem;
+    });
   const change = async () => {
     try {
       location.hash = linkTo('allocations', (await client.allocations.replaceAddress(id, body)).id);
@@ -66,6 +71,8 @@ export function ChangeAddress({ client, allocation: { id, ip }, onClose }: Alloc
       title={`Change the address ${ip}`}
       action="Change"
       isReady={!setAside || isAccepted}
+      input={JSON.stringify(body)}
+      dryRun={findWarnings}
       onClose={onClose}
       onSubmit={change}
     >

@@ -50,6 +50,10 @@ function MakeGateway(props: OfferProps & { readonly onDone: () => void; readonly
   };
   const { value, error } = useLoaded(undefined, load, [client, router]);
 
+  const dryRun = async ({ networks }: Client) => {
+    // While the router's address is allocated, the service would refuse the dry run.
+    if (value && !value.allocation) await networks.update(value.id, { gateway: ip, dry_run: true });
+  };
   const submit = async () => {
     if (!value) return;
     if (value.allocation) await reserveForRouter(client, value.allocation);
@@ -62,6 +66,7 @@ function MakeGateway(props: OfferProps & { readonly onDone: () => void; readonly
       title={`Make ${ip} the gateway of ${cidr}?`}
       action="Make it the gateway"
       isReady={value !== undefined}
+      dryRun={dryRun}
       onClose={onClose}
       onSubmit={submit}
     >

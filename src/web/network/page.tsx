@@ -8,8 +8,9 @@ import { useMemo, useState } from 'preact/hooks';
 import { FillTag } from '../fill.tsx';
 import { useLoaded } from '../live.ts';
 import { Menu } from '../menu.tsx';
+import { Drain } from '../networks/bulk.tsx';
 import { EditNetwork } from '../networks/edit.tsx';
-import { DeleteNetwork } from '../networks/forms.tsx';
+import { DeleteNetwork, type FormProps } from '../networks/forms.tsx';
 import { NetworkName } from '../networks/names.tsx';
 import { PagedTree } from '../networks/paged-tree.tsx';
 import { SelectionBar } from '../networks/selection-bar.tsx';
@@ -26,6 +27,7 @@ import { NetworkTabs } from './tabs.tsx';
 
 const FORMS = {
   edit: EditNetwork,
+  drain: ({ network, ...props }: FormProps) => <Drain {...props} networks={[network]} />,
   delete: DeleteNetwork,
   decommission: Decommission,
   realize: Realize,
@@ -63,9 +65,9 @@ export function NetworkPage(props: PageProps & { readonly id: string }) {
   const reserved = addresses?.reservations.find((each) => each.id === props.route.query.get('reserved'));
   const Form = form && FORMS[form];
   const isActive = status === 'active';
-  const drainOrNot = () => {
+  const activate = () => {
     setProblem(undefined);
-    client.networks.update(network.id, { status: isActive ? 'deprecated' : 'active' }).catch(setProblem);
+    client.networks.update(network.id, { status: 'active' }).catch(setProblem);
   };
 
   return (
@@ -85,7 +87,8 @@ export function NetworkPage(props: PageProps & { readonly id: string }) {
                 stats && ['Reserve a range', () => setRanged({ form: 'reserve', range: dragged })],
                 stats && has_polled_providers && !realization && ['Create at a provider', () => setForm('realize')],
                 stats &&
-                  (realization?.state ?? 'realized') === 'realized' && [isActive ? 'Drain' : 'Make active', drainOrNot],
+                  (realization?.state ?? 'realized') === 'realized' &&
+                  (isActive ? ['Drain', () => setForm('drain')] : ['Make active', activate]),
                 ['Delete', () => setForm(realization ? 'decommission' : 'delete'), 'danger'],
               ]}
             />

@@ -128,7 +128,7 @@ export function Drain({ client, networks, onClose }: BulkProps) {
       dryRun={(previewer) => updateAll(previewer, networks, { ...body, dry_run: true })}
       onSubmit={() => updateAll(client, networks, body)}
     >
-      <p>What is allocated stays, and leases are renewed. Nobody gets anything new.</p>
+      <p>Existing allocations stay, and leases are still renewed. No new addresses are allocated.</p>
       <NetworkNames networks={networks} />
       <CurlCommand method="PATCH" path={`/api/v1/networks/${networks[0]?.id ?? ''}`} body={body} />
     </Dialog>

@@ -1,7 +1,7 @@
 import type { ComponentChildren } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { Realization } from '../../client/client.ts';
-import type { FormDryRun } from '../dry-run-warnings.ts';
+import type { FormDryRun } from '../dry-run-warnings.tsx';
 import { CurlCommand, Dialog, Field, STAY_OPEN } from '../parts.tsx';
 import { Confirmations, type ProposalPreview } from './confirmation.tsx';
 

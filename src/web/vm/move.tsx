@@ -62,17 +62,28 @@ export function MoveAllVms({ client, name: from, onClose }: MoveProps & { readon
   // Moving a VM that may still be running must be confirmed on that VM's own page, not here.
   const risks = { ...risksOf(hosts, { host: from, migrating_to: null }, host), rivals: [] };
   const force = needsForce(risks);
+  const body = { from, host, ...(force && { force }) };
 
-  const move = async () => {
+  const checkRisks = async () => {
     if (force) await refuseUnconfirmed(client, client.vms.list({ host: from }), host, risks);
-    const { moved, refused } = await client.vms.moveAll({ from, host, ...(force && { force }) });
+  };
+  const move = async () => {
+    await checkRisks();
+    const { moved, refused } = await client.vms.moveAll(body);
     if (refused.length === 0) return;
     const reasons = refused.slice(0, MAX_NAMED).map(({ vm_id, error }) => `${vm_id}: ${error.message}.`);
     throw new Error(`${counted(moved.length, 'VM')} moved, ${refused.length} refused. ${reasons.join(' ')}`);
   };
 
   return (
-    <Dialog title={`Move all VMs of ${from}`} action="Move" onClose={onClose} onSubmit={move}>
+    <Dialog
+      title={`Move all VMs of ${from}`}
+      action="Move"
+      input={host}
+      dryRun={({ vms }) => checkRisks().then(() => vms.moveAll(body, { dry_run: true }))}
+      onClose={onClose}
+      onSubmit={move}
+    >
       <p>
         The VMs keep their addresses. ippool does not move the guests themselves: start them on the new hypervisor
         afterwards.

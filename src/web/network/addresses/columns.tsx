@@ -45,6 +45,7 @@ export function columnsOf(editor: Client | undefined): TableColumn<ListedAddress
       <Editable
         name={`${noun} of ${allocation.ip}`}
         value={allocation[name] ?? ''}
+        dryRun={({ allocations }, value) => allocations.previewUpdate(allocation.id, { [name]: value })}
         save={async (value) => {
           await withSameOwner(editor, allocation);
           await editor.allocations.update(allocation.id, { [name]: value });

@@ -1,4 +1,4 @@
-import { useState } from 'preact/hooks';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { ApiError, type Client } from '../client/client.ts';
 import { useStore } from './store.ts';
 
@@ -9,12 +9,18 @@ export type FormDryRun = (client: Client) => Promise<unknown>;
  * Lets a form show the warnings of a change before it makes that change.
  *
  * @param input stands for everything that the user has entered; warnings are shown only until it changes
- * @returns the warnings to show, and a function that makes the dry run and tells whether the user has already seen its warnings
+ * @returns the warnings to render, if there are any, and a function that makes the dry run and tells whether the change may follow
  */
 export function useDryRunWarnings(dryRun: FormDryRun | undefined, input: string | undefined) {
   const store = useStore();
   const [last, setLast] = useState({ input, warnings: [] as readonly string[] });
   const shown = last.input === input ? last.warnings : [];
+  const currentInput = useRef(input);
+  currentInput.current = input;
+
+  // New warnings take the focus, so that a repeated Enter cannot confirm them unread.
+  const list = useRef<HTMLDivElement>(null);
+  useLayoutEffect(() => list.current?.focus(), [last]);
 
   const mayProceed = async () => {
     const found = new Set<string>();
@@ -25,11 +31,23 @@ export function useDryRunWarnings(dryRun: FormDryRun | undefined, input: string 
       if (!(error instanceof ApiError && error.details.field === 'dry_run')) throw error;
     }
 
+    // If the user has corrected a field meanwhile, the old value must not be saved.
+    if (currentInput.current !== input) return false;
+
     // The texts are not compared, because they may name an address or an ID that each dry run chooses anew.
     if (found.size <= shown.length) return true;
     setLast({ input, warnings: [...found] });
     return false;
   };
 
-  return [shown, mayProceed] as const;
+  const warnings = shown.length > 0 && (
+    <div class="warnings" role="alert" tabIndex={0} ref={list}>
+      {shown.map((text) => (
+        <p key={text} class="caution">
+          {text}
+        </p>
+      ))}
+    </div>
+  );
+  return [warnings, mayProceed] as const;
 }
