@@ -329,8 +329,9 @@ describe(
         const { folder, service, attempt } = await makeSite(t, { shell, env: { PATH, IPPOOL_RELEASE: 'never' } });
         await service.restart(['hv1']);
         const problemWith = async (IPPOOL_RUN_DIR: string) => {
-          for (let round = 0; round < 2; round++)
+          for (let round = 0; round < 2; round++) {
             assert.equal((await attempt('hv1 offer', { IPPOOL_RUN_DIR })).code, 0);
+          }
           return (await service.client.summary()).unprepared_hosts?.[0].problem ?? '';
         };
 

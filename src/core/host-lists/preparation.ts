@@ -193,6 +193,6 @@ function unusableFolderProblem(host: string, { vmId, folder }: HookStart): Unpre
   return {
     host,
     problem: `${host} has started ${vmId}, but could not use the folder ${folder.path}, so after a loss, a new VM could get that VM's address`,
-    remedy: `Make it a real folder that belongs to the user of the starts, with all its contents, and run the timer as that user. Then repeat the start of each VM on ${host}`,
+    remedy: `Run the timer as the user of the starts, give that user the folder and its contents, and repeat the start of each VM on ${host}. The folder must not be a symbolic link`,
   };
 }
