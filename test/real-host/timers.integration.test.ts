@@ -35,7 +35,8 @@ describe("a host with the manual's timers", { skip }, () => {
   });
   after(() => host?.stop());
 
-  const paste = (block: string) => host.run(`cd /usr/lib/ippool\n${block}`);
+  // cron ignores a file that its group may write to.
+  const paste = (block: string) => host.run(`cd /usr/lib/ippool; umask 002\n${block}`);
 
   async function prepare(user: string): Promise<void> {
     await host.run(`rm -f ${SETTINGS_FILE}\n${WRITE_SETTINGS.replace('user=root', `user=${user}`)}
@@ -79,6 +80,16 @@ describe("a host with the manual's timers", { skip }, () => {
 
     assert.match(await tick(), /^No VM is listed[^\n]*\n$/);
     assert.equal(await host.run('ippool status --check'), '');
+  });
+
+  it('the commands for each timer warn if cron is not running', async () => {
+    const timers = INSTALL_OFFER_TIMER + INSTALL_LEAK_TIMER;
+    assert.equal((await paste(timers)).match(/cron is not running/g)?.length, 2);
+
+    // Any process with that name will do, and the real cron would run the timers at a time of its own.
+    await host.run('cp /usr/bin/sleep cron; systemd-run --unit cron --service-type exec /root/cron infinity');
+    assert.doesNotMatch(await paste(timers), /cron is not running/);
+    await host.run('systemctl stop cron');
   });
 
   it("root's timer releases only the domain that is gone", async () => {

@@ -2,7 +2,14 @@
 import assert from 'node:assert/strict';
 import { resolve } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { INSTALL_OFFER_TIMER, INSTALL_WRAPPER, SETTINGS_FILE, WRITE_SETTINGS } from '../docs/pasted-blocks.ts';
+import {
+  INSTALL_LEAK_TIMER,
+  INSTALL_OFFER_TIMER,
+  INSTALL_WRAPPER,
+  LEAK_SCRIPT,
+  SETTINGS_FILE,
+  WRITE_SETTINGS,
+} from '../docs/pasted-blocks.ts';
 import { cached } from '../support/programs/cache.ts';
 import { missingProgram } from '../support/programs/tools.ts';
 import { missingRealHost, RealHost } from './host.ts';
@@ -71,7 +78,7 @@ describe("the manual's settings file and libvirt wrapper", { skip }, () => {
 
   it("pasting the wrapper again replaces it, also with Rust's coreutils", async () => {
     assert.match(await host.run(`${USE_RUST}; install --version`), /uutils/);
-    await paste(`echo former > ${WRAPPER}; ${USE_RUST}`);
+    await paste(`echo '. ${SETTINGS_FILE}' > ${WRAPPER}; ${USE_RUST}`);
 
     assert.match(await host.run(`cat ${WRAPPER}`), /^#!.*vm-hook/s);
     assert.equal(await host.run(`stat -c %a ${WRAPPER}; ls /etc/libvirt/hooks`), '700\nqemu\nvm-hook.sh\n');
@@ -83,10 +90,21 @@ describe("the manual's settings file and libvirt wrapper", { skip }, () => {
     assert.equal(await host.run(`cat ${WRAPPER}`), former);
   });
 
-  it('if the former hook is a link to the script, the wrapper replaces only the link', async () => {
-    await host.run(`cp /srv/config/vm-hook.sh .; ln -sf /root/vm-hook.sh ${WRAPPER}`);
-    await paste();
-    await host.run(`cmp /srv/config/vm-hook.sh vm-hook.sh; test ! -L ${WRAPPER}`);
+  it('the commands do not replace another hook, or a wrapper with variables of its own', async () => {
+    const formerWrapper = 'export IPPOOL_RELEASE=never\nexec /etc/libvirt/hooks/vm-hook.sh "$@"\n';
+    for (const former of ['modprobe vfio-pci\n', formerWrapper]) {
+      await host.write(WRAPPER, former);
+      await assert.rejects(paste('set +e'), { message: /^First save what you need from \S+\/qemu, and delete it/ });
+      assert.equal(await host.run(`cat ${WRAPPER}`), former);
+    }
+    await paste(`rm ${WRAPPER}`);
+  });
+
+  it("root's settings keep the folder of running guests, which is the hook's default or the README's", async () => {
+    const folderAfter = (prefix: string) =>
+      paste(`rm ${SETTINGS_FILE}; ${prefix}`, `${WRITE_SETTINGS}. ${SETTINGS_FILE}; echo $IPPOOL_RUN_DIR`);
+    assert.equal(await folderAfter(''), '/run/ippool-vm-hook\n');
+    assert.equal(await folderAfter('mkdir ~/.ippool-hook'), '/root/.ippool-hook\n');
   });
 
   it('pasting the settings again leaves the edited file alone', async () => {
@@ -98,6 +116,12 @@ describe("the manual's settings file and libvirt wrapper", { skip }, () => {
   it('no timer is installed if its first offer fails', async () => {
     await assert.rejects(paste('cd /; set +e', INSTALL_OFFER_TIMER), /vm-hook\.sh: not found/);
     await host.run('test ! -e /etc/cron.d/ippool-offer');
+  });
+
+  it('the timer for leaks is not installed if its first run fails', async () => {
+    await host.write('/usr/local/bin/ippool-end-leaks', LEAK_SCRIPT.replace('virsh ', 'no-virsh '));
+    await assert.rejects(paste('set +e', INSTALL_LEAK_TIMER), /no-virsh: not found/);
+    await host.run('test ! -e /etc/cron.d/ippool-leaks');
   });
 
   it("only the hook's user can read the settings, and an unknown user gets none", async () => {
