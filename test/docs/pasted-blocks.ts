@@ -11,6 +11,7 @@ function blockWith(page: string, text: string): string {
 
 export const SETTINGS_FILE = '/etc/ippool-hook.env';
 export const WRITE_SETTINGS = blockWith('docs/reference/generic-hook.md', `cat > ${SETTINGS_FILE}`);
+export const OFFER_BY_HAND = blockWith('docs/reference/generic-hook.md', 'vm-hook.sh offer');
 export const INSTALL_WRAPPER = blockWith('docs/reference/generic-hook.md', 'cat > qemu.new');
 export const INSTALL_OFFER_TIMER = blockWith('docs/operate/production.md', '/etc/cron.d/ippool-offer');
 export const WAIT_FOR_LINE = blockWith('docs/operate/production.md', 'IPPOOL_WAIT_FOR=');

@@ -5,6 +5,7 @@ import {
   INSTALL_LEAK_TIMER,
   INSTALL_OFFER_TIMER,
   INSTALL_WRAPPER,
+  OFFER_BY_HAND,
   QUICK_LEAK_SCRIPT,
   SETTINGS_FILE,
   WAIT_FOR_LINE,
@@ -90,6 +91,10 @@ describe("a host with the manual's timers", { skip }, () => {
     await host.run('cp /usr/bin/sleep cron; systemd-run --unit cron --service-type exec /root/cron infinity');
     assert.doesNotMatch(await paste(timers), /cron is not running/);
     await host.run('systemctl stop cron');
+  });
+
+  it("an offer by hand leaves root's login in effect", async () => {
+    assert.match(await paste(`${OFFER_BY_HAND}ippool status --check`), /^Saved responses offered/);
   });
 
   it("root's timer releases only the domain that is gone", async () => {
