@@ -413,7 +413,7 @@ allocate() {
   find_vm_files "$id"
   own_file=${key:+$host_folder/$key,$$.offer}
   if [ -n "$unusable" ] && [ -n "${IPPOOL_RUN_DIR:-}" ]; then
-    warn "$unusable, so this address is not saved and cannot come back after a loss: set IPPOOL_RUN_DIR to a real folder that this user owns"
+    warn "$unusable, so this address is not saved and cannot come back after a loss: run this as the folder's owner, or set IPPOOL_RUN_DIR to a real folder that this user owns"
   fi
 
   make_requests "$@"

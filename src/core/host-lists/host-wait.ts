@@ -23,7 +23,7 @@ interface WaitReport {
 }
 
 const REMEDY =
-  'Let each awaited host run vm-hook.sh offer, or send its complete list, with addresses and without filters. If a host stays awaited, read its log, and check that its token exists. If a host is gone for good, restart ippool without its name in --wait-for';
+  'Let each awaited host run vm-hook.sh offer with the user and the variables of its starts, or send its complete list, with addresses and without filters. If a host stays awaited, read its log, and check that its token exists. If a host is gone for good, restart ippool without its name in --wait-for';
 const LIMITED_TOKEN =
   "its token is limited to some networks, and cannot speak for a whole host. Use the host's own token (--own), or one without limits";
 

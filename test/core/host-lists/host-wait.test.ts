@@ -31,7 +31,7 @@ describe('while hosts are awaited', () => {
     const { allocate, offer, wait } = await startWaiting(t);
     await assert.rejects(allocate('new'), {
       ...PENDING,
-      message: /from hv1, hv2\. .*vm-hook\.sh offer.*its token.*--wait-for/,
+      message: /from hv1, hv2\. .*vm-hook\.sh offer with the user.*its token.*--wait-for/,
     });
 
     assert.equal((await offer('hv2')).not_heard, undefined);
