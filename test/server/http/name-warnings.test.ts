@@ -126,7 +126,7 @@ describe('warnings about names', () => {
       assert.equal(warningIn(await put(path, { aliases: ['www'], nics })), '');
     }
     await declare('b', [nic('eth0')], { aliases: ['www'] });
-    assert.equal(warningIn(await put('b', { nics })), '');
+    assert.equal(warningIn(await put('b', { nics: nics.toReversed() })), '');
   });
 
   it("the server detects that a new DNS alias equals another VM's host name without examining every host name", async (t) => {
