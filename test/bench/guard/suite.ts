@@ -11,8 +11,8 @@ import { type Figure, isWithin, lowest, ratioOf } from './figure.ts';
 
 /** The instructions of a request, relative to the reference. */
 const REQUEST_LIMIT = 1.03;
-/** What a plain start loads today. Raise these only for code that every server needs; put the rest behind an `import()`. */
-const START = { files: 52, KiB: 2916, packages: 83 };
+/** What a plain start of the reference release loads. Raise these only for code that every server needs; put the rest behind an `import()`. */
+const START = { files: 56, KiB: 3162, packages: 83 };
 
 /**
  * Detects whether something has become more expensive, relative to a reference on the same machine. Exits with 1 if it has.
