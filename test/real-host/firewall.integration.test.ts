@@ -73,6 +73,19 @@ function testBehind(firewall: string): void {
     assert.doesNotMatch(await host.run('ippool setup libvirt --dry-run 2>&1'), /firewall/i);
   });
 
+  it(`a first dry run does not complain that ${firewall} blocks DNS if the guests will use another DNS server`, async () => {
+    const dryRun = (flags = '') => host.run(`${SETUP} --dry-run ${flags} 2>&1`);
+    assert.match(await dryRun('--dns-servers 10.1.0.53'), /guests get no lease, because/);
+    assert.match(await dryRun('--dns-servers 10.1.0.53,10.1.0.1'), /guests get no lease and no DNS/);
+    assert.match(await dryRun('--dns-servers fd00:1::53'), /guests get no lease and no DNS/);
+
+    // Another host has created the network.
+    await host.run('ippool network add 10.1.0.0/24 --gateway 10.1.0.1 --dns-servers 10.1.0.53');
+    const output = await dryRun();
+    await host.run('ippool network delete 10.1.0.0/24');
+    assert.match(output, /guests get no lease, because/);
+  });
+
   it(`setup succeeds, and says before any VM exists that ${firewall} blocks DHCP and DNS`, async () => {
     const dryRun = await host.attempt(`${SETUP} --dry-run`);
     const { code, stdout, stderr } = await host.attempt(SETUP);
@@ -108,7 +121,7 @@ function testBehind(firewall: string): void {
   });
 
   it(`the command that setup server prints for ${firewall} lets another host reach the service`, async () => {
-    const [, open] = /^Note: Open TCP port 8080 .* hosts: (.*)$/m.exec(await host.run('ippool setup server')) ?? [];
+    const [, open] = /^Note: Open TCP port 8080 .*?: (.*)$/m.exec(await host.run('ippool setup server')) ?? [];
     assert.notEqual((await connect()).code, 0);
     await host.run(open ?? assert.fail('no command'));
     assert.equal((await connect()).code, 0);
@@ -122,6 +135,13 @@ function testBehind(firewall: string): void {
     await assertServed();
     assert.equal((await connect()).code, 0);
     assert.notEqual((await resolveFrom('192.0.2.2/24', '192.0.2.1')).code, 0);
+  });
+
+  it(`once ${firewall} is turned off, setup says nothing about a firewall, even for a bridge that it cannot test`, async () => {
+    await host.run(`${firewall === 'ufw' ? 'ufw disable' : 'systemctl stop firewalld'}
+      ip link add br1 up type bridge; ip address add fd00:2::1/64 dev br1 nodad`);
+    const output = await host.run('ippool setup libvirt --bridge br1 --range fd00:2::100-fd00:2::199 --dry-run 2>&1');
+    assert.doesNotMatch(output, /firewall/i);
   });
 
   function connect() {

@@ -1,9 +1,12 @@
 // Tells the user at the setup, before any VM exists, that this host's firewall will cut the guests off.
+import { parseAddress } from '../../base/net/address.ts';
+import type { Network } from '../../client/client.ts';
 import { frontendOf } from '../doctor/firewall/advice.ts';
 import { checkFirewallOf } from '../doctor/firewall/binding.ts';
 import { mayBlock, readRulesText } from '../doctor/firewall/rules.ts';
 import { readAgentStatus } from './agent-status.ts';
-import type { Setup } from './plan.ts';
+import { findNetwork } from './networks.ts';
+import type { Setup, SetupPlan } from './plan.ts';
 import { bindingOf, type SetupSegment } from './record.ts';
 
 interface FirewallReport {
@@ -14,7 +17,7 @@ interface FirewallReport {
 
 /** Tests the firewall for each segment, and words the findings that have a remedy. */
 export async function reportFirewall(
-  segments: readonly SetupSegment[],
+  { segments, networks }: SetupPlan,
   { service, programs }: Setup,
 ): Promise<FirewallReport> {
   const report: FirewallReport = { warnings: [], notes: [] };
@@ -25,8 +28,9 @@ export async function reportFirewall(
 
   // The agent knows the current subnets of networks that have been resized.
   const served = (await readAgentStatus(service.settings.socket))?.agent.bindings ?? [];
-  for (const binding of exposed.map(bindingOf)) {
-    const current = served.find(({ dnsmasq }) => dnsmasq === binding.dnsmasq) ?? { networks: [], ...binding };
+  for (const segment of exposed) {
+    const planned = { networks: [], ...bindingOf(segment), dnsServers: dnsServersOf(segment, networks) };
+    const current = served.find(({ dnsmasq }) => dnsmasq === planned.dnsmasq) ?? planned;
     for (const { level, what, remedy } of await checkFirewallOf(current, programs)) {
       if (remedy === undefined) continue;
       if (level === 'problem') report.warnings.push(`Firewall on ${what}. Remedy: ${remedy}`);
@@ -34,4 +38,11 @@ export async function reportFirewall(
     }
   }
   return report;
+}
+
+/** Returns the IPv4 DNS servers that a segment's guests will get. A network that already exists keeps its own. */
+function dnsServersOf({ networks: requests, vrf }: SetupSegment, existing: readonly Network[]): string[] {
+  return requests
+    .flatMap((request) => (findNetwork(existing, request.cidr, vrf) ?? request).dns_servers ?? [])
+    .filter((ip) => parseAddress(ip)?.family === 4);
 }

@@ -52,6 +52,8 @@ export interface SetupPlan extends StepPlan {
    */
   readonly first: StepPlan;
   readonly segments: readonly SetupSegment[];
+  /** The networks that the service has before the steps run. */
+  readonly networks: readonly Network[];
   /** The segments whose dedicated domain is new, or was asked for again. The user is told how to use their names. */
   readonly named: readonly SetupSegment[];
 }
@@ -110,6 +112,7 @@ export async function planSetup(setup: Setup): Promise<SetupPlan> {
   return {
     first,
     segments: wanted,
+    networks: networks ?? [],
     named,
     ...joinPlans(planOf(renaming.before), ...domains, plan, planOf([...renaming.after, ...marks.flat()]), last),
   };

@@ -126,7 +126,7 @@ async function carryOut(setup: Setup, context: Context): Promise<number> {
     }
   }
 
-  const firewall = await reportFirewall(plan.segments, setup);
+  const firewall = await reportFirewall(plan, setup);
   if (plan.steps.length > 0) progress.note(firewall.notes);
 
   const lines = (await Promise.all(plan.named.map((segment) => routerLinesOf(segment, setup.programs)))).flat();

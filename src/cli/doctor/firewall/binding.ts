@@ -12,7 +12,12 @@ import { requestOffer } from '../offer.ts';
 import { servedLines } from '../served-lines.ts';
 import { checkFirewall, FIREWALL, NEEDS_SUBNET } from './firewall.ts';
 
-type TestedBinding = Pick<AgentStatus['bindings'][number], 'dnsmasq' | 'bridge' | 'libvirt_network' | 'networks'>;
+type ServedBinding = AgentStatus['bindings'][number];
+
+interface TestedBinding extends Pick<ServedBinding, 'dnsmasq' | 'bridge' | 'libvirt_network' | 'networks'> {
+  /** The IPv4 DNS servers that guests will get, if the agent has not written dnsmasq's options yet. */
+  readonly dnsServers?: readonly string[];
+}
 
 /** @param preferred the guest addresses to send the test packets from; by default, those of any served VMs are used */
 export async function checkFirewallOf(
@@ -47,9 +52,9 @@ export async function checkFirewallOf(
     [...preferred, ...served, ...spare].filter((ip) => ip !== own.ip && isIn(cidr, ip)),
   );
 
-  const resolvers = servedLines(dnsmasq, 'options').flatMap(
-    (line) => line.split('option:dns-server,')[1]?.split(',') ?? [],
-  );
+  const resolvers =
+    binding.dnsServers ??
+    servedLines(dnsmasq, 'options').flatMap((line) => line.split('option:dns-server,')[1]?.split(',') ?? []);
   // To dnsmasq, 0.0.0.0 means its own address.
   const usesHostDns = resolvers.length === 0 || resolvers.some((ip) => ip === own.ip || ip === '0.0.0.0');
 

@@ -29,9 +29,9 @@ export function rulesTextOf(dumps: readonly Dump[]): string {
   return dumps.map(({ text }) => text).join('\n');
 }
 
-/** Whether any rule or policy stops a packet. */
+/** Whether any rule or policy stops a packet. Names do not count, because a disabled ufw leaves chains such as `ufw-reject-input`. */
 export function mayBlock(rules: string): boolean {
-  return /\b(?:drop|reject|queue|nfqueue)\b/i.test(rules);
+  return /(?<![\w-])(?:drop|reject|queue|nfqueue)(?![\w-])/i.test(rules);
 }
 
 async function readLegacy(programs: Programs): Promise<Dump[]> {
