@@ -68,6 +68,7 @@ describe("the check of a host's firewall", { skip }, () => {
       const { run, finds } = await startHost(t);
       await run(dockerRules(iptables));
       const remedy = await finds(/^problem br0: bridged traffic is dropped.*$/);
+      assert.match(remedy, /until the next reboot/);
       await run(bridgeNetfilter(0));
       await finds(/^warning br0: traffic between guests and eth0 is dropped$/, NAT);
       await run(`${bridgeNetfilter(1)}; ${remedy.replace(/.*: iptables/, iptables)}; ${natRules(iptables)}`);
@@ -144,7 +145,7 @@ describe("the check of a host's firewall", { skip }, () => {
       sed -i /^IPT_SYSCTL/d layers/root/etc/default/ufw
       ufw logging off; ufw --force enable`);
     await run(await finds(/^problem br0: guests get no lease and no DNS, because ufw blocks ports 67 and 53$/));
-    await run((await ask('--port 8080')).replace(/^Open TCP port 8080 in ufw .*?: /, ''));
+    await run((await ask('--port 8080')).replace(/^Open TCP port 8080 .* to every address: /, ''));
     assert.deepEqual((await run('ufw show added')).match(/(?<=^ufw allow ).*/gm)?.sort(), [
       '8080/tcp',
       'in on br0 from 10.20.0.0/24 to any port 53',
@@ -164,8 +165,9 @@ describe("the check of a host's firewall", { skip }, () => {
       dbus-daemon --system --fork`);
     await machine.start('firewalld --nofork --nopid --log-target console', 'firewalld.log');
     await machine.until('nft list table inet firewalld && firewall-cmd --state');
+    await run('firewall-cmd --add-port=4444/tcp');
     await run(await finds(/^problem br0: guests get no lease and no DNS, because firewalld blocks ports 67 and 53$/));
-    await run((await ask('--port 8080')).replace(/^Open TCP port 8080 in firewalld .*?: /, ''));
+    await run((await ask('--port 8080')).replace(/^Open TCP port 8080 .* default zone: /, ''));
     const zone = await run('firewall-cmd --permanent --list-all');
     assert.match(zone, /services: dhcp dhcpv6 dhcpv6-client ssh\n +ports: 8080\/tcp\n/);
     assert.deepEqual(zone.match(/(?<=address=")[^"]+(?=" service name="dns")/g)?.sort(), [
@@ -175,6 +177,7 @@ describe("the check of a host's firewall", { skip }, () => {
     await run(bridgeNetfilter(1));
     await run(await finds(/^problem br0: bridged traffic is dropped.*$/));
     await finds(/^ok /);
+    assert.equal(await run('firewall-cmd --list-ports'), '4444/tcp 8080/tcp\n', 'the temporary rule stays');
 
     // The bridge's zone gets a guest's first request, and the zone of its subnet all later packets.
     await run(`${bridgeNetfilter(0)}; firewall-cmd --permanent --zone=dmz --change-interface=br0

@@ -1,4 +1,4 @@
-// Tells the user how to let traffic through the firewall that is active. The commands outlast a reboot, and ippool never runs them.
+// Tells the user how to let traffic through the firewall that is active. ippool never runs these commands.
 import { overlaps, parseCidr } from '../../../base/net/cidr.ts';
 import { shellWord } from '../../../base/shell-quote.ts';
 import type { Programs } from '../../setup/programs.ts';
@@ -71,20 +71,26 @@ export function bridgedTrafficAdvice(name: string, rules: string): string {
     const zone = `--zone="$(firewall-cmd --get-zone-of-interface=${bridge} || firewall-cmd --get-default-zone)"`;
     return firewalldCommand(`--add-interface=${bridge} ${zone}`);
   }
-  return `accept it in your firewall, for example with: iptables -I FORWARD -i ${bridge} -o ${bridge} -j ACCEPT`;
+  return `accept it in your firewall's saved rules. This command does it only until the next reboot: iptables -I FORWARD -i ${bridge} -o ${bridge} -j ACCEPT`;
 }
 
 /** Returns the note that asks to open a port of the service. @param users who must reach it, such as `the other hosts` */
 export async function openPortNote(port: number, users: string, programs: Programs): Promise<string> {
   const frontend = frontendOf(await readRulesText(programs));
   if (frontend === undefined) return `Open TCP port ${port} in your firewall for ${users}.`;
-  const command = frontend === 'ufw' ? `ufw allow ${port}/tcp` : firewalldCommand(`--add-port=${port}/tcp`);
-  return `Open TCP port ${port} in ${frontend} for ${users}: ${command}`;
+
+  const offer = `Open TCP port ${port} for ${users}. This command opens it to every address`;
+  if (frontend === 'ufw') return `${offer}: ufw allow ${port}/tcp`;
+  return `${offer} in firewalld's default zone: ${firewalldCommand(`--add-port=${port}/tcp`)}`;
 }
 
-/** @param changes the flags of each call, because one call can make only one kind of change */
+/**
+ * Makes each change twice, for now and for later boots. A reload instead would drop the user's temporary rules.
+ *
+ * @param changes the flags of each call, because one call can make only one kind of change
+ */
 function firewalldCommand(...changes: readonly string[]): string {
-  return [...changes.map((flags) => `firewall-cmd --permanent ${flags}`), 'firewall-cmd --reload'].join(' && ');
+  return changes.map((flags) => `firewall-cmd ${flags} && firewall-cmd --permanent ${flags}`).join(' && ');
 }
 
 /**
