@@ -69,6 +69,8 @@ describe('ippool setup server --restore', { skip: missingHypervisor() }, () => {
     await assertFails(server, `${RESTORE} copies`, /backup\.env/);
     const output = await server.run(`rmdir /etc/ippool/.backup.env.tmp; ${RESTORE} copies`);
     assert.doesNotMatch(output, /Restore ippool-/);
+    assert.match(output, /^Note: Open TCP port 9000 [^]*^Note: Local scripts need the URL https:[^]*^Note: Copy /m);
+    assert.match(output, /^Note: Keep a private copy of the CA/m);
     assert.match(output, /^ +ippool setup libvirt --server https:\/\/10\.1\.0\.13:9000$/m);
     assert.match(output, /^ +ippool host declare-dead hv2$/m);
     await assertFails(server, 'ippool allocate --network lan --vm a', /run this on hv2: ippool setup libvirt --server/);
