@@ -152,5 +152,6 @@ export const Export = Type.Object({
   }),
   accounts: Type.Optional(Type.Array(AccountRecord, { description: 'absent if there are none' })),
 });
+export type Export = Static<typeof Export>;
 
 export const BackupLine = Type.Object({ crc: Type.String() }, { description: 'a line of the backup' });

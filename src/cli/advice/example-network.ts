@@ -1,7 +1,6 @@
 // A server starts with an example network, which hooks keep using after the user has added their own.
 import { json } from 'node:stream/consumers';
 import { isDeepStrictEqual } from 'node:util';
-import type { Static } from 'typebox';
 import type { Export } from '../../api/schemas/exports.ts';
 import { formatAddress } from '../../base/net/address.ts';
 import { firstHost, formatCidr } from '../../base/net/cidr.ts';
@@ -38,9 +37,7 @@ async function exampleCidrOf(client: Client): Promise<string | undefined> {
   if (stats.cidr !== formatCidr(DEFAULT_NETWORK)) return undefined;
 
   // Only an export lists the remembered addresses. It also omits every setting that is not set.
-  const { networks, reservations, released } = (await json(client.export({ network: 'default' }))) as Static<
-    typeof Export
-  >;
+  const { networks, reservations, released } = (await json(client.export({ network: 'default' }))) as Export;
   const remembered = released.filter(({ sticky_until }) => sticky_until !== undefined);
   if (reservations.length > 0 || remembered.length > MAX_TRIAL_ADDRESSES) return undefined;
 

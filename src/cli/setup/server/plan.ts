@@ -4,7 +4,7 @@ import { serversOf } from '../../../features/hypervisors/agent/settings.ts';
 import { parseTlsNames, TLS_NAMES_RULE } from '../../../config/auto-tls.ts';
 import type { Config } from '../../../config/config.ts';
 import { isLoopback } from '../../../config/setting-parsers.ts';
-import { command } from '../../../core/engine/wording/remedy.ts';
+import { commandLine } from '../../advice/command-line.ts';
 import type { Context } from '../../command.ts';
 import { readText } from '../../input/file.ts';
 import { flagError, type Input } from '../../parse/input.ts';
@@ -164,7 +164,7 @@ function droppedNameWarnings({ names, config: { autoTls } }: Goal, former: reado
   const dropped = former.filter((name) => !autoTls.names.includes(name) && !autoTls.machineNames.includes(name));
   if (dropped.length === 0) return [];
 
-  const both = command('setup server', '--name', [...names, ...dropped].join(','));
+  const both = commandLine('setup server', { operands: ['--name', [...names, ...dropped].join(',')], flags: {} });
   return [
     `--name replaces the list, so hosts that use ${dropped.join(' or ')} can no longer connect. To keep all names, run: ${both}`,
   ];
