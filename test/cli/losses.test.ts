@@ -242,6 +242,20 @@ describe('a declaration that omits an address', () => {
     assert.deepEqual(await nicsOf('web1'), ['eth0 10.2.0.2', 'eth1 10.1.0.2']);
   });
 
+  for (const [flags, added] of [
+    ['--network storage,office,v6', 'eth1 10.1.0.2'],
+    ['--network storage,office,lan,v6 --mac auto', 'eth1 10.1.0.2 10.9.0.2'],
+  ]) {
+    it(`after "vm set ${flags}" has displaced the first address, the advised line makes it the first again`, async (t) => {
+      const { admin, run, undo, nicsOf } = await start(t);
+      await admin.ip.allocate({ vm_id: 'web1' }, { network: 'storage' });
+      await undo(await run(`vm set web1 ${flags}`));
+
+      assert.deepEqual(await nicsOf('web1'), ['eth0 10.2.0.2 fd00:1::2', added]);
+      assert.match(await admin.vms.config('web1', 'env'), /^VM_NIC0_GATEWAY='10\.2\.0\.1'/m);
+    });
+  }
+
   it('vm restore --ip restores nothing if one address is taken, was never released, or has a successor in its network', async (t) => {
     const { attempt, run, nicsOf } = await start(t);
     await run('vm set web1 --network office,storage,v6');

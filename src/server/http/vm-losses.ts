@@ -4,9 +4,10 @@ import { inflect } from '../../base/plural.ts';
 import type { Scope } from '../../core/engine/scope/scope.ts';
 import { command } from '../../core/engine/wording/remedy.ts';
 import type { LocatedAllocation } from '../../core/pool/allocation/located-allocation.ts';
+import { newNicName } from '../../core/pool/owner/nic-name.ts';
 import type { DeclarationChange } from '../../features/hypervisors/vms/changes.ts';
 import type { Declaration } from '../../features/hypervisors/vms/declaration.ts';
-import { isSameAllocation, type Vm, type VmAddress } from '../../features/hypervisors/vms/vm.ts';
+import { isSameAllocation, macsOf, type Vm, type VmAddress } from '../../features/hypervisors/vms/vm.ts';
 import { type Loss, missingFrom, REPLACES } from './losses.ts';
 
 export function lostByDeclaration(scope: Scope, declaration: Declaration, change: DeclarationChange): Loss[] {
@@ -44,10 +45,13 @@ function renamingsOf({ hostname, names = {} }: Declaration, { before, vm }: Decl
   return flags.length === 0 ? [] : [vmSetCommand(before, flags)];
 }
 
-/** A guest's configuration takes the main address and the gateway from the first address of each family, which a new one may displace. */
-function lostFirstPlaces({ before, vm, declared }: DeclarationChange): Loss[] {
-  return declared.flatMap((added) => {
-    const { vrf, cidr, cidrText } = added.network;
+/**
+ * A guest's configuration takes the main address and the gateway from the first address of each family. The declared addresses of a NIC are
+ * in the order of their networks, which existing configurations rely on, so a new address may displace the first.
+ */
+function lostFirstPlaces({ before, vm, declared, released }: DeclarationChange): Loss[] {
+  const displacements = declared.flatMap((added) => {
+    const { vrf, cidr } = added.network;
     const alikeIn = (each: Vm) =>
       addressesOf(each).filter(
         ({ network, allocation }) =>
@@ -56,14 +60,54 @@ function lostFirstPlaces({ before, vm, declared }: DeclarationChange): Loss[] {
     const [former] = alikeIn(before);
     const [first, ...others] = alikeIn(vm);
     if (!added.created || !former || !first || !isSameAllocation(first, added)) return [];
-    if (!others.some((each) => isSameAllocation(each, former) && !each.replacedBy)) return [];
-
-    const problem = `This declaration puts ${ipOf(added)} before ${ipOf(former)}, the first address of VM ${vm.id}`;
-    return {
-      warning: `${problem}, which can change its gateway. To avoid that, give ${cidrText} a later NIC`,
-      undo: [],
-    };
+    const displaced = others.find((each) => isSameAllocation(each, former) && !each.replacedBy);
+    return displaced ? { added, displaced } : [];
   });
+  if (displacements.length === 0) return [];
+
+  const places = displacements.map(({ added, displaced }) => `${ipOf(added)} before ${ipOf(displaced)}`);
+  const networks = displacements.map(({ added }) => added.network.cidrText);
+  const problem = `This declaration puts ${abbreviateNames(places)}, the first address of VM ${vm.id}`;
+  const warning = `${problem}, which can change its gateway. To avoid that, give ${abbreviateNames(networks)} a later NIC`;
+
+  // A second declaration would release any omitted addresses again, after they have been restored.
+  const isOnOneNic = displacements.every(({ added, displaced }) => added.allocation.nic === displaced.allocation.nic);
+  const canMove = isOnOneNic && released.every(({ replacedBy }) => replacedBy);
+  return [{ warning, undo: canMove ? movesToNewNic(vm, addedBeside(declared, displacements)) : [] }];
+}
+
+/** Returns the new addresses that have the NIC and the family of a displaced one. Any of them could be the next to displace it. */
+function addedBeside(
+  declared: DeclarationChange['declared'],
+  displacements: readonly { readonly displaced: LocatedAllocation }[],
+): LocatedAllocation[] {
+  return declared.filter(
+    ({ created, network, allocation }) =>
+      created &&
+      displacements.some(
+        ({ displaced }) =>
+          displaced.allocation.nic === allocation.nic && displaced.network.cidr.family === network.cidr.family,
+      ),
+  );
+}
+
+/** Returns the commands that release some new addresses, and give their networks a NIC behind the others. */
+function movesToNewNic(vm: Vm, moved: readonly LocatedAllocation[]): string[] {
+  const nicFlagOf = (name: string, addresses: readonly LocatedAllocation[], ...more: string[]) => [
+    '--nic',
+    [name, ...addresses.map(({ network }) => `network=${network.id}`), ...more].join(),
+  ];
+  const kept = vm.nics.flatMap(({ name, addresses }) => {
+    const staying = addresses.filter(
+      (each) => each.isDeclared && !moved.some((other) => isSameAllocation(each, other)),
+    );
+    return staying.length === 0 ? [] : nicFlagOf(name, staying);
+  });
+
+  const newName = newNicName((name) => name === 'eth0' || vm.nics.some((nic) => nic.name === name));
+  const added = nicFlagOf(newName, moved, ...(macsOf(moved).length > 0 ? ['mac=auto'] : []));
+  const releases = moved.map((each) => command('release', ipOf(each), '--network', each.network.id));
+  return [...releases, vmSetCommand(vm, [...kept, ...added])];
 }
 
 export function lostVmAliases(before: Vm, { id, aliases }: Vm): Loss[] {
