@@ -293,11 +293,17 @@ describe('the allocations in the console', () => {
     const { form, press } = allocationsPage(page);
     await press('Edit');
     await form.fill({ Labels: 'mine=2\ntheirs=1\ngone=1\nadded=1', Tags: 'a, c', Name: 'my-name' });
-    await site.client.allocations.update(id, {
-      labels: { mine: '1', theirs: '2', dropped: '1', backup: 'daily' },
-      tags: ['a', 'b', 'd'],
-      description: 'their text',
-    });
+    // The page learns of the other change while the form's dry run is under way.
+    const changeMeanwhile = async (route) => {
+      await site.client.allocations.update(id, {
+        labels: { mine: '1', theirs: '2', dropped: '1', backup: 'daily' },
+        tags: ['a', 'b', 'd'],
+        description: 'their text',
+      });
+      await page.getByText('their text').first().waitFor();
+      await route.continue();
+    };
+    await page.route(/dry_run=true/, changeMeanwhile, { times: 1 });
     await form.submit('Save', {});
     const saved = await site.client.allocations.get(id);
     assert.deepEqual(saved.labels, { mine: '2', theirs: '2', backup: 'daily', added: '1' });

@@ -48,7 +48,7 @@ export function EditAllocation({ client, allocation, onClose }: AllocationFormPr
     <Dialog
       title={`Edit ${formatAllocation(allocation)}`}
       action="Save"
-      input={JSON.stringify(changeOf(allocation))}
+      input={JSON.stringify([hostname, mac, description, tags, labels])}
       dryRun={({ allocations }) => save((body) => allocations.previewUpdate(id, body))}
       onClose={onClose}
       onSubmit={() => save((body) => client.allocations.update(id, body))}
