@@ -41,7 +41,7 @@ const LATE_NETWORK = `[Unit]
 Before=network-online.target
 [Service]
 Type=oneshot
-ExecStart=sh -c 'until [ -d /root/.ippool-hook ]; do sleep 0.2; done; sleep 17'
+ExecStart=sh -c 'until [ -d /run/ippool-vm-hook ]; do sleep 0.2; done; sleep 17'
 [Install]
 WantedBy=network-online.target`;
 
@@ -162,7 +162,7 @@ describe('ippool under Docker', { skip: missingDockerHost() }, () => {
       host.attempt(`set +e; rm /etc/libvirt/hooks/qemu ${SETTINGS_FILE}; systemctl disable late-network; systemctl restart libvirtd
         virsh destroy vm1; virsh undefine vm1; virsh net-autostart --disable default; virsh net-destroy default`),
     );
-    await site.run(BUILD, RUN, WRITE_SETTINGS, INSTALL_WRAPPER.trim());
+    await site.run(BUILD, RUN, WRITE_SETTINGS.trim(), INSTALL_WRAPPER.trim());
     await define(host, 1, 'network', 'default');
     // The gap at 172.16.0.2 tells the old address from a new one.
     await site.allocate('vm-1');
@@ -172,7 +172,7 @@ describe('ippool under Docker', { skip: missingDockerHost() }, () => {
     await site.assertPool(pool);
 
     await host.write('/etc/systemd/system/late-network.service', LATE_NETWORK);
-    await host.run('systemctl enable late-network; rm -r /root/.ippool-hook');
+    await host.run('systemctl enable late-network');
     await host.reboot();
 
     // libvirt responds only after it has tried to start its autostart guests.
