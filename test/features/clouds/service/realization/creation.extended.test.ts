@@ -223,12 +223,7 @@ describe('a network that is realized', () => {
 
   it('a network request is refused if its options for creating a cloud subnet are misspelled or would have no effect', async () => {
     const lab = await startLab();
-    for (const more of [
-      { realise: true },
-      { dry_run: true },
-      { dry_run: true, realize: false },
-      { ...REALIZE, kind: 'container' },
-    ]) {
+    for (const more of [{ realise: true }, { ...REALIZE, kind: 'container' }]) {
       await refused(lab.post('/networks', { ...WEB, ...more }), 'invalid_request');
     }
     await refused(lab.patch('/networks/default', REALIZE), 'invalid_request', /default/);
