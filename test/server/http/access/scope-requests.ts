@@ -104,10 +104,14 @@ export const SCOPED_REQUESTS: Table = {
     { at: '/networks', body: { cidr: '10.1.0.0/24', vrf: 'green' } },
     { at: '/networks', body: { cidr: '10.1.0.0/25' } },
     { at: '/networks', body: { cidr: '10.8.0.0/24', ...REALIZE } },
+    { at: '/networks', body: { cidr: '10.0.0.0/8', kind: 'container', dry_run: true } },
+    { at: '/networks', body: { cidr: '10.2.0.0/25', dry_run: true } },
   ],
   'GET /api/v1/networks/{network}': inNetworks(),
   'PATCH /api/v1/networks/{network}': (targets) =>
-    [{ description: 'changed' }, REALIZE, { realize: false }].flatMap((body) => inNetworks('', body)(targets)),
+    [{ description: 'tried', dry_run: true }, { description: 'changed' }, REALIZE, { realize: false }].flatMap((body) =>
+      inNetworks('', body)(targets),
+    ),
   'DELETE /api/v1/networks/{network}': (targets) => [
     ...inNetworks()(targets),
     ...inNetworks('', undefined, { force: 'true' })(targets),
