@@ -208,11 +208,12 @@ export class Agent {
   }
 
   /**
-   * Like {@link status}, but notices a dnsmasq that has just started, as when the caller has woken libvirt's network daemon. The service
-   * learns of the repair first, so that `ippool why` agrees as soon as setup has ended.
+   * Like {@link status}, but notices a dnsmasq that has just started, as when the caller has woken libvirt's network daemon. The reply
+   * filter and the service learn of the repair first, so that the guests and `ippool why` agree as soon as setup has ended.
    */
   async reportedStatus(): Promise<AgentStatus> {
     await Promise.all(this.book.segments.map((segment) => segment.recheck()));
+    await this.#replies?.admit(this.records.all);
     const status = this.status();
     if (this.isConnected) await this.guests.reportRepairs();
     return status;

@@ -212,7 +212,7 @@ export class Records {
     this.#changes++;
     book.changeVm(before, record);
     this.lost.update(before, record);
-    if (replies) await replies.admit(record);
+    if (replies) await replies.admit([record]);
     return record;
   }
 }

@@ -62,9 +62,9 @@ export class ReplyFilter {
     await this.#queue.idle();
   }
 
-  /** Waits a limited time until the rules cover the NICs of a changed VM, whose guest may be about to ask for its address. */
-  async admit(record: VmRecord): Promise<void> {
-    const entries = this.#segments.flatMap((segment) => this.#entriesOf([record], segment));
+  /** Waits a limited time until the rules cover the NICs of these VMs, whose guests may be about to ask for their addresses. */
+  async admit(records: readonly VmRecord[]): Promise<void> {
+    const entries = this.#segments.flatMap((segment) => this.#entriesOf(records, segment));
     // A write that is under way may be removing one of these NICs.
     if (entries.every(({ mac }) => this.#written.has(mac) && !this.#queue.isBusy)) return;
     await this.#queue.writeForStart();

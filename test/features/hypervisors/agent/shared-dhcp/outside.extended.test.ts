@@ -25,9 +25,9 @@ async function startOffice(t: TestContext) {
     host: 'hv1',
     nics: [{ name: 'eth0', mac: macOf(1), networks: ['office'], ips: ['10.1.0.37'] }],
   });
-  const addHost = async (name: string, settings: Partial<Binding>) => {
+  const addHost = async (name: string, settings: Partial<Binding>, options = {}) => {
     const access = { token: await tokenOf(name), networks: ['office'], hasHypervisor: true, dnsmasqOf: withoutProcess };
-    const hv = new Hypervisor(t, name, url, access);
+    const hv = new Hypervisor(t, name, url, { ...access, ...options });
     Object.assign(hv.settings.bindings[0]!, settings);
     hv.openTable = async () => (settings.filter ? NO_KERNEL : undefined);
     await hv.start();
@@ -80,6 +80,23 @@ describe('an address outside the range', () => {
 });
 
 describe('doctor and keep_dhcp', () => {
+  it("once the status shows a dnsmasq that has just started, the router's replies to running VMs are dropped", async (t) => {
+    const { addHost } = await startOffice(t);
+    let isRunning = false;
+    let rules = '';
+    const dnsmasqOf = async (binding: Binding) =>
+      Object.defineProperty(await withoutProcess(binding), 'isRunning', { get: () => isRunning });
+    const nft = async (script: string) => (rules = script);
+    const hv = await addHost('hv1', { keep_dhcp: true }, { dnsmasqOf, nft });
+    await hv.boot(2);
+    assert.doesNotMatch(rules, /0x525400000002/);
+
+    isRunning = true;
+    const { bindings } = await hv.agent.reportedStatus();
+    assert.deepEqual(bindings[0].keep_dhcp, { problem: null, nics: 1 });
+    assert.match(rules, /nics \{ 0x525400000002 \}/);
+  });
+
   it("doctor explains that keep_dhcp (running beside a router's DHCP server) cannot work on Open vSwitch, and lists the alternatives", async () => {
     const links = JSON.stringify([{ ifname: 'br0', linkinfo: { info_kind: 'openvswitch' }, addr_info: [] }]);
     const programs = { find: () => 'nft', run: async () => links };
