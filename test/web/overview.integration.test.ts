@@ -145,6 +145,7 @@ describe('the overview', () => {
       await list.activeFilter('Account: onprem:leaky').waitFor();
       assert.equal(await list.rows.count(), 1);
       await list.rows.getByRole('link', { name: /^10\.140\.0\.\d$/ }).click();
+      await page.getByRole('heading', { name: vm, level: 1 }).waitFor();
       await page.getByText(vm === 'gone' ? /^Possibly leaked/ : 'In use').waitFor();
     }
   });
