@@ -7,7 +7,7 @@ import { METADATA_FIELDS } from '../../api/metadata/metadata-fields.ts';
 import type { FencedGroup } from '../../api/schemas/fenced-groups.ts';
 import type { TenantRequest } from '../../api/schemas/tokens.ts';
 import { abbreviateNames } from '../../base/abbreviate.ts';
-import { clipSpans, joinSpans, subtractSpans } from '../../base/collections/span.ts';
+import { clipSpans, joinSpans, type Span, subtractSpans } from '../../base/collections/span.ts';
 import { lastAddress } from '../../base/net/cidr.ts';
 import { formatRange, normalizeRanges, parseRange, type Range } from '../../base/net/range.ts';
 import type { TenantSpec } from '../../core/access/decide-tenant.ts';
@@ -58,17 +58,24 @@ export function lostProtections(before: NetworkSettings, after: Network, stored:
   return [...lostExclusions(before, after), ...ofLists];
 }
 
-function lostExclusions(before: NetworkSettings, { id, cidr, cidrText, settings }: Network): Loss[] {
-  const kept = excludedRangesOf(settings);
-  const former = [...clipSpans(excludedRangesOf(before), cidr.base, lastAddress(cidr))];
-  const lost = subtractSpans(former, kept);
-  if (kept.length === 0 || lost.length === 0) return [];
+function lostExclusions(before: NetworkSettings, after: Network): Loss[] {
+  const kept = excludedRangesOf(after.settings);
+  if (kept.length === 0) return [];
 
-  const textsOf = (spans: typeof lost) => spans.map((span) => formatRange({ ...span, family: cidr.family }));
-  const warning = `${cidrText} no longer excludes ${abbreviateNames(textsOf(lost))}, ${REPLACES}`;
-  return [
-    { warning, undo: [command('network update', id, '--exclude', textsOf(joinSpans([...lost, ...kept])).join())] },
-  ];
+  const warningOf = (freed: string) => `${after.cidrText} no longer excludes ${freed}, ${REPLACES}`;
+  return lostSpans(after, subtractSpans(excludedRangesOf(before), kept), warningOf);
+}
+
+/** Words the loss of addresses that were withheld from VMs. Those outside the network do not matter, and the others can be excluded. */
+export function lostSpans(network: Network, spans: readonly Span[], warningOf: (freed: string) => string): Loss[] {
+  const { id, cidr, settings } = network;
+  const freed = [...clipSpans(spans, cidr.base, lastAddress(cidr))];
+  if (freed.length === 0) return [];
+
+  const textsOf = (all: readonly Span[]) => all.map((span) => formatRange({ ...span, family: cidr.family }));
+  const excluded = textsOf(joinSpans([...freed, ...excludedRangesOf(settings)])).join();
+  const warning = warningOf(abbreviateNames(textsOf(freed)));
+  return [{ warning, undo: [command('network update', id, '--exclude', excluded)] }];
 }
 
 /** Returns the excluded ranges of a network, sorted and merged. */
