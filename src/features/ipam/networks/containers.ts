@@ -21,6 +21,8 @@ import type { Core } from '../../../core/engine/core.ts';
 
 export type { Block, Container, ContainerSpec };
 
+type DecideChange = (container: Container, origin: Origin) => PoolEvent[];
+
 /** A network or container, and where it is in the tree that the caller sees. */
 export interface TreeEntry {
   readonly block: Block;
@@ -112,10 +114,7 @@ export class Containers {
     vrf?: string,
     precondition?: Precondition<Container>,
   ): Promise<Container> {
-    const { pool } = this.#core;
-    return this.#change(scope, text, vrf, (container, origin) =>
-      decideIf(precondition?.(container), () => decideUpdateContainer(pool, container, spec, origin)),
-    );
+    return this.#change(scope, text, vrf, this.#updateOf(spec, precondition));
   }
 
   /** Decides as {@link update} does, and changes nothing. Returns a changed copy of the container. */
@@ -126,20 +125,25 @@ export class Containers {
     vrf?: string,
     precondition?: Precondition<Container>,
   ): Promise<Container> {
-    const { pool, transactions, visibility } = this.#core;
+    const { transactions, visibility } = this.#core;
     const find = () => visibility.resolveContainer(scope, text, vrf);
     return withoutCommit(transactions).commitExclusive(
       scope,
       () => find().id,
       (origin) => {
         const container = find();
-        const events = decideIf(precondition?.(container), () => decideUpdateContainer(pool, container, spec, origin));
+        const events = this.#updateOf(spec, precondition)(container, origin);
         return {
           events,
           result: addressSpaceOf([...blockEventsOf(container), ...events]).tree.container(container.id),
         };
       },
     );
+  }
+
+  #updateOf(spec: ContainerSpec, precondition: Precondition<Container> | undefined): DecideChange {
+    return (container, origin) =>
+      decideIf(precondition?.(container), () => decideUpdateContainer(this.#core.pool, container, spec, origin));
   }
 
   /**
@@ -255,12 +259,7 @@ export class Containers {
     return [...this.#around(scope, parent), ...(visibility.canSee(scope, parent) ? [parent] : [])];
   }
 
-  #change(
-    scope: Scope,
-    text: string,
-    vrf: string | undefined,
-    decide: (container: Container, origin: Origin) => PoolEvent[],
-  ): Promise<Container> {
+  #change(scope: Scope, text: string, vrf: string | undefined, decide: DecideChange): Promise<Container> {
     const { transactions, visibility } = this.#core;
     const find = () => visibility.resolveContainer(scope, text, vrf);
     return transactions.commitExclusive(
