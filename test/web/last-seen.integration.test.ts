@@ -74,7 +74,7 @@ describe('what agents have seen', () => {
     assert.doesNotMatch(await page.locator('main').innerText(), /cooling|Hypervisor|VRF/i);
     assert.equal(await countImages(), 0);
     await press('Free');
-    await row('outside-ranges').waitFor({ state: 'detached' });
+    await row('Outside the ranges').waitFor({ state: 'detached' });
     await row('camera').waitFor();
     assert.equal(await rows.count(), 3);
     assert.deepEqual(await row('camera').getByRole('button').allInnerTexts(), ['Record', 'Reserve']);

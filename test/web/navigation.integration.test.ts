@@ -74,6 +74,7 @@ describe('Ctrl-K', () => {
       await selected(title).waitFor();
       await page.keyboard.press('Enter');
       await page.waitForURL((url) => url.hash === href);
+      await page.locator('.roles').waitFor({ state: 'detached' });
       if (/[?&](?:add|restore|reserve)=/.test(href)) await form.submit('Cancel');
       await page.locator('main h1').first().waitFor();
       assert.deepEqual(problems, [], title);

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { assertAccessible } from '../support/programs/chromium.ts';
 import { callsOf } from './calls.ts';
+import { consolePage } from './pages/console.ts';
 import { sampleSite } from './site.ts';
 import { tourOf } from './tour.ts';
 
@@ -9,18 +10,19 @@ const WITHOUT_CALLS = '#/access/roles';
 
 describe('every page of the console', () => {
   it('every console page passes accessibility checks, fits a 360-pixel screen, and stays within its limits on API calls and size', async () => {
-    const { client, server, open } = await sampleSite();
+    const { client, open } = await sampleSite();
     const { page, problems } = await open(WITHOUT_CALLS);
+    const { visit } = consolePage(page);
     const tooWide: string[] = [];
     const tooMany: string[] = [];
     const calls = callsOf(page);
     for (const [name, [hash, ...selectors]] of Object.entries(await tourOf(client))) {
       // Leave the last page first, so that neither its polls nor its elements count for the next one.
-      await page.goto(`${server.url}/${WITHOUT_CALLS}`);
+      await visit(WITHOUT_CALLS);
       await page.locator('.roles').waitFor();
       await page.setViewportSize({ width: 1366, height: 768 });
       calls.length = 0;
-      await page.goto(`${server.url}/${hash}`);
+      await visit(hash);
       for (const selector of selectors) await page.locator(selector).first().waitFor();
       await assertAccessible(page);
       const commands = await page.locator('summary:not(dialog *)', { hasText: 'As a command' }).count();

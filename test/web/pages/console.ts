@@ -18,8 +18,14 @@ export function consolePage(page: Page) {
     heading: (name: string) => page.getByRole('heading', { name }),
     /** Waits until the page says this. */
     shows: (text: string | RegExp) => page.getByText(text).first().waitFor(),
-    /** Goes to another page, such as `#/networks`, in the same session. */
-    visit: (hash: string) => page.goto(new URL(hash, page.url()).href),
+    /** Goes to another page, such as `#/networks`, in the same session. Unlike `page.goto`, it waits until the previous page is gone. */
+    visit: (hash: string) =>
+      page.evaluate(`new Promise((resolve) => {
+        const former = location.href;
+        location.hash = ${JSON.stringify(hash)};
+        if (location.href === former) resolve();
+        else addEventListener('hashchange', () => resolve(), { once: true });
+      })`),
     /** Presses a button, and returns the text of the file that it saves. */
     download: async (button: string) => {
       const [file] = await Promise.all([page.waitForEvent('download'), press(button)]);

@@ -22,7 +22,10 @@ export function networksPage(page: Page) {
       await dialog.getByLabel('Also create its subnet').check();
       await dialog.getByLabel(/^Provider/).selectOption(provider);
     },
-    showTable: () => base.press('Show as a table'),
+    showTable: async () => {
+      await base.press('Show as a table');
+      await page.getByText('Columns').waitFor();
+    },
     toggleColumn: async (name: string) => {
       await page.getByText('Columns').click();
       await page.getByRole('checkbox', { name }).click();
