@@ -82,16 +82,17 @@ describe('an address outside the range', () => {
 describe('doctor and keep_dhcp', () => {
   it("once the status shows a dnsmasq that has just started, the router's replies to running VMs are dropped", async (t) => {
     const { addHost } = await startOffice(t);
-    let isRunning = false;
+    let dnsmasq;
     let rules = '';
-    const dnsmasqOf = async (binding: Binding) =>
-      Object.defineProperty(await withoutProcess(binding), 'isRunning', { get: () => isRunning });
+    const dnsmasqOf = async (binding: Binding) => (dnsmasq = await withoutProcess(binding));
     const nft = async (script: string) => (rules = script);
     const hv = await addHost('hv1', { keep_dhcp: true }, { dnsmasqOf, nft });
     await hv.boot(2);
+    dnsmasq.sync = async () => 'dnsmasq is not running';
+    await hv.agent.book.segments[0].keeper.sync();
     assert.doesNotMatch(rules, /0x525400000002/);
 
-    isRunning = true;
+    dnsmasq.sync = async () => void Object.defineProperty(dnsmasq, 'isRunning', { value: true });
     const { bindings } = await hv.agent.reportedStatus();
     assert.deepEqual(bindings[0].keep_dhcp, { problem: null, nics: 1 });
     assert.match(rules, /nics \{ 0x525400000002 \}/);
