@@ -66,7 +66,7 @@ function lostExclusions(before: NetworkSettings, after: Network): Loss[] {
   return lostSpans(after, subtractSpans(excludedRangesOf(before), kept), warningOf);
 }
 
-/** Words the loss of addresses that were withheld from VMs. Those outside the network do not matter, and the others can be excluded. */
+/** Returns a warning for the freed addresses that lie inside the network, with the command that excludes them again. */
 export function lostSpans(network: Network, spans: readonly Span[], warningOf: (freed: string) => string): Loss[] {
   const { id, cidr, settings } = network;
   const freed = [...clipSpans(spans, cidr.base, lastAddress(cidr))];
