@@ -13,12 +13,12 @@ describe('Add hypervisor', () => {
     const server = await startServer({ args: ['--memory'] });
     t.after(() => server.stop());
     const { page } = await openPage(browser, `${server.url}/#/access`);
-    const { form, press, newSecret } = accessPage(page);
+    const { form, press, newSecret, visit } = accessPage(page);
     await press('Create a token');
     await form.enter({ Name: 'root' });
     await press('Done');
     await page.getByTitle('role admin').getByText('root').waitFor();
-    await page.goto(`${server.url}/#/hypervisors`);
+    await visit('#/hypervisors');
 
     await press('Add hypervisor');
     await form.fill({ Name: 'pve2', Networks: 'default' });

@@ -4,12 +4,13 @@ import { Client } from '../../src/client/client.ts';
 import { openPage } from '../support/programs/chromium.ts';
 import { startServer } from '../support/server.ts';
 import { callsOf } from './calls.ts';
+import { consolePage } from './pages/console.ts';
 import { consoleSite } from './site.ts';
 
 // tour.test.ts counts the calls of every page, and cluster.test.ts those on a cluster.
 describe('the calls of a page', () => {
   it("the console's network tree shows the utilization of four containers with one API query, even if a filter hides their networks", async () => {
-    const { client, server, open } = await consoleSite();
+    const { client, open } = await consoleSite();
     for (const octet of [76, 77, 78, 79]) {
       await client.networks.add({ cidr: `198.19.${octet}.0/24`, kind: 'container', name: `barred-${octet}` });
       await client.networks.add({ cidr: `198.19.${octet}.64/26` });
@@ -17,7 +18,7 @@ describe('the calls of a page', () => {
     const { page } = await open('#/access/roles');
     await page.locator('.roles').waitFor();
     const calls = callsOf(page);
-    await page.goto(`${server.url}/#/networks?text=barred`);
+    await consolePage(page).visit('#/networks?text=barred');
     const bars = page.getByRole('img', { name: '25.0 % of the container' });
     await bars.nth(3).waitFor();
     assert.equal(await bars.first().locator('span').getAttribute('style'), 'left: 25%; width: 25%;');
@@ -31,7 +32,7 @@ describe('the calls of a page', () => {
     const { page } = await openPage((await consoleSite()).browser, `${server.url}/#/access/roles`); // it makes no call
     await page.locator('.roles').waitFor();
     const calls = callsOf(page);
-    await page.goto(`${server.url}/#/networks/default?by=change`);
+    await consolePage(page).visit('#/networks/default?by=change');
     await page.locator('.legend', { hasText: /last (?:minute|hour)/ }).waitFor();
     const paths = calls.map((call) => call.replace(/\?.*/, '')).sort();
     assert.deepEqual(paths, ['/audit', '/networks/default/summary']);

@@ -26,7 +26,7 @@ describe('what agents have seen', () => {
     });
 
     const { page, problems } = await open(`#/networks/${network}`);
-    const { row, tab, point, says, shows } = networkPage(page);
+    const { row, tab, point, says, shows, visit } = networkPage(page);
     assert.match(await row('10.190.0.2').innerText(), /In use\s+seen (just now|\d+ minute)/);
     await row('10.190.0.3')
       .getByText(`conflict with ${macOf(8)}`)
@@ -47,7 +47,7 @@ describe('what agents have seen', () => {
     await shows('Withheld: not allocated');
     await point(7);
     await says(/10\.190\.0\.7.*withheld.*52:54:00:19:00:09/);
-    await page.goto(new URL(`#/vms?network=${network}`, page.url()).href);
+    await visit(`#/vms?network=${network}`);
     await page.getByRole('row', { name: /^db Conflict/ }).waitFor();
     await page.getByRole('row', { name: /^web Seen/ }).waitFor();
     assert.deepEqual(problems, []);
