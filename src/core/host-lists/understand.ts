@@ -5,7 +5,7 @@ import { foldVm } from '../../base/uuid.ts';
 import type { Allocation } from '../pool/allocation/allocation.ts';
 import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
 import { isOnHost } from '../pool/decide/host.ts';
-import type { Network } from '../pool/network/network.ts';
+import { DEFAULT_NETWORK_ID, type Network } from '../pool/network/network.ts';
 import { canonicalHost } from '../pool/owner/normalize.ts';
 import { factKey, factKeyOf, type ListFact, ownerAt, recordedPlaceOf, recordFor } from './facts.ts';
 import type { LocatedEntry, ReceivedList } from './list.ts';
@@ -113,7 +113,7 @@ function networksOf(
   };
 
   // The ID still finds a network that has moved to another VRF. But after a loss, the ID `default` may belong to any new network.
-  const named = all.filter(({ id, vrf }) => id === networkId && (id !== 'default' || vrf === (ownVrf ?? vrf)));
+  const named = all.filter(({ id, vrf }) => id === networkId && (id !== DEFAULT_NETWORK_ID || vrf === (ownVrf ?? vrf)));
   if (named.length > 0) return named;
 
   // Without a usable ID, the time of the allocation finds a network that has moved. The record of a namesake has another time.

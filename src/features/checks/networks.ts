@@ -2,7 +2,7 @@ import { type Cidr, contains, parseCidr } from '../../base/net/cidr.ts';
 import { findRegisteredUse } from '../../base/net/special-use.ts';
 import { plural } from '../../base/plural.ts';
 import { disputesIn } from '../../core/pool/reservation/disputes.ts';
-import type { Network } from '../../core/pool/network/network.ts';
+import { DEFAULT_NETWORK_ID, type Network } from '../../core/pool/network/network.ts';
 import type { Block } from '../../core/pool/tree/tree.ts';
 import { networkStatusOf } from '../../core/pool/network/network-status.ts';
 import type { Reservation } from '../../core/pool/reservation/reservation.ts';
@@ -34,7 +34,7 @@ export function checkBlock(block: Block, names: RegExp | undefined, now: number)
 
 function checkName(block: Block, names: RegExp | undefined): CheckFinding | undefined {
   const { name } = block.settings;
-  if (name === undefined ? block.id === 'default' : (names?.test(name) ?? true)) return undefined;
+  if (name === undefined ? block.id === DEFAULT_NETWORK_ID : (names?.test(name) ?? true)) return undefined;
   const rule = names ? ` that matches ${names.source}` : '';
   const problem =
     name === undefined ? `${block.cidrText} has no name` : `The name ${name} does not match ${names?.source}`;

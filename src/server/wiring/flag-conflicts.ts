@@ -14,8 +14,7 @@ import type { AddressSpace } from '../../core/pool/address-space.ts';
 import { decideUpdateNetwork, type Gateway, type NetworkSpec } from '../../core/pool/decide/network.ts';
 import type { Origin } from '../../core/pool/events/events.ts';
 import { addressSpaceOf, networkAdded } from '../../core/pool/snapshot/snapshot.ts';
-import type { Network } from '../../core/pool/network/network.ts';
-import { DEFAULT_NETWORK_ID } from '../../features/ipam/networks/networks.ts';
+import { DEFAULT_NETWORK_ID, type Network } from '../../core/pool/network/network.ts';
 
 export interface FlagConflict {
   readonly known: Network;

@@ -11,7 +11,7 @@ import { storedOwner } from '../../pool/owner/normalize.ts';
 import { hasMetadata } from '../../pool/network/metadata.ts';
 import type { MetadataMatch } from '../../pool/tree/metadata-index.ts';
 import { byPosition } from '../../pool/tree/network-order.ts';
-import type { Network } from '../../pool/network/network.ts';
+import { DEFAULT_NETWORK_ID, type Network } from '../../pool/network/network.ts';
 import type { Container } from '../../pool/tree/container.ts';
 import type { Deletion } from '../../pool/network/deleted.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
@@ -308,7 +308,7 @@ export class Visibility {
   }
 
   #notFound(scope: Scope, text: string, vrf: string | undefined): PoolError {
-    if (text !== 'default') return networkNotFoundError(text, vrf);
+    if (text !== DEFAULT_NETWORK_ID) return networkNotFoundError(text, vrf);
     // If `default` is only in another VRF, a second network with that name would keep hooks from finding it.
     if (this.named(scope, text).length > 0) return networkNotFoundError(text, vrf, undefined, { in_other_vrf: true });
     return networkNotFoundError(text, vrf, defaultNetworkRemedy(scope, this.ordered(scope, vrf)));

@@ -26,6 +26,9 @@ import { buildNetworkPools, type NetworkPool, type NetworkPools } from '../space
 import { isExistingPool, rangesOf } from './ranges.ts';
 import { RetiredAddresses } from '../space/retired.ts';
 
+/** The ID of the network that the sidecar's routes use when a request names none. */
+export const DEFAULT_NETWORK_ID = 'default';
+
 /** The approximate time to discard one allocation, in the units of {@link Steps}. */
 const DISCARD = 10;
 const NO_RESERVATIONS: ReadonlyMap<string, Reservation> = new Map();

@@ -58,9 +58,6 @@ import { type CountsAndRoom, statsOf } from './network-stats.ts';
 import type { Core } from '../../../core/engine/core.ts';
 import type { Strangers } from '../../../core/pool/network/strangers.ts';
 
-/** The ID of the network that the sidecar's routes use when a request names none. */
-export const DEFAULT_NETWORK_ID = 'default';
-
 /** The errors for an expired network that still has held addresses, or a subnet in a cloud. A later sweep tries to delete it again. */
 const STILL_NEEDED: readonly ErrorCode[] = ['network_in_use', 'network_realized'];
 

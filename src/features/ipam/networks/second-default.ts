@@ -3,7 +3,7 @@ import { DEFAULT_VRF } from '../../../base/net/vrf.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
 import type { CoreState } from '../../../core/engine/state.ts';
 import type { PoolEvent } from '../../../core/pool/events/events.ts';
-import { DEFAULT_NETWORK_ID } from './networks.ts';
+import { DEFAULT_NETWORK_ID } from '../../../core/pool/network/network.ts';
 
 /**
  * Refuses the name `default` while VMs use a hidden network with that name in another VRF, because their hooks could no longer find it. A

@@ -7,7 +7,7 @@ import { withRemedies } from '../../../api/unknown-names/ignored-remedies.ts';
 import { type Ignored, memberRule } from '../../../api/unknown-names/names.ts';
 import { IP_OPERATIONS } from '../../../api/operations/ip.ts';
 import { checker } from '../../../api/validation/validate.ts';
-import { DEFAULT_NETWORK_ID } from '../../../features/ipam/networks/networks.ts';
+import { DEFAULT_NETWORK_ID } from '../../../core/pool/network/network.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { anonymous } from '../access.ts';
 import { admissionTest } from '../admission.ts';

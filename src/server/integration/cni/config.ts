@@ -2,6 +2,7 @@ import * as Type from 'typebox';
 import { addressField, cidrField, invalid } from '../../../api/validation/fields.ts';
 import { checker } from '../../../api/validation/validate.ts';
 import { PoolError } from '../../../base/errors.ts';
+import { DEFAULT_NETWORK_ID } from '../../../core/pool/network/network.ts';
 import type { AttachedNetworks } from '../../../features/hypervisors/vms/attachments.ts';
 
 // The network configuration that a runtime passes to its plugins. Unknown fields outside `ipam` belong to other plugins.
@@ -130,7 +131,9 @@ const HOST_LOCAL_REMEDIES: ReadonlyMap<string, string> = new Map([
 export function attachedNetworksOf({ ipam }: CniConfig): AttachedNetworks {
   const known = Object.keys(Ipam.properties);
   const unknown = Object.keys(ipam).find((name) => !known.includes(name));
-  if (unknown === undefined) return { networks: [ipam.network ?? 'default'].flat(), vrf: ipam.vrf, pool: ipam.pool };
+  if (unknown === undefined) {
+    return { networks: [ipam.network ?? DEFAULT_NETWORK_ID].flat(), vrf: ipam.vrf, pool: ipam.pool };
+  }
   const field = `ipam.${unknown.slice(0, 64)}`;
   const remedy = HOST_LOCAL_REMEDIES.get(unknown) ?? `use ${known.join(', ')}`;
   throw new PoolError('invalid_request', `${field} is not supported: ${remedy}`, { unsupported: field });
