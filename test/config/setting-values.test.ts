@@ -374,7 +374,7 @@ describe('setting sources', () => {
 
   it('the test of precedence among flags, environment, and file covers every setting', () => {
     // The binary of the node's own etcd member is read together with the cluster file: see the next test. The files of the
-    // server's certificate are read together: see server-tls.test.ts; those of a provider: oidc-settings.test.ts.
+    // server's certificate are read together: see server-tls.integration.test.ts; those of a provider: oidc-settings.test.ts.
     // Redis depends on the limits: limit-settings.test.ts. The VRF of dnsmasq depends on its folder: dnsmasq-settings.test.ts.
     // The settings of a DNS server need each other: site-dns-settings.test.ts.
     const others = SERVE_SETTINGS.filter(

@@ -7,7 +7,7 @@ import { callsOf } from './calls.ts';
 import { consolePage } from './pages/console.ts';
 import { consoleSite } from './site.ts';
 
-// tour.test.ts counts the calls of every page, and cluster.test.ts those on a cluster.
+// tour.integration.test.ts counts the calls of every page, and cluster.integration.test.ts those on a cluster.
 describe('the calls of a page', () => {
   it("the console's network tree shows the utilization of four containers with one API query, even if a filter hides their networks", async () => {
     const { client, open } = await consoleSite();

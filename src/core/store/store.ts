@@ -50,7 +50,7 @@ export interface Store {
   prepare?(events: readonly DomainEvent[]): Promise<void>;
   /**
    * Makes a batch durable, all or nothing, and resolves once the batch has been passed to `deliver`. Only the gate calls it
-   * ({@link ../engine/gate.ts}).
+   * ({@link ../engine/commit/gate.ts}).
    *
    * @throws PoolError `conflict` if the batch must be decided again, as when another node's change came first; `storage_full` if there is
    *   no room; `commit_too_large` if the batch exceeds a cluster's limit. The batch is then never delivered

@@ -23,7 +23,7 @@ export const SYNC_DETAIL_TYPES: readonly string[] = Object.entries(IS_AUDITED).f
   isAudited ? [] : type,
 );
 
-/** The event family of providers and of what they report; see {@link ../store/reducers.ts}. */
+/** The event family of providers and of what they report; see core/store/reducers.ts. */
 export class ProviderReducer {
   readonly name = 'provider';
   readonly types = Object.keys(IS_AUDITED) as ProviderEvent['type'][];

@@ -60,7 +60,7 @@ const ABOUT_OWNERS: ReadonlySet<ErrorCode> = new Set([
   'reservation_overlap',
 ]);
 
-/** Finds networks or containers; see {@link ../pool/address-space.ts}. */
+/** Finds networks or containers; see {@link ../../pool/address-space.ts}. */
 interface BlockIndex<T> {
   find(id: string): T | undefined;
   labelled(label: string, vrf?: string): readonly T[];

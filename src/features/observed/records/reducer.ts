@@ -22,7 +22,7 @@ const DECISIONS = 'drift';
 /** Announcements claim an aspect of their own, so that they do not delay those decisions. */
 const ANNOUNCEMENTS = 'drift_announcements';
 
-/** The event family of links, VRF mappings, rules, and what is ignored, declined, or announced; see {@link ../../store/reducers.ts}. */
+/** The event family of links, VRF mappings, rules, and what is ignored, declined, or announced; see core/store/reducers.ts. */
 export class DriftReducer {
   readonly name = 'drift';
   readonly types = Object.keys(KINDS) as DriftEvent['type'][];

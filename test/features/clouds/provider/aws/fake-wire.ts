@@ -1,5 +1,5 @@
 // What the fake of AWS gets, and how it writes its responses.
-// fake.test.ts compares the names with the models of the SDK and of botocore.
+// fake.integration.test.ts compares the names with the models of the SDK and of botocore.
 import type { Address, IpamPool, IpamPoolCidr, NetworkInterface, Subnet, Vpc } from '@aws-sdk/client-ec2';
 import type { Reply } from '../fake-server.ts';
 

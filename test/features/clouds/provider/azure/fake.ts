@@ -37,7 +37,8 @@ const ITEM = /^(\/subscriptions\/.+\/virtualNetworks\/[^/]+)(?:\/subnets\/([^/]+
 
 /**
  * A fake of the token endpoint, and of the calls of the Resource Manager that ippool makes. It is written from Microsoft's
- * documentation; fake.test.ts has Microsoft's client use it. Like Azure, it ignores case, and a PUT replaces a subnet that exists.
+ * documentation; fake.integration.test.ts has Microsoft's client use it. Like Azure, it ignores case, and a PUT replaces a
+ * subnet that exists.
  */
 export class FakeAzure {
   networks: VirtualNetwork[] = [];

@@ -1,5 +1,5 @@
 // Reads the seeded fake with one of Google's own clients, and prints what it has found as JSON. The argument is `library` or
-// `gcloud`; the library then changes the fake, too. fake.test.ts runs this in a network namespace, where there is nothing to
+// `gcloud`; the library then changes the fake, too. fake.integration.test.ts runs this in a network namespace, where there is nothing to
 // contact but the fake.
 import { execFile } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
