@@ -133,7 +133,7 @@ describe(PAGE, { skip: missingHypervisor() }, () => {
 
     await host.run(lose);
     await assertFails(host, 'ippool setup server --restore /var/lib/ippool-backups', /lacks the CA.*--force/);
-    await host.run(blocksFrom('docs/operate/backup.md', 'Restore under systemd')[1]!);
+    await host.run(blocksFrom('docs/guides/host-failure.md', 'Recover the service')[0]!);
     assert.notEqual(await allocate('vm-2'), first);
 
     await host.run(`${lose}; ippool setup server --start-empty`);
