@@ -34,7 +34,7 @@ interface ReleaseOptions extends ReleaseConditions {
   readonly vrf?: string | undefined;
 }
 
-/** The most frequent calls, those of lifecycle hooks. They are independent of Koa: the routes and the hot path share them. */
+/** Allocates, gets, and releases the address of one VM. These calls are independent of Koa: the routes and the hot path share them. */
 export class SidecarCalls {
   readonly #services: HookServices;
   readonly #view = new Views().sidecar;

@@ -47,9 +47,9 @@ const VM = /^[\w.:@+~{}-]{1,128}$/;
 const WORDS: ReadonlySet<string> = new Set(ROUTE_WORDS);
 
 /**
- * A fast path for the three most frequent calls, those of lifecycle hooks: allocate, get, and release by VM. It avoids the
- * cost of Koa's context and router, and responds with the same bytes. All other requests take the regular path, and so do those
- * that admission.ts would refuse. The hot path is off while every request is logged.
+ * A fast path for three requests under /api/v1/ip/ without a query: allocate, get, and release by VM. It avoids the cost of Koa's
+ * context and router, and responds with the same bytes. All other requests take the regular path, including those of vm-hook.sh, and
+ * those that admission.ts would refuse. The hot path is off while every request is logged.
  *
  * @param regular the callback of the Koa application
  */
