@@ -1,7 +1,7 @@
 /*
  * Hosts that run config/vm-hook.sh against a real server. The site knows what its guests have and what the calls have printed, and none of
  * ippool's rules. It checks the outcomes under "The generic hook" in docs/concepts/guarantees.md. Each comment that begins with
- * "Exception" stands for a sentence there.
+ * "Exception" stands for a sentence in docs/reference/recovery-limits.md.
  */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';

@@ -1,6 +1,7 @@
 /*
  * The outcomes under "Lists of VMs" in docs/concepts/guarantees.md, checked against what the guests of site.ts really have. The checks know
- * none of ippool's rules. Each comment that begins with "Exception" stands for a sentence on that page.
+ * none of ippool's rules. Each comment that begins with "Exception" stands for a sentence there or in
+ * docs/reference/recovery-limits.md.
  */
 import assert from 'node:assert/strict';
 import type { Guest, Host, SentList, Site } from './site.ts';
