@@ -4,12 +4,12 @@ import { code, codeList, page, shell, table } from './markdown.ts';
 import { isForOwnTokens, rolesOf } from './permissions.ts';
 
 const PURPOSES: Readonly<Record<Role, string>> = {
-  viewer: 'Read networks, allocations, reports, and metrics. Also called `read`.',
+  viewer: 'Read networks, allocations, reports, and metrics.',
   approver:
     'Read as a viewer, and approve or reject proposals. Only for [people who sign in](../operate/oidc.md), not for tokens.',
   auditor: 'Read the history, the audit log, and events.',
   allocator: 'Read as a viewer, and allocate, renew, and release addresses. Use it for hooks.',
-  operator: 'Act as an allocator and an auditor, and change networks, reservations, and plans. Also called `write`.',
+  operator: 'Act as an allocator and an auditor, and change networks, reservations, and plans.',
   admin: 'Do everything, including managing tokens, tenants, providers, webhooks, and nodes.',
   backup: 'Download a [backup](../operate/backup.md), and nothing else. Only for tokens, not for people.',
 };
