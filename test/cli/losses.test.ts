@@ -4,6 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
+import { Client } from '../../src/client/client.ts';
 import { machineOf, macOf, nicOf, startSite } from '../features/hypervisors/hosts/site.ts';
 import { ippool } from './in-process.ts';
 
@@ -428,6 +429,16 @@ describe('a change of who has access', () => {
       hosts: ['hv1', 'hv2', 'hv3'],
       vms: ['db', 'web1'],
     });
+  });
+
+  it('an empty list of VMs ends the takeovers of a fenced group on purpose, so it causes no warning', async (t) => {
+    const site = await start(t);
+    for (const number of [1, 2, 3]) await site.register(number, { identity: machineOf(number) });
+    await site.run('vm set web1 --network office');
+    await site.run('fenced-group set ha --hosts hv1,hv2 --vms web1');
+
+    const client = new Client({ server: site.url, token: site.secret, onWarning: assert.fail });
+    await client.fencedGroups.set('ha', { hosts: ['hv2', 'hv3'], vms: [] });
   });
 
   it('host add warns if its list lacks a network that the host serves', async (t) => {

@@ -111,7 +111,7 @@ export function lostByTenant(
 export function lostByFencedGroup(before: FencedGroup, after: FencedGroup): Loss[] {
   const hosts = missingFrom(after.hosts, before.hosts);
   const vms = missingFrom(after.vms, before.vms);
-  if (hosts.length + vms.length === 0) return [];
+  if (after.vms.length === 0 || hosts.length + vms.length === 0) return [];
 
   const warning = `The fenced group ${after.name} loses ${abbreviateNames([...hosts, ...vms])}, ${REPLACES}`;
   const flags = ['--hosts', [...hosts, ...after.hosts].join(), '--vms', [...vms, ...after.vms].join()];
