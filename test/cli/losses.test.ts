@@ -299,6 +299,19 @@ describe('a new list of aliases', () => {
     });
   }
 
+  it('a request that takes a name from 200 addresses gets a response that a client can read', async (t) => {
+    const { url, secret } = await start(t);
+    const warnings: string[] = [];
+    const { allocations } = new Client({ server: url, token: secret, onWarning: (text) => warnings.push(text) });
+    const request = { vm_id: 'web1', network: 'office', count: 200, contiguous: false } as const;
+    await allocations.create({ ...request, aliases: ['www'] });
+    warnings.length = 0;
+
+    await allocations.create({ ...request, aliases: ['shop'] });
+    assert.equal(warnings.filter((text) => text.includes('loses the DNS name www')).length, 5);
+    assert.ok(warnings.includes('Further warnings about what this change takes away: 195'), warnings.join('\n'));
+  });
+
   it('one line brings back both an address and a name', async (t) => {
     const { admin, run, undo, nicsOf } = await start(t);
     await run('vm set web1 --network office --aliases www');

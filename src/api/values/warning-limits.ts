@@ -4,6 +4,8 @@ export const WARNING_LIMITS = {
   strangers: 10,
   /** Networks that overlap a special-use range. */
   specialUse: 10,
+  /** What a request takes away unasked. */
+  losses: 5,
   /** Settings that do not reach a guest. */
   guestSettings: 5,
   /** Problems with host names. */

@@ -1,6 +1,7 @@
 import { Socket } from 'node:net';
 import type { Context } from 'koa';
 import { UNDO_HEADER } from '../../api/values/undo-header.ts';
+import { limitWarnings, WARNING_LIMITS } from '../../api/values/warning-limits.ts';
 import type { HttpLog } from './error-handler.ts';
 import type { Loss } from './losses.ts';
 import { addWarnings } from './warning.ts';
@@ -10,7 +11,10 @@ const MAX_UNDO_LENGTH = 2000;
 
 /** Warns of what a request takes away. Unless it was a dry run, the response also gets the commands that undo the losses. */
 export function warnOfLosses(ctx: Context, log: HttpLog, losses: readonly Loss[], isDryRun = false): void {
-  addWarnings(ctx, ...losses.map(({ warning }) => warning));
+  const texts = [...new Set(losses.map(({ warning }) => warning))];
+  const describeRest = (rest: number) => `Further warnings about what this change takes away: ${rest}`;
+  addWarnings(ctx, ...limitWarnings(texts, WARNING_LIMITS.losses, describeRest));
+
   const commands = losses.flatMap(({ undo }) => undo);
   if (isDryRun || commands.length === 0) return;
 
