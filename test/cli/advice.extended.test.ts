@@ -36,6 +36,21 @@ it('the command that is advised for a VRF without networks adds the network to t
   assert.match((await allocate()).stdout, /10\.4\.0\.2\b/);
 });
 
+it('the network that is advised for an empty VRF is not named default if another VRF has that name', async () => {
+  const db = ['--db', join(dir, 'second-vrf')];
+  const attempt = (line: string) => ippool([...line.split(' '), ...db]);
+  await attempt('network add 10.3.0.0/24 --name default');
+
+  const [, adding] =
+    /add one with ippool (.*) \(/.exec((await attempt('allocate x --vrf blue')).stderr) ?? assert.fail();
+  const added = await attempt(adding.replace('CIDR', '10.4.0.0/24'));
+  assert.deepEqual([added.code, added.stderr], [0, '']);
+
+  const [, again] = /Did you mean: ippool (.*)/.exec((await attempt('allocate x --vrf blue')).stderr) ?? assert.fail();
+  assert.match((await ippool(again.split(' '))).stdout, /10\.4\.0\.2\b/);
+  assert.match((await attempt('allocate y')).stdout, /10\.3\.0\.\d/);
+});
+
 describe('an error of the service advises commands and flags:', () => {
   before(async () => {
     writeFileSync(join(dir, 'empty'), '');
