@@ -10,6 +10,7 @@ import { served } from './served.ts';
 const { dir, server, run, output } = served();
 
 const ROUTE_OR_JSON = /\b(?:GET|POST|PATCH|DELETE)\b|\/api\/|"\w+": ?\S|\?\w+=|If-Match|Authorization/;
+const FULL_RANGE = /a range such as 10\.1\.0\.10-10\.1\.0\.20/;
 
 async function assertAdvice(line: string, advice: RegExp): Promise<void> {
   const { code, stderr } = await run(...line.split(' '));
@@ -89,6 +90,11 @@ describe('an error of the service advises commands and flags:', () => {
     ['reconcile --live empty --apply', /1 of 1 allocation.* --force/],
     ['provider sync dhcp', /ippool observe --name dhcp/],
     ['cluster status', /not part of a cluster/],
+    ['reservation add 10.50.0.240-250', FULL_RANGE],
+    ['reservation add 10.50.0.240-250 -n default', FULL_RANGE],
+    ['network update default --exclude 10.50.0.240-250', FULL_RANGE],
+    ['network add 10.3.0.0/24 --range 10.3.0.240-250', FULL_RANGE],
+    ['pool add top -n default --range 10.50.0.240-250', FULL_RANGE],
   ];
   for (const [line, advice] of lines) {
     it(`the error message of "ippool ${line}" suggests CLI commands or flags rather than API routes or fields`, () =>

@@ -2,7 +2,7 @@ import { parseTime } from '../values/time.ts';
 import { type Address, parseAddress } from '../../base/net/address.ts';
 import { type Cidr, enclosingNetwork, formatCidr, parseCidr } from '../../base/net/cidr.ts';
 import { parseMac } from '../../base/net/mac.ts';
-import { parseRange, type Range } from '../../base/net/range.ts';
+import { parseRange, type Range, RANGE_RULE } from '../../base/net/range.ts';
 import { invalid } from '../../base/errors.ts';
 import { identifierFault } from './identifier-fault.ts';
 import { VM_ID_RULE, VmId } from '../schema.ts';
@@ -32,7 +32,7 @@ export function addressField(field: string, text: string): Address {
 export function rangeField(field: string, text: string): Range {
   const range = parseRange(text);
   if (range) return range;
-  throw invalid(field, 'it must be an address, a range a-b, or a CIDR');
+  throw invalid(field, `it must be ${RANGE_RULE}`);
 }
 
 export function rangesField(field: string, texts: readonly string[]): Range[] {

@@ -8,6 +8,9 @@ export interface Range {
   readonly last: bigint;
 }
 
+/** What {@link parseRange} accepts, for error messages. The example shows that the last address must be written in full. */
+export const RANGE_RULE = 'an address, a range such as 10.1.0.10-10.1.0.20, or a CIDR';
+
 /** Parses an address (`10.0.0.9`), a range (`10.0.0.9-10.0.0.20`), or a CIDR (`10.0.0.0/28`). Undefined for any other text. */
 export function parseRange(text: string): Range | undefined {
   if (text.includes('/')) {

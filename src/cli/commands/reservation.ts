@@ -1,7 +1,7 @@
 import type { Client, Reservation } from '../../client/client.ts';
 import { PoolError } from '../../base/errors.ts';
 import { contains, parseCidr } from '../../base/net/cidr.ts';
-import { formatRange, parseRange } from '../../base/net/range.ts';
+import { formatRange, parseRange, RANGE_RULE } from '../../base/net/range.ts';
 import { formatOwner, minuteOf } from '../views/allocation.ts';
 import { type Command, type Context, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
 import { defined, type Input, flagError } from '../parse/input.ts';
@@ -155,7 +155,7 @@ async function reservationsOf({ input, client }: Context): Promise<Row[]> {
 /** Returns the ID of the network that contains a range's first address. Throws unless there is exactly one. */
 async function networkWith(client: Client, text: string, vrf: string | undefined): Promise<string> {
   const range = parseRange(text);
-  if (!range) throw new PoolError('usage', `${text} is not an address, a range a-b, or a CIDR`, { field: '<range>' });
+  if (!range) throw new PoolError('usage', `${text} is not ${RANGE_RULE}`, { field: '<range>' });
   const found = (await client.networks.list({ vrf })).filter(({ cidr }) => {
     const network = parseCidr(cidr);
     return network && contains(network, { family: range.family, value: range.first });

@@ -2,7 +2,7 @@ import type { Network, NetworkRequest } from '../../client/client.ts';
 import { parseAddress } from '../../base/net/address.ts';
 import { type Cidr, contains, formatCidr, parseCidr } from '../../base/net/cidr.ts';
 import { isHostName } from '../../base/net/host-name.ts';
-import { formatRange, isInRanges, normalizeRanges, parseRange, type Range } from '../../base/net/range.ts';
+import { formatRange, isInRanges, normalizeRanges, parseRange, type Range, RANGE_RULE } from '../../base/net/range.ts';
 import { DEFAULT_VRF } from '../../base/net/vrf.ts';
 import { rangesOf } from '../../core/pool/network/ranges.ts';
 import { defined, flagError, type Input } from '../parse/input.ts';
@@ -45,6 +45,7 @@ export function bridgeSegment(bridge: string, input: Input, { links, routes, net
   const subnets = new Map(cidrs.map((cidr) => [formatCidr(cidr), cidr]));
   const requireInside = (flag: string, text: string) => {
     const range = parseRange(text);
+    if (!range && flag === 'range') throw flagError(flag, `must be ${RANGE_RULE}, not ${text}`);
     if (range && [...subnets.values()].some((cidr) => isInside(cidr, range))) return range;
     throw flagError(flag, `must be within ${[...subnets.keys()].join(' or ')} on ${bridge}, not ${text}`);
   };

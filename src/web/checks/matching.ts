@@ -1,6 +1,6 @@
 import type { Client, Finding } from '../../client/client.ts';
 import { isPlaced } from '../../base/net/placement.ts';
-import { parseRange, type Range } from '../../base/net/range.ts';
+import { parseRange, type Range, RANGE_RULE } from '../../base/net/range.ts';
 import { networksMatching } from '../networks/matching.ts';
 
 type Filters = Readonly<Record<string, string>>;
@@ -31,7 +31,7 @@ export async function rowsMatching<Row>(
 function placeOf(name: string, text: string | undefined): Range | undefined {
   if (text === undefined) return undefined;
   const range = parseRange(text);
-  if (!range) throw new Error(`${name} is invalid: it must be an address, a range a-b, or a CIDR`);
+  if (!range) throw new Error(`${name} is invalid: it must be ${RANGE_RULE}`);
   return range;
 }
 

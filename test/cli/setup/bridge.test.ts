@@ -19,6 +19,10 @@ function servedBy(network: object, flags = {}, ip = '10.255.0.1', subnet = '10.2
   return networks.map(({ cidr }) => cidr);
 }
 
+it('setup on a bridge shows a range in full if --range is abbreviated', () => {
+  assert.throws(() => servedBy(PUBLIC, { range: ['203.0.113.240-250'] }), /such as 10\.1\.0\.10-10\.1\.0\.20/);
+});
+
 describe('bridgeSegment with a routed network', () => {
   it("setup on a bridge selects an existing routed network whose gateway is the bridge's own IP", () => {
     assert.deepEqual(servedBy(PUBLIC), [PUBLIC.cidr]);

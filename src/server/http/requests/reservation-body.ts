@@ -1,6 +1,7 @@
 import { invalid, rangeField, timeField } from '../../../api/validation/fields.ts';
 import type { ReservationRequest } from '../../../api/schemas/reservations.ts';
 import { PoolError } from '../../../base/errors.ts';
+import { RANGE_RULE } from '../../../base/net/range.ts';
 import { isFromSetup } from '../../../core/pool/reservation/reservation-kind.ts';
 import type { NewReservation } from '../../../core/allocations/reservations.ts';
 import { ttlOf } from './allocation-body.ts';
@@ -9,7 +10,7 @@ import { ttlOf } from './allocation-body.ts';
 export function reservationRequestOf(body: ReservationRequest): NewReservation {
   const field = (['range', 'ip_address', 'cidr_or_ip'] as const).find((name) => body[name] !== undefined) ?? 'range';
   const { [field]: range, nic, expires_at, reservation_time, ttl, ttl_hours, priority = 0 } = body;
-  if (range === undefined) throw missing('range', 'specify an address, a range a-b, or a CIDR');
+  if (range === undefined) throw missing('range', `specify ${RANGE_RULE}`);
 
   // `ip_address` comes from another product's API, in which the reason is optional.
   const reason = body.reason ?? body.description ?? (body.ip_address === undefined ? undefined : '');
