@@ -232,6 +232,39 @@ describe('a full network', () => {
   });
 });
 
+describe('the refusal in a full network', () => {
+  const advisedIn = (stderr: string) =>
+    /ippool ((?:check|reservation list) -n \S+)/.exec(stderr)?.[1] ?? assert.fail(stderr);
+
+  it('each command that allocates names the full network, and a command that has the remedy', async (t) => {
+    const { must, run } = await start(t);
+    await must('allocate -n vms -k 14');
+    for (const line of ['allocate -n default,vms', 'vm set a --network default,vms', 'allocate -n vms -k 2']) {
+      const { code, stderr } = await run(line);
+      assert.equal(code, 1);
+      assert.match(stderr, /^ippool: No available IPs in pool.*\. Network \S+ \(10\.1\.0\.0\/28\) has no room/);
+      assert.match((await run(advisedIn(stderr))).stdout, /ippool network resize/);
+    }
+    assert.equal(JSON.parse((await run('allocate -n vms --json')).stderr).error, 'No available IPs in pool');
+  });
+
+  it('the refusal names a full pool, and keeps the cause that the service gives', async (t) => {
+    const { must, run } = await start(t);
+    await must('pool add vip -n vms --range 10.1.0.14', 'allocate -n vms -k 13');
+    assert.match((await run('allocate -n vms')).stderr, /the free addresses are in pools/);
+
+    await must('allocate -n vms --pool vip');
+    assert.match((await run('allocate -n vms --pool vip')).stderr, /The pool vip of \S+ \(10\.1\.0\.0\/28\)/);
+  });
+
+  it('the refusal leads to the reservations if they take the whole network, which check accepts', async (t) => {
+    const { must, run } = await start(t);
+    await must('reservation add 10.1.0.0/28');
+    const { stderr } = await run('allocate -n vms');
+    assert.match((await run(advisedIn(stderr))).stdout, /10\.1\.0\.0-10\.1\.0\.15/);
+  });
+});
+
 describe('ippool list --free', () => {
   it('list --free and address offer nothing in a network whose tenant is at its quota', async (t) => {
     const { must, free, run } = await start(t);

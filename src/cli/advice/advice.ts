@@ -119,8 +119,22 @@ export function messageOf(error: ApiError, command: Pick<Command, 'words' | 'fla
     command.flags.some((flag) => flag.name === name),
   );
   if (own !== undefined) return details.is_incomplete === true ? `Part of the change was made. ${own}` : own;
+  if (code === 'pool_exhausted') return [message].concat(fullNetworkAdvice(details) ?? []).join('. ');
   const flag = code === 'invalid_request' ? flagFor(details.field, command) : undefined;
   return flag === undefined ? message : `${message}; see --${flag}`;
+}
+
+/** Names the network that has no address for a request. The service's text does not, because other products' clients match on it. */
+function fullNetworkAdvice({ network, cidr, pool, free, is_reserved }: Details): string | undefined {
+  // The error for a full container lists the free blocks, and needs no advice.
+  if (typeof network !== 'string' || typeof cidr !== 'string' || free !== undefined) return undefined;
+
+  const place = typeof pool === 'string' ? `The pool ${pool} of` : 'Network';
+  const remedy =
+    is_reserved === true
+      ? `delete or narrow a reservation; see ippool reservation list -n ${network}`
+      : `release addresses, or enlarge it; see ippool check -n ${network}`;
+  return `${place} ${network} (${cidr}) has no room for this request: ${remedy}`;
 }
 
 interface IncompleteList {

@@ -39,6 +39,7 @@ export function exhaustedError(network: Network, need: Need, now: number): PoolE
       ...(owner.vm_id === '' ? {} : { vm_id: owner.vm_id, nic: owner.nic }),
       ...(obstacle?.pin && { hosts: [obstacle.pin.host] }),
       allocated: countOf(network.allocated),
+      ...(network.assignable.size === 0n && network.reservations.size > 0 && { is_reserved: true }),
       ...(cooling > 0n ? { cooling: countOf(cooling) } : {}),
       ...(next === undefined ? {} : { retry_after: Math.max(1, Math.ceil((next - now) / 1000)) }),
     },
