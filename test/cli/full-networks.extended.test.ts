@@ -265,6 +265,37 @@ describe('the refusal in a full network', () => {
   });
 });
 
+describe('a change that takes the last address', () => {
+  const ALL_RESERVED = 'reservation add 10.1.0.1-10.1.0.14';
+  for (const [isWarned, line, ...earlier] of [
+    [true, ALL_RESERVED],
+    [true, ALL_RESERVED, 'allocate -n vms --vm a'],
+    [true, 'reservation add 10.1.0.5-10.1.0.14', 'allocate -n vms -k 4'],
+    [true, 'reservation add 10.1.0.1-10.1.0.9', 'network update vms --range 10.1.0.1-10.1.0.9'],
+    [true, 'reservation add 10.1.0.1-10.1.0.9', 'pool add vip -n vms --range 10.1.0.10-10.1.0.14'],
+    [true, 'network update vms --exclude 10.1.0.0/28'],
+    [false, 'network update vms --exclude 10.1.0.1-10.1.0.13'],
+    [false, 'reservation add 10.1.0.1-10.1.0.13'],
+    [false, 'reservation add 10.1.0.10-10.1.0.14', 'pool add vip -n vms --range 10.1.0.10-10.1.0.14'],
+    [false, 'reservation add 10.1.0.0/28', 'allocate -n vms -k 13', 'allocate a -n vms'],
+    [false, ALL_RESERVED, 'network update vms --status reserved'],
+    [
+      false,
+      'reservation add 10.1.0.2-10.1.0.14',
+      'network update vms --cooldown 1h',
+      'allocate a -n vms',
+      'release --vm a',
+    ],
+  ] as const) {
+    it(`${[...earlier, line].join(', and then ')} ${isWarned ? 'warns' : 'does not warn'} that no address is left`, async (t) => {
+      const { must, run } = await start(t);
+      await must(...earlier);
+      const { code, stderr } = await run(line);
+      assert.deepEqual([code, /No address is left .*10\.1\.0\.0\/28/.test(stderr)], [0, isWarned], stderr);
+    });
+  }
+});
+
 describe('ippool list --free', () => {
   it('list --free and address offer nothing in a network whose tenant is at its quota', async (t) => {
     const { must, free, run } = await start(t);

@@ -15,6 +15,7 @@ import { reservationKindOf } from '../pool/reservation/reservation-kind.ts';
 import { supports } from '../store/formats.ts';
 import { newId } from '../engine/id.ts';
 import { decideIf, type Precondition } from '../engine/commit/precondition.ts';
+import type { Rooms } from '../engine/limits/rooms.ts';
 import type { Scope } from '../engine/scope/scope.ts';
 import type { Transactions } from '../engine/commit/transactions.ts';
 import type { Visibility } from '../engine/scope/visibility.ts';
@@ -54,13 +55,15 @@ export class Reservations {
   readonly #pool: AddressSpace;
   readonly #transactions: Transactions;
   readonly #visibility: Visibility;
+  readonly #rooms: Rooms;
   readonly #store: ReadOnlyStore;
   readonly #random: () => number;
 
-  constructor({ pool, transactions, visibility, store, random }: Core) {
+  constructor({ pool, transactions, visibility, rooms, store, random }: Core) {
     this.#pool = pool;
     this.#transactions = transactions;
     this.#visibility = visibility;
+    this.#rooms = rooms;
     this.#store = store;
     this.#random = random;
   }
@@ -106,6 +109,12 @@ export class Reservations {
       const event = supports(this.#store, 'kinds') ? decided : forOlderNodes(decided);
       return { events: [event], result: { network, reservation: reservationOf(network, event) } };
     });
+  }
+
+  /** Whether an active network has no address for a new VM, even after all cool-downs. @throws PoolError as {@link list} */
+  async isFull(scope: Scope, text: string, vrf?: string): Promise<boolean> {
+    const { fitsLater, limit } = await this.#rooms.of(scope, this.#visibility.resolveNetwork(scope, text, vrf));
+    return fitsLater === 0n && limit !== 'inactive';
   }
 
   /** Returns why a reservation that has just been added will not take effect by itself. */

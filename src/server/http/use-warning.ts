@@ -13,6 +13,15 @@ export function warnOfGrowth(ctx: Context, { cidrText, reservationIndex }: Netwo
   if (advice !== undefined) addWarnings(ctx, `In ${cidrText}, ${advice}`);
 }
 
+/** Warns that a reservation or an exclusion has taken the last address. `ippool status` may not, because that can be deliberate. */
+export function warnOfNoneLeft(ctx: Context, { cidrText, pools }: Network): void {
+  const text = `No address is left in ${cidrText} for new VMs${pools ? ' that name no pool' : ''}`;
+  addWarnings(
+    ctx,
+    `${text}: to make room, set fewer addresses aside. If a DHCP server leases them, narrow its range first`,
+  );
+}
+
 /** Warns if a network of scattered addresses has lost its ranges. The rest of its CIDR usually belongs to others. */
 export function warnOfClearedRanges(ctx: Context, { cidrText, settings }: Network): void {
   if (settings.ranges !== undefined) return;

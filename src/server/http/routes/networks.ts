@@ -26,7 +26,14 @@ import { pathPrefixOf } from '../prefix.ts';
 import { formatTreePosition, parseTreePosition } from '../../../features/ipam/networks/tree-position.ts';
 import { scopeOf } from '../access.ts';
 import { containerSpecOf } from '../requests/container-spec.ts';
-import { warnOfClearedRanges, warnOfGrowth, warnOfReservedPool, warnOfStrayMacs, warnOfUse } from '../use-warning.ts';
+import {
+  warnOfClearedRanges,
+  warnOfGrowth,
+  warnOfNoneLeft,
+  warnOfReservedPool,
+  warnOfStrayMacs,
+  warnOfUse,
+} from '../use-warning.ts';
 import { viewStats } from '../views/stats-view.ts';
 import type { Templates } from '../requests/templates.ts';
 import { Views } from '../views/view.ts';
@@ -255,8 +262,10 @@ export function networkHandlers(
       }
 
       const wasScattered = isScattered(block.cidr, before);
+      const mayFill = change.excluded !== undefined && !(await reservations.isFull(scopeOf(ctx), block.id));
       const network = await networks[update](scopeOf(ctx), params.network, change, vrf, precondition);
       await warnOfLists(ctx, before, network, block, isDryRun);
+      if (mayFill && (await reservations.isFull(scopeOf(ctx), block.id))) warnOfNoneLeft(ctx, network);
       if (wasScattered) warnOfClearedRanges(ctx, network);
       warnOfReservedPool(ctx, network, before.pools);
       warnOfStrayMacs(ctx, network);

@@ -8,6 +8,7 @@ import { reservationRequestOf } from '../requests/reservation-body.ts';
 import { respondEmpty } from '../respond.ts';
 import { scopeOf } from '../access.ts';
 import { Views } from '../views/view.ts';
+import { warnOfNoneLeft } from '../use-warning.ts';
 import { describeVmsInside } from '../vms-inside.ts';
 import { addWarnings } from '../warning.ts';
 
@@ -29,10 +30,14 @@ export function reservationHandlers({ reservations }: Services): Handlers<typeof
     },
 
     'POST /api/v1/networks/{network}/reservations': async (ctx, { params, query, body }) => {
-      const added = await reservations.add(scopeOf(ctx), params.network, reservationRequestOf(body), query.vrf);
+      const request = reservationRequestOf(body);
+      const hadRoom = !(await reservations.isFull(scopeOf(ctx), params.network, query.vrf));
+      const added = await reservations.add(scopeOf(ctx), params.network, request, query.vrf);
+
       const vms_inside = await reservations.vmsInside(scopeOf(ctx), added);
       const warning = vms_inside ? describeVmsInside(vms_inside) : reservations.warningOf(scopeOf(ctx), added);
       if (warning !== undefined) addWarnings(ctx, warning);
+      if (hadRoom && (await reservations.isFull(scopeOf(ctx), added.network.id))) warnOfNoneLeft(ctx, added.network);
       respondTagged(ctx, 201, view.reservation(added), { vms_inside });
     },
 
