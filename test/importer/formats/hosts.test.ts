@@ -12,6 +12,22 @@ const hostsOf = (text: string) =>
   read(text)?.hosts.map(({ ip, name, mac }) => [ip, name, mac].filter(Boolean).join(' '));
 const gatewaysOf = (text: string) => read(text)?.networks.map(({ gateway }) => gateway);
 
+describe('an Ansible inventory', () => {
+  it('names the first line of each further host with the same address', () => {
+    const text = '[a]\nfir ansible_host=fd07::a\n[b]\noak ansible_host=FD07::A\n[c]\noak ansible_host=fd07::a\noak';
+    assert.deepEqual(hostsOf(text), ['fd07::a fir']);
+    assert.deepEqual(read(text)?.skipped, [
+      { line: 4, reason: 'oak has the address fd07::a, which has its name from line 2' },
+    ]);
+  });
+
+  it('reads a host in several groups once, also if some list only its address', () => {
+    const text =
+      '[a]\n10.7.0.10\n[b]\nfir ansible_host=10.7.0.10\n[c]\nfir ansible_host=10.7.0.10\n[d]\n10.7.0.10\nfir';
+    assert.deepEqual([hostsOf(text), read(text)?.skipped], [['10.7.0.10 fir'], []]);
+  });
+});
+
 describe("Kea's configuration", () => {
   const routers = (data: string, more = {}) => ({ 'option-data': [{ name: 'routers', data, ...more }] });
   const subnet = (more = {}) => ({ subnet4: [{ subnet: '10.7.0.0/24', ...more }] });
