@@ -15,6 +15,7 @@ import { type Cidr, contains, formatCidr } from '../../base/net/cidr.ts';
 import { present } from '../../features/clouds/provider/present.ts';
 import { flagOf } from '../../importer/columns/cells.ts';
 import { checkChoices, type FileContent, tableNameOf, tablesOf, warnOfUnused } from '../../importer/rows/tables.ts';
+import { lacksHeader } from '../../importer/rows/unknown-header.ts';
 import { ADDRESS_FIELDS } from '../../importer/columns/vocabulary.ts';
 import type { Warn } from '../input/file.ts';
 import { addressAt } from './lease.ts';
@@ -55,6 +56,12 @@ export async function readPhpIpam(
     Object.keys(FIELDS),
   );
   if (tables.every(({ header }) => count(header.cells) === 0)) {
+    if (tables.some(lacksHeader)) {
+      throw fileError(
+        file,
+        'is not a lease file, and has no header: add one with the heading "IP Address" or "Subnet"',
+      );
+    }
     const remedy = "export it from phpIPAM in English, or name the column with --map 'HEADING=ip'";
     throw fileError(file, `is not a lease file, and has no "Subnet" or "IP Address" column: ${remedy}`);
   }

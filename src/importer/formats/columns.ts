@@ -59,6 +59,11 @@ export function isChoiceOf({ column }: ColumnChoice, heading: string, index: num
     : headingKeyOf(column) !== '' && headingKeyOf(column) === headingKeyOf(heading);
 }
 
+/** Whether a cell begins with an address. Such a row cannot be the header, not even with --map. */
+export function isDataRow(cells: readonly string[]): boolean {
+  return cells.some((cell) => /^\d+\.\d+\.\d+\.\d|^[\da-f]{2,4}:[\da-f]{0,4}:/i.test(cell));
+}
+
 /**
  * Returns a function that counts the known headings in a row, which is how the header of a table is recognized.
  *
@@ -71,7 +76,7 @@ export function headingCounter(
 ): HeadingCounter {
   const meanings = meaningsOf(vocabulary);
   return (cells) => {
-    if (cells.some((cell) => /^\d+\.\d+\.\d+\.\d|^[\da-f]{2,4}:[\da-f]{0,4}:/i.test(cell))) return 0; // an address rules out a header
+    if (isDataRow(cells)) return 0;
     const fields = cells.flatMap((heading, index) => {
       const choice = choices.find((each) => isChoiceOf(each, heading, index));
       return heading === '' ? [] : (choice?.field ?? meanings.get(headingKeyOf(heading))?.field ?? []);

@@ -2,8 +2,9 @@
 
 import { fileError } from '../../base/input/file-error.ts';
 import { addressesIn } from '../formats/address-list.ts';
+import { isDataRow } from '../formats/columns.ts';
 import { addressIn, completed, endsIn, hasAddress, networkIn } from '../formats/spelling.ts';
-import { type InputTable, isTitleRow } from '../formats/table.ts';
+import { type InputTable, isSettingRow, isTitleRow } from '../formats/table.ts';
 import type { Passage } from '../formats/whole-text.ts';
 import type { Purpose } from '../columns/layout.ts';
 import { RANGE_ENDS_REMEDY } from '../columns/range-ends.ts';
@@ -11,6 +12,7 @@ import { headingsOf } from './tables.ts';
 
 const REMEDY =
   "add a header, or name the column with --map 'HEADING=ip', or with --map 'HEADING=cidr' if it lists networks";
+const NO_HEADER = 'has no header: add a first row that names the columns, such as ip,hostname or cidr,name';
 /** Matches a heading, a quotation, or an item of a list in Markdown. */
 const MARKED_LINE = /^\s*(?:[-*+>]|#+|\d+\.) /;
 
@@ -19,19 +21,30 @@ export function noColumnError(
   passages: Iterable<Passage>,
   { file, purpose }: { readonly file: string; readonly purpose: Purpose },
 ): Error {
-  const problem =
-    purpose === 'import' && isProse(passages, first)
-      ? 'has no table with a column of addresses: put them into a CSV file with a header such as ip,hostname'
-      : `needs a column ip, address, prefix, or network (${headingsOf(first)}): ${REMEDY}`;
-  return fileError(file, problem);
+  if (purpose === 'import' && isProse(passages, first)) {
+    return fileError(
+      file,
+      'has no table with a column of addresses: put them into a CSV file with a header such as ip,hostname',
+    );
+  }
+  if (first && lacksHeader(first)) return fileError(file, NO_HEADER);
+  return fileError(file, `needs a column ip, address, prefix, or network (${headingsOf(first)}): ${REMEDY}`);
 }
 
-export function whyIgnored({ header, rows }: InputTable): string {
-  const all = [header, ...rows];
+export function whyIgnored(table: InputTable): string {
+  const all = [table.header, ...table.rows];
   if (!all.some(({ cells }) => cells.some(hasAddress))) return 'it has no column of addresses or networks';
 
   const hasPairs = all.some(({ cells }) => cells.filter((cell) => addressIn(cell)).length > 1);
-  return `it contains addresses, but no known heading: ${REMEDY}${hasPairs ? `; ${RANGE_ENDS_REMEDY}` : ''}`;
+  const problem = lacksHeader(table) ? NO_HEADER : `contains addresses, but no known heading: ${REMEDY}`;
+  return `it ${problem}${hasPairs ? `; ${RANGE_ENDS_REMEDY}` : ''}`;
+}
+
+/** Whether a table begins with its data. A title or a setting may have an address too, but then a later row can be the header. */
+export function lacksHeader({ header, rows }: InputTable): boolean {
+  if (!isDataRow(header.cells)) return false;
+  const mayBeTitle = isTitleRow(header) || isSettingRow(header);
+  return !mayBeTitle || [...rows].every(({ cells }) => isDataRow(cells));
 }
 
 /** Whether --map cannot help, because the addresses are only in sentences, or the file has neither addresses nor columns. */

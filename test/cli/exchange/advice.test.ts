@@ -269,6 +269,42 @@ describe('a file without a known heading', () => {
     assert.deepEqual(await site.held('hostname'), ['10.6.0.10 fir']);
   });
 
+  it('asks only for a header if the first row has an address or a network', async (t) => {
+    const site = await startSite(t);
+    for (const file of [
+      '10.6.0.10,fir\n10.6.0.11,oak',
+      'fir;fd06::10\nmodem;DHCP',
+      'gateway;10.6.0.1\nfir;10.6.0.10',
+      '10.7.0.0/24,lab',
+      workbookOf({ Plan: [['10.7.0.0/24'], ['fd07::/64']] }),
+    ]) {
+      const { code, stderr } = await site.tryImport(file);
+      assert.equal(code, 1);
+      assert.match(stderr, /has no header: .* such as ip,hostname or cidr,name\n$/);
+    }
+
+    await site.import('ip,hostname\n10.6.0.10,fir');
+    await site.import('cidr,name\n10.7.0.0/24,lab');
+    assert.deepEqual(await site.held('hostname'), ['10.6.0.10 fir']);
+    assert.deepEqual(await site.added('name'), ['10.7.0.0/24 lab']);
+  });
+
+  it('asks only for a header if a skipped sheet has none', async (t) => {
+    const site = await startSite(t);
+    const output = await site.import(workbookOf({ A: [['IP'], ['10.6.0.10']], B: [['10.6.0.11', 'oak']] }));
+    assert.match(output, /sheet "B": it has no header/);
+    assert.doesNotMatch(output, /HEADING=ip/);
+  });
+
+  it('offers --map if the address in the first row is a title above unknown headings', async (t) => {
+    const site = await startSite(t);
+    for (const title of ['10.6.0.0/24,', 'Subnet,10.6.0.0/24']) {
+      const file = `${title}\nOsoite,Kone\n10.6.0.10,fir`;
+      assert.match((await site.tryImport(file)).stderr, /--map 'HEADING=ip'/);
+      await site.import(file, '--map', 'Osoite=ip');
+    }
+  });
+
   it('offers the flag that imports a column of networks in its first message', async (t) => {
     const site = await startSite(t);
     for (const file of [

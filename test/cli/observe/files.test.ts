@@ -143,6 +143,7 @@ Office,10.1.0.7,printer,By the stairs,default,10.1.0.0/24,52-54-00-AB-CD-01,,,,,
     ['Subnet\n10.0.0.0/33', /bad: line 2 has "10.0.0.0\/33"/],
     ['IP Address,Hostname\n,printer', /bad: line 2 has "" instead of an IP address/],
     ['name,age\nAda,36', /bad is not a lease file/],
+    ['10.0.0.9,printer', /bad is not a lease file, and has no header/],
   ] as const) {
     it(`observe refuses an invalid file with the message ${message.source}`, async () => {
       await assert.rejects(idsIn(write('bad', text)), { code: 'import_refused', message });
