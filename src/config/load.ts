@@ -15,7 +15,7 @@ import { monitoringSettings } from './monitoring-settings.ts';
 import { oidcSettings } from './oidc-settings.ts';
 import { PoolError } from '../base/errors.ts';
 import { SERVE_SETTINGS } from './settings.ts';
-import { completedUrl, platformUrl } from './postgres-url.ts';
+import { completedUrl, platformUrl, refuseBlankUrl } from './postgres-url.ts';
 import { backendSetting } from './cluster-backend.ts';
 import { limitSettings } from './limit-settings.ts';
 import { readSettingsFile } from './settings-file.ts';
@@ -59,9 +59,12 @@ export function loadConfig(
   const endpoints = member ? [memberEndpointOf(member)] : place === 'etcd' ? values.get('etcd') : undefined;
   const files = { ca: values.get('etcd-ca'), cert: values.get('etcd-cert'), key: values.get('etcd-key') };
   const isOpen = place === undefined && values.valueOf('data') === undefined;
-  const platform = isOpen && values.given('postgres-schema') !== undefined ? platformUrl(env) : undefined;
+  const wantsPlatform = isOpen && values.given('postgres-schema') !== undefined;
+  const platform = wantsPlatform ? platformUrl(env) : undefined;
   const url = place === 'postgres' || place === 'postgres-read' ? values.get(place) : platform;
   const postgres = url === undefined ? undefined : completedUrl(url, env);
+  if (place === undefined && platform === undefined) refuseBlankUrl(env);
+  const isPlatformIgnored = wantsPlatform && platform === undefined && setIn(env, 'DATABASE_URL') !== undefined;
 
   const isCluster = (endpoints ?? postgres) !== undefined;
   const fields = values.fields({ isCluster });
@@ -113,7 +116,7 @@ export function loadConfig(
     ...monitoringSettings(values, env, served),
     notifySocket: env.NOTIFY_SOCKET,
     journalStream: env.JOURNAL_STREAM,
-    withoutEffect: withoutEffect(env, SERVE_SETTINGS),
+    withoutEffect: [...withoutEffect(env, SERVE_SETTINGS), ...(isPlatformIgnored ? [PLATFORM_IGNORED] : [])],
   };
 }
 
@@ -125,6 +128,10 @@ function autoTlsSettings(values: SettingValues, data: string, implied: readonly 
   const names = [...added, ...implied.filter((name) => isCertifiable(name) && name !== '127.0.0.1')];
   return { dir: dir ?? join(data, CA_FOLDER), names, machineNames: machineNames() };
 }
+
+/** This is only a warning, because such a server may already have its allocations in the data folder. */
+const PLATFORM_IGNORED =
+  'DATABASE_URL is ignored because it is not a PostgreSQL URL, or has a line end: this server uses its own data folder, so do not run replicas of it';
 
 /** The DNS suffixes of a Kubernetes Service. Only the cluster's DNS resolves them, so a web page cannot use them for DNS rebinding. */
 const KUBERNETES_NAMES = ['.svc', '.cluster.local'] as const;

@@ -1,5 +1,5 @@
 import { PoolError } from '../base/errors.ts';
-import { setIn } from './environment.ts';
+import { setIn, withoutLineEnd } from './environment.ts';
 import { readPem } from './input-file.ts';
 
 export const POSTGRES_RULE =
@@ -66,4 +66,17 @@ export function completedUrl(url: string, env: NodeJS.ProcessEnv): string {
  */
 export function platformUrl(env: NodeJS.ProcessEnv): string | undefined {
   return parsePostgres(setIn(env, 'DATABASE_URL') ?? '');
+}
+
+/**
+ * Refuses an IPPOOL_POSTGRES that has only a line end, like a secret made with `echo "$UNSET"`. Call it if no other setting chooses the
+ * store: each replica would then use its own data folder, and give out the same addresses as the others.
+ *
+ * @throws PoolError `usage`
+ */
+export function refuseBlankUrl({ IPPOOL_POSTGRES: text = '' }: NodeJS.ProcessEnv): void {
+  if (text === '' || withoutLineEnd(text) !== '') return;
+  throw new PoolError('usage', `IPPOOL_POSTGRES has only a line end: it ${POSTGRES_RULE}`, {
+    field: 'IPPOOL_POSTGRES',
+  });
 }

@@ -24,6 +24,45 @@ describe('the environment of the service', () => {
     }
   });
 
+  it('a variable that chooses the store or protects the service is refused if it holds only a line end', () => {
+    const stores = [
+      'POSTGRES',
+      'POSTGRES_READ',
+      'POSTGRES_SCHEMA',
+      'ETCD',
+      'ETCD_PREFIX',
+      'ETCD_CA',
+      'REDIS',
+      'CONFIG',
+    ];
+    const guards = ['ADMIN_TOKEN_FILE', 'REQUIRE_TOKEN', 'REQUIRE_EXISTING', 'WAIT_FOR', 'EXCLUDE', 'OIDC_ISSUER'];
+    const tls = ['TLS_AUTO', 'TLS_CERT', 'TLS_KEY', 'TLS_CLIENT_CA'];
+    for (const name of [...stores, ...guards, ...tls]) {
+      for (const end of ['\n', '\r\n']) assert.throws(() => read({ [`IPPOOL_${name}`]: end }), { code: 'usage' }, name);
+    }
+  });
+
+  it('an IPPOOL_POSTGRES with only a line end is ignored if another setting chooses the store', () => {
+    const others: Record<string, string>[] = [
+      { IPPOOL_ETCD: 'http://etcd.example:2379' },
+      { IPPOOL_POSTGRES_READ: 'postgres://db/app' },
+      { IPPOOL_MEMORY: 'true' },
+      { DATABASE_URL: 'postgres://db/app', IPPOOL_POSTGRES_SCHEMA: 'ippool' },
+    ];
+    for (const env of others) assert.deepEqual(read({ ...env, IPPOOL_POSTGRES: '\n' }), read(env));
+    assert.deepEqual(read({ IPPOOL_POSTGRES: '' }), read({}));
+  });
+
+  it('the server warns if --postgres-schema asks for DATABASE_URL, but an invalid URL leaves it on its data folder', () => {
+    const schema = { 'postgres-schema': 'ippool' };
+    for (const DATABASE_URL of ['\n', 'postgres://db/app\n', 'mysql://db/app']) {
+      assert.match(read({ DATABASE_URL }, schema).withoutEffect.join(), /^DATABASE_URL is ignored/);
+      assert.deepEqual(read({ DATABASE_URL }).withoutEffect, []);
+    }
+    assert.deepEqual(read({ DATABASE_URL: 'postgres://db/app' }, schema).withoutEffect, []);
+    assert.deepEqual(read({}, schema).withoutEffect, []);
+  });
+
   it('a line end stays where removing it would lead a service to other data, another CA, or another secret', () => {
     for (const name of ['IPPOOL_DATA', 'IPAM_DB_PATH']) assert.equal(read({ [name]: 'data\r' }).data, 'data\r');
     assert.equal(read({ IPPOOL_TLS_DIR: 'ca\n' }, { 'tls-auto': true }).autoTls.dir, 'ca\n');
