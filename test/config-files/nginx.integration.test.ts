@@ -89,6 +89,10 @@ describe('config/nginx.conf', { skip: missingEtcd() || missingNginx() }, () => {
     assert.equal(((await response.json()) as { code: string }).code, 'allocation_not_found');
   });
 
+  it('nginx.conf keeps the escaped slash of a CIDR in a path', async () => {
+    assert.equal((await fetch(`${url}/api/v1/networks/10.9.0.0%2F16`)).status, 200);
+  });
+
   const skip = missingTools({ gcc: 'gcc' });
   it('nginx accepts nginx.conf if the kernel reports pages of 64 KiB, as some do on arm64', { skip }, async (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'ippool-pages-'));

@@ -53,6 +53,17 @@ describe('below a path of nginx', { skip: missingNginx() }, () => {
     assert.equal((await follow(`${servers[0].url}/api/v1/networks`, root)).length, 2);
   });
 
+  it('behind an nginx path prefix, a CIDR or a VM ID keeps its escaped characters in a path and in a query', async (t) => {
+    const { client } = await start(t);
+    const { id } = await client.networks.add({ cidr: '10.3.0.0/24' });
+    assert.equal((await client.networks.get('10.3.0.0/24')).id, id);
+
+    const vm_id = '{a+b}';
+    const { ip } = await client.ip.allocate({ vm_id });
+    assert.equal((await client.ip.get(vm_id)).ip, ip);
+    assert.equal((await take(client.allocations.list({ vm_id })))[0].ip, ip);
+  });
+
   it('behind an nginx path prefix, the console signs in, follows changes, loads pages, and signs out', async (t) => {
     const { url, client } = await start(t);
     const { secret } = await client.tokens.create({ name: 'admin', role: 'admin' });
