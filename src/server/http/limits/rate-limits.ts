@@ -5,6 +5,7 @@ import { PoolError } from '../../../base/errors.ts';
 import type { Range } from '../../../base/net/range.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { bearerOf } from '../access.ts';
+import { hasSmallBody } from '../requests/small-body.ts';
 import { secretDigestOf } from '../../../base/process/secret.ts';
 import { clientAddress } from './client-address.ts';
 import { type Counter, OWN, OWN_SECONDS, type RateCount } from './counter.ts';
@@ -56,7 +57,9 @@ export class RateLimits {
     set: (headers: Record<string, string>) => void,
   ): Promise<Scope> {
     const scope = await this.#identified(request, identify, set);
-    const { rateClass } = OPERATIONS_BY_ID[operation];
+    // A hook sends a small bulk request for each start of a VM, so such a request counts as an allocation.
+    const isSmallBulk = operation === 'POST /api/v1/allocations/bulk' && hasSmallBody(request.headers);
+    const rateClass = isSmallBulk ? 'allocate' : OPERATIONS_BY_ID[operation].rateClass;
     if (rateClass === 'none') return scope;
     await this.#take(rateClass, this.callerOf(request, scope), set);
     if (scope.role !== undefined && !RELEASE.test(operation)) {

@@ -15,6 +15,7 @@ import type { Scope } from '../../../core/engine/scope/scope.ts';
 import type { UseCases } from '../../use-cases.ts';
 import { TimeSlicer } from '../../../base/timing/time-slicer.ts';
 import { setJson } from '../json.ts';
+import { hasSmallBody } from '../../http/requests/small-body.ts';
 import type { Server } from '../server.ts';
 import { GATEWAY, gatewayAddress, type IpAddress } from './address.ts';
 import { freeIn, macInDescription, NetboxAddresses, type NetboxAddressSource } from './addresses.ts';
@@ -116,7 +117,8 @@ export function netboxApi({ cases, tenants, store }: NetboxOptions, server: Serv
 
   const readAddresses = async ({ ctx }: Call) => {
     const body = await server.readBody(ctx, checkAddresses);
-    if (body.items.length > 1) await server.admit(ctx, AS.allocateMany);
+    // A small list has already been counted as an allocation.
+    if (body.items.length > 1 && !hasSmallBody(ctx.req.headers)) await server.admit(ctx, AS.allocateMany);
     return body;
   };
 

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { gzipSync } from 'node:zlib';
 import { TokenTable } from '../../../../src/core/access/token-table.ts';
 import type { NewToken } from '../../../../src/api/schemas/tokens.ts';
 import { anonymous, type Identify } from '../../../../src/server/http/access.ts';
@@ -37,6 +38,30 @@ describe('a rate limit', () => {
     assert.equal((await get('/ip/a')).status, 200);
     assert.equal((await remove('/ip/release/a')).status, 200); // an address that cannot be released is lost
     assert.equal((await get('/ip/c')).status, 404);
+  });
+
+  it("a bulk request of up to 4 KiB, such as a hook's, counts as an allocation, and any other counts as bulk", async () => {
+    const { api } = await start(PROFILES.shared);
+    const body = JSON.stringify({ atomic: true, requests: [{ network: 'default', vm_id: 'a' }] });
+    const post = (path = 'allocations/bulk') => api.post(`/api/v1/${path}`).type('json');
+    const classOf = async (call: ReturnType<typeof post>) => {
+      const { headers } = await call.expect(200);
+      return /^"(\w+)"/.exec(String(headers.ratelimit))?.[1];
+    };
+    assert.equal(await classOf(post().send(body.padEnd(4096))), 'allocate');
+    assert.equal(await classOf(post().send(body.padEnd(4097))), 'bulk');
+
+    // The headers do not tell the real size of a compressed or a chunked body.
+    const compressed = post()
+      .set('Content-Encoding', 'gzip')
+      .serialize(() => gzipSync(body))
+      .send(JSON.parse(body));
+    assert.equal(await classOf(compressed), 'bulk');
+    const chunked = post();
+    chunked.write(body);
+    assert.equal(await classOf(chunked), 'bulk');
+
+    assert.equal(await classOf(post('reconcile').send({ live: ['a'] })), 'bulk');
   });
 
   it('the rate limiter identifies clients by X-Forwarded-For only if the request comes from a trusted proxy', async () => {

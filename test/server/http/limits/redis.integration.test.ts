@@ -10,7 +10,7 @@ import { missingRedis, RedisServer } from '../../../support/programs/redis.ts';
 import { startSite } from '../../../support/site.ts';
 import { until } from '../../../support/until.ts';
 
-/** Bulk requests that the profile permits within an hour. */
+/** Requests of the class `bulk` that the profile permits within an hour. */
 const MOST = PROFILES.dotmac.bulk.requests;
 
 /** Several nodes with their own memory, and one Redis. */
@@ -33,7 +33,7 @@ async function start(t: TestContext, { count = 1, timeoutMs = LIMIT_MS }: { coun
   const isReady = () => connects.calls.every((call) => (call.this as Redis).status === 'ready');
   await until(isReady);
   const bulk = async (at = 0) => {
-    const response = await nodes[at]?.post('/allocations/bulk', { requests: [{ network: 'default', vm_id: 'a' }] });
+    const response = await nodes[at]?.get('/export');
     return response?.status;
   };
   const client = new Redis(redis.url).on('error', () => undefined);

@@ -289,7 +289,7 @@ describe('the NetBox API', () => {
 
   it("the NetBox API has the same rate limits as ippool's own API, and does not rate-limit the release of an IP", async () => {
     const hourly = (requests: number) => ({ requests, seconds: 3600 });
-    const quotas = { allocate: hourly(4), bulk: hourly(1), network: hourly(2), login: hourly(1) };
+    const quotas = { allocate: hourly(5), bulk: hourly(1), network: hourly(2), login: hourly(1) };
     const tokens = new TokenTable();
     const limits = new RateLimits({ quotas, counter: localCounter(quotas), proxies: [], tokens });
     const { api, clientWith } = await startNetbox({ tokens, limits });
@@ -297,8 +297,13 @@ describe('the NetBox API', () => {
     await netbox.create('/ip-ranges/', { start_address: '172.16.0.5', end_address: '172.16.0.6' });
     const available = `/prefixes/${(await netbox.create('/prefixes/', { prefix: '10.1.0.0/24' })).id}/available-ips/`;
     await netbox.expect(429, 'POST', '/ip-addresses/', { address: '10.1.0.254', description: 'gateway' });
-    await netbox.create(available, [{}, {}]);
-    await netbox.expect(429, 'POST', '/ip-addresses/', [{ address: '10.1.0.8' }, { address: '10.1.0.9' }]);
+    await netbox.create(available, [{}, {}]); // a small list counts only as one allocation
+    const large = Array.from({ length: 50 }, (_, at) => ({
+      address: `10.1.0.${100 + at}`,
+      description: 'x'.repeat(90),
+    }));
+    await netbox.create('/ip-addresses/', large);
+    await netbox.expect(429, 'POST', '/ip-addresses/', large);
     const [{ id }] = await netbox.create(available, [{}]);
     const refused = await netbox.send('POST', available, {});
     assert.deepEqual([refused.status, Object.keys(refused.body)], [429, ['detail']]);
