@@ -23,6 +23,8 @@ export interface BrowserSettings {
   readonly clientSecret: string | undefined;
   /** The URL at which browsers reach this service. */
   readonly publicUrl: string;
+  /** The scopes to request besides the usual ones. */
+  readonly scopes: readonly string[];
 }
 
 const NEED_ISSUER = [
@@ -31,6 +33,7 @@ const NEED_ISSUER = [
   'oidc-roles',
   'oidc-tenant-claim',
   'oidc-identity-claim',
+  'oidc-scopes',
 ] as const;
 
 /** @returns undefined without `oidc-issuer`. @throws PoolError `usage` */
@@ -40,6 +43,7 @@ export function oidcSettings(values: SettingValues): OidcSettings | undefined {
   const clientId = values.get('oidc-client-id');
   const clientSecret = values.get('oidc-client-secret');
   const publicUrl = values.get('public-url');
+  const scopes = values.get('oidc-scopes');
   const claims = {
     roleClaim: values.get('oidc-role-claim'),
     tenantClaim: values.get('oidc-tenant-claim'),
@@ -53,7 +57,8 @@ export function oidcSettings(values: SettingValues): OidcSettings | undefined {
   }
   if (audience === undefined) throw missing('oidc-audience', 'oidc-issuer');
   if (clientId !== undefined && publicUrl === undefined) throw missing('public-url', 'oidc-client-id');
-  const browser = clientId === undefined || publicUrl === undefined ? undefined : { clientId, clientSecret, publicUrl };
+  const browser =
+    clientId === undefined || publicUrl === undefined ? undefined : { clientId, clientSecret, publicUrl, scopes };
   return { issuer, audience, ...claims, browser };
 }
 

@@ -112,6 +112,7 @@ export const PARSERS = {
   secureUrl: single(parseSecureUrl, SECURE_RULE),
   publicUrl: single(parsePublicUrl, `${SECURE_RULE}, without a user, a query, or a fragment`),
   claims: list(entries(parseName), 'must be names of claims, separated by commas'),
+  scopes: collection(entriesOrNone(matching(/^[!-~]+$/)), 'must be names of scopes, separated by commas, or none'),
   roles: list(parseRoles, `must be group=role, separated by commas; roles are ${ROLES.join(', ')}`),
 
   dnsServer: single(parseDnsServer, 'must be a host with an optional port, such as 10.0.0.53:53'),

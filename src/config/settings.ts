@@ -205,6 +205,10 @@ const GROUPS = {
       parser: PARSERS.name,
       help: 'OpenID Connect client secret; prefer IPPOOL_OIDC_CLIENT_SECRET to this flag',
     },
+    'oidc-scopes': {
+      parser: PARSERS.scopes,
+      help: 'Scopes to request besides openid, profile, and email, separated by commas; Dex needs groups',
+    },
     'public-url': { parser: PARSERS.publicUrl, help: 'URL at which browsers reach this service' },
   },
   'DHCP and DNS': {

@@ -25,7 +25,12 @@ describe('the OpenID Connect provider', () => {
       clientId: 'web',
       clientSecret: 's',
       publicUrl: 'https://ippool.test',
+      scopes: [],
     });
+    assert.deepEqual(settings({ ...browser, 'oidc-scopes': 'groups, api://ippool/roles' })?.browser?.scopes, [
+      'groups',
+      'api://ippool/roles',
+    ]);
   });
 
   it('the server allows the host name of --public-url in the Host header, so that browsers can return from OpenID Connect sign-in', () => {
@@ -46,6 +51,8 @@ describe('the OpenID Connect provider', () => {
 
   const refused: readonly (readonly [string, Record<string, string>, RegExp])[] = [
     ['an audience alone', { 'oidc-audience': 'a' }, /--oidc-issuer is missing: --oidc-audience requires it/],
+    ['scopes alone', { 'oidc-scopes': 'groups' }, /--oidc-issuer is missing: --oidc-scopes requires it/],
+    ['scopes that are separated by a space', { ...API, 'oidc-scopes': 'groups roles' }, /separated by commas/],
     ['an issuer alone', { 'oidc-issuer': 'https://a' }, /--oidc-audience is missing/],
     ['a client without a URL', { ...API, 'oidc-client-id': 'web' }, /--public-url is missing/],
     ['a provider whose answers anybody on the way can change', { ...API, 'oidc-issuer': 'http://login.test' }, /https/],

@@ -26,10 +26,12 @@ export interface OidcSite {
  * Starts an OpenID Connect provider on loopback. Everybody can sign in with any password, and has the claims that `claims` names.
  *
  * @param callback where the browser returns to
+ * @param scopes   the claims that the provider sends for each scope
  */
 export async function startProvider(
   callback: string,
   claims: (account: string) => object = () => ({}),
+  scopes: Record<string, string[]> = { openid: ['sub', 'preferred_username', 'roles', 'groups'] },
 ): Promise<OidcSite> {
   const server = createServer();
   server.listen(0, '127.0.0.1');
@@ -51,7 +53,7 @@ export async function startProvider(
     ],
     jwks: { keys: [{ ...(await exportJWK(privateKey)), kid: 'first', alg: 'RS256', use: 'sig' }] },
     cookies: { keys: ['for a test'] },
-    claims: { openid: ['sub', 'preferred_username', 'roles', 'groups'] },
+    claims: scopes,
     conformIdTokenClaims: false,
     findAccount: (_, accountId) => ({ accountId, claims: () => ({ sub: accountId, ...claims(accountId) }) }),
     extraTokenClaims: () => ({ ...extra }),

@@ -11,8 +11,12 @@ import {
   WWWAuthenticateChallengeError,
 } from 'openid-client';
 import { PoolError } from '../../base/errors.ts';
+import type { BrowserSettings } from '../../config/oidc-settings.ts';
 import { CALLBACK } from './callback.ts';
 import type { OidcProvider } from './provider.ts';
+
+/** `groups` is not among them, because Keycloak refuses a request for a scope that the client lacks. */
+const USUAL_SCOPES = ['openid', 'profile', 'email'] as const;
 
 /** The state of a sign-in, which the browser keeps in a cookie until the provider redirects back. */
 export interface SignInAttempt {
@@ -29,13 +33,14 @@ export interface SignInAttempt {
  */
 export class OidcLogin {
   readonly #provider: Pick<OidcProvider, 'configuration' | 'unavailable'>;
-  /** The URL has no trailing slash. */
+  /** The URL may have a path, and has no trailing slash. */
   readonly #publicUrl: string;
+  readonly #scope: string;
 
-  /** @param publicUrl where browsers find this service; it may have a path */
-  constructor(provider: Pick<OidcProvider, 'configuration' | 'unavailable'>, publicUrl: string) {
+  constructor(provider: Pick<OidcProvider, 'configuration' | 'unavailable'>, { publicUrl, scopes }: BrowserSettings) {
     this.#provider = provider;
     this.#publicUrl = new URL(publicUrl).href.replace(/\/$/, '');
+    this.#scope = [...new Set([...USUAL_SCOPES, ...scopes])].join(' ');
   }
 
   /** @returns where to send the browser. @throws PoolError `login_unavailable` */
@@ -44,7 +49,7 @@ export class OidcLogin {
     const attempt = { state: randomState(), nonce: randomNonce(), verifier: randomPKCECodeVerifier(), next };
     const location = buildAuthorizationUrl(configuration, {
       redirect_uri: `${this.#publicUrl}${CALLBACK}`,
-      scope: 'openid profile email',
+      scope: this.#scope,
       code_challenge: await calculatePKCECodeChallenge(attempt.verifier),
       code_challenge_method: 'S256',
       state: attempt.state,

@@ -30,6 +30,8 @@ export interface Principal {
 
 type Claims = Readonly<Record<string, unknown>>;
 
+const MISSING = 'is missing. If the provider sends it only for a certain scope, add that scope to --oidc-scopes';
+
 /**
  * Determines a user's identity and rights from the claims of a token. Of several roles, the most privileged one applies, and `approver` is
  * granted in addition.
@@ -43,7 +45,7 @@ export function principalOf(claims: Claims, names: ClaimNames): Principal {
   const role = ROLES.findLast((each) => roles.includes(each));
   if (role === undefined) {
     const found =
-      values.length === 0 ? 'is missing' : `contains no value that maps to a role: ${values.join(', ').slice(0, 200)}`;
+      values.length === 0 ? MISSING : `contains no value that maps to a role: ${values.join(', ').slice(0, 200)}`;
     throw new PoolError('forbidden', `${actor} has no role: the claim ${names.role} ${found}`, { actor });
   }
   const person = identityOf(claims, names, actor);
@@ -52,7 +54,7 @@ export function principalOf(claims: Claims, names: ClaimNames): Principal {
   if (names.tenant === undefined || role === 'admin') return caller;
   const [tenant, another] = textsOf(claimAt(claims, names.tenant));
   if (tenant !== undefined && another === undefined) return { ...caller, tenant };
-  const found = another === undefined ? 'is missing' : 'contains more than one value';
+  const found = another === undefined ? MISSING : 'contains more than one value';
   throw new PoolError('forbidden', `${actor} has no tenant: the claim ${names.tenant} ${found}`, { actor });
 }
 

@@ -21,7 +21,7 @@ export function signingIn(
   { issuer, audience, roleClaim, roles, tenantClaim, identityClaims, browser }: OidcSettings,
   { tokens, useCase, now, log }: SigningInOptions,
 ): { readonly authenticator: Authenticator; readonly login: AppOptions['login'] } {
-  const { clientId, clientSecret, publicUrl } = browser ?? {};
+  const { clientId, clientSecret } = browser ?? {};
   const provider = new OidcProvider(
     { issuer, clientId: clientId ?? audience, clientSecret },
     { log, elapsed: () => performance.now() },
@@ -36,6 +36,6 @@ export function signingIn(
     tokens.signOuts,
     new IdentityWatch(log),
   );
-  if (publicUrl === undefined) return { authenticator, login: undefined };
-  return { authenticator, login: { login: new OidcLogin(provider, publicUrl), authenticator, tokens: useCase } };
+  if (!browser) return { authenticator, login: undefined };
+  return { authenticator, login: { login: new OidcLogin(provider, browser), authenticator, tokens: useCase } };
 }

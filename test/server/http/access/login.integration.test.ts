@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { after, before, describe, it } from 'node:test';
+import { after, before, describe, it, type TestContext } from 'node:test';
 import { PROFILES } from '../../../../src/server/http/limits/profiles.ts';
 import { Browser, signInAt } from '../../../support/browser.ts';
 import { freePorts } from '../../../support/programs/etcd.ts';
@@ -140,5 +140,44 @@ describe('people who sign in with a browser', () => {
     // The limit's window began with the first request to this server. If it has ended meanwhile, the count has begun anew.
     if (!statuses.includes(429) && performance.now() - began >= seconds * 1000) statuses.push(...(await flood()));
     assert.ok(statuses.includes(429));
+  });
+});
+
+describe('a provider that sends the groups only for the scope groups, as Dex does', () => {
+  /** Signs in at a new server with these flags. @returns the last response, and the scopes that the server has requested */
+  async function signInWith(t: TestContext, ...flags: string[]) {
+    const [port = 0] = await freePorts(1);
+    const url = `http://127.0.0.1:${port}`;
+    const claimsOfScopes = { openid: ['sub'], groups: ['groups'] };
+    const provider = await startProvider(`${url}/login/callback`, () => ({ groups: ['viewer'] }), claimsOfScopes);
+    t.after(provider.stop);
+    const env = {
+      IPPOOL_PUBLIC_URL: url,
+      IPPOOL_OIDC_ISSUER: provider.issuer,
+      IPPOOL_OIDC_AUDIENCE: provider.audience,
+      IPPOOL_OIDC_CLIENT_ID: provider.clientId,
+      IPPOOL_OIDC_CLIENT_SECRET: provider.clientSecret,
+      IPPOOL_OIDC_ROLE_CLAIM: 'groups',
+    };
+    const server = await startServer({ port, args: ['--memory', ...flags], env });
+    t.after(() => server.stop());
+    await untilLoginWorks(url);
+
+    const { response } = await signInAt(url, 'alice');
+    const request = provider.requests.find((path) => path.startsWith('/auth?'));
+    return { response, scope: new URL(request!, url).searchParams.get('scope') };
+  }
+
+  it('the server does not request the scope groups by itself, and its 403 names --oidc-scopes', async (t) => {
+    const { response, scope } = await signInWith(t);
+    assert.equal(scope, 'openid profile email');
+    assert.equal(response.status, 403);
+    assert.match(await response.text(), /--oidc-scopes/);
+  });
+
+  it('--oidc-scopes adds to the usual scopes, so that the user gets a role', async (t) => {
+    const { response, scope } = await signInWith(t, '--oidc-scopes', 'groups,email');
+    assert.equal(scope, 'openid profile email groups');
+    assert.equal((await response.json()).role, 'viewer');
   });
 });
