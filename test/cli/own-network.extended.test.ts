@@ -236,6 +236,12 @@ describe('commands on the example', () => {
     await add(await siteWith(t, OWN), '10.20.0.0/24');
   });
 
+  it('network add does not advise replacing the example with a network that allocates nothing', async (t) => {
+    const site = await siteWith(t);
+    const { code, stderr } = await site.attempt('network add 10.10.0.0/24 --gateway first --status planned');
+    assert.deepEqual([code, stderr], [0, '']);
+  });
+
   it('network add calls the network an example only while it has default settings and few remembered addresses', async (t) => {
     const hintAfter = async (...lines: string[]) => {
       const site = await siteWith(t);

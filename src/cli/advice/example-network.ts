@@ -11,7 +11,8 @@ import { commandLine, connectionFlagsOf } from './command-line.ts';
 
 /** Says how a new network can replace the example, while that is unused. */
 export async function hintAtExample({ input, out, client }: Context, added: Network): Promise<void> {
-  const isCandidate = added.kind !== 'container' && added.vrf === DEFAULT_VRF && !added.cidr.includes(':');
+  const canAllocate = added.kind !== 'container' && added.status === 'active';
+  const isCandidate = canAllocate && added.vrf === DEFAULT_VRF && !added.cidr.includes(':');
   if (!isCandidate || added.dry_run || out.isJson) return;
 
   // The command has done its work, so it must not fail for the sake of a hint.
