@@ -2,6 +2,7 @@ import { CONFIG_FORMATS } from '../../api/values/config-formats.ts';
 import type { DeclaredVm } from '../../client/client.ts';
 import { ApiError } from '../../client/errors.ts';
 import { PoolError } from '../../base/errors.ts';
+import { parseAddress } from '../../base/net/address.ts';
 import { type Command, type Context, NETWORK_FLAG } from '../command.ts';
 import { confirmOmittedNics, refuseNameOfVm } from '../actions/declare-by-name.ts';
 import { confirmByName } from '../actions/release-by-name.ts';
@@ -235,7 +236,14 @@ const vmRestore: Command = {
     const { input, out, client } = context;
     const service = await client();
     const options = { ...optionsOf(input), ips: input.list('ip') };
-    const vm = await service.vms.restore(await formerVmIdOf(service, input.operand ?? '', options.vrf), options);
+    const id = await formerVmIdOf(service, input.operand ?? '', options.vrf);
+    const vm = await service.vms.restore(id, options).catch((error: unknown) => {
+      // Only a service that does not know the parameter refuses valid addresses in it.
+      const isRefused = error instanceof ApiError && error.code === 'invalid_request' && error.details.field === 'ips';
+      if (!isRefused || !options.ips?.every((ip) => parseAddress(ip))) throw error;
+      throw flagError('ip', 'needs ippool 1.2.0 or later: upgrade the service, and repeat this command');
+    });
+
     if (!vm.dry_run) await warnOfUnnamedNic(context, vm);
     await out.value(vm, vmTitleOf(`VM ${vm.vm_id} ${vm.restored ? 'restored' : 'was already restored'}`, vm), [
       ...vmFactsOf(vm),
