@@ -110,6 +110,10 @@ describe(PAGE, { skip: missingHypervisor() }, () => {
     await host.machine.start('node other.js serve --memory', 'other.log');
     await host.machine.until('curl --fail http://127.0.0.1:8080/readyz');
     await assertFails(host, 'ippool setup server', /Another ippool answers at \S+ Stop it first/);
+
+    // The node of a cluster has data too, although it has no journal.
+    await host.run('rm /var/lib/ippool/journal-*; echo IPPOOL_ETCD=http://127.0.0.1:2379 >> /etc/default/ippool');
+    await assertFails(host, 'ippool setup server', /Stop it first\. The service has its own data in etcd/);
   });
 
   it('a server refuses to start after its data folder is lost, until it is restored or told to begin anew', async (t) => {

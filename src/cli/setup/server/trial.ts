@@ -1,4 +1,5 @@
 // A trial is another ippool on the port of the stopped service, such as one that was started by hand or in a container.
+import { clusterBackend } from '../../../config/cluster-backend.ts';
 import type { Config } from '../../../config/config.ts';
 import { commandLine } from '../../advice/command-line.ts';
 import type { Input } from '../../parse/input.ts';
@@ -18,10 +19,13 @@ export async function trialOn(port: number, programs: Programs): Promise<string 
 }
 
 /** Refuses to start the service beside a trial, and says how the service can take over the trial's data. @throws PoolError */
-export async function refuseTrial({ port, data }: Config, { flags }: Input, programs: Programs): Promise<void> {
+export async function refuseTrial(config: Config, { flags }: Input, programs: Programs): Promise<void> {
+  const { port, data } = config;
   const trial = await trialOn(port, programs);
   if (trial === undefined) return;
-  if (hasJournal(data)) throw setupRefusal(`${trial}. Stop it first. The service has its own data in ${data}`);
+
+  const place = clusterBackend(config)?.place ?? (hasJournal(data) ? data : undefined);
+  if (place !== undefined) throw setupRefusal(`${trial}. Stop it first. The service has its own data in ${place}`);
 
   const kept = { name: flags.name, port: flags.port, cacert: flags.cacert };
   const restore = commandLine('setup server', { operands: [], flags: kept }, ['--restore', BACKUP, '--force']);
