@@ -4,7 +4,7 @@ import { isObject, readJson } from '../base/input/json.ts';
 import { parseAddress } from '../base/net/address.ts';
 import { type Cidr, enclosingNetwork, formatCidr, parseCidr } from '../base/net/cidr.ts';
 import { dnsName, isHostName } from '../base/net/host-name.ts';
-import { parseRange } from '../base/net/range.ts';
+import { parseRange, RANGE_RULE } from '../base/net/range.ts';
 import { SUBNET_LENGTHS } from '../base/net/subnets.ts';
 import { isVrfName, VRF_RULE } from '../base/net/vrf.ts';
 import { PREFIX_LENGTHS } from '../core/pool/decide/network-validation.ts';
@@ -83,7 +83,10 @@ export const PARSERS = {
   network: single(parseNetwork, networkRule),
   address: single(parseAddress, 'must be an address such as 172.16.0.1 or fd00::1'),
   // An empty text is invalid, because `--exclude "$LIST"` passes one when the variable is not set.
-  exclusions: list(entriesOrNone(parseRange), 'must be addresses, ranges a-b or CIDRs, separated by commas, or none'),
+  exclusions: list(
+    entriesOrNone(parseRange),
+    `must be none, or a list separated by commas in which each entry is ${RANGE_RULE}`,
+  ),
   strategy: single(oneOf(STRATEGY_NAMES), `must be one of ${STRATEGY_NAMES.join(', ')}`),
   subnetLength: single(parseSubnetLength, 'must be a prefix length from 24 to 31, such as 30'),
   defaultGateway: single(oneOf(['first', 'last', 'none']), 'must be first, last, or none'),

@@ -397,6 +397,13 @@ describe('setting sources', () => {
     });
   }
 
+  it('the refusal of an abbreviated range in --exclude shows a range in full', () => {
+    assert.throws(
+      () => loadConfig({ exclude: '172.16.0.240-250' }, undefined, {}),
+      /such as 10\.1\.0\.10-10\.1\.0\.20/,
+    );
+  });
+
   it('a cluster node takes the path of etcd from --etcd-binary, then from IPPOOL_ETCD_BINARY, and defaults to "etcd"', () => {
     const cluster = fileWith({
       node_id: 1,
