@@ -80,7 +80,8 @@ check_defaults() {
   esac
 }
 
-# send SECONDS METHOD PATH [BODY]: makes one attempt, and sets $status, $headers, and $body. Without a response, $status is empty.
+# send SECONDS METHOD PATH [BODY]: makes one attempt, and sets $status, $headers, and $body. Without a response, $status is empty,
+# and $curl_code tells why.
 send() {
   limit=$1 method=$2 path=$3
   shift 3
@@ -92,10 +93,11 @@ send() {
   # --header Expect: prevents an interim response, whose headers would come first.
   set -- --disable --silent --show-error --noproxy '*' --path-as-is --include --header Expect: \
     --request "$method" --max-time "$limit" "$@" "${url%/}/api/v1/$path"
+  curl_code=0
   if [ -z "${IPPOOL_TOKEN:-}" ]; then
-    reply=$(curl "$@") || reply=''
+    reply=$(curl "$@") || curl_code=$? reply=''
   else # the token is on stdin, because every user of this host can read the arguments of curl
-    reply=$(printf %s "Authorization: Bearer $IPPOOL_TOKEN" | curl "$@" --header @-) || reply=''
+    reply=$(printf %s "Authorization: Bearer $IPPOOL_TOKEN" | curl "$@" --header @-) || curl_code=$? reply=''
   fi
 
   headers=${reply%%"$cr$lf$cr$lf"*}
@@ -137,6 +139,11 @@ wait_to_retry() {
 
 # Fails if the last request got no response, and otherwise prints the server's warnings.
 check_response() {
+  case $curl_code in
+    60 | 77) # an untrusted certificate, or an unreadable CA file
+      fail "cannot verify the certificate of $url: set IPPOOL_CACERT to a readable file with its CA certificate, and check its host names and expiry"
+      ;;
+  esac
   [ -n "$status" ] || fail "no response from $url"
   case $headers in
     *[Ww]arning:*) printf '%s\n' "$headers" | sed -n 's/^[Ww]arning: [^"]*"\(.*\)".*/ippool: warning: \1/p' >&2 ;;

@@ -88,12 +88,17 @@ request() {
   path=$1
   shift
   [ -z "${IPPOOL_CACERT:-}" ] || set -- --cacert "$IPPOOL_CACERT" "$@"
-  response=$(mktemp)
+  response=$(mktemp) curl_code=0
   headers=$(printf %s "${IPPOOL_TOKEN:+Authorization: Bearer $IPPOOL_TOKEN}" | curl --disable --silent --show-error --noproxy '*' --globoff \
     --max-time 5 --retry "$seconds" --retry-connrefused --retry-all-errors --retry-max-time "$seconds" \
-    --header @- --output "$response" --dump-header - --write-out '%{http_code}' "$@" "${url%/}/api/v1/$path") || headers=''
+    --header @- --output "$response" --dump-header - --write-out '%{http_code}' "$@" "${url%/}/api/v1/$path") || curl_code=$? headers=''
   status=${headers##*[!0-9]} body=$(cat "$response")
   rm -f "$response"
+  case $curl_code in
+    60 | 77)
+      fail "cannot verify the certificate of $url: set IPPOOL_CACERT to a readable file with its CA certificate, and check its host names and expiry"
+      ;;
+  esac
   [ -n "$status" ] || fail "no response from $url"
 }
 

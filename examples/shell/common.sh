@@ -33,9 +33,11 @@ ${IPPOOL_TOKEN:+Authorization: Bearer $IPPOOL_TOKEN}
 HEADER
 }
 
-# request METHOD PATH [BODY]: sets $reply, and on failure also $code.
+# request METHOD PATH [BODY]: sets $reply, and on failure also $code and
+# $curl_code.
 request() {
   reply=$(send "$@") && return
+  curl_code=$?
   code=$(from_reply .code 2>/dev/null) || code=''
   return 1
 }
@@ -55,6 +57,12 @@ retry() {
     "$@" && return
     failed_temporarily || return 1
   done
+  case $curl_code in
+    60 | 77) # an untrusted certificate, or an unreadable CA file
+      fail "Cannot verify the certificate of $url." \
+        'Set IPPOOL_CACERT to a readable file with its CA certificate.'
+      ;;
+  esac
   [ -n "$code" ] || fail "No response from ippool at $url."
   return 1
 }

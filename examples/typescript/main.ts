@@ -1,11 +1,15 @@
 // A command line for the orchestrator.
 import { setTimeout as sleep } from 'node:timers/promises';
+import { Unreachable } from 'ippool/client';
 import { cleanUp, create, destroy, start } from './orchestrator.ts';
 
 const USAGE = 'Usage: main.ts create | start ID | take-over ID | destroy ID | clean-up | watch';
 
 function report(error: unknown): void {
   console.error(error instanceof Error ? error.message : error);
+  if (error instanceof Unreachable && error.message.includes('certificate')) {
+    console.error('If the server has a private CA, set NODE_EXTRA_CA_CERTS to the file with its certificate.');
+  }
   process.exitCode = 1;
 }
 

@@ -1,11 +1,14 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { promisify } from 'node:util';
+import { runHook } from '../config-files/hook-run.ts';
+import { copyShellExample } from '../docs/shell-example.ts';
 import { makeCertificates } from '../support/programs/certificates.ts';
+import { missingTools } from '../support/programs/tools.ts';
 import { type Finished, runCli } from '../support/cli.ts';
 import { type Server, startServer } from '../support/server.ts';
 
@@ -84,5 +87,42 @@ describe('vm-hook.sh', () => {
     };
     const { stdout } = await promisify(execFile)('config/vm-hook.sh', ['start', 'vm-2'], { env });
     assert.match(stdout, /^IP='172\.16\.0\./);
+  });
+});
+
+describe('the scripts, if they cannot verify the certificate', () => {
+  const wrongFiles = ['', others.ca, join(folder, 'missing.pem')];
+
+  it('each command of vm-hook.sh exits with 1, and names IPPOOL_CACERT', async () => {
+    const calls = [['start', 'vm-3'], ['destroy', 'vm-3'], ['offer']];
+    for (const [index, call] of calls.entries()) {
+      const env = { IPPOOL_CACERT: wrongFiles[index] };
+      const { code, stdout, stderr } = await runHook({ folder, url: server.url, seconds: '1', env }, call);
+      assert.deepEqual([code, stdout], [1, '']);
+      assert.match(stderr, /\nippool: cannot verify the certificate of https:\S+ set IPPOOL_CACERT .*\n$/);
+    }
+  });
+
+  it('the CNI plugin asks the runtime to try again, and names ipam.ca_file', async () => {
+    for (const ca_file of wrongFiles) {
+      const stdin = JSON.stringify({ cniVersion: '1.0.0', ipam: { server: server.url, ca_file } });
+      const wrapper = join(process.cwd(), 'config/cni/ippool');
+      const { stdout } = await runHook({ folder, url: '', wrapper, stdin, env: { CNI_COMMAND: 'ADD' } }, []);
+      const { code, msg } = JSON.parse(stdout);
+      assert.equal(code, 11);
+      assert.match(msg, /set ipam\.ca_file .*curl: /);
+    }
+  });
+
+  it('the shell example names IPPOOL_CACERT', { skip: missingTools({ jq: 'jq' }) }, async () => {
+    const example = join(folder, 'example');
+    copyShellExample(example);
+    writeFileSync(join(example, 'sleep'), '#!/bin/sh\n', { mode: 0o755 });
+    const env = { PATH: `${example}:${process.env.PATH}`, IPPOOL_HYPERVISOR: 'hv1' };
+
+    const wrapper = join(example, 'start-vm.sh');
+    const { code, stderr } = await runHook({ folder, url: server.url, wrapper, env }, ['vm-3']);
+    assert.equal(code, 1);
+    assert.match(stderr, /\nCannot verify the certificate of https:\S+ Set IPPOOL_CACERT .*\n$/);
   });
 });

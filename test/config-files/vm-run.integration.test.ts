@@ -209,6 +209,15 @@ describe('config/vm-run.sh', { skip }, () => {
     }
   });
 
+  it("vm-run.sh names IPPOOL_CACERT if it cannot verify the server's certificate", async () => {
+    await host.machine.start('ippool serve --data tls-data --port 8443 --tls-auto', 'tls.log');
+    await until('curl -sf --cacert tls-data/tls/ca.pem https://127.0.0.1:8443/readyz');
+
+    const script = 'IPPOOL_URL=https://127.0.0.1:8443 IPPOOL_SECONDS=1 vm-run.sh';
+    await assertRefused(`${script} run a -- vmm`, 125, /cannot verify .* set IPPOOL_CACERT/);
+    await assertRefused(`IPPOOL_CACERT=missing.pem ${script} reap`, 1, /cannot verify .* set IPPOOL_CACERT/);
+  });
+
   it('if the service is down when a VM ends, vm-run.sh deletes the tap device, and a later cleanup releases the address', async () => {
     await start('a', 'IPPOOL_SECONDS=1');
     await host.crash();

@@ -322,6 +322,7 @@ describe('examples/typescript under QEMU', { skip }, () => {
     await host.run('mkdir hv-1; cp *.ts vmlinuz initrd.cpio hv-1');
     assert.match(await failure(host, `${inCopy}; ${MAIN} clean-up`), /\.host is missing/);
     assert.equal(await host.run(`exec 2>&1; ${inCopy}; ${MAIN} start web1; ${MAIN} destroy web1`), '');
+    assert.match(await failure(host, `${inCopy}; NODE_EXTRA_CA_CERTS= ${MAIN} clean-up`), /set NODE_EXTRA_CA_CERTS/);
   });
 });
 
