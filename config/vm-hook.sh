@@ -429,6 +429,7 @@ allocate() {
   wait_for_releases
   offer_and_allocate "{\"atomic\":true,\"requests\":[$requests]}"
   case $status in 200 | 201) ;; *) refused ;; esac
+  case $body in *'"allocation":{'*) ;; *) not_from_ippool ;; esac
   save_response "$nics"
 }
 
@@ -480,7 +481,7 @@ offer_and_allocate() {
 }
 
 not_from_ippool() {
-  fail "the response from $url is not from ippool"
+  fail "the response from $url is not from ippool: check IPPOOL_URL, and which program listens there"
 }
 
 # Whether a text has only the characters of an IP address or a CIDR.
@@ -490,7 +491,6 @@ is_address() {
 
 # Prints the variables of each allocation in $body, all of them or nothing.
 variables() {
-  case $body in *'"allocation":{'*) ;; *) not_from_ippool ;; esac
   output=''
   suffix=''
   count=1
@@ -543,7 +543,10 @@ release() {
   check_response
   reason=$(member error "$body")
   case $status:$(member code "$body") in
-    200:*) forget_responses ;; # the VM may have got this IP after its last start
+    200:*)
+      case $body in *'"released":['*) ;; *) not_from_ippool ;; esac
+      forget_responses # the VM may have got this IP after its last start
+      ;;
     404:allocation_not_found) ;; # already released, or never allocated
     409:address_mismatch) warn "$reason. If the VM has not started again, release its current address with a call without an IP." ;;
     409:host_mismatch)

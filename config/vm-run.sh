@@ -244,7 +244,7 @@ allocate() {
   VM_TAP=$tap VM_MAC=$(member mac "$body") VM_IP=$(member ip "$body") VM_INDEX=$(member index "$body")
   VM_GATEWAY=$(member gateway "$body") VM_PREFIX_LENGTH=$(member prefix_length "$body") VM_MTU=$(member mtu "$body")
   subnet=$(member subnet "$body") lifetime=$(member lifetime "$body")
-  case $VM_IP in '' | *[!0-9a-f.:]*) fail "the response from $url is not from ippool" ;; esac
+  case $VM_IP in '' | *[!0-9a-f.:]*) fail "the response from $url is not from ippool: check IPPOOL_URL, and which program listens there" ;; esac
   # If a response is lost, curl's next attempt gets 200 for a new allocation.
   case $status:$lifetime:$take_over:$earlier in 201:* | 200:run:false:) is_new=true ;; *) is_new=false ;; esac
   if $is_new || [ "$lifetime" = run ]; then ip=$VM_IP; fi

@@ -64,6 +64,8 @@ retry list_and_allocate || case $code in
     ;;
   *) fail "$(from_reply .error)" ;;
 esac
+[ "$(from_reply '.vm_id and .ip' 2>/dev/null)" = true ] ||
+  fail "The response from $url is not from ippool. Check IPPOOL_URL."
 from_reply '.warnings[]?' >&2
 mac=$(from_reply .mac)
 

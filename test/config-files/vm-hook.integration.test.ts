@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { readdir, rm, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { after, before, describe, it } from 'node:test';
+import { after, before, describe, it, type TestContext } from 'node:test';
 import { Client } from '../../src/client/client.ts';
+import { copyShellExample } from '../docs/shell-example.ts';
 import { runCli } from '../support/cli.ts';
 import { type Server, startServer } from '../support/server.ts';
 import { missingTools } from '../support/programs/tools.ts';
@@ -360,4 +361,68 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
       assert.deepEqual([code, stdout], [1, '']);
     }
   });
+
+  /** A port that leads to ippool until `answerWith` puts another program there, which answers every request with 200. */
+  async function startSharedPort(t: TestContext) {
+    let page: string | undefined;
+    const port = createServer((request, response) => {
+      if (page === undefined) forward(server.url, request, response);
+      else response.end(page);
+    });
+    await once(port.listen(0, '127.0.0.1'), 'listening');
+    t.after(() => port.close());
+    const url = `http://127.0.0.1:${(port.address() as AddressInfo).port}`;
+    return { url, answerWith: (text: string) => (page = text) };
+  }
+  const OTHER_PAGES = ['<h1>It works!</h1>', '{"results":[]}', ''];
+
+  async function filesIn(path: string): Promise<Record<string, string>> {
+    const names = (await readdir(path, { recursive: true })).filter((name) => name.endsWith('.json'));
+    return Object.fromEntries(
+      await Promise.all(names.map(async (name) => [name, await readFile(join(path, name), 'utf8')])),
+    );
+  }
+
+  it('if another program answers with 200, vm-hook.sh fails, and leaves the saved responses as they are', async (t) => {
+    const { url, answerWith } = await startSharedPort(t);
+    const env = { IPPOOL_RUN_DIR: join(folder, 'other-program'), IPPOOL_VM_NETWORK: 'six' };
+    const stdin = '<domain><uuid>3c9f6a0e-6f3c-4a6e-9d0e-6f1f7d1b2c3d</uuid></domain>';
+    const attempt = (line: string) => runHook({ folder, url, env, stdin }, line.split(' '));
+    assert.equal((await attempt('start running')).code, 0);
+    t.after(() => hook('destroy', 'running'));
+    const saved = await filesIn(env.IPPOOL_RUN_DIR);
+
+    for (const page of OTHER_PAGES) {
+      answerWith(page);
+      for (const line of ['start running', 'start new', 'web prepare begin -', 'destroy running fd00:9::dead']) {
+        const { code, stdout, stderr } = await attempt(line);
+        assert.deepEqual(await filesIn(env.IPPOOL_RUN_DIR), saved, line);
+        assert.deepEqual([code, stdout], [1, ''], line);
+        assert.match(stderr, /is not from ippool: check IPPOOL_URL/);
+      }
+    }
+  });
+
+  it(
+    "if another program answers with 200, the shell example keeps the VM's saved response",
+    { skip: missingTools({ jq: 'jq' }) },
+    async (t) => {
+      const { url, answerWith } = await startSharedPort(t);
+      const example = join(folder, 'example');
+      copyShellExample(example);
+      await mkdir(join(example, 'vms/web'), { recursive: true });
+      await writeFile(join(example, 'vms/web/allocation.json'), '{"vm_id":"web","ip":"10.9.8.6"}\n');
+      await writeFile(join(example, 'qemu-system-x86_64'), '#!/bin/sh\nexit 1\n', { mode: 0o755 });
+      const saved = await filesIn(example);
+
+      const surroundings = { folder, url, wrapper: join(example, 'start-vm.sh') };
+      const env = { PATH: `${example}:${process.env.PATH}` };
+      for (const page of OTHER_PAGES.toReversed()) {
+        answerWith(page);
+        const { code, stderr } = await runHook({ ...surroundings, env }, ['web']);
+        assert.deepEqual([code, await filesIn(example)], [1, saved]);
+        assert.match(stderr, /is not from ippool\. Check IPPOOL_URL/);
+      }
+    },
+  );
 });
