@@ -67,7 +67,7 @@ async function makeSite(t: TestContext) {
     const local = block
       .replace('user=root', 'user=$(id -u)')
       .replaceAll(SETTINGS_FILE, `./${host}.env`)
-      .replace('/etc/cron.d/ippool-offer', `${host}.cron`);
+      .replaceAll('/etc/cron.d/ippool-offer', `${host}.cron`);
     return shell(local, { HOME: join(folder, host), IPPOOL_SECONDS: '100' });
   };
   const withSettings = (host: string, line: string) => paste(host, `. ${SETTINGS_FILE}; ${line}`);
@@ -94,6 +94,7 @@ async function makeSite(t: TestContext) {
     run,
     addWhatIsMissing,
     prepare,
+    paste,
     hook,
     asAdmin: (line: string) => shell(line, admin),
     serve: async (flags: object = { 'wait-for': WAIT_FOR }) => {
@@ -173,6 +174,20 @@ describe('the page on recovery', { skip: missingTools({ curl: 'curl', jq: 'jq' }
     assert.equal(code, 1);
     assert.match(stderr, /No listed VM has an address/);
     assert.deepEqual(await owners(), before);
+  });
+
+  it("the timer's commands replace their own line, but not a cron file that also runs the leak script", async (t) => {
+    const { folder, serve, prepare, paste } = await makeSite(t);
+    await serve();
+    await prepare();
+    assert.match((await paste('hv1', INSTALL_OFFER_TIMER)).stdout, /timer is installed/);
+
+    const file = join(folder, 'hv1.cron');
+    const former = 'IPPOOL_HYPERVISOR=hv1\n* * * * * root vm-hook.sh offer\n* * * * * root end-leaks\n';
+    writeFileSync(file, former);
+    const { code, stderr } = await paste('hv1', INSTALL_OFFER_TIMER);
+    assert.deepEqual([code, readFileSync(file, 'utf8')], [1, former]);
+    assert.match(stderr, /^First move/);
   });
 
   it('a copy of the folder waits for the hosts once it has been backed up and restored', async (t) => {
