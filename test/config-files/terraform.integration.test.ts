@@ -62,6 +62,12 @@ describe('config/terraform', { skip: missingAutomation() }, () => {
     await client.vms.set('db-1', { nics: ['eth0', 'eth1'].map((name) => ({ name, networks: ['default'] })) });
     assert.match(terminal.run('ansible-playbook --inventory db-1, addresses.yaml').output, /changed=1/);
     assert.deepEqual(await addressesOf('db-1'), before);
+
+    const { output } = terminal.run(
+      "sed -i 's/.default], mac/[typo], mac/' addresses.yaml; ansible-playbook --inventory db-1, addresses.yaml",
+    );
+    assert.match(output, /network_not_found/);
+    assert.doesNotMatch(output, /conditional/);
   });
 
   it('the Terraform module recovers from a refused change, an address released outside Terraform, and a changed VM ID', async (t) => {
