@@ -104,7 +104,11 @@ describe("the manual's settings file and libvirt wrapper", { skip }, () => {
     const folderAfter = (prefix: string) =>
       paste(`rm ${SETTINGS_FILE}; ${prefix}`, `${WRITE_SETTINGS}. ${SETTINGS_FILE}; echo $IPPOOL_RUN_DIR`);
     assert.equal(await folderAfter(''), '/run/ippool-vm-hook\n');
-    assert.equal(await folderAfter('mkdir ~/.ippool-hook'), '/root/.ippool-hook\n');
+
+    // A timer creates its folder even if the starts use another one, and responses outlast a reboot there.
+    const save = (boot: string) => `install -D /dev/null ~/.ippool-hook/hv1@${boot}/url/vm,1.json`;
+    assert.equal(await folderAfter(save('earlier-boot')), '/run/ippool-vm-hook\n');
+    assert.equal(await folderAfter(save('$(cat /proc/sys/kernel/random/boot_id)')), '/root/.ippool-hook\n');
   });
 
   it('pasting the settings again leaves the edited file alone', async () => {
