@@ -60,7 +60,8 @@ retry() {
   case $curl_code in
     60 | 77) # an untrusted certificate, or an unreadable CA file
       fail "Cannot verify the certificate of $url." \
-        'Set IPPOOL_CACERT to a readable file with its CA certificate.'
+        'Set IPPOOL_CACERT to a readable file with its CA certificate,' \
+        'and check its host names and expiry.'
       ;;
   esac
   [ -n "$code" ] || fail "No response from ippool at $url."

@@ -114,7 +114,14 @@ describe('the scripts, if they cannot verify the certificate', () => {
     }
   });
 
-  it('the shell example names IPPOOL_CACERT', { skip: missingTools({ jq: 'jq' }) }, async () => {
+  it('the CNI plugin also mentions host names, because the CA may be the right one', async () => {
+    const stdin = JSON.stringify({ cniVersion: '1.0.0', ipam: { server: strict.url, ca_file: elsewhere.ca } });
+    const wrapper = join(process.cwd(), 'config/cni/ippool');
+    const { stdout } = await runHook({ folder, url: '', wrapper, stdin, env: { CNI_COMMAND: 'ADD' } }, []);
+    assert.match(JSON.parse(stdout).msg, /check its host names and expiry/);
+  });
+
+  it('the shell example names IPPOOL_CACERT and the other causes', { skip: missingTools({ jq: 'jq' }) }, async () => {
     const example = join(folder, 'example');
     copyShellExample(example);
     writeFileSync(join(example, 'sleep'), '#!/bin/sh\n', { mode: 0o755 });
@@ -123,6 +130,9 @@ describe('the scripts, if they cannot verify the certificate', () => {
     const wrapper = join(example, 'start-vm.sh');
     const { code, stderr } = await runHook({ folder, url: server.url, wrapper, env }, ['vm-3']);
     assert.equal(code, 1);
-    assert.match(stderr, /\nCannot verify the certificate of https:\S+ Set IPPOOL_CACERT .*\n$/);
+    assert.match(
+      stderr,
+      /\nCannot verify the certificate of https:\S+ Set IPPOOL_CACERT .* host names and expiry\.\n$/,
+    );
   });
 });
