@@ -113,7 +113,8 @@ export class Reservations {
 
   /** Whether an active network has no address for a new VM, even after all cool-downs. @throws PoolError as {@link list} */
   async isFull(scope: Scope, text: string, vrf?: string): Promise<boolean> {
-    const { fitsLater, limit } = await this.#rooms.of(scope, this.#visibility.resolveNetwork(scope, text, vrf));
+    const network = await this.#transactions.resolveNetwork(scope, text, vrf);
+    const { fitsLater, limit } = await this.#rooms.of(scope, network);
     return fitsLater === 0n && limit !== 'inactive';
   }
 

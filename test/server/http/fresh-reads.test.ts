@@ -16,14 +16,24 @@ const LIST = '/api/v1/allocations';
 
 /** Delivers records only after its node has asked for the end of the log. */
 class LaggingEngine extends MemoryEngine {
+  /** Whether the lag ends for good at the next such question. A node that writes must receive its own records. */
+  lagsOnce = false;
+  #isLagging = true;
   readonly #deliveries: (() => void)[] = [];
 
   override watch(after: number, listener: DocumentListener) {
-    return super.watch(after, { ...listener, put: (document) => this.#deliveries.push(() => listener.put(document)) });
+    return super.watch(after, {
+      ...listener,
+      put: (document) =>
+        this.#isLagging ? this.#deliveries.push(() => listener.put(document)) : listener.put(document),
+    });
   }
 
   override last() {
-    setImmediate(() => this.#deliveries.splice(0).forEach((deliver) => deliver()));
+    setImmediate(() => {
+      this.#deliveries.splice(0).forEach((deliver) => deliver());
+      if (this.lagsOnce) this.#isLagging = false;
+    });
     return super.last();
   }
 }
@@ -48,7 +58,7 @@ async function start(t: TestContext) {
     const { body, headers } = await reader.get(LIST).expect(200);
     return [body.length, headers.warning];
   };
-  return { writer, reader, allocate, list, time, query: t.mock.method(engine, 'last').mock };
+  return { writer, reader, engine, allocate, list, time, query: t.mock.method(engine, 'last').mock };
 }
 
 const fail = () => Promise.reject(new EngineError('unknown', 'no leader'));
@@ -107,5 +117,17 @@ describe('a read on a node that lags', () => {
     await allocate('vm1');
     time.elapsed += RAISED_LIMITS.commitMs + 1;
     assert.deepEqual(await list(), [1, undefined]);
+  });
+});
+
+describe('a change on a node that lags', () => {
+  it('a lagging node reserves addresses in a network that another node has just added', async (t) => {
+    const { writer, reader, engine } = await start(t);
+    engine.lagsOnce = true;
+    await writer.post('/api/v1/networks').send({ cidr: '10.1.0.0/28', name: 'vms' }).expect(201);
+
+    const reservation = { range: '10.1.0.0/28', reason: 'DHCP' };
+    const { headers } = await reader.post('/api/v1/networks/vms/reservations').send(reservation).expect(201);
+    assert.match(headers.warning, /No address is left/);
   });
 });
