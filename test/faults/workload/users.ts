@@ -54,7 +54,7 @@ export function usersOf(
       roles: undefined,
       tenantClaim: undefined,
       identityClaims: ['sub'],
-      browser: { clientId, clientSecret, publicUrl: 'http://localhost/' },
+      browser: { clientId, clientSecret, publicUrl: 'http://localhost/', scopes: [] },
     },
     signIn,
     greet: async (node) => {
