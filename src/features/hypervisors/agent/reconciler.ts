@@ -226,7 +226,11 @@ export class ServiceReconciler {
     if (view.awaited === 'this_host') return false;
     for (const place of places) {
       for (const { id, state } of book.usersOf(place)) {
-        if (state === 'unknown' && !isAllocated(await hosts.getVm(host, id), place)) return true;
+        if (state !== 'unknown') continue;
+        const other = await hosts.getVm(host, id);
+        // The same is true of an address that is still disputed after the restore has ended.
+        const isDisputed = other.awaited === 'this_host' && includes(this.#unsettled.get(id)?.disputed ?? [], place);
+        if (!isDisputed && !isAllocated(other, place)) return true;
       }
     }
     return false;

@@ -2,8 +2,9 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import type { ImageName } from '../../../../src/features/hypervisors/agent/record.ts';
+import { eventually } from '../../../support/until.ts';
 import { awaitHosts, startLan } from './service.ts';
-import { Hypervisor, withoutProcess } from './site.ts';
+import { Hypervisor, macOf, withoutProcess } from './site.ts';
 
 const IP = '10.9.0.2';
 
@@ -52,5 +53,32 @@ describe('a disputed address that is held for the image of another VM', () => {
   it('the agent advises a start without the saved state that keeps the hold', async (t) => {
     const { problems } = await start(t, { kind: 'saved' });
     assert.match(await problems(), /Restart VM vm2 from the hypervisor, without any saved state/);
+  });
+});
+
+describe('a disputed address of a VM that a user has entered', () => {
+  it('the agent registers the address after its outdated allocation on the same host is released', async (t) => {
+    const { app, admin, url, tokenOf } = await startLan(t);
+    const options = { token: await tokenOf('hv1'), hasHypervisor: true, dnsmasqOf: withoutProcess };
+    const hv = await new Hypervisor(t, 'hv1', url, options).start();
+    const enter = (vm_id: string, mac: string) =>
+      admin.allocations.create({ network: 'lan', vm_id, ip: IP, mac, host: 'hv1' });
+    await enter('entered', macOf(1));
+    await hv.caughtUp();
+    await hv.stop();
+    await admin.hosts.declareDead('hv1', { force: true });
+    await admin.vms.delete('entered');
+    await enter('outdated', macOf(2));
+    awaitHosts(app, 'hv1');
+    await hv.start();
+    await hv.inspect();
+    await eventually(async () => assert.equal((await hv.agent.reporter.report()).disputed?.[0]?.vm_id, 'entered'));
+
+    await admin.vms.delete('outdated');
+    await hv.agent.reconciler.reconcile('outdated');
+    await hv.inspect();
+    for (const id of ['outdated', 'entered']) await hv.agent.reconciler.reconcile(id);
+    assert.deepEqual(hv.agent.status().problems, []);
+    assert.equal((await admin.vms.get('entered')).nics[0]?.addresses[0]?.ip, IP);
   });
 });
