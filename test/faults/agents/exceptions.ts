@@ -23,6 +23,8 @@
  *     guest's host has reported the NIC.
  *   - A guest has leased the address of another ID, which keeps it but loses its host.
  *   - An image of which the agent has not learned before its domain goes missing for longer than the grace period.
+ *   - A save file is restored after its domain was undefined, and its VM has run with new addresses on another host and has been
+ *     assigned to this host again: the addresses that the VM has lost.
  *   - The source of a migration loses power between the switchover and the end of its hook `release`, and has not learned of the
  *     migration from the service: that VM may run twice.
  */
@@ -60,6 +62,8 @@ export class Exceptions {
   readonly #forcedGuests = new Set<Guest>();
   /** The save files that an agent has in its cache. */
   readonly #knownFiles = new Set<Image>();
+  /** The save files of undefined domains whose VMs have since run with new addresses on another host. */
+  readonly #supersededFiles = new WeakSet<Image>();
   /** When each machine was last unable to report its NICs; milliseconds. */
   readonly #silentAt = new Map<Machine, number>();
   #mayHaveLostHolds = false;
@@ -170,6 +174,15 @@ export class Exceptions {
     if (isOnItsOwn && awaited.includes(machine.host)) this.#excuseTwins(domain.vm, 'restore and unreachable service');
   }
 
+  /** Call it after a guest has resumed on the host to which the pool had already assigned its VM. */
+  resumedAtHome(spot: Spot, image: Image): void {
+    if (!this.#supersededFiles.has(image)) return;
+    this.#excuse(
+      image.guest.addresses.filter((ip) => !isKeptFor(this.#site, spot, ip)),
+      'old save file',
+    );
+  }
+
   losesPower({ libvirt, cache }: Machine): void {
     for (const domain of libvirt.domains.values()) {
       const { vm, qemu } = domain;
@@ -204,6 +217,7 @@ export class Exceptions {
       const isKnown = machine.cache.recordOf(domain.vm.uuid)?.images.some(({ kind }) => kind === 'file');
       if (isKnown && !domain.qemu) this.#knownFiles.add(domain.file);
     }
+    this.#noteSupersededFiles();
     this.#endExcuses();
     this.#noteSilentMachines();
     this.#excuseUnknownLeases();
@@ -219,6 +233,16 @@ export class Exceptions {
 
   #hasMissed(machine: Machine, moment: number | undefined): boolean {
     return moment !== undefined && !this.#site.contact.hasCaughtUp(machine, moment);
+  }
+
+  #noteSupersededFiles(): void {
+    for (const { domain } of this.#site.spots) {
+      const { vm, file, wasSaved } = domain;
+      if (!file || wasSaved) continue;
+      const isNew = (ip: string) => !file.guest.addresses.includes(ip);
+      const hasRun = this.#site.guests.some(({ guest }) => guest.vm === vm && guest.addresses.some(isNew));
+      if (hasRun) this.#supersededFiles.add(file);
+    }
   }
 
   #endExcuses(): void {

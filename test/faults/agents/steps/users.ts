@@ -30,6 +30,7 @@ export function launch(site: Site, spot: Spot, work: Work, remark = '', image = 
     try {
       const outcome = await site.judge.watch({ ...spot, nics, image, isForced }, () => work(daemon, domain));
       if (isForced) site.exceptions.startsByForce(spot);
+      if (image && wasHere && domain.qemu?.guest) site.exceptions.resumedAtHome(spot, image);
       site.exceptions.starts(spot);
       return outcome;
     } finally {
