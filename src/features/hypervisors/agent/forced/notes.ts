@@ -3,8 +3,8 @@ import type { AddressBook } from '../address-book.ts';
 import type { StartGate } from '../hooks/start-gate.ts';
 import type { Records } from '../records.ts';
 import type { AgentFolder } from '../state-folder.ts';
-import { withForcedStart } from '../transitions.ts';
-import { runningOnRecord } from './records.ts';
+import { asRunningWithOnly, withForcedStart } from '../transitions.ts';
+import { entriesOnRecord } from './records.ts';
 
 interface NotesOptions {
   readonly folder: AgentFolder;
@@ -26,7 +26,10 @@ export async function takeForcedNotes({ folder, book, records, gate, log, now }:
   for (const { id, at } of folder.readForced()) {
     gate.endSharedForce(id);
     await records.lock(id, (record) => {
-      const running = records.follow(record, runningOnRecord(record, book, now()));
+      // dnsmasq was still serving the held addresses of the previous guest, so the new guest may have leased them, and must be able to renew.
+      const taken = record.dhcp.filter(({ isTaken }) => isTaken);
+      const entries = [...entriesOnRecord(record, book, now()), ...taken];
+      const running = records.follow(record, asRunningWithOnly(record, entries));
       const macs = record.dhcp.map(({ mac }) => mac);
       return records.putDurably(withForcedStart(running, at, macs));
     });
