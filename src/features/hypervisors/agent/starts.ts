@@ -317,7 +317,7 @@ export class Starts {
       return insist();
     };
 
-    const view = (cached ?? loan) ? await this.#unlessAway(ask).catch(insistIfAwaited) : await insist();
+    const view = (cached ?? loan) ? await this.#unlessAway(ask, loan).catch(insistIfAwaited) : await insist();
     if (!view && loan) {
       await loan.claim();
       return { record: withLoan(started, loan.view, this.#options.now()), isCached: true };
@@ -422,12 +422,17 @@ export class Starts {
   }
 
   /** Asks the service with a time limit. Resolves with undefined unless the service allows or refuses the start in time. */
-  async #unlessAway(ask: (isLate: () => boolean) => Promise<HostVm | undefined>): Promise<HostVm | undefined> {
+  async #unlessAway(
+    ask: (isLate: () => boolean) => Promise<HostVm | undefined>,
+    loan: Loan | undefined,
+  ): Promise<HostVm | undefined> {
     try {
       return await within(this.#options.follower.isConnected ? PATIENCE_MS : SHORT_PATIENCE_MS, ask, () => undefined);
     } catch (error) {
       if (error instanceof Unreachable) return undefined;
       if (!(error instanceof ApiError)) throw error;
+      // The cache is outdated, but a peer's addresses are not affected.
+      if (error.details.is_taken === true && !loan) throw error;
       if (!refusesStart(error) || (error.code === 'host_conflict' && this.#options.ownership.isVouched)) {
         return undefined;
       }

@@ -11,6 +11,7 @@ import { placementOf } from '../vms/placement.ts';
 import { networksOfNics, type ReportedDomain } from './domain.ts';
 import { nextEpoch, staleRequestError } from './epoch.ts';
 import { formerHostsOf, hasUnansweredHold } from './holds.ts';
+import type { VmOnHost } from './local-vm.ts';
 import type { DeclarationTerms, VmSituation } from './situation.ts';
 import type { HostOptions } from './options.ts';
 
@@ -62,20 +63,30 @@ function inNextEpoch(
  * Refuses a start while a host has yet to register its VMs after a restore, because that host may be running any VM, whatever the backup
  * says. Once the host has reported, only the VMs in its disputes are refused.
  */
-export function refuseAwaited(hosts: HostTable, { id, local: { name, served }, nics }: ReportedDomain): void {
+export function refuseAwaited(hosts: HostTable, { id, local, nics }: ReportedDomain): void {
+  const { name, served } = local;
   const dispute = findDisputeOf(
     hosts,
     served.all,
     id,
     nics.map(({ mac }) => mac),
   );
-  if (dispute) throw disputedStartError(dispute);
+  if (dispute) throw markedIfTaken(disputedStartError(dispute), local.get(id));
   if (hosts.isAwaited(name)) {
     const text = `A backup was restored, and the agent on ${name} has not registered all its VMs again: see ippool host show ${shellWord(name)}`;
     throw new PoolError('agents_pending', text, { host: name });
   }
   const network = networksOfNics(nics).find((each) => hosts.awaitsAnyIn([each]));
-  if (network) throw awaitedError(hosts, network.id, 'this VM may be running there');
+  if (network) throw markedIfTaken(awaitedError(hosts, network.id, 'this VM may be running there'), local.get(id));
+}
+
+/**
+ * After `agents_pending`, an agent starts a VM from its cache. If the pool has just taken the VM from that host, the agent may not know yet,
+ * so `is_taken` tells it. The code stays the same, because a Proxmox node would answer `host_mismatch` by taking the VM over.
+ */
+function markedIfTaken(error: PoolError, { vm, held, awaited }: VmOnHost): PoolError {
+  const isTaken = awaited !== 'this_host' && vm.nics.length === 0 && held.length > 0;
+  return isTaken ? new PoolError(error.code, error.message, { ...error.details, is_taken: true }) : error;
 }
 
 /**
