@@ -35,8 +35,10 @@ export function matchesOf(scope: Scope, { id, local, nics }: ReportedDomain): Ma
     .filter(({ network, allocation, mac }) => {
       const { vm_id, size, attributes } = allocation;
       if (vm_id === '' || size > 1n || attributes.floating || !local.served.all.includes(network)) return false;
-      // Skip a MAC for which the domain already has its own address in this network. In old data, another VM may share that MAC.
-      return !network.byMac(mac).some((each) => isOfGuest(each, id) && !each.attributes.floating);
+      if (isOfGuest(allocation, id)) return false;
+      // In old data, another VM may share a MAC for which the domain already has its own address in this network. Skip that VM.
+      const own = network.byMac(mac).filter((each) => isOfGuest(each, id) && !each.attributes.floating);
+      return own.every((each) => isSameVm(each.vm_id, vm_id));
     })
     .map((match) => {
       const isGuestId = !isLinked(match) && (isUuid(match.allocation.vm_id) || hasStarted([match]));

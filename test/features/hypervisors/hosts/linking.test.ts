@@ -253,6 +253,16 @@ describe('deleting a linked domain', () => {
     assert.deepEqual(ipsOf(await hv1.start({ reason: 'attach', nics: [nicOf(2)] })), ['10.9.0.2', IP, '10.9.0.6']);
   });
 
+  it('a NIC that returns to a libvirt domain gets its address back, even if a second address was entered for its MAC in the meantime', async (t) => {
+    const second = { ...ROW, nic: 'eth1', ip: '10.9.0.3', mac: macOf(2) };
+    const { hv1, enter } = await start(t, [ROW, second]);
+    const nics = [nicOf(1), nicOf(2)];
+    await hv1.start({ nics });
+    await hv1.remove(macOf(2));
+    await enter({ ...second, nic: 'second', ip: '10.9.0.6' });
+    assert.deepEqual(ipsOf(await hv1.start({ nics })), ['10.9.0.3', IP]);
+  });
+
   it('after a NIC is removed from a libvirt domain, its manually assigned address is refused to a hot-plugged NIC with a different MAC', async (t) => {
     const { hv1 } = await start(t, [ROW, { ...ROW, ip: '10.8.0.9', mac: macOf(2) }]);
     await hv1.start({ nics: [nicOf(1), nicOf(2, 'dmz')] });
