@@ -155,6 +155,11 @@ export class Ledger {
     this.#replay(events);
   }
 
+  /** The state as a backup has it. */
+  snapshot(): DomainEvent[] {
+    return [...this.#states.reducers.snapshot().events];
+  }
+
   /** Adds what a restore adds to a backup. @param at milliseconds since 1970 */
   disarm(at: number): void {
     this.add(this.#states.reducers.afterRestore(at));

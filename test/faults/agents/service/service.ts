@@ -131,8 +131,10 @@ export class Service {
     for (const reset of [...(run?.connections ?? [])]) reset();
   }
 
+  /** While the service is down, this copies what it has stored. */
   backUp(): Backup {
-    return { state: [...(this.run?.reducers.snapshot().events ?? [])], history: [...this.#history] };
+    const state = this.run ? [...this.run.reducers.snapshot().events] : this.ledger.snapshot();
+    return { state, history: [...this.#history] };
   }
 
   /** Call it while the service is down. */
