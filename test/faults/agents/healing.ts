@@ -78,6 +78,11 @@ async function endAlarms(site: Site): Promise<void> {
   for (const end = stage.time.now + LIMIT_MS; !stage.failure; await stage.wait(2000)) {
     const alarms = await alarmsIn(site);
     if (alarms.length === 0) return;
+    // An alarm may be about an expired lease. A real service releases that within a second, but most seeds have no such timer.
+    const { ledger, run } = site.service;
+    const stored = ledger.log.length;
+    await run!.releaseExpired();
+    if (ledger.log.slice(stored).some(({ type }) => type === 'ip_released')) continue;
     if (stage.time.now > end) {
       stage.fail('endless alarm', alarms[0].problem, ...(alarms[0].subjects ?? []).map((id) => site.nameOf(id)));
     }

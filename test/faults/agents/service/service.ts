@@ -24,6 +24,7 @@ export interface ServiceRun {
   /** Call it as that process. */
   readonly fetch: Fetch;
   readonly reducers: Reducers;
+  readonly releaseExpired: () => Promise<unknown>;
   /** Each breaks an open connection. */
   readonly connections: Set<() => void>;
 }
@@ -90,7 +91,8 @@ export class Service {
     clock.notBefore(pool.time);
     const now = () => clock.now();
     const ignore = () => undefined;
-    const error = (facts: { err?: Error }, message: string) => stage.fail('500', `${message}: ${facts.err?.stack}`);
+    const error = (facts: { err?: Error }, message: string) =>
+      stage.fail('500', `${message}: ${facts.err?.stack ?? JSON.stringify(facts)}`);
     const log = { debug: ignore, info: ignore, warn: ignore, error };
     const random = () => stage.random.next();
     const cases = useCases({
@@ -108,16 +110,17 @@ export class Service {
     const health = new Health(store, now);
     health.phase = 'ready';
     const fetch = this.#routes.serve({ useCases: cases, health, log, identify: byToken({ tokens, now }) });
-    this.run = { process, fetch, reducers, connections: new Set() };
+    const releaseExpired = () => cases.networks.sweep({ actor: 'ippool', requestId: this.nextRequestId() });
+    this.run = { process, fetch, reducers, releaseExpired, connections: new Set() };
     // In the other profiles, only requests release expired leases, so that their seeds keep their steps.
-    if (stage.hasFilter) stage.spawn(this.#sweep(cases, process));
+    if (stage.hasFilter) stage.spawn(this.#sweep(this.run));
   }
 
   /** Releases expired leases every second, as a real service does. */
-  async #sweep({ networks }: ReturnType<typeof useCases>, process: Process): Promise<void> {
+  async #sweep({ process, releaseExpired }: ServiceRun): Promise<void> {
     for (;;) {
       await this.#stage.wait(1000, process);
-      await networks.sweep({ actor: 'ippool', requestId: this.nextRequestId() });
+      await releaseExpired();
     }
   }
 
