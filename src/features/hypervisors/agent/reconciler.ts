@@ -228,7 +228,7 @@ export class ServiceReconciler {
       for (const { id, state } of book.usersOf(place)) {
         if (state !== 'unknown') continue;
         const other = await hosts.getVm(host, id);
-        // The same is true of an address that is still disputed after the restore has ended.
+        // Do not wait for a disputed address either: the dispute keeps it from other VMs.
         const isDisputed = other.awaited === 'this_host' && includes(this.#unsettled.get(id)?.disputed ?? [], place);
         if (!isDisputed && !isAllocated(other, place)) return true;
       }

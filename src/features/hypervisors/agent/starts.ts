@@ -431,7 +431,7 @@ export class Starts {
     } catch (error) {
       if (error instanceof Unreachable) return undefined;
       if (!(error instanceof ApiError)) throw error;
-      // The cache is outdated, but a peer's addresses are not affected.
+      // The pool has taken the VM from this host, so the cache is outdated. A peer's loan is still valid.
       if (error.details.is_taken === true && !loan) throw error;
       if (!refusesStart(error) || (error.code === 'host_conflict' && this.#options.ownership.isVouched)) {
         return undefined;
