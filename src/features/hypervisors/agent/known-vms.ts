@@ -115,9 +115,13 @@ export class KnownVms {
     return [...this.#missing.filter(({ vm_id }) => this.#records.find(vm_id)), ...fromBackup.map(missingFromBackup)];
   }
 
-  /** Releases the addresses of a NIC that the VM has lost for good. */
-  async removeNic(id: string, mac: string): Promise<void> {
-    await this.#change(id, (record) => withRemovedNic(record, mac));
+  /**
+   * Releases the addresses of a NIC that the VM has lost for good.
+   *
+   * @param mayBeBack cancels the removal. It is called after any wait for the VM's lock, which a slow service can prolong
+   */
+  async removeNic(id: string, mac: string, mayBeBack?: () => boolean): Promise<void> {
+    await this.#change(id, (record) => (mayBeBack?.() ? record : withRemovedNic(record, mac)));
     await this.#tell(id);
   }
 

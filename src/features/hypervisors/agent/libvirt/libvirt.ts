@@ -109,7 +109,10 @@ export function connectLibvirt(
     follow,
     onEvent: (event) => {
       if (event.kind === 'Defined') hooks.defined(event.name, libvirt.storedVersion?.(event.name));
-      for (const uuid of reconciler.names.uuidsOf(event.name)) stops.follow(uuid, event);
+      for (const uuid of reconciler.names.uuidsOf(event.name)) {
+        if (event.kind === 'device-added') reconciler.deviceAdded(uuid);
+        stops.follow(uuid, event);
+      }
     },
     warn: (text) => log.warn(text),
   });

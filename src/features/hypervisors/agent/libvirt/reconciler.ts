@@ -49,6 +49,8 @@ export class LibvirtReconciler {
   readonly #missing: MissingDomains;
   /** The UUIDs of the domains that were active in the last pass. */
   #active: ReadonlySet<string> = new Set();
+  /** The UUIDs of the domains that have got a device since the current pass began. */
+  readonly #withNewDevice = new Set<string>();
 
   constructor(
     agent: Agent,
@@ -76,6 +78,14 @@ export class LibvirtReconciler {
   }
 
   /**
+   * Keeps the current pass from removing the domain's NICs, because the XML that it has read may lack the new device. libvirt calls no hook
+   * when a NIC is plugged into a plain bridge. The caller must request another pass.
+   */
+  deviceAdded(uuid: string): void {
+    this.#withNewDevice.add(uuid);
+  }
+
+  /**
    * Compares the domains with the agent's records once. Passes must not overlap.
    *
    * @param hasChanged selects, by name, the domains whose NICs, images, and name are compared too
@@ -89,6 +99,7 @@ export class LibvirtReconciler {
     const agent = this.#agent;
     const inspection = agent.vms.inspect();
     const useUpEvidence = this.#deletions.beginPass();
+    this.#withNewDevice.clear();
     const observed = await this.#observe(hasChanged);
     if (agent.filter) await this.#reportPorts(observed, touched);
 
@@ -265,10 +276,13 @@ export class LibvirtReconciler {
       isStillDefined(nic, persistent, bindings, networks) ||
       this.#hooks.isPlugging(id, nic.mac) ||
       agent.vms.get(id)?.images.some(({ addresses }) => addresses.some(({ mac }) => mac === nic.mac));
+    const mayBeBack = () => this.#withNewDevice.has(id);
     // Remove a MAC only if none of its NICs is needed. `removeNic` releases all addresses of the MAC, and a NIC that has moved is served in
     // two networks.
     for (const mac of new Set(served().map((nic) => nic.mac))) {
-      if (!served().some((nic) => nic.mac === mac && isNeeded(nic))) yield () => agent.vms.removeNic(id, mac);
+      if (!served().some((nic) => nic.mac === mac && isNeeded(nic))) {
+        yield () => agent.vms.removeNic(id, mac, mayBeBack);
+      }
     }
   }
 }

@@ -1,9 +1,10 @@
-// A user moves a NIC from the bound bridge to a libvirt network, as with `virt-xml VM --edit --network network=default`.
+// A user moves a NIC from the bound bridge to a libvirt network, as with `virt-xml VM --edit --network network=default`,
+// or unplugs it and plugs it in again.
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { eventually } from '../../../../support/until.ts';
 import { startLan } from '../service.ts';
-import { LibvirtHost } from './stand-in.ts';
+import { LibvirtHost, xmlOf } from './stand-in.ts';
 import { domainXml, interfaceXml, macOf, uuidOf } from './xml.ts';
 
 const xmlIn = (source: string) => domainXml(uuidOf(1), 'vm1', interfaceXml(macOf(1), source));
@@ -56,5 +57,36 @@ describe('a NIC that is moved to a libvirt network', () => {
     await move("network='default' bridge='virbr0'");
     assert.ok(await hasAddress());
     assert.deepEqual(advice(), []);
+  });
+});
+
+describe('a NIC that is unplugged from a bridge', () => {
+  it('a NIC stays served if it is plugged in again before the agent acts on the XML that lacked it', async (t) => {
+    const { host } = await start(t);
+    const { records, vms } = host.hv.agent;
+    const changeNics = (nics: number[], event: string) => {
+      host.domain(1).xml = xmlOf(1, nics);
+      host.event(1, event);
+    };
+    changeNics([1, 2], 'device-added');
+    await host.reconciled();
+
+    // The NIC returns at the last moment: while its removal waits for the VM's lock, as it does behind a request to a slow service.
+    const removeNic = vms.removeNic.bind(vms);
+    const removals = t.mock.method(vms, 'removeNic');
+    removals.mock.mockImplementationOnce((...args) => {
+      void records.lock(uuidOf(1), async () => changeNics([1, 2], 'device-added'));
+      return removeNic(...args);
+    });
+    const writes = t.mock.method(records, 'put');
+    const wasDropped = () => writes.mock.calls.some(({ arguments: [record] }) => record.dhcp.length < 2);
+    changeNics([1], 'device-removed');
+    await host.reconciled();
+    assert.equal(removals.mock.callCount(), 1);
+    assert.equal(wasDropped(), false);
+
+    changeNics([1], 'device-removed');
+    await host.reconciled();
+    assert.equal(wasDropped(), true);
   });
 });
