@@ -188,7 +188,7 @@ describe('ippool import of several columns of addresses', () => {
       ['10.6.0.5', '10.6.0.254'],
     ];
     const output = await site.import(workbookOf({ Lab, Old: [['fir', '10.6.0.9']] }));
-    assert.match(output, /"Old": it contains addresses/);
+    assert.match(output, /"Old": it has no header: add a first row/);
     assert.match(output, /network update 10.6.0.0\/24 --gateway 10.6.0.254/);
   });
 });
