@@ -1,16 +1,28 @@
 // A command line for the orchestrator.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Unreachable } from 'ippool/client';
 import { cleanUp, create, destroy, start } from './orchestrator.ts';
 
 const USAGE = 'Usage: main.ts create | start ID | take-over ID | destroy ID | clean-up | watch';
+const UNKNOWN_CA = [
+  'DEPTH_ZERO_SELF_SIGNED_CERT',
+  'SELF_SIGNED_CERT_IN_CHAIN',
+  'UNABLE_TO_GET_ISSUER_CERT',
+  'UNABLE_TO_GET_ISSUER_CERT_LOCALLY',
+  'UNABLE_TO_VERIFY_LEAF_SIGNATURE',
+];
 
 function report(error: unknown): void {
   console.error(error instanceof Error ? error.message : error);
-  if (error instanceof Unreachable && error.message.includes('certificate')) {
+  if (isUnknownCa(error)) {
     console.error('If the server has a private CA, set NODE_EXTRA_CA_CERTS to the file with its certificate.');
   }
   process.exitCode = 1;
+}
+
+/** The code of a TLS error is in one of the nested causes. */
+function isUnknownCa(error: unknown): boolean {
+  if (!(error instanceof Error)) return false;
+  return ('code' in error && UNKNOWN_CA.includes(String(error.code))) || isUnknownCa(error.cause);
 }
 
 async function main([command, id, ...rest]: readonly string[]): Promise<void> {

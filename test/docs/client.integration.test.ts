@@ -4,6 +4,7 @@ import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, mkdirSync, readdirSync, readFileSync, readlinkSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
+import { createServer as createTlsServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { basename, join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
@@ -13,6 +14,7 @@ import { Client } from '../../src/client/client.ts';
 import { forward } from '../config-files/hook-run.ts';
 import { discard, evidenceFolder } from '../support/evidence.ts';
 import { LIMIT_MS } from '../support/limit.ts';
+import { makeCertificates } from '../support/programs/certificates.ts';
 import { freePorts } from '../support/programs/etcd.ts';
 import { startServer } from '../support/server.ts';
 import { sized } from '../support/size.ts';
@@ -228,6 +230,23 @@ describe(PAGE, () => {
     await mounted.main('create');
     await assert.rejects(unmounted.main('create'), /ippool has VMs of hv1/);
     await assert.rejects(unmounted.main('clean-up'), /\.host is missing/);
+  });
+
+  it('the orchestrator advises NODE_EXTRA_CA_CERTS for an unknown CA, but not for a certificate for another host name', async (t) => {
+    const { ca, cert, key } = makeCertificates(join(makeProject(t), 'tls'), { names: 'DNS:other.example' });
+    const server = createTlsServer({ cert: readFileSync(cert), key: readFileSync(key) });
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    t.after(() => server.close().closeAllConnections());
+    const { options, main } = makeHost(t, `https://127.0.0.1:${(server.address() as AddressInfo).port}`);
+
+    await assert.rejects(main('clean-up'), /set NODE_EXTRA_CA_CERTS/);
+
+    // The error has another code if the server sends its CA too.
+    server.setSecureContext({ cert: Buffer.concat([readFileSync(cert), readFileSync(ca)]), key: readFileSync(key) });
+    await assert.rejects(main('clean-up'), /self-signed.*set NODE_EXTRA_CA_CERTS/s);
+
+    Object.assign(options.env, { NODE_EXTRA_CA_CERTS: ca });
+    await assert.rejects(main('clean-up'), /^(?!.*NODE_EXTRA_CA_CERTS).*does not match/s);
   });
 
   it('the orchestrator repeats a request that the server accepts but never answers', async (t) => {
