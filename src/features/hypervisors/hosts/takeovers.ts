@@ -21,6 +21,7 @@ import { placementOf } from '../vms/placement.ts';
 import { type LocalRequest, networksOfNics, type ReportedDomain } from './domain.ts';
 import { keptBy, possiblyRunningOn } from './holds.ts';
 import { declarationFor } from './local-declaration.ts';
+import { ServedNetworks } from './served.ts';
 import { situationOf, type VmSituation } from './situation.ts';
 import type { HostOptions } from './options.ts';
 
@@ -136,9 +137,18 @@ export class HostTakeovers {
     const { hosts } = this.#options;
     const isServed = ({ network, allocation }: LocatedAllocation) =>
       isOnHost(allocation.attributes, host) && isGuardable(allocation) && hosts.serves(host, network.id);
-    const served = situation.existing.find(isServed);
+    const all = situation.existing.filter(isServed);
+    const served = all.find((each) => this.#isOffered(host, each)) ?? all[0];
     if (served) return { network: served.network, offset: served.allocation.offset };
     return holdsOf(situation).find((held) => possiblyRunningOn(hosts, held).includes(host));
+  }
+
+  /** Whether a host's DHCP offers an address to its NIC. An agent reports its guests only at such addresses. */
+  #isOffered(host: string, { network, allocation }: LocatedAllocation): boolean {
+    const { hosts, pool, renumberings } = this.#options;
+    // Do not filter by the caller's scope, because the host serves its networks whether or not the caller may see them.
+    const networks = hosts.all.get(host)?.report.networks.flatMap((id) => pool.find(id) ?? []) ?? [];
+    return new ServedNetworks(networks, renumberings).addressOf(network, allocation)?.mac !== undefined;
   }
 
   /**

@@ -11,14 +11,15 @@ const isRunning = ({ details }: { details: { is_running?: boolean } }) => detail
 
 /** vm1 and vm2 run on hv1. The group has hv1, hv2, hv3, and vm1. */
 async function start(t: TestContext, options?: Parameters<typeof startLan>[1]) {
-  const { url, admin, tokenOf } = await startLan(t, options);
-  const hostOf = async (name: string) => new Hypervisor(t, name, url, { token: await tokenOf(name) }).start();
+  const { app, url, admin, tokenOf } = await startLan(t, options);
+  const hostOf = async (name: string, networks = ['lan']) =>
+    new Hypervisor(t, name, url, { token: await tokenOf(name), networks }).start();
   const hv1 = await hostOf('hv1');
   const hv2 = await hostOf('hv2');
   const hv3 = await hostOf('hv3');
   for (const number of [1, 2]) await hv1.boot(number);
   await admin.fencedGroups.set('ha', { hosts: ['hv1', 'hv2', 'hv3'], vms: ['vm1'] });
-  return { hv1, hv2, hv3, admin, hostOf };
+  return { hv1, hv2, hv3, app, admin, hostOf };
 }
 
 describe('a start within a fenced group', () => {
@@ -40,10 +41,42 @@ describe('a start within a fenced group', () => {
     await assert.rejects(hv2.boot(3), isRunning);
   });
 
+  it('in a fenced failover group, a VM with a second, lower address on its NIC starts elsewhere only after it has stopped', async (t) => {
+    const { hv1, hv2, app, admin } = await start(t);
+    const vm3 = { network: 'lan', vm_id: 'vm3', host: 'hv1', mac: macOf(3) };
+    await admin.allocations.create({ ...vm3, ip: '10.9.0.6' });
+    await hv1.boot(3);
+    // DHCP serves only the older address.
+    app.pass(1000);
+    await admin.allocations.create({ ...vm3, ip: '10.9.0.4', nic: 'extra' });
+    await admin.fencedGroups.set('ha', { hosts: ['hv1', 'hv2'], vms: ['vm3'] });
+    await assert.rejects(hv2.boot(3), isRunning);
+
+    await hv1.agent.vms.stopped('vm3');
+    await hv2.boot(3);
+    assert.equal((await admin.vms.get('vm3')).host, 'hv2');
+  });
+
   it('in a fenced failover group, a VM that has just stopped can start on another host', async (t) => {
     const { hv1, hv2 } = await start(t);
     await hv1.agent.vms.stopped('vm1');
     assert.equal(await hv2.boot(1), IP);
+  });
+
+  it('in a fenced failover group, a stopped VM that is being renumbered can start on a host that serves only the new network', async (t) => {
+    const { hv1, app, admin, hostOf } = await start(t);
+    await admin.networks.add({ name: 'next', cidr: '10.8.0.0/24', unique_mac: true });
+    const hv4 = await hostOf('hv4', ['next']);
+    await admin.fencedGroups.set('ha', { hosts: ['hv1', 'hv4'], vms: ['vm1'] });
+    await admin.renumberings.start('lan', { to: 'next' });
+    await app.renumberingJob.run();
+    await hv1.agent.reporter.report();
+    await hv1.caughtUp();
+    await assert.rejects(hv4.boot(1), isRunning);
+
+    await hv1.agent.vms.stopped('vm1');
+    await hv4.boot(1);
+    assert.equal((await admin.vms.get('vm1')).host, 'hv4');
   });
 
   it('a transient libvirt domain keeps its address after it stops only if its VM is in a fenced failover group', async (t) => {
