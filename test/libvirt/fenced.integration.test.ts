@@ -34,6 +34,8 @@ describe('a VM of a fenced group', { skip }, () => {
     }
     await site.hv1.run(virtualDomain('start'));
     await site.ippool('fenced-group set ha --hosts hv1,hv2 --vms vm1');
+    // Until the agent has reported the guest, a refusal does not say that the VM is running.
+    await site.until(`vms/${uuidOf(1)}/why`, '.links[] | select(.link == "start") | .status == "ok"');
   });
   after(() => (isFenced ? site.hv1.stop() : site.stop()));
 

@@ -139,9 +139,9 @@ export class Agent {
       },
     });
     const reconciler = new ServiceReconciler({ ...shared, reporter });
-    const follower = new FeedFollower({ ...shared, reporter, reconciler });
-
     const guests = new GuestReporter(shared);
+    const follower = new FeedFollower({ ...shared, reporter, reconciler, onCaughtUp: () => guests.repeatAll() });
+
     const unservedNics = new UnservedNics(records, book.segments);
     this.gate = new StartGate({ ...shared, guests });
     this.starts = new Starts({ ...shared, reporter, reconciler, follower, guests, gate: this.gate });

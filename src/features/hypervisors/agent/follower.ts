@@ -34,6 +34,8 @@ interface FollowerOptions {
   readonly reporter: Reporter;
   readonly reconciler: ServiceReconciler;
   readonly log: TextLog;
+  /** Called when a new connection has brought everything up to date. */
+  readonly onCaughtUp: () => void;
 }
 
 /** Follows this host's feed, the stream in which the service sends changes of VMs and DNS names, and reconnects whenever it ends. */
@@ -104,7 +106,7 @@ export class FeedFollower {
   }
 
   async #follow(onOutcome: () => void): Promise<void> {
-    const { client, host, book, reporter, reconciler } = this.#options;
+    const { client, host, book, reporter, reconciler, onCaughtUp } = this.#options;
     const { disputed = [] } = await reporter.report();
     const { restoredAt } = reporter;
 
@@ -129,6 +131,7 @@ export class FeedFollower {
         );
         await this.#catchUp(first, restoredAt, disputed);
         first = undefined;
+        onCaughtUp();
         onOutcome();
       }
     } catch (error) {

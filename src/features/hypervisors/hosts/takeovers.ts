@@ -4,8 +4,8 @@
  *
  * That host's last report may be outdated: a host that was fenced a moment ago last reported the VM as running. So the service tests
  * whether the host's agent is alive, by giving it a hold on one of the VM's addresses, as the takeover itself would. A live agent confirms
- * the hold or reports why it keeps it, through any node of a cluster. If the agent answers, its reports about guests are current. If it
- * stays silent, the VM is taken.
+ * the hold or reports why it keeps it, through any node of a cluster. If the agent stays silent, the VM is taken. If it answers, its report
+ * about the guest decides, and without such a report, the request is refused.
  */
 import { invalid, PoolError } from '../../../base/errors.ts';
 import { isOnHost } from '../../../core/pool/decide/host.ts';
@@ -87,7 +87,7 @@ export class HostTakeovers {
   }
 
   /**
-   * Whether a host has stopped running the VM, or is silent. Returns false if its agent is alive but does not report its guests.
+   * Whether a host has stopped running the VM, or is silent. Returns false if its agent is alive but has not reported the guest.
    *
    * @throws PoolError `host_mismatch` if the VM is running there; `store_unavailable`
    */
@@ -106,10 +106,13 @@ export class HostTakeovers {
     };
     if (!(await soon(hasAnswered))) return true;
     if (!hosts.all.get(host)?.report.reports_guests) return false;
+
+    const guest = () => this.#guestOn(host, current());
     // Wait for a report if the guest may be running but not reported yet: if it has just started (its epoch is the time of its last start),
     // or if this is a claim, because a guest may have started from the agent's cache during the same outage.
-    if (isRecent || situation.request.runningFor !== undefined) await soon(() => this.#runsOn(host, current()));
-    if (await soon(() => !this.#runsOn(host, current()))) return true;
+    if (isRecent || situation.request.runningFor !== undefined) await soon(() => guest() === 'running');
+    if (await soon(() => guest() === 'stopped')) return true;
+    if (guest() === 'unreported') return false;
     const vm_id = situation.request.vmId;
     const text = `${vm_id} is still running on host ${host}, according to its agent: stop it there first`;
     throw new PoolError('host_mismatch', text, { field: 'host', vm_id, host, is_running: true });
@@ -172,22 +175,31 @@ export class HostTakeovers {
     return Math.max(0, transactions.now() - decidedAt);
   }
 
-  /** A user may replace an address at any time. Until the agent reports the guest at the new one, the hold of the old one answers. */
-  #runsOn(host: string, situation: VmSituation): boolean {
+  /**
+   * A user may replace an address at any time. Until the agent reports the guest at the new one, the hold of the old one answers.
+   *
+   * A guest is `unreported` if, for example, its agent was restarted just after the guest started. The agent reports a stopped guest in its
+   * first round, but may first probe a running one; see ../agent/guests/answers.ts.
+   */
+  #guestOn(host: string, situation: VmSituation): 'running' | 'stopped' | 'unreported' {
     const { hosts } = this.#options;
     const address = this.#addressOn(host, situation);
-    if (!address) return false;
+    if (!address) return 'stopped';
     const { network, offset } = address;
     const place = { vrf: network.vrf, ip: network.ipAt(offset) };
-    const allocation = allocatedOn(host, address)?.allocation;
-    const { guest, mac } = (allocation && hosts.guests.get(host)?.at(place)) ?? {};
-    if (guest === 'booting' || guest === 'running') return true;
+    const served = allocatedOn(host, address);
+    const { guest, mac } = (served && hosts.guests.get(host)?.at(place)) ?? {};
+    if (guest === 'booting' || guest === 'running') return 'running';
 
     const released = holdsOf(situation).filter((held) => held.hosts.includes(host) && !allocatedOn(host, held));
     // The report may still describe the address's previous VM.
-    const isStopped = guest === 'stopped' && mac === allocation?.attributes.mac;
-    if (isStopped) return released.some((held) => keptBy(hosts, host, held) === 'running');
-    return released.some((held) => possiblyRunningOn(hosts, held).includes(host));
+    const isReported = mac === served?.allocation.attributes.mac;
+    const isInUse = (held: HeldAddress) =>
+      isReported && guest === 'stopped'
+        ? keptBy(hosts, host, held) === 'running'
+        : possiblyRunningOn(hosts, held).includes(host);
+    if (released.some(isInUse)) return 'running';
+    return served && this.#isOffered(host, served) && !isReported ? 'unreported' : 'stopped';
   }
 }
 

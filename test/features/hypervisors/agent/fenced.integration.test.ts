@@ -79,6 +79,21 @@ describe('a start within a fenced group', () => {
     assert.equal((await admin.vms.get('vm1')).host, 'hv4');
   });
 
+  it('in a fenced failover group, a stopped VM can start elsewhere after its host was removed and has registered again', async (t) => {
+    const { hv1, hv2, admin } = await start(t);
+    await hv1.agent.vms.stopped('vm1');
+    await hv1.agent.guests.reportNow();
+    // The agent's reports wait, because one would revive the host before it is removed.
+    const removed = admin.hosts.declareDead('hv1', { force: true }).then(() => admin.hosts.remove('hv1'));
+    const { reporter } = hv1.agent;
+    const report = reporter.report.bind(reporter);
+    t.mock.method(reporter, 'report', () => removed.then(report));
+    await removed;
+    await eventually(async () => assert.equal((await admin.vms.get('vm1')).host, 'hv1'));
+    await admin.fencedGroups.set('ha', { hosts: ['hv1', 'hv2'], vms: ['vm1'] });
+    assert.equal(await hv2.boot(1), IP);
+  });
+
   it('a transient libvirt domain keeps its address after it stops only if its VM is in a fenced failover group', async (t) => {
     const { hv1, hv2, admin } = await start(t);
     for (const id of ['vm1', 'vm2']) await hv1.agent.vms.release(id);

@@ -9,7 +9,7 @@ import { missingEtcd } from '../../../support/programs/etcd-binary.ts';
 import { startEtcd } from '../../../support/programs/etcd.ts';
 import { type Server, startServer } from '../../../support/server.ts';
 import { eventually, until } from '../../../support/until.ts';
-import { machineOf, nicOf, startSite } from './site.ts';
+import { machineOf, macOf, nicOf, startSite } from './site.ts';
 
 /** Less than usual, because a test outlasts the limits. */
 const SCALE = 5;
@@ -105,5 +105,25 @@ describe('a living host in a fenced group', () => {
     });
     await assert.rejects(hv2.declare(1), { code: 'host_mismatch' });
     assert.equal((await admin.vms.get('vm1')).host, 'hv1');
+  });
+
+  it('a host whose agent has just restarted keeps its VM until the agent reports that the guest has stopped', async (t) => {
+    const { app, admin, register } = await startSite(t);
+    const hv1 = await register(1);
+    const hv2 = await register(2);
+    const [{ vrf, ip }] = (await hv1.declare(1)).dhcp;
+    await admin.fencedGroups.set('ha', GROUP);
+    // After a recent start, the service would wait for a report anyway.
+    app.pass(10_000);
+    const answer = async () => {
+      const hold = await until('hv1 is asked', async () => (await hv1.held(1))[0]);
+      await hv1.report({ confirmed: [hold], reports_guests: true });
+    };
+    await Promise.all([assert.rejects(hv2.declare(1), { code: 'host_mismatch' }), answer()]);
+
+    const addresses = [{ vrf, ip, mac: macOf(1), guest: 'stopped' as const }];
+    const reportGuests = () => hv1.client.hosts.as(machineOf(1)).reportGuests('hv1', { addresses });
+    await Promise.all([hv2.declare(1), answer().then(reportGuests)]);
+    assert.equal((await admin.vms.get('vm1')).host, 'hv2');
   });
 });

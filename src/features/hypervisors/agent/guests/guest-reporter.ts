@@ -160,6 +160,11 @@ export class GuestReporter {
     return this.#rounds.runExclusive(() => this.#round(true));
   }
 
+  /** Makes the next round send everything again, because the service may have lost it, for example in a restore. */
+  repeatAll(): void {
+    void this.#rounds.runExclusive(() => (this.#sent = undefined));
+  }
+
   /** Reports now if the service still has a fault of dnsmasq that has ended. */
   async reportRepairs(): Promise<void> {
     const current = new Set(this.#options.book.segments.flatMap(({ faults }) => faults.map(({ text }) => text)));
