@@ -11,6 +11,7 @@ import {
   vmNamedIn,
 } from '../../../api/values/lost-address-words.ts';
 import type { DhcpEntry } from '../../../api/schemas/hosts.ts';
+import { parseAddress } from '../../../base/net/address.ts';
 import type { TextLog } from '../../../base/text-log.ts';
 import { DAY_MS } from '../../../base/time-units.ts';
 import { competes } from './entries.ts';
@@ -53,7 +54,7 @@ export class LostAddresses {
     const inUse = this.#all.filter(({ isInUse }) => isInUse);
     const recent = this.#all.filter(({ isInUse, at }) => !isInUse && now() - at < REPORTED_MS);
     const isRepeated = (problem: string) =>
-      inUse.some(({ id, ip }) => vmNamedIn(problem) === id && problem.split(/[ ,]/).includes(ip));
+      inUse.some(({ id, ip }) => vmNamedIn(problem) === id && addressNamedIn(problem) === ip);
     const rest = others.filter((problem) => !isRepeated(problem));
     const all = [...inUse.map(describe), ...rest, ...recent.map(describe)];
     if (all.length <= room || all.length === rest.length) return all;
@@ -115,6 +116,12 @@ export class LostAddresses {
       .runExclusive(() => folder.writeLost(this.#all))
       .catch((error: unknown) => log.warn((error as Error).message));
   }
+}
+
+/** Returns the address that a problem is about: the first one after "VM ID". The ID and the remedy may contain other addresses. */
+function addressNamedIn(problem: string): string | undefined {
+  const words = problem.split(/[ ,]/).slice(2);
+  return words.find((word) => parseAddress(word) !== undefined);
 }
 
 function isOpen({ isInUse, replacement }: LostAddress): boolean {

@@ -9,13 +9,13 @@ import { newRecord } from '../../../../src/features/hypervisors/agent/record.ts'
 import { StateFolder } from '../../../../src/features/hypervisors/agent/state-folder.ts';
 import { DAY_MS } from '../../../../src/base/time-units.ts';
 import { ippool } from '../../../cli/in-process.ts';
-import { startLan } from './service.ts';
+import { awaitHosts, startLan } from './service.ts';
 import { Hypervisor, macOf, withoutProcess } from './site.ts';
 
 const RENUMBERED = /VM vm1 \(web1\) has lost the address 10\.9\.0\.2, .*and has 10\.9\.0\.3 instead/;
 
 async function start(t: TestContext, cidr = '10.9.0.0/29') {
-  const { url, admin, tokenOf, clientWith } = await startLan(t, { cidr });
+  const { app, url, admin, tokenOf, clientWith } = await startLan(t, { cidr });
   const warnings: string[] = [];
   const clock = { aheadMs: 0 };
   const log = { info: () => undefined, warn: (text: string) => void warnings.push(text) };
@@ -48,7 +48,7 @@ async function start(t: TestContext, cidr = '10.9.0.0/29') {
     await hv1.agent.reporter.report();
     return [await output('status'), await output('why', 'web1'), warnings.join('\n')];
   };
-  return { admin, clientWith, hv1, hv2, clock, die, loseAddress, messages, output };
+  return { app, admin, clientWith, hv1, hv2, clock, die, loseAddress, messages, output };
 }
 
 describe('a VM whose host returns after it was declared dead', () => {
@@ -164,6 +164,26 @@ describe('a VM whose host returns after it was declared dead', () => {
     await hv1.boot(1);
     await messages();
     assert.equal(await output('status', '--check'), '');
+  });
+
+  it("the warning about a lost address does not hide the remedy for a dispute about the VM's new address", async (t) => {
+    const { app, admin, hv1, hv2, die, loseAddress, messages } = await start(t);
+    const nic = { name: 'eth0', networks: ['lan'], mac: macOf(1) };
+    await loseAddress();
+    await admin.vms.set('vm1', { host: 'hv1', force: true, nics: [nic] });
+    await hv1.start();
+    await messages();
+
+    // A restored backup gives vm1 its old address, on another host.
+    await die();
+    await hv2.agent.vms.release('vm2');
+    await admin.vms.delete('vm1');
+    await admin.vms.set('vm1', { host: 'hv2', nics: [{ ...nic, ips: ['10.9.0.2'] }] });
+    awaitHosts(app, 'hv1');
+    await hv1.start();
+    const [status] = await messages();
+    assert.match(status, /has lost the address 10\.9\.0\.2/);
+    assert.match(status, /VM vm1 has 10\.9\.0\.3 .* release 10\.9\.0\.2/);
   });
 
   for (const fate of ['is still free', 'has moved with it']) {
