@@ -20,7 +20,7 @@ import { discard, evidenceFolder } from '../../support/evidence.ts';
 import { RAISED_LIMITS_ENV } from '../../support/limit.ts';
 import { etcdBinary, missingEtcd } from '../../support/programs/etcd-binary.ts';
 import { freePorts } from '../../support/programs/etcd.ts';
-import { until } from '../../support/until.ts';
+import { eventually, until } from '../../support/until.ts';
 
 const NODES = [1, 2, 3];
 
@@ -75,8 +75,12 @@ describe('a recovery on a node', { skip: missingEtcd() }, () => {
 
   it("a cluster recovery chooses the local node's data instead of the backup if the node's data is newer", async () => {
     const files = readdirSync(data);
-    const { chosen, notes } = await choose();
-    assert.equal(chosen.summary.allocations, 2);
+    // The member is running, so a copy of its files can lack the last change until etcd's next periodic commit.
+    const { chosen, notes } = await eventually(async () => {
+      const source = await choose();
+      assert.equal(source.chosen.summary.allocations, 2);
+      return source;
+    });
     assert.ok(chosen.asOf >= backup.asOf && chosen.asOf < Date.parse(chosen.head.created));
     assert.match(notes.join(), /^ippool-\S+, with 1 allocation as of \S+ \(\w+ ago\), is not restored/);
     assert.deepEqual(readdirSync(data), files);
