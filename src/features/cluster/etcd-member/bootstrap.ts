@@ -2,6 +2,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { request as plain } from 'node:http';
 import { request as secure } from 'node:https';
 import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import type { LostQuorum } from '../../../base/lost-quorum.ts';
 import { memberUrlOf } from '../../../config/cluster-file.ts';
 import { folderOf, type InitialCluster } from './arguments.ts';
@@ -15,10 +16,18 @@ interface Peer {
   readonly isLearner?: boolean;
 }
 
+interface Voter {
+  readonly name: string;
+  readonly url: string;
+  readonly isOwn: boolean;
+}
+
 type Log = (level: 'info' | 'warn', facts: object, message: string) => void;
 
 const TIMEOUT_MS = 2000;
 const PROBE_MS = 500;
+/** How long to wait for a restarted member to replay its log. Replaying 90,000 entries took about 40 ms. */
+const REPLAY_MS = 250;
 const AGAIN_MS = 1000;
 const SAY_AGAIN_MS = 10_000;
 
@@ -80,30 +89,30 @@ export async function waitsForOthers(settings: MemberSettings, isLate: boolean):
  * without a quorum does not answer on its client port.
  */
 export async function findLostQuorum(settings: MemberSettings, timeout: number): Promise<LostQuorum | undefined> {
-  const { total, missing } = await probeVoters(settings, timeout);
+  const { voters, missing } = await probeVoters(settings, timeout);
+  const total = voters.length;
   const reached = total - missing.length;
-  return total === 0 || reached > total / 2
-    ? undefined
-    : { reached, total, node: String(settings.file.node_id), missing };
+  if (total === 0 || reached > total / 2) return undefined;
+  // While a restarted member replays its log, it lists only the members that it has read so far, so check that the list stays the same.
+  await sleep(REPLAY_MS);
+  if (!isDeepStrictEqual(await votersOf(settings, timeout), voters)) return undefined;
+  return { reached, total, node: String(settings.file.node_id), missing };
 }
 
-/** Counts the voting members, and names those that do not respond within `timeout` milliseconds. */
+/** Lists the voting members, and names those that do not respond within `timeout` milliseconds. */
 export async function probeVoters(
   settings: MemberSettings,
   timeout: number,
-): Promise<{ total: number; missing: string[] }> {
+): Promise<{ voters: Voter[]; missing: string[] }> {
   const voters = await votersOf(settings, timeout);
   const others = voters.filter(({ isOwn }) => !isOwn);
   const responses = await Promise.allSettled(others.map(({ url }) => requestMembers(settings, url, timeout)));
   const missing = others.filter((_, index) => responses[index]?.status === 'rejected').map(({ name }) => name);
-  return { total: voters.length, missing: missing.sort() };
+  return { voters, missing: missing.sort() };
 }
 
 /** Asks the node's own member for the voting members. The list is empty if it does not respond. */
-async function votersOf(
-  settings: MemberSettings,
-  timeout: number,
-): Promise<{ name: string; url: string; isOwn: boolean }[]> {
+async function votersOf(settings: MemberSettings, timeout: number): Promise<Voter[]> {
   const { raft_addr, node_id } = settings.file;
   const own = memberUrlOf(settings, raft_addr);
   // Try the loopback address too, because at boot the machine may not have its own address yet.

@@ -87,7 +87,7 @@ describe('a cluster that setup has made', { skip }, () => {
     const address = await (await host.start()).boot(1);
 
     const expectSentence = async (codeOfClusterStatus: number) => {
-      await until('hv2 has noticed', async () => (await clientOf(2).health()).lost_quorum !== undefined);
+      await until('hv2 has noticed', async () => (await clientOf(2).health()).lost_quorum?.total === 3);
       const { url } = nodes.node(2);
       const results = await Promise.all([
         ippool('status'),
