@@ -18,7 +18,7 @@ const MIGRATION = '>';
 
 /** The latest requests that were given an address. */
 interface Grant {
-  /** The request that allocated the address, or 0 if that is not known. */
+  /** The request whose commit allocated the address, or 0 if that is not known or the address replaced another. */
   readonly allocatedBy: Turn;
   /** The last request that allocated or confirmed the address. */
   readonly grantedBy: Turn;
@@ -40,7 +40,7 @@ export class RequestOrder {
   #lastTurn = 0;
   /** The pending releases, oldest first. */
   readonly #releases = new Set<Turn>();
-  /** The grants that a pending release may still need, in the order of their decisions. */
+  /** The grants that a pending release may still need, in the order in which they were last noted. */
   readonly #grants = new Map<string, Grant>();
 
   /** Returns the turn of a request that arrives now. */
@@ -61,13 +61,13 @@ export class RequestOrder {
     }
   }
 
-  /** Remembers the addresses that a decision allocates or confirms, if a release is pending. */
-  noteGrants(turn: Turn, { events, confirmed = [], workload, isDryRun, isUnrequested }: Decision<unknown>): void {
-    if (this.#releases.size === 0 || isDryRun || isUnrequested) return;
+  /** Remembers the addresses that a decision allocates or confirms. Call it before the commit, which may time out and still take effect. */
+  noteGrants(turn: Turn, decision: Decision<unknown>): void {
+    if (!this.#overtakesRelease(turn, decision)) return;
 
+    const { events, confirmed = [], workload } = decision;
     for (const event of events) {
-      if (event.type === 'ip_allocated') this.#note(keyOf(event), turn, turn);
-      if (event.type === 'ip_adopted') this.#note(keyOf(event), turn);
+      if (event.type === 'ip_allocated' || event.type === 'ip_adopted') this.#note(keyOf(event), turn);
       if (event.type === 'ip_updated' && event.migrating_to && event.before?.migrating_to !== undefined) {
         this.#note(keyOf(event, MIGRATION), turn);
       }
@@ -76,6 +76,20 @@ export class RequestOrder {
     for (const address of confirmed.map(addressOf)) {
       this.#note(keyOf(address), turn);
       if (workload) this.#note(keyOf(address, workload), turn);
+    }
+  }
+
+  /**
+   * Remembers which addresses a committed decision has newly allocated. Before the commit, another node may turn out to have given the VM
+   * the same address. A replacement does not count, because the VM had an address before. In both cases, "not found" would be wrong.
+   */
+  noteCommit(turn: Turn, decision: Decision<unknown>): void {
+    if (!this.#overtakesRelease(turn, decision)) return;
+
+    const { events } = decision;
+    const replaced = new Set(events.filter((event) => event.type === 'ip_released').map(({ vm_id }) => vm_id));
+    for (const event of events) {
+      if (event.type === 'ip_allocated' && !replaced.has(event.vm_id)) this.#note(keyOf(event), turn, turn);
     }
   }
 
@@ -92,7 +106,7 @@ export class RequestOrder {
    * Refuses a pending release that would free the address of a later request, or end its migration. Hooks take both errors to mean that
    * nothing is left to do. A declaration, which also confirms addresses, may end any migration, and never gets "not found".
    *
-   * @throws PoolError `allocation_not_found` if later requests have allocated all of the addresses, and otherwise `address_mismatch`
+   * @throws PoolError `allocation_not_found` if all of the addresses are new (see {@link noteCommit}), and otherwise `address_mismatch`
    */
   refuseOvertaken(turn: Turn, { events, confirmed }: Decision<unknown>): void {
     if (turn === this.#lastTurn || !this.#releases.has(turn)) return;
@@ -119,6 +133,14 @@ export class RequestOrder {
   #endsLaterMigration(turn: Turn, event: IpUpdated): boolean {
     const { host, migrating_to } = event.before ?? {};
     return !!migrating_to && this.#grantAfter(turn, event, host ? MIGRATION : '') !== undefined;
+  }
+
+  /** Whether a decision shows that its VMs exist, and an earlier release is pending. */
+  #overtakesRelease(turn: Turn, { isDryRun, isUnrequested }: Decision<unknown>): boolean {
+    if (this.#releases.size === 0 || isDryRun || isUnrequested) return false;
+
+    const [oldestRelease = Infinity] = this.#releases;
+    return oldestRelease < turn;
   }
 
   #grantAfter(turn: Turn, address: VmAddress, workload?: string): Grant | undefined {

@@ -313,6 +313,7 @@ export class Transactions {
 
     if (committed) await committed;
     else earmarks.clear();
+    this.order.noteCommit(run.turn, decision);
     onCommit?.(
       run.scope,
       all.networks.map(({ id }) => id),
@@ -397,6 +398,7 @@ export class Transactions {
 
       this.order.noteGrants(turn, decision);
       const changed = hasEvents(decision) ? await this.#write(decision, closed) : [];
+      this.order.noteCommit(turn, decision);
       onCommit?.(scope, [...changed, ...(decision.concerns ?? [])]);
       return decision;
     } finally {

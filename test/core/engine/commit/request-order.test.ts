@@ -28,6 +28,8 @@ const STARTS: Calls = {
   'bulk allocation': ({ bulk }) => bulk.allocate(SCOPE, [requestOf('a', { attributes: { hostname: 'web' } })]).next(),
   declaration: ({ vmChanges }) => vmChanges.declare(SCOPE, { vmId: 'a', nics: [NIC] }),
 };
+const IMPORT = ({ imports }: Service) =>
+  imports.import(SCOPE, [{ list: 'allocations', index: 0, row: requestOf('a') }], false);
 
 /** Delays the next barrier, as a slow database would. Returns the function that ends it. */
 function delayBarrier({ store }: Service): () => void {
@@ -140,6 +142,63 @@ describe('the order of releases and allocations', () => {
       assert.deepEqual(service.visible(), []);
     });
   }
+
+  for (const [startName, start] of Object.entries({ allocation: STARTS.allocation!, import: IMPORT })) {
+    for (const [releaseName, release] of Object.entries(RELEASES)) {
+      it(`${releaseName} does not get "not found" if a later ${startName} loses to the same allocation on another node`, async () => {
+        const service = await startService(TINY);
+        const resume = delayBarrier(service);
+        const released = release(service);
+        await settled();
+        const started = start(service);
+        await service.store.untilCommit();
+
+        service.store.deliver({ type: 'ip_allocated', ...ELSEWHERE, vm_id: 'a', ip: '10.0.0.2' });
+        resume();
+        await settled();
+        service.commit().fail(new PoolError('conflict', 'another node came first'));
+
+        await service.durable(Promise.all([rejects(released, 'address_mismatch'), started]));
+        assert.deepEqual(service.visible(), ['a']);
+      });
+    }
+  }
+
+  it('a release does not find what a later import has created while the node caught up', async () => {
+    const service = await startService(TINY);
+
+    await rejects(
+      removeAfter(service, () => IMPORT(service)),
+      'allocation_not_found',
+    );
+    assert.deepEqual(service.visible(), ['a']);
+  });
+
+  it('a later allocation that times out and still takes effect survives a release', async () => {
+    const service = await startService(TINY);
+    const timeOut = async () => {
+      const allocated = service.ask('a');
+      const commit = service.commit();
+      commit.fail(new PoolError('store_unavailable', 'no response in time'));
+      await rejects(allocated, 'store_unavailable');
+      service.store.deliver(...commit.events);
+    };
+
+    await rejects(removeAfter(service, timeOut), 'address_mismatch');
+    assert.deepEqual(service.visible(), ['a']);
+  });
+
+  it('a release does not get "not found" if a later declaration has replaced the address', async () => {
+    const service = await startService();
+    const declare = (name: string) => service.vmChanges.declare(SCOPE, { vmId: 'a', nics: [{ ...NIC, name }] });
+    await service.durable(declare('eth0'));
+
+    await rejects(
+      removeAfter(service, () => declare('eth1')),
+      'address_mismatch',
+    );
+    assert.deepEqual(service.visible(), ['a']);
+  });
 
   it('an overtaken declaration does not get "not found" for the NIC that a later one has added', async () => {
     const service = await startService(TINY);
@@ -364,7 +423,11 @@ describe('RequestOrder', () => {
     });
     return outcome.catch((error: PoolError) => error.code);
   }
-  const later = (decision: object) => (order: RequestOrder) => order.noteGrants(order.nextTurn(), decision);
+  const later = (decision: object) => (order: RequestOrder) => {
+    const turn = order.nextTurn();
+    order.noteGrants(turn, decision);
+    order.noteCommit(turn, decision);
+  };
 
   it('a release is refused if a later request has allocated or adopted its address', async () => {
     assert.equal(await refusalAfter(later(ALLOCATION)), 'allocation_not_found');
