@@ -56,7 +56,7 @@ Description: IP address manager for virtual machines
 function changelog(version: string): string {
   return `ippool (${version}) stable; urgency=medium
 
-  * See /usr/share/doc/ippool/manual/operate/upgrade.md for the changes.
+  * See /usr/lib/ippool/CHANGELOG.md for the changes.
 
  -- ${MAINTAINER}  ${new Date().toUTCString().replace('GMT', '+0000')}
 `;

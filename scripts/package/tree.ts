@@ -26,7 +26,7 @@ export function layOut(prefix: string, runtime: Runtime): void {
 
 function copyManualAndConfig(home: string): void {
   // Files that Git ignores stay out, such as a config/.env with passwords.
-  const paths = ['config', 'docs', 'examples/shell', 'examples/typescript', 'README.md'];
+  const paths = ['config', 'docs', 'examples/shell', 'examples/typescript', 'CHANGELOG.md', 'README.md'];
   const args = ['ls-files', '-z', '--cached', '--others', '--exclude-standard', ...paths];
   for (const path of run('git', args, { cwd: ROOT }).split('\0')) {
     if (path !== '' && existsSync(join(ROOT, path))) cpSync(join(ROOT, path), join(home, path), { dereference: true });

@@ -29,7 +29,7 @@ export async function sharedPackage(): Promise<string> {
 
 function digestOfInputs(): string {
   // dist/.compiled is the digest of the program's sources.
-  const files = ['dist/.compiled', 'README.md', 'LICENSE'].map((name) => join(SOURCE, name));
+  const files = ['dist/.compiled', 'CHANGELOG.md', 'README.md', 'LICENSE'].map((name) => join(SOURCE, name));
   const trees = ['config', 'docs', 'examples', 'scripts'].flatMap((name) => filesBelow(join(SOURCE, name)));
   const hash = createHash('sha256');
   for (const path of [...files, ...trees]) hash.update(`\0${path}\0`).update(readFileSync(path));
