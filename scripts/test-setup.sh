@@ -114,6 +114,7 @@ install_all() {
     fi
     for kind in host guest; do cached "real-$kind" build_system "$kind" "$(cksum <scripts/test-host.sh)"; done
   fi
+  cached release-7eebf64a build_release 7eebf64a
   cached release-f9e94783 build_release f9e94783
   cached release-7787ef6e build_release 7787ef6e
   cached release-c472916e build_release c472916e

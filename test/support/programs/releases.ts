@@ -1,3 +1,6 @@
+import { join } from 'node:path';
+import { cached } from './cache.ts';
+
 /** The commits of the releases that scripts/test-setup.sh builds, oldest first. */
 export const RELEASES = {
   '0.1.0': '568267cc',
@@ -10,7 +13,13 @@ export const RELEASES = {
   '0.8.0': 'c472916e',
   '1.0.0': '7787ef6e',
   '1.1.0': 'f9e94783',
+  '1.2.0': '7eebf64a',
 };
+
+/** A file or folder in the build of the previous release, such as `config/vm-hook.sh` or `dist/main.js`. */
+export function previousRelease(path = ''): string {
+  return join(cached('release-7eebf64a'), path);
+}
 
 type Version = keyof typeof RELEASES;
 
