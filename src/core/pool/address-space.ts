@@ -32,6 +32,7 @@ import { copyCursors, findSharedOwner } from './network/reshape.ts';
 import { withoutMereCovers } from './network/scattered.ts';
 import { AllocationRecords } from './table/allocation-records.ts';
 import type { Amount } from './table/amount.ts';
+import { HostIndex } from './table/host-index.ts';
 import type { TallyFact } from './table/tally.ts';
 import { VmIndex } from './table/vm-index.ts';
 import { isContainerEvent, Tree } from './tree/tree.ts';
@@ -149,8 +150,37 @@ export class AddressSpace {
   }
 
   /** The hosts that allocations are assigned to. */
-  get hostNames(): Iterable<string> {
+  hosts(): Iterable<string> {
     return this.#records.tally.namesOf('host');
+  }
+
+  /** Whether any allocation is assigned to this host. */
+  hasHost(host: string): boolean {
+    return this.#records.tally.has('host', host);
+  }
+
+  /** Returns the allocations that are assigned to a host, in the order in which their networks were added, and then by address. */
+  ofHost(host: string): LocatedAllocation[] {
+    if (!this.hasHost(host)) return [];
+
+    const found: LocatedAllocation[] = [];
+    for (const [record, id] of this.#hostIndex().recordsOf(host)) {
+      const network = this.#networks.get(id);
+      const allocation = network?.byRecord(record);
+      if (network && allocation) found.push({ network, allocation });
+    }
+    return found.sort(
+      (a, b) => a.network.sequence - b.network.sequence || Number(a.allocation.offset - b.allocation.offset),
+    );
+  }
+
+  /** Builds the index on first use, so that a site that never asks for a host's allocations does not pay for it. */
+  #hostIndex(): HostIndex {
+    if (this.#records.hosts) return this.#records.hosts;
+
+    const hosts = (this.#records.hosts = new HostIndex());
+    for (const network of this.networks) network.indexHostsIn(hosts);
+    return hosts;
   }
 
   /** Returns the total of the addresses and prefixes that are allocated in the networks of a VRF. */
@@ -442,6 +472,7 @@ export class AddressSpace {
     network.enter();
     this.#networks.add(network);
     this.tree.added(network);
+    if (this.#records.hosts) network.indexHostsIn(this.#records.hosts);
     if (this.#records.vms) {
       network.indexIn(this.#records.vms);
     }

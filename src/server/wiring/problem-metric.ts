@@ -51,7 +51,7 @@ async function countProblems(sources: ProblemSources): Promise<Sample[]> {
 
   // Counting VMs reads every allocation, and can find a problem only if some host lacks an agent.
   const living = new Set(hosts.flatMap(({ name, status }) => (status === 'dead' ? [] : name)));
-  const vms = hosts.length > 0 && [...sources.pool.hostNames].some((name) => !living.has(name));
+  const vms = hosts.length > 0 && [...sources.pool.hosts()].some((name) => !living.has(name));
   const summary = await summarizeSite(sources, SELF, { include: 'cluster', vms, vmReuseMs: VM_REUSE_MS });
 
   const samples = new Map<string, Sample>();

@@ -15,6 +15,7 @@ import type { Offsets } from '../../../base/collections/offsets.ts';
 import type { AllocationRecords } from '../table/allocation-records.ts';
 import { PendingMacs } from '../table/pending-macs.ts';
 import { ReservationIndex } from '../table/reservation-index.ts';
+import type { HostIndex } from '../table/host-index.ts';
 import type { VmIndex } from '../table/vm-index.ts';
 import { isForNobody, type Reservation } from '../reservation/reservation.ts';
 import { SearchCursor } from '../space/search-cursor.ts';
@@ -363,6 +364,11 @@ export class Network {
   /** See {@link AllocationTable.indexIn}. */
   indexIn(vms: VmIndex): void {
     this.#allocations.indexIn(vms);
+  }
+
+  /** See {@link AllocationTable.indexHostsIn}. */
+  indexHostsIn(hosts: HostIndex): void {
+    this.#allocations.indexHostsIn(hosts);
   }
 
   /** Starts counting this network's allocations in the totals of the address space; see {@link AllocationTable.countIn}. */

@@ -16,6 +16,7 @@ import {
   type RecordFact,
   WIDE,
 } from './record-format.ts';
+import type { HostIndex } from './host-index.ts';
 import { AllocationTally } from './tally.ts';
 import type { VmIndex } from './vm-index.ts';
 
@@ -46,6 +47,8 @@ export class AllocationRecords implements Bounds<number> {
   readonly tally = new AllocationTally();
   /** The index of VMs across networks. It is undefined while there are few networks; once it exists, the tables maintain it. */
   vms: VmIndex | undefined;
+  /** The index by host. It is undefined until it is first needed; once it exists, the tables maintain it. */
+  hosts: HostIndex | undefined;
   /** Whether any allocation has had a `linked_uuid` since the process started. The tables set this flag. */
   hasLinks = false;
   /** Whether any allocation has had aliases or a PTR name since the process started. */
@@ -202,6 +205,10 @@ export class AllocationRecords implements Bounds<number> {
 
   linkedUuid(record: number): string | undefined {
     return this.#fact(record, 'linked_uuid');
+  }
+
+  host(record: number): string | undefined {
+    return this.#fact(record, 'host');
   }
 
   mac(record: number): string | undefined {

@@ -3,7 +3,7 @@
  * record number. Each network has an `AllocationTable`, which adds, removes, and indexes its records.
  *
  * scan.ts and record-cursor.ts filter records without decoding them, and snapshot-view.ts reads a table as it was at one moment. The
- * other files are indexes and totals: leases, MACs, VMs, reservations, and the amounts that quotas count.
+ * other files are indexes and totals: leases, MACs, VMs, hosts, reservations, and the amounts that quotas count.
  */
 
 import { type Allocation, ownerKey } from '../allocation/allocation.ts';
@@ -21,6 +21,7 @@ import { scan, type Scan } from './scan.ts';
 import type { AllocationRecords } from './allocation-records.ts';
 import type { Span } from '../../../base/collections/span.ts';
 import { HashIndex } from '../../../base/collections/hash-index.ts';
+import type { HostIndex } from './host-index.ts';
 import type { VmIndex } from './vm-index.ts';
 
 type Leases = Omit<LeaseExpiry, 'change'>;
@@ -72,6 +73,10 @@ export class AllocationTable {
   #total: Amount | undefined;
   /** The global index in which this table maintains its VMs and MACs. */
   #vms: VmIndex | undefined;
+  /** The global index in which this table maintains the allocations that have a host. */
+  #hosts: HostIndex | undefined;
+  /** Whether the table has ever had an allocation with a host. */
+  #mayHaveHosts = false;
 
   /**
    * @param records the allocations of all networks
@@ -85,6 +90,7 @@ export class AllocationTable {
     this.#space = space;
     this.#seed = seed;
     this.#vms = records.vms;
+    this.#hosts = records.hosts;
   }
 
   /** The lease expiries. Do not keep the result, because the object is replaced when the first lease is added. */
@@ -204,6 +210,18 @@ export class AllocationTable {
     }
   }
 
+  /** As {@link indexIn}, for the index by host. */
+  indexHostsIn(hosts: HostIndex): void {
+    if (this.#hosts === hosts) return;
+    this.#hosts = hosts;
+    if (!this.#mayHaveHosts) return;
+
+    for (const record of this.#byAddress?.from(this.#space.first) ?? NONE) {
+      const host = this.#records.host(record);
+      if (host !== undefined) hosts.add(host, record, this.#network);
+    }
+  }
+
   /**
    * Counts this table's allocations in the total of a VRF, or in no total if `vrf` is undefined. The totals by host and token need no
    * update: a network that has allocations is added or removed only in a split, merge, or move, which keeps all allocations.
@@ -288,6 +306,10 @@ export class AllocationTable {
     if (allocation.nic !== '') (this.#byVm ??= this.#makeByVm()).add(allocation.vm_id, after);
     this.#vms?.add(allocation.vm_id, attributes.mac, this.#network);
     if (attributes.linked_uuid !== undefined) this.#indexLink(attributes.linked_uuid, after);
+    if (attributes.host !== undefined) {
+      this.#mayHaveHosts = true;
+      this.#hosts?.add(attributes.host, after, this.#network);
+    }
 
     this.hasOddSpelling ||= isInBothCases(allocation.vm_id);
     this.#count(allocation, size);
@@ -375,7 +397,7 @@ export class AllocationTable {
 
   /** Frees a record and removes it from all indexes except the index by address. */
   #unlink(record: number, allocation: Allocation): void {
-    const { mac, linked_uuid } = allocation.attributes;
+    const { mac, linked_uuid, host } = allocation.attributes;
     const key = ownerKey(allocation);
     if (key !== undefined) this.#byOwner?.delete(key, record);
     if (mac !== undefined) this.#macs?.delete(mac, record);
@@ -385,6 +407,7 @@ export class AllocationTable {
       this.#byLink?.delete(linked_uuid, record);
       this.#vms?.delete(linked_uuid, undefined, this.#network);
     }
+    if (host !== undefined) this.#hosts?.delete(host, record);
     this.#count(allocation, -allocation.size);
     this.#records.delete(record);
   }

@@ -34,6 +34,10 @@ export class AllocationTally {
     return amount;
   }
 
+  has(fact: TallyFact, name: string): boolean {
+    return this.#amounts[fact].has(name);
+  }
+
   namesOf(fact: TallyFact): Iterable<string> {
     return this.#amounts[fact].keys();
   }

@@ -149,7 +149,7 @@ export class Checks {
     const { transactions } = this.#core;
     const { hosts } = this.#options;
     if (hosts.all.size === 0 || isLimited(scope)) return false;
-    return [...transactions.local().hostNames].some((name) => !hosts.all.has(name));
+    return [...transactions.local().hosts()].some((name) => !hosts.all.has(name));
   }
 
   /** Whether a VM has an address within a tenant. The same ID in another tenant is a different VM. */

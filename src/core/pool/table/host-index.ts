@@ -1,0 +1,21 @@
+/** Maps each host to the records of its allocations, and each of those records to the ID of its network. */
+export class HostIndex {
+  readonly #hosts = new Map<string, Map<number, string>>();
+
+  /** While a network is being replaced, the result also has the records of its copy. */
+  recordsOf(host: string): Iterable<readonly [record: number, network: string]> {
+    return this.#hosts.get(host) ?? [];
+  }
+
+  add(host: string, record: number, network: string): void {
+    let records = this.#hosts.get(host);
+    if (!records) this.#hosts.set(host, (records = new Map<number, string>()));
+    records.set(record, network);
+  }
+
+  delete(host: string, record: number): void {
+    const records = this.#hosts.get(host);
+    records?.delete(record);
+    if (records?.size === 0) this.#hosts.delete(host);
+  }
+}

@@ -1,0 +1,78 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { finish } from '../../../../src/base/collections/steps.ts';
+import { PoolError } from '../../../../src/base/errors.ts';
+import { AddressSpace } from '../../../../src/core/pool/address-space.ts';
+import type { LocatedAllocation } from '../../../../src/core/pool/allocation/located-allocation.ts';
+import type { PoolEvent } from '../../../../src/core/pool/events/events.ts';
+import { violation } from '../../../../src/core/pool/rules/invariants.ts';
+import { snapshotOf } from '../../../../src/core/pool/snapshot/snapshot.ts';
+import { Random, SEED } from '../../../faults/random.ts';
+import { sized } from '../../../support/size.ts';
+import { decideAny } from '../any-change.ts';
+
+const HOSTS = ['hv1', 'hv2', 'hv3'];
+const STEPS = 150;
+
+it(`the index by host matches a full scan after any sequence of changes, whenever it is built, seed ${SEED}`, () => {
+  let compared = 0;
+  for (let round = 0; round < sized(30, 300); round++) {
+    const random = new Random(SEED + round);
+    const pool = new AddressSpace();
+    // In every other round, the first lookup comes between the preparation of a split, merge, or move and its event.
+    const firstLookup = round % 2 === 0 ? random.below(STEPS) : STEPS;
+    let isIndexed = false;
+
+    for (let step = 0; step < STEPS; step++) {
+      for (const event of changeOf(pool, random, step)) {
+        assert.equal(violation(pool, event), undefined);
+        const isPrepared = event.type === 'networks_reshaped' && random.below(3) > 0;
+        const leftovers = isPrepared ? finish(pool.prepare(event)) : undefined;
+        isIndexed ||= isPrepared || step >= firstLookup;
+
+        if (isIndexed) compared += check(pool);
+        pool.apply(event);
+        if (isIndexed) check(pool);
+        if (leftovers) finish(leftovers);
+      }
+    }
+
+    const copy = new AddressSpace();
+    for (const event of snapshotOf(pool)) copy.apply(event);
+    assert.equal(check(copy), check(pool));
+  }
+  assert.ok(compared > 1000, `only ${compared} allocations were compared`);
+});
+
+/** Returns a random change in which most allocations get a host. */
+function changeOf(pool: AddressSpace, random: Random, step: number): PoolEvent[] {
+  try {
+    return decideAny(pool, random, { at: 1000 * (step + 2), actor: 'ci', request_id: `q${step}` }).map((event) => {
+      const setsHost = event.type === 'ip_allocated' || event.type === 'ip_updated' || event.type === 'ip_adopted';
+      return setsHost && random.below(4) > 0 ? { ...event, host: random.pick(HOSTS) } : event;
+    });
+  } catch (error) {
+    if (error instanceof PoolError) return [];
+    throw error;
+  }
+}
+
+/** Compares the lookups with a scan, and returns the number of allocations that have a host. */
+function check(pool: AddressSpace): number {
+  const all = [...pool.networks]
+    .sort((a, b) => a.sequence - b.sequence)
+    .flatMap((network) => [...network.allocations()].map((allocation) => ({ network, allocation })));
+  const scan = (host: string) => all.filter(({ allocation }) => allocation.attributes.host === host);
+  const used = HOSTS.filter((host) => scan(host).length > 0);
+
+  for (const host of HOSTS) {
+    assert.deepEqual(pool.ofHost(host).map(textOf), scan(host).map(textOf));
+    assert.equal(pool.hasHost(host), used.includes(host));
+  }
+  assert.deepEqual([...pool.hosts()].sort(), used);
+  return used.flatMap(scan).length;
+}
+
+function textOf({ network, allocation }: LocatedAllocation): string {
+  return `${network.id} ${network.vrf} ${network.ipAt(allocation.offset)} ${allocation.vm_id}`;
+}
