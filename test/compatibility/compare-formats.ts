@@ -2,8 +2,7 @@ import { missingFrom } from './compare.ts';
 import type { Entry, Formats } from './surface/formats.ts';
 
 /** Lists the changes of a release's formats. Unlike the rest of its surface, they may not gain a field either. */
-export function formatBreaks({ rows = {}, events, files = {} }: Partial<Formats>, current: Formats): string[] {
-  if (events === undefined) return [];
+export function formatBreaks({ rows, events, files }: Formats, current: Formats): string[] {
   const known = new Map(fieldsOf(events));
   const isReleased = (format: string) => {
     const { journal = 0, log = 0 } = current.rows[format] ?? {};

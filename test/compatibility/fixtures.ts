@@ -1,15 +1,13 @@
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Document, isScalar, parse, visit, type YAMLMap, type YAMLSeq } from 'yaml';
 
 const FOLDER = fileURLToPath(new URL('.', import.meta.url));
 
-/** The folders of the recorded releases. */
-export function releases(): string[] {
-  return readdirSync(FOLDER).filter((name) => name.startsWith('fixture-v'));
-}
+/** The recording of the previous release, with which the current code is compared. */
+export const RECORDING = 'fixture-v1.2.0-7eebf64a';
 
 /** The name of the folder for a checkout. @param commit for a checkout without Git, such as an unpacked archive */
 export function releaseOf(root: string, commit?: string): string {
@@ -17,24 +15,12 @@ export function releaseOf(root: string, commit?: string): string {
   return `fixture-v${versionOf(root)}-${hash.slice(0, 8)}`;
 }
 
-export function versionOf(root: string): string {
+function versionOf(root: string): string {
   return (JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { version: string }).version;
 }
 
-/** Whether a release has the parts that are recorded since 0.8.0. @param release a version, or the name of a fixture */
-export function hasLaterParts(release: string): boolean {
-  return !/^(?:fixture-v)?0\.[1-7]\./.test(release);
-}
-
-export function readFixture(release: string, part: string): unknown {
-  return parse(readFileSync(join(FOLDER, release, `${part}.yaml`), 'utf8'), { maxAliasCount: -1 });
-}
-
-/** The breaks of a part that the release's `differences.yaml` does not list. */
-export function unlisted(release: string, part: string, breaks: readonly string[]): string[] {
-  const exists = existsSync(join(FOLDER, release, 'differences.yaml'));
-  const listed = exists ? (readFixture(release, 'differences') as Record<string, string[] | undefined>)[part] : [];
-  return breaks.filter((text) => !listed?.some((pattern) => new RegExp(`^${pattern}`).test(text)));
+export function readFixture(part: string): unknown {
+  return parse(readFileSync(join(FOLDER, RECORDING, `${part}.yaml`), 'utf8'), { maxAliasCount: -1 });
 }
 
 export function writeFixture(release: string, part: string, value: unknown): void {

@@ -3,10 +3,9 @@ import { before, describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { missingEtcd } from '../support/programs/etcd-binary.ts';
 import { breaksOf } from './breaks.ts';
-import { hasLaterParts, releases } from './fixtures.ts';
 import { metricsOf } from './surface/metrics.ts';
 
-describe('queries written against an earlier release keep working', { skip: missingEtcd() }, () => {
+describe('queries written against the previous release keep working', { skip: missingEtcd() }, () => {
   let current: Awaited<ReturnType<typeof metricsOf>>;
   before(async () => {
     current = await metricsOf(fileURLToPath(new URL('../..', import.meta.url)));
@@ -17,9 +16,7 @@ describe('queries written against an earlier release keep working', { skip: miss
     assert.deepEqual(withoutSample, []);
   });
 
-  for (const release of releases().filter(hasLaterParts)) {
-    it(`the metrics still have the names, types, and labels that are recorded in ${release}/metrics.yaml`, () => {
-      assert.deepEqual(breaksOf(release, 'metrics', current), []);
-    });
-  }
+  it('the metrics still have the names, types, and labels that are recorded in metrics.yaml', () => {
+    assert.deepEqual(breaksOf('metrics', current), []);
+  });
 });

@@ -1,4 +1,4 @@
-// Runs the programs of earlier releases with the current code, as during an upgrade that begins with the server.
+// Runs the programs of the previous release with the current code, as during an upgrade that begins with the server.
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -10,10 +10,8 @@ import { Client } from '../../src/client/client.ts';
 import type * as Library from '../../src/library/open.ts';
 import { runHook } from '../config-files/hook-run.ts';
 import { runCli } from '../support/cli.ts';
-import { cached } from '../support/programs/cache.ts';
-import { RELEASES } from '../support/programs/releases.ts';
+import { previousRelease } from '../support/programs/releases.ts';
 import { missingProgram } from '../support/programs/tools.ts';
-import { oldestAndNewest } from '../support/size.ts';
 import { breaksOf } from './breaks.ts';
 import { importExport, withServer } from './surface/checkout.ts';
 import { extract } from './surface/extract.ts';
@@ -21,7 +19,7 @@ import { hookCallsOf } from './surface/hook.ts';
 
 const CURRENT = fileURLToPath(new URL('../..', import.meta.url));
 
-/** A user's program, written for an earlier release. It must work unchanged with a client and with the library. */
+/** A user's program, written for the previous release. It must work unchanged with a client and with the library. */
 async function provision(ippool: Library.Client, { ApiError }: Pick<typeof Library, 'ApiError'>): Promise<void> {
   const { networks, allocations, ip, vms } = ippool;
   await networks.add({ name: 'site', cidr: '10.7.0.0/16', kind: 'container' });
@@ -49,89 +47,84 @@ async function provision(ippool: Library.Client, { ApiError }: Pick<typeof Libra
   }
 }
 
-for (const [version, commit] of oldestAndNewest(Object.entries(RELEASES))) {
-  const fixture = `fixture-v${version}-${commit}`;
-  const previous = () => cached(`release-${commit}`);
+describe('the previous release and the current code', { skip: missingProgram(previousRelease) }, () => {
+  it("the previous release's CLI prints the same output with the current server", async () => {
+    const { surface, warnings } = await extract(previousRelease(), CURRENT);
+    assert.deepEqual(warnings.match(/^ippool .*/gm), null);
+    for (const part of ['output', 'types'] as const) assert.deepEqual(breaksOf(part, surface[part]), []);
+  });
 
-  describe(`release ${commit} and the current code`, { skip: missingProgram(previous) }, () => {
-    it("an earlier release's CLI prints the same output with the current server", async () => {
-      const { surface, warnings } = await extract(previous(), CURRENT);
-      assert.deepEqual(warnings.match(/^ippool .*/gm), null);
-      for (const part of ['output', 'types'] as const) assert.deepEqual(breaksOf(fixture, part, surface[part]), []);
+  it("the previous release's hook script behaves the same with the current server", async () => {
+    assert.deepEqual(breaksOf('hook-calls', await hookCallsOf(previousRelease(), CURRENT)), []);
+  });
+
+  it("the current hook's offers change nothing on a server of the previous release, and stop no start", async (t) => {
+    const folder = mkdtempSync(join(tmpdir(), 'ippool-hook-'));
+    t.after(() => rmSync(folder, { recursive: true }));
+    await withServer(previousRelease(), ['--memory'], async ({ url }) => {
+      const start = async (vm: string) => {
+        const { code, stderr } = await runHook({ folder, url, env: { IPPOOL_HOST: 'hv1' } }, ['start', vm]);
+        assert.deepEqual([code, stderr], [0, '']);
+      };
+      const pool = async () => (await fetch(`${url}/api/v1/allocations`)).json();
+      await start('web');
+      await start('db');
+      // A server that took an offer for the host's list would mark this VM as missing.
+      await new Client({ server: url }).allocations.create({ network: 'default', vm_id: 'unsaved', host: 'hv1' });
+      const before = await pool();
+
+      await start('web');
+      await start('db');
+      assert.deepEqual(await pool(), before);
     });
+  });
 
-    it("an earlier release's hook script behaves the same with the current server", async () => {
-      assert.deepEqual(breaksOf(fixture, 'hook-calls', await hookCallsOf(previous(), CURRENT)), []);
+  it("the previous release's client works with the current server", async () => {
+    const exported = await importExport<typeof Library>(previousRelease(), 'ippool/client');
+    await withServer(CURRENT, ['--memory'], ({ url }) => provision(new exported.Client({ server: url }), exported));
+  });
+
+  it("importing a CSV file into a server of the previous release keeps an existing allocation's system labels, such as ippool/nic", async () => {
+    await withServer(previousRelease(), ['--memory'], async ({ url }) => {
+      const { allocations } = new Client({ server: url });
+      const labels = { 'ippool/nic': '0' };
+      const { id, ip } = await allocations.create({ network: 'default', vm_id: 'web', labels });
+      const stdin = `vm_id,ip,Team\nweb,${ip},qa\n`;
+      const { code, stderr } = await runCli(['import', '-', '--map', 'Team=label:team', '--server', url], { stdin });
+      assert.equal(code, 0, stderr);
+      assert.deepEqual((await allocations.get(id)).labels, { ...labels, team: 'qa' });
     });
+  });
 
-    it("the current hook's offers change nothing on a server of an earlier release, and stop no start", async (t) => {
-      const folder = mkdtempSync(join(tmpdir(), 'ippool-hook-'));
-      t.after(() => rmSync(folder, { recursive: true }));
-      await withServer(previous(), ['--memory'], async ({ url }) => {
-        const start = async (vm: string) => {
-          const { code, stderr } = await runHook({ folder, url, env: { IPPOOL_HOST: 'hv1' } }, ['start', vm]);
-          assert.deepEqual([code, stderr], [0, '']);
-        };
-        const pool = async () => (await fetch(`${url}/api/v1/allocations`)).json();
-        await start('web');
-        await start('db');
-        // A server that took an offer for the host's list would mark this VM as missing.
-        await new Client({ server: url }).allocations.create({ network: 'default', vm_id: 'unsaved', host: 'hv1' });
-        const before = await pool();
-
-        await start('web');
-        await start('db');
-        assert.deepEqual(await pool(), before);
-      });
-    });
-
-    it("an earlier release's client works with the current server", async () => {
-      const exported = await importExport<typeof Library>(previous(), 'ippool/client');
-      await withServer(CURRENT, ['--memory'], ({ url }) => provision(new exported.Client({ server: url }), exported));
-    });
-
-    it("importing a CSV file into a server of an earlier release keeps an existing allocation's system labels, such as ippool/nic", async () => {
-      await withServer(previous(), ['--memory'], async ({ url }) => {
-        const { allocations } = new Client({ server: url });
-        const labels = { 'ippool/nic': '0' };
-        const { id, ip } = await allocations.create({ network: 'default', vm_id: 'web', labels });
-        const stdin = `vm_id,ip,Team\nweb,${ip},qa\n`;
-        const { code, stderr } = await runCli(['import', '-', '--map', 'Team=label:team', '--server', url], { stdin });
-        assert.equal(code, 0, stderr);
-        assert.deepEqual((await allocations.get(id)).labels, { ...labels, team: 'qa' });
-      });
-    });
-
-    it('even with a server of an earlier release, "ippool setup" can register a guest\'s existing address outside the network\'s allocation range', async () => {
-      await withServer(previous(), ['--memory'], async ({ url }) => {
-        const client = new Client({ server: url });
-        for (const [prefix, hasRanges] of [
-          ['10.7.0', true],
-          ['10.8.0', false],
-        ] as const) {
-          const where = { network: `${prefix}.0/24`, vrf: 'default' };
-          const ranges = [`${prefix}.100-${prefix}.199`];
-          await client.networks.add({ cidr: where.network, ranges: hasRanges ? ranges : [] });
-          await recordAddress(client, { ...where, vm_id: 'nas', ip: `${prefix}.37` });
-          if (!hasRanges) await limitRanges(client, where, ranges);
-          assert.equal((await client.allocations.create({ ...where, vm_id: 'new' })).ip, `${prefix}.100`);
-        }
-      });
-    });
-
-    it('the current library runs code written for an earlier release, and opens a data folder that the earlier release wrote', async (t) => {
-      const folder = mkdtempSync(join(tmpdir(), 'ippool-library-'));
-      t.after(() => rmSync(folder, { recursive: true, force: true }));
-      const current = await importExport<typeof Library>(CURRENT, 'ippool');
-      const writers = { previous: await importExport<typeof Library>(previous(), 'ippool'), current };
-      for (const [name, writer] of Object.entries(writers)) {
-        const options = { data: join(folder, name), network: '10.5.0.0/24', sticky: '1h', actor: 'ci', jobs: 'off' };
-        const pool = await writer.open(options);
-        await provision(pool, writer).finally(() => pool.close());
-        const reopened = await current.open(options);
-        const again = await reopened.ip.allocate({ vm_id: 'vm-1' }, { network: 'web' }).finally(() => reopened.close());
-        assert.equal(again.ip, '10.7.0.10', name);
+  it('even with a server of the previous release, "ippool setup" can register a guest\'s existing address outside the network\'s allocation range', async () => {
+    await withServer(previousRelease(), ['--memory'], async ({ url }) => {
+      const client = new Client({ server: url });
+      for (const [prefix, hasRanges] of [
+        ['10.7.0', true],
+        ['10.8.0', false],
+      ] as const) {
+        const where = { network: `${prefix}.0/24`, vrf: 'default' };
+        const ranges = [`${prefix}.100-${prefix}.199`];
+        await client.networks.add({ cidr: where.network, ranges: hasRanges ? ranges : [] });
+        await recordAddress(client, { ...where, vm_id: 'nas', ip: `${prefix}.37` });
+        if (!hasRanges) await limitRanges(client, where, ranges);
+        assert.equal((await client.allocations.create({ ...where, vm_id: 'new' })).ip, `${prefix}.100`);
       }
     });
   });
-}
+
+  it('the current library runs code written for the previous release, and opens a data folder that that release wrote', async (t) => {
+    const folder = mkdtempSync(join(tmpdir(), 'ippool-library-'));
+    t.after(() => rmSync(folder, { recursive: true, force: true }));
+    const current = await importExport<typeof Library>(CURRENT, 'ippool');
+    const writers = { previous: await importExport<typeof Library>(previousRelease(), 'ippool'), current };
+    for (const [name, writer] of Object.entries(writers)) {
+      const options = { data: join(folder, name), network: '10.5.0.0/24', sticky: '1h', actor: 'ci', jobs: 'off' };
+      const pool = await writer.open(options);
+      await provision(pool, writer).finally(() => pool.close());
+      const reopened = await current.open(options);
+      const again = await reopened.ip.allocate({ vm_id: 'vm-1' }, { network: 'web' }).finally(() => reopened.close());
+      assert.equal(again.ip, '10.7.0.10', name);
+    }
+  });
+});

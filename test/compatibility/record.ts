@@ -1,6 +1,6 @@
 // Records the public surface of a release as a fixture; see README.md.
 import { resolve } from 'node:path';
-import { hasLaterParts, releaseOf, writeFixture } from './fixtures.ts';
+import { releaseOf, writeFixture } from './fixtures.ts';
 import { extract } from './surface/extract.ts';
 import { hookCallsOf } from './surface/hook.ts';
 import { metricsOf } from './surface/metrics.ts';
@@ -17,7 +17,7 @@ const { surface, warnings } = await extract(root);
 const parts = {
   ...surface,
   'hook-calls': await hookCallsOf(root),
-  ...(hasLaterParts(release) && { metrics: await metricsOf(root) }),
+  metrics: await metricsOf(root),
 };
 for (const [part, value] of Object.entries(parts)) writeFixture(release, part, value);
 console.error(`${warnings}Recorded test/compatibility/${release}`);

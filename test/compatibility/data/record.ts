@@ -4,8 +4,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { EtcdGateway } from '../../support/programs/etcd-gateway.ts';
-import { freePorts, startEtcd } from '../../support/programs/etcd.ts';
+import { freePorts } from '../../support/programs/etcd.ts';
 import { Postgres } from '../../support/programs/postgres.ts';
 import { startServer } from '../../support/server.ts';
 import { releaseOf } from '../fixtures.ts';
@@ -43,21 +42,7 @@ async function recordFolder(): Promise<void> {
   writeFileSync(join(target, 'export.json'), ippool('export', '--db', 'data', '--format', 'json'));
   writeFileSync(join(target, 'export.csv'), ippool('export', '--db', 'data', '--format', 'csv'));
   writeFileSync(join(target, 'journal-export.json'), ippool('journal', 'export', 'data'));
-  if (/\bbackup\b/.test(ippool('--help'))) ippool('backup', join(target, 'backup.gz'), '--db', 'data');
-}
-
-/** Only for the legacy layout: a log refers to the revisions of its keys, which only the folder of a node preserves. */
-async function recordEtcd(): Promise<void> {
-  const etcd = await startEtcd();
-  try {
-    const [url = ''] = etcd.endpoints;
-    const prefix = '/ippool/v1/';
-    await serve('etcd', ['--etcd', url, '--node-id', 'a']);
-    const { entries } = await new EtcdGateway(url).range(prefix);
-    zip('etcd.json.gz', JSON.stringify(entries.map(({ key, value }) => [key.slice(prefix.length), value])));
-  } finally {
-    await etcd.stop();
-  }
+  ippool('backup', join(target, 'backup.gz'), '--db', 'data');
 }
 
 async function recordNode(): Promise<void> {
@@ -82,8 +67,7 @@ mkdirSync(target);
 try {
   await recordFolder();
   await recordNode();
-  if (ippool('serve', '--help').includes('--postgres')) await recordPostgres();
-  else await recordEtcd();
+  await recordPostgres();
 } finally {
   rmSync(work, { recursive: true, force: true });
 }

@@ -1,26 +1,22 @@
-// Imports generated sheets with the current command line and with those of earlier releases. Only the command line interprets a sheet,
-// so all of them use one current server.
+// Imports generated sheets with the current command line and with that of the previous release. Only the command line interprets a sheet,
+// so both use one current server.
 import assert from 'node:assert/strict';
-import { join } from 'node:path';
 import { it } from 'node:test';
-import { pathToFileURL } from 'node:url';
 import { isDeepStrictEqual } from 'node:util';
 import { type Run, ippool } from '../../cli/in-process.ts';
 import { startSite } from '../../cli/exchange/site.ts';
 import { Random, SEED } from '../../faults/random.ts';
-import { cached } from '../../support/programs/cache.ts';
-import { commitsSince } from '../../support/programs/releases.ts';
+import { previousRelease } from '../../support/programs/releases.ts';
 import { missingProgram } from '../../support/programs/tools.ts';
-import { oldestAndNewest, sized } from '../../support/size.ts';
+import { sized } from '../../support/size.ts';
+import { importSource } from '../surface/checkout.ts';
 import { LAN, type Sheet, sheetOf } from './sheets.ts';
 
-const COMMITS = oldestAndNewest(commitsSince('0.2.0'));
 const SHEETS = Number(process.env.IPPOOL_ROUNDS ?? sized(60, 2000));
-const roots = () => COMMITS.map((commit) => cached(`release-${commit}`));
 
 it(
-  'ippool import reads random spreadsheets at least as well as earlier releases, and never misreads one silently',
-  { skip: missingProgram(roots) },
+  'ippool import reads random spreadsheets at least as well as the previous release, and never misreads one silently',
+  { skip: missingProgram(previousRelease) },
   async (t) => {
     const site = await startSite(t);
     const importWith = async ({ text, held, added }: Sheet, run?: Run) => {
@@ -37,21 +33,18 @@ it(
     const faults: string[] = [];
     const counts = { right: 0, warned: 0, refused: 0 };
     const random = new Random(SEED);
-    const programs: Run[] = [];
-    for (const root of roots()) programs.push((await import(pathToFileURL(join(root, 'src/cli/cli.ts')).href)).run);
+    const previous = await importSource<{ run: Run }>(previousRelease(), 'cli');
     for (let round = 0; round < SHEETS; round++) {
       const sheet = sheetOf(random);
       const { code, stderr, isRight, report } = await importWith(sheet);
       counts[isRight ? 'right' : code === 0 ? 'warned' : 'refused']++;
       // The list of unknown columns does not tell the user that something went wrong.
       if (!isRight && code === 0 && !stderr.includes('--map')) faults.push(`Misread silently:\n${report}`);
-      // The first sheets also prove that the releases run. Later, they matter only if the current code fails.
+      // The first sheets also prove that the previous release runs. Later, it matters only if the current code fails.
       if (isRight && round >= 10) continue;
-      for (const [at, run] of programs.entries()) {
-        const earlier = await importWith(sheet, run);
-        assert.ok(earlier.code === 0 || earlier.code === 1, earlier.report);
-        if (earlier.isRight && !isRight) faults.push(`Release ${COMMITS[at]} reads this correctly:\n${report}`);
-      }
+      const earlier = await importWith(sheet, previous.run);
+      assert.ok(earlier.code === 0 || earlier.code === 1, earlier.report);
+      if (earlier.isRight && !isRight) faults.push(`The previous release reads this correctly:\n${report}`);
     }
     t.diagnostic(JSON.stringify(counts));
     assert.equal(faults.length, 0, faults.slice(0, 12).join('\n\n'));

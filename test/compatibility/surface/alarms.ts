@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { parse } from 'yaml';
 import type * as ChecksModule from '../../../src/cli/doctor/check.ts';
 import type * as AttentionModule from '../../../src/client/attention.ts';
-import { findSource, importSource } from './checkout.ts';
+import { importSource, sourceOf } from './checkout.ts';
 
 interface Rule {
   readonly alert: string;
@@ -28,7 +28,7 @@ export async function checkCodesOf(root: string) {
   const ignorable = [...Object.keys(severities), ...MACHINE_CODES];
 
   // These are in no table, because `--ignore` does not accept them.
-  const literals = readFileSync(findSource(root, 'cli/status/status-check.ts'), 'utf8').matchAll(/\bkind: '(\w+)'/g);
+  const literals = readFileSync(sourceOf(root, 'cli/status/status-check.ts'), 'utf8').matchAll(/\bkind: '(\w+)'/g);
   const others = Array.from(literals, ([, code = '']) => code).filter((code) => !ignorable.includes(code));
   return { codes: [...ignorable, ...others].sort(), severities };
 }

@@ -1,4 +1,4 @@
-import { existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -22,19 +22,6 @@ const SOURCES = {
   httpErrors: 'server/http/errors.ts',
 };
 
-/** How paths below `src/` begin today, and how they begin in some earlier release. */
-const MOVED = [
-  ['api/joining/', 'api/'],
-  ['cli/flags/', 'cli/'],
-  ['config/load.ts', 'config.ts'],
-  ['config/', ''],
-  ['core/installation/', 'system/'],
-  ['core/', ''],
-  ['features/hypervisors/', ''],
-  ['server/wiring/', 'compose/'],
-  ['server/', ''],
-] as const;
-
 const bundles = new Map<string, Promise<string>>();
 
 /** Imports a module of a checkout. The first call bundles them all, which is several times cheaper than loading them with tsx. */
@@ -47,9 +34,7 @@ export async function importSource<Module>(root: string, name: keyof typeof SOUR
 async function bundleSources(root: string): Promise<string> {
   const folder = mkdtempSync(join(tmpdir(), 'ippool-sources-'));
   process.on('exit', () => rmSync(folder, { recursive: true }));
-  const entries = Object.entries(SOURCES)
-    .filter(([, path]) => hasSource(root, path))
-    .map(([name, path]) => [name, findSource(root, path)] as const);
+  const entries = Object.entries(SOURCES).map(([name, path]) => [name, sourceOf(root, path)] as const);
   await bundle(Object.fromEntries(entries), folder);
   // A release runs with its own packages.
   rmSync(join(folder, 'node_modules'), { force: true });
@@ -59,7 +44,7 @@ async function bundleSources(root: string): Promise<string> {
 
 /** Evaluates an expression inside a module below `src/`, and so reaches what the module does not export. */
 export async function evaluateIn<T>(root: string, path: string, expression: string): Promise<T> {
-  const file = findSource(root, path);
+  const file = sourceOf(root, path);
   const contents = `${readFileSync(file, 'utf8')}\nexport default ${expression};`;
   const folder = mkdtempSync(join(tmpdir(), 'ippool-expression-'));
   try {
@@ -78,15 +63,9 @@ export function importExport<Module>(root: string, name: string): Promise<Module
   return import(pathToFileURL(createRequire(join(root, 'package.json')).resolve(name)).href) as Promise<Module>;
 }
 
-/** Whether a checkout has a file or a folder, which is given by its current path below `src/`. */
-export function hasSource(root: string, path: string): boolean {
-  return existsSync(findSource(root, path));
-}
-
-/** Where a checkout has a file or a folder, which is given by its current path below `src/`. */
-export function findSource(root: string, path: string): string {
-  const earlier = MOVED.flatMap(([now, then]) => (path.startsWith(now) ? path.replace(now, then) : []));
-  return [path, ...earlier].map((each) => join(root, 'src', each)).find(existsSync) ?? join(root, 'src', path);
+/** @param path below `src/` */
+export function sourceOf(root: string, path: string): string {
+  return join(root, 'src', path);
 }
 
 /** Runs the built server of a checkout until `use` has finished. */

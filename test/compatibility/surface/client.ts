@@ -2,7 +2,7 @@ import { dirname, join } from 'node:path';
 import type TypeScript from 'typescript';
 import type * as ClientModule from '../../../src/client/client.ts';
 import type * as LibraryModule from '../../../src/library/open.ts';
-import { hasSource, importExport } from './checkout.ts';
+import { importExport } from './checkout.ts';
 import { statementsOf, ts } from './syntax.ts';
 
 /** The exports of `ippool/client`: values and their members from the build, and the names of types from the source. */
@@ -23,9 +23,8 @@ export async function clientOf(root: string) {
   };
 }
 
-/** The exports of `ippool`, the options of `open`, and the members of a pool. Empty for a release without the library. */
+/** The exports of `ippool`, the options of `open`, and the members of a pool. */
 export async function libraryOf(root: string) {
-  if (!hasSource(root, 'library')) return {};
   const exported = await importExport<typeof LibraryModule>(root, 'ippool');
   const pool = await exported.open({ memory: true, jobs: 'off' });
   await pool.close();

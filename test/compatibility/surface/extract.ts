@@ -2,9 +2,9 @@ import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { compiled } from '../../support/bundle.ts';
-import { hasLaterParts } from '../fixtures.ts';
 
-const FIRST_PARTS = [
+/** The parts that {@link extract} finds. */
+export const PARTS = [
   'api',
   'routes',
   'errors',
@@ -17,15 +17,16 @@ const FIRST_PARTS = [
   'library',
   'hook',
   'formats',
+  'alerts',
+  'check-codes',
+  'netbox',
+  'cni',
+  'agent',
+  'helm',
+  'scripts',
 ] as const;
-const LATER_PARTS = ['alerts', 'check-codes', 'netbox', 'cni', 'agent', 'helm', 'scripts'] as const;
 
-type Part = (typeof FIRST_PARTS | typeof LATER_PARTS)[number];
-
-/** The parts that {@link extract} finds in a release. @param release the name of its fixture */
-export function partsOf(release: string): readonly Part[] {
-  return hasLaterParts(release) ? [...FIRST_PARTS, ...LATER_PARTS] : FIRST_PARTS;
-}
+type Part = (typeof PARTS)[number];
 
 export interface Extracted {
   readonly surface: Readonly<Record<Part, unknown>>;

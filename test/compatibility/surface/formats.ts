@@ -1,7 +1,7 @@
 // What a checkout stores: the numbers of its formats, and the fields of its events and files.
 import { readFileSync } from 'node:fs';
 import type TypeScript from 'typescript';
-import { evaluateIn, findSource, hasSource } from './checkout.ts';
+import { evaluateIn, sourceOf } from './checkout.ts';
 import { statementsOf, ts } from './syntax.ts';
 
 /** The name of a format, or an entry for each field of an object. */
@@ -20,7 +20,7 @@ const LITERAL = 'JSON.stringify';
  * For each kind of file: the module whose `VERSION…` constants number it, and the interfaces of its content, by their modules. A file
  * without such a constant has version 0.
  */
-const FILES = {
+const FILES: Record<string, { versions: string; content: Record<string, string[]> }> = {
   'agent state': {
     versions: 'features/hypervisors/agent/state-files.ts',
     content: {
@@ -30,9 +30,6 @@ const FILES = {
   },
   'setup.json': { versions: 'cli/setup/record.ts', content: { 'cli/setup/record.ts': ['SetupRecord'] } },
   'login.json': { versions: 'cli/connect/login.ts', content: { 'cli/connect/login.ts': ['Login'] } },
-};
-/** The formats that are recorded since version 0.4.0. */
-const LATER_FILES = {
   'nodes.json': {
     versions: 'client/nodes-file.ts',
     content: { 'client/nodes-file.ts': [LITERAL], 'client/known-nodes.ts': ['KnownNode'] },
@@ -54,38 +51,29 @@ const LATER_FILES = {
     versions: 'api/joining/join-secret.ts',
     content: { 'api/joining/join-secret.ts': ['JoinSecret', 'NodeSecret'] },
   },
-};
-/** Version 0.5.0 has added this file to the agent's state folder. */
-const LOST_FILE = {
   'lost.json': {
     versions: 'features/hypervisors/agent/state-files.ts',
     content: { 'features/hypervisors/agent/state-folder.ts': ['LostAddress'] },
   },
 };
-/** The current names of interfaces that had another name in earlier releases. The recorded fields keep the earlier name. */
+
+/** The current names of interfaces whose fields are recorded under an earlier name. */
 const RENAMED: Readonly<Record<string, string>> = { Owner: 'CacheOwner', Login: 'LoginDetails' };
 
-/** Empty for a release without the table of formats. */
-export async function formatsOf(root: string): Promise<Partial<Formats>> {
-  if (!hasSource(root, 'core/store/formats.ts')) return {};
+export async function formatsOf(root: string): Promise<Formats> {
   const tables = await evaluateIn<Pick<Formats, 'rows' | 'events'>>(
     root,
     'server/wiring/stored-fields.ts',
     '{ rows: FORMATS, events: EVENTS }',
   );
-  const kinds: Record<string, { versions: string; content: Record<string, string[]> }> = {
-    ...FILES,
-    ...('subnets' in tables.rows && LATER_FILES),
-    ...(hasSource(root, 'features/hypervisors/agent/lost-addresses.ts') && LOST_FILE),
-  };
-  const files = Object.entries(kinds).map(([name, { versions, content }]) => {
+  const files = Object.entries(FILES).map(([name, { versions, content }]) => {
     const fields = Object.entries(content).flatMap(([path, names]) =>
       names.flatMap((each) => {
-        const file = findSource(root, path);
+        const file = sourceOf(root, path);
         return each === LITERAL ? literalFieldsOf(file) : fieldsOf(file, each);
       }),
     );
-    return [name, { version: versionOf(findSource(root, versions)), fields }] as const;
+    return [name, { version: versionOf(sourceOf(root, versions)), fields }] as const;
   });
   return { ...tables, files: Object.fromEntries(files) };
 }
@@ -112,7 +100,7 @@ function fieldsOf(file: string, name: string): string[] {
       });
     }
   };
-  const declaration = named(RENAMED[name] ?? name) ?? named(name);
+  const declaration = named(RENAMED[name] ?? name);
   if (!declaration) throw new Error(`${file} has no interface ${name}. Update FILES in ${import.meta.url}`);
   visit(declaration, name);
   return [...fields];

@@ -3,10 +3,9 @@
 import { mkdtempSync, realpathSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { hasLaterParts, versionOf } from '../fixtures.ts';
 import { alertsOf, checkCodesOf } from './alarms.ts';
 import { apiOf, type OpenApi } from './api.ts';
-import { hasSource, withServer } from './checkout.ts';
+import { withServer } from './checkout.ts';
 import { cniOf, netboxOf } from './integrations.ts';
 import { outputOf } from './output.ts';
 import { probeOvn, routesOf } from './routes.ts';
@@ -22,7 +21,7 @@ const serverRoot = realpathSync(process.argv[3] ?? root);
 const folder = mkdtempSync(join(tmpdir(), 'ippool-surface-'));
 process.chdir(folder);
 try {
-  const features = hasSource(serverRoot, 'server/integration') ? ['--ovn', '--webhook-allow', '127.0.0.1'] : [];
+  const features = ['--ovn', '--webhook-allow', '127.0.0.1'];
   const surface = await withServer(serverRoot, ['--data', 'data', ...features], async ({ url }) => {
     const document = (await (await fetch(`${url}/api/v1/openapi.json`)).json()) as OpenApi;
     return serverRoot === root ? wholeSurface(url, document) : outputOnly(url, document);
@@ -66,12 +65,6 @@ async function wholeSurface(url: string, document: OpenApi) {
     library: await libraryOf(root),
     hook: hookOf(root),
     formats: await formatsOf(root),
-    ...(hasLaterParts(versionOf(root)) && (await laterParts())),
-  };
-}
-
-async function laterParts() {
-  return {
     alerts: alertsOf(root),
     'check-codes': await checkCodesOf(root),
     netbox: await netboxOf(root),

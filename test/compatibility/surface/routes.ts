@@ -1,7 +1,7 @@
 // What real requests reveal: the routes outside the OpenAPI document, and whether those inside it are served.
 import { writeFileSync } from 'node:fs';
 import type { OpenApi } from './api.ts';
-import { hasSource, withServer } from './checkout.ts';
+import { withServer } from './checkout.ts';
 
 /** A title that begins with method and path, and the rest of the request. */
 export type Probe = readonly [title: string, request?: ProbeRequest];
@@ -55,8 +55,8 @@ export async function routesOf(root: string, url: string, document: OpenApi) {
   return {
     methods: await methodsOf(url, document),
     ...(await probe(url, PROBES)),
-    ...(hasSource(root, 'server/integration') && (await probeOvn(url))),
-    ...(hasSource(root, 'server/oidc') && (await loginRoutesOf(root, url))),
+    ...(await probeOvn(url)),
+    ...(await loginRoutesOf(root, url)),
   };
 }
 

@@ -10,7 +10,7 @@ import { importSource } from './checkout.ts';
 /** Every command by its words. An alias has an entry of its own, so that it may become the main name. */
 export async function commandsOf(root: string) {
   const { COMMANDS } = await importSource<typeof CommandsModule>(root, 'commands');
-  const { flagsOf = ({ flags }) => flags } = await importSource<Partial<typeof CommandModule>>(root, 'command');
+  const { flagsOf } = await importSource<typeof CommandModule>(root, 'command');
   const entries = COMMANDS.flatMap((command) => {
     const { words, aliases = [], operand = '', operandChoices } = command;
     const entry = { operands: countsOf(operand), choices: operandChoices, flags: flagsOf(command).flatMap(formsOf) };
@@ -43,10 +43,7 @@ function formsOf(flag: CommandModule.Command['flags'][number]): string[] {
 
 /** The keys of a settings file. */
 export async function settingsOf(root: string) {
-  // Before 0.4.0, the table was named SETTINGS.
-  const { SETTINGS, SERVE_SETTINGS = SETTINGS } = await importSource<
-    typeof SettingsModule & { SETTINGS: typeof SettingsModule.SERVE_SETTINGS }
-  >(root, 'settings');
+  const { SERVE_SETTINGS } = await importSource<typeof SettingsModule>(root, 'settings');
   const entries = SERVE_SETTINGS.map(({ name, kind, variable, fallback }) => {
     return [name, { kind, variable, default: isValue(fallback) ? fallback : undefined }] as const;
   });

@@ -3,12 +3,9 @@ import { describe, it } from 'node:test';
 import request from 'supertest';
 import Type from 'typebox';
 import { OPERATIONS_BY_ID } from '../../../../src/api/endpoints.ts';
-import { establishedNamesOf } from '../../../../src/api/unknown-names/established-names.ts';
 import { memberRule, parameterRule } from '../../../../src/api/unknown-names/names.ts';
 import type { Operation } from '../../../../src/api/operations/operation.ts';
 import { query, TEXT } from '../../../../src/api/operations/parameter.ts';
-import { readFixture } from '../../../compatibility/fixtures.ts';
-import type { Api } from '../../../compatibility/surface/api.ts';
 import { createTestApp } from '../../../support/app.ts';
 import { assertError } from '../../../support/error-response.ts';
 
@@ -117,18 +114,6 @@ describe('a newer field of a lenient call', () => {
       for (const name of ['color', 'flavors']) {
         assert.doesNotThrow(() => parameterRule(id, 'post', grown)(name, {}, 'a'), id);
       }
-    }
-  });
-
-  it('the fields that backward-compatible API routes validate strictly were all part of the v0.1.0 API', () => {
-    const released = readFixture('fixture-v0.1.0-568267cc', 'api') as Api;
-    for (const [id] of LENIENT) {
-      const declared = JSON.stringify([released[id]?.body, released[id]?.parameters]).replaceAll('"query ', '"');
-      assert.deepEqual(
-        [...establishedNamesOf(id)].filter((name) => !declared.includes(`"${name}":`)),
-        [],
-        id,
-      );
     }
   });
 });

@@ -1,0 +1,5 @@
+# The deliberate breaks since the previous release. Each key quotes the words with which CHANGELOG.md names a break. Its list has
+# regular expressions for the beginning of what the comparison reports:
+#
+# 'The flag `--old` is gone':
+#   - commands > serve > flags > --old VALUE is gone
