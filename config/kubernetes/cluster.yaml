@@ -293,7 +293,7 @@ spec:
               topologyKey: kubernetes.io/hostname
       containers:
         - name: ippool
-          image: ippool:1.2.0
+          image: ippool:2.0.0
           imagePullPolicy: IfNotPresent
           args:
             - serve
