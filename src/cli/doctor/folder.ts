@@ -149,5 +149,8 @@ export async function processUsing(dir: string): Promise<number | undefined> {
   // the server's PID is read from the LOCK file instead.
   const locks = readFileSync('/proc/locks', 'utf8').split('\n');
   if (!locks.some((line) => line.includes(' FLOCK ') && line.includes(`:${lock.ino} `))) return undefined;
-  return readFile(path, 'utf8').then(Number, () => 0);
+  return readFile(path, 'utf8').then(
+    (text) => Number(text.split('\n')[0]),
+    () => 0,
+  );
 }

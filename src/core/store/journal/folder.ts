@@ -7,7 +7,7 @@ import { followLink, foreignFileAdvice, syncFolder } from '../../../base/process
 
 /*
  *   ippool-data/
- *     LOCK                     flock of the process that uses this folder
+ *     LOCK                     flock of the process that uses this folder; after a clean stop, also the last record (last-stop.ts)
  *     snapshot-4711.json       the state after record 4711
  *     journal-4711.jsonl       the records from 4712 on
  *     snapshot-120.json        the generation before, kept until the next compaction

@@ -17,6 +17,7 @@ import { deleteUnfinished, ioError, makeFolder, syncDataFolder } from './folder.
 import { removeHeardMarker } from './heard-marker.ts';
 import { JournalHistory } from './history/history.ts';
 import type { Committed } from './history/indexes.ts';
+import { noteStop } from './last-stop.ts';
 import { LoadProgress } from './load-progress.ts';
 import { LOCKING } from './file.ts';
 import { isSigned, lockDataFolder, signLock } from './lock.ts';
@@ -175,6 +176,7 @@ export class Journal implements Store {
     await this.backlog.pending;
 
     await this.#compaction?.abort();
+    if (this.#lock && this.#log?.isInPlace()) await noteStop(this.#lock, this.#options.dir, this.#log.seq);
     await this.#log?.close();
     await this.#lock?.close();
   }

@@ -57,7 +57,7 @@ export async function isSigned(lock: FileHandle): Promise<boolean> {
   return (await lock.stat()).size > 0;
 }
 
-/** Writes the process ID into LOCK, so that a second process can name the lock's holder in its error message. */
+/** Writes the process ID into LOCK, so that a second process can name the lock's holder. This removes the note of last-stop.ts. */
 export async function signLock(lock: FileHandle, pid: number): Promise<void> {
   await lock.truncate();
   await lock.write(`${pid}\n`);
@@ -66,7 +66,7 @@ export async function signLock(lock: FileHandle, pid: number): Promise<void> {
 /** Returns the ID of the process that last used the folder. */
 async function holderOf(lock: FileHandle): Promise<string> {
   const { buffer, bytesRead } = await lock.read(Buffer.alloc(32), 0, 32, 0);
-  return buffer.toString('latin1', 0, bytesRead).trim();
+  return buffer.toString('latin1', 0, bytesRead).split('\n')[0] ?? '';
 }
 
 async function tryLock(handle: FileHandle, path: string, waitMs: number): Promise<boolean> {

@@ -6,6 +6,7 @@ import { addEvent } from './history/byte-ranges.ts';
 import { type FolderContents, interruptedRepairError, listFolder } from './folder.ts';
 import { corruptError, FORMAT_VERSION, type JournalHeader } from './codec/format.ts';
 import { type Damage, scanJournal, type ScanSink } from './scan.ts';
+import { cutShort, lastRecordAtStop } from './last-stop.ts';
 import type { LoadProgress } from './load-progress.ts';
 import { readSnapshot } from './snapshot.ts';
 
@@ -53,7 +54,7 @@ export interface RecordSink {
  * @param loading counts the bytes
  * @param sink receives the events, in order
  * @param from the snapshots after this record are ignored
- * @throws PoolError `data_corrupt` for damage, a gap, or a snapshot that is missing; `data_mismatch` for a newer version, or
+ * @throws PoolError `data_corrupt` for damage, a gap, a missing snapshot, or a missing end; `data_mismatch` for a newer version, or
  *   an event type or a family that this build does not know
  */
 export async function recover(
@@ -133,6 +134,10 @@ export async function recover(
     chain = end.crc;
     journalBytes += end.end;
   }
+
+  const newest = journals.at(-1) ?? first;
+  const noted = await lastRecordAtStop(newest);
+  if (last && last.seq < noted) throw corruptError(newest.name, last.end, 'cut', cutShort(last.seq, noted));
 
   return { contents, last, journalBytes, snapshotBytes };
 }

@@ -4,6 +4,7 @@ import type { DomainEvent, Reducers } from '../reducers.ts';
 import { Replay } from '../replay.ts';
 import { type JournalRecord, missingRecords, SEAL_LENGTH } from './codec/format.ts';
 import { type FolderContents, journalName, type Numbered } from './folder.ts';
+import { lastRecordAtStop } from './last-stop.ts';
 import { readableIn, remainsOf, type Unreadable } from './readable.ts';
 import { scanJournal } from './scan.ts';
 import { readSnapshot } from './snapshot.ts';
@@ -50,8 +51,10 @@ export class Salvage {
       return;
     }
     this.seq = Math.min(this.#base, journals[0]?.seq ?? Infinity);
+    const last = journals.at(-1);
+    const noted = last ? await lastRecordAtStop(last) : 0;
     for (const journal of journals) {
-      const end = journal === journals.at(-1) ? await endOf(journal) : Infinity;
+      const end = journal === last ? await endOf(journal, noted) : Infinity;
       this.#continueAfter(journal.seq);
       if (end === 0) this.#unreadable.push({ file: journal.name, offset: 0, text: '' });
       for await (const part of readableIn(journal.path, end)) {
@@ -59,8 +62,10 @@ export class Salvage {
         else this.#unreadable.push({ ...part, file: journal.name });
       }
     }
+    if (noted > this.seq) this.#continueAfter(noted);
+
     const newest = snapshots.at(-1)?.seq ?? 0;
-    const isLastMissing = newest >= this.seq && newest > (journals.at(-1)?.seq ?? -1);
+    const isLastMissing = newest >= this.seq && newest > (last?.seq ?? -1);
     if (isLastMissing) this.#continueAfter(newest);
     const missing = `any records after ${this.seq}`;
     if (isLastMissing) this.lost.push(`${journalName(newest)} is missing, with ${missing}`);
@@ -165,15 +170,19 @@ export class Salvage {
   }
 }
 
-/** Returns the end of the last journal, excluding an unfinished write. That write was never acknowledged, so it is not a loss. */
-async function endOf({ path, seq }: Numbered): Promise<number> {
+/**
+ * Returns the end of the last journal, excluding an unfinished write. That write was never acknowledged, so it is not a loss.
+ *
+ * @param noted the last record at a clean stop, up to which every write was finished
+ */
+async function endOf({ path, seq: base }: Numbered, noted: number): Promise<number> {
   let damaged = -1;
-  const { end, length } = await scanJournal(path, seq, {
+  const { seq, end, length } = await scanJournal(path, base, {
     header: () => undefined,
     commit: () => undefined,
     damage: ({ offset }) => (damaged = offset),
   });
-  return damaged < end ? end : length;
+  return damaged < end && seq >= noted ? end : length;
 }
 
 /** Whether unreadable text could have been a record. A few blank lines from an editor could not; a damaged header always counts. */

@@ -4,6 +4,7 @@ import { Replay, type Tolerated } from '../replay.ts';
 import { countsByKind } from './counts.ts';
 import { type FolderContents, interruptedRepairError, listFolder, noDataError, type Numbered } from './folder.ts';
 import { verifyHistory } from './history/verify.ts';
+import { cutShort, lastRecordAtStop } from './last-stop.ts';
 import { checkHeader } from './recover.ts';
 import { type ScanEnd, scanJournal } from './scan.ts';
 import { readSnapshot } from './snapshot.ts';
@@ -141,7 +142,8 @@ class Verifier {
     this.#doubtful = false;
   }
 
-  async #journal({ path, name, seq }: Numbered, isLast: boolean): Promise<void> {
+  async #journal(journal: Numbered, isLast: boolean): Promise<void> {
+    const { path, name, seq } = journal;
     if (this.#seq === undefined && seq > 0) {
       this.#damage(
         name,
@@ -178,7 +180,15 @@ class Verifier {
     this.#seq = end.seq;
     this.#chain = end.crc;
 
-    if (end.length === end.end || this.findings.some((finding) => finding.damage && finding.file === name)) return;
+    if (this.findings.some((finding) => finding.damage && finding.file === name)) return;
+
+    const noted = isLast ? await lastRecordAtStop(journal) : 0;
+    if (end.seq < noted) {
+      this.#damage(name, end.end, 'cut', cutShort(end.seq, noted));
+      return;
+    }
+
+    if (end.length === end.end) return;
     const what = `the last ${end.length - end.end} bytes are an unfinished write`;
     if (isLast) this.note(name, end.end, 'torn', `${what}, which was never acknowledged; the next start truncates it`);
     else this.#damage(name, end.end, 'torn', `${what}, but another journal follows`);

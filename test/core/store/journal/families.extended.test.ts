@@ -82,7 +82,9 @@ describe('journal: two event families', () => {
     const whole = files.get('journal-3.jsonl')!;
     const before = whole.toString().split('\n', 1)[0]!.length + 1;
     for (const cut of [before + 10, whole.length - 200, whole.length - 1]) {
-      await place.restore(new Map([...files, ['journal-3.jsonl', whole.subarray(0, cut)]]));
+      await place.restore(
+        new Map([...files, ['LOCK', Buffer.from('1\n')], ['journal-3.jsonl', whole.subarray(0, cut)]]),
+      );
       const { journal, reducers } = await open(place);
       const types = stateOf(reducers).map(({ type }) => type);
       assert.deepEqual(types, ['network_added', 'ip_allocated', 'cursor_moved', 'time_told', 'note_added'], `${cut}`);

@@ -3,13 +3,20 @@ import { truncate, writeFile } from 'node:fs/promises';
 import { describe, it, type TestContext } from 'node:test';
 import { sized } from '../../../support/size.ts';
 import { added, allocated, allocatedAll, released, updated } from './history.ts';
-import { Place } from './place.ts';
+import { Place, type Session } from './place.ts';
 import { JournalText, read } from './text.ts';
 
 // What a crash during an append can leave behind. A start truncates it and keeps a copy; nothing before it changes.
 
 const NAME = 'journal-0.jsonl';
 const BLOCK = 512;
+
+/** Closes a journal, and leaves the files as they were while it was open. */
+async function crash(place: Place, session: Session): Promise<void> {
+  const files = await place.files();
+  await session.close();
+  await place.restore(files);
+}
 
 /** Some synced batches, and a last one with several commits, one of which has several events. */
 async function written(t: TestContext) {
@@ -27,7 +34,7 @@ async function written(t: TestContext) {
     session.commit(released(2), allocated(8), updated(8, 'db'), released(3)),
     session.commit(allocated(9)),
   ]);
-  await session.close();
+  await crash(place, session);
   const text = await JournalText.read(place.path(NAME));
   assert.equal(text.records.filter(({ g }) => g === text.lastBatch).length, 7, 'they rode together');
   assert.equal(text.records.filter(({ more }) => more).length, 4, 'commits of several events');
@@ -41,7 +48,7 @@ async function writtenLarge(t: TestContext) {
   await session.commit(added);
   for (const n of [2, 3, 4]) await session.commit(...allocatedAll(n * 10, n * 10 + 4));
   await Promise.all([session.commit(allocated(5)), ...allocatedAll(60, 79).map((event) => session.commit(event))]);
-  await session.close();
+  await crash(place, session);
   return { place, text: await JournalText.read(place.path(NAME)) };
 }
 
