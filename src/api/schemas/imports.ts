@@ -38,7 +38,9 @@ export const ImportBody = Type.Object(
       }),
     ),
     outside_ranges: Type.Optional(
-      Type.Boolean({ description: "true or false; false refuses addresses outside a network's ranges" }),
+      Type.Boolean({
+        description: "true or false; false refuses addresses that are excluded, or outside a network's ranges",
+      }),
     ),
     in_reservation: Type.Optional(
       Type.Boolean({ description: 'true or false; true accepts addresses in reservations that name no VM' }),

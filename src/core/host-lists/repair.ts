@@ -217,5 +217,8 @@ function requestFor({ id }: Network, entry: ListEntry, host: string, now: number
   const length = expiresAt && Math.max(expiresAt - now, Math.min(expiresAt - allocatedAt, DAY_MS));
   const fallback = entry.isRunning ? DAY_MS : 1000;
   const ttl = length === undefined ? undefined : Math.ceil((length > 0 ? length : fallback) / 1000);
-  return { ...entry.details(), network: id, owner, ip, ttl, report: { host }, isRepair: true };
+
+  // The VM has kept its address if that was excluded, or left the ranges, after the allocation.
+  const terms = { isRepair: true, outsideRanges: true, inExclusion: true };
+  return { ...entry.details(), network: id, owner, ip, ttl, report: { host }, ...terms };
 }

@@ -38,6 +38,29 @@ const lasting = ({ network, ip, end_ip, vm_id, nic, hostname, mac, description, 
 };
 
 describe('ippool export and import', () => {
+  it('a CSV export imports although an address was excluded after its allocation', async () => {
+    const network = { cidr: '10.77.0.0/24', name: 'shrunk' };
+    const excluded = ['10.77.0.1-10.77.0.9'];
+    const remove = async () => {
+      await client.networks.update('shrunk', { drain: true });
+      await client.networks.remove('shrunk', { force: true });
+    };
+    await client.networks.add(network);
+    await client.allocations.create({ network: 'shrunk', vm_id: 'old', ip: '10.77.0.5' });
+    await client.networks.update('shrunk', { excluded });
+    const before = await held({ network: 'shrunk' });
+    const { stdout } = await run('export', '-f', 'csv', '-n', 'shrunk');
+
+    await remove();
+    await client.networks.add({ ...network, excluded });
+    const { code, stderr } = await run('import', file('shrunk.csv', [stdout.trimEnd()]));
+    rmSync(join(dir, 'shrunk.csv'));
+
+    assert.deepEqual([code, stderr], [0, '']);
+    assert.deepEqual((await held({ network: 'shrunk' })).map(lasting), before.map(lasting));
+    await remove();
+  });
+
   it('export and import restore networks and allocations, as JSON and as CSV', async () => {
     await client.networks.add({ cidr: 'fd40::/56', name: 'v6', tags: ['a'], cooldown_seconds: 60, gateway: 'fd40::1' });
     const description = '=1+1, "quoted"\'';

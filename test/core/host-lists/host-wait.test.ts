@@ -230,9 +230,9 @@ describe('hearing a host', () => {
     assert.match((await offer('hv1', [LOST], client)).not_heard, why);
   });
 
-  it('an address that is excluded, or withheld for its VM, does not prolong the wait', async (t) => {
+  it('an address that is reserved, or withheld for its VM, does not prolong the wait', async (t) => {
     const { admin, allocate, offer } = await startWaiting(t);
-    await admin.networks.update('lan', { excluded: ['10.9.0.3'] });
+    await admin.networks.reserve('lan', { range: '10.9.0.3', reason: 'printer' });
     await admin.allocations.create({ network: 'lan', vm_id: LOST.vm_id, ip: '10.9.0.6', host: 'hv1' });
 
     assert.equal((await offer('hv1', [LOST, { vm_id: 'old', ip: '10.9.0.3' }])).not_restored.length, 2);

@@ -120,7 +120,7 @@ describe('the answer to an offer', () => {
   it('a warning says what a start does before the address is back', async (t) => {
     const { admin, allocate } = await start(t);
     await admin.networks.add({ name: 'web', cidr: '10.1.0.0/24', cooldown_seconds: 300 });
-    await admin.networks.add({ name: 'old', cidr: '10.2.0.0/24', excluded: ['10.2.0.9'] });
+    await admin.networks.add({ name: 'old', cidr: '10.2.0.0/24', gateway: '10.2.0.9' });
     await admin.ip.releaseByIp((await allocate('a', { network: 'web' })).ip, { network: 'web' });
     const allocations = [
       { vm_id: 'b', ip: '10.1.0.1' },

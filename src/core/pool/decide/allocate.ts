@@ -72,6 +72,8 @@ export interface AllocationSpec {
   readonly outsideRanges?: boolean | undefined;
   /** Allows `ip` to lie in a reservation for nobody in particular; see base/set-aside.ts. */
   readonly inReservation?: boolean | undefined;
+  /** Allows `ip` to be excluded. A VM keeps its address when that is excluded later, so it must be possible to record it again. */
+  readonly inExclusion?: boolean | undefined;
   /** Whether the same commit first releases the owner's current allocation. */
   readonly isReplacement?: boolean;
   /** Whether the request brings back a lost allocation at `ip`. It is refused if it would change an existing one. */
@@ -176,6 +178,7 @@ export function needOf(
     demandedByOthers: spec.demandedByOthers,
     outsideRanges: spec.outsideRanges,
     inReservation: spec.inReservation,
+    inExclusion: spec.inExclusion,
     isRepair: spec.isRepair,
     size,
     isPrefix: spec.prefixLength !== undefined,

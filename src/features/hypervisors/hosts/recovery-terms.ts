@@ -42,6 +42,7 @@ export function termsOfRecovery({ hosts }: HostOptions, _scope: Scope, situation
     force: request.force || isOrphan || (isRepair && holder !== undefined),
     epoch: stored === undefined ? undefined : latestStartOf(stored, sent),
     outsideRanges: true,
+    inExclusion: true,
     // The backup may be older than a VM that a user has recorded in a reservation.
     inReservation: isRepair,
     isInUse: isRepair,

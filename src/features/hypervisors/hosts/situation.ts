@@ -32,7 +32,7 @@ export interface VmSituation {
 /** The fields of a declaration that depend on the request's reason. */
 export type DeclarationTerms = Pick<
   Declaration,
-  'report' | 'source' | 'force' | 'epoch' | 'outsideRanges' | 'inReservation' | 'isInUse'
+  'report' | 'source' | 'force' | 'epoch' | 'outsideRanges' | 'inReservation' | 'inExclusion' | 'isInUse'
 >;
 
 /** @throws PoolError as {@link vmOf} */

@@ -34,6 +34,8 @@ export interface Declaration extends VmReference {
   readonly outsideRanges?: boolean | undefined;
   /** Lets the `ips` of a NIC lie in a reservation for nobody in particular. Only the requests of agents set it. */
   readonly inReservation?: boolean | undefined;
+  /** Lets the `ips` of a NIC be excluded. Only the requests of agents set it. */
+  readonly inExclusion?: boolean | undefined;
   /** Lets a network that is not active take the demanded addresses, because a guest already has them. */
   readonly isInUse?: boolean;
   /** The new epoch of all addresses that name a host. Only the requests of agents set it. */

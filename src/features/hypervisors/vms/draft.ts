@@ -146,6 +146,7 @@ export class DeclarationDraft {
       demandedByOthers: ip === undefined ? demandsIn(network, this.#options.slots) : undefined,
       outsideRanges: declaration.outsideRanges,
       inReservation: declaration.inReservation,
+      inExclusion: declaration.inExclusion,
       isInUse: ip !== undefined && declaration.isInUse === true,
       ttl,
     };

@@ -137,7 +137,8 @@ export class ImportDraft {
     const lease = isNew || mayRenew ? {} : { expires_at: undefined, ttl: undefined };
     // A linked VM may have migrated since the file was written, and its agents report where it runs.
     const report = this.#isLinked(network, owner) ? undefined : row.report;
-    const terms = { owner, isInUse, outsideRanges: row.outsideRanges ?? true, report, ...lease };
+    const { outsideRanges = true } = row;
+    const terms = { owner, isInUse, outsideRanges, inExclusion: outsideRanges, report, ...lease };
     const spec = withoutOwnLength(network, { ...asEntered(row, current), ...terms });
 
     const existing = isNew ? anonymousAt(network, spec) : undefined;

@@ -143,12 +143,7 @@ function findUnassignable(network: Network, span: Span, need: Need): { offset: b
   const assignable = own ? network.requestable.including([own]) : assignableFor(network, need);
   for (let first = assignable.firstUnassignable(span, need.isPrefix); first !== undefined;) {
     const reason = assignable.unassignableAt(first);
-    const isRecorded =
-      typeof reason === 'object'
-        ? opens(need, reason)
-        : reason === 'outside the ranges' &&
-          recordsOutsideRanges(network) &&
-          (need.outsideRanges === true || held !== undefined || isConfigured(network, first, need));
+    const isRecorded = mayRecord(network, first, reason, need, held !== undefined);
     const end = isRecorded ? network.requestable.lastAlike(first) : first;
     const last = end < span.last ? end : span.last;
     const what = isRecorded ? obstacleToRecording(network, { first, last }, need) : obstacleOf(reason);
@@ -156,6 +151,24 @@ function findUnassignable(network: Network, span: Span, need: Need): { offset: b
     first = last === span.last ? undefined : assignable.firstUnassignable({ first: last + 1n, last: span.last }, false);
   }
   return undefined;
+}
+
+/** Whether a request may record that an address is in use, although ippool would not choose that address. */
+function mayRecord(
+  network: Network,
+  offset: bigint,
+  reason: Unassignable | undefined,
+  need: Need,
+  isHeld: boolean,
+): boolean {
+  if (typeof reason === 'object') return opens(need, reason);
+  if (reason !== 'outside the ranges' && !(reason === 'excluded' && need.inExclusion)) return false;
+
+  // An excluded address may also lie outside the ranges.
+  if (reason === 'excluded' && network.assignable.isInRanges({ first: offset, last: offset })) return true;
+  return (
+    recordsOutsideRanges(network) && (need.outsideRanges === true || isHeld || isConfigured(network, offset, need))
+  );
 }
 
 function obstacleOf(reason: Unassignable | undefined): string | undefined {

@@ -28,6 +28,8 @@ export interface Need extends Claimant {
   readonly isFloating?: boolean;
   /** Whether the requested address may lie outside the ranges. */
   readonly outsideRanges?: boolean | undefined;
+  /** Whether the requested address may be excluded. */
+  readonly inExclusion?: boolean | undefined;
   /** Whether the request brings back a lost allocation. */
   readonly isRepair?: boolean | undefined;
   /** The sightings of unknown devices; undefined if there are none. */
