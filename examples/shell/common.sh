@@ -126,6 +126,7 @@ is_running() {
 
 # send_list HOST: sends the saved responses of all VMs, including stopped ones,
 # and says which of them run. A VM without a readable response is listed by ID.
+# The list may be empty, because host_name has shown that vms/ is mounted.
 send_list() {
   # A failed listing must stop the script: an empty list says no VM is left.
   ids=$(ls vms) || exit 1
@@ -135,7 +136,7 @@ send_list() {
     if is_running "$id"; then running=true; else running=false; fi
     printf '%s/%s/%s\n' "$id" "$running" "$entry"
   done | jq -cRn --arg host "$1" '{
-    host: $host, complete: true, dry_run: false,
+    host: $host, complete: true, allow_empty: true, dry_run: false,
     live: [inputs | capture("^(?<id>[^/]+)/(?<running>[^/]+)/(?<entry>.*)")
       | .id as $id
       | try ((.entry | fromjson) + {running: (.running == "true")}) catch $id]

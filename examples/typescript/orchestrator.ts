@@ -95,6 +95,8 @@ export async function cleanUp(grace_seconds = GRACE_SECONDS): Promise<void> {
   if (problems.length > 0) throw new Error(problems.join('\n'));
 }
 
+/** The list may be empty, because the host's name was read from the same folder, which shows that it is mounted. */
 async function sendList(host: string, grace_seconds: number): Promise<ReconcileResponse> {
-  return ippool.reconcile({ host, live: await vmm.list(), complete: true, grace_seconds, dry_run: false });
+  const live = await vmm.list();
+  return ippool.reconcile({ host, live, complete: true, allow_empty: true, grace_seconds, dry_run: false });
 }

@@ -137,7 +137,6 @@ describe('ippool reconcile', () => {
       return ippool([...line, ...flags], { cwd: dir });
     };
     assert.match((await reconcile('a1\na2\n')).stderr, /names no VM of the host h2.*--host/);
-    assert.match((await reconcile('a1\n', '--apply')).stderr, /lists the VMs of one host, repeat with --host/);
     for (const released of [0, 1]) {
       const { stdout, stderr } = await reconcile('a1\n', '--host', 'h1', '--apply');
       assert.match(stdout, new RegExp(`2 checked, 1 missing, ${released} released\n$`));

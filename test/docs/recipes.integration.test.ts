@@ -194,7 +194,7 @@ describe('the recipes that users copy', { skip: missingTools({ bash: 'bash', cur
     site.delete('vm-1', `rm vms/vm-1.json; ${release}`);
     await site.assertPoolMatchesGuests();
 
-    const listWithoutGrace = LIST.replace('"complete":true', '$&,"grace_seconds":0');
+    const listWithoutGrace = LIST.replace('complete:true', '$&,grace_seconds:0');
     site.delete('crashed', `rm vms/crashed.json; ${listWithoutGrace}; ${listWithoutGrace}`);
     await site.assertPoolMatchesGuests();
 

@@ -67,7 +67,7 @@ export const ReconcileRequest = Type.Object(
     complete: Type.Optional(
       Type.Boolean({
         description:
-          "true or false; with host or a host's token, true accepts a list that is empty or lacks most VMs, and skips the VMs of an agent, vm-run.sh, CNI, and OVN",
+          "true or false; with host or a host's token, true accepts a list that lacks most VMs, and skips the VMs of an agent",
       }),
     ),
     live: Type.Array(
@@ -167,7 +167,7 @@ export const ReconcileResponse = Type.Object({
   ),
   unlisted_hosts: Type.Optional(
     Type.Array(Type.String(), {
-      description: 'without host: the hosts that have missing VMs, and none that is in live',
+      description: 'without host: the hosts that were skipped, because none of their VMs is in live',
     }),
   ),
   unsafe: Type.Optional(

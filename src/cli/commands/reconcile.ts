@@ -57,7 +57,7 @@ export const reconcile: Command = {
     {
       name: 'complete',
       kind: 'switch',
-      help: 'With --host: the list has all of your VMs, however few; skips those of an agent, vm-run.sh, CNI, and OVN',
+      help: 'With --host: the list has all of your VMs, however few; skips those of an agent',
     },
     { name: 'empty', kind: 'switch', help: 'With --host: accept an empty list, as after a reboot' },
     NETWORK_FLAG,
@@ -66,7 +66,7 @@ export const reconcile: Command = {
     { name: 'tag', short: 't', kind: 'text', help: 'Only allocations with this tag' },
     { name: 'grace', kind: 'text', help: 'How long a VM must be missing: seconds, 90m, 12h (default 600)' },
     { name: 'apply', kind: 'switch', help: 'Release the allocations whose grace period is over' },
-    { name: 'force', kind: 'switch', help: 'Accept an empty list, or one that releases more than half' },
+    { name: 'force', kind: 'switch', help: 'Accept a list that is empty, lacks most VMs, or lacks a whole host' },
     ...viewFlags(MISSING.columns).filter(({ name }) => name !== 'watch'),
   ],
   flagGroups: { Filters: ['network', 'vrf', 'vm-prefix', 'tag'] },

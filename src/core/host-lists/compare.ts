@@ -6,7 +6,7 @@ import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts
 import { guestIdOf, outlivesDomain } from '../pool/owner/link.ts';
 import { factKey, type ListFact, recordedPlaceOf } from './facts.ts';
 import type { ReceivedList } from './list.ts';
-import { hasOwnCleanup, skipTestOf } from './other-programs.ts';
+import { skipTestOf } from './other-programs.ts';
 import type { HostListRequest } from './request.ts';
 
 /** The cost of comparing an allocation; see {@link TimeSlicer.isDue}. */
@@ -14,7 +14,7 @@ const READ = 12;
 
 export class ListComparison {
   /** The allocations of the list's hosts whose VM is in no list. */
-  readonly missing: LocatedAllocation[] = [];
+  missing: LocatedAllocation[] = [];
   /** The allocations that a complete list lacks, but that another host lists. */
   readonly spared: LocatedAllocation[] = [];
   /** The allocations that are marked as missing, but whose VM is listed again. */
@@ -27,8 +27,8 @@ export class ListComparison {
   skipped = 0;
   /** The listed VMs that are recorded for a host other than the request's, and those hosts. */
   readonly elsewhere = { vms: new Set<string>(), hosts: new Set<string>() };
-  /** The missing VMs whose addresses another program releases. */
-  readonly withOwnCleanup = new Set<string>();
+  /** If the request names no host: the hosts that were left out of the comparison, because the list has none of their VMs. */
+  unlistedHosts: string[] = [];
   readonly #hostsOfListed = new Set<string>();
   readonly #hostsOfMissing = new Set<string>();
   readonly #list: ReceivedList;
@@ -54,13 +54,31 @@ export class ListComparison {
         if (slicer.isDue(READ + (isOnListedHost(allocation, request) ? memory.size : 0))) await slicer.pause();
       }
     }
+
+    // An empty list is refused as a whole.
+    if (!request.hosts && !request.force && list.ids.size > 0) await comparison.#spareUnlistedHosts(slicer);
     return comparison;
   }
 
-  /** If the request names no host: the hosts that have missing VMs, and no VM in the list. */
-  get unlistedHosts(): string[] {
-    if (this.#list.request.hosts) return [];
-    return [...this.#hostsOfMissing].filter((host) => !this.#hostsOfListed.has(host)).sort();
+  /** A list without a host may have been made on one host, and then knows nothing about the others. */
+  async #spareUnlistedHosts(slicer: TimeSlicer): Promise<void> {
+    const { ids, vms, scope } = this.#list;
+    const unlisted = new Set([...this.#hostsOfMissing].filter((host) => !this.#hostsOfListed.has(host)));
+
+    // A host's listed VMs may all be in networks that were not compared.
+    for (const id of ids) {
+      if (unlisted.size === 0) return;
+      for (const { allocation } of vms.of(scope, id)) unlisted.delete(allocation.attributes.host ?? '');
+      if (slicer.isDue(READ)) await slicer.pause();
+    }
+
+    const missing = await slicer.filter(
+      this.missing,
+      ({ allocation }) => !unlisted.has(allocation.attributes.host ?? ''),
+    );
+    this.checked -= this.missing.length - missing.length;
+    this.missing = missing;
+    this.unlistedHosts = [...unlisted].sort();
   }
 
   #add(located: LocatedAllocation): void {
@@ -79,7 +97,8 @@ export class ListComparison {
     if (isListed) this.#addListed(located);
     if (!isOnListedHost(allocation, request)) return;
 
-    if (this.#isSkipped(allocation)) {
+    // Looking up every listed VM would slow down a list of the whole site.
+    if ((request.isComplete || !isListed) && this.#isSkipped(allocation)) {
       this.skipped++;
     } else {
       this.checked++;
@@ -98,7 +117,7 @@ export class ListComparison {
 
   #addUnlisted(located: LocatedAllocation): void {
     const { request, source, memory } = this.#list;
-    const { vm_id, attributes } = located.allocation;
+    const { attributes } = located.allocation;
     if (request.isComplete && memory.isListedElsewhere(located, source.host)) {
       this.spared.push(located);
       if (attributes.missing_since !== undefined) this.back.push(located);
@@ -107,7 +126,6 @@ export class ListComparison {
 
     this.missing.push(located);
     if (attributes.host !== undefined) this.#hostsOfMissing.add(attributes.host);
-    if (hasOwnCleanup(attributes)) this.withOwnCleanup.add(vm_id);
   }
 
   #note({ network, allocation }: LocatedAllocation, says: ListFact['says']): void {
@@ -137,7 +155,7 @@ export function isOnListedHost(
   return !hosts || (host !== undefined && hosts.has(host) && migrating_to === undefined);
 }
 
-function matchesFilters({ vm_id, attributes }: Allocation, { vmIdPrefix = '', tag, except }: HostListRequest): boolean {
+function matchesFilters({ vm_id, attributes }: Allocation, { vmIdPrefix = '', tag }: HostListRequest): boolean {
   if (tag !== undefined && !attributes.tags?.includes(tag)) return false;
-  return vm_id.startsWith(vmIdPrefix) && !except?.(attributes);
+  return vm_id.startsWith(vmIdPrefix);
 }

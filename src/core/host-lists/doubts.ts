@@ -7,6 +7,7 @@ import type { ReceivedList } from './list.ts';
 import type { ListSurvey } from './understand.ts';
 
 const MAX_NAMES = 5;
+const EMPTY_HOST = 'live is empty: if the host has no VMs, repeat with allow_empty (--empty, or "allow_empty":true)';
 
 /** Returns why a list must mark and release nothing, or undefined if it can be trusted. @param survey only a complete list has one */
 export function whyListIsUnsafe(
@@ -15,7 +16,11 @@ export function whyListIsUnsafe(
   comparison: ListComparison,
 ): string | undefined {
   if (!survey) return whyIncomplete(list, comparison);
-  return comparison.missing.length > 0 ? whyNotOwn(list, survey) : undefined;
+  if (comparison.missing.length === 0) return undefined;
+
+  // A listing of a folder that is not mounted is empty too.
+  if (list.ids.size === 0) return list.request.allowsEmpty ? undefined : EMPTY_HOST;
+  return whyNotOwn(list, survey);
 }
 
 export function unsafeListError(
@@ -41,17 +46,17 @@ function whyIncomplete(
   const isEmpty = ids.size === 0;
   if (isEmpty ? hosts && allowsEmpty : missing.length * 2 <= checked) return undefined;
 
+  if (isEmpty && hosts) return EMPTY_HOST;
+
   const why = isEmpty ? 'live is empty' : `${missing.length} of ${checked} allocations are missing from live`;
-  if (isEmpty && hosts) {
-    return `${why}: if the host has no VMs, repeat with allow_empty (--empty, or "allow_empty":true)`;
-  }
+  // With force, the list would count for those hosts too.
   if (unlistedHosts.length > 0) return `${why}. ${unlistedHostsWarning(unlistedHosts)}`;
   return `${why}: check that the list of VMs is complete, then repeat with host and "complete":true, or once with force (--force, or "force":true)`;
 }
 
 /** A complete list is refused if it seems to be about another host, or about no VM of this pool. */
 function whyNotOwn(
-  { source: { host }, ids, entries }: ReceivedList,
+  { source: { host }, entries }: ReceivedList,
   { hasKnown, foreignHosts }: ListSurvey,
 ): string | undefined {
   if (foreignHosts) {
@@ -59,12 +64,12 @@ function whyNotOwn(
     return `All listed VMs that have an address are recorded for ${recorded}, not for ${host}. ${otherHostRemedy(host, foreignHosts)}`;
   }
 
-  if (hasKnown || ids.size === 0 || entries.some(({ networks }) => networks.length > 0)) return undefined;
+  if (hasKnown || entries.some(({ networks }) => networks.length > 0)) return undefined;
   return 'No listed VM has an address. List the IDs with which the addresses were allocated, not the names of the VMs. If ippool has lost these VMs, as after a restore, list each with its vm_id and ip';
 }
 
 export function listWarningsOf({ source: { host }, ids, entries }: ReceivedList, comparison: ListComparison): string[] {
-  const { unlistedHosts, elsewhere, withOwnCleanup, checked, skipped } = comparison;
+  const { unlistedHosts, elsewhere, checked, skipped } = comparison;
   // If the list has entries, their repair names the real cause.
   const hasNoMatch = checked + skipped === 0 && ids.size > 0 && entries.length === 0;
 
@@ -77,12 +82,6 @@ export function listWarningsOf({ source: { host }, ids, entries }: ReceivedList,
   } else if (hasNoMatch) {
     warnings.push('No allocation was compared with the list: check the name of the host, and the other filters');
   }
-
-  if (withOwnCleanup.size > 0) {
-    warnings.push(
-      `The missing ${named('VM', withOwnCleanup)} may still exist: an address with a lifetime belongs to a script such as vm-run.sh, and one from CNI or OVN to a container. Add such VMs to the list, or leave them out with a filter, before their addresses are released`,
-    );
-  }
   return warnings;
 }
 
@@ -93,7 +92,7 @@ function otherHostRemedy(host: string, recorded: ReadonlySet<string>): string {
 
 /** Returns the warning for hosts that have no VM in the list. The caller may have compared one host's list with the VMs of all hosts. */
 function unlistedHostsWarning(hosts: readonly string[]): string {
-  return `The list names no VM of the ${named('host', hosts)}, so all VMs there count as missing. If the list covers only one host, name it with --host, or with host in the request`;
+  return `The list names no VM of the ${named('host', hosts)}, so the VMs there were skipped. To compare the VMs of one host, name it with --host, or with host in the request`;
 }
 
 /** Formats a noun with its first few names, such as `hosts hv1, hv2`. */

@@ -1,4 +1,4 @@
-// The allocations that another program releases. A complete list cannot speak for those.
+// The allocations that another program releases. A host's list of VMs cannot speak for those.
 import { isUuid } from '../../base/uuid.ts';
 import { markOf } from '../own-labels.ts';
 import type { Allocation } from '../pool/allocation/allocation.ts';
@@ -8,7 +8,7 @@ import { isStartedByScript } from '../pool/allocation/script-hosts.ts';
 import type { GuardingHosts, ReceivedList } from './list.ts';
 
 /** Whether vm-run.sh, a container runtime, or OVN releases an allocation. A hypervisor's list of VMs usually lacks these guests. */
-export function hasOwnCleanup({ lifetime, meta }: Attributes): boolean {
+function hasOwnCleanup({ lifetime, meta }: Attributes): boolean {
   return (lifetime ?? markOf(meta, 'attachments') ?? markOf(meta, 'ovnReferences')) !== undefined;
 }
 
@@ -24,11 +24,15 @@ export function isReleasedByAgent(hosts: GuardingHosts, located: LocatedAllocati
   return isUuid(vm_id) || !isStartedByScript(located);
 }
 
-/** A complete list skips the whole VM if another program releases one of its addresses, because the guest may use the others too. */
+/**
+ * A list skips the whole VM if another program releases one of its addresses, because the guest may use the others too. Only a complete
+ * list skips the VMs of an agent: an operator or a provider may list those.
+ */
 export function skipTestOf({ request, source, scope, vms, agents }: ReceivedList): (allocation: Allocation) => boolean {
-  if (!request.isComplete) return () => false;
   const isReleasedByOther = (located: LocatedAllocation) => {
     const { attributes } = located.allocation;
+    if (!request.isComplete) return hasOwnCleanup(attributes);
+
     const isLocal = (attributes.host ?? source.host) === source.host;
     return isLocal && (hasOwnCleanup(attributes) || isReleasedByAgent(agents, located));
   };

@@ -1,5 +1,5 @@
 import type { RequestedAllocation } from '../allocations/request-types.ts';
-import type { Attributes, Owner } from '../pool/events/events.ts';
+import type { Owner } from '../pool/events/events.ts';
 
 /** An address that a VM has, according to its host. An entry usually repeats the response that allocated the address. */
 export interface ListEntry {
@@ -34,11 +34,9 @@ export interface HostListRequest {
   readonly vrf?: string | undefined;
   readonly vmIdPrefix?: string | undefined;
   readonly tag?: string | undefined;
-  /** Leaves out the allocations that the list cannot know. */
-  readonly except?: (attributes: Attributes) => boolean;
   /** Together with `hosts`, confirms that an empty list is correct, as it is after a reboot. */
   readonly allowsEmpty?: boolean | undefined;
-  /** Confirms that the list has all VMs that the caller runs on one host, so it may lack any share of the allocations. */
+  /** Confirms that the list has all VMs that the caller runs on one host, so it may lack most of the allocations. */
   readonly isComplete?: boolean | undefined;
   /** Accepts a list that looks broken; see doubts.ts. */
   readonly force?: boolean;

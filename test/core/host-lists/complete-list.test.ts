@@ -42,8 +42,17 @@ describe('a complete list of VMs', () => {
     const { allocate, cleanUpTwice, owners } = await start(t);
     await allocate('other', { host: 'hv2' });
     await allocate('nowhere', { host: undefined });
-    await cleanUpTwice([]);
+    await cleanUpTwice([], { allow_empty: true });
     assert.deepEqual(await owners(), ['nowhere', 'other']);
+  });
+
+  it('refuses an empty complete list without allow_empty, unless its host has nothing to release', async (t) => {
+    const { allocate, cleanUp, owners } = await start(t);
+    await assert.rejects(cleanUp([]), { ...UNSAFE, message: /"allow_empty":true/ });
+    assert.deepEqual(await owners({ missing: true }), []);
+
+    await allocate('job', { host: 'idle', lifetime: 'run' });
+    assert.equal((await cleanUp([], { host: 'idle' })).skipped, 1);
   });
 
   it("a complete list needs a host, which a host's token implies", async (t) => {
@@ -176,11 +185,53 @@ describe('a complete list of VMs', () => {
   });
 
   it('a complete list clears the mark of a listed VM that it would otherwise skip', async (t) => {
-    const { allocate, cleanUp, owners } = await start(t);
-    await allocate('job', { lifetime: 'run' });
-    await cleanUp(['a', 'b', 'c'], { complete: false });
-    assert.deepEqual(await owners({ missing: true }), ['job']);
-    await cleanUp(['a', 'b', 'c', 'job']);
+    const { admin, cleanUp, owners } = await start(t);
+    await cleanUp(['a', 'b']);
+    await admin.allocations.create({ network: 'lan', vm_id: 'c', nic: 'eth1', host: 'hv1', lifetime: 'run' });
+    assert.deepEqual(await owners({ missing: true }), ['c']);
+    await cleanUp(['a', 'b', 'c']);
     assert.deepEqual(await owners({ missing: true }), []);
+  });
+});
+
+describe('a list that does not claim to be complete', () => {
+  const PLAIN = { complete: false, host: undefined };
+
+  for (const more of [{}, { host: 'hv1' }, { force: true }]) {
+    it(`spares the guests of vm-run.sh, CNI, and OVN, with ${JSON.stringify(more)}`, async (t) => {
+      const { admin, allocate, cleanUpTwice, owners } = await start(t);
+      await admin.networks.resize('lan', { cidr: '10.9.0.0/24' });
+      await allocate('job', { lifetime: 'run' });
+      await admin.allocations.create({ network: 'lan', vm_id: 'job', nic: 'eth1', host: 'hv1' });
+      await admin.allocations.create({ network: 'lan', vm_id: 'pod', labels: { 'ippool/cni.0123': 'pods eth0' } });
+      await admin.allocations.create({ network: 'lan', vm_id: 'ovn', labels: { 'ovn/reference-1': 'one/web' } });
+
+      await cleanUpTwice(['a', 'b'], { ...PLAIN, ...more });
+      assert.deepEqual(await owners(), ['a', 'b', 'job', 'job', 'ovn', 'pod']);
+      assert.deepEqual(await owners({ missing: true }), []);
+    });
+  }
+
+  it('spares a host of which it names no VM, unless it is forced', async (t) => {
+    const { allocate, cleanUpTwice, owners } = await start(t);
+    await allocate('other', { host: 'hv2' });
+
+    const { checked, unlisted_hosts, warnings } = await cleanUpTwice(['a', 'b'], PLAIN);
+    assert.deepEqual([checked, unlisted_hosts], [3, ['hv2']]);
+    assert.match(warnings.join(), /no VM of the host hv2, so the VMs there were skipped/);
+    assert.deepEqual([await owners(), await owners({ missing: true })], [['a', 'b', 'other'], []]);
+
+    await cleanUpTwice(['a', 'b'], { ...PLAIN, force: true });
+    assert.deepEqual(await owners(), ['a', 'b']);
+  });
+
+  it('compares a host whose listed VMs are all in other networks', async (t) => {
+    const { admin, allocate, cleanUpTwice, owners } = await start(t);
+    await admin.networks.add({ name: 'dmz', cidr: '10.8.0.0/24' });
+    await allocate('gone', { host: 'hv2' });
+    await allocate(UUID, { host: 'hv2', network: 'dmz' });
+
+    await cleanUpTwice(['a', 'b', 'c', UUID.toUpperCase()], { ...PLAIN, network: 'lan' });
+    assert.deepEqual(await owners(), ['a', 'b', 'c', UUID].sort());
   });
 });

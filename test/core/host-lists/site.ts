@@ -13,7 +13,7 @@ export async function start(t: TestContext, options: AppOptions = {}) {
   const allocate = (vm_id: string, more = {}) =>
     admin.ip.allocate({ network: 'lan', vm_id, host: 'hv1', mac: 'auto', ...more });
   const send = async (live: unknown[], more = {}, client = admin) => {
-    const request = { host: 'hv1', live, complete: true, dry_run: false, ...more };
+    const request = { host: 'hv1', live, complete: true, allow_empty: true, dry_run: false, ...more };
     const { restored, not_restored, conflicts, without_address, warnings } = await client.reconcile(request);
     return { restored, not_restored, conflicts, without_address, ...(warnings && { warnings }) };
   };

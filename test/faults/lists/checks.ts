@@ -68,6 +68,21 @@ export class Checks {
     return response;
   }
 
+  /** A list releases nothing on a host of which it names no VM. */
+  async aroundWrongList(ids: readonly string[], send: () => Promise<void>): Promise<void> {
+    const { service } = this.#site;
+    const before = service.allocations;
+    const named = before.filter(({ vm_id }) => ids.includes(vm_id)).map(({ host }) => host);
+    const from = service.events.length;
+    await send();
+
+    for (const { type, reason, vm_id, ip } of service.events.slice(from)) {
+      if (type !== 'ip_released' || reason === 'expired') continue;
+      const { host } = before.find((each) => each.vm_id === vm_id && each.ip === ip);
+      assert.ok(named.includes(host), `${vm_id} was released, although the list names no VM of ${host}`);
+    }
+  }
+
   #checkRelease(event): void {
     this.#count('released');
     for (const [host, { at, guests }] of this.#named) {

@@ -115,11 +115,15 @@ export class Service {
   }
 
   /** As `POST /reconcile` with a complete list. A refusal has the same findings as a response. */
-  async send(scope, host: string, live, network?: string) {
+  async send(scope, host: string, live, network: string | undefined, claims: object) {
     const list = liveListOf({ live, complete: true }, true);
     const request = { live: list, network, hosts: new Set([host]), isComplete: true, graceSeconds: 600, dryRun: false };
     try {
-      return { ...(await this.cases.hostLists.reconcile(scope, request)), missing: undefined, isRefused: false };
+      return {
+        ...(await this.cases.hostLists.reconcile(scope, { ...request, ...claims })),
+        missing: undefined,
+        isRefused: false,
+      };
     } catch (error) {
       if (error.code !== 'unsafe_reconcile') throw error;
       return { ...error.details, isRefused: true };

@@ -27,6 +27,7 @@ const FAULTS = [
   'missed renewals',
   'silent moves',
   'wrong takeovers',
+  'wrong lists',
 ] as const;
 type Fault = (typeof FAULTS)[number];
 /** The refusals that a script can meet on any site. */
@@ -301,6 +302,7 @@ export class Site {
     const host = this.#random.pick(this.hosts);
     if (this.#happens('cut lists', 0.03)) host.cutsLeft = Math.ceil(12 / host.period) + 1;
     if (this.#happens('copied timer', 0.05)) this.hosts[0].pausedUntil = this.#minute + 25;
+    if (this.#happens('wrong lists', 0.03)) await this.#sendWrongList(host);
     if (this.#chance(0.06)) this.#backup = [...this.service.events];
     if (this.#chance(0.15)) removeStaleFiles(host);
 
@@ -377,7 +379,22 @@ export class Site {
     const { sender, host, live } = list;
     const words = live.map((entry) => (entry.ip ? `${entry.vm_id}=${entry.ip}${entry.running ? '!' : ''}` : entry));
     this.#note(`list of ${sender.name} as ${host}: ${words.join(' ')}`);
-    return this.#checks.around(list, () => this.service.send(this.#scopeOf(host), host, live, sender.listsOnly));
+    const claims = { allowsEmpty: true };
+    return this.#checks.around(list, () =>
+      this.service.send(this.#scopeOf(host), host, live, sender.listsOnly, claims),
+    );
+  }
+
+  /** Sends a wrong list without a grace period, twice: an unmounted folder's, or one host's without its name. */
+  async #sendWrongList(sender: Host): Promise<void> {
+    const isEmpty = this.#chance(0.5);
+    const live = isEmpty ? [] : [...sender.files.keys()];
+    const claims = { graceSeconds: 0, ...(!isEmpty && { isComplete: false, hosts: undefined }) };
+    this.#note(`  of ${sender.name}: ${live.join(' ')}`);
+
+    await this.#checks.aroundWrongList(live, async () => {
+      for (let round = 0; round < 2; round++) await this.service.send(OPERATOR, sender.name, live, undefined, claims);
+    });
   }
 
   #offer(sender: Host) {

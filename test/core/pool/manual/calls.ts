@@ -258,7 +258,11 @@ export interface VmList {
 
 export function reconcile(model: Model, { live, host, network, grace_seconds, dry_run }: VmList): void {
   const filtered = network ? networkOf(model, network).allocations : allocationsIn(model);
-  const missing = filtered.filter((each) => each.vm_id && !live.includes(each.vm_id) && (!host || each.host === host));
+  const containers = allocationsIn(model).flatMap(({ cni, vm_id }) => (cni ? [vm_id] : []));
+  const spared = [...live, ...containers];
+  const missing = filtered.filter(
+    (each) => each.vm_id && !spared.includes(each.vm_id) && (!host || each.host === host),
+  );
   const isDue = ({ missingSince = Infinity }: Allocation) => missingSince + grace_seconds <= model.now;
   const leaked = missing.filter((each) => missing.filter((other) => isSameVm(each, other)).every(isDue));
   for (const each of filtered) if (live.includes(each.vm_id!)) each.missingSince = undefined;

@@ -124,7 +124,7 @@ function reconcile(network: string, site: Site): Action {
 
 /** Twice, like the timer of a script that shares its host name with the agent, and runs no VM. */
 function cleanUp(host: string, { admin }: Site): Action {
-  const request = { host, live: [], complete: true, grace_seconds: 0, dry_run: false };
+  const request = { host, live: [], complete: true, allow_empty: true, grace_seconds: 0, dry_run: false };
   return call(host, () => admin.reconcile(request).then(() => admin.reconcile(request)));
 }
 

@@ -136,7 +136,7 @@ export const ALLOCATIONS: readonly Operation[] = [
     const host = draw.host();
     const live = draw.chance(0.4) ? [] : draw.some(3, entry);
     return {
-      body: { host, live, complete: true, grace_seconds: draw.pick([0, 0, 1]), dry_run: false },
+      body: { host, live, complete: true, allow_empty: true, grace_seconds: draw.pick([0, 0, 1]), dry_run: false },
       token: draw.maybe(0.2, host),
       granted: ({ restored }) => restored,
       released: ({ missing }) => missing.filter(({ released }: Json) => released).map(sidecar),

@@ -62,7 +62,7 @@ describe('the advice for a limited token', () => {
   it("a refused list names --own, and that token's list releases what the first token has leaked", async () => {
     const { send, create, vmsOf } = await startWithLab();
     await send('lab', 'post', '/ip/allocate?network=lab', { vm_id: 'web', host: 'hv1' });
-    const list = { host: 'hv1', live: [], complete: true, grace_seconds: 0, dry_run: false };
+    const list = { host: 'hv1', live: [], complete: true, allow_empty: true, grace_seconds: 0, dry_run: false };
     const refusal = await send('lab', 'post', '/reconcile', list);
     assert.equal(refusal.status, 403);
     assert.match(

@@ -379,11 +379,4 @@ describe('the warnings of POST /api/v1/reconcile', () => {
     assert.match(String((await reconcile(['oak'], { host: 'kvm3' })).warnings), /^No allocation was compared/);
     assert.equal((await reconcile([], { host: 'kvm3', allow_empty: true })).warnings, undefined);
   });
-
-  it('POST /reconcile warns that a VM that is not listed as running may still exist if the VM launcher vm-run.sh allocated its address', async () => {
-    const { post, reconcile } = await startMarked();
-    for (const lifetime of ['run', 'kept']) await post('/ip/allocate', { vm_id: lifetime, host: 'kvm1', lifetime });
-    const { warnings } = await reconcile(['alder', 'birch'], { host: 'kvm1' });
-    assert.match(String(warnings), /^The missing VMs run, kept may still exist: .*vm-run\.sh/);
-  });
 });

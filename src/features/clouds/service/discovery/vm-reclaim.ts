@@ -4,7 +4,6 @@ import type { Observed } from '../../../observed/observed.ts';
 import type { KnownListing, ProviderSource } from '../../../observed/source.ts';
 import { PoolError } from '../../../../base/errors.ts';
 import type { HostLists } from '../../../../core/host-lists/host-lists.ts';
-import { hasOwnCleanup } from '../../../../core/host-lists/other-programs.ts';
 
 export interface Reclaimed {
   /** How many addresses were released. */
@@ -50,7 +49,6 @@ export class VmReclaim {
         {
           dryRun: false,
           force: false,
-          except: hasOwnCleanup,
           hosts: new Set(rule.hosts),
           live: new Set(sources.flatMap(vmsOf)),
           graceSeconds: rule.grace_seconds,

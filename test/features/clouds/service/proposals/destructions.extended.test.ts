@@ -223,7 +223,7 @@ describe('a mass release', () => {
     const { patch, give, reconcile, approve, count } = await reconciling({ kind: 'release_addresses' });
     await patch('/networks/lab', { drain: false });
     await give({ network: 'lab', vm_id: 'f', host: 'hv1' });
-    const cleanUp = () => reconcile('', { host: 'hv1', complete: true, force: false });
+    const cleanUp = () => reconcile('', { host: 'hv1', complete: true, allow_empty: true, force: false });
     await cleanUp();
     const id = proposalOf(await cleanUp());
     assert.equal(count(), 6);
