@@ -412,7 +412,7 @@ describe('config/vm-run.sh', { skip }, () => {
     const serveIn = async (folder: string) => {
       await host.crash();
       await run(`mkdir -p ${folder}; rm ippool.log`);
-      await host.serve(`env -C ${folder} ippool serve`);
+      await host.serve(`env -C ${folder} ippool serve --data ippool-data`);
       await until('grep "ready on" ippool.log');
       return run('cat ippool.log');
     };

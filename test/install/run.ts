@@ -3,7 +3,7 @@ import type { Exit } from '../support/server.ts';
 
 /** Environment variables that npm needs for its registry and its cache. `npm test` itself sets the prefixes, and `--silent` the log level. */
 const KEPT =
-  /^(PATH|HOME|TMPDIR|NODE_EXTRA_CA_CERTS|SSL_CERT_\w+|(https?|no)_proxy|npm_config_(?!.*prefix|loglevel)\w+)$/i;
+  /^(PATH|HOME|XDG_STATE_HOME|TMPDIR|NODE_EXTRA_CA_CERTS|SSL_CERT_\w+|(https?|no)_proxy|npm_config_(?!.*prefix|loglevel)\w+)$/i;
 const QUICK = { npm_config_prefer_offline: 'true', npm_config_audit: 'false', npm_config_fund: 'false' };
 
 /** A command and its descendants: npm, its shell, and the server. */

@@ -30,6 +30,8 @@ export class Scratch {
       TMPDIR: this.folder,
       // A command that inherits the environment must not find the developer's own login.
       XDG_CONFIG_HOME: join(this.folder, 'config'),
+      // Nor may a server note its data folder in the developer's home, where parallel tests with the same port would find it.
+      XDG_STATE_HOME: join(this.folder, 'state'),
       IPPOOL_TEST_RAMDIR: this.#ram,
       IPPOOL_TEST_SHARED: this.#shared,
       IPPOOL_TEST_NOTES: this.#notes,

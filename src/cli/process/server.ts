@@ -7,6 +7,7 @@ import type { PoolError } from '../../base/errors.ts';
 import { shellWord } from '../../base/shell-quote.ts';
 import type { Context } from '../command.ts';
 import { exitCodeOf } from '../exit.ts';
+import { LastFolder } from './last-folder.ts';
 import { SIGNALS, stopProcess, unblockStderr } from './stop.ts';
 
 /**
@@ -41,6 +42,10 @@ export async function runServer(
   if (config.notifySocket !== undefined && isSetUp) {
     (await import('../setup/server/lost-data.ts')).requireServerData(config);
   }
+
+  const lastFolder = LastFolder.of(config, flags, context.env);
+  lastFolder?.refuseNewPool();
+
   setFlagsFromString(`--heap-growing-percent=${GARBAGE_PERCENT}`);
   // The young generation is small: waking several threads for it costs more than they save.
   setFlagsFromString('--no-parallel-scavenge');
@@ -50,6 +55,7 @@ export async function runServer(
   setTimeout(collectGarbage, FIRST_COLLECTION_MS).unref();
   return serveUntilSignal(context, async (fatal) => {
     const running = await start(config, fatal);
+    lastFolder?.save();
     if (context.out.stderr.isTTY === true) context.out.note(firstStepsAt(running.url, config, context));
     return running;
   });

@@ -1,14 +1,13 @@
-import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { PoolError } from '../../../base/errors.ts';
 import { followLink } from '../../../base/process/folder.ts';
 import { clusterBackend } from '../../../config/cluster-backend.ts';
 import type { Config } from '../../../config/config.ts';
+import { isUnused } from '../../../core/store/journal/unused.ts';
 import { BACKUP_FOLDER } from '../../backup/series.ts';
 import { readRecord } from '../record.ts';
 import type { SetupStep } from '../steps.ts';
 
-const FIRST_JOURNAL = 'journal-0.jsonl';
 /** While this file exists, setup is starting the service, and has decided that it may begin empty. */
 const PERMIT = '/run/ippool.start-empty';
 
@@ -20,7 +19,7 @@ const PERMIT = '/run/ippool.start-empty';
  */
 export function requireServerData(config: Config): void {
   const { data: dir, memory } = config;
-  if (memory || clusterBackend(config) || !isEmpty(dir) || existsSync(PERMIT)) return;
+  if (memory || clusterBackend(config) || !isUnused(dir) || existsSync(PERMIT)) return;
   const { server, has_service } = readRecord();
   if (!server && !has_service) return;
 
@@ -47,15 +46,4 @@ export function allowingEmptyStart(step: SetupStep): SetupStep {
     }
   };
   return { ...step, run };
-}
-
-/** A journal with only its header counts as empty, because a start that failed for lack of a token leaves one behind. */
-function isEmpty(dir: string): boolean {
-  try {
-    return readdirSync(dir)
-      .filter((name) => /^(?:journal|snapshot)-/.test(name))
-      .every((name) => name === FIRST_JOURNAL && !/\n./.test(readFileSync(join(dir, name), 'latin1')));
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code === 'ENOENT'; // opening the journal reports any other error
-  }
 }
