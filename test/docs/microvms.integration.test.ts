@@ -8,6 +8,7 @@ import { installQemu, missingQemu } from '../features/hypervisors/dnsmasq/qemu.t
 import { pageText } from '../support/page.ts';
 import { cached } from '../support/programs/cache.ts';
 import { KERNEL_FLAGS } from '../support/programs/guest.ts';
+import { quoted } from '../support/programs/machine.ts';
 import { missingProgram, missingTools } from '../support/programs/tools.ts';
 import { scriptOf } from './guide-script.ts';
 import { copyShellExample } from './shell-example.ts';
@@ -27,6 +28,7 @@ describe(PAGE, { skip }, () => {
     t.after(() => host.machine.stop());
     await installQemu(host);
     installVmRun(host);
+    host.install('vm-clone.sh', quoted(join(dirname(VM_RUN), 'vm-clone.sh')));
     copyShellExample(host.machine.folder);
     symlinkSync(dirname(VM_RUN), join(host.machine.folder, 'config'));
     await host.run('iptables -P FORWARD DROP; sysctl -w net.bridge.bridge-nf-call-iptables=1');
