@@ -115,16 +115,10 @@ install_all() {
     for kind in host guest; do cached "real-$kind" build_system "$kind" "$(cksum <scripts/test-host.sh)"; done
   fi
   cached release-7eebf64a build_release 7eebf64a
+  cached npm-downloads fill_npm_cache "$(cksum <package-lock.json)" . "$cache/release-7eebf64a"
+  # 1.1.0 is the reference of `npm run bench -- guard`.
   cached release-f9e94783 build_release f9e94783
-  cached release-7787ef6e build_release 7787ef6e
-  cached release-c472916e build_release c472916e
-  cached release-752e8ec9 build_release 752e8ec9
-  cached release-159e2ed3 build_release 159e2ed3
-  cached release-14017d7e build_release 14017d7e
-  cached npm-downloads fill_npm_cache "$(cksum <package-lock.json)" . "$cache/release-14017d7e"
-  cached release-b32a0571 build_release b32a0571
-  cached release-82748a21 build_release 82748a21
-  cached release-8ca1b2e1 build_release 8ca1b2e1
+  # 0.1.0 only makes the oldest installations and Terraform states, which the current code then takes over.
   cached release-568267cc build_release 568267cc
   cached npm-568267cc install_release release-568267cc
 }
@@ -144,7 +138,7 @@ is_needed() {
     man-db) pattern+="|'mandoc'" ;;
     nodejs-*) pattern+="|${1%-*}-[$]" ;;
     postgresql-*) pattern+='|POSTGRES_VERSION: ' ;;
-    release-*) pattern="('|release-|npm-)${1#*-}'| ${1#*-}: " ;;
+    release-*) pattern+="|'npm-${1#*-}'" ;;
   esac
   grep -qE "$pattern" /dev/null "${sources[@]}"
 }

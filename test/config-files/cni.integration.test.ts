@@ -10,10 +10,9 @@ import fc from 'fast-check';
 import { Client } from '../../src/client/client.ts';
 import { scriptOf } from '../docs/guide-script.ts';
 import { LIMIT_MS } from '../support/limit.ts';
-import { cached } from '../support/programs/cache.ts';
 import { cnitool, condaPlugins, debianPlugins } from '../support/programs/cni.ts';
 import { quoted } from '../support/programs/machine.ts';
-import { commitsSince } from '../support/programs/releases.ts';
+import { previousRelease } from '../support/programs/releases.ts';
 import { missingProgram, missingTools, pathOf } from '../support/programs/tools.ts';
 import { type Server, startServer } from '../support/server.ts';
 
@@ -279,46 +278,46 @@ describe('config/cni/ippool', { skip: missingTools(TOOLS) }, () => {
   });
 });
 
-for (const commit of commitsSince('0.1.0')) {
-  const earlier = (path = '') => join(cached(`release-${commit}`), path);
-
-  describe(
-    `the CNI plugin of release ${commit}`,
-    { skip: missingTools({ curl: 'curl', awk: 'mawk' }) || missingProgram(earlier) },
-    () => {
-      it("an earlier release's CNI plugin works with the upgraded server, which still knows the pods attached before", async (t) => {
-        const folder = mkdtempSync(join(tmpdir(), 'ippool-cni-'));
-        const args = ['--data', join(folder, 'data')];
-        let server = await startServer({ args, command: [process.execPath, earlier('dist/main.js')] });
-        t.after(async () => {
-          await server.kill('SIGKILL');
-          rmSync(folder, { recursive: true });
-        });
-        const call = (command: string, id: string, args = '', more = {}) => {
-          const config = { ...GUIDE, ipam: { ...GUIDE.ipam, server: server.url, network: 'default' }, ...more };
-          return callPlugin(earlier('config/cni/ippool'), command, config, { CNI_CONTAINERID: id, CNI_ARGS: args });
-        };
-        const made = Object.entries({
-          plain: '',
-          guest: POD_WITH_MAC,
-          'stale-plain': '',
-          'stale-guest': `${POD};MAC=52:54:00:00:00:02`,
-        }).map(([id, args]) => ({ id, prevResult: call('ADD', id, args) }));
-        await server.kill('SIGTERM');
-
-        server = await startServer({ args });
-        const count = async () =>
-          (await new Client({ server: server.url }).allocations.page({}, { limit: 10 })).rows.length;
-        for (const { id, prevResult } of made) assert.equal(call('CHECK', id, POD, { prevResult }), undefined);
-        const valid = ['plain', 'guest'].map((containerID) => ({ containerID, ifname: 'eth0' }));
-        assert.equal(call('GC', '', '', { 'cni.dev/valid-attachments': valid }), undefined);
-        assert.equal(call('CHECK', 'stale-guest').details, 'allocation_not_found');
-        assert.deepEqual(call('ADD', 'guest', POD_WITH_MAC), made[1].prevResult);
-        assert.equal(call('STATUS', ''), undefined);
-        assert.equal(await count(), 2);
-        assert.equal(call('DEL', 'plain') ?? call('DEL', 'guest', POD), undefined);
-        assert.equal(await count(), 0);
+// All earlier releases have stored an attachment in the same way.
+describe(
+  'the CNI plugin of the previous release',
+  { skip: missingTools({ curl: 'curl', awk: 'mawk' }) || missingProgram(previousRelease) },
+  () => {
+    it("the previous release's CNI plugin works with the upgraded server, which still knows the pods attached before", async (t) => {
+      const folder = mkdtempSync(join(tmpdir(), 'ippool-cni-'));
+      const args = ['--data', join(folder, 'data')];
+      let server = await startServer({ args, command: [process.execPath, previousRelease('dist/main.js')] });
+      t.after(async () => {
+        await server.kill('SIGKILL');
+        rmSync(folder, { recursive: true });
       });
-    },
-  );
-}
+      const call = (command: string, id: string, args = '', more = {}) => {
+        const config = { ...GUIDE, ipam: { ...GUIDE.ipam, server: server.url, network: 'default' }, ...more };
+        return callPlugin(previousRelease('config/cni/ippool'), command, config, {
+          CNI_CONTAINERID: id,
+          CNI_ARGS: args,
+        });
+      };
+      const made = Object.entries({
+        plain: '',
+        guest: POD_WITH_MAC,
+        'stale-plain': '',
+        'stale-guest': `${POD};MAC=52:54:00:00:00:02`,
+      }).map(([id, args]) => ({ id, prevResult: call('ADD', id, args) }));
+      await server.kill('SIGTERM');
+
+      server = await startServer({ args });
+      const count = async () =>
+        (await new Client({ server: server.url }).allocations.page({}, { limit: 10 })).rows.length;
+      for (const { id, prevResult } of made) assert.equal(call('CHECK', id, POD, { prevResult }), undefined);
+      const valid = ['plain', 'guest'].map((containerID) => ({ containerID, ifname: 'eth0' }));
+      assert.equal(call('GC', '', '', { 'cni.dev/valid-attachments': valid }), undefined);
+      assert.equal(call('CHECK', 'stale-guest').details, 'allocation_not_found');
+      assert.deepEqual(call('ADD', 'guest', POD_WITH_MAC), made[1].prevResult);
+      assert.equal(call('STATUS', ''), undefined);
+      assert.equal(await count(), 2);
+      assert.equal(call('DEL', 'plain') ?? call('DEL', 'guest', POD), undefined);
+      assert.equal(await count(), 0);
+    });
+  },
+);

@@ -6,9 +6,9 @@ import { fileURLToPath } from 'node:url';
 import { Host } from '../features/hypervisors/dnsmasq/host.ts';
 import { installQemu, missingQemu } from '../features/hypervisors/dnsmasq/qemu.ts';
 import { pageText, shellBlocks, unwrappedText } from '../support/page.ts';
-import { cached } from '../support/programs/cache.ts';
 import { KERNEL_FLAGS } from '../support/programs/guest.ts';
 import { Machine, missingMachine, quoted } from '../support/programs/machine.ts';
+import { previousRelease } from '../support/programs/releases.ts';
 import { missingProgram, missingTools } from '../support/programs/tools.ts';
 import { scriptOf } from './guide-script.ts';
 import { copyShellExample } from './shell-example.ts';
@@ -83,8 +83,7 @@ async function serveForProduction(host: Host): Promise<string> {
   return `${settings} IPPOOL_HYPERVISOR=hv-1 IPPOOL_TOKEN=${token.trim()}`;
 }
 
-const skip =
-  missingQemu() || missingTools({ iptables: 'iptables', jq: 'jq' }) || missingProgram(() => cached('release-c472916e'));
+const skip = missingQemu() || missingTools({ iptables: 'iptables', jq: 'jq' }) || missingProgram(previousRelease);
 
 describe(PAGE, { skip }, () => {
   it('the sidecar guide boots a QEMU guest with its address, releases it, and cleans up after a crash', async (t) => {
@@ -331,13 +330,13 @@ describe('the files that the examples save', { skip }, () => {
     ['shell', './start-vm.sh web1', './clean-up.sh'],
     ['typescript', `${MAIN} start web1`, `${MAIN} clean-up`],
   ]) {
-    it(`examples/${example} brings back an address that its copy from 0.8.0 has saved`, async (t) => {
+    it(`examples/${example} brings back an address that its copy from the previous release has saved`, async (t) => {
       const host = await makeHost(t);
       const { folder } = host.machine;
       await addBridge(host);
       linkPackage(folder);
       await host.serve('ippool serve');
-      cpSync(join(cached('release-c472916e'), 'examples', example), folder, { recursive: true });
+      cpSync(previousRelease(`examples/${example}`), folder, { recursive: true });
       await host.run(start);
       const before = await poolOf(host);
 

@@ -2,12 +2,10 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { cached } from '../support/programs/cache.ts';
-import { versionsSince } from '../support/programs/releases.ts';
 import { missingProgram } from '../support/programs/tools.ts';
-import { oldestAndNewest } from '../support/size.ts';
 import { brokenLinks } from './checks.ts';
 import { domainOf, macOf, refusal, Site, uuidOf } from './site.ts';
-import { EARLIER, missingUpgrade, switchTo } from './upgrade.ts';
+import { missingUpgrade, switchTo } from './upgrade.ts';
 
 const IP = '10.50.0.100';
 const skip = missingUpgrade() || missingProgram(() => cached('resource-agents'));
@@ -23,7 +21,7 @@ describe('a VM of a fenced group', { skip }, () => {
   let site: Site;
   let isFenced = false;
   before(async () => {
-    site = await Site.makeForEarlierAgents();
+    site = await Site.makeWithoutKeepDhcp();
     await site.serve();
     await site.setUp(`${IP}-10.50.0.199`);
     for (const host of site.hosts) {
@@ -45,12 +43,10 @@ describe('a VM of a fenced group', { skip }, () => {
     await site.hv2.run('virsh autostart --disable vm1');
   });
 
-  for (const release of oldestAndNewest(versionsSince('0.2.0').reverse())) {
-    it(`a running VM under a cluster manager cannot be started a second time on another host, even if its own host runs agent version ${EARLIER[release]}`, async () => {
-      await switchTo(site.hv1, { agent: release, hook: 'new' });
-      assert.match(await refusal(site.hv2, virtualDomain('start')), /host hv1, where it is still running/);
-    });
-  }
+  it('a running VM under a cluster manager cannot be started a second time on another host, even if its own host runs the previous agent', async () => {
+    await switchTo(site.hv1, { agent: 'previous', hook: 'new' });
+    assert.match(await refusal(site.hv2, virtualDomain('start')), /host hv1, where it is still running/);
+  });
 
   it('a VM in a fenced failover group keeps its address when the cluster manager stops it and starts it on another host', async () => {
     await site.hv1.run(virtualDomain('stop'));

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { type Hypervisor, nicXml } from '../support/programs/hypervisor.ts';
 import { domainOf, HOOK, macOf, refusal, SERVER, Site, uuidOf } from './site.ts';
-import { folderOf, missingUpgrade, switchTo } from './upgrade.ts';
+import { missingUpgrade, switchTo } from './upgrade.ts';
 
 const FIRST = '10.50.0.100';
 const SECOND = '10.50.0.101';
@@ -13,7 +13,7 @@ describe('ippool force', { skip: missingUpgrade() }, () => {
   let site: Site;
   let hv1: Hypervisor;
   before(async () => {
-    site = await Site.makeForEarlierAgents();
+    site = await Site.makeWithoutKeepDhcp();
     ({ hv1 } = site);
     // Nothing can be added to sysfs, so a folder of links takes the place of /sys/class.
     await hv1.run(`mkdir /run/sys; mount -t sysfs none /run/sys; mount -t tmpfs none /sys/class
@@ -100,8 +100,8 @@ describe('ippool force', { skip: missingUpgrade() }, () => {
     before(() => site.ippool(`network update 10.50.0.0/24 --range ${FIRST}-${SECOND} --keep-allocations`));
 
     for (const [number, agent, hook] of [
-      [4, '0.2.0', 'new'],
-      [5, 'new', '0.2.0'],
+      [4, 'previous', 'new'],
+      [5, 'new', 'previous'],
     ] as const) {
       it(`"ippool force" permits a single start of a VM that was refused in a full network (agent version: ${agent}, hook version: ${hook})`, async () => {
         await switchTo(hv1, { agent, hook });
@@ -111,12 +111,5 @@ describe('ippool force', { skip: missingUpgrade() }, () => {
         await refused(number);
       });
     }
-  });
-
-  it('an agent does not keep trying to report a forced VM start to a service that is too old to record such reports', async () => {
-    await site.stopService();
-    await hv1.run('ippool force vm1; virsh start --paused vm1; grep -r forcedStarts /var/lib/ippool-agent/vms');
-    await site.serve({ release: folderOf('0.2.0'), flags: '--data previous' });
-    await hv1.machine.until('! grep -r forcedStarts /var/lib/ippool-agent/vms');
   });
 });

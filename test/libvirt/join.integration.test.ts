@@ -134,10 +134,10 @@ describe('ippool setup --join', { skip: missingUpgrade() }, () => {
     assert.equal(await hv2.run('ls -A /etc/ippool'), '');
   });
 
-  it('a hypervisor with ippool 0.3.0 can join a network of a service that runs the current version', async () => {
+  it('a hypervisor with the previous release can join a network of a service that runs the current version', async () => {
     await admin('host declare-dead hv2 --force');
     await admin('network update lan --range 10.50.0.12-10.50.0.20,10.50.0.30,10.50.0.100-10.50.0.199');
-    await hv2.install(folderOf('0.3.0'));
+    await hv2.install(folderOf('previous'));
     await hv2.define(domainOf(7));
     hv2.write('leases', `0 ${macOf(7)} 10.50.0.70 * *\n`);
     assert.match(

@@ -39,8 +39,8 @@ export class Site {
     return site;
   }
 
-  /** Like {@link make}, for agents that lack `--keep-dhcp`: the router ignores new VMs. */
-  static async makeForEarlierAgents(): Promise<Site> {
+  /** Like {@link make}, but the router ignores new VMs. */
+  static async makeWithoutKeepDhcp(): Promise<Site> {
     const site = await Site.makeEmpty();
     const lan = await site.#populate();
     await lan.stopDhcp();

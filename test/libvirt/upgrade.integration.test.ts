@@ -1,7 +1,9 @@
-// Upgrades a site from release 568267cc as docs/operate/upgrade.md describes it, while its domains run. Each test continues from the one before.
+// Upgrades a site as docs/operate/upgrade.md describes it, while its domains run. Each test continues from the one before.
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+import { cached } from '../support/programs/cache.ts';
 import type { Hypervisor } from '../support/programs/hypervisor.ts';
+import { missingProgram } from '../support/programs/tools.ts';
 import { brokenLinks } from './checks.ts';
 import { compared, domainOf, macOf, Site, uuidOf } from './site.ts';
 import { deleteRunning, folderOf, isHeld, missingUpgrade } from './upgrade.ts';
@@ -12,67 +14,88 @@ const SAVED = 2;
 const STOPPED = 3;
 const DELETED = 4;
 
-describe('an upgrade in place', { skip: missingUpgrade() }, () => {
-  let site: Site;
-  let hv1: Hypervisor;
-  const ips: string[] = [];
-  before(async () => {
-    site = await Site.makeForEarlierAgents();
-    ({ hv1 } = site);
-    for (const host of site.hosts) await host.install(folderOf('0.1.0'));
-    await site.serve({ release: folderOf('0.1.0') });
-    await site.setUp('10.50.0.100-10.50.0.199');
-    for (const number of [RUNNING, SAVED, STOPPED, DELETED]) {
-      await hv1.define(domainOf(number));
-      await hv1.run(`virsh start --paused vm${number}`);
-      [ips[number]] = await site.addressesOf(number);
-    }
-    await hv1.run(`virsh 'managedsave vm${SAVED}; destroy vm${STOPPED}'`);
-    await deleteRunning(site, DELETED);
-  });
-  after(() => site.stop());
+const FILTER = 'jq .bindings[].filter /etc/ippool/agent.json';
 
-  const versions = async () => (await site.api('GET', 'hosts')).map(({ agent_version }) => agent_version);
+const ORIGINS = [
+  {
+    version: '1.2.0',
+    folder: () => folderOf('previous'),
+    keepsAgentsRunning: true,
+    complaints: /^Agent: it still runs another release.*$/,
+  },
+  // Only the files of this release meet the current code, because its agents are stopped first.
+  {
+    version: '0.1.0',
+    folder: () => cached('release-568267cc'),
+    keepsAgentsRunning: false,
+    complaints: /^Hooks: .*outdated.*\nAgent: [^]*\ndnsmasq: .*host names/,
+  },
+];
 
-  it('a released address that is held because its guest is still running stays held after the service is upgraded', async () => {
-    await site.stopService();
-    await site.serve();
-    assert.ok(await isHeld(site, ips[DELETED]));
-    assert.deepEqual(await versions(), [null, null]);
-  });
+for (const { version, folder, keepsAgentsRunning, complaints } of ORIGINS) {
+  describe(`an upgrade in place from ${version}`, { skip: missingUpgrade() || missingProgram(folder) }, () => {
+    let site: Site;
+    let hv1: Hypervisor;
+    const ips: string[] = [];
+    before(async () => {
+      site = await Site.makeWithoutKeepDhcp();
+      ({ hv1 } = site);
+      for (const host of site.hosts) await host.install(folder());
+      await site.serve({ release: folder() });
+      await site.setUp('10.50.0.100-10.50.0.199');
+      for (const number of [RUNNING, SAVED, STOPPED, DELETED]) {
+        await hv1.define(domainOf(number));
+        await hv1.run(`virsh start --paused vm${number}`);
+        [ips[number]] = await site.addressesOf(number);
+      }
+      await hv1.run(`virsh 'managedsave vm${SAVED}; destroy vm${STOPPED}'`);
+      await deleteRunning(site, DELETED);
+    });
+    after(() => site.stop());
 
-  it('after a new ippool version is installed on a host, "ippool doctor" lists the outdated components, and setup libvirt updates them', async () => {
-    await hv1.install();
-    assert.match(
-      (await brokenLinks(hv1)).join('\n'),
-      /^Hooks: .*outdated.*\nAgent: it still runs another release[^]*\ndnsmasq: .*host names/,
-    );
-    await hv1.run('ippool setup libvirt');
-    assert.deepEqual(await brokenLinks(hv1), []);
-    assert.equal(await hv1.run('jq .bindings[].filter /etc/ippool/agent.json'), 'null\n', 'the port filter stays off');
-    assert.match(await hv1.run('cat /var/lib/ippool-dnsmasq/*/ippool.conf'), /^servers-file=.*\nconf-file=.*tags/m);
-    assert.deepEqual(await versions(), [(await hv1.run('ippool --version')).match(/\d\S+/)?.[0], null]);
-    assert.equal(await hv1.lease('br0', macOf(RUNNING)), ips[RUNNING]);
-  });
+    it('a released address that is held because its guest is still running stays held after the service is upgraded', async () => {
+      if (!keepsAgentsRunning) {
+        for (const host of site.hosts) await host.run('systemctl stop ippool-agent');
+      }
+      await site.stopService();
+      await site.serve();
+      assert.ok(await isHeld(site, ips[DELETED]));
+    });
 
-  it('after ippool is upgraded on a host, the address of a VM that was deleted in ippool stays held until the guest stops', async () => {
-    await site.until('hosts/hv1', '[.holds[].kept_by] == ["running"]');
-    assert.ok(await isHeld(site, ips[DELETED]));
-    await hv1.run(`virsh destroy vm${DELETED}`);
-    await site.released(DELETED);
-  });
+    it('after a new ippool version is installed on a host, "ippool doctor" lists the outdated components, and setup libvirt updates them', async () => {
+      const filter = await hv1.run(FILTER);
+      await hv1.install();
+      assert.match((await brokenLinks(hv1)).join('\n'), complaints);
+      await hv1.run('ippool setup libvirt');
+      assert.deepEqual(await brokenLinks(hv1), []);
+      assert.equal(await hv1.run(FILTER), filter);
+      assert.match(await hv1.run('cat /var/lib/ippool-dnsmasq/*/ippool.conf'), /^servers-file=.*\nconf-file=.*tags/m);
+      assert.equal(
+        (await site.api('GET', 'hosts/hv1')).agent_version,
+        (await hv1.run('ippool --version')).match(/\d\S+/)?.[0],
+      );
+      assert.equal(await hv1.lease('br0', macOf(RUNNING)), ips[RUNNING]);
+    });
 
-  it('a guest that was saved before an upgrade resumes with its address', async () => {
-    await site.api('DELETE', `vms/${uuidOf(SAVED)}`);
-    await site.until('hosts/hv1', '[.holds[].kept_by] == ["saved"]');
-    await hv1.run(`virsh start --paused vm${SAVED}`);
-    assert.deepEqual(await site.addressesOf(SAVED), [ips[SAVED]]);
-  });
+    it('after ippool is upgraded on a host, the address of a VM that was deleted in ippool stays held until the guest stops', async () => {
+      await site.until('hosts/hv1', '[.holds[].kept_by] == ["running"]');
+      assert.ok(await isHeld(site, ips[DELETED]));
+      await hv1.run(`virsh destroy vm${DELETED}`);
+      await site.released(DELETED);
+    });
 
-  it('after ippool is upgraded on a host, a VM that already has an IP can start there while the service is down', async () => {
-    await site.stopService();
-    await compared(hv1, `vm${STOPPED}`);
-    await hv1.run(`virsh start --paused vm${STOPPED}`);
-    assert.equal(await hv1.lease('br0', macOf(STOPPED)), ips[STOPPED]);
+    it('a guest that was saved before an upgrade resumes with its address', async () => {
+      await site.api('DELETE', `vms/${uuidOf(SAVED)}`);
+      await site.until('hosts/hv1', '[.holds[].kept_by] == ["saved"]');
+      await hv1.run(`virsh start --paused vm${SAVED}`);
+      assert.deepEqual(await site.addressesOf(SAVED), [ips[SAVED]]);
+    });
+
+    it('after ippool is upgraded on a host, a VM that already has an IP can start there while the service is down', async () => {
+      await site.stopService();
+      await compared(hv1, `vm${STOPPED}`);
+      await hv1.run(`virsh start --paused vm${STOPPED}`);
+      assert.equal(await hv1.lease('br0', macOf(STOPPED)), ips[STOPPED]);
+    });
   });
-});
+}

@@ -1,35 +1,25 @@
 import assert from 'node:assert/strict';
-import { cached } from '../support/programs/cache.ts';
 import { type Hypervisor, missingHypervisor, PACKAGE } from '../support/programs/hypervisor.ts';
-import { RELEASES } from '../support/programs/releases.ts';
+import { previousRelease } from '../support/programs/releases.ts';
 import { missingProgram } from '../support/programs/tools.ts';
 import { compared, domainOf, macOf, refusal, type Site, uuidOf } from './site.ts';
 
-/** The commits of the releases, all of which have an agent. */
-export const EARLIER = RELEASES;
-
-export type Earlier = keyof typeof EARLIER;
-export type Release = Earlier | 'new';
+type Release = 'previous' | 'new';
 
 /** For `skip`: why the tests of an upgrade cannot run, or false. */
 export function missingUpgrade(): string | false {
-  return missingHypervisor() || missingProgram(() => (Object.keys(EARLIER) as Earlier[]).map(folderOf));
+  return missingHypervisor() || missingProgram(previousRelease);
 }
 
 /** The built checkout of a release, as a host sees it. */
 export function folderOf(release: Release): string {
-  return release === 'new' ? PACKAGE : cached(`release-${EARLIER[release]}`);
+  return release === 'new' ? PACKAGE : previousRelease();
 }
 
-/** Gives a host another agent and hook. It goes back as docs/operate/upgrade.md says; an agent that has a port filter uses it. */
+/** Gives a host another agent and hook. The agent uses the port filter. */
 export async function switchTo(host: Hypervisor, { agent, hook }: { agent: Release; hook: Release }): Promise<void> {
   await host.install();
-  await host.run(`ippool setup libvirt --filter ${agent === '0.1.0' || agent === '0.2.0' ? 'off' : 'report'}`);
-  if (agent === '0.1.0') {
-    await host.run(
-      `jq 'del(.bindings[].observe)' /etc/ippool/agent.json > edited.json; cat edited.json > /etc/ippool/agent.json`,
-    );
-  }
+  await host.run('ippool setup libvirt --filter report');
   if (agent !== 'new') {
     await host.install(folderOf(agent));
     await host.run('systemctl restart ippool-agent');

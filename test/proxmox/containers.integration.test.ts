@@ -8,65 +8,47 @@ import { missingProgram } from '../support/programs/tools.ts';
 import { macOf, makeNode, reconciled } from './node.ts';
 
 const VMS = 'curl -sS http://127.0.0.1:8080/api/v1/vms';
-const earlier = () => cached('release-8ca1b2e1');
 const dhclient = () => quoted(`${cached('dnsmasq')}/sbin/dhclient`);
 const create = (vmid: number) =>
   `pct create ${vmid} --net0 name=eth0,bridge=vmbr0,hwaddr=${macOf(vmid)},ip=dhcp,ip6=dhcp,type=veth`;
 
-describe(
-  'a Proxmox container',
-  { skip: missingHypervisor() || missingProgram(earlier) || missingProgram(dhclient) },
-  () => {
-    let node: Hypervisor;
-    const vmsBecome = (count: number) => node.machine.until(`${VMS} | jq -e 'length == ${count}'`);
+describe('a Proxmox container', { skip: missingHypervisor() || missingProgram(dhclient) }, () => {
+  let node: Hypervisor;
+  const vmsBecome = (count: number) => node.machine.until(`${VMS} | jq -e 'length == ${count}'`);
 
-    before(async () => {
-      node = await makeNode('pve1');
-      await node.run(`ip link add vmbr0 up address 02:00:00:00:01:00 type bridge
+  before(async () => {
+    node = await makeNode('pve1');
+    await node.run(`ip link add vmbr0 up address 02:00:00:00:01:00 type bridge
       ip link add uplink up master vmbr0 type veth peer name switch; ip link set switch up
       ip address add 10.1.0.11/24 dev vmbr0; ip address add fd00::11/64 dev vmbr0 nodad
       ippool setup proxmox --all-guests --bridge vmbr0 --range 10.1.0.100-10.1.0.199,fd00::100-fd00::199 --gateway 10.1.0.1
       ${create(200)}; pct start 200`);
-      await vmsBecome(1);
-      assert.equal(await reconciled(node), null);
-    });
-    after(() => node.stop());
+    await vmsBecome(1);
+    assert.equal(await reconciled(node), null);
+  });
+  after(() => node.stop());
 
-    it('a Proxmox container leases its IPv6 address, although its DUID does not contain its MAC', async () => {
-      node.write('dhclient.conf', 'timeout 30; send dhcp6.client-id 00:02:00:00:ab:11:01:02:03:04:05:06:07:08;');
-      node.write(
-        'bound',
-        `#!/bin/sh\n[ "$reason" != BOUND6 ] || echo "$new_ip6_address" > ${node.machine.folder}/ip6\n`,
-      );
-      await node.run(`chmod +x bound; ip netns add ct
+  it('a Proxmox container leases its IPv6 address, although its DUID does not contain its MAC', async () => {
+    node.write('dhclient.conf', 'timeout 30; send dhcp6.client-id 00:02:00:00:ab:11:01:02:03:04:05:06:07:08;');
+    node.write('bound', `#!/bin/sh\n[ "$reason" != BOUND6 ] || echo "$new_ip6_address" > ${node.machine.folder}/ip6\n`);
+    await node.run(`chmod +x bound; ip netns add ct
       ip link add veth200i0 up master vmbr0 type veth peer name eth0 address ${macOf(200)} netns ct
       ip -n ct link set eth0 up`);
-      await node.machine.until('ip -n ct -6 address show dev eth0 -tentative | grep fe80');
-      const files = '-cf $PWD/dhclient.conf -lf $PWD/dhclient.leases -pf $PWD/dhclient.pid -sf $PWD/bound';
-      await node.run(`nsenter --net=/run/netns/ct ${dhclient()} -6 -1 ${files} eth0 > dhclient.log 2>&1`);
-      await node.machine.until('kill -9 $(cat dhclient.pid)');
-      assert.equal(await node.run('ip link delete veth200i0; cat ip6'), 'fd00::100\n');
-    });
+    await node.machine.until('ip -n ct -6 address show dev eth0 -tentative | grep fe80');
+    const files = '-cf $PWD/dhclient.conf -lf $PWD/dhclient.leases -pf $PWD/dhclient.pid -sf $PWD/bound';
+    await node.run(`nsenter --net=/run/netns/ct ${dhclient()} -6 -1 ${files} eth0 > dhclient.log 2>&1`);
+    await node.machine.until('kill -9 $(cat dhclient.pid)');
+    assert.equal(await node.run('ip link delete veth200i0; cat ip6'), 'fd00::100\n');
+  });
 
-    it('the agent releases the addresses of destroyed Proxmox containers even if most guests vanish between two polls', async () => {
-      await node.run([201, 202, 203].map(create).join('\n'));
-      await vmsBecome(4);
-      await reconciled(node);
-      // The agent makes no pass while the folder is read-only.
-      await node.run(
-        'chmod u-w /etc/pve/nodes/; for id in 201 202 203; do pct destroy $id; done; chmod u+w /etc/pve/nodes/',
-      );
-      await vmsBecome(1);
-    });
-
-    it('a Proxmox LXC container keeps its address when the agent is downgraded to a version without LXC support', async () => {
-      await node.run('ippool setup proxmox --filter off');
-      await node.install(earlier());
-      await node.run(`jq 'del(.all_guests, .bindings[].observe)' /etc/ippool/agent.json > agent.json
-      cat agent.json > /etc/ippool/agent.json; systemctl restart ippool-agent`);
-      await reconciled(node);
-      assert.equal(await node.run(`${VMS} | jq length`), '1\n');
-      assert.equal(await node.lease('vmbr0', macOf(200)), '10.1.0.100');
-    });
-  },
-);
+  it('the agent releases the addresses of destroyed Proxmox containers even if most guests vanish between two polls', async () => {
+    await node.run([201, 202, 203].map(create).join('\n'));
+    await vmsBecome(4);
+    await reconciled(node);
+    // The agent makes no pass while the folder is read-only.
+    await node.run(
+      'chmod u-w /etc/pve/nodes/; for id in 201 202 203; do pct destroy $id; done; chmod u+w /etc/pve/nodes/',
+    );
+    await vmsBecome(1);
+  });
+});

@@ -1,8 +1,8 @@
-// Two replayed Proxmox nodes with real dnsmasq, and with this release and release 8ca1b2e1. Each test continues from the one before.
+// Two replayed Proxmox nodes with real dnsmasq, and with this release and the previous one. Each test continues from the one before.
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { cached } from '../support/programs/cache.ts';
 import { Hypervisor, missingHypervisor, PACKAGE } from '../support/programs/hypervisor.ts';
+import { previousRelease } from '../support/programs/releases.ts';
 import { missingProgram } from '../support/programs/tools.ts';
 import { create, macOf, makeNode, reconciled } from './node.ts';
 
@@ -10,9 +10,8 @@ const SERVER = 'http://10.1.0.11:8080';
 const IPPOOL = `IPPOOL_SERVER=${SERVER} ippool`;
 const IP = '10.1.0.100';
 const UUID = 'abcdef00-0000-4000-8000-000000000001';
-const earlier = () => cached('release-8ca1b2e1');
 
-describe('failover in a Proxmox cluster', { skip: missingHypervisor() || missingProgram(earlier) }, () => {
+describe('failover in a Proxmox cluster', { skip: missingHypervisor() || missingProgram(previousRelease) }, () => {
   let pve1: Hypervisor;
   let pve2: Hypervisor;
   const serve = async (release: string, data = 'data') => {
@@ -28,17 +27,17 @@ describe('failover in a Proxmox cluster', { skip: missingHypervisor() || missing
     pve1.machine.until(
       `curl -sS ${SERVER}/api/v1/vms/${UUID} | jq -e '.host == "${host}" and [.nics[].addresses[].ip] == ["${IP}"]'`,
     );
-  /** Waits until the only shared file is an offer of this node, or until there is none. */
-  const offeredBy = (node?: string) =>
+  /** Waits until the only shared file is an offer of this node. */
+  const offeredBy = (node: string) =>
     pve1.machine.until(
-      `test "$(find /etc/pve/nodes/ -path '*/ippool/*')" = "${node ? `/etc/pve/nodes/${node}/ippool/${UUID}.offer` : ''}"`,
+      `test "$(find /etc/pve/nodes/ -path '*/ippool/*')" = /etc/pve/nodes/${node}/ippool/${UUID}.offer`,
     );
 
   before(async () => {
     pve1 = await makeNode('pve1');
     pve2 = await makeNode('pve2', pve1);
     await Hypervisor.connect([pve1, pve2], ['10.1.0.11/24', '10.1.0.12/24'], 'vmbr0');
-    await serve(earlier());
+    await serve(previousRelease());
     for (const node of [pve1, pve2]) {
       await node.run(`${IPPOOL} setup proxmox --bridge vmbr0 --range ${IP}-10.1.0.109 --gateway 10.1.0.1`);
     }
@@ -46,11 +45,11 @@ describe('failover in a Proxmox cluster', { skip: missingHypervisor() || missing
   });
   after(() => Promise.all([pve1.stop(), pve2.stop()]));
 
-  it("Proxmox agents work with an older ippool server, and begin to save VM addresses in /etc/pve for failover after the server's upgrade", async () => {
+  it("Proxmox agents save VM addresses in /etc/pve for failover, both with the previous release's server and after its upgrade", async () => {
     await pve2.run(`${create(100)} --smbios1 uuid=${UUID}; qm start 100; qm stop 100; qm migrate 100 pve1`);
     await pve1.run('qm start 100');
     assert.equal(await reconciled(pve1), null);
-    await offeredBy();
+    await offeredBy('pve1');
     await stopService();
     await serve(PACKAGE);
     await offeredBy('pve1');
@@ -76,14 +75,13 @@ describe('failover in a Proxmox cluster', { skip: missingHypervisor() || missing
     await offeredBy('pve2');
   });
 
-  it('migrating a Proxmox VM to and from a node with an older agent leaves no outdated failover data in /etc/pve', async () => {
-    await pve1.run(`${IPPOOL} setup proxmox --filter off`);
-    await pve1.install(earlier());
+  it("migrating a Proxmox VM to and from a node with the previous release's agent leaves no outdated failover data in /etc/pve", async () => {
+    await pve1.install(previousRelease());
     await pve1.run('systemctl restart ippool-agent');
     await pve2.run('qm stop 100; qm migrate 100 pve1');
     await pve1.run('qm start 100');
     await settledOn('pve1');
-    await offeredBy();
+    await offeredBy('pve1');
     await pve1.run('qm stop 100; qm migrate 100 pve2');
     await pve2.run('qm start 100');
     await settledOn('pve2');

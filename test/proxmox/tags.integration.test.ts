@@ -1,9 +1,9 @@
 // `setup proxmox --tags` on two replayed nodes, with real agents, dnsmasq, and a router. Each test continues from the one before.
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { cached } from '../support/programs/cache.ts';
 import { Hypervisor, missingHypervisor } from '../support/programs/hypervisor.ts';
 import { Lan } from '../support/programs/lan.ts';
+import { previousRelease } from '../support/programs/releases.ts';
 import { missingProgram } from '../support/programs/tools.ts';
 import { assertFails, create, macOf, makeNode, reconciled } from './node.ts';
 
@@ -12,7 +12,7 @@ const SETUP = `IPPOOL_SERVER=${SERVER} ippool setup proxmox`;
 const BRIDGE = '--all-guests --bridge vmbr0 --range 10.1.0.100-10.1.0.199 --gateway 10.1.0.1 --keep-dhcp';
 const FIXTURE = '/usr/local/lib/node_modules/ippool/test/proxmox/fixture-v1';
 const FIXTURE_UUID = 'abcdef00-0000-4000-8000-000000000400';
-const skip = missingHypervisor() || missingProgram(() => cached('release-14017d7e'));
+const skip = missingHypervisor() || missingProgram(previousRelease);
 
 describe('the address tags of a Proxmox cluster', { skip }, () => {
   let pve1: Hypervisor;
@@ -103,15 +103,14 @@ describe('the address tags of a Proxmox cluster', { skip }, () => {
     await tagsBecome(100, 'db;ippool-10.1.0.152');
   });
 
-  it('an agent of 0.5.0 serves a tagged VM and leaves its tag alone, and the tag is corrected when the VM returns', async () => {
-    await pve2.install(cached('release-14017d7e'));
+  it('an agent of the previous release updates the tag of a VM that arrives from a current node', async () => {
+    await pve2.install(previousRelease());
     await pve2.run('systemctl restart ippool-agent');
     await pve1.run('qm migrate 100 pve2');
     await setAddress(pve2, 100, '10.1.0.153');
     assert.match(await pve2.run('qm start 100; qm stop 100'), /has 10\.1\.0\.153/);
-    assert.deepEqual([await reconciled(pve2), await tagsOf(100)], [null, 'db;ippool-10.1.0.152']);
-    await pve2.run('qm migrate 100 pve1');
     await tagsBecome(100, 'db;ippool-10.1.0.153');
+    await pve2.run('qm migrate 100 pve1');
     await pve2.install();
   });
 

@@ -111,7 +111,6 @@ const COMPUTED = {
   'nodejs-conda-*': ['test/package/refusals.integration.test.ts', 'nodejs-conda-22'],
   'nodejs-org-*': ['test/container', 'nodejs-org-24'],
   'postgresql-*': ['test/features/cluster/postgres/versions.faults.test.ts', 'postgresql-18'],
-  'release-*': ['test/compatibility/previous-programs.integration.test.ts', 'release-b32a0571'],
 } as const;
 
 /** Large downloads that only the full size needs. */

@@ -19,11 +19,3 @@ export function sampled<T>(cases: readonly T[], step: number): readonly T[] {
     cases,
   );
 }
-
-/** All releases at full size. Otherwise only the first and the last. */
-export function oldestAndNewest<T>(releases: readonly T[]): readonly T[] {
-  return sized(
-    releases.filter((_, index) => index === 0 || index === releases.length - 1),
-    releases,
-  );
-}

@@ -16,17 +16,15 @@ import { Cluster } from '../../../src/features/cluster/members/cluster.ts';
 import { startLan } from '../../features/hypervisors/agent/service.ts';
 import { freePort } from '../../config-files/hook-run.ts';
 import { FakeMembership, UNPROBED } from '../../support/fake-membership.ts';
-import { cached } from '../../support/programs/cache.ts';
 import { type Certificates, makeCertificates, makeChain } from '../../support/programs/certificates.ts';
 import { startEtcd } from '../../support/programs/etcd.ts';
 import { missingNginx, startNginx } from '../../support/programs/nginx.ts';
 import { missingPostgres } from '../../support/programs/postgres-programs.ts';
 import { Postgres } from '../../support/programs/postgres.ts';
+import { previousRelease } from '../../support/programs/releases.ts';
 import { missingProgram } from '../../support/programs/tools.ts';
 import { startServer } from '../../support/server.ts';
 import { ippool, startService } from '../in-process.ts';
-
-const earlier = () => cached('release-82748a21');
 
 function folderFor(t: TestContext): string {
   const folder = mkdtempSync(join(tmpdir(), 'ippool-join-'));
@@ -201,23 +199,19 @@ describe('joining', () => {
     assert.deepEqual([hosts.length, ...hosts.slice(0, 2)], [8, '172.16.0.11', 'hv1']);
   });
 
-  it(
-    'a hypervisor can join a server of release 0.3.0, and then inherits no settings from other hypervisors',
-    { skip: missingProgram(earlier) },
-    async (t) => {
-      const server = await startServer({
-        command: [process.execPath, join(earlier(), 'dist/main.js')],
-        args: ['--memory'],
-      });
-      t.after(() => server.stop());
-      const run = async (words: string, env = {}) =>
-        (await ippool([...words.split(' '), '--quiet', '--server', server.url], { env })).stdout.trim();
-      const IPPOOL_TOKEN = await run('token create root --role admin');
-      const secret = parseJoinSecret(await run(`host add hv2 --network default --url ${server.url}`, { IPPOOL_TOKEN }));
-      const joining = await HostJoin.open(secret, { tls: {}, machine: [], keyPath: join(folderFor(t), 'join.key') });
-      assert.deepEqual(joining.others, []);
-    },
-  );
+  it('a hypervisor can join a server of the previous release', { skip: missingProgram(previousRelease) }, async (t) => {
+    const server = await startServer({
+      command: [process.execPath, previousRelease('dist/main.js')],
+      args: ['--memory'],
+    });
+    t.after(() => server.stop());
+    const run = async (words: string, env = {}) =>
+      (await ippool([...words.split(' '), '--quiet', '--server', server.url], { env })).stdout.trim();
+    const IPPOOL_TOKEN = await run('token create root --role admin');
+    const secret = parseJoinSecret(await run(`host add hv2 --network default --url ${server.url}`, { IPPOOL_TOKEN }));
+    const joining = await HostJoin.open(secret, { tls: {}, machine: [], keyPath: join(folderFor(t), 'join.key') });
+    assert.deepEqual(joining.others, []);
+  });
 
   it('"host add" explains invalid arguments, and keeps the host\'s previously issued join secret valid', async (t) => {
     const { add, open, secret } = await start(t, makeCertificates(folderFor(t)));

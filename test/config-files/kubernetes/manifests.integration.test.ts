@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { cached } from '../../support/programs/cache.ts';
 import { helm, missingHelm } from '../../support/programs/helm.ts';
+import { previousRelease } from '../../support/programs/releases.ts';
 import { missingProgram } from '../../support/programs/tools.ts';
 import { faultsOfFields } from './fields.ts';
 import {
@@ -176,13 +176,13 @@ describe('config/kubernetes', { skip: missingHelm() }, () => {
   });
 
   it(
-    'the Helm chart renders the same with the values.yaml of release 0.8.0, which --reuse-values puts in place of its own',
-    { skip: missingProgram(() => cached('release-c472916e')) },
+    'the Helm chart renders the same with the values.yaml of the previous release, which --reuse-values puts in place of its own',
+    { skip: missingProgram(previousRelease) },
     async (t) => {
       const chart = mkdtempSync(join(tmpdir(), 'ippool-chart-'));
       t.after(() => rmSync(chart, { recursive: true }));
       cpSync(CHART, chart, { recursive: true });
-      cpSync(join(cached('release-c472916e'), 'config/kubernetes/ippool/values.yaml'), join(chart, 'values.yaml'));
+      cpSync(previousRelease('config/kubernetes/ippool/values.yaml'), join(chart, 'values.yaml'));
 
       // A release may update etcd.
       const sameEtcd = ['--set', 'etcd.image=etcd'];

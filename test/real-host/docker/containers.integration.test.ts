@@ -315,7 +315,7 @@ describe('ippool under Docker', { skip: missingDockerHost() }, () => {
     return [...new Set(ids.trim().split('\n'))];
   }
 
-  /** Starts release 0.5.0 and upgrades it. The pool and all names must stay, also after a power cut. */
+  /** Starts the previous release and upgrades it. The pool and all names must stay, also after a power cut. */
   async function assertUpgrade(start: readonly string[], upgrade: () => Promise<unknown>): Promise<void> {
     await site.checkOut('previous');
     await site.run(...start);
@@ -335,16 +335,16 @@ describe('ippool under Docker', { skip: missingDockerHost() }, () => {
     await site.assertPool(both);
   }
 
-  it("the README's container of 0.5.0 keeps its pool through an upgrade and a power cut, and becomes healthy", async () => {
+  it("the README's container of the previous release keeps its pool through an upgrade and a power cut, and becomes healthy", async () => {
     await assertUpgrade([BUILD, RUN], () => site.run(...UPGRADE[0]));
     await site.host.until(`docker inspect --format '{{.State.Health.Status}}' ippool | grep -x healthy`);
   });
 
-  it('compose.yaml of 0.5.0 keeps its pool and its names through an upgrade and a power cut', () =>
+  it('compose.yaml of the previous release keeps its pool and its names through an upgrade and a power cut', () =>
     assertUpgrade(commandsOf('compose.yaml').start, () => site.run('cd config', ...UPGRADE[1])));
 
   for (const file of CLUSTERS) {
-    it(`${file} of 0.5.0 keeps its pool and its names, and the manual's upgrade stops a node only when the last one is healthy`, () =>
+    it(`${file} of the previous release keeps its pool and its names, and the manual's upgrade stops a node only when the last one is healthy`, () =>
       assertUpgrade(commandsOf(file).start, async () => {
         const format = `'{{index .Actor.Attributes "com.docker.compose.service"}} {{.Action}}'`;
         const lines = UPGRADE_CLUSTER.filter((line) => file.includes('postgres') || !line.includes('PostgreSQL'));

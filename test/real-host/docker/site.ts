@@ -7,8 +7,8 @@ import { layBases } from '../../container/base.ts';
 import { SOURCE } from '../../container/build.ts';
 import type { Finished } from '../../support/cli.ts';
 import { LIMIT_MS } from '../../support/limit.ts';
-import { cached } from '../../support/programs/cache.ts';
 import { guestScript, vmlinux } from '../../support/programs/guest.ts';
+import { previousRelease } from '../../support/programs/releases.ts';
 import { IS_FULL_SIZE } from '../../support/size.ts';
 import type { RealHost } from '../host.ts';
 import { makeDockerHost, startDocker } from './engine.ts';
@@ -32,7 +32,7 @@ export class Site {
   static async make(): Promise<Site> {
     const folder = mkdtempSync(join(tmpdir(), 'ippool-bases-'));
     const bases = await layBases(folder);
-    const previous = cached('release-14017d7e');
+    const previous = previousRelease();
     const host = await makeDockerHost({
       current: SOURCE,
       previous,

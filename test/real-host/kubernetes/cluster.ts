@@ -5,6 +5,7 @@ import { layBases } from '../../container/base.ts';
 import { SOURCE } from '../../container/build.ts';
 import { LIMIT_MS } from '../../support/limit.ts';
 import { cached, isCached } from '../../support/programs/cache.ts';
+import { previousRelease } from '../../support/programs/releases.ts';
 import { missingProgram } from '../../support/programs/tools.ts';
 import { missingDockerHost, startDocker } from '../docker/engine.ts';
 import { makeLeanManifests } from '../docker/manifests.ts';
@@ -44,7 +45,7 @@ export class Cluster {
     mkdirSync(disk);
     const shared = {
       current: SOURCE,
-      released: cached('release-c472916e'),
+      released: previousRelease(),
       bases: folder,
       npm: cached('npm-downloads'),
       manifests: makeLeanManifests(join(folder, 'manifests')),

@@ -8,7 +8,7 @@ import { makeImage } from '../docker/engine.ts';
 import type { RealHost } from '../host.ts';
 import { PAUSE_IMAGE } from './node.ts';
 
-/** The tag of the image of release 0.8.0. */
+/** The tag of the image of the previous release. */
 export const RELEASED_TAG = 'released';
 /** How long the stand-in hypervisor takes to stop its VM: longer than a pod without VMs may take. */
 const STOP_SECONDS = 30;
@@ -38,7 +38,7 @@ trap 'sleep ${STOP_SECONDS}; kill $!; vm-hook.sh destroy guest "$IP"; exit' TERM
 wait
 `;
 
-/** Makes a clone in the folder `ippool`, and pushes its image. The image of release 0.8.0 is the same, with that release's program. */
+/** Makes a clone in the folder `ippool`, and pushes its image. The image of the previous release is the same, with that release's program. */
 export async function pushIppool(host: RealHost): Promise<void> {
   const [[buildAndPush]] = shellBlocks('docs/operate/kubernetes.md', '## Start');
   const image = buildAndPush.split(' ').at(-1)!;

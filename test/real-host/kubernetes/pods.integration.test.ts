@@ -55,7 +55,7 @@ function testInPods(): void {
       });
     });
 
-    it(`an upgrade from the chart of release 0.8.0 with --reuse-values keeps every address (${form})`, async () => {
+    it(`an upgrade from the chart of the previous release with --reuse-values keeps every address (${form})`, async () => {
       site = await Installation.make(cluster, form, `released-${form}`, releasedInstallOf(form));
       await site.startVm();
 
@@ -71,7 +71,7 @@ function testInPods(): void {
     });
   }
 
-  it('a dead etcd member of the chart of release 0.8.0 is replaced while VMs start', async () => {
+  it('a dead etcd member of the chart of the previous release is replaced while VMs start', async () => {
     site = await Installation.make(cluster, 'cluster', 'released-member', releasedInstallOf('cluster'));
     await site.startVm();
     await loseMember();

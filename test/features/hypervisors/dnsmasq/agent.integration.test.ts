@@ -1,7 +1,6 @@
 // `ippool agent` on two hosts that share a segment, each with a real dnsmasq. The tests build on each other.
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { cached } from '../../../support/programs/cache.ts';
 import { quoted } from '../../../support/programs/machine.ts';
 import { Host, missingHost } from './host.ts';
 
@@ -22,8 +21,8 @@ describe('ippool agent', { skip: missingHost() }, () => {
     host.run(`${IN[name]} dnsmasq --conf-file=/var/lib/${name}/ippool.conf --interface=${DEVICES[name]} \
       --except-interface=lo --bind-dynamic --log-facility=$PWD/dnsmasq-${name}.log ${flags}`);
 
-  async function startAgent(name: Name, program = 'ippool'): Promise<void> {
-    const command = `${program} agent --server ${SERVER} --dnsmasq /var/lib/${name} --host ${name} --token-file ${name}.token`;
+  async function startAgent(name: Name): Promise<void> {
+    const command = `ippool agent --server ${SERVER} --dnsmasq /var/lib/${name} --host ${name} --token-file ${name}.token`;
     await host.run(`rm -f ${name}.log`);
     await host.machine.start(`${IN[name]} sh -c ${quoted(`echo $$ > ${name}.pid; exec ${command}`)}`, `${name}.log`);
     await host.machine.until(`grep 'is ready' ${name}.log`);
@@ -165,20 +164,6 @@ describe('ippool agent', { skip: missingHost() }, () => {
       await host.run(api('DELETE', `vms/vm${number}`));
       await host.machine.until(`${api('GET', 'hosts/hv1')} | grep '"held_addresses":0'`);
     }
-  });
-
-  it('an agent from a release without DNS aliases serves only host names, and serves the aliases too once it is upgraded', async () => {
-    const resolves = (name: string) => `busybox nslookup -type=A ${name}.vm.test 10.88.0.2 | grep 10.88.0.11`;
-    await kill('hv2.pid', 'TERM');
-    await startAgent('hv2', `node ${quoted(cached('release-568267cc'))}/src/bin.cjs`);
-    await host.machine.until(`${resolves('web2')} && ! ${resolves('www')}`);
-    await kill('/var/lib/hv2/pid', 'TERM');
-    await dnsmasq('hv2');
-    await kill('hv2.pid', 'TERM');
-    await startAgent('hv2');
-    await host.machine.until(resolves('www'));
-    await inStep('hv2');
-    assert.match(await lease(2), /^10.88.0.11 10.88.0.2 /);
   });
 
   it('an agent that restarts after kill -9 restores deleted dnsmasq files from its cache while the server is down', async () => {

@@ -1,4 +1,4 @@
-// Release 0.3.0, which writes no lease labels, is upgraded beside a running dnsmasq with many names. The tests build on each other.
+// A site grows to the size at which its leases get labels, beside a running dnsmasq. The tests build on each other.
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -9,7 +9,6 @@ import { macOf } from '../agent/libvirt/xml.ts';
 import { compiled } from '../../../support/bundle.ts';
 import { cached, isCached } from '../../../support/programs/cache.ts';
 import { quoted } from '../../../support/programs/machine.ts';
-import { missingProgram } from '../../../support/programs/tools.ts';
 import { Host, missingHost, withLibrariesOf } from './host.ts';
 import type { Guest } from './observer.ts';
 
@@ -31,13 +30,13 @@ const GUESTS = VMS.map(({ ips: [ip = ''], hostname = [], aliases = [] }, index):
   const names = [hostname, aliases].flat().flatMap((name) => [name, `${name}.vm.test`]);
   return { mac: macOf(index), ip, server: ip.replace(/\d+$/, '1'), names };
 });
-const skip = missingHost() || missingProgram(() => cached('release-82748a21'));
+const skip = missingHost();
 
 for (const version of isCached('dnsmasq-2.85') ? ['dnsmasq', 'dnsmasq-2.85'] : ['dnsmasq']) {
   describe(`lease labels with ${version}`, { skip }, () => {
     let host: Host;
     let observer: string;
-    let released: Record<string, string>;
+    let unlabeled: Record<string, string>;
 
     async function api(method: string, path: string, body: object): Promise<void> {
       writeFileSync(join(host.machine.folder, 'body.json'), JSON.stringify(body));
@@ -70,7 +69,7 @@ for (const version of isCached('dnsmasq-2.85') ? ['dnsmasq', 'dnsmasq-2.85'] : [
         ip address add 10.88.0.1/16 dev br0; ip address add 10.89.0.1/24 dev br0; ip address add fd88::1/64 dev br0 nodad
         for ip in ${GUESTS.map(({ ip }) => ip).join(' ')}; do ${IN_GUEST} ip address add $ip/24 dev eth0; done
         ${IN_GUEST} ip route add default dev eth0`);
-      await host.serve(`${quoted(process.execPath)} ${quoted(cached('release-82748a21'))}/dist/main.js ${SERVE}`);
+      await host.serve(`ippool ${SERVE}`);
       await api('PATCH', 'networks/default', { domain: 'vm.test' });
       await api('POST', 'networks', { cidr: '10.89.0.0/24', unique_mac: true });
       await api('POST', 'networks', { cidr: 'fd88::/64', unique_mac: true, domain: 'vm.test' });
@@ -78,26 +77,26 @@ for (const version of isCached('dnsmasq-2.85') ? ['dnsmasq', 'dnsmasq-2.85'] : [
         const nics = [{ name: 'eth0', networks: ips.map((ip) => NETWORKS[ip.slice(0, 5)]), mac: macOf(index), ips }];
         await api('PUT', `vms/vm${index}`, { ...names, nics });
       }
+      await host.machine.until(`grep -r ${macOf(VMS.length - 1)} ${DIR}/dhcp`);
+      await restartDnsmasq();
+      // The first round gives every guest a lease.
+      await observe();
+      unlabeled = await observe();
+      assert.equal(unlabeled['PTR 10.88.0.10'], 'web.vm.test');
+      assert.match(unlabeled['REQUEST 10.89.0.14 with option 81 as text'] ?? '', /^10\.89\.0\.14 .*Q.{4}db/s);
+    });
+    after(() => host.machine.stop());
+
+    it('a site that grows keeps its existing DHCP leases, and gives them placeholder host names that speed up dnsmasq', async () => {
+      const leases = `cut -d ' ' -f 1-3 ${DIR}/leases | sort`;
+      await host.run(`${leases} > leases.before`);
+      assert.deepEqual(await labels(), []);
       const requests = Array.from({ length: MIN_LABELED_SIZE }, (_, index) => {
         const name = `other${index}`;
         return { network: 'default', vm_id: name, hostname: name, ip: `10.88.${1 + (index >> 8)}.${index & 255}` };
       });
       await api('POST', 'allocations/bulk', { atomic: true, requests });
       await host.machine.until(`grep -r other${MIN_LABELED_SIZE - 1} ${DIR}/hosts`);
-      await restartDnsmasq();
-      // The first round gives every guest a lease.
-      await observe();
-      released = await observe();
-      assert.equal(released['PTR 10.88.0.10'], 'web.vm.test');
-      assert.match(released['REQUEST 10.89.0.14 with option 81 as text'] ?? '', /^10\.89\.0\.14 .*Q.{4}db/s);
-    });
-    after(() => host.machine.stop());
-
-    it('an upgrade of ippool keeps existing DHCP leases, and gives them placeholder host names that speed up dnsmasq', async () => {
-      const leases = `cut -d ' ' -f 1-3 ${DIR}/leases | sort`;
-      await host.run(`${leases} > leases.before`);
-      await host.crash();
-      await host.serve(`ippool ${SERVE}`);
       await host.machine.until(`grep ippool_10_88_0_10 ${DIR}/leases`);
       await addNeighbor('10.88.0.2');
       const named = ['88_0_10', '88_0_11', '88_0_12', '89_0_14', '89_0_15'].map((end) => `ippool_10_${end}`);
@@ -107,9 +106,9 @@ for (const version of isCached('dnsmasq-2.85') ? ['dnsmasq', 'dnsmasq-2.85'] : [
 
     it('the placeholder host names that ippool gives DHCP leases to speed up dnsmasq do not affect DHCP replies or DNS answers', async () => {
       await addNeighbor('10.89.0.2');
-      assert.deepEqual(await observe(), released);
+      assert.deepEqual(await observe(), unlabeled);
       await restartDnsmasq();
-      assert.deepEqual(await observe(), released);
+      assert.deepEqual(await observe(), unlabeled);
     });
 
     it('DHCPv6 leases do not get the placeholder host names that ippool gives IPv4 leases to speed up dnsmasq', async () => {

@@ -6,6 +6,7 @@ import { quoted } from '../../../support/programs/machine.ts';
 import { missingProgram } from '../../../support/programs/tools.ts';
 import { Host, missingHost } from './host.ts';
 
+/** Release 0.1.0 leaves files with a line for each address of a NIC, and leases for either of them. */
 const EARLIER = 'release-568267cc';
 const DIR = '/var/lib/dhcp';
 const SERVE = 'serve --data data --network 10.91.0.0/24 --strategy lowest --sticky 0';
@@ -89,7 +90,7 @@ for (const writer of ['agent', 'serve --dnsmasq']) {
         done
         for ip in 10.91.0.1/24 10.92.0.1/24 'fd91::1/64 nodad' 'fd92::1/64 nodad'; do ip address add $ip dev br0; done
         for ip in 10.93.0.1/24 'fd93::1/64 nodad'; do ip address add $ip dev br1; done`);
-      await (isAgent ? host.serve(`ippool ${SERVE}`) : startWriter('earlier'));
+      await (isAgent ? host.serve(`earlier ${SERVE}`) : startWriter('earlier'));
       await api('PATCH', 'networks/default', { unique_mac: true });
       for (const [name, cidr] of Object.entries(NETWORKS)) {
         const gateway = cidr.replace(/0?\/.*/, '1');
@@ -114,7 +115,10 @@ for (const writer of ['agent', 'serve --dnsmasq']) {
       }
       assert.match(String([...addresses.values()]), /^10\.91\.[^,]*,10\.92\./);
       const ipv6 = await lease6(1);
-      await restartWriter();
+      if (isAgent) await stop('agent.pid');
+      await stop('ippool.pid');
+      if (isAgent) await host.serve(`ippool ${SERVE}`);
+      await startWriter();
       for (const number of GUESTS) await hasLines(number, 2);
       await assertUnchanged();
       assert.equal(await lease6(1), ipv6);

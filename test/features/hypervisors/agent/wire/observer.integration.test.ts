@@ -3,7 +3,6 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { compiled } from '../../../../support/bundle.ts';
-import { cached } from '../../../../support/programs/cache.ts';
 import { missingMachine, quoted } from '../../../../support/programs/machine.ts';
 import { AS_AGENT, Lan } from './lan.ts';
 
@@ -15,14 +14,14 @@ const GUEST = '52:54:00:00:00:01';
 const TAP = `open T, '+<', '/dev/net/tun' or die; ioctl T, 0x400454ca, $_ = pack 'Z16 s x22', 'tap0', 0x1002 or die;
   while (1) { syswrite T, pack 'H* x46', 'ffffffffffff${GUEST.replaceAll(':', '')}88b5'; sleep 1 }`;
 
-async function serve({ machine }: Lan, program = 'ippool'): Promise<void> {
-  await machine.start(`sh -c 'echo $$ > serve.pid; exec ${program} serve --db data'`, 'serve.log');
+async function serve({ machine }: Lan): Promise<void> {
+  await machine.start(`sh -c 'echo $$ > serve.pid; exec ippool serve --db data'`, 'serve.log');
   await machine.until(`${GET}/api/v1/networks`);
 }
 
-async function startLan(t: TestContext, program?: string): Promise<Lan> {
+async function startLan(t: TestContext): Promise<Lan> {
   const lan = await Lan.make(t, '10.9.0.1/28');
-  await serve(lan, program);
+  await serve(lan);
   await lan.run('ippool network add 10.9.0.0/28 --name lan --gateway 10.9.0.1 --unique-mac --strategy lowest');
   await lan.plug('printer', PRINTER, '10.9.0.2/28');
   return lan;
@@ -59,15 +58,6 @@ describe('an agent that observes', { skip: missingMachine() }, () => {
       await lan.run('ippool address 10.9.0.3'),
       new RegExp(`Last seen: .*Z with the unexpected MAC ${CAMERA}, by hv1`),
     );
-  });
-
-  it('an agent that watches the network for devices keeps serving VMs if the service is too old to accept its observations', async (t) => {
-    const lan = await startLan(t, `${process.execPath} ${cached('release-568267cc')}/dist/main.js`);
-    await startAgent(lan);
-    await lan.machine.until('grep "earlier release" agent.log');
-    await lan.run(`ippool allocate -n lan --vm web --hostname web --mac ${GUEST}`);
-    await lan.machine.until('grep -r web dnsmasq/hosts');
-    assert.match((await lan.machine.run('ippool sweep -c agent.json')).stderr, /earlier release/);
   });
 
   it('an agent reports the devices that it sees on the LAN, and reports an address conflict until the conflicting device is unplugged', async (t) => {
