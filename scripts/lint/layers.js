@@ -28,6 +28,7 @@ export const ORDER = {
     'pool/',
     'renumbering/',
     'store/',
+    'roster/',
     'engine/',
     'tokens.ts',
     'allocations/',

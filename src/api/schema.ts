@@ -86,6 +86,13 @@ export const Lifetime = Type.Union([Type.Literal('run'), Type.Literal('kept')], 
     'run if the script that created the allocation releases it when the VM ends, or kept if the VM will resume',
 });
 
+export const RecoveryNote = Type.Optional(
+  Type.String({
+    description:
+      'only when allocating for a host that sends lists or offers: send it back with the saved response, so that ippool notices a loss',
+  }),
+);
+
 export const AllocateRequest = Type.Object(
   {
     vm_id: VmId,
@@ -157,6 +164,7 @@ export const Allocation = Type.Object({
   hostname: Type.Optional(Type.String()),
   mac: Type.Optional(Type.String({ description: 'absent if the allocation has none' })),
   lifetime: Type.Optional(Lifetime),
+  recovery_note: RecoveryNote,
   ...GUEST_METADATA,
   allocated_at: Type.String({ format: 'date-time', description: 'RFC 3339, UTC' }),
   warnings: Type.Optional(

@@ -20,7 +20,6 @@ import { networkAttention } from './network-attention.ts';
 export const ATTENTION_SEVERITIES = {
   replaced_service: 'error',
   offers_awaited: 'error',
-  host_unprepared: 'warning',
   ...VM_PROBLEM_SEVERITIES,
   conflict_accepted: 'note',
   disputed_address: 'error',
@@ -201,21 +200,11 @@ function replacedAttention({ replaced_services = [] }: SiteState['health']): Unr
   }));
 }
 
-function waitAttention({ host_wait, unprepared_hosts = [] }: Summary): Unrated[] {
-  const attention = (
-    kind: AttentionKind,
-    subjects: string[],
-    { problem, remedy }: Record<'problem' | 'remedy', string>,
-  ) => ({
-    kind,
-    problem,
-    remedy: `${remedy}. Then check again`,
-    command: 'ippool status',
-    subjects,
-  });
+function waitAttention({ host_wait }: Summary): Unrated[] {
+  if (!host_wait) return [];
+  const { hosts: subjects, problem, remedy } = host_wait;
   return [
-    ...(host_wait ? [attention('offers_awaited', host_wait.hosts, host_wait)] : []),
-    ...unprepared_hosts.map((each) => attention('host_unprepared', [each.host], each)),
+    { kind: 'offers_awaited', problem, remedy: `${remedy}. Then check again`, command: 'ippool status', subjects },
   ];
 }
 

@@ -68,11 +68,6 @@ export function loadConfig(
 
   const isCluster = (endpoints ?? postgres) !== undefined;
   const fields = values.fields({ isCluster });
-  if (isCluster && fields.waitFor.length > 0) {
-    const message =
-      '--wait-for needs a single server, because a node of a cluster cannot tell that its database was restored: omit it, and see docs/operate/recovery.md';
-    throw new PoolError('usage', message, { field: 'wait-for' });
-  }
 
   const { host, socket } = fields;
   const isOnlyLocal = socket !== undefined || isLoopback(host);

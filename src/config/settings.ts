@@ -262,7 +262,7 @@ const GROUPS = {
     'wait-for': {
       parser: PARSERS.hypervisors,
       field: 'waitFor',
-      help: 'With new or restored data, give out no new address until these hosts have sent theirs; separated by commas',
+      help: 'Hosts to wait for with new data, and after a loss, besides those that ippool knows; separated by commas',
     },
     'compact-bytes': {
       parser: PARSERS.bytes,

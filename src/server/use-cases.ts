@@ -65,10 +65,13 @@ import { Quotas } from '../core/engine/limits/quotas.ts';
 import type { Proposing } from '../features/clouds/service/realization/realizations.ts';
 import { RealizationGuard } from '../features/clouds/service/realization/guard.ts';
 import { HostLists } from '../core/host-lists/host-lists.ts';
+import { HostNotes } from '../core/host-lists/host-notes.ts';
+import { HostVisits } from '../core/host-lists/host-visits.ts';
 import { HostWait } from '../core/host-lists/host-wait.ts';
 import type { ListLog } from '../core/host-lists/list.ts';
 import { ListMemory } from '../core/host-lists/memory.ts';
 import { avoidingListed } from '../core/host-lists/withheld.ts';
+import { Roster } from '../core/roster/roster.ts';
 import { Recommendations } from '../features/ipam/reports/recommendations.ts';
 import { RenumberingJob } from '../features/ipam/planning/renumbering-job.ts';
 import { Renumberings } from '../features/ipam/planning/renumberings.ts';
@@ -155,6 +158,7 @@ export interface BackgroundTasks extends CloudTasks {
   readonly clockCorrection: ClockCorrection;
   readonly changes: SerialChanges;
   readonly gate: Gate;
+  readonly hostNotes: HostNotes;
   readonly counters: AllocationCounters;
   readonly renumberingJob: RenumberingJob;
 }
@@ -169,8 +173,9 @@ export interface UseCasesOptions {
   readonly records?: DriftRecords;
   readonly proposalTable?: ProposalTable;
   readonly hosts?: HostTable;
+  readonly roster?: Roster;
   /** The reducers of all state that exports and backups include, among them the reducer of `pool`. */
-  readonly reducers: GateOptions['reducers'] & Pick<Reducers, 'export' | 'snapshot'>;
+  readonly reducers: GateOptions['reducers'] & Pick<Reducers, 'export' | 'snapshot' | 'afterRestore'>;
   /** Returns the position of the last delivery that was applied. */
   readonly position: () => string;
   readonly store: Store;
@@ -179,8 +184,10 @@ export interface UseCasesOptions {
   readonly log?: GateOptions['log'];
   readonly warn?: HostOptions['warn'];
   readonly listLog?: ListLog | undefined;
-  /** If this is absent, no host is awaited. */
-  readonly hostWait?: HostWait | undefined;
+  /** The hosts of `serve --wait-for`. */
+  readonly waitFor?: readonly string[] | undefined;
+  /** Whether the data ends with the process, as the user has asked with `--memory`. */
+  readonly isVolatile?: boolean | undefined;
   readonly takeoverMs?: HostOptions['takeoverMs'] | undefined;
   readonly siteDns?: Sources['siteDns'];
   readonly onCommit?: TransactionsOptions['onCommit'];
@@ -272,7 +279,8 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
   const ownerChanges = new OwnerChanges(feed, observed);
   const sightingCases = sightingUseCases({ pool, changes, now, hosts, observed, records, ownerChanges });
   const { sightings } = sightingCases;
-  const { heapLimit = 2 ** 30, hostWait = new HostWait() } = options;
+  const { heapLimit = 2 ** 30, roster = new Roster(), waitFor = [], isVolatile = false, listLog } = options;
+  const hostWait = new HostWait({ ...state, changes }, { roster, agents: hosts, named: waitFor });
   const listMemory = new ListMemory(now, heapLimit);
   const knownToAgents = avoidingStatic(avoidingDisputes(sightingCases.strangers, hosts), hosts);
   const strangers = avoidingListed(knownToAgents, listMemory, hostWait);
@@ -301,11 +309,12 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
   const { counters } = allocations;
   const listing = new AllocationListing(core, forwarding);
   const destructions = new DestructionApprovals(core, proposalTable);
+  const hostNotes = new HostNotes(core, { wait: hostWait, reducers, isVolatile, log: listLog });
   const hostLists = new HostLists(core, {
     memory: listMemory,
-    wait: hostWait,
+    visits: new HostVisits(core, hostWait, hostNotes),
     agents: hosts,
-    log: options.listLog,
+    log: listLog,
     forwarding,
     destructions,
     atOnce,
@@ -426,6 +435,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     ovn: ovnUseCases(core, forwarding),
     changes,
     gate,
+    hostNotes,
     clockCorrection: new ClockCorrection(core),
   };
 }

@@ -4,7 +4,6 @@ import { readFileSync } from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
 import { ATTENTION_SEVERITIES, causesOf } from '../../src/client/attention.ts';
 import { PoolError } from '../../src/base/errors.ts';
-import { HostWait } from '../../src/core/host-lists/host-wait.ts';
 import { disputeFor } from '../../src/core/pool/reservation/disputes.ts';
 import { fakeProvider } from '../../src/features/clouds/provider/fake/provider.ts';
 import { FakeSite } from '../../src/features/clouds/provider/fake/site.ts';
@@ -38,10 +37,7 @@ async function start(t: TestContext) {
     nameFaultAt: () => undefined,
     leasedAddresses: () => new Set(),
   };
-  const hostWait = new HostWait(['hv9']);
-  hostWait.skip();
   const site = await startSite(t, {
-    hostWait,
     localDhcp: dhcp,
     cidr: '10.9.0.0/24',
     cluster,
@@ -125,11 +121,14 @@ const PROBLEMS: Record<string, Problem> = {
     cause: ({ app }) => (app.health.replacedServices = [{ url: 'https://old:8080', has_stepped_down: false }]),
     shows: /Old service.*old:8080.*\n.*→/,
   },
-  offers_awaited: { cause: ({ app }) => app.hostWait.restart(), shows: /heard from hv9.*vm-hook\.sh offer/s },
-  host_unprepared: {
-    // hv1 has an agent, so it need not be named.
-    cause: ({ admin }) => Promise.all(['hv1', 'hv8'].map((host) => admin.offer({ host, allocations: [] }))),
-    shows: /hv8 is not in --wait-for/,
+  offers_awaited: {
+    cause: async ({ admin, app }) => {
+      await admin.offer({ host: 'hv9', allocations: [] });
+      for (const event of app.reducers.afterRestore(app.clock.now)) {
+        if (event.type !== 'host_reported') app.reducers.apply(event);
+      }
+    },
+    shows: /heard from hv9.*vm-hook\.sh offer/s,
   },
   address_conflict: { cause: seeRival, shows: /10\.9\.0\.2.*52:54:00:00:00:07/s, vm: 'vm1' },
   conflict_accepted: {

@@ -4,12 +4,11 @@ import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync }
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { loadConfig } from '../../src/config/load.ts';
-import { moveAside } from '../../src/core/store/journal/create.ts';
 import { ippool, startService } from '../cli/in-process.ts';
 import { call } from '../compatibility/data/scenario.ts';
 
 const BOTH = ['hv1', 'hv2'];
+const MARKER = new URL('../compatibility/wait/fixture-v1', import.meta.url);
 
 function siteOf(t: TestContext) {
   const root = mkdtempSync(join(tmpdir(), 'ippool-wait-'));
@@ -45,18 +44,18 @@ describe('serve --wait-for', () => {
   it('the first start waits, a restart during the wait goes on waiting, and a later restart does not', async (t) => {
     const { serve } = siteOf(t);
     assert.deepEqual(await serve(['hv1']), BOTH);
-    assert.deepEqual(await serve(BOTH), BOTH);
+    assert.deepEqual(await serve(BOTH), ['hv2']);
     assert.deepEqual(await serve(), []);
   });
 
   it('a restart without the name of a host gives it up, and naming it again starts no wait', async (t) => {
     const { serve, data } = siteOf(t);
     await serve(['hv1']);
-    assert.deepEqual(await serve(['hv1'], { data, 'wait-for': 'hv1' }), ['hv1']);
+    assert.deepEqual(await serve([], { data, 'wait-for': 'hv1' }), []);
     assert.deepEqual(await serve(), []);
   });
 
-  it('without the setting, nothing waits or is stored, so the first start with it waits', async (t) => {
+  it('without the setting, nothing waits, and the first start with it does', async (t) => {
     const { serve, data } = siteOf(t);
     assert.deepEqual(await serve(BOTH, { data }), []);
     assert.deepEqual(await serve(), BOTH);
@@ -69,7 +68,8 @@ describe('serve --wait-for', () => {
   });
 
   const loseFiles = ({ data }) => {
-    for (const name of readdirSync(data)) if (name !== 'hosts-heard') rmSync(join(data, name));
+    for (const name of readdirSync(data)) rmSync(join(data, name));
+    cpSync(MARKER, data, { recursive: true });
   };
   const ACCIDENTS = {
     'a restore that replaces the data': ({ run, backup, data }) => run('restore', backup, '--data', data, '--replace'),
@@ -85,10 +85,6 @@ describe('serve --wait-for', () => {
     'a repair with loss': ({ damage, run, data }) => {
       damage('of-hv1', 'of-hv7');
       return run('journal', 'repair', '--accept-loss', data);
-    },
-    'moving the data aside, and copying it back': async ({ data }) => {
-      await moveAside(data, 'aside');
-      cpSync(join(data, 'aside'), data, { recursive: true });
     },
   };
   for (const [title, accident] of Object.entries(ACCIDENTS)) {
@@ -111,19 +107,12 @@ describe('serve --wait-for', () => {
     assert.deepEqual(await serve(), []);
   });
 
-  it('the marker of the first release with the setting is honored', async (t) => {
+  it('the marker of 1.2.0 is moved into the data', async (t) => {
     const { serve, data } = siteOf(t);
     await serve();
-    cpSync(new URL('../compatibility/wait/fixture-v1', import.meta.url), data, { recursive: true });
+    cpSync(MARKER, data, { recursive: true });
     assert.deepEqual(await serve(), []);
-  });
-
-  it('a cluster refuses the setting, and says why', () => {
-    for (const store of [{ etcd: 'http://127.0.0.1:1' }, { postgres: 'postgres://127.0.0.1:1/ippool' }]) {
-      assert.throws(() => loadConfig({ ...store, 'wait-for': 'hv1' }, undefined, {}), {
-        code: 'usage',
-        message: /--wait-for needs a single server, because/,
-      });
-    }
+    assert.ok(!readdirSync(data).includes('hosts-heard'));
+    assert.deepEqual(await serve(), []);
   });
 });

@@ -21,6 +21,7 @@ import { DriftRecords } from '../../src/features/observed/records/records.ts';
 import { PlanTable } from '../../src/features/ipam/plan/plan-table.ts';
 import { HostTable } from '../../src/features/hypervisors/host-state/table.ts';
 import { InstallationState } from '../../src/core/installation/state.ts';
+import { Roster } from '../../src/core/roster/roster.ts';
 import { AddressSpace } from '../../src/core/pool/address-space.ts';
 import type { WaitingKeys } from '../../src/server/auto-tls/waiting-keys.ts';
 import type { Cluster } from '../../src/features/cluster/members/cluster.ts';
@@ -63,7 +64,10 @@ export interface AppOptions extends Omit<NetworkSpec, 'cidr'> {
   readonly atOnce?: number;
   /** For how long deleted networks can be restored; absent: they cannot. */
   readonly keepDeletedMs?: number;
-  readonly hostWait?: UseCasesOptions['hostWait'];
+  /** As `serve --wait-for`. */
+  readonly waitFor?: readonly string[];
+  /** As `serve --memory`. */
+  readonly isVolatile?: boolean;
   readonly checks?: UseCasesOptions['checks'];
   readonly installation?: InstallationState;
   readonly siteDns?: UseCasesOptions['siteDns'];
@@ -101,7 +105,7 @@ export interface TestApp
     UseCases,
     Pick<
       BackgroundTasks,
-      'gate' | 'renumberingJob' | 'syncs' | 'announcer' | 'executor' | 'proposalCleanup' | 'follower'
+      'gate' | 'hostNotes' | 'renumberingJob' | 'syncs' | 'announcer' | 'executor' | 'proposalCleanup' | 'follower'
     > {
   /** The argument for supertest. */
   readonly handler: (request: IncomingMessage, response: ServerResponse) => unknown;
@@ -144,7 +148,8 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
     heapShare,
     atOnce,
     keepDeletedMs,
-    hostWait,
+    waitFor,
+    isVolatile,
     checks,
     schedules,
     localDhcp,
@@ -167,7 +172,8 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
   const records = new DriftRecords();
   const proposalTable = new ProposalTable();
   const hosts = new HostTable();
-  const reducers = reducersOf(pool, tokens, installation, plans, observed, records, proposalTable, hosts);
+  const roster = new Roster();
+  const reducers = reducersOf(pool, tokens, installation, plans, observed, records, proposalTable, hosts, roster);
   const store = storeOf?.(reducers) ?? givenStore ?? new MemoryStore();
   const feed = feedOf(store);
   const applier = new Applier(reducers, searchOrigin);
@@ -196,6 +202,7 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
     records,
     proposalTable,
     hosts,
+    roster,
     reducers,
     position: () => feed.position,
     store,
@@ -207,7 +214,8 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
     heapShare,
     atOnce,
     keepDeletedMs,
-    hostWait,
+    waitFor,
+    isVolatile,
     checks,
     schedules,
     localDhcp,

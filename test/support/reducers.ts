@@ -15,6 +15,8 @@ import { PlanTable } from '../../src/features/ipam/plan/plan-table.ts';
 import type { PoolEvent } from '../../src/core/pool/events/events.ts';
 import { isPoolEvent, PoolReducer } from '../../src/core/pool/reducer.ts';
 import { AddressSpace } from '../../src/core/pool/address-space.ts';
+import { RosterReducer } from '../../src/core/roster/reducer.ts';
+import { Roster } from '../../src/core/roster/roster.ts';
 import { type DomainEvent, Reducers } from '../../src/core/store/reducers.ts';
 
 /** The registry of all families. */
@@ -27,8 +29,9 @@ export function reducersOf(
   records = new DriftRecords(),
   proposalTable = new ProposalTable(),
   hosts = new HostTable(),
+  roster = new Roster(),
 ): Reducers {
-  return new Reducers([
+  const families = [
     new PoolReducer(pool),
     new AccessReducer(tokens),
     new InstallationReducer(installation),
@@ -37,7 +40,9 @@ export function reducersOf(
     new DriftReducer(records),
     new ProposalReducer(proposalTable),
     new HostReducer(hosts),
-  ]);
+    new RosterReducer({ roster, pool, tenants: tokens.tenants, agents: hosts }),
+  ];
+  return new Reducers(families, reducersOf);
 }
 
 /** A registry that accepts every event of the pool whatever came before it, and has a given snapshot. */

@@ -181,14 +181,9 @@ export const Summary = Type.Object({
       { hosts: Type.Array(Type.String()), problem: Type.String(), remedy: Type.String() },
       {
         description:
-          'the hosts of --wait-for that have not been heard; absent if there is none, and for a limited token',
+          'why new VMs wait after a loss, with the hosts that have not been heard; absent if nothing waits, and for a limited token',
       },
     ),
-  ),
-  unprepared_hosts: Type.Optional(
-    Type.Array(Type.Object({ host: Type.String(), problem: Type.String(), remedy: Type.String() }), {
-      description: 'the hosts that --wait-for would miss or wait for in vain; absent as host_wait is',
-    }),
   ),
   failed_syncs: Type.Optional(Type.Array(Type.String(), { description: 'the providers whose last sync had errors' })),
   pending_proposals: Type.Integer({

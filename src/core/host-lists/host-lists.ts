@@ -17,8 +17,7 @@
  *
  * An offer comes from a hook, which has saved responses but cannot see guests. It only passes through repair.ts and offer.ts.
  *
- * After a loss, a complete list or offer can end the wait for its host (host-wait.ts). Before a loss, they show whether that would work
- * (preparation.ts).
+ * After a loss, a complete list or offer ends the wait for its host (host-visits.ts).
  */
 import { PoolError } from '../../base/errors.ts';
 import { shellWord } from '../../base/shell-quote.ts';
@@ -43,11 +42,10 @@ import {
   MAX_LIST_ALARMS,
   reportFindings,
 } from './findings.ts';
-import type { HostWait } from './host-wait.ts';
+import type { HostVisits, Visit, VisitRequest } from './host-visits.ts';
 import type { ListContext, ReceivedList } from './list.ts';
 import { moveRunningGuests } from './move.ts';
 import { answerOffer, failsOffer, type OfferAnswer, offerRemedyOf, skipLostAddresses } from './offer.ts';
-import { type HookFolder, Preparation, type UnpreparedHost } from './preparation.ts';
 import { cleanUpActionOf, clearMarks, judgeMissing, markOrRelease, type MissingAllocation } from './release.ts';
 import { ListRepair, REPAIR_BATCH } from './repair.ts';
 import type { CleanUpRequest, HostListRequest } from './request.ts';
@@ -55,13 +53,19 @@ import { type ListSurvey, readList, surveyList } from './understand.ts';
 import { type ReserveBytes, WorkingMemory } from './working-memory.ts';
 
 interface HostListsOptions extends Omit<ListContext, 'core' | 'vms'> {
-  readonly wait: HostWait;
+  readonly visits: HostVisits;
   readonly destructions: Approvals;
   /** As for {@link Bulk}. */
   readonly atOnce: number | undefined;
   /** In bytes. */
   readonly heapLimit: number;
 }
+
+interface OfferRequest extends Pick<HostListRequest, 'hosts' | 'live' | 'isComplete'> {
+  readonly visit?: Visit | undefined;
+}
+
+const HANDOVER: Visit = { programs: [], obstacle: undefined, isAwaited: false, note: () => undefined };
 
 /** The result of a list, under the names of the API. Only a complete list has findings. */
 interface CleanUpResult extends Partial<ListFindings> {
@@ -78,19 +82,19 @@ interface CleanUpResult extends Partial<ListFindings> {
 
 export class HostLists {
   readonly #context: ListContext;
-  readonly #wait: HostWait;
-  readonly #preparation: Preparation;
+  readonly #visits: HostVisits;
   readonly #destructions: Approvals;
   readonly #working: WorkingMemory;
   readonly #bulk: Bulk;
   readonly #dryBulk: Bulk;
+  /** The last complete offer of each host. */
+  readonly #completeOffers = new Map<string, FactSource>();
   #received = 0;
 
-  constructor(core: Core, { wait, destructions, atOnce, heapLimit, ...shared }: HostListsOptions) {
+  constructor(core: Core, { visits, destructions, atOnce, heapLimit, ...shared }: HostListsOptions) {
     const { forwarding } = shared;
     this.#context = { ...shared, core, vms: new VmAddresses(core) };
-    this.#wait = wait;
-    this.#preparation = new Preparation(core, wait.named);
+    this.#visits = visits;
     this.#destructions = destructions;
     this.#working = new WorkingMemory(heapLimit);
 
@@ -139,6 +143,7 @@ export class HostLists {
     const list = await this.#receive(scope, request, request.dryRun ? 'dry run' : 'list');
     const { source } = list;
     const listed = await readList(list, reserve);
+    if (source.kind === 'list' && request.isComplete) await this.#visits.judgeEntries(list);
     const survey = request.isComplete ? await surveyList(list, listed) : undefined;
     if (survey?.foreignHosts && !request.force) source.isForeign = (await ListComparison.of(list)).missing.length > 0;
 
@@ -166,8 +171,8 @@ export class HostLists {
     }
 
     const isWhole = hasAllAddresses(list);
-    if (isWhole) this.#preparation.noteList(list);
-    const notHeard = isWhole ? await this.#wait.hear(list) : undefined;
+    if (isWhole) await this.join(scope, source.host);
+    const notHeard = isWhole ? await this.#visits.hear(list) : undefined;
 
     // 4. Release. That may free addresses that this list has for other VMs.
     const missing = await markOrRelease(list, request, comparison.missing, permit);
@@ -180,43 +185,45 @@ export class HostLists {
   /**
    * Brings back the offered addresses that the pool has lost, and changes no other allocation.
    *
-   * @param folder from which the hook has read the responses, if it says so
+   * @param request with `visit` if one of our scripts has sent all of its responses
    * @throws PoolError `invalid_request`, `forbidden`; as {@link WorkingMemory.run}
    */
-  async offer(
-    scope: Scope,
-    { isComplete, ...offered }: Pick<HostListRequest, 'hosts' | 'live' | 'isComplete'>,
-    folder?: HookFolder,
-  ): Promise<OfferAnswer> {
+  async offer(scope: Scope, { isComplete, visit, ...offered }: OfferRequest): Promise<OfferAnswer> {
     const request = { ...offered, hosts: hostsOf(scope, offered) };
     requireHost(request, 'An offer');
 
     return this.#working.run(async (reserve) => {
       const list = await this.#receive(scope, request, 'offer');
       await readList(list, reserve);
+      await this.#visits.judgeEntries(list);
+      if (!visit) await this.join(scope, list.source.host);
       await new ListRepair(list, this.#bulk, list.source.host).run(list.entries);
       await skipLostAddresses(list);
 
       // The facts of an offer spare nothing. They withhold addresses, and save the next offer its searches and log lines.
       await list.memory.add(list.source, list.facts, list.ids);
-      if (isComplete) this.#preparation.noteCompleteOffer(list, folder);
-      else this.#preparation.noteStart(scope, list.source.host);
+      if (isComplete && list.source.speaksForHost) this.#completeOffers.set(list.source.host, list.source);
 
-      const not_heard = isComplete ? await this.#wait.hear(list) : undefined;
+      const not_heard = (visit ?? isComplete) ? await this.#visits.hear(list, visit) : undefined;
       return { ...(not_heard !== undefined && { not_heard }), ...(await answerOffer(list)) };
     });
   }
 
-  /** Notes that the hook has started a VM, and has saved the response in that folder. */
-  noteStart(scope: Scope, host: string, vmId: string, folder: HookFolder): void {
+  /** Begins a call of one of our scripts; see {@link HostVisits.begin}. */
+  async visit(scope: Scope, request: VisitRequest): Promise<Visit> {
     // A host's token may name another host, to hand a VM over.
-    if ((scope.host ?? host) === host) this.#preparation.noteStart(scope, host, { vmId, folder });
+    const isOwn = (scope.host ?? request.host) === request.host;
+    return isOwn ? await this.#visits.begin(scope, request) : HANDOVER;
   }
 
-  /** The hosts that a recovery would miss or wait for in vain. Only for a caller who may see the whole site. */
-  get unprepared(): UnpreparedHost[] {
-    // An agent has its own way to recover.
-    return this.#preparation.unprepared.filter(({ host }) => !this.#context.agents.all.has(host));
+  /** Records that a user's program, or the hook of 1.2.0, saves the responses of a host. */
+  async join(scope: Scope, host: string): Promise<void> {
+    if ((scope.host ?? host) === host) await this.#visits.join(scope, host, ['hook']);
+  }
+
+  /** Returns the note for a response about a VM on this host, if the host has joined. */
+  noteFor(scope: Scope, host: string): string | undefined {
+    return this.#visits.noteFor(scope, host);
   }
 
   /**
@@ -241,15 +248,21 @@ export class HostLists {
     return [...shared.values(), ...refused.values()].slice(0, MAX_LIST_ALARMS);
   }
 
-  /** A saved response may be stale, so an offer counts only if a recovery relies on its host. */
+  /** A saved response may be stale, so an offer counts only after a loss. */
   *#suspects(scope: Scope): Generator<ListFact> {
     const { memory } = this.#context;
     yield* memory.unusual();
-    if (!seesHosts(scope)) return;
+    if (!seesHosts(scope) || !this.#visits.isRecovering) return;
 
     for (const fact of memory.offered()) {
-      if (fact.source.speaksForHost && this.#preparation.isLatest(fact.source)) yield fact;
+      if (fact.source.speaksForHost && this.#isLatest(fact.source)) yield fact;
     }
+  }
+
+  /** The memory keeps the last offer of each token, but a complete offer outdates all of its host. */
+  #isLatest({ host, limits, number }: FactSource): boolean {
+    const complete = this.#completeOffers.get(host);
+    return !complete || complete.limits === limits || complete.number < number;
   }
 
   #lastingAlarmOf(scope: Scope, fact: ListFact): ListConflict | undefined {
@@ -298,6 +311,7 @@ export class HostLists {
       network,
       previous: memory.previousOf(source),
       ids: new Set(),
+      notes: new Set(),
       recorded: new Set(),
       entries: [],
       facts: new Map(),

@@ -1,18 +1,22 @@
 /*
- * New or restored data lacks addresses that guests still use, and only their hosts know which. So with `serve --wait-for`, the allocator
- * chooses no unused address until each named host has been heard: it has sent all that it knows, in a complete offer or a complete list.
+ * Lost or restored data lacks addresses that guests still use, and only their hosts know which. So the allocator chooses no unused address
+ * until each awaited host has sent all that it knows. The roster (../roster/) stores who is awaited, and host-visits.ts hears them.
  */
-import { type ErrorCode, PoolError } from '../../base/errors.ts';
+import { PoolError } from '../../base/errors.ts';
+import type { Core } from '../engine/core.ts';
 import { type Scope, seesHosts } from '../engine/scope/scope.ts';
-import { staleAdvice } from './advice.ts';
-import type { ListFact } from './facts.ts';
-import type { ReceivedList } from './list.ts';
+import type { Network } from '../pool/network/network.ts';
+import { type GuestProgram, type Reporter, type RosterEvent, type RosterOrigin, SITE_REALM } from '../roster/events.ts';
+import { reporterEvent } from '../roster/loss.ts';
+import { tenantOfRealm, tenantRealm, tokenRealm } from '../roster/realm.ts';
+import type { KnownAgents, RosterSite } from '../roster/survey.ts';
+import { supports } from '../store/formats.ts';
+import { ANONYMOUS_WAIT, waitProblemOf, type WaitReasons, waitRemedyOf } from './wait-words.ts';
 
-/** Remembers across restarts whether the hosts have been heard. */
-export interface WaitRecord {
-  /** Never fails. If nothing could be stored, the next start waits again. */
-  save(): Promise<void>;
-  erase(): Promise<void>;
+interface HostWaitOptions extends Pick<RosterSite, 'roster'> {
+  readonly agents: KnownAgents;
+  /** The hosts of `serve --wait-for`. They are awaited in new data too. */
+  readonly named: readonly string[];
 }
 
 /** A wait, under the names of the API. */
@@ -22,117 +26,190 @@ interface WaitReport {
   readonly remedy: string;
 }
 
-const REMEDY =
-  'Let each awaited host run vm-hook.sh offer with the user and the variables of its starts, or send its complete list, with addresses and without filters. If a host stays awaited, read its log, and check that its token exists. If a host is gone for good, restart ippool without its name in --wait-for';
-const LIMITED_TOKEN =
-  "its token is limited to some networks, and cannot speak for a whole host. Use the host's own token (--own), or one without limits";
+/** A host without an agent, or the scripts on a host with one. */
+export interface ReportingHost {
+  readonly host: string;
+  readonly programs: GuestProgram[];
+  /** When it called last, in milliseconds since 1970. After a restart, or on another node, the real time may be up to a day later. */
+  readonly heardAt: number | undefined;
+  readonly isAwaited: boolean;
+  /** Why its last report has not ended the wait for it. */
+  readonly obstacle: string | undefined;
+}
 
-/** The refusals of a repair that keep new VMs from the address too. */
-const UNAVAILABLE: ReadonlySet<ErrorCode> = new Set([
-  'address_taken',
-  'address_reserved',
-  'invalid_address',
-  'network_draining',
-]);
+type WaitState = Pick<Core, 'pool' | 'tenants' | 'store' | 'changes' | 'visibility'>;
 
 export class HostWait {
-  readonly named: readonly string[];
-  readonly #record: WaitRecord | undefined;
-  /** The hosts that have not been heard, each with the reason why its last attempt did not count. */
-  readonly #awaited = new Map<string, string | undefined>();
-  /** The last host that has reported under a name that is not awaited, which may be a misspelling. */
+  readonly site: RosterSite;
+  readonly #state: WaitState;
+  readonly #named: readonly string[];
+  /** What this process has seen of each host. */
+  readonly #calledAt = new Map<string, number>();
+  readonly #obstacles = new Map<string, string>();
+  /** The last host that has reported under a name that `--wait-for` lacks, which may be a misspelling. */
   #unnamed: string | undefined;
 
-  /** The wait begins at once, so that no request can slip in before the record has been read. */
-  constructor(hosts: readonly string[] = [], record?: WaitRecord) {
-    this.named = hosts;
-    this.#record = record;
-    for (const host of hosts) this.#awaited.set(host, undefined);
+  constructor(state: WaitState, { roster, agents, named }: HostWaitOptions) {
+    this.site = { roster, agents, pool: state.pool, tenants: state.tenants };
+    this.#state = state;
+    this.#named = named;
   }
 
+  /** Every allocation reads this property. */
   get isOn(): boolean {
-    return this.#awaited.size > 0;
+    const { roster } = this.site;
+    return roster.awaited.length + roster.unofferedNetworks.length > 0 || this.unheardNames.length > 0;
   }
 
-  /** Returns undefined if no host is awaited. It names VMs and addresses, so it is only for a caller who may see the whole site. */
+  get hasNamedHosts(): boolean {
+    return this.#named.length > 0;
+  }
+
+  /** The hosts of `--wait-for` that are still awaited. */
+  get unheardNames(): readonly string[] {
+    const { roster } = this.site;
+    if (this.#named.length === 0 || roster.areNamedHostsHeard) return NONE;
+
+    const isHeard = ({ realm, status }: Reporter) => realm === SITE_REALM && status === 'heard';
+    return this.#named.filter((name) => !roster.isRetired(name) && !roster.ofHost(name).some(isHeard));
+  }
+
+  /** Returns undefined if nothing waits. It names VMs and addresses, so it is only for a caller who may see the whole site. */
   get report(): WaitReport | undefined {
-    if (!this.isOn) return undefined;
+    const reasons = this.#reasons();
+    if (!reasons) return undefined;
 
-    const hosts = [...this.#awaited.keys()];
-    const sentences = [problemOf(hosts)];
     // One missing network stops all hosts, so one obstacle at a time is enough.
-    const [host, obstacle] = [...this.#awaited].find(([, reason]) => reason !== undefined) ?? [];
-    if (obstacle !== undefined) sentences.push(`${host} has reported, but ${obstacle}`);
-    if (this.#unnamed !== undefined) sentences.push(`${this.#unnamed} has reported, but is not in --wait-for`);
-    return { hosts, problem: sentences.join('. '), remedy: REMEDY };
-  }
-
-  /** Ends the wait, because the record shows that the hosts were heard before this start. */
-  skip(): void {
-    this.#awaited.clear();
-  }
-
-  /** Waits for all hosts again, because the data has turned out to be outdated. */
-  async restart(): Promise<void> {
-    for (const host of this.named) this.#awaited.set(host, undefined);
-    await this.#record?.erase();
+    const sentences = [waitProblemOf(reasons)];
+    const host = reasons.hosts.find((each) => this.#obstacles.has(each));
+    if (host !== undefined) sentences.push(`${host} has reported, but ${this.#obstacles.get(host) ?? ''}`);
+    if (this.#unnamed !== undefined && this.unheardNames.length > 0) {
+      sentences.push(`${this.#unnamed} has reported, but is not in --wait-for`);
+    }
+    return { hosts: [...reasons.hosts], problem: sentences.join('. '), remedy: waitRemedyOf(reasons) };
   }
 
   /**
    * @param scope not needed in a transaction, which conceals the names of hosts by itself
-   * @throws PoolError `agents_pending` while a host is awaited
+   * @throws PoolError `agents_pending` while the network waits
    */
-  refuseChoice(scope?: Scope): void {
-    if (!this.isOn) return;
-    if (scope && !seesHosts(scope)) {
-      throw new PoolError('agents_pending', `${problemOf(['its hosts'])}. Try again later`);
-    }
-
-    const hosts = [...this.#awaited.keys()];
-    throw new PoolError('agents_pending', `${problemOf(hosts)}. ${REMEDY}`, { hosts });
+  refuseChoice(network: Network | undefined, scope?: Scope): void {
+    const reasons = this.#reasons(network);
+    if (!reasons) return;
+    if (scope && !seesHosts(scope)) throw new PoolError('agents_pending', ANONYMOUS_WAIT);
+    throw new PoolError('agents_pending', `${waitProblemOf(reasons)}. ${waitRemedyOf(reasons)}`, {
+      hosts: reasons.hosts.slice(0, MAX_DETAILS),
+    });
   }
 
-  /** Takes a list or an offer that has all addresses of its host, after its repairs. Returns why it does not count, if that matters. */
-  async hear({ source: { host }, scope, entries }: ReceivedList): Promise<string | undefined> {
-    if (!this.isOn) return undefined;
+  /** Returns the hosts that have called or are awaited, as far as the caller may know them. */
+  reporters(scope: Scope): ReportingHost[] {
+    const { roster } = this.site;
+    const realm = realmOf(scope);
+    const isVisible = (reporter: Reporter) => realm === SITE_REALM || reporter.realm === realm;
+    const named = realm === SITE_REALM ? this.unheardNames : NONE;
 
-    // A tenant can send any host's name, and knows nothing of the other tenants' guests there. The answer reveals no awaited name.
-    if (!seesHosts(scope)) {
-      if (this.#awaited.has(host)) this.#awaited.set(host, this.#awaited.get(host) ?? LIMITED_TOKEN);
-      return `This report does not count for --wait-for, because ${LIMITED_TOKEN}`;
+    const hosts = new Set([...roster.reporters.filter(isVisible).map(({ name }) => name), ...named]);
+    return [...hosts].sort().map((host) => {
+      const own = roster.ofHost(host).filter(isVisible);
+      const isAwaited = named.includes(host) || own.some(({ status }) => status === 'awaited');
+      const times = own.map((each) => this.#calledAt.get(`${each.realm} ${host}`) ?? each.called_at ?? 0);
+      return {
+        host,
+        programs: [...new Set(own.map(({ program }) => program))],
+        heardAt: Math.max(0, ...times) || undefined,
+        isAwaited,
+        obstacle: isAwaited && realm === SITE_REALM ? this.#obstacles.get(host) : undefined,
+      };
+    });
+  }
+
+  /** Ends the wait for one host, or all of it. Returns the hosts that were awaited. The caller must see the whole site. */
+  async resume(scope: Scope, host?: string): Promise<string[]> {
+    let awaited: string[] = [];
+    await this.#state.changes.run(scope, (origin) => {
+      awaited = (this.#reasons()?.hosts ?? []).filter((name) => name === (host ?? name));
+      const isWaiting = host === undefined ? this.isOn : awaited.length > 0;
+      return isWaiting ? this.decideResume(host, origin) : [];
+    });
+    return awaited;
+  }
+
+  /** Returns the events of {@link resume}, for a commit that changes more. */
+  decideResume(name: string | undefined, origin: RosterOrigin): RosterEvent[] {
+    if (!supports(this.#state.store, 'roster')) return [];
+
+    // A host that only `--wait-for` names has no reporter that could count as heard.
+    const isOnlyNamed = name !== undefined && this.unheardNames.includes(name);
+    const reporter = isOnlyNamed && ({ name, program: 'hook', realm: SITE_REALM, is_inferred: true } as const);
+    const added = reporter && !this.site.roster.find(reporter) ? [reporterEvent(reporter, 'heard', origin)] : [];
+    return [...added, { type: 'wait_resumed', name, ...origin }];
+  }
+
+  /** Forgets a host, so that it is never awaited. Its own next call brings it back. The caller must see the whole site. */
+  async retire(scope: Scope, name: string): Promise<void> {
+    await this.#state.changes.run(scope, (origin) =>
+      this.site.roster.isRetired(name) ? [] : [{ type: 'host_retired', name, ...origin }],
+    );
+  }
+
+  /** Records that the hosts of `--wait-for` have been heard, so that a name which is added later begins no wait. */
+  async settleNamedHosts(scope: Scope, { areHeard = false } = {}): Promise<void> {
+    const isDue = () =>
+      !this.site.roster.areNamedHostsHeard && (areHeard || (this.#named.length > 0 && this.unheardNames.length === 0));
+    if (!isDue()) return;
+    await this.#state.changes.run(scope, (origin) => (isDue() ? [{ type: 'named_hosts_heard', ...origin }] : []));
+  }
+
+  /** Notes a call of a host that the roster has. */
+  noteCall(realm: string, host: string, at: number): void {
+    this.#calledAt.set(`${realm} ${host}`, at);
+    if (realm === SITE_REALM && this.unheardNames.length > 0 && !this.#named.includes(host)) this.#unnamed = host;
+  }
+
+  /** Notes why the report of an awaited host does not count, or that it does. */
+  noteObstacle(host: string, obstacle: string | undefined): void {
+    if (obstacle === undefined) this.#obstacles.delete(host);
+    else this.#obstacles.set(host, obstacle);
+  }
+
+  /** Returns what a network waits for, or without one, what any network does. */
+  #reasons(network?: Network): WaitReasons | undefined {
+    const { roster, pool } = this.site;
+    const awaited = roster.awaited.filter((reporter) => !network || this.#holdsUp(reporter, network));
+    const hosts = [...new Set([...awaited.map(({ name }) => name), ...this.unheardNames])].sort();
+    const networks = roster.unofferedNetworks
+      .filter((id) => id === (network?.id ?? id))
+      .flatMap((id) => pool.find(id)?.cidrText ?? []);
+    if (hosts.length + networks.length === 0) return undefined;
+
+    const programs = new Map<string, GuestProgram[]>();
+    for (const { name, program } of awaited) {
+      if (program !== 'hook') programs.set(name, [...new Set([...(programs.get(name) ?? []), program])]);
     }
+    const isAfterLoss = awaited.length > 0 || roster.generationOf(SITE_REALM) > 0;
+    return { hosts, programs, networks, isAfterLoss };
+  }
 
-    if (!this.named.includes(host)) {
-      this.#unnamed = host;
-      const others = [...this.#awaited.keys()].join(', ');
-      return `ippool waits for ${others}, and does not know the name ${host}: add it to --wait-for, or correct the name on this host`;
-    }
-    if (!this.#awaited.has(host)) return undefined;
+  /** Whether a reporter may have got addresses in a network. */
+  #holdsUp({ realm, networks, is_inferred }: Reporter, network: Network): boolean {
+    const { agents, tenants } = this.site;
+    const tenant = tenantOfRealm(realm);
+    if (tenant !== undefined && !tenants.has(tenant, network)) return false;
+    if (networks === undefined || networks.includes(network.id)) return true;
 
-    const unprotected = entries.find(({ fact }) => mustComeBackFirst(fact));
-    if (unprotected) {
-      const obstacle = obstacleOf(unprotected.fact);
-      this.#awaited.set(host, obstacle);
-      return `ippool still waits for ${host}, because ${obstacle}`;
-    }
-
-    this.#awaited.delete(host);
-    if (this.#awaited.size === 0) await this.#record?.save();
-    return undefined;
+    // Its token is unknown, so it may have used any network for which nobody else answers.
+    const isTokenKnown = !is_inferred || (realm !== SITE_REALM && tenant === undefined);
+    return !isTokenKnown && !agents.isServed(network.id) && tenants.nameOf(network) === tenant;
   }
 }
 
-function problemOf(hosts: readonly string[]): string {
-  return `The data is new or restored, or --wait-for is new, so ippool gives out no new address until it has heard from ${hosts.join(', ')}`;
+/** Returns the realm in which a caller reports. */
+export function realmOf(scope: Scope): string {
+  if (scope.tenant !== undefined) return tenantRealm(scope.tenant);
+  return seesHosts(scope) ? SITE_REALM : tokenRealm(scope.actor);
 }
 
-function obstacleOf({ source, vm_id, ip, problem }: ListFact): string {
-  const token =
-    problem?.code === 'network_not_found' ? '. If the network exists, give the host a token that sees it' : '';
-  return `${ip} of ${vm_id} is not back. ${problem?.reason ?? ''}${token}. ${staleAdvice(source, vm_id, ip)}`;
-}
-
-/** Whether a new VM could get the address of an entry whose repair has failed, now or once a lost network has been added again. */
-function mustComeBackFirst({ problem, withheldFor }: ListFact): boolean {
-  return problem !== undefined && withheldFor === undefined && !UNAVAILABLE.has(problem.code);
-}
+/** The most hosts that an error lists in its details. */
+const MAX_DETAILS = 20;
+const NONE: readonly string[] = [];

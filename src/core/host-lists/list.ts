@@ -43,6 +43,8 @@ export interface ReceivedList extends ListContext {
   readonly network: Network | undefined;
   /** The folded IDs of the listed VMs. */
   readonly ids: Set<string>;
+  /** The notes in the entries; see ../roster/note.ts. */
+  readonly notes: Set<string>;
   /** Only in an offer: the folded IDs of the VMs whose entries are left out, because the pool already has them. */
   readonly recorded: Set<string>;
   readonly entries: LocatedEntry[];

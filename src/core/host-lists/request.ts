@@ -16,6 +16,8 @@ export interface ListEntry {
   /** When the address was allocated, and when its lease ends, in milliseconds since 1970. */
   readonly allocatedAt: number | undefined;
   readonly expiresAt: number | undefined;
+  /** The note that came with the response; see ../roster/note.ts. */
+  readonly note?: string | undefined;
   /** Reads the rest of the allocation, which only a repair needs. @throws PoolError `invalid_request` */
   details(): Pick<RequestedAllocation, 'attributes' | 'count' | 'prefixLength'>;
   /** Returns what the entry says about its network, as flags of `ippool network add`. */

@@ -34,7 +34,7 @@ export interface ListSurvey {
 }
 
 /**
- * Fills in a list's `ids`, `recorded`, `entries`, and `facts` from its request.
+ * Fills in a list's `ids`, `notes`, `recorded`, `entries`, and `facts` from its request.
  *
  * @param reserve is told how many more bytes the list needs, and may throw
  * @throws PoolError `invalid_request` for an invalid entry
@@ -51,6 +51,8 @@ export async function readList(list: ReceivedList, reserve: (bytes: number) => v
     const id = foldVm(isId ? item : item.owner.vm_id);
     list.ids.add(id);
     if (!isId || !listed.has(id)) listed.set(id, item);
+
+    if (!isId && item.note !== undefined) list.notes.add(item.note);
 
     const located = isId ? undefined : locate(list, item);
     if (!located) continue;

@@ -69,7 +69,7 @@ export function avoidingListed(strangers: Strangers, memory: ListMemory, wait: H
     pins: strangers.pins,
     ...(strangers.configured && { configured: strangers.configured }),
     listedFor,
-    refuseChoice: () => wait.refuseChoice(),
+    refuseChoice: (network) => wait.refuseChoice(network),
   };
 }
 

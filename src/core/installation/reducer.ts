@@ -31,6 +31,12 @@ export const HOUSEKEEPING_TYPES: readonly string[] = [
   'service_recovered',
   'host_reported',
   'guests_reported',
+  'run_began',
+  'reporter_set',
+  'named_hosts_heard',
+  'loss_noticed',
+  'wait_resumed',
+  'host_retired',
 ];
 // The aspects (see ../claim.ts) on which decisions depend.
 const WEBHOOKS = 'webhooks';

@@ -37,12 +37,14 @@ export const FORMATS = {
   /** A subnet for each VM, the lifetime of an allocation, the settings of hosts, and the leases of other DHCP servers. */
   subnets: { journal: 10, log: 11 },
   // All rows above are released. A new stored field needs a row with a higher `journal` and a higher `log`.
+  /** The hosts without an agent, the runs, and the wait after a loss. */
+  roster: { journal: 11, log: 12 },
 } as const;
 
 export type StoredFormat = keyof typeof FORMATS;
 
 /** The format that this program writes. */
-export const NEWEST = FORMATS.subnets;
+export const NEWEST = FORMATS.roster;
 
 /** Whether a store accepts the fields of a format. A cluster accepts them once all of its nodes know the format. */
 export function supports({ sharedFormat = NEWEST.log }: Pick<Store, 'sharedFormat'>, format: StoredFormat): boolean {

@@ -54,6 +54,8 @@ interface Family<E extends DomainEvent> {
   violation(event: E): string | undefined;
   /** Changes the state. Cannot fail for an event without a violation. */
   apply(event: E): void;
+  /** Receives every event after its own family has applied it. Only a family whose state depends on others' events has this method. */
+  follow?(event: DomainEvent): void;
   /**
    * Returns the shortest list of events that rebuilds the state as it is at the time of the call. The events are generated lazily, and
    * later changes of the state do not affect them.
@@ -168,14 +170,21 @@ export interface ReducersSnapshot {
 /** The registry: all families of a store with their states. */
 export class Reducers implements ClaimedState {
   readonly #reducers: readonly Reducer[];
+  readonly #followers: readonly Reducer[];
+  readonly #create: (() => Reducers) | undefined;
   readonly #byType = new Map<string, Reducer>();
   /** The type that was looked up last, and its family: most events of a long replay have the same type. */
   #type: string | undefined;
   #reducer: Reducer | undefined;
 
-  /** @throws Error when two families have the same name or the same type */
-  constructor(reducers: readonly Reducer[]) {
+  /**
+   * @param create makes the result of {@link empty}; needed if a family reads the state of another
+   * @throws Error when two families have the same name or the same type
+   */
+  constructor(reducers: readonly Reducer[], create?: () => Reducers) {
     this.#reducers = reducers;
+    this.#followers = reducers.filter((reducer) => 'follow' in reducer);
+    this.#create = create;
     const names = new Set<string>();
     for (const reducer of reducers) {
       if (names.has(reducer.name)) throw new Error(`Two event families have the name ${reducer.name}`);
@@ -195,7 +204,7 @@ export class Reducers implements ClaimedState {
 
   /** Returns a new registry with the same families and empty states. */
   empty(): Reducers {
-    return new Reducers(this.#reducers.map((reducer) => reducer.offline.empty()));
+    return this.#create?.() ?? new Reducers(this.#reducers.map((reducer) => reducer.offline.empty()));
   }
 
   /** Returns the rule that an event would break, or undefined. @throws PoolError `data_mismatch` for an unknown type */
@@ -228,13 +237,13 @@ export class Reducers implements ClaimedState {
   /** Changes the state of the event's family. @throws PoolError `data_mismatch` for an unknown type */
   apply(event: DomainEvent): void {
     this.#of(event).apply(event);
+    for (const follower of this.#followers) follower.follow?.(event);
   }
 
   /** Applies an event that breaks no rule; otherwise returns the rule. @throws PoolError as {@link violation} */
   admit(event: DomainEvent): string | undefined {
-    const reducer = this.#of(event);
-    const violation = reducer.violation(event);
-    if (violation === undefined) reducer.apply(event);
+    const violation = this.violation(event);
+    if (violation === undefined) this.apply(event);
     return violation;
   }
 

@@ -62,7 +62,6 @@ export async function summarizeSite(
   const hosts = isLimited(scope) ? undefined : useCases.hosts.list(scope);
   const refused_hosts = hosts ? refusedAgents.names : [];
   const host_wait = hosts && useCases.hostWait.report;
-  const unprepared_hosts = hosts ? useCases.hostLists.unprepared : [];
   const replaced_services = hosts ? [...health.replacedServices] : [];
   const failing = hosts ? useCases.providers.list(scope).filter(hasSyncFailed) : [];
 
@@ -92,7 +91,6 @@ export async function summarizeSite(
     hosts: countHosts(hosts ?? []),
     ...(refused_hosts.length > 0 && { refused_hosts }),
     ...(host_wait && { host_wait }),
-    ...(unprepared_hosts.length > 0 && { unprepared_hosts }),
     ...(vmCount && { vms: viewVms(vmCount, hosts) }),
     addresses: counts.addresses.map(({ family, networks, ...rest }) => ({
       family,

@@ -150,7 +150,6 @@ async function record(recovery: Recovery, { cases, reducers, installation }: Ope
 
   // A reinstated service lacks the allocations that its successor has made, so it takes the same precautions as after a restore.
   const isReinstated = recovery.rank !== recovery.recovered_at;
-  if (isReinstated) await cases.hostWait.restart();
   await cases.changes.run(SELF, (origin) => {
     if (!isLaterRecovery(recovery, installation.recovery)) return [];
     const precautions = isReinstated ? reducers.afterRestore(origin.at) : [];

@@ -1,28 +1,32 @@
-// Connects the wait of `serve --wait-for` to its marker in the data folder, and to the log.
-import { HostWait } from '../../core/host-lists/host-wait.ts';
-import { hasHeardMarker, removeHeardMarker, writeHeardMarker } from '../../core/store/journal/heard-marker.ts';
-import type { CoreParts } from './core-parts.ts';
+import { hasHeardMarker, removeHeardMarker } from '../../core/store/journal/heard-marker.ts';
+import { SITE_REALM } from '../../core/roster/events.ts';
+import type { ServiceParts } from './parts.ts';
 
-/** Even without the setting, outdated data must lose its marker, because a later start may have the setting. */
-export function hostWaitOf({ config: { waitFor, data, memory }, log }: CoreParts): HostWait {
-  return new HostWait(waitFor, {
-    save: async () => {
-      log.info('heard from all hosts of --wait-for: new VMs get addresses');
-      if (memory) return;
-      await writeHeardMarker(data).catch((error: unknown) => {
-        log.warn({ err: error }, `could not note that in ${data}, so the next start will wait for the hosts again`);
-      });
-    },
-    erase: async () => {
-      if (!memory) await removeHeardMarker(data);
-    },
-  });
+const SELF = { actor: 'ippool', requestId: 'start' } as const;
+
+/** Prepares the wait once the store is open, and before anything else is written. A full disk must not prevent the start. */
+export async function openHostWait(parts: ServiceParts): Promise<void> {
+  const { config, cases, log } = parts;
+  if (!config.readsOnly) {
+    try {
+      await cases.hostNotes.open();
+      await adoptHeardMarker(parts);
+      await cases.hostWait.settleNamedHosts(SELF);
+    } catch (error) {
+      log.warn({ err: error }, 'could not record this start; the next call of a host tries again');
+    }
+  }
+
+  const { report } = cases.hostWait;
+  if (report) log.warn({ hosts: report.hosts }, `${report.problem}. ${report.remedy}`);
 }
 
-/** Call it once the store is open, because a folder without data loses its marker then. */
-export async function resumeHostWait(wait: HostWait, { config: { data, memory }, log }: CoreParts): Promise<void> {
-  if (wait.isOn && !memory && (await hasHeardMarker(data))) wait.skip();
+/** Moves the marker of release 1.2.0 into the data. It says nothing about data that is new, or has been restored since. */
+async function adoptHeardMarker({ config: { data, memory }, cases, applier, states }: ServiceParts): Promise<void> {
+  if (memory || !(await hasHeardMarker(data))) return;
 
-  const { report } = wait;
-  if (report) log.warn({ hosts: report.hosts }, `${report.problem}. ${report.remedy}`);
+  if (!applier.isEmpty && states.roster.generationOf(SITE_REALM) === 0) {
+    await cases.hostWait.settleNamedHosts(SELF, { areHeard: true });
+  }
+  await removeHeardMarker(data);
 }

@@ -3,7 +3,7 @@ import type { Receivers } from '../../core/engine/commit/applier.ts';
 import { FillLevels } from '../../features/ipam/reports/fill-levels.ts';
 import { ChangeLog } from './change-log.ts';
 import { openToCallers } from './callers.ts';
-import { resumeHostWait } from './host-wait.ts';
+import { openHostWait } from './host-wait.ts';
 import { logClock } from './startup-log.ts';
 import { sweepExpired } from './sweep.ts';
 import type { ServiceParts } from './parts.ts';
@@ -41,7 +41,7 @@ export function lifeCycleOf(parts: ServiceParts) {
     clock.restart(pool.time);
     if (cluster) clock.follow(); // a cluster corrects no leases, so a record from 1970 must not hold its clock back
     logClock(log, clock, pool.time, config);
-    await resumeHostWait(cases.hostWait, parts);
+    await openHostWait(parts);
 
     if (origin) {
       await openToCallers(config, { log, tokens: states.tokens, useCase: cases.tokens, isNew: applier.isEmpty });

@@ -4,7 +4,6 @@ import { useCases } from '../use-cases.ts';
 import { backgroundWorkers } from './background-workers.ts';
 import { type BuildOptions, coreParts, type CoreParts } from './core-parts.ts';
 import { providerAccess } from './discovery.ts';
-import { hostWaitOf } from './host-wait.ts';
 import { loadInvitations, loadLocalDhcp, loadRateLimits, loadSignIn, loadSiteDns } from './optional-parts.ts';
 import { serviceOptions } from './service-options.ts';
 import { spansTo } from './tracing.ts';
@@ -27,7 +26,8 @@ export async function createParts(options: BuildOptions) {
     siteDns: (): DnsStatus | undefined => siteDns?.status,
     onCommit: dnsmasq?.noteCommit,
     localDhcp: dnsmasq,
-    hostWait: hostWaitOf(core),
+    waitFor: config.waitFor,
+    isVolatile: config.memory,
     listLog: {
       repaired: (facts, message) => {
         if (logLimit.admits('repair')) log.info(facts, message);

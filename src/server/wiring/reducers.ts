@@ -14,6 +14,8 @@ import { HostReducer } from '../../features/hypervisors/host-state/reducer.ts';
 import { HostTable } from '../../features/hypervisors/host-state/table.ts';
 import { InstallationReducer } from '../../core/installation/reducer.ts';
 import { InstallationState } from '../../core/installation/state.ts';
+import { RosterReducer } from '../../core/roster/reducer.ts';
+import { Roster } from '../../core/roster/roster.ts';
 import { Reducers } from '../../core/store/reducers.ts';
 
 /** Returns the reducers of all event families, which apply events to the given states. */
@@ -26,8 +28,9 @@ export function allReducers(
   records = new DriftRecords(),
   proposalTable = new ProposalTable(),
   hosts = new HostTable(),
+  roster = new Roster(),
 ): Reducers {
-  return new Reducers([
+  const families = [
     new PoolReducer(pool, limitsOf(tokens)),
     new AccessReducer(tokens),
     new InstallationReducer(installation),
@@ -36,7 +39,9 @@ export function allReducers(
     new DriftReducer(records),
     new ProposalReducer(proposalTable),
     new HostReducer(hosts),
-  ]);
+    new RosterReducer({ roster, pool, tenants: tokens.tenants, agents: hosts }),
+  ];
+  return new Reducers(families, allReducers);
 }
 
 /** Creates the reducers of a service, together with new states for everything except the given pool. */
@@ -48,6 +53,7 @@ export function reducersWithStates(pool: AddressSpace) {
   const records = new DriftRecords();
   const proposalTable = new ProposalTable();
   const hosts = new HostTable();
-  const reducers = allReducers(pool, tokens, installation, plans, observed, records, proposalTable, hosts);
-  return { reducers, tokens, installation, plans, observed, records, proposalTable, hosts };
+  const roster = new Roster();
+  const reducers = allReducers(pool, tokens, installation, plans, observed, records, proposalTable, hosts, roster);
+  return { reducers, tokens, installation, plans, observed, records, proposalTable, hosts, roster };
 }

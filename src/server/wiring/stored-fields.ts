@@ -9,6 +9,7 @@ import type { ProposalEvent } from '../../features/clouds/drift/proposals/events
 import type { DriftEvent } from '../../features/observed/records/events.ts';
 import type { PlanEvent } from '../../features/ipam/plan/events.ts';
 import type { PoolEvent } from '../../core/pool/events/events.ts';
+import type { RosterEvent } from '../../core/roster/events.ts';
 import { FORMATS, type StoredFormat } from '../../core/store/formats.ts';
 import type { DomainEvent } from '../../core/store/reducers.ts';
 import type { InstallationEvent } from '../../core/installation/events.ts';
@@ -152,6 +153,15 @@ const HOSTS: Table<HostEvent | FencedGroupEvent | GuestsReported | StartForced |
   }),
 };
 
+const ROSTER: Table<RosterEvent> = {
+  run_began: event('roster', 'number run positions'),
+  reporter_set: event('roster', 'name program realm status networks is_inferred has_started called_at held_at'),
+  loss_noticed: event('roster', 'realm generation networks'),
+  wait_resumed: event('roster', 'name'),
+  named_hosts_heard: fields('roster', SHARED),
+  host_retired: event('roster', 'name'),
+};
+
 const TOKEN = fields('access', 'token name people', {
   previous: fields('access', 'digest until'),
   join: fields('kinds', 'host claimed', { node: 'subnets' }),
@@ -293,6 +303,7 @@ const PROPOSALS: Table<ProposalEvent> = {
 const EVENTS: Readonly<Record<string, AnyEntry>> = {
   ...POOL,
   ...HOSTS,
+  ...ROSTER,
   ...ACCESS,
   ...SYSTEM,
   ...PLANS,

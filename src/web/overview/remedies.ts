@@ -87,7 +87,6 @@ function rowOf(item: Attention, selection: FacetSelection): ProblemRow | undefin
   const rows: Record<AttentionKind, ProblemRow | undefined> = {
     replaced_service: { problem, command },
     offers_awaited: ofWait,
-    host_unprepared: ofWait,
     address_conflict: command.startsWith('ippool drift')
       ? {
           problem,

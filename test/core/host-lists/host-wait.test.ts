@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { HostWait } from '../../../src/core/host-lists/host-wait.ts';
 import { awaitHosts } from '../../features/hypervisors/agent/service.ts';
 import { start } from './site.ts';
 
@@ -10,7 +9,7 @@ const ELSEWHERE = { vm_id: 'far', ip: '10.7.0.5', network: '10.7.0.0/24', gatewa
 
 /** A service that waits for hv1 and hv2. */
 async function startWaiting(t: TestContext, options = {}) {
-  const site = await start(t, { hostWait: new HostWait(['hv1', 'hv2']), ...options });
+  const site = await start(t, { waitFor: ['hv1', 'hv2'], ...options });
   const offer = (host: string, allocations: unknown[] = [], client = site.admin) =>
     client.offer({ host, allocations, complete: true });
   const wait = async () => (await site.admin.summary()).host_wait;
@@ -31,7 +30,7 @@ describe('while hosts are awaited', () => {
     const { allocate, offer, wait } = await startWaiting(t);
     await assert.rejects(allocate('new'), {
       ...PENDING,
-      message: /from hv1, hv2\. .*vm-hook\.sh offer with the user.*its token.*--wait-for/,
+      message: /from hv1, hv2\. .*start a VM, or run vm-hook\.sh offer with the user.*ippool resume HOST/,
     });
 
     assert.equal((await offer('hv2')).not_heard, undefined);
@@ -44,7 +43,7 @@ describe('while hosts are awaited', () => {
 
   it('the message does not blame the data, because the flag may be new', async (t) => {
     const { wait } = await startWaiting(t);
-    assert.match((await wait()).problem, /^The data is new or restored, or --wait-for is new, so /);
+    assert.match((await wait()).problem, /^The data is new, or --wait-for is new\. /);
   });
 
   it('the refusal of a host whose token has another name says how to correct either', async (t) => {
@@ -247,9 +246,9 @@ describe('hearing a host', () => {
     assert.equal(await wait(), undefined);
   });
 
-  it('a host that reports under another name is told so, but only during the wait', async (t) => {
+  it('status names a host that reports under another name, but only during the wait', async (t) => {
     const { offer, wait } = await startWaiting(t);
-    assert.match((await offer('hv1.example.com')).not_heard, /waits for hv1, hv2.*hv1\.example\.com/);
+    await offer('hv1.example.com');
     assert.match((await wait()).problem, /hv1\.example\.com has reported, but is not in --wait-for/);
 
     await offer('hv1');

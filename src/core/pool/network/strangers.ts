@@ -41,8 +41,12 @@ export interface Strangers {
   hostsIn?(network: Network, span: Span): string[];
   /** Returns the ID of the VM for which a host's list withholds the address. `findSuspected` and `findWithheld` find such addresses too. */
   listedFor?(network: Network, offset: bigint): string | undefined;
-  /** Throws `agents_pending` while any unused address may be that of a guest whose host has yet to report. `isEmpty` is false then. */
-  refuseChoice?(): void;
+  /**
+   * Throws `agents_pending` while any unused address may be that of a guest whose host has yet to report. `isEmpty` is false then.
+   *
+   * @param network absent for one that is about to be added, which waits while any other does
+   */
+  refuseChoice?(network?: Network): void;
   /** The pinned addresses. `findSuspected` and `findWithheld` find them too. */
   readonly pins?: Pins | undefined;
   /** The static addresses in the configurations of guests. */

@@ -13,7 +13,6 @@ import {
   segmentName,
   syncDataFolder,
 } from './folder.ts';
-import { removeHeardMarker } from './heard-marker.ts';
 import { lockDataFolder, signLock } from './lock.ts';
 import { JournalLog } from './log.ts';
 import { writeSnapshot } from './snapshot.ts';
@@ -55,7 +54,6 @@ export async function createDataFolder(
         dir,
       });
     }
-    await removeHeardMarker(dir);
     await deleteUnfinished(dir, { unfinished });
     const head = past ? { seq: past.last, chain: await writePast(dir, past, created) } : FIRST;
     const log = await JournalLog.create(dir, head.seq, head.chain, created);
@@ -101,7 +99,6 @@ async function moveAll(dir: string, contents: FolderContents, name: string): Pro
   const files = [...segments, ...indexes, ...journals, ...snapshots].map((file) => file.name);
   if (isRepairing) files.push(REPAIR_PLAN);
   if (files.length === 0) return;
-  await removeHeardMarker(dir);
   await mkdir(join(dir, name), { mode: 0o700 });
   for (const file of files) await rename(join(dir, file), join(dir, name, file));
   await syncDataFolder(join(dir, name));

@@ -1,7 +1,6 @@
-// An empty file says that the hosts of `serve --wait-for` have been heard since the folder's data was created, restored, or repaired with loss.
-import { lstat, open, rm } from 'node:fs/promises';
+// In a folder of release 1.2.0, an empty file says that the hosts of `serve --wait-for` have been heard. The first start moves that into the data.
+import { lstat, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { REPLACING } from './file.ts';
 import { ioError, syncDataFolder } from './folder.ts';
 
 const HEARD_MARKER = 'hosts-heard';
@@ -11,13 +10,7 @@ export async function hasHeardMarker(dir: string): Promise<boolean> {
   return stats?.isFile() === true;
 }
 
-export async function writeHeardMarker(dir: string): Promise<void> {
-  const file = await open(join(dir, HEARD_MARKER), REPLACING, 0o600);
-  await file.close();
-  await syncDataFolder(dir);
-}
-
-/** Call it before the data changes, so that no crash leaves the marker beside other data. @throws PoolError `data_io` */
+/** @throws PoolError `data_io` */
 export async function removeHeardMarker(dir: string): Promise<void> {
   if (!(await hasHeardMarker(dir))) return;
 

@@ -14,7 +14,6 @@ import { replayFolder, storeCorrections } from './corrections.ts';
 import { encodeCommit, type EncodedCommit } from './codec/encoded-commit.ts';
 import { FORMAT_VERSION } from './codec/format.ts';
 import { deleteUnfinished, ioError, makeFolder, syncDataFolder } from './folder.ts';
-import { removeHeardMarker } from './heard-marker.ts';
 import { JournalHistory } from './history/history.ts';
 import type { Committed } from './history/indexes.ts';
 import { noteStop } from './last-stop.ts';
@@ -192,7 +191,6 @@ export class Journal implements Store {
     if (!found.last && (await isSigned(lock))) throw lostJournalError(dir);
     accept();
 
-    if (!found.last) await removeHeardMarker(dir);
     await deleteUnfinished(dir, found.contents);
     if (found.last && found.last.length > found.last.end) await endCrash(found.last, this.#options);
 

@@ -18,7 +18,6 @@ import {
   REPAIR_PLAN,
   syncDataFolder,
 } from './folder.ts';
-import { removeHeardMarker } from './heard-marker.ts';
 import { HistoryWriter } from './history/rewrite.ts';
 import { headerOf } from './history/verify.ts';
 import { JournalLog } from './log.ts';
@@ -193,7 +192,6 @@ async function carryOut(dir: string): Promise<Repaired> {
   const stage = join(dir, STAGE);
   const { done, lost, notes, time, replaced, indexes } = JSON.parse(await readFile(path, 'utf8')) as Plan;
 
-  if (lost.length > 0) await removeHeardMarker(dir);
   for (const name of indexes) await rm(join(dir, basename(name)), { force: true });
   for (const name of replaced.map((each) => basename(each))) {
     // If the old file was already moved, a new file may now have its name and must stay.

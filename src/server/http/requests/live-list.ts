@@ -86,6 +86,7 @@ function* entriesIn(response: Saved, field: string, isRunning: boolean, canStore
       vrf,
       allocatedAt: allocated_at === undefined ? undefined : timeField(`${field}.allocated_at`, allocated_at),
       expiresAt: typeof expires_at === 'string' ? timeField(`${field}.expires_at`, expires_at) : undefined,
+      note: typeof saved.recovery_note === 'string' ? saved.recovery_note : undefined,
       saved,
       canStoreLifetimes,
       details,

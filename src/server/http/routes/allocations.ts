@@ -47,8 +47,8 @@ import { warnOfStrangers } from '../stranger-warning.ts';
 import type { Devices } from '../../../features/hypervisors/vms/devices.ts';
 import type { VmDirectory } from '../../../features/hypervisors/vms/directory.ts';
 import { scopeOf } from '../access.ts';
-import { hookFolderOf } from '../requests/hook-folder.ts';
 import { requestKeyOf } from '../requests/idempotency-key.ts';
+import { withRecoveryNote } from '../views/recovery-note.ts';
 import { type Serializable, Views } from '../views/view.ts';
 import { waitOf } from '../wait.ts';
 
@@ -80,6 +80,7 @@ export function allocationHandlers(
   const view = new Views(services.sightings);
   /** The view for callers with a join secret. It omits `last_seen`, because a sighting reveals the MAC of the address's owner. */
   const viewForJoining = new Views();
+  const savedView = (scope: Scope) => withRecoveryNote(view.allocation, services.hostLists, scope);
   const allocationsFor = ({ dry_run }: { readonly dry_run?: boolean | undefined }) =>
     dry_run ? dryAllocations : allocations;
 
@@ -155,7 +156,7 @@ export function allocationHandlers(
         new SameMacs(log).add([result]).report(ctx);
         warnOfStrangers(ctx, strangers, [result]);
         if (before) warnOfLosses(ctx, log, lostAddressAliases(before, [result]));
-        respondJson(ctx, statusOf([result]), view.allocation(result));
+        respondJson(ctx, statusOf([result]), savedView(scope)(result));
         return;
       }
 
@@ -168,8 +169,8 @@ export function allocationHandlers(
       warnOfStrangers(ctx, strangers, results);
       if (before) warnOfLosses(ctx, log, lostAddressAliases(before, results));
       const isList = body.contiguous === false || Array.isArray(body.networks);
-      if (isList) await respondEntries(ctx, statusOf(results), results, view.allocation);
-      else respondJson(ctx, statusOf(results), results.map(view.allocation)[0] ?? {});
+      if (isList) await respondEntries(ctx, statusOf(results), results, savedView(scope));
+      else respondJson(ctx, statusOf(results), results.map(savedView(scope))[0] ?? {});
     },
 
     'POST /api/v1/allocations/bulk': async (ctx, { body: { requests: items, atomic } }) => {
@@ -178,7 +179,11 @@ export function allocationHandlers(
       const keyAt = (index: number) => (key === undefined ? undefined : `${key} /${index}`);
       const requests = convertAll(items, (item, index) => bulkRequestOf(item, keyAt(index)));
 
-      const response = new BulkBody(view, scope.requestId);
+      // The hook of 1.2.0 sends no offer before the first start on its host, and only this header tells it from other programs.
+      const host = items[0]?.host;
+      if (host && ctx.get('X-Hook-Folder') !== '') await services.hostLists.join(scope, host);
+
+      const response = new BulkBody(savedView(scope), scope.requestId);
       const sameMacs = new SameMacs(log);
       const add = (outcomes: readonly AllocationOutcome[]) => {
         response.add(outcomes);
@@ -188,11 +193,6 @@ export function allocationHandlers(
       for await (const outcomes of atomic ? allocateAll(scope, requests) : bulk.allocate(scope, requests)) {
         add(outcomes);
       }
-
-      // The hook sends one atomic request for all addresses of a VM, so its start has succeeded by now.
-      const folder = hookFolderOf(ctx);
-      const { host, vm_id } = items[0] ?? {};
-      if (folder && host && vm_id) services.hostLists.noteStart(scope, host, vm_id, folder);
 
       ctx.state.refusals = response.refusals;
       sameMacs.report(ctx);

@@ -9,7 +9,9 @@ import type { AllocationListing } from '../../../core/allocations/listing.ts';
 import type { Wishes } from '../../../core/allocations/request-types.ts';
 import type { VmAddresses } from '../../../core/allocations/vm-addresses.ts';
 import type { Wait, AllocationWaitQueue } from '../../../core/allocations/wait-queue.ts';
+import type { HostLists } from '../../../core/host-lists/host-lists.ts';
 import { hostReportOf } from '../requests/allocation-body.ts';
+import { withRecoveryNote } from '../views/recovery-note.ts';
 import { Views, type Serializable } from '../views/view.ts';
 
 export interface HookServices {
@@ -17,6 +19,7 @@ export interface HookServices {
   readonly waitQueue: AllocationWaitQueue;
   readonly listing: AllocationListing;
   readonly vms: VmAddresses;
+  readonly hostLists: HostLists;
 }
 
 /** The response to a successful call. */
@@ -51,7 +54,7 @@ export class SidecarCalls {
    * @param wait created from the body's `wait`; undefined if the request does not wait
    */
   async allocate(scope: Scope, network: string, body: AllocateRequest, vrf?: string, wait?: Wait): Promise<Reply> {
-    const { allocations, waitQueue } = this.#services;
+    const { allocations, waitQueue, hostLists } = this.#services;
     const { vm_id, hostname, networks } = body;
     const lifetime = body.lifetime && allocations.canStoreLifetimes() ? body.lifetime : undefined;
     const name = hostname === '' ? undefined : (hostname ?? undefined);
@@ -66,13 +69,14 @@ export class SidecarCalls {
       wishes: wishesOf(body),
     };
 
+    const view = request.report ? withRecoveryNote(this.#view, hostLists, scope) : this.#view;
     const mayWarn = request.wishes ?? body.lifetime;
     if (!networks) {
       const result = await waitQueue.allocate(scope, [request], undefined, wait, () =>
         allocations.allocate(scope, request),
       );
       const warnings = mayWarn ? this.#warningsOf(body, [result]) : result.warnings;
-      return { status: result.created ? 201 : 200, body: this.#view(result), warnings };
+      return { status: result.created ? 201 : 200, body: view(result), warnings };
     }
 
     const requests = networks.map((each) => ({ ...request, network: each }));
@@ -80,7 +84,7 @@ export class SidecarCalls {
       allocations.allocateAll(scope, requests),
     );
 
-    const addresses = results.map(this.#view);
+    const addresses = results.map(view);
     const all = { ...addresses[0], addresses } as Serializable<DualAllocation>;
     return {
       status: results.some(({ created }) => created) ? 201 : 200,

@@ -9,7 +9,6 @@ import { AllocationIds } from '../../../core/pool/allocation/allocation-id.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
 import { ignoredOf, withIgnored } from '../ignored-warnings.ts';
-import { hookFolderOf } from '../requests/hook-folder.ts';
 import { liveListOf, offeredEntriesOf } from '../requests/live-list.ts';
 import { encodeInParts, respondJson, respondParts } from '../respond.ts';
 import { addWarnings } from '../warning.ts';
@@ -56,7 +55,7 @@ export function hostListHandlers({ hostLists, allocations }: Services): Handlers
     'POST /api/v1/reconcile/offer': async (ctx, { body }) => {
       const live = offeredEntriesOf(body.allocations, allocations.canStoreLifetimes());
       const offered = { live, hosts: hostsOf(body.host), isComplete: body.complete };
-      const findings = await hostLists.offer(scopeOf(ctx), offered, hookFolderOf(ctx));
+      const findings = await hostLists.offer(scopeOf(ctx), offered);
       respondJson(ctx, 200, findings satisfies OfferResponse);
     },
   };

@@ -13,7 +13,7 @@ type Result = Serializable<Omit<BulkResponse['results'][number], 'allocation'>> 
  * are added, so that the garbage collector does not have to traverse ten thousand response objects.
  */
 export class BulkBody {
-  readonly #view: Views;
+  readonly #view: Views['allocation'];
   readonly #requestId: string;
   readonly #results: Buffer[] = [];
   /** For each network that has run out of addresses, the error of the first request that it refused. */
@@ -22,7 +22,7 @@ export class BulkBody {
   #existing = 0;
   #failed = 0;
 
-  constructor(view: Views, requestId: string) {
+  constructor(view: Views['allocation'], requestId: string) {
     this.#view = view;
     this.#requestId = requestId;
   }
@@ -58,6 +58,6 @@ export class BulkBody {
     }
     if (outcome.created) this.#created++;
     else this.#existing++;
-    return { status: outcome.created ? 201 : 200, allocation: this.#view.allocation(outcome) };
+    return { status: outcome.created ? 201 : 200, allocation: this.#view(outcome) };
   }
 }

@@ -207,7 +207,7 @@ export function netboxApi({ cases, tenants, store }: NetboxOptions, server: Serv
       const { url, root } = call;
       refusePages(url.searchParams);
       const source = await sourceOf(call);
-      cases.hostWait.refuseChoice(call.scope); // the caller will demand one of these addresses
+      cases.hostWait.refuseChoice(source.network, call.scope); // the caller will demand one of these addresses
       return showAll(freeIn(source, limitOf(url.searchParams), cases.strangers), (offset) =>
         availableView(root, source.network, offset),
       );

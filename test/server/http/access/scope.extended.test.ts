@@ -179,8 +179,8 @@ describe('a scope that is limited to one network', () => {
       called.add('jobs.runDue'); // by the service itself, which sees everything
       // They need a drift that the scope sees: see features/clouds/service/drift/tenants.extended.test.ts.
       for (const name of ['findIgnored', 'lastSeen', 'countLast']) called.add(`drifts.${name}`);
-      // They act only with --wait-for: see core/host-lists/preparation.test.ts.
-      for (const name of ['noteStart', 'unprepared']) called.add(`hostLists.${name}`);
+      // A limited scope has its own realm: see core/roster/realms.test.ts.
+      for (const name of ['visit', 'join', 'noteFor']) called.add(`hostLists.${name}`);
       called.add('usage.forecasts'); // for the metrics, which a limited scope does not see
       // For the console's session, which is no operation of the API.
       for (const name of ['accounts.hasCloudFields', 'containers.hasSeveralVrfs']) called.add(name);

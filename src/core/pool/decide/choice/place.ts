@@ -26,7 +26,7 @@ export function findPlace(network: Network, need: Need, strategy: SearchStrategy
 
   // Any other address, even the owner's previous one, may have gone to a VM that the data lacks.
   const assigned = reservedAddress(network, need, now) ?? ofFixedMac(network, need) ?? ofPin(network, need);
-  if (assigned === undefined) need.strangers?.refuseChoice?.();
+  if (assigned === undefined) need.strangers?.refuseChoice?.(network);
 
   const own = assigned ?? previousAddress(network, need, now);
   const usual =

@@ -1,0 +1,173 @@
+// Writes the notes that hosts keep, and begins a wait if a note that comes back proves a loss. ../roster/note.ts has their format.
+import { HOUR_MS } from '../../base/time-units.ts';
+import type { Core } from '../engine/core.ts';
+import { newId } from '../engine/id.ts';
+import type { Scope } from '../engine/scope/scope.ts';
+import { type GuestProgram, type ReporterKey, type RosterOrigin, SITE_REALM } from '../roster/events.ts';
+import { decideLoss, decideMoreAwaited } from '../roster/loss.ts';
+import {
+  encodeReporters,
+  formatNote,
+  type HostNote,
+  lossesSince,
+  type NotedReporter,
+  provesLoss,
+  reportersOfNote,
+} from '../roster/note.ts';
+import { isRosterEvent } from '../roster/reducer.ts';
+import { type InferredReporter, isUnknownReporter, mayHaveAddresses, surveyAllocations } from '../roster/survey.ts';
+import { supports } from '../store/formats.ts';
+import type { DomainEvent, Reducers } from '../store/reducers.ts';
+import { type HostWait, realmOf } from './host-wait.ts';
+import type { ListLog } from './list.ts';
+
+export interface HostNotesOptions {
+  readonly wait: HostWait;
+  readonly reducers: Pick<Reducers, 'afterRestore'>;
+  /** Whether the user has chosen to lose the data at every stop. There are no notes then. */
+  readonly isVolatile: boolean;
+  readonly log?: ListLog | undefined;
+}
+
+const SELF: Scope = { actor: 'ippool', requestId: 'run' };
+
+export class HostNotes {
+  readonly #core: Core;
+  readonly #options: HostNotesOptions;
+  #hasBegun = false;
+  /** The reporters that have sent all their addresses to this process. No loss that a note proves can be later than that. */
+  readonly #reported = new Set<string>();
+  /** Finding these takes a pass over all allocations, so it is done once. Later hosts join by calling. */
+  #inferred: readonly InferredReporter[] | undefined;
+  /** The reporters in each host's note, by realm and host. */
+  #encoded = { key: '', byHost: new Map<string, string>() };
+
+  constructor(core: Core, options: HostNotesOptions) {
+    this.#core = core;
+    this.#options = options;
+  }
+
+  get #isOn(): boolean {
+    return !this.#options.isVolatile && supports(this.#core.store, 'roster');
+  }
+
+  /**
+   * Ends the previous run, if there is one. Call it before the first write. Otherwise the writes to an old copy would count for a run that
+   * went on in the lost data, and could hide the loss.
+   */
+  async open(): Promise<void> {
+    if (this.#options.wait.site.roster.currentRun) await this.beginRun();
+  }
+
+  /** Begins this process's run, unless it has. A site on which no host reports needs none. */
+  async beginRun(): Promise<void> {
+    if (this.#hasBegun || !this.#isOn) return;
+
+    const { roster } = this.#options.wait.site;
+    await this.#core.changes.run(SELF, (origin) => {
+      const number = (roster.currentRun?.number ?? 0) + 1;
+      const run = newId('run', this.#core.random).slice('run-'.length);
+      return this.#hasBegun ? [] : [{ type: 'run_began', number, run, ...origin }];
+    });
+    this.#hasBegun = true;
+  }
+
+  /** Returns the note that a host should keep from now on. @param programs those that have started guests with its folder */
+  write(scope: Scope, host: string, programs: readonly GuestProgram[]): string | undefined {
+    if (!this.#hasBegun) return undefined;
+    const realm = realmOf(scope);
+    return formatNote(this.#options.wait.site.roster, realm, programs, this.#reportersFor(realm, host));
+  }
+
+  /** Begins or extends a wait if the notes prove a loss. A healthy site's notes cost no I/O. @throws PoolError as the store */
+  async judge(scope: Scope, host: string, notes: Iterable<HostNote>): Promise<void> {
+    if (!this.#isOn) return;
+
+    const realm = realmOf(scope);
+    const { roster } = this.#options.wait.site;
+    const suspects = [...notes].filter((note) => provesLoss(roster, note, realm)).sort(byNewest);
+
+    // A node of a cluster may merely lag, so the commit decides again after it has caught up.
+    for (const note of suspects) {
+      if (!this.#isNews(scope, note)) continue;
+      const events = await this.#core.changes.run(scope, (origin) => this.#decide(scope, note, origin));
+      if (!events.some(({ type }) => type === 'loss_noticed')) continue;
+      this.#options.log?.warn({ host }, `The note of ${host} shows that data was lost: new VMs wait for the hosts`);
+    }
+  }
+
+  /** Notes whether a reporter has just sent all of its addresses. */
+  noteReport(reporter: ReporterKey, isWhole: boolean): void {
+    if (isWhole) this.#reported.add(keyOf(reporter));
+    else this.#reported.delete(keyOf(reporter));
+  }
+
+  /** Saved responses keep their notes for as long as their VMs exist, so most notes that prove a loss have been dealt with. */
+  #isNews(scope: Scope, note: HostNote): boolean {
+    const { site } = this.#options.wait;
+    const losses = lossesSince(site.roster, note, realmOf(scope));
+    if (losses !== 1) return losses === 0;
+    return !site.roster.isResumed && decideMoreAwaited(site, notedIn(scope, note), NO_ORIGIN).length > 0;
+  }
+
+  #decide(scope: Scope, note: HostNote, origin: RosterOrigin): DomainEvent[] {
+    const { wait, reducers } = this.#options;
+    const { site } = wait;
+    const realm = realmOf(scope);
+    if (!provesLoss(site.roster, note, realm) || !this.#isNews(scope, note)) return [];
+
+    const noted = notedIn(scope, note);
+    if (lossesSince(site.roster, note, realm) > 0) return decideMoreAwaited(site, noted, origin);
+
+    // If the loss is within the present run, this process has gone back too, as with a snapshot of a running machine.
+    if (note.run === site.roster.currentRun?.run) this.#reported.clear();
+
+    const hasReported = (reporter: ReporterKey) => this.#reported.has(keyOf(reporter));
+    const generation = realm === SITE_REALM ? note.siteGeneration : note.realmGeneration;
+    const own = decideLoss(site, { realm, generation, noted, hasReported }, origin);
+    const others = realm === SITE_REALM ? reducers.afterRestore(origin.at) : [];
+    return [...others.filter((event) => !isRosterEvent(event)), ...own];
+  }
+
+  #reportersFor(realm: string, host: string): string {
+    const { site } = this.#options.wait;
+    const key = `${site.roster.version} ${Math.floor(site.pool.time / HOUR_MS)}`;
+    if (key !== this.#encoded.key) this.#encoded = { key, byHost: new Map() };
+
+    const { byHost } = this.#encoded;
+    const encoded = byHost.get(`${realm} ${host}`) ?? encodeReporters(this.#toAwait(realm), host);
+    byHost.set(`${realm} ${host}`, encoded);
+    return encoded;
+  }
+
+  /** Returns the reporters that a loss must await, as far as a realm may know them. */
+  #toAwait(realm: string): NotedReporter[] {
+    const { site } = this.#options.wait;
+    this.#inferred ??= surveyAllocations(site).inferred;
+
+    const inferred = this.#inferred.filter((each) => site.pool.hasHost(each.name) && isUnknownReporter(site, each));
+    const known = site.roster.reporters.filter(
+      (each) => each.status === 'awaited' || (!each.is_inferred && mayHaveAddresses(site, each)),
+    );
+    return [...inferred, ...known].filter((each) => realm === SITE_REALM || each.realm === realm);
+  }
+}
+
+const NO_ORIGIN: RosterOrigin = { at: 0, actor: '', request_id: '' };
+
+/** A note is only as trustworthy as its sender, so a limited token names reporters of its own realm and networks only. */
+function notedIn(scope: Scope, note: HostNote) {
+  const realm = realmOf(scope);
+  if (realm === SITE_REALM) return reportersOfNote(note);
+
+  const networks = scope.networks && [...scope.networks];
+  return reportersOfNote(note).flatMap((each) => (each.realm === realm ? { ...each, networks } : []));
+}
+
+function keyOf({ name, program, realm }: ReporterKey): string {
+  return `${realm} ${program} ${name}`;
+}
+
+function byNewest(a: HostNote, b: HostNote): number {
+  return b.siteGeneration - a.siteGeneration || b.realmGeneration - a.realmGeneration || b.number - a.number;
+}

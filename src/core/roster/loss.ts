@@ -1,0 +1,69 @@
+// Decides whom to await after a loss.
+import { type Reporter, type ReporterSet, type RosterEvent, type RosterOrigin, SITE_REALM } from './events.ts';
+import type { NotedReporter } from './note.ts';
+import { mayHaveAddresses, type RosterSite, surveyAllocations } from './survey.ts';
+
+export interface NoticedLoss {
+  /** The part of the site that must wait. */
+  readonly realm: string;
+  /** The generation that the data must have had, if that is known. */
+  readonly generation?: number;
+  /** The reporters that the lost data knew, as far as they are known. */
+  readonly noted?: readonly Omit<Reporter, 'status'>[];
+  /** Whether a reporter has already sent all of its addresses to the present data. */
+  readonly hasReported?: (reporter: NotedReporter) => boolean;
+}
+
+/** Returns the events that begin a wait. */
+export function decideLoss(site: RosterSite, loss: NoticedLoss, origin: RosterOrigin): RosterEvent[] {
+  const { roster } = site;
+  const { realm, generation = 0, noted = [], hasReported = () => false } = loss;
+  const { inferred, unoffered } = surveyAllocations(site);
+  const isInRealm = (reporter: NotedReporter) => realm === SITE_REALM || reporter.realm === realm;
+
+  // A later entry replaces an earlier one, so what the data knows about a reporter comes last.
+  const known = roster.reporters.filter(
+    (each) => each.status === 'awaited' || hasReported(each) || (!each.is_inferred && mayHaveAddresses(site, each)),
+  );
+  const reporters = new Map<string, Omit<Reporter, 'status'>>();
+  for (const each of [...withStored(site, noted), ...inferred, ...known].filter(isInRealm)) {
+    reporters.set(JSON.stringify([each.name, each.program, each.realm]), each);
+  }
+
+  return [
+    {
+      type: 'loss_noticed',
+      realm,
+      generation: Math.max(generation, roster.generationOf(realm)) + 1,
+      networks: realm === SITE_REALM ? unoffered : [],
+      ...origin,
+    },
+    ...[...reporters.values()].map((each) => reporterEvent(each, hasReported(each) ? 'heard' : 'awaited', origin)),
+  ];
+}
+
+/** Returns the events that add the reporters of a note to the wait for a loss that is already recorded. */
+export function decideMoreAwaited(
+  site: RosterSite,
+  noted: readonly Omit<Reporter, 'status'>[],
+  origin: RosterOrigin,
+): ReporterSet[] {
+  return withStored(site, noted)
+    .filter((each) => (site.roster.find(each)?.status ?? 'idle') === 'idle')
+    .map((each) => reporterEvent(each, 'awaited', origin));
+}
+
+export function reporterEvent(
+  reporter: Omit<Reporter, 'status'>,
+  status: Reporter['status'],
+  origin: RosterOrigin,
+): ReporterSet {
+  return { ...reporter, type: 'reporter_set', status, ...origin };
+}
+
+/** Leaves out the retired hosts, and completes the others with what the data knows. */
+function withStored({ roster }: RosterSite, noted: readonly Omit<Reporter, 'status'>[]): Omit<Reporter, 'status'>[] {
+  return noted
+    .filter(({ name }) => !roster.isRetired(name))
+    .map((each) => roster.find(each) ?? { ...each, is_inferred: true });
+}

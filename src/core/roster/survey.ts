@@ -1,0 +1,113 @@
+// Finds out who may have addresses that a loss would take from the data.
+import { DAY_MS } from '../../base/time-units.ts';
+import type { TenantTable } from '../access/tenant-table.ts';
+import type { AddressSpace } from '../pool/address-space.ts';
+import { attachmentKeysOf } from '../pool/allocation/attachment.ts';
+import type { Attributes } from '../pool/allocation/attributes.ts';
+import { isStartedByScript } from '../pool/allocation/script-hosts.ts';
+import type { Network } from '../pool/network/network.ts';
+import { type GuestProgram, type Reporter, type ReporterKey, SITE_REALM } from './events.ts';
+import { tenantOfRealm, tenantRealm } from './realm.ts';
+import type { Roster } from './roster.ts';
+
+/** A host that has had no address for this long is not awaited. */
+const IDLE_MS = 30 * DAY_MS;
+
+/** The hosts that run an agent. They register their VMs again by themselves. */
+export interface KnownAgents {
+  /** By name. */
+  readonly all: ReadonlyMap<string, unknown>;
+  isServed(network: string): boolean;
+}
+
+/** The roster, with the states that say whom it must await. */
+export interface RosterSite {
+  readonly roster: Roster;
+  readonly pool: AddressSpace;
+  readonly tenants: TenantTable;
+  readonly agents: KnownAgents;
+}
+
+export type InferredReporter = ReporterKey & { readonly networks: string[]; readonly is_inferred: true };
+
+interface AllocationSurvey {
+  /** The reporters that only allocations name, as in the data of release 1.2.0. */
+  readonly inferred: InferredReporter[];
+  /** The IDs of the networks without an agent that have addresses which no host will bring back. */
+  readonly unoffered: string[];
+}
+
+/** Whether a reporter's host has an address, or had one lately. The time is that of the data, so an old backup awaits its hosts too. */
+export function mayHaveAddresses({ pool }: RosterSite, { name, held_at }: Reporter): boolean {
+  return pool.hasHost(name) || (held_at !== undefined && pool.time - held_at < IDLE_MS);
+}
+
+/** Reads every allocation. */
+export function surveyAllocations(site: RosterSite): AllocationSurvey {
+  const inferred = new Map<string, InferredReporter>();
+  const unoffered: string[] = [];
+
+  for (const network of site.pool.networks) {
+    const { programsByHost, lacksHost } = surveyNetwork(site, network);
+    if (lacksHost) unoffered.push(network.id);
+
+    const realm = tenantRealm(site.tenants.nameOf(network));
+    for (const [name, programs] of programsByHost) {
+      for (const program of programs) {
+        const key = JSON.stringify([name, program, realm]);
+        const reporter = inferred.get(key) ?? { name, program, realm, networks: [], is_inferred: true };
+        reporter.networks.push(network.id);
+        inferred.set(key, reporter);
+      }
+    }
+  }
+
+  return { inferred: [...inferred.values()].filter((each) => isUnknownReporter(site, each)), unoffered };
+}
+
+/** Whether an inferred reporter is not retired, and no reporter that has called stands for it. */
+export function isUnknownReporter({ roster }: RosterSite, inferred: InferredReporter): boolean {
+  const known = roster.ofHost(inferred.name).filter(({ is_inferred }) => !is_inferred);
+  const isKnown = known.some((each) => each.program === inferred.program && standsFor(each, inferred));
+  return !isKnown && !roster.isRetired(inferred.name);
+}
+
+/** Whether a caller's report covers a reporter of the same host and program. */
+export function standsFor(
+  { realm, networks }: Pick<Reporter, 'realm' | 'networks'>,
+  reporter: Pick<Reporter, 'realm' | 'networks' | 'is_inferred'>,
+): boolean {
+  if (realm === reporter.realm) return true;
+
+  // Allocations do not show which kind of token has made them.
+  if (!reporter.is_inferred || !reporter.networks) return false;
+  if (realm === SITE_REALM) return true;
+  return tenantOfRealm(realm) === undefined && reporter.networks.every((id) => networks?.includes(id));
+}
+
+function surveyNetwork({ roster, agents }: RosterSite, network: Network) {
+  const isServed = agents.isServed(network.id);
+  const programsByHost = new Map<string, Set<GuestProgram>>();
+  const found = { address: false, host: false, unofferedVm: false };
+
+  for (const allocation of network.allocations()) {
+    const { vm_id, attributes } = allocation;
+    const { host, floating } = attributes;
+    found.address = true;
+    found.host ||= host !== undefined;
+
+    if (host === undefined || agents.all.has(host)) {
+      const isOffered = host !== undefined && roster.ofHost(host).length > 0;
+      found.unofferedVm ||= vm_id !== '' && !floating && !isOffered;
+    } else if (!isServed || isStartedByScript({ network, allocation })) {
+      programsByHost.set(host, (programsByHost.get(host) ?? new Set()).add(programOf(attributes)));
+    }
+  }
+
+  return { programsByHost, lacksHost: !isServed && (found.unofferedVm || (found.address && !found.host)) };
+}
+
+function programOf(attributes: Attributes): GuestProgram {
+  if (attributes.lifetime !== undefined) return 'vm-run';
+  return attachmentKeysOf(attributes).length > 0 ? 'cni' : 'hook';
+}

@@ -1,0 +1,76 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { parseCidr } from '../../../src/base/net/cidr.ts';
+import { ADMIN, RosterSite } from './site.ts';
+
+const PENDING = 'agents_pending';
+const ACME = { scope: { actor: 'of-acme', requestId: 'test', tenant: 'acme' }, network: 'acme' };
+
+/** The site's hosts hv1 and hv2, and those of a tenant, which calls one of them hv1 too. */
+async function siteWithTenant() {
+  const site = await RosterSite.open();
+  await site.app.tokens.setTenant(ADMIN, { name: 'acme', vrfs: ['blue'], networks: [] });
+  await site.app.networks.add(ADMIN, { name: 'acme', vrf: 'blue', cidr: parseCidr('10.1.0.0/24') });
+  const ofAcme = (host: string, vm?: string, more = {}) =>
+    site.call(host, vm, { ...ACME, folder: `acme ${host}`, ...more });
+
+  await site.fill('hv1', 'hv2');
+  for (const host of ['hv1', 'own', 'hv1']) await ofAcme(host, `acme-${host}`);
+  return { site, ofAcme };
+}
+
+describe("a tenant's hosts", () => {
+  it("a tenant's note reveals neither the hosts nor the allocations of others", async () => {
+    const { site, ofAcme } = await siteWithTenant();
+    const before = site.notes.get('acme hv1');
+    await site.call('hv2', 'more');
+    await ofAcme('hv1');
+
+    assert.equal(site.notes.get('acme hv1'), before);
+    assert.doesNotMatch(before, /hv2/);
+    assert.deepEqual(
+      site.app.hostWait.reporters(ACME.scope).map(({ host }) => host),
+      ['hv1', 'own'],
+    );
+  });
+
+  it("a tenant's note holds up only its own networks, even if it is copied from the site", async () => {
+    const { site, ofAcme } = await siteWithTenant();
+    const copy = [...site.events];
+    await site.call('hv2', 'later');
+    await ofAcme('hv1', 'later');
+    await site.startOn(copy);
+
+    assert.equal(await ofAcme('hv1', 'new'), PENDING);
+    await ofAcme('hv1', undefined, { note: site.notes.get('hv2').replace('1~0.0', '1~7.7') });
+    assert.deepEqual(site.awaited, ['own']);
+    await site.allocate('of-the-site');
+    assert.equal(await ofAcme('own', 'new'), undefined);
+  });
+
+  it("after a restore, a tenant cannot speak for the site's host, and the site does not wait for the tenant's", async () => {
+    const { site, ofAcme } = await siteWithTenant();
+    await site.restore([...site.events]);
+
+    await ofAcme('hv1');
+    assert.equal(await site.call('hv2', 'new'), PENDING);
+    assert.equal(await site.call('hv1', 'new'), undefined);
+    assert.equal(await ofAcme('hv1', 'new'), PENDING);
+  });
+});
+
+describe("a host's own token", () => {
+  it('its note begins the wait for all hosts, and it holds up only the networks that it may use', async () => {
+    const site = await RosterSite.open();
+    await site.app.networks.add(ADMIN, { name: 'other', cidr: parseCidr('10.1.0.0/24') });
+    const own = (host: string) => ({ scope: { actor: host, requestId: 'test', host, networks: new Set(['default']) } });
+    for (const host of ['hv1', 'hv2']) await site.call(host, `first-of-${host}`, own(host));
+    const copy = [...site.events];
+    await site.call('hv1', 'later', own('hv1'));
+    await site.startOn(copy);
+
+    assert.equal(await site.call('hv1', 'new', own('hv1')), PENDING);
+    await site.allocate('elsewhere', { network: 'other' });
+    assert.equal(await site.call('hv2', 'new', own('hv2')), undefined);
+  });
+});
