@@ -4,10 +4,10 @@ import { packageVersion } from '../../src/base/process/version.ts';
 import { pageText } from '../support/page.ts';
 
 describe('the version in package.json', () => {
-  it('upgrade.md has notes only for the current version, and their first section is "Changed exit codes"', () => {
-    const page = pageText('docs/operate/upgrade.md');
-    assert.deepEqual(page.match(/(?<=^## Version ).+/gm), [packageVersion()]);
-    assert.equal(/^## Version [^]*?^### (.+)/m.exec(page)?.[1], 'Changed exit codes');
+  it('the changelog begins with the current version, and with the changes that can stop a VM', () => {
+    const page = pageText('CHANGELOG.md');
+    assert.equal(/^## (\S+)/m.exec(page)?.[1], packageVersion());
+    assert.equal(/^### (.+)/m.exec(page)?.[1], 'Changes that can stop a VM or free an address');
   });
 
   it("the Kubernetes guide pushes the image with the current version's tag, which the chart pulls", () => {
