@@ -2,12 +2,14 @@ import { hash, randomBytes } from 'node:crypto';
 import { crc32 } from 'node:zlib';
 import { hex32 } from '../net/hex.ts';
 
+export const SECRET_PREFIX = 'ipp_';
+
 /**
  * Generates the secret of a token: `ipp_`, 32 random bytes in base64url, and the CRC-32 of both in hexadecimal digits. Secret scanners can
  * find it in repositories and logs by its prefix, and rule out false matches by its checksum.
  */
 export function newSecret(): string {
-  const text = `ipp_${randomBytes(32).toString('base64url')}`;
+  const text = `${SECRET_PREFIX}${randomBytes(32).toString('base64url')}`;
   return text + hex32(crc32(text));
 }
 

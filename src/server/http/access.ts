@@ -10,7 +10,7 @@ import { isPartOfJoining } from '../../api/joining/join-rights.ts';
 import { PoolError } from '../../base/errors.ts';
 import type { Authenticator } from '../oidc/authenticator.ts';
 import type { Scope } from '../../core/engine/scope/scope.ts';
-import { secretDigestOf } from '../../base/process/secret.ts';
+import { SECRET_PREFIX, secretDigestOf } from '../../base/process/secret.ts';
 import { sessionOf } from './session.ts';
 
 /**
@@ -74,6 +74,8 @@ export interface TokenOptions {
   readonly authenticator?: SignedIn | undefined;
   /** If set, the node catches up with the cluster before it judges a token that {@link mayBeOutdated}. */
   readonly store?: { barrier(): Promise<void> } | undefined;
+  /** Whether new VMs wait because data was lost. */
+  readonly isRecovering?: () => boolean;
 }
 
 /** Names `--own` if the same role would be enough with it, or without it. */
@@ -94,9 +96,12 @@ function notPermittedError(
 }
 
 /** Requires authentication if any token exists or OIDC is configured. Otherwise, every caller is {@link anonymous}. */
-export function byToken({ tokens, now, authenticator, store }: TokenOptions): Identify {
+export function byToken({ tokens, now, authenticator, store, isRecovering }: TokenOptions): Identify {
   return (request, requestId, operation) => {
-    if (tokens.isEmpty && !authenticator) return anonymous(request, requestId);
+    if (tokens.isEmpty && !authenticator) {
+      if (request.headers.authorization !== undefined && isRecovering?.()) refuseLostToken(request, operation);
+      return anonymous(request, requestId);
+    }
 
     const sent = bearerOf(request);
     const permitted = (caller: Omit<Scope, 'requestId'> & { readonly role: Role }): Scope => {
@@ -122,7 +127,7 @@ export function byToken({ tokens, now, authenticator, store }: TokenOptions): Id
       if (!token && operation === 'POST /api/v1/cluster/invitations/{name}/claim') {
         throw joinSecretError(tokens.fateOf(digest), 'node');
       }
-      if (!token) throw unauthorized('invalid', 'The token is unknown, expired, or revoked');
+      if (!token) throw unauthorized('invalid', 'The token is unknown, expired, or revoked', isRecovering?.());
 
       const { name: actor, role, networks, tenant, own, people: behind, join } = token;
       if (join) {
@@ -136,6 +141,31 @@ export function byToken({ tokens, now, authenticator, store }: TokenOptions): Id
     if (!store || !mayBeOutdated(token)) return ofToken(token);
     return store.barrier().then(() => ofToken(tokens.find(digest, now())));
   };
+}
+
+/**
+ * Tokens are lost with the data. If the hosts were then served anonymously, nobody would notice that the service is open to all, and a
+ * tenant's host could not be recognized as the one that is awaited.
+ *
+ * A site without tokens must get no such refusal. So it needs a secret that ippool has made, and not the placeholder on which some clients
+ * insist. The calls with which an operator recovers pass too.
+ */
+function refuseLostToken(request: IncomingMessage, operation: OperationId): void {
+  const isOfHost = OPERATIONS_BY_ID[operation].permission === 'allocate' && isFromAnotherMachine(request);
+  if (!isOfHost || !bearerOf(request)?.startsWith(SECRET_PREFIX)) return;
+
+  throw new PoolError(
+    'agents_pending',
+    'ippool has lost data, and has no tokens, but this request has one. Run ippool token create admin --role admin, ' +
+      "and then give each host's token its former secret: ippool token create NAME --role allocator --from-file FILE, " +
+      'with its former options. To go on without tokens, remove the token from this host',
+  );
+}
+
+/** The client of a proxy counts as another machine. */
+function isFromAnotherMachine({ headers, socket: { remoteAddress, localAddress } }: IncomingMessage): boolean {
+  if (headers.forwarded ?? headers['x-forwarded-for'] ?? headers['x-real-ip']) return true;
+  return remoteAddress !== localAddress && !/^(?:::ffff:)?127\./.test(remoteAddress ?? '');
 }
 
 /**
@@ -155,8 +185,9 @@ function requireJoining(join: JoinState, { url = '' }: IncomingMessage, operatio
   throw new PoolError('forbidden', text, { host: join.host });
 }
 
-function unauthorized(reason: 'missing' | 'invalid', problem: string): PoolError {
-  return new PoolError('unauthorized', `${problem}: send Authorization: Bearer, or set --token or IPPOOL_TOKEN`, {
-    reason,
-  });
+function unauthorized(reason: 'missing' | 'invalid', problem: string, mayBeLost = false): PoolError {
+  const remedy = mayBeLost
+    ? 'if it was lost with the data, create it again with ippool token create --from-file'
+    : 'send Authorization: Bearer, or set --token or IPPOOL_TOKEN';
+  return new PoolError('unauthorized', `${problem}: ${remedy}`, { reason });
 }

@@ -5,6 +5,7 @@ import { LOAD_BOUNDS } from '../http/limits/load.ts';
 import { IgnoredNames } from '../http/ignored-names.ts';
 import { sharedServicesOf } from '../http/mount.ts';
 import { Requests } from '../http/metrics/requests.ts';
+import { SITE_REALM } from '../../core/roster/events.ts';
 import { RefusedAgents } from '../http/refused-agents.ts';
 import { Templates } from '../http/requests/templates.ts';
 import { CNI_BODY_LIMIT, cniApi } from '../integration/cni/api.ts';
@@ -46,7 +47,13 @@ export function httpOptionsOf(parts: ServiceParts): AppOptions {
     revisions: cluster,
     published: dnsmasq?.served,
     dns,
-    identify: byToken({ tokens, now: time, authenticator: signIn?.authenticator, store }),
+    identify: byToken({
+      tokens,
+      now: time,
+      authenticator: signIn?.authenticator,
+      store,
+      isRecovering: () => cases.hostWait.isOn && cases.hostWait.site.roster.generationOf(SITE_REALM) > 0,
+    }),
     isDemo: config.isDemo,
     login: signIn?.login,
     consoleFiles: config.hasConsole ? async () => (await import('../../web/files.ts')).FILES : undefined,
