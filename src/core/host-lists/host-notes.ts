@@ -15,7 +15,13 @@ import {
   reportersOfNote,
 } from '../roster/note.ts';
 import { isRosterEvent } from '../roster/reducer.ts';
-import { type InferredReporter, isUnknownReporter, mayHaveAddresses, surveyAllocations } from '../roster/survey.ts';
+import {
+  hasAddresses,
+  type InferredReporter,
+  isUnknownReporter,
+  mayHaveAddresses,
+  surveyAllocations,
+} from '../roster/survey.ts';
 import { supports } from '../store/formats.ts';
 import type { DomainEvent, Reducers } from '../store/reducers.ts';
 import { type HostWait, realmOf } from './host-wait.ts';
@@ -145,7 +151,7 @@ export class HostNotes {
     const { site } = this.#options.wait;
     this.#inferred ??= surveyAllocations(site).inferred;
 
-    const inferred = this.#inferred.filter((each) => site.pool.hasHost(each.name) && isUnknownReporter(site, each));
+    const inferred = this.#inferred.filter((each) => hasAddresses(site.pool, each) && isUnknownReporter(site, each));
     const known = site.roster.reporters.filter(
       (each) => each.status === 'awaited' || (!each.is_inferred && mayHaveAddresses(site, each)),
     );

@@ -9,7 +9,7 @@ import type { Scope } from '../engine/scope/scope.ts';
 import { type GuestProgram, type Reporter, type ReporterKey, type RosterOrigin, SITE_REALM } from '../roster/events.ts';
 import { reporterEvent } from '../roster/loss.ts';
 import { parseNote } from '../roster/note.ts';
-import { standsFor } from '../roster/survey.ts';
+import { hasAddresses, standsFor } from '../roster/survey.ts';
 import { supports } from '../store/formats.ts';
 import { staleAdvice } from './advice.ts';
 import type { ListFact } from './facts.ts';
@@ -185,7 +185,7 @@ export class HostVisits {
     const reporter = this.#wait.site.roster.find(keyOf(scope, host, program));
     if (reporter?.has_started) return false;
 
-    const mayHaveGuests = reporter?.is_inferred === true || this.#core.pool.hasHost(host);
+    const mayHaveGuests = reporter?.is_inferred === true || hasAddresses(this.#core.pool, { name: host, program });
     return hasResponses || !mayHaveGuests || !this.#isAwaited(scope, host, [program]);
   }
 

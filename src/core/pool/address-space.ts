@@ -159,6 +159,11 @@ export class AddressSpace {
     return this.#records.tally.has('host', host);
   }
 
+  /** Counts the CNI attachments on a host, once for each of their addresses. */
+  countAttachments(host: string): number {
+    return this.#records.tally.attachmentsOn(host);
+  }
+
   /** Returns the allocations that are assigned to a host, in the order in which their networks were added, and then by address. */
   ofHost(host: string): LocatedAllocation[] {
     if (!this.hasHost(host)) return [];

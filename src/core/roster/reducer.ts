@@ -2,6 +2,7 @@ import { DEFAULT_VRF } from '../../base/net/vrf.ts';
 import { TenantTable } from '../access/tenant-table.ts';
 import { NOTHING_CLAIMED, type Requirements } from '../claim.ts';
 import { AddressSpace } from '../pool/address-space.ts';
+import { attachedHostsOf } from '../pool/allocation/attachment.ts';
 import type { IpAdopted, IpAllocated, PoolEvent } from '../pool/events/events.ts';
 import type { DomainEvent } from '../store/reducers.ts';
 import { type RosterEvent, SITE_REALM } from './events.ts';
@@ -59,6 +60,8 @@ export class RosterReducer {
     const event = other as PoolEvent;
     if (event.type === 'ip_allocated' || event.type === 'ip_adopted') this.#count(event);
     if ('host' in event && typeof event.host === 'string') roster.noteHeld(event.host, event.at);
+    if (event.type !== 'ip_allocated' || !event.meta) return;
+    for (const host of attachedHostsOf(event.meta)) roster.noteHeld(host, event.at);
   }
 
   /** A realm has its own count, so that its notes reveal nothing about the others. */

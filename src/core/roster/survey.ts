@@ -2,8 +2,7 @@
 import { DAY_MS } from '../../base/time-units.ts';
 import type { TenantTable } from '../access/tenant-table.ts';
 import type { AddressSpace } from '../pool/address-space.ts';
-import { attachmentKeysOf } from '../pool/allocation/attachment.ts';
-import type { Attributes } from '../pool/allocation/attributes.ts';
+import { attachedHostsOf } from '../pool/allocation/attachment.ts';
 import { isStartedByScript } from '../pool/allocation/script-hosts.ts';
 import type { Network } from '../pool/network/network.ts';
 import { type GuestProgram, type Reporter, type ReporterKey, SITE_REALM } from './events.ts';
@@ -38,8 +37,13 @@ interface AllocationSurvey {
 }
 
 /** Whether a reporter's host has an address, or had one lately. The time is that of the data, so an old backup awaits its hosts too. */
-export function mayHaveAddresses({ pool }: RosterSite, { name, held_at }: Reporter): boolean {
-  return pool.hasHost(name) || (held_at !== undefined && pool.time - held_at < IDLE_MS);
+export function mayHaveAddresses({ pool }: RosterSite, reporter: Reporter): boolean {
+  const { held_at } = reporter;
+  return hasAddresses(pool, reporter) || (held_at !== undefined && pool.time - held_at < IDLE_MS);
+}
+
+export function hasAddresses(pool: AddressSpace, { name, program }: Pick<ReporterKey, 'name' | 'program'>): boolean {
+  return program === 'cni' ? pool.countAttachments(name) > 0 : pool.hasHost(name);
 }
 
 /** Reads every allocation. */
@@ -89,25 +93,25 @@ function surveyNetwork({ roster, agents }: RosterSite, network: Network) {
   const isServed = agents.isServed(network.id);
   const programsByHost = new Map<string, Set<GuestProgram>>();
   const found = { address: false, host: false, unofferedVm: false };
+  const add = (host: string, program: GuestProgram) =>
+    programsByHost.set(host, (programsByHost.get(host) ?? new Set()).add(program));
 
   for (const allocation of network.allocations()) {
     const { vm_id, attributes } = allocation;
-    const { host, floating } = attributes;
+    const { host, floating, lifetime } = attributes;
+    const attached = attachedHostsOf(attributes.meta);
     found.address = true;
-    found.host ||= host !== undefined;
+    found.host ||= host !== undefined || attached.length > 0;
 
-    if (host === undefined || agents.all.has(host)) {
+    if (attached.length > 0) {
+      for (const name of attached) add(name, 'cni');
+    } else if (host === undefined || agents.all.has(host)) {
       const isOffered = host !== undefined && roster.ofHost(host).length > 0;
       found.unofferedVm ||= vm_id !== '' && !floating && !isOffered;
     } else if (!isServed || isStartedByScript({ network, allocation })) {
-      programsByHost.set(host, (programsByHost.get(host) ?? new Set()).add(programOf(attributes)));
+      add(host, lifetime === undefined ? 'hook' : 'vm-run');
     }
   }
 
   return { programsByHost, lacksHost: !isServed && (found.unofferedVm || (found.address && !found.host)) };
-}
-
-function programOf(attributes: Attributes): GuestProgram {
-  if (attributes.lifetime !== undefined) return 'vm-run';
-  return attachmentKeysOf(attributes).length > 0 ? 'cni' : 'hook';
 }

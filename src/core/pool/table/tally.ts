@@ -1,3 +1,4 @@
+import { attachedHostsOf } from '../allocation/attachment.ts';
 import { Amount } from './amount.ts';
 import type { Attributes } from '../events/events.ts';
 
@@ -11,6 +12,8 @@ const NOTHING: Readonly<Amount> = new Amount();
 export class AllocationTally {
   readonly #amounts: Readonly<Record<TallyFact, Map<string, Amount>>> = { host: new Map(), allocated_by: new Map() };
   readonly #vrfs = new Map<string, Amount>();
+  /** The number of CNI attachments on each host. */
+  readonly #attachments = new Map<string, number>();
   readonly all = new Amount();
 
   /** @param size the allocation's number of addresses, negated when it is removed */
@@ -25,6 +28,17 @@ export class AllocationTally {
       if (amount.addresses === 0n && amount.prefixes === 0n) amounts.delete(name);
       else amounts.set(name, amount);
     }
+
+    if (!attributes.meta?.labels) return;
+    for (const host of attachedHostsOf(attributes.meta)) {
+      const count = this.attachmentsOn(host) + (size < 0n ? -1 : 1);
+      if (count === 0) this.#attachments.delete(host);
+      else this.#attachments.set(host, count);
+    }
+  }
+
+  attachmentsOn(host: string): number {
+    return this.#attachments.get(host) ?? 0;
   }
 
   /** Returns the total of a VRF, which the allocation tables of its networks update directly. */

@@ -1,7 +1,11 @@
 import { createHash } from 'node:crypto';
 import { invalid, isVmId, vmIdField } from '../../../api/validation/fields.ts';
 import { parseMac } from '../../../base/net/mac.ts';
-import type { Attachment, AttachmentReference } from '../../../core/pool/allocation/attachment.ts';
+import {
+  type Attachment,
+  type AttachmentReference,
+  describeAttachment,
+} from '../../../core/pool/allocation/attachment.ts';
 import type { DeclaredNic } from '../../../features/hypervisors/vms/declaration.ts';
 import { attachedNetworksOf, type CniConfig } from './config.ts';
 
@@ -47,7 +51,7 @@ export class CniCall {
     return {
       vmId: vmIdOf(containerId),
       key: this.#keyOf(containerId, ifname),
-      description: `${this.#host} (${ifname} of ${containerId})`.slice(0, 255),
+      description: describeAttachment(this.#host, ifname, containerId),
     };
   }
 
