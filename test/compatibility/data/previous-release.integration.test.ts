@@ -1,8 +1,15 @@
 // Runs the previous release on what the current code stores.
 import assert from 'node:assert/strict';
-import { describe, it } from 'node:test';
+import { spawnSync } from 'node:child_process';
+import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, it, type TestContext } from 'node:test';
+import { fileURLToPath } from 'node:url';
 import { Client } from '../../../src/client/client.ts';
+import { NEWEST } from '../../../src/core/store/formats.ts';
 import { machineOf, macOf, nicOf } from '../../features/hypervisors/hosts/site.ts';
+import { LIMIT_MS } from '../../support/limit.ts';
 import { missingEtcd } from '../../support/programs/etcd-binary.ts';
 import { startEtcd } from '../../support/programs/etcd.ts';
 import { missingPostgres } from '../../support/programs/postgres-programs.ts';
@@ -14,6 +21,19 @@ import { asRecorded } from './answers.ts';
 import { answersOf, call } from './scenario.ts';
 
 const previousMain = () => previousRelease('dist/main.js');
+const fixture = (name: string) => fileURLToPath(new URL(`../../core/store/${name}`, import.meta.url));
+
+function folder(t: TestContext): string {
+  const dir = mkdtempSync(join(tmpdir(), 'ippool-previous-'));
+  t.after(() => rmSync(dir, { recursive: true, force: true }));
+  return dir;
+}
+
+function assertExits(code: number, ...args: string[]): void {
+  const options = { encoding: 'utf8', timeout: LIMIT_MS } as const;
+  const { status, stdout, stderr } = spawnSync(process.execPath, [previousMain(), ...args], options);
+  assert.equal(status, code, stdout + stderr);
+}
 
 /** Stores through a current node a sample of what agents and scripts store. */
 async function fill(url: string): Promise<void> {
@@ -87,6 +107,25 @@ async function assertWorksBeside(store: readonly string[]): Promise<void> {
     await Promise.all(servers.map((server) => server.stop()));
   }
 }
+
+describe('the previous release and the newest format', { skip: missingProgram(previousRelease) }, () => {
+  it('the previous release refuses a data folder of the newest format, and changes no file in it', (t) => {
+    const source = fixture(`journal/fixture-v${NEWEST.journal}`);
+    const dir = folder(t);
+    cpSync(source, dir, { recursive: true });
+    assertExits(78, 'serve', '--port', '0', '--data', dir);
+
+    const filesIn = (path: string) =>
+      readdirSync(path)
+        .filter((name) => name !== 'LOCK')
+        .map((name) => [name, readFileSync(join(path, name), 'utf8')]);
+    assert.deepEqual(filesIn(dir), filesIn(source));
+  });
+
+  it('the previous release refuses to restore a backup of the newest format', (t) => {
+    assertExits(78, 'restore', fixture(`backup/fixture-v${NEWEST.journal}.gz`), '--db', join(folder(t), 'data'));
+  });
+});
 
 describe('a node of the previous release', { skip: missingProgram(previousRelease) }, () => {
   it(

@@ -171,6 +171,34 @@ function assertFormat10({ pool, reducers }: State): void {
   assert.deepEqual(stored('token_added')[0].join, { host: 'hv3', node: true });
 }
 
+/**
+ * In two runs, the site had two losses, and `resume` ended the wait after the first. After the second, it ended the wait for `hv2`, `hv4`
+ * was retired, and the hosts of `--wait-for` were heard. An address without a host holds up the network `default`.
+ */
+function assertFormat11({ reducers }: State): void {
+  const events = [...reducers.snapshot().events];
+  const stored = (wanted: string, ...fields: string[]) =>
+    events.filter(({ type }) => type === wanted).map((event) => fields.map((field) => event[field]));
+
+  assert.deepEqual(stored('run_began', 'number', 'run', 'positions'), [
+    [1, 'k3m7q2xd', { '': 2 }],
+    [2, 'p8w4c6hn', { '': 1 }],
+  ]);
+  assert.deepEqual(stored('loss_noticed', 'realm', 'generation', 'networks'), [['', 2, ['default']]]);
+  assert.deepEqual(
+    stored('reporter_set', 'name', 'program', 'realm', 'status', 'networks', 'is_inferred', 'has_started'),
+    [
+      ['hv1', 'hook', '', 'awaited', undefined, undefined, true],
+      ['hv1', 'hook', 'token:ci', 'idle', ['default'], undefined, undefined],
+      ['hv2', 'vm-run', '', 'heard', undefined, undefined, true],
+      ['hv3', 'cni', '', 'awaited', ['default'], true, undefined],
+    ],
+  );
+  assert.deepEqual(stored('reporter_set', 'called_at', 'held_at')[0], [1_799_150_012_000, 1_799_150_012_000]);
+  assert.deepEqual(stored('host_retired', 'name'), [['hv4']]);
+  assert.deepEqual([stored('named_hosts_heard').length, stored('wait_resumed').length], [1, 0]);
+}
+
 describe('stored hosts and their held addresses', () => {
   it('hypervisor host records are read correctly from a journal of format 5', async (t) =>
     assertFormat5(await fromJournal(t, 'fixture-v5-hosts')));
@@ -196,6 +224,10 @@ describe('stored hosts and their held addresses', () => {
     assertFormat10(await fromJournal(t, 'fixture-v10')));
   it('hypervisor host records are read correctly from a backup of format 10', async () =>
     assertFormat10(await fromBackup('fixture-v10.gz')));
+  it('the wait after a loss is read correctly from a journal of format 11', async (t) =>
+    assertFormat11(await fromJournal(t, 'fixture-v11')));
+  it('the wait after a loss is read correctly from a backup of format 11', async () =>
+    assertFormat11(await fromBackup('fixture-v11.gz')));
   it('the list of guests that a Proxmox node has reported is read back from a saved journal', async (t) => {
     const { reducers } = await fromJournal(t, 'fixture-v9-inventory');
     const [guest] = [...reducers.snapshot().events].find(({ type }) => type === 'host_reported').inventory;

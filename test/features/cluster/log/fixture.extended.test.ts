@@ -10,6 +10,7 @@ import {
 import { FORMAT } from '../../../../src/features/cluster/log/format.ts';
 import { RECORD } from '../../../../src/features/cluster/log/names.ts';
 import { isHostEvent } from '../../../../src/features/hypervisors/host-state/reducer.ts';
+import { isRosterEvent } from '../../../../src/core/roster/reducer.ts';
 import { RandomLog } from './random-log.ts';
 import { Reader } from './reader.ts';
 
@@ -94,6 +95,22 @@ for (let format = 1; format <= FORMAT; format++) {
             field,
           );
         }
+      });
+    }
+
+    if (format === 12) {
+      it('the cluster log fixture for compatibility tests has an accepted and a refused example of each type of event about the wait', () => {
+        const types = (isAdmitted: boolean) =>
+          new Set(unitsOf(isAdmitted).flatMap(({ events }) => events.filter(isRosterEvent).map(({ type }) => type)));
+        const all = new Set([
+          'run_began',
+          'reporter_set',
+          'loss_noticed',
+          'wait_resumed',
+          'named_hosts_heard',
+          'host_retired',
+        ]);
+        assert.deepEqual([types(true), types(false)], [all, all]);
       });
     }
 

@@ -7,6 +7,7 @@ import type { PoolEvent } from '../../../../src/core/pool/events/events.ts';
 import { decideAddWebhook, decideRemoveWebhook, decideSeen } from '../../../../src/core/installation/decide.ts';
 import type { HostEvent } from '../../../../src/features/hypervisors/host-state/events.ts';
 import type { InstallationState } from '../../../../src/core/installation/state.ts';
+import type { RosterEvent } from '../../../../src/core/roster/events.ts';
 import type { DomainEvent } from '../../../../src/core/store/reducers.ts';
 import type { Document } from '../../../../src/features/cluster/log/engine.ts';
 import { segmentText } from '../../../../src/features/cluster/log/format.ts';
@@ -81,6 +82,7 @@ export class RandomLog {
       if (this.#format > 2 && this.#random.below(6) === 0) return this.#decideSite(node.site.installation, at);
       if (this.#format > 3 && this.#random.below(6) === 0) return this.#decideProvider(at);
       if (this.#format > 5 && this.#random.below(4) === 0) return this.#decideHost(at);
+      if (this.#format > 11 && this.#random.below(3) === 0) return this.#decideRoster(at);
       node.reducer.pool.advance(at);
       const events = decideAny(node.reducer.pool, this.#random, { at, actor: 'test', request_id: `q${this.#steps}` });
       const ofFormat10 = this.#format > 9 ? events.flatMap(withFieldsOf10) : events;
@@ -164,6 +166,23 @@ export class RandomLog {
         ...(this.#format > 8 ? [{ type: 'guests_reported', faults: [], ...origin }] : []),
       ]),
     ];
+  }
+
+  #decideRoster(at: number): RosterEvent[] {
+    const origin = { at, actor: 'test', request_id: `q${this.#steps}` };
+    const name = this.#random.pick(['hv1', 'hv2']);
+    const reporter = { type: 'reporter_set', name, program: 'hook', realm: '', ...origin } as const;
+    return this.#random.pick<RosterEvent[]>([
+      [{ type: 'run_began', number: this.#steps, run: `run${this.#steps}`, ...origin }],
+      [{ ...reporter, status: 'heard', has_started: true, called_at: at, held_at: at }],
+      [
+        { type: 'loss_noticed', realm: '', generation: this.#steps, networks: ['n0'], ...origin },
+        { ...reporter, status: 'awaited', is_inferred: true, networks: ['n0'] },
+      ],
+      [{ type: 'wait_resumed', name, ...origin }],
+      [{ type: 'named_hosts_heard', ...origin }],
+      [{ type: 'host_retired', name, ...origin }],
+    ]);
   }
 
   #begin(): void {

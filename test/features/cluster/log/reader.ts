@@ -3,7 +3,10 @@ import { AccessReducer } from '../../../../src/core/access/reducer.ts';
 import { ProviderReducer } from '../../../../src/features/observed/reducer.ts';
 import { PoolReducer } from '../../../../src/core/pool/reducer.ts';
 import { HostReducer } from '../../../../src/features/hypervisors/host-state/reducer.ts';
+import { HostTable } from '../../../../src/features/hypervisors/host-state/table.ts';
 import { InstallationReducer } from '../../../../src/core/installation/reducer.ts';
+import { RosterReducer } from '../../../../src/core/roster/reducer.ts';
+import { Roster } from '../../../../src/core/roster/roster.ts';
 import { Reducers, type DomainEvent } from '../../../../src/core/store/reducers.ts';
 import type { Document } from '../../../../src/features/cluster/log/engine.ts';
 import { FORMAT } from '../../../../src/features/cluster/log/format.ts';
@@ -25,7 +28,19 @@ export class Reader {
   readonly reducer = new PoolReducer();
   readonly access = new AccessReducer();
   readonly site = new InstallationReducer();
-  readonly reducers = new Reducers([this.reducer, this.access, this.site, new ProviderReducer(), new HostReducer()]);
+  readonly reducers = new Reducers([
+    this.reducer,
+    this.access,
+    this.site,
+    new ProviderReducer(),
+    new HostReducer(),
+    new RosterReducer({
+      roster: new Roster(),
+      pool: this.reducer.pool,
+      tenants: this.access.tokens.tenants,
+      agents: new HostTable(),
+    }),
+  ]);
   readonly replica: Replica;
   /** Positions of the units that took effect. */
   readonly admitted: number[] = [];
