@@ -169,6 +169,7 @@ const ROWS: readonly CommandRow[] = [
   ],
   [['backup'], () => import('./commands/operate/backup.ts').then((m) => [m.backup])],
   [['restore'], () => import('./commands/operate/restore.ts').then((m) => [m.restore])],
+  [['resume'], () => import('./commands/resume.ts').then((m) => [m.resume])],
   [['import'], () => import('./commands/import.ts').then((m) => [m.importing])],
   [['export'], () => import('./commands/export.ts').then((m) => [m.exporting])],
   [['cluster'], () => import('./commands/operate/cluster-invite.ts').then((m) => [m.clusterInvite])],

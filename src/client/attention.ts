@@ -56,6 +56,8 @@ export interface Attention extends WithRemedy {
   readonly subjects?: readonly string[];
   /** The host with an agent that a misspelled host probably stands for. */
   readonly meant?: string | undefined;
+  /** Set if `ippool resume` ends the problem. */
+  readonly isWait?: true;
 }
 
 /** Without a severity, it has that of its code. */
@@ -102,7 +104,7 @@ export function attentionOf({ health, summary, hosts, stranded }: SiteState): At
     kind === 'vms_missing' && !hasOldMark ? 'note' : ATTENTION_SEVERITIES[kind];
   const all: Unrated[] = [
     ...replacedAttention(health),
-    ...waitAttention(summary),
+    ...waitAttention(summary, hosts),
     ...vmAttention(summary),
     ...errorAttention(summary),
     ...clusterAttention(summary),
@@ -200,12 +202,15 @@ function replacedAttention({ replaced_services = [] }: SiteState['health']): Unr
   }));
 }
 
-function waitAttention({ host_wait }: Summary): Unrated[] {
-  if (!host_wait) return [];
+/** The wait is one problem. Its code says whether an agent is among the awaited. */
+function waitAttention({ host_wait }: Summary, hosts: readonly Host[]): Unrated[] {
+  const agents = hosts.filter(({ restored_at }) => restored_at !== null).map(({ name }) => name);
+  // A service of release 1.2.0 does not describe its wait for agents.
+  if (!host_wait) return hostGroupOf('hosts_awaited', agents);
+
   const { hosts: subjects, problem, remedy } = host_wait;
-  return [
-    { kind: 'offers_awaited', problem, remedy: `${remedy}. Then check again`, command: 'ippool status', subjects },
-  ];
+  const kind = agents.length > 0 ? 'hosts_awaited' : 'offers_awaited';
+  return [{ kind, problem, remedy: `${remedy}. Then check again`, command: 'ippool status', subjects, isWait: true }];
 }
 
 /** A later release may send codes that this one does not know. They are listed all the same. */
@@ -276,17 +281,15 @@ function refusedHostAttention({ refused_hosts = [] }: Summary, hosts: readonly H
   });
 }
 
-/** Counts the hosts that are awaited after a restore, offline, or not in step. Hosts that an operator has declared dead are skipped. */
+/** Counts the hosts that are offline, or not in step. Hosts that an operator has declared dead are skipped. */
 function hostAttention(hosts: readonly Host[]): Unrated[] {
   const living = hosts.filter(({ status }) => status !== 'dead');
   const namesOf = (matches: (host: Host) => boolean) => living.filter(matches).map(({ name }) => name);
-  const awaited = namesOf((host) => host.restored_at !== null);
   const offline = namesOf((host) => host.status === 'offline');
   const isOutOfStep = (host: Host) => host.status === 'online' && !host.in_step;
   const outOfStep = namesOf((host) => isOutOfStep(host) && !isStarting(host.problems));
   const booting = namesOf((host) => isOutOfStep(host) && isStarting(host.problems));
   return [
-    ...hostGroupOf('hosts_awaited', awaited),
     ...hostGroupOf('hosts_offline', offline),
     ...hostGroupOf('hosts_not_in_step', outOfStep),
     ...hostGroupOf('hosts_not_in_step', booting).map((group) => ({ ...group, severity: 'note' as const })),
@@ -294,7 +297,7 @@ function hostAttention(hosts: readonly Host[]): Unrated[] {
 }
 
 const HOST_GROUPS = {
-  hosts_awaited: 'Hosts that block allocations until they register after the restore',
+  hosts_awaited: 'Hosts that block allocations until they have registered their VMs again',
   hosts_offline: 'Hosts whose agent is offline',
   hosts_not_in_step: 'Hosts whose DHCP and DNS are not in step',
 } as const;

@@ -9,6 +9,7 @@ import type {
   HostVmRequest,
   RegisteredHost,
 } from '../api/schemas/hosts.ts';
+import type { Hypervisor, Resumption } from '../api/schemas/hypervisors.ts';
 import type { JoinRequest, JoinSecretRequest, NewJoinSecret, OtherHosts } from '../api/schemas/joining.ts';
 import type { SightingChecks, SightingReport } from '../api/schemas/sightings.ts';
 import { ApiError, Unreachable } from './errors.ts';
@@ -40,7 +41,7 @@ interface ReportOptions {
   readonly listHolds?: boolean;
 }
 
-/** Hypervisors that run `ippool agent`. The methods after {@link remove} are those of the agent. */
+/** Hypervisors. The methods after {@link remove} are those of the agent. */
 export class HostsClient {
   readonly #transport: Transport;
   readonly #headers: Readonly<Record<string, string>>;
@@ -59,8 +60,26 @@ export class HostsClient {
     return new HostsClient(this.#transport, identity);
   }
 
+  /** Lists the hosts that run an agent. */
   list(): Promise<Host[]> {
     return this.#transport.json('GET /api/v1/hosts');
+  }
+
+  /** Lists all hosts, with or without an agent. */
+  async listAll(): Promise<Hypervisor[]> {
+    try {
+      return await this.#transport.json('GET /api/v1/hypervisors');
+    } catch (error) {
+      // A service of release 1.2.0 knows only the hosts that run an agent.
+      if (!(error instanceof ApiError) || error.code !== 'route_not_found') throw error;
+      const agents = await this.list();
+      return agents.map((host) => ({ ...host, vms: null, awaited: host.restored_at !== null, programs: ['agent'] }));
+    }
+  }
+
+  /** Ends the wait after a loss, for one host or for all. A new VM may then get an address that a guest on such a host still uses. */
+  resume(host?: string): Promise<Resumption> {
+    return this.#transport.json('POST /api/v1/resume', { query: { host } });
   }
 
   get(host: string): Promise<Host> {
@@ -91,7 +110,10 @@ export class HostsClient {
     });
   }
 
-  /** Frees the addresses that are held for a host, and lets other hosts start its VMs. Make sure first that the host is off. */
+  /**
+   * Retires a host, with or without an agent: it is no longer awaited, the addresses that are held for it become free, and other hosts can
+   * take its VMs. Make sure first that the host is off.
+   */
   declareDead(host: string, { force }: { readonly force?: boolean | undefined } = {}): Promise<Host> {
     return this.#transport.json('POST /api/v1/hosts/{host}/declare-dead', { params: { host }, query: { force } });
   }

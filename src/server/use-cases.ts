@@ -88,6 +88,7 @@ import { type VmUseCases, vmUseCases } from '../features/hypervisors/vms/use-cas
 import { GuestWarnings } from '../features/hypervisors/vms/guest-warnings.ts';
 import { VmFinder } from '../features/hypervisors/vms/vm.ts';
 import { Realms } from '../core/engine/scope/realms.ts';
+import { awaitedAgentsOf } from '../features/hypervisors/holds/awaited-hosts.ts';
 import { AgentGuard } from '../features/hypervisors/holds/agent-guard.ts';
 import { type HostUseCases, hostUseCases } from '../features/hypervisors/hosts/use-cases.ts';
 import { HostTable } from '../features/hypervisors/host-state/table.ts';
@@ -280,7 +281,10 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
   const sightingCases = sightingUseCases({ pool, changes, now, hosts, observed, records, ownerChanges });
   const { sightings } = sightingCases;
   const { heapLimit = 2 ** 30, roster = new Roster(), waitFor = [], isVolatile = false, listLog } = options;
-  const hostWait = new HostWait({ ...state, changes }, { roster, agents: hosts, named: waitFor });
+  const hostWait = new HostWait(
+    { ...state, changes },
+    { roster, agents: hosts, awaitedAgents: awaitedAgentsOf(hosts), named: waitFor },
+  );
   const listMemory = new ListMemory(now, heapLimit);
   const knownToAgents = avoidingStatic(avoidingDisputes(sightingCases.strangers, hosts), hosts);
   const strangers = avoidingListed(knownToAgents, listMemory, hostWait);
@@ -344,7 +348,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
   const realized = proposalTable.realizations.all;
   const healthChecks = new Checks(core, { occupancy, realized, hosts, settings: options.checks });
 
-  const vmCases = vmUseCases({ ...core, hosts, finder, agents, forwarding, listing, counters });
+  const vmCases = vmUseCases({ ...core, hosts, roster, finder, agents, forwarding, listing, counters });
   const { vmChanges, vmDirectory } = vmCases;
   const { lastHostOf } = sightings;
   const hostCases = hostUseCases({
@@ -353,6 +357,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     renumberings,
     finder,
     vmChanges,
+    hostWait,
     agents,
     growth,
     lastHostOf,
@@ -395,6 +400,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
       finder,
       vmDirectory,
       statuses: hostCases.hosts,
+      hostWait,
       hostLists,
       drifts: cloudCases.drifts,
       switches: options.checks?.switches,

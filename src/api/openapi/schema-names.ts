@@ -21,6 +21,7 @@ import * as guests from '../schemas/guests.ts';
 import * as history from '../schemas/history.ts';
 import * as hostLists from '../schemas/host-lists.ts';
 import * as hosts from '../schemas/hosts.ts';
+import * as hypervisors from '../schemas/hypervisors.ts';
 import * as imports from '../schemas/imports.ts';
 import * as inventory from '../schemas/inventory.ts';
 import * as invitations from '../schemas/invitations.ts';
@@ -71,6 +72,7 @@ const MODULES: readonly Json[] = [
   history,
   hostLists,
   hosts,
+  hypervisors,
   imports,
   inventory,
   invitations,

@@ -13,6 +13,7 @@ import {
   HostVmRequest,
   RegisteredHost,
 } from '../schemas/hosts.ts';
+import { Hypervisor, HypervisorList, Resumption } from '../schemas/hypervisors.ts';
 import { SightingChecks, SightingReport } from '../schemas/sightings.ts';
 import { ACTOR, CHANGE, type Operations } from './operation.ts';
 import { FLAG, header, NAME, type ParameterType, path, query, VM_ID_PARAMETER } from './parameter.ts';
@@ -45,8 +46,28 @@ const EPOCH = header(
 );
 const FOR_AGENTS = { permission: 'allocate', allowsHostTokens: true, rateClass: 'read' } as const;
 
-/** Hypervisors that run `ippool agent`. */
+/** Hypervisors. The calls under /api/v1/hosts are about those that run `ippool agent`, unless they say otherwise. */
 export const HOST_OPERATIONS = {
+  '/api/v1/hypervisors': {
+    get: {
+      summary: 'List all hosts, with or without an agent',
+      permission: 'read',
+      rateClass: 'read',
+      responses: { 200: HypervisorList },
+      lines: Hypervisor,
+      errors: [400, 503],
+    },
+  },
+  '/api/v1/resume': {
+    post: {
+      summary: 'End the wait after a loss; a new VM may then get an address that a guest of an awaited host still uses',
+      permission: 'operate',
+      rateClass: 'network',
+      parameters: [query('host', 'stop waiting only for this host', HOST_NAME), ACTOR],
+      responses: { 200: Resumption },
+      errors: [400, 404, ...CHANGE],
+    },
+  },
   '/api/v1/hosts': {
     get: {
       summary: 'List the hosts whose agents have registered',
@@ -77,7 +98,7 @@ export const HOST_OPERATIONS = {
       errors: [400, 409, 413, 415, ...CHANGE],
     },
     delete: {
-      summary: 'Remove a host that was declared dead from the list',
+      summary: 'Remove a host that was declared dead from the list, with or without an agent',
       permission: 'operate',
       rateClass: 'network',
       parameters: [host, ACTOR],
@@ -87,10 +108,11 @@ export const HOST_OPERATIONS = {
   },
   '/api/v1/hosts/{host}/declare-dead': {
     post: {
-      summary: 'Declare a host dead: free the addresses that are held for it, and let other hosts start its VMs',
+      summary:
+        'Retire a host, with or without an agent: stop waiting for it, free its held addresses, and let other hosts take its VMs',
       permission: 'operate',
       rateClass: 'network',
-      parameters: [host, query('force', 'even if its agent has reported recently', FLAG), ACTOR],
+      parameters: [host, query('force', 'even if it has reported recently', FLAG), ACTOR],
       responses: { 200: Host },
       errors: [400, 404, 409, ...CHANGE],
     },

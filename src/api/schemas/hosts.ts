@@ -106,7 +106,7 @@ export const Host = Type.Object({
     description: 'addresses that no other VM can get until the agent confirms their removal',
   }),
   restored_at: Type.Union([Time, Type.Null()], {
-    description: 'when a backup was restored, until the agent has registered its VMs again',
+    description: 'when ippool lost data, as by a restore; null unless new VMs wait for this agent to register its VMs',
   }),
   agent_version: Type.Optional(
     Type.Union([Type.String(), Type.Null()], { description: 'null if the agent does not report it' }),

@@ -1,5 +1,6 @@
 import type { Static } from 'typebox';
 import * as Type from 'typebox';
+import { HostWait } from './hypervisors.ts';
 import { Finding } from './check.ts';
 import { ClusterStatus } from './cluster.ts';
 import { Host } from './hosts.ts';
@@ -176,15 +177,7 @@ export const Summary = Type.Object({
         'up to 20 unverified names under which agents have reported to this node without a valid token in the last 90 seconds; absent if there is none, and for a limited token',
     }),
   ),
-  host_wait: Type.Optional(
-    Type.Object(
-      { hosts: Type.Array(Type.String()), problem: Type.String(), remedy: Type.String() },
-      {
-        description:
-          'why new VMs wait after a loss, with the hosts that have not been heard; absent if nothing waits, and for a limited token',
-      },
-    ),
-  ),
+  host_wait: Type.Optional(HostWait),
   failed_syncs: Type.Optional(Type.Array(Type.String(), { description: 'the providers whose last sync had errors' })),
   pending_proposals: Type.Integer({
     description: "proposals that await approval, regardless of the request's filters",

@@ -88,10 +88,6 @@ const WRITERS: Readonly<Partial<Record<ErrorCode, Writer>>> = {
     field === 'If-Match'
       ? 'Nothing was changed, because the network was modified in the meantime: get its new ETag for --if-match from ippool network show NETWORK --json'
       : undefined,
-  host_not_found: ({ host }, command) =>
-    command === 'host declare-dead' && typeof host === 'string'
-      ? `No agent has registered as ${host}; see ippool host list. A host without an agent is never declared dead: once it is off, run ippool vm move --from ${shellWord(host)} --to HOST --force`
-      : undefined,
   // The service's own words about a complete list need no flag.
   unsafe_reconcile: ({ missing, checked, empty, unknown, restored, unlisted_hosts }) =>
     typeof missing === 'number' && typeof checked === 'number' && (unknown ?? restored) === undefined

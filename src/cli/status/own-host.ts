@@ -2,6 +2,7 @@
 import { isStarting } from '../../api/values/starting-host.ts';
 import { reportedProblem } from '../../base/remedy.ts';
 import { shellWord } from '../../base/shell-quote.ts';
+import { LOSS } from '../../base/wait-words.ts';
 import { vmAttentionOf } from '../../client/attention.ts';
 import { ApiError, type Client, type Host } from '../../client/client.ts';
 import { vmNamedIn } from '../../api/values/lost-address-words.ts';
@@ -65,7 +66,7 @@ function agentAlarmsOf(host: Host): Alarm[] {
   return [
     ...(restored_at === null
       ? []
-      : [error('hosts_awaited', `${name} blocks allocations until it has registered its VMs after the restore`)]),
+      : [error('hosts_awaited', `${LOSS}. New VMs wait until the agent on ${name} has registered its VMs`)]),
     ...(isStarting(unrated) ? [] : unrated).map((text) => {
       const { cause, remedy } = reportedProblem(text);
       return error(guest_problems.includes(text) ? 'guest_problem' : 'hosts_not_in_step', cause, remedy);

@@ -3,6 +3,13 @@
  * until each awaited host has sent all that it knows. The roster (../roster/) stores who is awaited, and host-visits.ts hears them.
  */
 import { PoolError } from '../../base/errors.ts';
+import {
+  ANONYMOUS_WAIT,
+  awaitedHostsOf,
+  waitProblemOf,
+  type WaitReasons,
+  waitRemedyOf,
+} from '../../base/wait-words.ts';
 import type { Core } from '../engine/core.ts';
 import { type Scope, seesHosts } from '../engine/scope/scope.ts';
 import type { Network } from '../pool/network/network.ts';
@@ -11,10 +18,19 @@ import { reporterEvent } from '../roster/loss.ts';
 import { tenantOfRealm, tenantRealm, tokenRealm } from '../roster/realm.ts';
 import type { KnownAgents, RosterSite } from '../roster/survey.ts';
 import { supports } from '../store/formats.ts';
-import { ANONYMOUS_WAIT, waitProblemOf, type WaitReasons, waitRemedyOf } from './wait-words.ts';
+import type { DomainEvent } from '../store/reducers.ts';
+
+/** The agents that have yet to register their VMs. They are part of the same wait, but have their own state. */
+export interface AwaitedAgents {
+  /** @param network the ID of a network; undefined for all */
+  reasonsIn(network: string | undefined): WaitReasons;
+  /** Returns the events that end the wait for the agents of these hosts. */
+  decideResume(hosts: readonly string[], origin: RosterOrigin): DomainEvent[];
+}
 
 interface HostWaitOptions extends Pick<RosterSite, 'roster'> {
   readonly agents: KnownAgents;
+  readonly awaitedAgents: AwaitedAgents;
   /** The hosts of `serve --wait-for`. They are awaited in new data too. */
   readonly named: readonly string[];
 }
@@ -42,6 +58,7 @@ type WaitState = Pick<Core, 'pool' | 'tenants' | 'store' | 'changes' | 'visibili
 export class HostWait {
   readonly site: RosterSite;
   readonly #state: WaitState;
+  readonly #agents: AwaitedAgents;
   readonly #named: readonly string[];
   /** What this process has seen of each host. */
   readonly #calledAt = new Map<string, number>();
@@ -49,13 +66,14 @@ export class HostWait {
   /** The last host that has reported under a name that `--wait-for` lacks, which may be a misspelling. */
   #unnamed: string | undefined;
 
-  constructor(state: WaitState, { roster, agents, named }: HostWaitOptions) {
+  constructor(state: WaitState, { roster, agents, awaitedAgents, named }: HostWaitOptions) {
     this.site = { roster, agents, pool: state.pool, tenants: state.tenants };
     this.#state = state;
+    this.#agents = awaitedAgents;
     this.#named = named;
   }
 
-  /** Every allocation reads this property. */
+  /** Whether anything but an agent is awaited. Every allocation reads this property. */
   get isOn(): boolean {
     const { roster } = this.site;
     return roster.awaited.length + roster.unofferedNetworks.length > 0 || this.unheardNames.length > 0;
@@ -77,16 +95,17 @@ export class HostWait {
   /** Returns undefined if nothing waits. It names VMs and addresses, so it is only for a caller who may see the whole site. */
   get report(): WaitReport | undefined {
     const reasons = this.#reasons();
-    if (!reasons) return undefined;
+    const hosts = awaitedHostsOf(reasons.awaited);
+    if (hosts.length + reasons.networks.length === 0) return undefined;
 
     // One missing network stops all hosts, so one obstacle at a time is enough.
     const sentences = [waitProblemOf(reasons)];
-    const host = reasons.hosts.find((each) => this.#obstacles.has(each));
+    const host = hosts.find((each) => this.#obstacles.has(each));
     if (host !== undefined) sentences.push(`${host} has reported, but ${this.#obstacles.get(host) ?? ''}`);
     if (this.#unnamed !== undefined && this.unheardNames.length > 0) {
       sentences.push(`${this.#unnamed} has reported, but is not in --wait-for`);
     }
-    return { hosts: [...reasons.hosts], problem: sentences.join('. '), remedy: waitRemedyOf(reasons) };
+    return { hosts, problem: sentences.join('. '), remedy: waitRemedyOf(reasons) };
   }
 
   /**
@@ -95,10 +114,11 @@ export class HostWait {
    */
   refuseChoice(network: Network | undefined, scope?: Scope): void {
     const reasons = this.#reasons(network);
-    if (!reasons) return;
+    // Agents alone are left to their own guard, which lets them register their VMs.
+    if (reasons.networks.length === 0 && reasons.awaited.every(({ program }) => program === 'agent')) return;
     if (scope && !seesHosts(scope)) throw new PoolError('agents_pending', ANONYMOUS_WAIT);
     throw new PoolError('agents_pending', `${waitProblemOf(reasons)}. ${waitRemedyOf(reasons)}`, {
-      hosts: reasons.hosts.slice(0, MAX_DETAILS),
+      hosts: awaitedHostsOf(reasons.awaited).slice(0, MAX_DETAILS),
     });
   }
 
@@ -124,21 +144,26 @@ export class HostWait {
     });
   }
 
-  /** Ends the wait for one host, or all of it. Returns the hosts that were awaited. The caller must see the whole site. */
-  async resume(scope: Scope, host?: string): Promise<string[]> {
-    let awaited: string[] = [];
+  /**
+   * Ends the wait for one host, or all of it. The caller must see the whole site.
+   *
+   * @returns the hosts that were awaited, or undefined if there was no such wait
+   * @throws PoolError `store_unavailable`
+   */
+  async resume(scope: Scope, host?: string): Promise<string[] | undefined> {
+    let ended: string[] | undefined;
     await this.#state.changes.run(scope, (origin) => {
-      awaited = (this.#reasons()?.hosts ?? []).filter((name) => name === (host ?? name));
-      const isWaiting = host === undefined ? this.isOn : awaited.length > 0;
-      return isWaiting ? this.decideResume(host, origin) : [];
+      const hosts = this.report?.hosts.filter((name) => name === (host ?? name));
+      ended = host !== undefined && hosts?.length === 0 ? undefined : hosts;
+      if (!ended) return [];
+
+      this.#requireFormat('The wait cannot be ended by hand');
+      return [...this.#agents.decideResume(ended, origin), ...this.#decideResume(host, origin)];
     });
-    return awaited;
+    return ended;
   }
 
-  /** Returns the events of {@link resume}, for a commit that changes more. */
-  decideResume(name: string | undefined, origin: RosterOrigin): RosterEvent[] {
-    if (!supports(this.#state.store, 'roster')) return [];
-
+  #decideResume(name: string | undefined, origin: RosterOrigin): RosterEvent[] {
     // A host that only `--wait-for` names has no reporter that could count as heard.
     const isOnlyNamed = name !== undefined && this.unheardNames.includes(name);
     const reporter = isOnlyNamed && ({ name, program: 'hook', realm: SITE_REALM, is_inferred: true } as const);
@@ -148,9 +173,10 @@ export class HostWait {
 
   /** Forgets a host, so that it is never awaited. Its own next call brings it back. The caller must see the whole site. */
   async retire(scope: Scope, name: string): Promise<void> {
-    await this.#state.changes.run(scope, (origin) =>
-      this.site.roster.isRetired(name) ? [] : [{ type: 'host_retired', name, ...origin }],
-    );
+    await this.#state.changes.run(scope, (origin) => {
+      this.#requireFormat('A host without an agent cannot be retired');
+      return this.site.roster.isRetired(name) ? [] : [{ type: 'host_retired', name, ...origin }];
+    });
   }
 
   /** Records that the hosts of `--wait-for` have been heard, so that a name which is added later begins no wait. */
@@ -173,22 +199,25 @@ export class HostWait {
     else this.#obstacles.set(host, obstacle);
   }
 
+  #requireFormat(refusal: string): void {
+    if (supports(this.#state.store, 'roster')) return;
+    const text = `${refusal} while the cluster has a node of an earlier release: upgrade all nodes, and wait a minute`;
+    throw new PoolError('store_unavailable', text);
+  }
+
   /** Returns what a network waits for, or without one, what any network does. */
-  #reasons(network?: Network): WaitReasons | undefined {
+  #reasons(network?: Network): Required<WaitReasons> {
     const { roster, pool } = this.site;
-    const awaited = roster.awaited.filter((reporter) => !network || this.#holdsUp(reporter, network));
-    const hosts = [...new Set([...awaited.map(({ name }) => name), ...this.unheardNames])].sort();
+    const agents = this.#agents.reasonsIn(network?.id);
+    const reporters = roster.awaited.filter((reporter) => !network || this.#holdsUp(reporter, network));
+    const known = [...agents.awaited, ...reporters];
+    const named = this.unheardNames.map((name) => ({ name, program: 'hook' }) as const);
+
     const networks = roster.unofferedNetworks
       .filter((id) => id === (network?.id ?? id))
       .flatMap((id) => pool.find(id)?.cidrText ?? []);
-    if (hosts.length + networks.length === 0) return undefined;
-
-    const programs = new Map<string, GuestProgram[]>();
-    for (const { name, program } of awaited) {
-      if (program !== 'hook') programs.set(name, [...new Set([...(programs.get(name) ?? []), program])]);
-    }
-    const isAfterLoss = awaited.length > 0 || roster.generationOf(SITE_REALM) > 0;
-    return { hosts, programs, networks, isAfterLoss };
+    const isOnlyByFlag = known.length === 0 && roster.generationOf(SITE_REALM) === 0;
+    return { awaited: [...known, ...named], networks, isOnlyByFlag, reconnect: agents.reconnect };
   }
 
   /** Whether a reporter may have got addresses in a network. */

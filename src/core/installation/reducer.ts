@@ -34,9 +34,7 @@ export const HOUSEKEEPING_TYPES: readonly string[] = [
   'run_began',
   'reporter_set',
   'named_hosts_heard',
-  'loss_noticed',
-  'wait_resumed',
-  'host_retired',
+  'host_resumed',
 ];
 // The aspects (see ../claim.ts) on which decisions depend.
 const WEBHOOKS = 'webhooks';

@@ -134,6 +134,7 @@ const HOSTS: Table<HostEvent | FencedGroupEvent | GuestsReported | StartForced |
     unserved: fields('hosts', 'vm_id mac networks'),
   }),
   host_declared_dead: event('hosts', 'name'),
+  host_resumed: event('roster', 'name'),
   host_removed: event('hosts', 'name'),
   fenced_group_set: event('kinds', 'name hosts vms'),
   fenced_group_removed: event('kinds', 'name'),

@@ -1,3 +1,4 @@
+import { resumeRisk } from '../../base/wait-words.ts';
 import type { Client } from '../../client/client.ts';
 import { CurlCommand, Dialog } from '../parts.tsx';
 
@@ -5,6 +6,24 @@ interface FormProps {
   readonly client: Client;
   readonly name: string;
   readonly onClose: () => void;
+}
+
+/** Ends the wait after a loss for one hypervisor, or for all if there is no `name`. */
+export function Resume({ client, name, onClose }: Omit<FormProps, 'name'> & { readonly name?: string }) {
+  const query = name === undefined ? '' : `?host=${encodeURIComponent(name)}`;
+  return (
+    <Dialog
+      title={name === undefined ? 'Stop waiting for all hypervisors?' : `Stop waiting for ${name}?`}
+      action="Resume"
+      isDangerous
+      onClose={onClose}
+      onSubmit={() => client.hosts.resume(name)}
+    >
+      <p>Resume if the guests are off, or if you have emptied the pool on purpose.</p>
+      <p>{resumeRisk(name === undefined ? [] : [name])}</p>
+      <CurlCommand method="POST" path={`/api/v1/resume${query}`} />
+    </Dialog>
+  );
 }
 
 export function DeclareDead({ client, name, onClose }: FormProps) {
@@ -17,8 +36,8 @@ export function DeclareDead({ client, name, onClose }: FormProps) {
       onSubmit={() => client.hosts.declareDead(name)}
     >
       <p>
-        Other hypervisors can then start its VMs, and the addresses that are held for it become free. If it is still
-        running, two VMs can end up with the same address.
+        ippool then never waits for it, other hypervisors can take its VMs, and the addresses that are held for it
+        become free. If it is still running, two VMs can end up with the same address.
       </p>
       <label class="check">
         <input type="checkbox" required />I have made sure that it is off

@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
 import { sortedNetworksOf } from '../../api/wording/host-networks.ts';
 import { describeSettings } from '../../api/wording/host-settings.ts';
-import { MAX_HOSTS_WITHOUT_AGENT } from '../../api/values/limits.ts';
+import type { Hypervisor } from '../../api/schemas/hypervisors.ts';
 import type { Client, Host } from '../../client/client.ts';
 import { shellWord } from '../../base/shell-quote.ts';
 import { Age } from '../age.tsx';
@@ -16,23 +16,20 @@ import { TEXT_FILTER } from '../table/filter.ts';
 import { LocalTable } from '../table/table.tsx';
 import { MoveAllVms } from '../vm/move.tsx';
 import { AddHypervisor } from './add.tsx';
-import { DeclareDead, RemoveHost } from './forms.tsx';
+import { DeclareDead, RemoveHost, Resume } from './forms.tsx';
 import { HoldList, MissingVms } from './kept.tsx';
 import { AgentStatusBadge } from './status.tsx';
 
 /** The polling interval, in milliseconds. The page polls because an agent that falls silent causes no event. */
 const POLL_MS = 10_000;
 
-const FORMS = { 'Declare dead': DeclareDead, 'Move VMs': MoveAllVms, Remove: RemoveHost } as const;
+const FORMS = { Resume, 'Declare dead': DeclareDead, 'Move VMs': MoveAllVms, Remove: RemoveHost } as const;
 type Action = keyof typeof FORMS;
 
-interface Row {
-  readonly name: string;
-  /** What the hypervisor's agent has reported. A hypervisor without an agent is known only because VMs name it as their host. */
-  readonly host?: Host;
-  /** The number of VMs. It is undefined while the service is still counting those of a large site. */
-  readonly vms: number | undefined;
-}
+type Row = Hypervisor & {
+  /** What the hypervisor's agent has reported, if it has one. */
+  readonly host: Host | undefined;
+};
 
 const hasAgent = ({ host }: Row) => host !== undefined;
 
@@ -54,15 +51,24 @@ const COLUMNS: readonly TableColumn<Row>[] = [
     title: 'VMs',
     look: 'number vm-count',
     canSort: true,
-    value: ({ vms }) => vms,
-    cell: ({ vms }) => (vms === undefined ? '…' : amount(vms)),
+    value: ({ vms }) => vms ?? undefined,
+    cell: ({ vms }) => (vms === null ? '…' : amount(vms)),
   },
   {
     name: 'status',
     title: 'Agent',
     canSort: true,
-    value: ({ host }) => host?.status ?? 'none',
-    cell: ({ host }) => <AgentStatusBadge status={host?.status ?? null} />,
+    value: ({ status }) => (status === 'no_agent' ? 'none' : status),
+    cell: ({ status }) => <AgentStatusBadge status={status} />,
+  },
+  {
+    name: 'awaited',
+    title: 'Wait',
+    isNeededFor: ({ awaited }) => awaited,
+    look: 'text',
+    canSort: true,
+    value: ({ awaited }) => String(awaited),
+    cell: (row) => row.awaited && <Awaited {...row} />,
   },
   {
     name: 'agent_version',
@@ -76,11 +82,11 @@ const COLUMNS: readonly TableColumn<Row>[] = [
   {
     name: 'last_seen',
     title: 'Last seen',
-    isNeededFor: hasAgent,
+    isNeededFor: ({ last_seen }) => last_seen !== null,
     look: 'medium',
     canSort: true,
-    value: ({ host }) => host?.last_seen,
-    cell: ({ host }) => host && <Age since={host.last_seen} suffix=" ago" />,
+    value: ({ last_seen }) => last_seen ?? undefined,
+    cell: ({ last_seen }) => last_seen !== null && <Age since={last_seen} suffix=" ago" />,
   },
   {
     name: 'in_step',
@@ -91,7 +97,7 @@ const COLUMNS: readonly TableColumn<Row>[] = [
     value: ({ host }) => host && String(host.in_step),
     cell: ({ host }) => host && <Step host={host} />,
   },
-  { name: 'problems', value: ({ host }) => host?.problems.join('; ') },
+  { name: 'problems', value: ({ problems }) => problems.join('; ') },
   {
     name: 'networks',
     title: 'Networks',
@@ -118,13 +124,19 @@ const COLUMNS: readonly TableColumn<Row>[] = [
   },
 ];
 
+/** Marks a hypervisor that new VMs wait for. The problems of an agent are shown in another column. */
+function Awaited({ host, problems }: Row) {
+  return (
+    <>
+      <small class="pill alarm">Awaited</small>
+      {!host && problems.map((problem) => <small class="below">{problem}</small>)}
+    </>
+  );
+}
+
 /** Shows whether the DHCP and DNS of a hypervisor match the allocations, and if not, why. */
 function Step({ host }: { readonly host: Host }) {
-  const { status, in_step, problems, restored_at, holds = [], missing_vms = [] } = host;
-  const notes = [
-    ...problems,
-    ...(restored_at === null ? [] : ['A backup was restored, and the agent has not registered its VMs again yet.']),
-  ];
+  const { status, in_step, problems, holds = [], missing_vms = [] } = host;
   return (
     <>
       {status === 'online' ? (
@@ -132,8 +144,8 @@ function Step({ host }: { readonly host: Host }) {
       ) : (
         <small class="pill">Unknown</small>
       )}
-      {notes.map((note) => (
-        <small class="below">{note}</small>
+      {problems.map((problem) => (
+        <small class="below">{problem}</small>
       ))}
       {holds.length > 0 && <HoldList holds={holds} />}
       {missing_vms.length > 0 && <MissingVms vms={missing_vms} />}
@@ -145,37 +157,36 @@ function HowToConnect() {
   const setup = `ippool setup libvirt --server ${shellWord(consoleUrlOf(''))}`;
   return (
     <>
-      No agent has reported yet. To connect another machine, an admin chooses Add hypervisor. If libvirt runs on the
-      service's own machine, run this there as root:
+      No hypervisor has reported yet. To connect another machine, an admin chooses Add hypervisor. If libvirt runs on
+      the service's own machine, run this there as root:
       <CommandText look="block" text={setup} />
       <CopyButton text={setup} />
       <p>
         It creates a NAT network; add <code>--bridge br0</code> to use a bridge that you have. A hypervisor that uses
-        only a hook appears here once a VM names it as its host.
+        only a hook appears here when it starts its first VM.
       </p>
     </>
   );
 }
 
-function actionsFor({ host, vms }: Row, can: PageProps['can']): Action[] {
-  if (!host) return [];
-  const { status } = host;
+function actionsFor({ status, vms, awaited }: Row, can: PageProps['can']): Action[] {
+  const isDead = status === 'dead' || status === 'retired';
   // Offer to move a dead hypervisor's VMs before it can be removed. Removing it would end the warning about its VMs, and each of them could
   // then be moved only with `force`.
-  if (status === 'dead' && vms !== 0) return ['Move VMs'];
-  if (status === 'online' || !can('operate')) return [];
-  return [status === 'dead' ? 'Remove' : 'Declare dead'];
+  if (isDead && vms !== 0) return ['Move VMs'];
+  if (!can('operate')) return [];
+  if (isDead) return ['Remove'];
+
+  const actions: Action[] = awaited ? ['Resume'] : [];
+  return status === 'online' ? actions : [...actions, 'Declare dead'];
 }
 
 async function loadRows(client: Client): Promise<Row[]> {
-  const [hosts, { vms }] = await Promise.all([client.hosts.list(), client.summary({ vms: true })]);
-  const counts = new Map(vms?.hosts.map((host) => [host.name, host.vms]));
-  const withAgent = hosts.map((host) => ({ name: host.name, host, vms: counts.get(host.name) }));
-  for (const { name } of hosts) counts.delete(name);
-  return [...withAgent, ...Array.from(counts, ([name, count]) => ({ name, vms: count }))];
+  const all = await client.hosts.listAll();
+  return all.map((each) => ({ ...each, host: 'in_step' in each ? each : undefined }));
 }
 
-/** The hypervisors that run an agent, followed by the other hosts of VMs. */
+/** All hypervisors, with or without an agent. */
 export function HypervisorsPage({ client, live, route, can }: PageProps) {
   const { value, error } = useLoaded(
     live,
@@ -198,7 +209,7 @@ export function HypervisorsPage({ client, live, route, can }: PageProps) {
         <button
           type="button"
           key={action}
-          class={action === 'Move VMs' ? '' : 'danger'}
+          class={row.host && (action === 'Declare dead' || action === 'Remove') ? 'danger' : ''}
           onClick={() => choose({ action, name: row.name })}
         >
           {action}
@@ -216,15 +227,8 @@ export function HypervisorsPage({ client, live, route, can }: PageProps) {
         columns={can('allocate') ? [...COLUMNS, actions] : COLUMNS}
         filters={[TEXT_FILTER]}
         keyOf={({ name }) => name}
-        note={
-          <>
-            <ErrorMessage error={error} />
-            {value.filter(({ host }) => !host).length >= MAX_HOSTS_WITHOUT_AGENT && (
-              <p class="hint">Of the hypervisors without an agent, only {MAX_HOSTS_WITHOUT_AGENT} are listed.</p>
-            )}
-          </>
-        }
-        path="/api/v1/hosts"
+        note={<ErrorMessage error={error} />}
+        path="/api/v1/hypervisors"
         empty={<HowToConnect />}
       >
         {can('admin') && (

@@ -18,6 +18,8 @@ export interface ProblemRow {
   readonly link?: readonly [title: string, href: string];
   /** Set if no VM is at risk yet. */
   readonly canWait?: boolean;
+  /** Set if the user can end the problem with Resume. */
+  readonly isWait?: boolean;
 }
 
 /** A row names at most this many hypervisors. */
@@ -76,7 +78,7 @@ function rowOf(item: Attention, selection: FacetSelection): ProblemRow | undefin
     command,
     link: subject ? ['View network', linkTo('networks', subject)] : networks,
   };
-  const ofWait: ProblemRow = { problem, advice: `${item.remedy ?? ''}:`, command };
+  const ofWait: ProblemRow = { problem, advice: `${item.remedy ?? ''}.`, link: hypervisors, isWait: true };
   const ofCheck: ProblemRow = {
     problem,
     advice: `${item.remedy ?? ''}:`,
@@ -103,11 +105,7 @@ function rowOf(item: Attention, selection: FacetSelection): ProblemRow | undefin
     database_nearly_full: ofCluster,
     two_nodes: { problem, command },
     host_token_refused: { problem, command },
-    hosts_awaited: {
-      problem: hostsThat('blocking allocations after the restore'),
-      advice: 'Start the agent, so that it registers its VMs. If the machine is gone for good, declare it dead.',
-      link: hypervisors,
-    },
+    hosts_awaited: ofWait,
     hosts_offline: {
       problem: hostsThat('offline'),
       advice: `${item.remedy ?? 'Start the agent'}. If the machine is gone for good, declare it dead and move its VMs.`,
@@ -174,6 +172,7 @@ function rowOf(item: Attention, selection: FacetSelection): ProblemRow | undefin
   };
 
   // For a limited token, the service reports a host's problem as a problem of that host's VMs.
-  const row = item.count === undefined && HOST_PROBLEM_CODES.some((code) => code === kind) ? ofVm : rows[kind];
+  const isOfVm = !item.isWait && item.count === undefined && HOST_PROBLEM_CODES.some((code) => code === kind);
+  const row = isOfVm ? ofVm : rows[kind];
   return row && { ...row, canWait: item.severity !== 'error' };
 }

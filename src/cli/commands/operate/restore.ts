@@ -1,10 +1,13 @@
 import { existsSync } from 'node:fs';
 import { PoolError } from '../../../base/errors.ts';
 import { shellWord } from '../../../base/shell-quote.ts';
+import { describeAwaited, firstFew, type WaitReasons, waitRemedyOf } from '../../../base/wait-words.ts';
 import { nodeStateIn } from '../../../config/node-folder.ts';
 import { DATABASES } from '../../backup/source.ts';
 import type { Command } from '../../command.ts';
 import { databaseConfigOf, NODE_FLAGS, databaseNameOf, type DataLocation, locationsOf } from '../../flags/database.ts';
+import { wrapAdvice } from '../../help/wrap.ts';
+import { printable } from '../../output/printable.ts';
 import { summaryFactsOf } from '../../output/summary.ts';
 
 export const restore: Command = {
@@ -71,10 +74,12 @@ export const restore: Command = {
     const [
       { emptyReducers, withClusterState, withNewMember },
       { disarm, loadBackup, restoreCluster, restoreFolder },
+      { waitAfterRestore },
       { withFile },
     ] = await Promise.all([
       import('../../../server/wiring/offline.ts'),
       import('../../../server/migration/restore.ts'),
+      import('../../../server/migration/restored-wait.ts'),
       import('../../backup/open.ts'),
     ]);
 
@@ -99,7 +104,7 @@ export const restore: Command = {
         const write = () => withClusterState(config, (cluster) => restoreCluster(loaded, cluster));
         return target.kind === 'node' ? withNewMember(config, write) : write();
       };
-      const changes = new Set(disarm(loaded, now).map(({ type }) => type));
+      const changes = disarm(loaded, now);
       if (place && !isDry) await restoreTo(place);
 
       const { created, position, application } = head;
@@ -111,16 +116,10 @@ export const restore: Command = {
       ]);
 
       if (place && !isDry && !out.isJson) {
-        const how = place.kind === 'folder' ? 'with serve --wait-for or by draining' : 'by draining';
-        await out.line(
-          `Hint: addresses allocated after ${created} are free again. If several hosts have no agent, make new VMs wait for them ${how} the networks. See docs/operate/recovery.md`,
-        );
-        if (changes.has('host_reported')) {
-          await out.line(
-            'Hint: networks with agents allocate nothing until these have registered their VMs again. See: ippool host list',
-          );
-        }
-        if (changes.has('freeze_set')) {
+        const wait = waitAfterRestore(loaded.reducers, changes);
+        for (const hint of hintsOn(created, wait))
+          await out.line(wrapAdvice(printable(`Hint: ${hint}`), 0, out.columns));
+        if (changes.some(({ type }) => type === 'freeze_set')) {
           await out.line(
             'Hint: all providers are frozen. Sync them, look at the drift, then: ippool provider unfreeze',
           );
@@ -130,6 +129,20 @@ export const restore: Command = {
     });
   },
 };
+
+/** Says what happens to new VMs once the server runs. @param created when the backup was made */
+function hintsOn(created: string, wait: WaitReasons | undefined): string[] {
+  const lacking = `the backup lacks the addresses that were allocated after ${created}.`;
+  if (!wait) return [`${lacking} It names no host to wait for, so new VMs can get them. See docs/operate/recovery.md`];
+
+  const { awaited, networks = [] } = wait;
+  const hints = [lacking];
+  if (awaited.length > 0) hints.push(`new VMs wait until ippool has heard from ${describeAwaited(awaited)}.`);
+  if (networks.length > 0) {
+    hints.push(`new VMs in ${firstFew(networks)} wait for ippool resume, because no host reports the addresses there.`);
+  }
+  return [...hints, `start the server. ${waitRemedyOf(wait)}`];
+}
 
 /** Refuses to restore a journal to the data folder of a node, which would never read it. */
 async function refuseNodeFolder(folder: string, file: string): Promise<void> {

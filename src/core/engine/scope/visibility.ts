@@ -4,6 +4,7 @@ import type { Steps } from '../../../base/collections/steps.ts';
 import { sortStepwise } from '../../../base/collections/stepwise-sort.ts';
 import { DEFAULT_VRF } from '../../../base/net/vrf.ts';
 import { type ErrorCode, PoolError } from '../../../base/errors.ts';
+import { ANONYMOUS_WAIT } from '../../../base/wait-words.ts';
 import { isOnHost } from '../../pool/decide/host.ts';
 import type { Allocation } from '../../pool/allocation/allocation.ts';
 import type { Attributes, Owner, PoolEvent } from '../../pool/events/events.ts';
@@ -41,8 +42,7 @@ const TAKEN: Readonly<Partial<Record<ErrorCode, string>>> = {
 
 /** The replacement messages for errors that have `host` or `hosts` in their details, for a caller who may not learn those names. */
 const WITHOUT_HOSTS: Readonly<Partial<Record<ErrorCode, string>>> = {
-  agents_pending:
-    'This network gives out no new address until its hosts have reported their VMs, as after a restore. Try again later, or ask an operator',
+  agents_pending: ANONYMOUS_WAIT,
   address_reserved:
     'The address is kept for a hypervisor, or for a guest that may still use it. Choose another, or ask an operator',
   network_in_use: 'The agent of a hypervisor serves this network, and could not follow this change. Ask an operator',

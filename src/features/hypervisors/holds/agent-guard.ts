@@ -196,8 +196,8 @@ export class AgentGuard {
     throw new PoolError('invalid_request', text, { field: 'reservations', network: id, host });
   }
 
-  #refuseAwaited({ id, cidrText }: Network): void {
-    if (this.#hosts.awaitsAnyIn([{ id }])) throw awaitedError(this.#hosts, id, `${cidrText} allocates nothing yet`);
+  #refuseAwaited({ id }: Network): void {
+    if (this.#hosts.awaitsAnyIn([{ id }])) throw awaitedError(this.#hosts, id);
   }
 
   /**

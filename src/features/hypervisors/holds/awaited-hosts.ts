@@ -1,29 +1,47 @@
-import { awaitedRemedy } from '../../../api/wording/reconnect-words.ts';
+// The agents' part in the wait after a loss; see core/host-lists/host-wait.ts.
+import { agentWaitOf } from '../../../api/wording/reconnect-words.ts';
 import { PoolError } from '../../../base/errors.ts';
+import { describeAwaited, LOSS, waitProblemOf, type WaitReasons, waitRemedyOf } from '../../../base/wait-words.ts';
+import type { AwaitedAgents } from '../../../core/host-lists/host-wait.ts';
+import type { HostResumed } from '../host-state/events.ts';
 import type { HostTable } from '../host-state/table.ts';
 
-const MAX_NAMED = 5;
+export function awaitedAgentsOf(hosts: HostTable): AwaitedAgents {
+  return {
+    reasonsIn: (network) =>
+      reasonsOf(hosts, network === undefined ? hosts.namesAwaited : hosts.namesAwaitedIn(network)),
+    decideResume: (names, origin) =>
+      names
+        .filter((name) => hosts.isAwaited(name))
+        .map((name): HostResumed => ({ type: 'host_resumed', name, ...origin })),
+  };
+}
 
-/**
- * The error for a network whose hosts have not all registered their VMs again after a restore.
- *
- * @param consequence a clause for the message, such as `this VM may be running there`
- * @param awaited the hosts to name, if only some of the awaited ones matter
- */
-export function awaitedError(
+/** The error for a new address in a network whose agents have not all registered their VMs again. */
+export function awaitedError(hosts: HostTable, network: string): PoolError {
+  const names = hosts.namesAwaitedIn(network).toSorted();
+  const reasons = reasonsOf(hosts, names);
+  return new PoolError('agents_pending', `${waitProblemOf(reasons)}. ${waitRemedyOf(reasons)}`, {
+    network,
+    hosts: names,
+  });
+}
+
+/** The error for the start of a VM in such a network. @param awaited the hosts to name, if only some of the awaited ones matter */
+export function awaitedStartError(
   hosts: HostTable,
   network: string,
-  consequence: string,
   awaited = hosts.namesAwaitedIn(network),
 ): PoolError {
   const names = awaited.toSorted();
-  const [only] = names.length === 1 ? names : [];
-  const more = names.length > MAX_NAMED ? ` and ${names.length - MAX_NAMED} more (see ippool host list)` : '';
-  const fact =
-    only === undefined
-      ? `the agents on ${names.slice(0, MAX_NAMED).join(', ')}${more} have not registered their VMs again`
-      : `the agent on ${only} has not registered its VMs again`;
-  const settings = names.flatMap((name) => hosts.all.get(name)?.report.settings ?? []);
-  const text = `A backup was restored, and ${fact}, so ${consequence}. ${awaitedRemedy(only, settings)}`;
-  return new PoolError('agents_pending', text, { network, hosts: names });
+  const reasons = reasonsOf(hosts, names);
+  const problem = `${LOSS}. It has not heard from ${describeAwaited(reasons.awaited)} since, so this VM may be running there`;
+  return new PoolError('agents_pending', `${problem}. ${waitRemedyOf(reasons)}`, { network, hosts: names });
+}
+
+function reasonsOf(hosts: HostTable, names: readonly string[]): WaitReasons {
+  return agentWaitOf(
+    names,
+    names.flatMap((name) => hosts.all.get(name)?.report.settings ?? []),
+  );
 }

@@ -155,5 +155,5 @@ function within(disputes: readonly Dispute[], { first, last }: Span): Dispute[] 
 }
 
 function describeDispute({ ip, host }: Dispute): string {
-  return `A restored backup and the host ${host} disagree about ${ip}, so two guests could get one address. For the remedy, run ippool host show ${shellWord(host)}`;
+  return `After a loss of data, ippool and the host ${host} disagree about ${ip}, so two guests could get one address. For the remedy, run ippool host show ${shellWord(host)}`;
 }

@@ -82,7 +82,7 @@ export interface HostReported extends InstallationOrigin {
   readonly addresses?: readonly string[];
   /** Why DHCP and DNS are not in step with the pool. */
   readonly problems: readonly string[];
-  /** When a backup was restored, in milliseconds since 1970. It is present until the agent has registered its VMs again. */
+  /** When data was lost, as by a restore, in milliseconds since 1970. It is present until the agent has registered its VMs again. */
   readonly restored_at?: number;
   /** The addresses that the backup contradicts. Set only with `restored_at`, once the agent has registered the rest. Never empty. */
   readonly disputed?: readonly StoredDisputedAddress[];
@@ -119,9 +119,15 @@ export interface HostDeclaredDead extends InstallationOrigin {
   readonly name: string;
 }
 
+/** An operator has ended the wait for a host after a loss. Its agent must still register its VMs again, but other hosts go on without it. */
+export interface HostResumed extends InstallationOrigin {
+  readonly type: 'host_resumed';
+  readonly name: string;
+}
+
 export interface HostRemoved extends InstallationOrigin {
   readonly type: 'host_removed';
   readonly name: string;
 }
 
-export type HostEvent = HostReported | HostDeclaredDead | HostRemoved;
+export type HostEvent = HostReported | HostDeclaredDead | HostResumed | HostRemoved;

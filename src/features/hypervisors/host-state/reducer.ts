@@ -8,7 +8,7 @@ import { HostTable } from './table.ts';
 
 type FamilyEvent = HostEvent | FencedGroupEvent | GuestsReported | StartForced | FilterTriggered | ExemptionEvent;
 
-const TYPES: readonly HostEvent['type'][] = ['host_reported', 'host_declared_dead', 'host_removed'];
+const TYPES: readonly HostEvent['type'][] = ['host_reported', 'host_declared_dead', 'host_resumed', 'host_removed'];
 
 /** Whether an event changes a host itself, rather than what is known about its guests. */
 export function isHostEvent(event: { readonly type: string }): event is HostEvent {
@@ -65,8 +65,9 @@ export class HostReducer {
   }
 
   snapshot(): Iterable<FamilyEvent> {
-    const hosts = [...this.#hosts.all.values()].flatMap(({ report, death }) => [
+    const hosts = [...this.#hosts.all.values()].flatMap(({ report, resumption, death }) => [
       report,
+      ...(resumption ? [resumption] : []),
       ...(death ? [death] : []),
       ...(this.#hosts.guests.get(report.name)?.snapshot(report) ?? []),
     ]);

@@ -8,7 +8,7 @@
 
 import { SetMap } from '../../../base/collections/set-map.ts';
 import { type DisputeSubjects, DisputingHosts } from './disputes.ts';
-import type { HostDeclaredDead, HostEvent, HostReported } from './events.ts';
+import type { HostDeclaredDead, HostEvent, HostReported, HostResumed } from './events.ts';
 import { FencedGroupTable } from './fenced-groups.ts';
 import type { ExemptionEvent } from './filter.ts';
 import { type GuestPlace, guestPlaceKeyOf, type GuestsReported, HostGuests } from './guests.ts';
@@ -18,6 +18,31 @@ import { HostInventory } from './inventory.ts';
 export interface Host {
   readonly report: HostReported;
   readonly death?: HostDeclaredDead;
+  /** It lasts until the agent has registered its VMs again, or until the next loss. */
+  readonly resumption?: HostResumed;
+}
+
+function hostAfter(event: HostEvent, known: Host | undefined): Host | undefined {
+  switch (event.type) {
+    case 'host_reported': {
+      const resumption = known?.report.restored_at === event.restored_at ? known?.resumption : undefined;
+      return { report: withInventory(event, known), ...(resumption && { resumption }) };
+    }
+    case 'host_declared_dead':
+      return known && { ...known, death: event };
+    case 'host_resumed':
+      return known && mustRegister(known) ? { ...known, resumption: event } : known;
+    case 'host_removed':
+      return undefined;
+  }
+}
+
+function mustRegister({ report, death }: Host): boolean {
+  return !death && report.restored_at !== undefined && !report.disputed;
+}
+
+function isAwaited(host: Host): boolean {
+  return mustRegister(host) && !host.resumption;
 }
 
 /** Completes a report that leaves out an unchanged inventory, so that snapshots and backups need no earlier event. */
@@ -162,10 +187,21 @@ export class HostTable {
     return this.#serving.has(network);
   }
 
-  /** Whether a host's agent has yet to report its VMs after a restore. A host that has reported disputed addresses is no longer awaited. */
+  /** Whether a host's agent has yet to register its VMs after a loss. A host that has reported disputed addresses has done so. */
+  mustRegister(name: string): boolean {
+    const host = this.#hosts.get(name);
+    return host !== undefined && mustRegister(host);
+  }
+
+  /** Whether the networks of a host wait for it: it {@link mustRegister}, and no operator has ended that wait. */
   isAwaited(name: string): boolean {
     const host = this.#hosts.get(name);
-    return host !== undefined && !host.death && host.report.restored_at !== undefined && !host.report.disputed;
+    return host !== undefined && isAwaited(host);
+  }
+
+  /** The names of all hosts that are {@link isAwaited awaited}. */
+  get namesAwaited(): string[] {
+    return [...this.#hosts.keys()].filter((name) => this.isAwaited(name));
   }
 
   get hasDisputes(): boolean {
@@ -198,10 +234,9 @@ export class HostTable {
     const known = this.#hosts.get(event.name);
     this.#revision++;
     this.#index('delete', known);
-    if (event.type === 'host_reported') this.#hosts.set(event.name, { report: withInventory(event, known) });
-    else if (event.type === 'host_removed') this.#hosts.delete(event.name);
-    else if (known) this.#hosts.set(event.name, { ...known, death: event });
-    const host = this.#hosts.get(event.name);
+    const host = hostAfter(event, known);
+    if (host) this.#hosts.set(event.name, host);
+    else this.#hosts.delete(event.name);
     this.#index('add', host);
     this.#latest.clear();
     if (servedBy(known) !== servedBy(host)) this.#sorted.clear();
@@ -241,7 +276,7 @@ export class HostTable {
     }
     for (const network of former_networks) this.#formerlyServing[method](network, name);
     for (const network of networks) this.#serving[method](network, name);
-    if (restored_at === undefined || disputed) return;
+    if (!isAwaited(host)) return;
     for (const network of [...networks, ...former_networks]) this.#awaited[method](network, name);
   }
 }

@@ -31,3 +31,9 @@ export function requireRegistered(hosts: HostTable, scope: Scope, agent: Calling
   const text = `Host ${name} was declared dead: its agent must register again`;
   throw new PoolError('host_not_found', text, { host: name });
 }
+
+/** The error for retiring or replacing a host that seems to be running. @param reporter who has reported, as the subject of a sentence */
+export function recentlyHeardError(host: string, reporter: string, silentMs: number): PoolError {
+  const text = `${reporter} reported ${Math.round(silentMs / 1000)} s ago. If you are sure that the host is off, force it (?force=true, or --force)`;
+  return new PoolError('host_alive', text, { field: 'force', host });
+}

@@ -11,9 +11,10 @@ import { heldFor, holdOf } from '../holds/held-addresses.ts';
 import { decideHostAddresses, decideLostAddresses, type HostAddresses } from '../holds/host-addresses.ts';
 import { ALL } from '../../../core/engine/commit/inflight.ts';
 import { requireWholeSite, type Scope } from '../../../core/engine/scope/scope.ts';
-import { requireAccess, requireHost, requireRegistered } from './access.ts';
+import { recentlyHeardError, requireAccess, requireHost, requireRegistered } from './access.ts';
 import { boundNetworksOf, guardedNetworksOf, resolveBinding, type ResolvedBinding } from './bindings.ts';
 import type { GuardedRanges } from './filter/guarded-ranges.ts';
+import { isOff } from '../vms/placement.ts';
 import { HoldTransfers } from './hold-transfers.ts';
 import { type CallingAgent, decideReplacement, recordingConflicts, refuseOtherMachine } from './identity.ts';
 import { decideHoldsAfterDisputes } from './lost-holds.ts';
@@ -187,22 +188,22 @@ export class Hosts {
   }
 
   /**
-   * Deletes a dead host, and frees its own addresses. The host is also removed from its VMs' allocations, because they would otherwise name
+   * Deletes a dead host, with or without an agent, and frees its own addresses. The host is also removed from its VMs' allocations, because they would otherwise name
    * a host that is no longer known to be dead.
    *
-   * @throws PoolError `host_not_found`, `host_alive`
+   * @throws PoolError `host_alive`
    */
   async remove(scope: Scope, name: string): Promise<void> {
-    const { hosts, changes, transactions, visibility } = this.#options;
+    const { hosts, hostWait, changes, transactions, visibility } = this.#options;
     requireWholeSite(scope, 'hosts');
     const decide = async (origin: Origin) => {
-      if (!requireHost(hosts, scope, name).death) {
-        const text = `Host ${name} may still serve addresses: shut it down, and declare it dead first (ippool host declare-dead)`;
+      if (!isOff(hosts, hostWait.site.roster, name)) {
+        const text = `Host ${name} may still run guests: shut it down, and declare it dead first (ippool host declare-dead)`;
         throw new PoolError('host_alive', text, { host: name });
       }
       const events = await decideVacate(visibility.networks(scope), name, origin);
       const removal: HostEvent = { type: 'host_removed', name, ...origin };
-      return { events, also: [removal], result: undefined };
+      return { events, also: hosts.all.has(name) ? [removal] : [], result: undefined };
     };
     await changes.exclusively(() => transactions.commitExclusive(scope, () => ALL, decide));
     this.#seen.delete(name);
@@ -316,9 +317,7 @@ export class Hosts {
   #refuseOnline(scope: Scope, host: Host): void {
     const { name, status, lastSeen } = this.statusOf(scope, host);
     if (status !== 'online') return;
-    const seconds = Math.round((this.#options.transactions.now() - lastSeen) / 1000);
-    const text = `The agent on ${name} reported ${seconds} s ago. If you are sure that the host is off, force it (?force=true, or --force)`;
-    throw new PoolError('host_alive', text, { field: 'force', host: name });
+    throw recentlyHeardError(name, `The agent on ${name}`, this.#options.transactions.now() - lastSeen);
   }
 
   /** Returns a host's status, without checking whether the scope may see the host. */

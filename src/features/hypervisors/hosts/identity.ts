@@ -36,7 +36,7 @@ export function refuseOtherMachine(host: Host | undefined, agent: CallingAgent):
   // Until the registered machine has reported after a restore, its registration comes only from the backup, so the message says so.
   const is_restored = host?.report.restored_at !== undefined && !host.report.disputed;
   const text =
-    `Another machine is registered as host ${agent.host}${is_restored ? ' in the backup that was restored' : ''}. ` +
+    `Another machine is registered as host ${agent.host}${is_restored ? ' in the data from before the loss' : ''}. ` +
     'If this machine is a clone, give it its own host name and token. ' +
     `If it replaces that machine, run ippool host replace ${shellWord(agent.host)}`;
   throw new PoolError('host_conflict', text, { host: agent.host, ...(is_restored && { is_restored }) });

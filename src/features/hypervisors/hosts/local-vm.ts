@@ -71,7 +71,7 @@ export class LocalVms {
 
   get awaited(): Awaited | undefined {
     const { hosts } = this.#options;
-    if (hosts.isAwaited(this.name)) return 'this_host';
+    if (hosts.mustRegister(this.name)) return 'this_host';
     return hosts.awaitsAnyIn(this.served.all) ? 'other_hosts' : undefined;
   }
 

@@ -1,4 +1,5 @@
 import type { Core } from '../../../core/engine/core.ts';
+import type { HostWait } from '../../../core/host-lists/host-wait.ts';
 import type { HostTable } from '../host-state/table.ts';
 import type { VmFinder } from '../vms/vm.ts';
 import type { AgentGuard } from '../holds/agent-guard.ts';
@@ -10,6 +11,7 @@ import type { Network } from '../../../core/pool/network/network.ts';
 /** The dependencies that the use cases of hosts share. */
 export interface HostOptions extends Core {
   readonly hosts: HostTable;
+  readonly hostWait: HostWait;
   readonly renumberings: RenumberingTable;
   readonly finder: VmFinder;
   readonly vmChanges: VmChanges;

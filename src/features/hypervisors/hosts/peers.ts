@@ -2,7 +2,7 @@
 import { isOnHost } from '../../../core/pool/decide/host.ts';
 import type { Origin, PoolEvent } from '../../../core/pool/events/events.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
-import type { HostReported } from '../host-state/events.ts';
+import type { HostEvent, HostReported } from '../host-state/events.ts';
 import type { HostTable } from '../host-state/table.ts';
 import { decideAddedHold } from '../holds/added-hold.ts';
 import { heldAt } from '../holds/held-addresses.ts';
@@ -74,16 +74,20 @@ export function decideAwaitedHeirs(
   name: string,
   networks: readonly Network[],
   origin: Origin,
-): HostReported[] {
+): HostEvent[] {
   const restoredAt = hosts.all.get(name)?.report.restored_at;
-  if (restoredAt === undefined || !hosts.isAwaited(name)) return [];
+  if (restoredAt === undefined || !hosts.mustRegister(name)) return [];
   const heirs = new Set(networks.flatMap((network) => heirsOf(hosts, name, network)));
   // An agent recovers once per value of `restored_at`, so the value must be new. It changes only slightly, because it is also used to
   // tell which allocations come from the backup.
   const restored_at = restoredAt + 1 + [...hosts.all.values()].filter(({ death }) => death).length;
   return [...heirs]
-    .flatMap((heir) => hosts.all.get(heir)?.report ?? [])
-    .map(({ disputed: _, ...report }) => ({ ...report, seen_at: report.seen_at ?? report.at, restored_at, ...origin }));
+    .flatMap((heir) => hosts.all.get(heir) ?? [])
+    .flatMap(({ report: { disputed: _, ...report }, resumption }) => [
+      { ...report, seen_at: report.seen_at ?? report.at, restored_at, ...origin },
+      // The new value would otherwise bring back a wait that an operator has ended.
+      ...(resumption ? [{ ...resumption, ...origin }] : []),
+    ]);
 }
 
 /** Holds the allocated addresses of a dying host for its heirs, because a later release makes no hold for a dead host. */

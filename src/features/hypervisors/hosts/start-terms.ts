@@ -2,9 +2,10 @@
 import { PoolError } from '../../../base/errors.ts';
 import { hasStarted } from '../../../core/pool/allocation/epoch.ts';
 import { shellWord } from '../../../base/shell-quote.ts';
+import { LOSS } from '../../../base/wait-words.ts';
 import type { HostTable } from '../host-state/table.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
-import { awaitedError } from '../holds/awaited-hosts.ts';
+import { awaitedStartError } from '../holds/awaited-hosts.ts';
 import { disputedStartError, findDisputeOf } from '../holds/disputed-addresses.ts';
 import { placedOn } from '../holds/serving-hosts.ts';
 import { placementOf } from '../vms/placement.ts';
@@ -72,12 +73,12 @@ export function refuseAwaited(hosts: HostTable, { id, local, nics }: ReportedDom
     nics.map(({ mac }) => mac),
   );
   if (dispute) throw markedIfTaken(disputedStartError(dispute), local.get(id));
-  if (hosts.isAwaited(name)) {
-    const text = `A backup was restored, and the agent on ${name} has not registered all its VMs again: see ippool host show ${shellWord(name)}`;
+  if (hosts.mustRegister(name)) {
+    const text = `${LOSS}. The agent on ${name} has not registered all its VMs again: see ippool host show ${shellWord(name)}`;
     throw new PoolError('agents_pending', text, { host: name });
   }
   const network = networksOfNics(nics).find((each) => hosts.awaitsAnyIn([each]));
-  if (network) throw markedIfTaken(awaitedError(hosts, network.id, 'this VM may be running there'), local.get(id));
+  if (network) throw markedIfTaken(awaitedStartError(hosts, network.id), local.get(id));
 }
 
 /**
@@ -104,7 +105,7 @@ export function refuseAwaitedClaim(
   if (dispute) throw disputedStartError(dispute);
   for (const network of networksOfNics(nics)) {
     const others = hosts.namesAwaitedIn(network.id).filter((host) => host !== local.name && !holders.includes(host));
-    if (others.length > 0) throw awaitedError(hosts, network.id, 'this VM may be running there', others);
+    if (others.length > 0) throw awaitedStartError(hosts, network.id, others);
   }
 }
 

@@ -16,7 +16,7 @@ import { peerProblems } from './peers.ts';
 import type { HostOptions } from './options.ts';
 
 /** A host is offline after this many milliseconds without a report, plus {@link STORE_MS} in a cluster. Agents report every 30 s. */
-const SILENCE_MS = 90_000;
+export const SILENCE_MS = 90_000;
 /** How often an unchanged report is stored; milliseconds. Other nodes of a cluster know only the stored reports. */
 export const STORE_MS = 300_000;
 
@@ -38,7 +38,7 @@ export interface HostStatus extends HostPresence {
   readonly guestProblems: readonly string[];
   /** Whether its DHCP and DNS are known to match the allocations. */
   readonly isInStep: boolean;
-  /** The time of a restore, in milliseconds since 1970. It is set only while the service waits for this host to register its VMs again. */
+  /** The time of a loss, in milliseconds since 1970. It is set only while the service waits for this host to register its VMs again. */
   readonly restoredAt: number | undefined;
   /** The number of holds that wait for the agent's confirmation. */
   readonly holdCount: number;
@@ -64,6 +64,10 @@ export function hostPresenceOf(
   return { status: death ? 'dead' : isOnline ? 'online' : 'offline', lastSeen };
 }
 
+function resumedProblem(name: string): string {
+  return `The agent has not registered its VMs since ippool lost data, and new VMs may get their addresses. Run ippool doctor on ${name}`;
+}
+
 export function hostStatusOf(
   { hosts, visibility, transactions }: HostOptions,
   scope: Scope,
@@ -83,6 +87,7 @@ export function hostStatusOf(
   const guarded = guardedNetworksOf(visibility, scope, host);
   const problems = [
     ...(refusedMachineOf(host, now) ? [conflictProblem(name)] : []),
+    ...(hosts.mustRegister(name) && !hosts.isAwaited(name) ? [resumedProblem(name)] : []),
     ...active.flatMap((network) => hostAddressProblems(network, report, scope.host === undefined)),
     ...(death ? [] : networks.flatMap((network) => growthProblems(network, report))),
     ...(death ? [] : peerProblems(hosts, report)),

@@ -6,11 +6,13 @@ import { ForcedStarts } from './forced-starts.ts';
 import { GuestReports } from './guest-reports.ts';
 import { HostVms } from './host-vms.ts';
 import { Hosts } from './hosts.ts';
+import { Hypervisors } from './hypervisors.ts';
 import { Joins } from './joins.ts';
 import type { HostOptions } from './options.ts';
 
 export interface HostUseCases {
   readonly hosts: Hosts;
+  readonly hypervisors: Hypervisors;
   readonly joins: Joins;
   readonly fencedGroups: FencedGroups;
   readonly filterExemptions: FilterExemptions;
@@ -23,8 +25,10 @@ export interface HostUseCases {
 export function hostUseCases(options: HostOptions): HostUseCases {
   const guestReports = new GuestReports(options);
   const guarded = new GuardedRanges(options.hosts);
+  const hosts = new Hosts(options, guarded);
   return {
-    hosts: new Hosts(options, guarded),
+    hosts,
+    hypervisors: new Hypervisors(options, hosts),
     joins: new Joins(options),
     fencedGroups: new FencedGroups(options),
     filterExemptions: new FilterExemptions(options),

@@ -8,7 +8,7 @@ import type { Decision } from '../../../core/engine/commit/decision.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { affectedOf } from './changes.ts';
 import { type ChangeOptions, commitOnLatest } from './commit.ts';
-import { livingRivalOf } from './placement.ts';
+import { isOff, livingRivalOf } from './placement.ts';
 import { severalRealmsError } from '../../../core/engine/scope/realms.ts';
 import { type Vm, vmHostFieldsOf, vmNotFoundError, type VmReference } from './vm.ts';
 import type { VmOptions } from './options.ts';
@@ -98,20 +98,19 @@ export class VmMoves {
       const text = `Host ${host} was declared dead: choose another host, or start its agent first`;
       throw new PoolError('host_mismatch', text, { field: 'host', host });
     }
-    // Refuse an unregistered target host. A misspelled host can never be declared dead, so only force would get the VM back from it.
+    // Refuse an unregistered target host. The name is probably misspelled, and no agent would serve the VM there.
     if (force || from === undefined || !hosts.all.has(from) || hosts.all.has(host)) return;
     const text = `No agent has registered the host ${host}: check its name with ippool host list, or force the move`;
     throw new PoolError('host_not_found', text, { field: 'host', host });
   }
 
   #refuseLiving({ vmId, host: target }: Move, moving: readonly LocatedAllocation[]): void {
-    const host = livingRivalOf(this.#options.hosts, moving, target);
+    const { hosts, roster } = this.#options;
+    const host = livingRivalOf({ isDead: (name) => isOff(hosts, roster, name) }, moving, target);
     if (host === undefined) return;
-    // Only a host with an agent can be declared dead.
-    const otherwise = this.#options.hosts.all.has(host) ? `, or declare ${host} dead if it is off` : '';
     const text = moving.some(({ allocation }) => allocation.attributes.migrating_to !== undefined)
       ? `${vmId} is migrating, and may be running on host ${host}: wait until the migration has ended, or force the move if it does not run there`
-      : `${vmId} may be running on host ${host}: stop it there and force the move (--force)${otherwise}`;
+      : `${vmId} may be running on host ${host}: stop it there and force the move (--force), or declare ${host} dead if it is off`;
     throw new PoolError('host_mismatch', text, { field: 'force', vm_id: vmId, host });
   }
 }

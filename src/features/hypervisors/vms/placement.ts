@@ -4,6 +4,7 @@ import { type AttributesSpec, merge } from '../../../core/pool/decide/update.ts'
 import { latestStartOf } from '../../../core/pool/allocation/epoch.ts';
 import type { Attributes } from '../../../core/pool/events/events.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
+import type { Roster } from '../../../core/roster/roster.ts';
 import type { HostTable } from '../host-state/table.ts';
 import { handOverError, permittedReport } from '../../../core/engine/scope/host-token.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
@@ -53,11 +54,16 @@ export function placementOf(
   return { host, migrating_to, epoch, isReported: report !== undefined };
 }
 
+/** Whether an operator has declared a host dead, with or without an agent, and the host has not reported since. */
+export function isOff(hosts: HostTable, roster: Roster, name: string): boolean {
+  return hosts.all.has(name) ? hosts.isDead(name) : roster.isRetired(name);
+}
+
 /**
  * Returns a host other than the target on which a VM may be running: a host that has the VM or is receiving it, and is not declared dead.
  */
 export function livingRivalOf(
-  hosts: HostTable,
+  hosts: Pick<HostTable, 'isDead'>,
   allocations: readonly LocatedAllocation[],
   target: string,
 ): string | undefined {

@@ -1,7 +1,7 @@
 import { WARNING_LIMITS } from '../../../api/values/warning-limits.ts';
 import { isUuid } from '../../../base/uuid.ts';
 import { command, vrfFlagOf } from '../../../core/engine/wording/remedy.ts';
-import type { Scope } from '../../../core/engine/scope/scope.ts';
+import { isLimited, type Scope } from '../../../core/engine/scope/scope.ts';
 import { findLastDeletion } from '../vms/last-deletion.ts';
 import { highestEpochOf, type Vm, type VmReference } from '../vms/vm.ts';
 import { configurationLink, staticLinks } from './configuration.ts';
@@ -217,10 +217,13 @@ async function withoutAddress(
     );
   }
   if (!release) {
+    const wait = isLimited(scope) ? undefined : options.hostWait.report;
     return brokenLink(
       'no_address',
       `There is no such VM${vrf === undefined ? '' : ` in the VRF ${vrf}`}: ${id}`,
-      'See ippool vm list. If the VM has started without asking ippool, check that ippool serves its network, and run ippool doctor on its host',
+      wait
+        ? `${wait.problem}. ${wait.remedy}`
+        : 'See ippool vm list. If the VM has started without asking ippool, check that ippool serves its network, and run ippool doctor on its host',
     );
   }
 

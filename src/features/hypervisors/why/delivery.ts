@@ -1,6 +1,7 @@
 // The links from an address to its lease: MAC, host, agent, dnsmasq, start, and lease.
 import { isAboutLoss } from '../../../api/values/lost-address-words.ts';
 import { awaitedRemedy } from '../../../api/wording/reconnect-words.ts';
+import { LOSS } from '../../../base/wait-words.ts';
 import { dhcpObstacleOf } from '../guest/dhcp.ts';
 import { macAdviceFor } from '../guest/guest.ts';
 import { isInterfaceName } from '../guest/names.ts';
@@ -159,9 +160,9 @@ function agentLink({ name, status, lastSeen, restoredAt, settings }: HostStatus,
   if (restoredAt !== undefined) {
     return brokenLink(
       'awaited_host',
-      `A backup was restored, and the agent on ${name} has not registered its VMs again`,
+      `${LOSS}, and the agent on ${name} has not registered its VMs again`,
       lastSeen > restoredAt && status === 'online'
-        ? `See ${command('host show', name)}`
+        ? `See ${command('host show', name)}. To let the other hosts go on, run ${command('resume', name)}`
         : awaitedRemedy(name, [...settings.values()]),
     );
   }

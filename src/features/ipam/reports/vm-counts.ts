@@ -21,6 +21,8 @@ export interface VmCount {
 
 /** A request waits for the count only if it covers at most this many allocations. */
 export const COUNTED_AT_ONCE = 5000;
+/** The list of hosts waits for the first count of up to this many allocations, which takes about a second. */
+const WAITED_FOR = 100_000;
 /** How long the result of a larger count is reused, in milliseconds per allocation. That is about 100 times as long as counting takes. */
 const REUSE_MS = 1;
 /** The number of scopes and filters whose last count is kept. */
@@ -68,6 +70,17 @@ export class VmCounts {
       this.#running ??= this.#recount(key, scope, networks).finally(() => (this.#running = undefined));
     }
     return last && this.#withoutEmptyHosts(last.count);
+  }
+
+  /** Like {@link of} for all networks, but returns undefined only for a very large site. */
+  async ofSite(scope: Scope): Promise<VmCount | undefined> {
+    const count = await this.of(scope, {});
+    if (count) return count;
+
+    const size = this.#core.visibility.networks(scope).reduce((sum, network) => sum + network.count, 0);
+    if (size > WAITED_FOR) return undefined;
+    await this.#running;
+    return this.of(scope, {});
   }
 
   async #recount(key: string, scope: Scope, networks: ReadonlySet<Network>): Promise<void> {

@@ -1,11 +1,13 @@
 import { addressField, macField, timeField } from '../../../api/validation/fields.ts';
 import type { HOST_OPERATIONS } from '../../../api/operations/hosts.ts';
 import type { RegisteredHost } from '../../../api/schemas/hosts.ts';
+import type { Resumption } from '../../../api/schemas/hypervisors.ts';
 import type { ConfiguredGuest } from '../../../api/schemas/inventory.ts';
 import { formatAddress } from '../../../base/net/address.ts';
 import type { Health } from '../../../core/engine/health.ts';
 import type { HostUseCases } from '../../../features/hypervisors/hosts/use-cases.ts';
 import type { Chains } from '../../../features/hypervisors/why/chains.ts';
+import type { VmCounts } from '../../../features/ipam/reports/vm-counts.ts';
 import { viewVmProblems } from './why.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
@@ -16,12 +18,14 @@ import { respondEmpty, respondJson } from '../respond.ts';
 import { FeedStreams } from '../streams/feed-streams.ts';
 import type { SightingUseCases } from '../../../features/hypervisors/sightings/use-cases.ts';
 import { dnsGroupsOf } from '../../../features/hypervisors/hosts/bindings.ts';
-import { HostVmViews, viewBinding, viewHost } from '../views/host-view.ts';
+import { HostVmViews, viewBinding, viewHost, viewHypervisor } from '../views/host-view.ts';
 
 /** The handlers of hosts and their agents. */
 export function hostHandlers(
   {
     hosts,
+    hypervisors,
+    vmCounts,
     hostVms,
     fencedGroups,
     hostFeeds,
@@ -29,13 +33,30 @@ export function hostHandlers(
     forcedStarts,
     sightingReports,
     chains,
-  }: HostUseCases & Pick<SightingUseCases, 'sightingReports'> & { readonly chains: Chains },
+  }: HostUseCases &
+    Pick<SightingUseCases, 'sightingReports'> & { readonly chains: Chains; readonly vmCounts: VmCounts },
   health: Pick<Health, 'phase'>,
 ): Handlers<typeof HOST_OPERATIONS> {
   const view = new HostVmViews();
   const feeds = new FeedStreams(hostFeeds, health);
 
   return {
+    'GET /api/v1/hypervisors': async (ctx) => {
+      const all = hypervisors.list(scopeOf(ctx));
+      const count = await vmCounts.ofSite(scopeOf(ctx));
+      const vmsOf = (name: string) => (count ? (count.byHost.get(name) ?? 0) : null);
+      await respondAll(
+        ctx,
+        all.map((each) => viewHypervisor(each, vmsOf(each.name))),
+      );
+    },
+
+    'POST /api/v1/resume': async (ctx, { query }) => {
+      const { hosts, report } = await hypervisors.resume(scopeOf(ctx), query.host);
+      const resumption = { resumed: hosts !== undefined, hosts: hosts ?? [], ...(report && { host_wait: report }) };
+      respondJson(ctx, 200, resumption satisfies Resumption);
+    },
+
     'GET /api/v1/hosts': async (ctx) => {
       await respondAll(ctx, hosts.list(scopeOf(ctx)).map(viewHost));
     },
@@ -118,12 +139,12 @@ export function hostHandlers(
     },
 
     'DELETE /api/v1/hosts/{host}': async (ctx, { params }) => {
-      await hosts.remove(scopeOf(ctx), params.host);
+      await hypervisors.remove(scopeOf(ctx), params.host);
       respondEmpty(ctx);
     },
 
     'POST /api/v1/hosts/{host}/declare-dead': async (ctx, { params, query: { force = false } }) => {
-      respondJson(ctx, 200, viewHost(await hosts.declareDead(scopeOf(ctx), params.host, { force })));
+      respondJson(ctx, 200, viewHost(await hypervisors.retire(scopeOf(ctx), params.host, { force })));
     },
 
     'POST /api/v1/hosts/{host}/replace': async (ctx, { params, query: { force = false } }) => {

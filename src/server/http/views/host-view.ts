@@ -1,7 +1,9 @@
 import type { Host, HostFeedMessage, HostVm, ServedNetwork } from '../../../api/schemas/hosts.ts';
+import type { Hypervisor } from '../../../api/schemas/hypervisors.ts';
 import { rangesOf } from '../../../core/pool/network/ranges.ts';
 import type { ResolvedBinding } from '../../../features/hypervisors/hosts/bindings.ts';
 import type { FeedMessage } from '../../../features/hypervisors/hosts/feed/message.ts';
+import type { KnownHost } from '../../../features/hypervisors/hosts/hypervisors.ts';
 import type { VmOnHost } from '../../../features/hypervisors/hosts/local-vm.ts';
 import type { HostStatus } from '../../../features/hypervisors/hosts/status.ts';
 import { guestMetadataOf } from '../../../features/ipam/networks/networks.ts';
@@ -41,6 +43,18 @@ export function viewHost(host: HostStatus): Host {
     ...(host.wrongLeases.length > 0 && { wrong_leases: [...host.wrongLeases] }),
     missing_vms: [...missing],
   };
+}
+
+export function viewHypervisor({ name, agent, reporter, isRetired }: KnownHost, vms: number | null): Hypervisor {
+  const { programs = [], heardAt, isAwaited = false, obstacle } = reporter ?? {};
+  const obstacles = obstacle === undefined ? [] : [`${name} has reported, but ${obstacle}`];
+  if (!agent) {
+    const status = isRetired ? 'retired' : 'no_agent';
+    return { name, status, last_seen: timeOf(heardAt), problems: obstacles, vms, awaited: isAwaited, programs };
+  }
+
+  const host = viewHost({ ...agent, problems: [...agent.problems, ...obstacles] });
+  return { ...host, vms, awaited: isAwaited || agent.restoredAt !== undefined, programs: ['agent', ...programs] };
 }
 
 export function viewBinding(

@@ -4,6 +4,7 @@ import { networkInterfaces } from 'node:os';
 import { reconnectCommand } from '../../../../api/wording/reconnect-words.ts';
 import { machineAddresses } from '../../../../config/machine-names.ts';
 import { shellWord } from '../../../../base/shell-quote.ts';
+import { firstFew } from '../../../../base/wait-words.ts';
 import { readAgentStatus } from '../../agent-status.ts';
 import { poll } from '../../poll.ts';
 import type { Programs } from '../../programs.ts';
@@ -78,11 +79,12 @@ export async function adviceOnHosts(
   );
   const lines = [
     '',
-    `New VMs get addresses once these hosts have reconnected or are declared dead: ${awaited.join(', ')}`,
+    `New VMs get addresses once these hosts have reconnected or are declared dead: ${firstFew(awaited)}`,
     'On each host that is up, run:',
     ...[...new Set(reconnections)].map((command) => `  ${command}`),
     'Only for a host that is off with its guests, and stays off, run here:',
     ...(awaited.length > MAX_NAMED ? ['NAME'] : awaited).map((name) => `  ippool host declare-dead ${shellWord(name)}`),
+    'To go on without a host, although new VMs may then get the addresses of its guests, run: ippool resume HOST',
   ];
   return { awaited, lines };
 }

@@ -117,7 +117,7 @@ function fixedEntriesOf({ dhcp, view }: VmRecord): ServedEntry[] {
 /** Returns why the agent cannot be sure which addresses a guest may use, or undefined if it is sure. */
 export function doubtOf(record: VmRecord): string | undefined {
   if (record.forcedStarts ?? record.isBorrowed) return 'the service has not confirmed the start yet';
-  if (record.view.awaited) return 'a backup was restored, and not all hosts have registered their VMs again';
+  if (record.view.awaited) return 'the service has lost data, and not all hosts have registered their VMs again';
   return record.view.filter && isLive(record) ? undefined : 'the service has not said which addresses are allowed';
 }
 
