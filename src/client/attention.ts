@@ -38,6 +38,7 @@ export const ATTENTION_SEVERITIES = {
   networks_full: 'error',
   pools_full: 'warning',
   networks_nearly_full: 'warning',
+  host_mostly_missing: 'warning',
   vms_missing: 'warning',
   proposals_pending: 'note',
   sync_failed: 'note',
@@ -113,6 +114,7 @@ export function attentionOf({ health, summary, hosts, stranded }: SiteState): At
     ...(summary.lost_quorum ? [] : hostAttention(hosts)),
     ...(summary.vm_problems ? hosts.flatMap(furtherLossAttention) : olderVmAttention(hosts)),
     ...stranded.map((host) => strandedAttention(host, hosts)),
+    ...sparedHostAttention(summary),
     ...networkAttention(summary),
     ...syncAttention(summary),
   ];
@@ -259,6 +261,16 @@ function errorAttention({ errors = [] }: Summary): Unrated[] {
   return errors.flatMap(({ rule: kind, problem, remedy, command }) =>
     kind === 'disputed_address' || kind === 'duplicate_mac' ? { kind, problem, remedy, command } : [],
   );
+}
+
+function sparedHostAttention({ spared_hosts = [] }: Summary): Unrated[] {
+  return spared_hosts.map(({ host, problem, remedy }) => ({
+    kind: 'host_mostly_missing',
+    problem,
+    remedy: `${remedy}. First check which they are`,
+    command: `ippool list --missing --host ${shellWord(host)}`,
+    subjects: [host],
+  }));
 }
 
 function syncAttention({ failed_syncs = [] }: Summary): Unrated[] {

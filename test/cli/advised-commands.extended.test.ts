@@ -21,7 +21,7 @@ const VALUE = 'VALUE';
 const OURS = /(?<![\w/.-])ippool ([a-z].*?)(?=[,;:.] |[)`"\n]| \(| (?:and|or|with|without|then|\||&&) |\.?$)/gm;
 /** The command lines of other programs, and the flags that messages advise for Node and dnsmasq. */
 const FOREIGN =
-  /\b(?:virsh|qm|pct|npm|systemctl|journalctl|semanage|firewall-cmd|az|curl) [^,;\n]*|--live --config|--(?:max-old-space-size|conf-file|interface|take-over|keep(?!-))\b/g;
+  /\b(?:virsh|qm|pct|npm|systemctl|journalctl|semanage|firewall-cmd|az|curl|hook-host\.sh) [^,;\n]*|--live --config|--(?:max-old-space-size|conf-file|interface|take-over|keep(?!-))\b/g;
 /** Files whose strings are input for other programs. */
 const NOT_MESSAGES =
   /^(?:.*\/(?:agent|linux|provider)\/libvirt\/|cli\/help\/completion|cli\/setup\/(?:dnsmasq|systemd|libvirt\/libvirtd)\.ts)/;

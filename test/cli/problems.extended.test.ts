@@ -275,6 +275,14 @@ const PROBLEMS: Record<string, Problem> = {
     },
   },
   networks_nearly_full: { cause: ({ run }) => run('allocate -n plain -k 12'), shows: /10\.8\.0\.0\/28[^]*85/ },
+  host_mostly_missing: {
+    cause: async (site) => {
+      await markLeak(site);
+      const claims = { complete: true, allow_empty: true, spare_most: true };
+      await site.admin.reconcile({ live: [], host: 'hv8', ...claims, grace_seconds: 0, dry_run: false });
+    },
+    shows: /gone.*hv8/,
+  },
   vms_missing: { cause: markLeak, shows: /gone.*hv8/ },
   proposals_pending: {
     cause: async (site) => {

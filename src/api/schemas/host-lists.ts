@@ -70,6 +70,11 @@ export const ReconcileRequest = Type.Object(
           "true or false; with host or a host's token, true accepts a list that lacks most VMs, and skips the VMs of an agent",
       }),
     ),
+    spare_most: Type.Optional(
+      Type.Boolean({
+        description: "true or false; with complete, true releases nothing while most of the host's VMs are missing",
+      }),
+    ),
     live: Type.Array(
       Type.Union([ListedId, LiveVm, Type.Array(LiveVm, { maxItems: 200_000 })], {
         description: 'an ID, or an object with vm_id and ip',
@@ -131,8 +136,7 @@ export const ReconcileResponse = Type.Object({
   ),
   skipped: Type.Optional(
     Type.Integer({
-      description:
-        'with complete: the allocations that were skipped because an agent, vm-run.sh, CNI, or OVN releases them',
+      description: 'the allocations that were skipped because an agent, vm-run.sh, CNI, or OVN releases them',
     }),
   ),
   restored: Type.Optional(

@@ -178,6 +178,12 @@ export const Summary = Type.Object({
     }),
   ),
   host_wait: Type.Optional(HostWait),
+  spared_hosts: Type.Optional(
+    Type.Array(Type.Object({ host: Type.String(), problem: Type.String(), remedy: Type.String() }), {
+      description:
+        'the hosts whose lists release nothing because of spare_most; absent if there is none, and for a limited token',
+    }),
+  ),
   failed_syncs: Type.Optional(Type.Array(Type.String(), { description: 'the providers whose last sync had errors' })),
   pending_proposals: Type.Integer({
     description: "proposals that await approval, regardless of the request's filters",

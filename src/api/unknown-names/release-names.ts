@@ -16,6 +16,7 @@ const SPELLINGS: Readonly<Record<string, RegExp>> = {
   network: /^(?:net|network|subnet)(?:id|name)?$/,
   // A complete list skips the VMs that other programs release.
   complete: /^(?:is|list)?compl?ete?(?:list)?$/,
+  spare_most: /^spares?most$/,
   grace_seconds: /^grace(?:period|time)?(?:s|secs?|seconds?|ms|mins?|minutes|hours)?$/,
 };
 
@@ -67,7 +68,8 @@ export function refuseMisnamed(id: string, { name, path = name, value }: Unknown
 /** @param name the caller's name for the field, whose suffix may be a unit */
 function limitsRelease(field: string, name: string, value: unknown): boolean {
   if (UNSET.includes(value)) return false;
-  if (field === 'complete') return YES.includes(typeof value === 'string' ? value.toLowerCase() : value);
+  if (field === 'complete' || field === 'spare_most')
+    return YES.includes(typeof value === 'string' ? value.toLowerCase() : value);
   if (field !== 'grace_seconds') return true;
   const [, unit = 1] = Object.entries(SECONDS_BY_SUFFIX).find(([suffix]) => name.endsWith(suffix)) ?? [];
   // A text such as "1h" is not a number, and may be longer than the default.

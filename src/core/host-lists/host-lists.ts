@@ -6,7 +6,7 @@
  *     2. repair.ts       Bring back the addresses that the pool has lost. endings.ts tells a loss from a deliberate release,
  *        move.ts         which only a running guest undoes. Record each running guest for its real host.
  *     3. compare.ts      Which of the host's allocations have no VM in any list? doubts.ts refuses a list that looks broken.
- *     4. release.ts      Mark those allocations, and release them after the grace period.
+ *     4. release.ts      Mark those allocations, and release them after the grace period, unless spared-hosts.ts objects.
  *
  * Only a complete list, which claims to have every VM of one host, may have entries. Operators and providers also send plain lists of
  * IDs, for any number of hosts. Step 2 has nothing to do for those.
@@ -49,6 +49,7 @@ import { answerOffer, failsOffer, type OfferAnswer, offerRemedyOf, skipLostAddre
 import { cleanUpActionOf, clearMarks, judgeMissing, markOrRelease, type MissingAllocation } from './release.ts';
 import { ListRepair, REPAIR_BATCH } from './repair.ts';
 import type { CleanUpRequest, HostListRequest } from './request.ts';
+import { type SparedHost, SparedHosts } from './spared-hosts.ts';
 import { type ListSurvey, readList, surveyList } from './understand.ts';
 import { type ReserveBytes, WorkingMemory } from './working-memory.ts';
 
@@ -85,6 +86,7 @@ export class HostLists {
   readonly #visits: HostVisits;
   readonly #destructions: Approvals;
   readonly #working: WorkingMemory;
+  readonly #spared: SparedHosts;
   readonly #bulk: Bulk;
   readonly #dryBulk: Bulk;
   /** The last complete offer of each host. */
@@ -97,6 +99,7 @@ export class HostLists {
     this.#visits = visits;
     this.#destructions = destructions;
     this.#working = new WorkingMemory(heapLimit);
+    this.#spared = new SparedHosts(core.now);
 
     // Repairs have their own counters, so that an entry that fails every minute does not look like a hook that fails.
     const bulkOn = (transactions: Committing) => {
@@ -122,6 +125,9 @@ export class HostLists {
   async reconcile(scope: Scope, requested: CleanUpRequest): Promise<CleanUpResult> {
     const request = { ...requested, hosts: hostsOf(scope, requested) };
     if (request.isComplete) requireHost(request, 'complete');
+    if (request.sparesMost && !request.isComplete) {
+      throw new PoolError('invalid_request', 'spare_most needs "complete":true', { field: 'spare_most' });
+    }
 
     return this.#destructions.run(scope, (permit) => {
       // Allocations that become due after they were counted, or while the proposal awaits approval, are left to the next list.
@@ -175,11 +181,15 @@ export class HostLists {
     const notHeard = isWhole ? await this.#visits.hear(list) : undefined;
 
     // 4. Release. That may free addresses that this list has for other VMs.
-    const missing = await markOrRelease(list, request, comparison.missing, permit);
+    const dryRun = request.dryRun || (await this.#spared.spares(list, comparison));
+    const missing = await markOrRelease(list, { ...request, dryRun }, comparison.missing, permit);
+    const whySpared = await this.#spared.note(list, comparison.checked, missing);
     if (missing.some(({ released }) => released)) {
       await repair.run(list.entries.filter(({ fact }) => fact.problem ?? fact.withheldFor));
     }
-    return { ...(await findingsOf(list, survey, comparison)), ...remarksOn(list, comparison, notHeard), missing };
+
+    const remarks = remarksOn(list, comparison, notHeard, whySpared);
+    return { ...(await findingsOf(list, survey, comparison)), ...remarks, missing };
   }
 
   /**
@@ -224,6 +234,11 @@ export class HostLists {
   /** Returns the note for a response about a VM on this host, if the host has joined. */
   noteFor(scope: Scope, host: string): string | undefined {
     return this.#visits.noteFor(scope, host);
+  }
+
+  /** The hosts whose clean-up waits for an operator. Only for a caller who may see the whole site. */
+  get sparedHosts(): SparedHost[] {
+    return this.#spared.report;
   }
 
   /**
@@ -321,9 +336,13 @@ export class HostLists {
   }
 }
 
-/** Whether a list was accepted as all that its host knows. A list of only IDs brings nothing back. */
-function hasAllAddresses({ source, ids, entries }: ReceivedList): boolean {
-  return source.isConclusive && source.filters === '' && (ids.size === 0 || entries.length > 0);
+/**
+ * Whether a list was accepted as all that its host knows. A list of only IDs brings nothing back, and the sender of one with `sparesMost`
+ * does not vouch that its host is empty.
+ */
+function hasAllAddresses({ source, request, ids, entries }: ReceivedList): boolean {
+  const isIdle = ids.size === 0 && !request.sparesMost;
+  return source.isConclusive && source.filters === '' && (isIdle || entries.length > 0);
 }
 
 /** Returns the fields that a result and a refusal share. */
@@ -344,13 +363,12 @@ async function findingsOf(
 function remarksOn(
   list: ReceivedList,
   comparison: ListComparison,
-  notHeard?: string,
+  ...further: (string | undefined)[]
 ): Pick<CleanUpResult, 'without_host' | 'skipped' | 'warnings'> {
-  const warnings = listWarningsOf(list, comparison);
-  if (notHeard !== undefined) warnings.push(notHeard);
+  const warnings = [...listWarningsOf(list, comparison), ...further.filter((text) => text !== undefined)];
   return {
     ...(list.request.hosts && list.scope.host === undefined && { without_host: comparison.withoutHost }),
-    ...(list.request.isComplete && { skipped: comparison.skipped }),
+    ...((comparison.skipped > 0 || list.request.isComplete) && { skipped: comparison.skipped }),
     ...(warnings.length > 0 && { warnings }),
   };
 }

@@ -40,6 +40,8 @@ export interface HostListRequest {
   readonly allowsEmpty?: boolean | undefined;
   /** Confirms that the list has all VMs that the caller runs on one host, so it may lack most of the allocations. */
   readonly isComplete?: boolean | undefined;
+  /** Only in a complete list: releases nothing while most of the host's VMs are missing; see spared-hosts.ts. */
+  readonly sparesMost?: boolean | undefined;
   /** Accepts a list that looks broken; see doubts.ts. */
   readonly force?: boolean;
 }

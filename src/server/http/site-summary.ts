@@ -62,6 +62,7 @@ export async function summarizeSite(
   const hosts = isLimited(scope) ? undefined : useCases.hosts.list(scope);
   const refused_hosts = hosts ? refusedAgents.names : [];
   const host_wait = hosts && useCases.hostWait.report;
+  const spared_hosts = hosts ? useCases.hostLists.sparedHosts : [];
   const replaced_services = hosts ? [...health.replacedServices] : [];
   const failing = hosts ? useCases.providers.list(scope).filter(hasSyncFailed) : [];
 
@@ -91,6 +92,7 @@ export async function summarizeSite(
     hosts: countHosts(hosts ?? []),
     ...(refused_hosts.length > 0 && { refused_hosts }),
     ...(host_wait && { host_wait }),
+    ...(spared_hosts.length > 0 && { spared_hosts }),
     ...(vmCount && { vms: viewVms(vmCount, hosts) }),
     addresses: counts.addresses.map(({ family, networks, ...rest }) => ({
       family,

@@ -149,6 +149,7 @@ function rowOf(item: Attention, selection: FacetSelection): ProblemRow | undefin
           advice: 'Release unused addresses, grow the network, or add another.',
           link: networks,
         },
+    host_mostly_missing: { problem, advice: `${item.remedy ?? ''}:`, command },
     vms_missing: {
       problem: `${counted(count, 'address', 'addresses')} may have leaked`,
       advice: 'Check that each VM that was not found is really gone, and then release its addresses.',

@@ -147,6 +147,8 @@ describe('while hosts are awaited', () => {
 describe('hearing a host', () => {
   for (const [title, live, more, isHeard] of [
     ['an empty complete list', [], {}, true],
+    ['an empty complete list without allow_empty', [], { allow_empty: undefined }, true],
+    ['an empty list with spare_most', [], { spare_most: true }, false],
     ['a complete list with addresses', [LOST], {}, true],
     ['a list of only IDs', ['lost'], {}, false],
     ['a dry run', [LOST], { dry_run: true }, false],

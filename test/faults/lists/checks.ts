@@ -34,7 +34,9 @@ export class Checks {
     const from = service.events.length;
     const response = await send();
 
-    const events = service.events.slice(from).filter(({ reason }) => reason !== 'expired');
+    const events = service.events
+      .slice(from)
+      .filter(({ type, reason }) => type.startsWith('ip_') && reason !== 'expired');
     for (const { type, vm_id, ip, host, missing_since } of events) {
       steps.push(`  ${type} ${vm_id} ${ip} ${host} ${missing_since ? 'marked' : ''}`);
     }
@@ -68,18 +70,21 @@ export class Checks {
     return response;
   }
 
-  /** A list releases nothing on a host of which it names no VM. */
-  async aroundWrongList(ids: readonly string[], send: () => Promise<void>): Promise<void> {
+  /** A list releases nothing on a host of which it names no VM. With `sparesMost`, it releases at most half of a host. */
+  async aroundWrongList(ids: readonly string[], { sparesMost = false }, send: () => Promise<unknown>): Promise<void> {
     const { service } = this.#site;
     const before = service.allocations;
     const named = before.filter(({ vm_id }) => ids.includes(vm_id)).map(({ host }) => host);
     const from = service.events.length;
     await send();
 
-    for (const { type, reason, vm_id, ip } of service.events.slice(from)) {
-      if (type !== 'ip_released' || reason === 'expired') continue;
+    const released = service.events.slice(from).filter(({ reason }) => reason === 'reconciled');
+    for (const { vm_id, ip } of released) {
       const { host } = before.find((each) => each.vm_id === vm_id && each.ip === ip);
       assert.ok(named.includes(host), `${vm_id} was released, although the list names no VM of ${host}`);
+
+      const isMost = released.length * 2 > before.filter((each) => each.host === host).length;
+      assert.ok(!(sparesMost && isMost), `most of ${host} was released`);
     }
   }
 

@@ -109,7 +109,7 @@ export class Service {
     try {
       return new Views().sidecar(await this.cases.dryAllocations.allocate(OPERATOR, request)).ip;
     } catch (error) {
-      if (error.code !== 'pool_exhausted') throw error;
+      if (error.code !== 'pool_exhausted' && error.code !== 'agents_pending') throw error;
       return undefined;
     }
   }

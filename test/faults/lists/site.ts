@@ -32,6 +32,7 @@ const FAULTS = [
 type Fault = (typeof FAULTS)[number];
 /** The refusals that a script can meet on any site. */
 const USUAL = [
+  'agents_pending',
   'mac_taken',
   'pool_exhausted',
   'host_mismatch',
@@ -366,6 +367,8 @@ export class Site {
       responses.set(sender, await this.#sendTrueList(sender));
       if (responses.get(sender).isRefused) refused.add(sender.name);
     }
+    // The lists themselves must protect the guests, also where an operator has ended the wait.
+    await this.service.cases.hostWait.resume(OPERATOR);
     await this.#checks.afterTwoRounds(responses, refused);
     return responses;
   }
@@ -385,16 +388,18 @@ export class Site {
     );
   }
 
-  /** Sends a wrong list without a grace period, twice: an unmounted folder's, or one host's without its name. */
+  /** Sends a wrong list without a grace period, twice: an unmounted folder's, a rebuilt host's, or one host's without its name. */
   async #sendWrongList(sender: Host): Promise<void> {
-    const isEmpty = this.#chance(0.5);
-    const live = isEmpty ? [] : [...sender.files.keys()];
-    const claims = { graceSeconds: 0, ...(!isEmpty && { isComplete: false, hosts: undefined }) };
-    this.#note(`  of ${sender.name}: ${live.join(' ')}`);
+    const ids = [...sender.files.keys()];
+    const { live, ...claims } = this.#random.pick([
+      { live: [] },
+      { live: ids.slice(0, 1), allowsEmpty: true, sparesMost: true },
+      { live: ids, isComplete: false, hosts: undefined },
+    ]);
+    this.#note(`  of ${sender.name}: ${live.join(' ')} ${JSON.stringify(claims)}`);
 
-    await this.#checks.aroundWrongList(live, async () => {
-      for (let round = 0; round < 2; round++) await this.service.send(OPERATOR, sender.name, live, undefined, claims);
-    });
+    const send = () => this.service.send(OPERATOR, sender.name, live, undefined, { ...claims, graceSeconds: 0 });
+    await this.#checks.aroundWrongList(live, claims, () => send().then(send));
   }
 
   #offer(sender: Host) {

@@ -35,6 +35,7 @@ export function hostListHandlers({ hostLists, allocations }: Services): Handlers
         tag: scope?.tag,
         allowsEmpty: body.allow_empty,
         isComplete: body.complete,
+        sparesMost: body.spare_most,
         graceSeconds: grace_seconds,
         dryRun: dry_run,
         force,
