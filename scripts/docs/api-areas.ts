@@ -20,7 +20,7 @@ export const AREAS: readonly Area[] = [
     title: 'Hook calls',
     intro:
       'The calls of a [hook](../../guides/hook.md), or of [your own program](../../start/own-program.md). See also [Allocation rules](../allocations.md).',
-    paths: /^(ip\/|reconcile)/,
+    paths: /^(ip\/|reconcile|hook\/)/,
   },
   {
     name: 'vms',

@@ -33,6 +33,7 @@ export const ORDER = {
     'tokens.ts',
     'allocations/',
     'host-lists/',
+    'hook/',
   ],
   'features/': ['cluster/', 'checks/', 'observed/', 'hypervisors/', 'ipam/', 'clouds/'],
   'features/cluster/': [

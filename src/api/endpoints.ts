@@ -11,6 +11,7 @@ import { EXECUTION_OPERATIONS } from './operations/execution.ts';
 import { FENCED_GROUP_OPERATIONS } from './operations/fenced-groups.ts';
 import { FILTER_OPERATIONS } from './operations/filter.ts';
 import { HISTORY_OPERATIONS } from './operations/history.ts';
+import { HOOK_OPERATIONS } from './operations/hook.ts';
 import { HOST_LIST_OPERATIONS } from './operations/host-lists.ts';
 import { INVITATION_OPERATIONS } from './operations/invitations.ts';
 import { IP_OPERATIONS } from './operations/ip.ts';
@@ -50,6 +51,7 @@ import { WHY_OPERATIONS } from './operations/why.ts';
 export const NODE_ENDPOINTS = {
   ...IP_OPERATIONS,
   ...HOST_LIST_OPERATIONS,
+  ...HOOK_OPERATIONS,
   ...NETWORK_OPERATIONS,
   ...CONTAINER_OPERATIONS,
   ...RESHAPING_OPERATIONS,

@@ -42,6 +42,8 @@ interface Marks {
   readonly localTo: string;
   /** The DNS domain that contains only this network's VMs. Hosts that join inherit it, unless the network has another domain by then. */
   readonly dedicatedDomain: string;
+  /** The IDs of the networks in which hooks allocate instead when this one is full. Together, they must fit into one label. */
+  readonly alternatives: readonly string[];
 }
 
 /** Changes to marks. An undefined value leaves a mark unchanged, and null removes it. */
@@ -123,6 +125,7 @@ function firstPartOf(label: string): string {
 }
 
 const ATTACHMENT = 'ippool/cni.';
+const ALTERNATIVES = 'ippool/alternatives';
 /** There are two labels for references, because a VM has one reference on each side of a live migration. */
 const REFERENCES: readonly Codec<string>[] = [longText('ovn/reference-1'), longText('ovn/reference-2')];
 export const MAX_OVN_REFERENCES = REFERENCES.length;
@@ -162,6 +165,11 @@ const CODECS: Readonly<{ [Name in keyof Marks]: Codec<Marks[Name]> }> = {
   dotmacName: text('dotmac/name'),
   localTo: text('local-to'),
   dedicatedDomain: text('ippool/dedicated-domain'),
+  alternatives: {
+    owns: (label) => label === ALTERNATIVES,
+    read: (labels) => labels[ALTERNATIVES]?.split(' '),
+    write: (ids) => [[ALTERNATIVES, ids.join(' ')]],
+  },
 };
 const ALL_CODECS: readonly Pick<Codec<unknown>, 'owns'>[] = Object.values(CODECS);
 

@@ -64,6 +64,9 @@ import { Gate, type GateOptions } from '../core/engine/commit/gate.ts';
 import { Quotas } from '../core/engine/limits/quotas.ts';
 import type { Proposing } from '../features/clouds/service/realization/realizations.ts';
 import { RealizationGuard } from '../features/clouds/service/realization/guard.ts';
+import { HookAllocations } from '../core/hook/allocations.ts';
+import { Hooks } from '../core/hook/hooks.ts';
+import { HookReleases } from '../core/hook/releases.ts';
 import { HostLists } from '../core/host-lists/host-lists.ts';
 import { HostNotes } from '../core/host-lists/host-notes.ts';
 import { HostVisits } from '../core/host-lists/host-visits.ts';
@@ -143,6 +146,9 @@ export interface UseCases extends CloudUseCases, SightingUseCases, VmUseCases, H
   readonly jobs: Jobs;
   readonly hostLists: HostLists;
   readonly hostWait: HostWait;
+  readonly hooks: Hooks;
+  readonly hookAllocations: HookAllocations;
+  readonly hookReleases: HookReleases;
   readonly imports: Imports;
   readonly exports: Exports;
   readonly backups: Backups;
@@ -391,6 +397,9 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     listing,
     hostLists,
     hostWait,
+    hooks: new Hooks(core, hostLists, hosts),
+    hookAllocations: new HookAllocations(core, allocations),
+    hookReleases: new HookReleases(core),
     counters,
     guestWarnings,
     chains: new Chains({

@@ -14,6 +14,7 @@ import { DRIFT_CALLS, DRIFT_CALLS_WHEN_FULL, DRIFT_NAMES, DRIFT_STATE } from './
 import { REALIZATION_CALLS, REALIZATION_CALLS_WHEN_FULL, REALIZATION_STATE } from './realization-calls.ts';
 import type { HostEvent } from '../../src/features/hypervisors/host-state/events.ts';
 import { HOST_CALLS, HOST_CALLS_WHEN_FULL, HOST_STATE } from './host-calls.ts';
+import { HOOK_CALLS_WHEN_FULL } from './hook-calls.ts';
 import { VM_CALLS, VM_CALLS_WHEN_FULL } from './vm-calls.ts';
 
 const allocationIdOf = (ip: string, allocated_at: number) =>
@@ -26,7 +27,7 @@ export type Call = readonly [
   operation: string,
   status: number,
   where?: string,
-  body?: object | undefined,
+  body?: object | string | undefined,
   headers?: Record<string, string>,
 ];
 
@@ -476,6 +477,7 @@ export const FULL: readonly Call[] = [
   ...EXECUTION_CALLS_WHEN_FULL,
   ...VM_CALLS_WHEN_FULL,
   ...HOST_CALLS_WHEN_FULL,
+  ...HOOK_CALLS_WHEN_FULL,
   ['post /api/v1/jobs/{job}/run', 507],
   ['post /api/v1/recommendations/{recommendation}/dismiss', 507, '', { reason: 'kept' }],
   [`post ${IP}/allocate`, 507, '', { vm_id: 'vm-1', hostname: 'other' }],

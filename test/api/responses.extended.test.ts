@@ -16,6 +16,7 @@ import { seededRandom } from '../support/site.ts';
 import { sampled } from '../support/size.ts';
 import { ALONE, type Call, FULL, NAMES, RUNNING, STATE } from './calls.ts';
 import { assertDescribed, assertLinesDescribed, type Document, documentOf, operationsOf } from './document.ts';
+import { HOOK_CALLS } from './hook-calls.ts';
 import { VM_CALLS_BEFORE_FULL } from './vm-calls.ts';
 
 /** Nobody needs a token, and everybody may approve. */
@@ -150,6 +151,8 @@ const LARGE = new Set([
   'post /api/v1/allocations/bulk',
   'post /api/v1/reconcile',
   'post /api/v1/reconcile/offer',
+  'post /api/v1/hook/start',
+  'post /api/v1/hook/offer',
   'post /api/v1/import',
   'post /api/v1/plans',
   'post /api/v1/discovery/observations',
@@ -171,6 +174,8 @@ describe('every response', () => {
     for (const what of await made(document, full.api, FULL)) given.add(what);
     const alone = request((await createTestApp()).handler);
     for (const what of await made(document, alone, ALONE)) given.add(what);
+    const ofHook = request((await createTestApp()).handler);
+    for (const what of await made(document, ofHook, HOOK_CALLS)) given.add(what);
     for (const what of await madeInvitations(document, t)) given.add(what);
     const draining = await start();
     draining.health.phase = 'draining';

@@ -64,7 +64,7 @@ export function runHook(
 export function fakeClock(folder: string, curl: string) {
   const programs = { date: 'cat clock', sleep: 'echo $(($(date) + $1)) >clock; echo $1 >>pauses', curl };
   for (const [name, line] of Object.entries(programs)) {
-    writeFileSync(join(folder, name), `#!/bin/sh\n${line}\n`, { mode: 0o755 });
+    writeFileSync(join(folder, name), `#!/bin/sh\ncd '${folder}'\n${line}\n`, { mode: 0o755 });
   }
   writeFileSync(join(folder, 'clock'), '0');
   writeFileSync(join(folder, 'pauses'), '');

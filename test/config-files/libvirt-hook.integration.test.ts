@@ -125,7 +125,7 @@ describe('config/vm-hook.sh as a hook of libvirt', { skip: missingTools({ curl: 
   });
 
   it('vm-hook.sh pauses for at most 5 seconds, and gives up early only if the first Retry-After is beyond its deadline', async () => {
-    const busy = (seconds: number) => `printf 'HTTP/1.1 503 Busy\\r\\nRetry-After: ${seconds}\\r\\n\\r\\n{}'`;
+    const busy = (seconds: number) => `printf 'ippool retry ${seconds}\\n\\n503 0.000000'`;
     assert.deepEqual(await callWrapper('release', busy(1)), { code: 1, seconds: 15, longestPause: 1 });
     assert.deepEqual(await callWrapper('release', busy(10)), { code: 1, seconds: 15, longestPause: 5 });
     const downAtFirst = `[ "$(date)" -gt 0 ] || exit 7; ${busy(60)}`;

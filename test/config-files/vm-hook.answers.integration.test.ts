@@ -48,7 +48,7 @@ async function makeSite(t: TestContext, { network = {}, env = {}, shell = undefi
   const files = () =>
     fs
       .readdirSync(folder, { recursive: true, withFileTypes: true })
-      .flatMap((entry) => (entry.isFile() ? entry.name.split(',')[0] : []))
+      .flatMap((entry) => (entry.name.endsWith('.json') ? entry.name.split(',')[0] : []))
       .sort();
   return { folder, service, attempt, hook, pool, files };
 }
@@ -109,10 +109,10 @@ describe('config/vm-hook.sh and the answer to its offer', { skip: missingTools({
     assert.deepEqual(stdout.match(/^IP.*/gm), ["IP='10.0.1.2'", "IP_2='10.7.0.1'"]);
 
     await site.attempt('hv1 stop a 10.0.1.99');
-    assert.deepEqual(site.files(), ['a']);
+    assert.deepEqual(site.files(), ['a', 'a']);
   });
 
-  it('a refused start prints only the warning about its own address', async (t) => {
+  it('a refused start prints the warning about its own address first', async (t) => {
     const site = await makeSite(t, { env: ON_STOP });
     await site.hook('hv1 start a');
     const backup = [...site.service.events];
@@ -124,7 +124,7 @@ describe('config/vm-hook.sh and the answer to its offer', { skip: missingTools({
     await site.service.restartWith(backup);
 
     const { stderr } = await site.attempt('hv1 start a');
-    assert.match(stderr, /^ippool: warning: hv1 lists VM b with 10\.0\.1\.2.*\n.* must not start.*\n$/);
+    assert.match(stderr, /^ippool: warning: hv1 lists VM b with 10\.0\.1\.2.*\n.* for c: .*\n.* must not start.*\n$/);
   });
 
   it('after the advised release, the refused VM gets another address, even while the released one cools down', async (t) => {
@@ -275,21 +275,25 @@ describe('config/vm-hook.sh and the answer to its offer', { skip: missingTools({
     assert.deepEqual(files(), ['a']);
   });
 
-  it('on a full disk, a start warns that it can neither offer nor save, and "offer" fails', async (t) => {
-    const { folder, service, hook } = await makeSite(t);
+  it('on a full disk, a start keeps the responses that it has, and warns of one that it cannot save', async (t) => {
+    const { folder, service, hook, pool } = await makeSite(t);
     const ip = await hook('hv1 start a');
 
     // With a size limit of 0 and that signal ignored, each write to a file fails, as on a full disk.
     const shell = join(folder, 'full-disk');
     fs.writeFileSync(shell, '#!/bin/sh\ntrap "" XFSZ; ulimit -f 0; exec "$@"\n', { mode: 0o755 });
     const surroundings = { folder, url: service.url, seconds: '100', env: { IPPOOL_HOST: 'hv1' }, shell };
-    const { code, stdout, stderr } = await runHook(surroundings, ['start', 'a']);
-    assert.deepEqual([code, ipIn(stdout)], [0, ip]);
-    assert.match(stderr, /^ippool: warning: cannot write .*\.offer.*\nippool: warning: cannot save .*\.json/);
+    const again = await runHook(surroundings, ['start', 'a']);
+    assert.deepEqual([again.code, ipIn(again.stdout), again.stderr], [0, ip, '']);
 
-    const offer = await runHook(surroundings, ['offer']);
-    assert.deepEqual([offer.code, offer.stdout], [1, '']);
-    assert.match(offer.stderr, /^ippool: cannot write .*\.offer/);
+    const { code, stderr } = await runHook(surroundings, ['start', 'b']);
+    assert.equal(code, 0);
+    assert.match(stderr, /^ippool: warning: cannot save \S+\/b,.*\.json.*\n$/);
+
+    const before = await pool();
+    await service.restartWith([]);
+    assert.equal((await runHook(surroundings, ['offer'])).code, 0);
+    assert.deepEqual(await pool(), before);
   });
 
   it('a start that ippool refuses after a loss says how to add the network again', async (t) => {
@@ -308,12 +312,11 @@ describe(
   'config/vm-hook.sh in other shells',
   { skip: missingTools({ curl: 'curl', busybox: 'busybox-static' }) },
   () => {
-    /** Returns a folder with curl and BusyBox's programs, but without cksum, which Debian leaves out. */
+    /** Returns a folder with curl and BusyBox's programs. */
     function installBusyBox(t: TestContext): string {
       const folder = fs.mkdtempSync(join(tmpdir(), 'ippool-busybox-'));
       t.after(() => fs.rmSync(folder, { recursive: true }));
       execFileSync(pathOf('busybox'), ['--install', '-s', folder]);
-      fs.rmSync(join(folder, 'cksum'), { force: true });
       fs.symlinkSync(pathOf('curl'), join(folder, 'curl'));
       return folder;
     }
@@ -324,29 +327,21 @@ describe(
         return { PATH, shell: name === 'BusyBox' ? join(PATH, 'sh') : name };
       };
 
-      it(`in ${name}, the server learns whether the timer reads the folder of a start, under whichever path`, async (t) => {
+      it(`in ${name}, the hook works with a token, an odd folder, libvirt's XML, and a release that it has to repeat`, async (t) => {
         const { PATH, shell } = install(t);
-        const { folder, service, attempt } = await makeSite(t, { shell, env: { PATH, IPPOOL_RELEASE: 'never' } });
-        await service.restart(['hv1']);
-        const problemWith = async (IPPOOL_RUN_DIR: string) => {
-          for (let round = 0; round < 2; round++) {
-            assert.equal((await attempt('hv1 offer', { IPPOOL_RUN_DIR })).code, 0);
-          }
-          return (await service.client.summary()).unprepared_hosts?.[0].problem ?? '';
-        };
+        const env = { PATH, IPPOOL_RUN_DIR: 'Ärger\'s "VMs" \\ *', IPPOOL_TOKEN: '' };
+        const site = await makeSite(t, { shell, env });
+        const xml = `<domain><uuid>${UUID}</uuid><mac address='52:54:00:00:00:01'/><mac address="52:54:00:00:00:02"/></domain>`;
+        await site.hook('hv1 start web');
+        assert.deepEqual(await site.attempt('hv1 vm prepare begin -', {}, xml), { code: 0, stdout: '', stderr: '' });
+        assert.equal((await site.pool()).length, 3);
 
-        const IPPOOL_RUN_DIR = 'Ärger\'s "VMs" \\ *';
-        for (const verb of ['start', 'destroy']) await attempt(`hv1 ${verb} web`, { IPPOOL_RUN_DIR });
-        assert.ok((await problemWith('other')).includes(`web with the folder ${folder}/${IPPOOL_RUN_DIR}, but`));
-        assert.equal(await problemWith(`./${IPPOOL_RUN_DIR}`), '');
-
-        // A start refuses a link, as it does a folder that the timer of another user has created.
-        fs.symlinkSync('other', join(folder, 'run'));
-        assert.equal((await attempt('hv1 start db')).code, 0);
-        fs.rmSync(join(folder, 'run'));
-        assert.match(await problemWith('run'), /^hv1 has started db, but could not use the folder \S+\/run,/);
-        await attempt('hv1 start db');
-        assert.equal(await problemWith('run'), '');
+        const admin = await site.service.client.tokens.create({ name: 'admin', role: 'admin' });
+        assert.equal((await site.attempt('hv1 vm release end -', {}, xml)).code, 1);
+        env.IPPOOL_TOKEN = admin.secret;
+        await site.hook('hv1 offer');
+        const released = site.service.events.filter(({ type }) => type === 'ip_released').map(({ ip }) => ip);
+        assert.deepEqual([released, site.files()], [['10.0.1.3', '10.0.1.4'], ['web']]);
       });
 
       it(`in ${name}, and without a folder for temporary files, the hook saves, refuses, warns, deletes, and offers`, async (t) => {

@@ -4,7 +4,7 @@ import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { after, before, describe, it, type TestContext } from 'node:test';
+import { after, afterEach, before, describe, it, type TestContext } from 'node:test';
 import { Client } from '../../src/client/client.ts';
 import { copyShellExample } from '../docs/shell-example.ts';
 import { runCli } from '../support/cli.ts';
@@ -21,6 +21,13 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
   after(async () => {
     await server.kill('SIGKILL');
     await rm(folder, { recursive: true, force: true });
+  });
+
+  // The hook would warn of the responses that a test has saved for a server of its own.
+  afterEach(async () => {
+    const paths = await readdir(folder, { recursive: true });
+    const others = paths.filter((path) => /\/http[^/]*$/.test(path) && !path.endsWith(encodeURIComponent(server.url)));
+    for (const path of others) await rm(join(folder, path), { recursive: true });
   });
 
   const hook = (...args: string[]) => runHook({ folder, url: server.url }, args);
@@ -65,18 +72,12 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
   });
 
   it("vm-hook.sh prints the server's warnings on standard error, and still succeeds", async () => {
-    const warned = createServer((request, response) => {
-      response.setHeader('Warning', ['299 - "dnsmasq is not running"', '299 - "100% of $HOME, over HTTP/1.1"']);
-      forward(server.url, request, response);
-    }).listen(0, '127.0.0.1');
-    await once(warned, 'listening');
-    const url = `http://127.0.0.1:${(warned.address() as AddressInfo).port}`;
-    const outcomes = [await runHook({ folder, url }, ['start', 'a']), await runHook({ folder, url }, ['destroy', 'a'])];
-    warned.close();
-    for (const { code, stderr } of outcomes) {
-      assert.equal(stderr, 'ippool: warning: dnsmasq is not running\nippool: warning: 100% of $HOME, over HTTP/1.1\n');
-      assert.equal(code, 0);
-    }
+    const env = { IPPOOL_MAC: '52:54:00:00:00:09' };
+    await hookWith(env, 'start', 'a');
+    const { code, stderr } = await hookWith(env, 'start', 'b');
+    for (const vm of ['a', 'b']) await hook('destroy', vm);
+    assert.equal(code, 0);
+    assert.match(stderr, /^ippool: warning: MAC 52:54:00:00:00:09 of b is also used by a /);
   });
 
   it('vm-hook.sh warns if an imported address with its MAC was meant for the VM', async (t) => {
@@ -139,10 +140,17 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
     assert.deepEqual(await hookWith(env, 'destroy', 'vm-new'), { code: 0, stdout: '', stderr: '' });
   });
 
-  it('vm-hook.sh names the variable that has an invalid name of the hypervisor', async () => {
-    assert.match((await hookWith({ IPPOOL_HOST: 'a b' }, 'start', 'a')).stderr, /^ippool: IPPOOL_HOST is invalid/);
-    const both = { IPPOOL_HOST: 'c d', IPPOOL_HYPERVISOR: 'a b' };
-    assert.match((await hookWith(both, 'start', 'a')).stderr, /^ippool: IPPOOL_HYPERVISOR is invalid: "a b"/);
+  it('vm-hook.sh names the variable that has an invalid value', async () => {
+    for (const [name, value] of Object.entries({
+      IPPOOL_HYPERVISOR: 'a b',
+      IPPOOL_NIC: 'eth 0',
+      IPPOOL_MAC: 'none',
+      IPPOOL_VM_NETWORK: 'default+',
+    })) {
+      const { code, stderr } = await hookWith({ [name]: value }, 'start', 'a');
+      assert.equal(code, 1);
+      assert.ok(stderr.startsWith(`ippool: ${name} is invalid: `), stderr);
+    }
   });
 
   it('a migrated VM keeps its address when the source host runs "vm-hook.sh destroy" after the migration', async () => {
@@ -239,7 +247,7 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
     for (const [id, fault] of [
       ['Windows 11', '"Windows 11" contains a space'],
       ['web\r', '"web\\r" contains a carriage return'],
-      ['a\nb', '"a\\nb" contains a control character or non-ASCII character'],
+      ['a\nb', '"a\\nb" contains a line feed'],
     ] as const) {
       const { stderr } = await hook('start', id);
       assert.ok(stderr.includes(fault), stderr);
@@ -276,7 +284,7 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
     const { code, stdout, stderr } = await hookWith({ IPPOOL_SECONDS: '1' }, 'start', 'f');
     const { error } = (await (await call('POST', 'allocate', { vm_id: 'f' })).json()) as { error: string };
     assert.deepEqual([code, stdout], [1, '']);
-    assert.ok(stderr.endsWith(`ippool: ${error}\n`), stderr);
+    assert.ok(stderr.startsWith(`ippool: ${error}. The network default is full`), stderr);
     for (const id of ['a', 'b', 'c', 'd', 'e']) assert.equal((await call('DELETE', `release/${id}`)).status, 200);
   });
 
@@ -347,19 +355,29 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
     assert.ok(stderr.endsWith(`ippool: no response from ${url}\n`), stderr);
   });
 
-  it('vm-hook.sh exits with 1 and prints no address if the response comes from a server other than ippool', async (t) => {
-    const good = { ip: '10.0.0.2', gateway: null, prefix_length: 24, network: '10.0.0.0/24' };
-    const halfGood = { results: [{ allocation: good }, { allocation: { ...good, ip: "';id;'" } }] };
-    let body = {};
-    const other = createServer((_, response) => response.end(JSON.stringify(body)));
+  it('vm-hook.sh prints only the variables of addresses, and writes only responses, whatever the answer says', async (t) => {
+    let body = '';
+    const other = createServer((_, response) => response.end(body));
     await once(other.listen(0, '127.0.0.1'), 'listening');
     t.after(() => other.close());
     const url = `http://127.0.0.1:${(other.address() as AddressInfo).port}`;
 
-    for (body of [good, halfGood]) {
+    const good = "ippool ok\nset IP='10.0.0.2'\n";
+    for (body of ['{"ip":"10.0.0.2"}', `${good}set IP_2='';id;''`, `${good}set IP_2;id;X=1`, `${good}set IP='`]) {
       const { code, stdout } = await runHook({ folder, url }, ['start', 'vm-1']);
-      assert.deepEqual([code, stdout], [1, '']);
+      assert.deepEqual([code, stdout], [1, ''], body);
     }
+
+    body = `${good}set PATH='/'\nsay id\nsave ../harm.json x\nsave harm x\nfly away\n`;
+    assert.deepEqual(await runHook({ folder, url }, ['start', 'vm-1']), {
+      code: 0,
+      stdout: "IP='10.0.0.2'\n",
+      stderr: '',
+    });
+    assert.deepEqual(
+      (await readdir(folder, { recursive: true })).filter((name) => name.includes('harm')),
+      [],
+    );
   });
 
   /** A port that leads to ippool until `answerWith` puts another program there, which answers every request with 200. */

@@ -89,6 +89,7 @@ function describe(
     summary,
     parameters = [],
     body,
+    bodyType,
     isBodyOptional = false,
     responses: successes,
     contentType,
@@ -118,7 +119,9 @@ function describe(
     parameters: parameters.map(({ name, in: place, description, type: { schema } }) => {
       return { name, in: place, description, schema, required: place === 'path' };
     }),
-    ...(body ? { requestBody: { required: !isBodyOptional, content: { 'application/json': { schema: body } } } } : {}),
+    ...(body
+      ? { requestBody: { required: !isBodyOptional, content: { [bodyType ?? 'application/json']: { schema: body } } } }
+      : {}),
     responses,
   };
 }

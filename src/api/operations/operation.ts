@@ -35,6 +35,8 @@ export interface Operation extends AccessRule {
   /** Values of the last path parameter that belong to other routes, such as `stats` in `/api/v1/ip/{vm_id}`. */
   readonly reserved?: readonly string[];
   readonly body?: TSchema;
+  /** Set if the body is not JSON. Its handler gets the text, and checks it. */
+  readonly bodyType?: 'text/plain';
   /** The maximum size of the body in bytes. The default is 64 KiB. */
   readonly bodyLimit?: number;
   readonly isBodyOptional?: boolean;

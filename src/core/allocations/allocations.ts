@@ -30,6 +30,7 @@ import type { Scope } from '../engine/scope/scope.ts';
 import type { Visibility } from '../engine/scope/visibility.ts';
 import { AllocationCounters } from './counters.ts';
 import type { Forwarding } from './forwarding.ts';
+import { decideAmong } from './network-picker.ts';
 import { adopterOf, type AdoptionRequest } from './adoption-request.ts';
 import { otherAddressError, insideRangeError, notFoundError, notReleasableError } from './address-errors.ts';
 import type { Committing } from '../engine/commit/dry-run.ts';
@@ -135,13 +136,14 @@ export class Allocations {
     const affected = () => {
       const all = requestPartsOf(this.#forwarding, scope, requests, field);
       const parts = [...new Set(all)];
-      return { networks: [...new Set(parts.map(({ network }) => network))], owners: lockKeysOf(parts), parts, all };
+      const locked = parts.flatMap((part) => (part.others ? [part, ...part.others] : part));
+      return { networks: [...new Set(locked.map(({ network }) => network))], owners: lockKeysOf(locked), parts, all };
     };
 
     const transactions = this.#transactions;
     if (!transactions.isLarge(requests.length)) {
       return transactions.commit(scope, affected, (origin, earmark, list) =>
-        finish(this.#decideAll(list, origin, earmark)),
+        finish(this.#decideAll(scope, list, origin, earmark)),
       );
     }
 
@@ -151,7 +153,7 @@ export class Allocations {
       async (origin, earmark) => {
         const list = affected();
         await nextSlice(); // Resolving thousands of requests was a long step.
-        const decision = await transactions.inSlices(this.#decideAll(list, origin, earmark));
+        const decision = await transactions.inSlices(this.#decideAll(scope, list, origin, earmark));
         return { ...decision, concerns: list.networks.map(({ id }) => id) };
       },
     );
@@ -159,6 +161,7 @@ export class Allocations {
 
   /** @param list `all` has the part of each request, and `parts` has the same parts without duplicates */
   *#decideAll(
+    scope: Scope,
     { parts, all }: { readonly parts: readonly RequestPart[]; readonly all: readonly RequestPart[] },
     origin: Origin,
     earmark: Earmark,
@@ -172,7 +175,7 @@ export class Allocations {
       : undefined;
 
     for (const part of isOneNic ? fixedMacsFirst(parts) : demandsFirst(parts)) {
-      const decision = this.#decide(macVerdict ? { ...part, macVerdict } : part, mac, origin, parts.length);
+      const decision = this.#decide(scope, macVerdict ? { ...part, macVerdict } : part, mac, origin, parts.length);
       earmark(decision.events);
       if (isOneNic) mac ??= decision.result.allocation.attributes.mac;
       events.push(...decision.events);
@@ -289,9 +292,16 @@ export class Allocations {
     throw notFoundError({ id: id.slice(0, 64) });
   }
 
-  #decide(part: RequestPart, mac: string | undefined, origin: Origin, of: number): Decision<AllocationResult> {
+  #decide(
+    scope: Scope,
+    part: RequestPart,
+    mac: string | undefined,
+    origin: Origin,
+    of: number,
+  ): Decision<AllocationResult> {
+    const decide = (each: RequestPart) => decidePart(this.#core, each, mac, origin);
     try {
-      return decidePart(this.#core, part, mac, origin);
+      return part.others ? decideAmong(scope, this.#forwarding, [part, ...part.others], decide) : decide(part);
     } catch (error) {
       throw of === 1 ? error : withIndex(error, part.index);
     }

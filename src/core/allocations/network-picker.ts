@@ -53,19 +53,9 @@ export class NetworkPicker {
       return { networks, owners: [...new Set(parts.flatMap((part) => lockKeysOf([part])))], parts };
     };
     try {
-      const result = await transactions.commit(scope, affected, (origin, _earmark, { networks, parts }) => {
-        const current = this.#forwarding.findCurrent(networks, request.owner);
-        const own = parts.find(({ network }) => network === current);
-        const decide = (part: RequestPart) => {
-          const decision = decidePart(this.#core, part, undefined, origin);
-          // The policies check the quotas again later, but by then it is too late to choose another network.
-          for (const event of decision.events) {
-            if (event.type === 'ip_allocated') refuseFull(scope, part.network, event);
-          }
-          return { ...decision, events: decision.events.map(asSelected) };
-        };
-        return own ? decide(own) : decideFirst(parts, decide);
-      });
+      const result = await transactions.commit(scope, affected, (origin, _earmark, { parts }) =>
+        decideAmong(scope, this.#forwarding, parts, (part) => decidePart(this.#core, part, undefined, origin)),
+      );
       this.#counters.allocated([result]);
       return result;
     } catch (error) {
@@ -85,6 +75,29 @@ export class NetworkPicker {
     const text = `select matches ${matching.length} networks, but the limit is ${MAX_CANDIDATES}: add a label, site, or role`;
     throw new PoolError('invalid_request', text, { field: 'select' });
   }
+}
+
+/** Decides one request in one of several networks: where its owner has an address, or else as {@link decideFirst} chooses. */
+export function decideAmong(
+  scope: Scope,
+  forwarding: Forwarding,
+  parts: readonly RequestPart[],
+  decideIn: (part: RequestPart) => Decision<AllocationResult>,
+): Decision<AllocationResult> {
+  const decide = (part: RequestPart): Decision<AllocationResult> => {
+    const decision = decideIn(part);
+    // The policies check the quotas again later, but by then it is too late to choose another network.
+    for (const event of decision.events) {
+      if (event.type === 'ip_allocated') refuseFull(scope, part.network, event);
+    }
+    return { ...decision, events: decision.events.map(asSelected) };
+  };
+
+  const owned = parts.filter(({ network, request }) => network.byOwner(request.owner));
+  const networks = owned.map(({ network }) => network);
+  const current = owned[0] && forwarding.findCurrent(networks, owned[0].request.owner);
+  const own = owned.find(({ network }) => network === current);
+  return own ? decide(own) : decideFirst(parts, decide);
 }
 
 /**

@@ -24,7 +24,7 @@ export function requestPartsOf(
 ): RequestPart[] {
   const parts = requests.map((request, index) => {
     try {
-      return partOf(forwarding, scope, request, index);
+      return withOthers(forwarding, scope, partOf(forwarding, scope, request, index), request);
     } catch (error) {
       throw requests.length === 1 ? error : withIndex(error, index);
     }
@@ -41,10 +41,28 @@ export function requestPartsOf(
   });
 }
 
+function withOthers(
+  forwarding: Forwarding,
+  scope: Scope,
+  part: RequestPart,
+  request: RequestedAllocation,
+): RequestPart {
+  if (!request.otherNetworks?.length) return part;
+
+  // A renumbering may forward several names to one network.
+  const others = new Map<Network, RequestPart>();
+  for (const network of request.otherNetworks) {
+    const other = partOf(forwarding, scope, { ...request, network }, part.index);
+    if (other.network !== part.network) others.set(other.network, other);
+  }
+  return { ...part, others: [...others.values()] };
+}
+
 /** Refuses parts that together need more addresses than their network could ever provide. */
 function refuseImpossible(parts: readonly RequestPart[], field: string): void {
   const counts = new Map<Network, number>();
-  for (const { network, request } of parts) {
+  for (const { network, request, others } of parts) {
+    if (others) continue;
     counts.set(network, (counts.get(network) ?? 0) + (request.prefixLength === undefined ? (request.count ?? 1) : 0));
   }
   for (const [network, count] of counts) refuseTooMany(network, count, field);

@@ -43,6 +43,8 @@ export interface RequestedAllocation extends AllocationSpec, NetworkReference {
   /** If false, the request is refused when the VM's allocation is on a different host than the one that the request reports. */
   readonly takesOver?: boolean | undefined;
   readonly wishes?: Wishes | undefined;
+  /** The networks to try when `network` is full. An owner keeps the address that it has in any. Only `allocateAll` reads this. */
+  readonly otherNetworks?: readonly string[] | undefined;
 }
 
 /** A request, with the network that serves it: the named network, or the one to which a renumbering forwards the request. */
@@ -57,4 +59,6 @@ export interface RequestPart {
   readonly isForwarded: boolean;
   /** Set if the wish for a MAC has been decided together with the NIC's other networks. */
   readonly macVerdict?: MacVerdict | undefined;
+  /** The same request in each of its `otherNetworks`. */
+  readonly others?: readonly RequestPart[] | undefined;
 }

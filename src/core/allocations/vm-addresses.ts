@@ -18,6 +18,8 @@ import type { Core } from '../engine/core.ts';
 interface VmRelease extends ReleaseConditions {
   readonly vmId: string;
   readonly vrf?: string | undefined;
+  /** Leaves the VM's other allocations alone. */
+  readonly only?: (located: LocatedAllocation) => boolean;
 }
 
 /** The use cases for all addresses of a VM, in every network and for every NIC. */
@@ -59,9 +61,10 @@ export class VmAddresses {
    * @throws PoolError `allocation_not_found`, `address_mismatch`, `host_mismatch`, `lifetime_mismatch`, `ambiguous_vrf`, `storage_full`,
    *   `store_unavailable`
    */
-  async release(scope: Scope, { vmId, vrf, ip, host = scope.host, lifetime }: VmRelease): Promise<LocatedAllocation[]> {
+  async release(scope: Scope, release: VmRelease): Promise<LocatedAllocation[]> {
+    const { vmId, vrf, ip, host = scope.host, lifetime, only = () => true } = release;
     const affected = () => {
-      const found = this.#ofOneVm(this.releasable(scope, vmId, vrf), { vmId, ip, host });
+      const found = this.#ofOneVm(this.releasable(scope, vmId, vrf).filter(only), { vmId, ip, host });
       const owners = found.flatMap(({ network, allocation }) => ownerLockKey(network, allocation) ?? []);
       return { networks: found.map(({ network }) => network), owners, found };
     };

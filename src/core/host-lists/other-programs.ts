@@ -8,7 +8,7 @@ import { isStartedByScript } from '../pool/allocation/script-hosts.ts';
 import type { GuardingHosts, ReceivedList } from './list.ts';
 
 /** Whether vm-run.sh, a container runtime, or OVN releases an allocation. A hypervisor's list of VMs usually lacks these guests. */
-function hasOwnCleanup({ lifetime, meta }: Attributes): boolean {
+export function hasOwnCleanup({ lifetime, meta }: Attributes): boolean {
   return (lifetime ?? markOf(meta, 'attachments') ?? markOf(meta, 'ovnReferences')) !== undefined;
 }
 

@@ -10,6 +10,8 @@ import { CLUSTER_ENDPOINTS, NODE_ENDPOINTS } from '../../api/endpoints.ts';
 import { createRouter, type Handlers } from './endpoints.ts';
 import { fencedGroupHandlers } from './routes/fenced-groups.ts';
 import { filterHandlers } from './routes/filter.ts';
+import { hookHandlers } from './sidecar/hook/handlers.ts';
+import { hookLines } from './sidecar/hook/lines.ts';
 import { hotPath } from './sidecar/hot-path.ts';
 import { dotmacNames } from './dotmac-names.ts';
 import { errorHandler, logLateErrors } from './error-handler.ts';
@@ -116,6 +118,7 @@ export function createApp(options: AppOptions): Koa {
   const admit = admission(options);
   app.use(sendStreams);
   if (requests) app.use(countRequests(requests));
+  app.use(hookLines);
   app.use(errorHandler(log, logRequests));
   if (allowedOrigins.length > 0) app.use(allowOrigins(allowedOrigins));
   app.use(refuseUnreadable);
@@ -202,6 +205,7 @@ function nodeHandlers(
     ...whyHandlers(useCases),
     ...historyHandlers(useCases, callerIds),
     ...hostListHandlers(useCases),
+    ...hookHandlers(useCases, log),
     ...summaryHandlers({ useCases, health, cluster, refusedAgents }),
     ...usageHandlers(useCases),
     ...checkHandlers(useCases),

@@ -11,7 +11,7 @@ import { TimeSlicer } from '../../base/timing/time-slicer.ts';
 import { scopeOf, untilAbandoned } from './access.ts';
 import type { Published } from './app-options.ts';
 import { type AccessRules, Caller } from './caller.ts';
-import { bodyReader, hasBody, strayReader } from './requests/body.ts';
+import { bodyReader, hasBody, strayReader, textReader } from './requests/body.ts';
 import { acceptsVrfInBody, takeVrf } from './requests/body-vrf.ts';
 import type { AddNames, RequestedNames } from './dotmac-names.ts';
 import { handlingOf, type IgnoredNames } from './ignored-names.ts';
@@ -133,6 +133,11 @@ function bodyOf(id: string, operation: Operation): ReadBody {
       if (hasBody(ctx)) ignored.push(...ignoredIn(await readStray(ctx)));
       return { query, body: undefined };
     };
+  }
+
+  if (operation.bodyType) {
+    const readText = textReader(bodyLimit);
+    return async (ctx, query) => ({ query, body: await readText(ctx) });
   }
 
   const read = bodyReader(bodyLimit, essentialNames(schema));

@@ -20,7 +20,8 @@ export interface Sample {
   readonly path?: PathValues;
   readonly query?: string;
   readonly accept?: string;
-  readonly body?: () => object;
+  /** A text is sent as it is, and anything else as JSON. */
+  readonly body?: () => object | string;
   /** Whether the request is invalid on purpose, to measure its refusal. */
   readonly isRefused?: true;
   /** For a response without an end: the text after which the client disconnects. */

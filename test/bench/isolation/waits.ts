@@ -82,7 +82,8 @@ export class Meter {
         if (fixture) this.#current ??= { fixture, path: { ...(await fixture.setUp(door)) } };
         const path = { ...sample.path, ...this.#current?.path, ...(await sample.prepare?.(door)) };
         door.close(); // the server would close it as idle
-        const body = sample.body && JSON.stringify(sample.body());
+        const value = sample.body?.();
+        const body = typeof value === 'object' ? JSON.stringify(value) : value;
         await beforeSending?.();
         try {
           return await this.#measure(async () => {

@@ -4,12 +4,17 @@ import { MAX_SIGHTINGS } from '../../../src/api/schemas/sightings.ts';
 import { formatAddress } from '../../../src/base/net/address.ts';
 import { parseCidr } from '../../../src/base/net/cidr.ts';
 import { deriveMac } from '../../../src/base/net/mac.ts';
+import { hookBody, savedFiles } from '../../support/hook-body.ts';
 import type { Door } from '../connection.ts';
 import { call, list, type Part, untilResponse } from './calls.ts';
 import { startReceiver } from './loopback.ts';
 import { CLUSTER_ONLY, type Samples } from './sample.ts';
 
 const address = (base: number, index: number) => formatAddress(4, BigInt(base + index));
+
+/** Saved responses, each of which has a conflict in `large`. */
+const hookFiles = (part: Part) =>
+  savedFiles(list(part(10_000), (n) => ({ vm_id: `saved-${n}`, ip: `10.64.${1 + (n >> 8)}.${n & 255}` })));
 
 /** For a step that fails if an earlier sample has already taken it. */
 const tolerate = (step: Promise<unknown>) => step.catch(() => undefined);
@@ -98,6 +103,11 @@ function allocationSamples(part: Part): Samples {
         }),
       },
     ],
+    'POST /api/v1/hook/start': [
+      { body: () => hookBody({ host: 'lister', vm_id: 'hooked', networks: 'large' }, hookFiles(part)) },
+    ],
+    'POST /api/v1/hook/offer': [{ body: () => hookBody({ host: 'lister' }, hookFiles(part)) }],
+    'DELETE /api/v1/hook/release': [{ query: 'host=lister&vm_id=hooked' }],
     'POST /api/v1/reconcile': [
       { body: () => ({ live: list(part(200_000), (n) => `large-vm-${n}`) }) },
       // Each entry is searched in the history, and then has a conflict in `large`, or is repaired.

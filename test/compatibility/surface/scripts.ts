@@ -9,10 +9,12 @@ const SHELL_FLAG = /(?:^\s+(?:\d:)?|\| )(--?[a-z][a-z-]*=?)[?*:\d]*(?:\)|(?= \|)
 
 export function hookOf(root: string) {
   const code = codeOf(join(root, 'config/vm-hook.sh'));
+  // The script ends with the calls of libvirt, and the `case` that chooses the command.
+  const dispatch = code.slice(code.indexOf('\nlibvirt()'));
   return {
-    verbs: namesIn(code, /^\s+([a-z][a-z-]+)\)\s/gm),
+    verbs: namesIn(dispatch, /^\s+(?:\S+:)?([a-z][a-z-]+)\)\s/gm),
     reads: namesIn(code, SHELL_VARIABLE),
-    prints: namesIn(code, /([A-Z_]+)\$suffix=/g),
+    prints: namesIn(/ in (IP \|.*?)\)/.exec(code)?.[1] ?? '', /([A-Z_]+)/g),
   };
 }
 

@@ -13,7 +13,7 @@ export interface Call {
   readonly method: string;
   readonly url: string;
   readonly headers?: Readonly<Record<string, string>>;
-  readonly body?: object | undefined;
+  readonly body?: object | string | undefined;
 }
 
 export interface Answer {

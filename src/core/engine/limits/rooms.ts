@@ -1,5 +1,6 @@
 import type { Steps } from '../../../base/collections/steps.ts';
 import { GLANCE, TimeSlicer } from '../../../base/timing/time-slicer.ts';
+import { markOf } from '../../own-labels.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import { type NetworkRoom, roomIn, withinLimits } from '../../pool/decide/choice/room.ts';
 import { hasFixedMacs } from '../../pool/decide/fixed-macs.ts';
@@ -63,7 +64,7 @@ export class Rooms {
     const space = transactions.local(); // this ends the cool-downs that are due
     const quotasOf = quotas.remaining(scope);
 
-    return function* (network) {
+    function* countOwn(network: Network): Steps<NetworkRoom> {
       const { settings } = network;
       const { revision } = network.freeSpace;
       let counted = known.get(network);
@@ -74,6 +75,16 @@ export class Rooms {
         if (!hasFixedMacs(network)) known.set(network, counted);
       }
       return withinLimits(counted.room, quotasOf);
+    }
+
+    // Of the networks among which hooks choose, only the one with the most room deserves an alarm.
+    return function* (network) {
+      const room = yield* countOwn(network);
+      for (const id of markOf(network.settings.meta, 'alternatives') ?? []) {
+        const other = space.find(id);
+        if (other && (yield* countOwn(other)).fits > room.fits) return { ...room, isWatched: false };
+      }
+      return room;
     };
   }
 

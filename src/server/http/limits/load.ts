@@ -155,12 +155,13 @@ export function bounded(handler: Handler, refuse: Refuse, bounds = LOAD_BOUNDS):
 function rankOf({ method = '', url = '' }: IncomingMessage): Rank {
   const path = url.split('?', 1)[0] ?? '';
   if (method === 'DELETE' && path.startsWith('/api/v1/ip/release')) return RELEASE;
+  if (method === 'DELETE' && path === '/api/v1/hook/release') return RELEASE;
   if (method === 'DELETE' && VM_PATH.test(path)) return RELEASE;
   if (method === 'PUT' && VM_PATH.test(path)) return ALLOCATE;
   if (method !== 'POST') return OTHER;
   if (path.endsWith('/release')) return RELEASE;
-  // A hook waits for its offer before it allocates.
-  if (path === '/api/v1/reconcile/offer') return ALLOCATE;
+  // After a loss, allocations wait for the offers.
+  if (path.startsWith('/api/v1/hook/') || path === '/api/v1/reconcile/offer') return ALLOCATE;
   // Hooks allocate in bulk if a VM has several addresses.
   return path === '/api/v1/ip/allocate' || path.startsWith('/api/v1/allocations') ? ALLOCATE : OTHER;
 }

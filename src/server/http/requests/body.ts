@@ -68,6 +68,19 @@ export function strayReader(): (ctx: Context) => Promise<object> {
   };
 }
 
+/** Makes a reader of a text of at most `limit` bytes, whatever its Content-Type. */
+export function textReader(limit = BODY_LIMIT): (ctx: Context) => Promise<string> {
+  const readBytes = bytesReader(limit);
+  return async (ctx) => {
+    if (Number(ctx.req.headers['content-length'] ?? 0) > limit) throw tooLarge(limit);
+    try {
+      return String(await readBytes(ctx));
+    } catch (error) {
+      throw bodyError(error as Error, limit);
+    }
+  };
+}
+
 export function hasBody({ req: { headers } }: Context): boolean {
   return headers['content-length'] !== '0' && ('transfer-encoding' in headers || 'content-length' in headers);
 }

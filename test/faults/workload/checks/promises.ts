@@ -87,8 +87,9 @@ export function checkEffects(
       fail('lost', ip, `a request for "${onlyOf}" released ${ip} of "${vm_id}"`);
     }
   }
-  // The entries of a list repair the pool even if its clean-up is refused.
-  const isRepair = (type: string) => route === 'POST /api/v1/reconcile' && type === 'ip_allocated';
+  // The entries of a list repair the pool even if its clean-up is refused, and a hook's files even if its start is.
+  const repairs = ['POST /api/v1/reconcile', 'POST /api/v1/hook/start'].includes(route);
+  const isRepair = (type: string) => repairs && type === 'ip_allocated';
   const change = events.find(
     ({ type, reason }) => CHANGES_OWNER.includes(type) && reason !== 'expired' && !isRepair(type),
   );

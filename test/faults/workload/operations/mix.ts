@@ -3,6 +3,7 @@ import type { StoreName } from '../site.ts';
 import { ADMINISTRATION, MEMBERS } from './administration.ts';
 import { ALLOCATIONS } from './allocations.ts';
 import { DISCOVERY, PROPOSALS } from './cloud.ts';
+import { HOOK } from './hook.ts';
 import { CNI, NETBOX, OVN } from './integrations.ts';
 import { NETWORKS } from './networks.ts';
 import type { Operation } from './operation.ts';
@@ -12,6 +13,7 @@ import { HOSTS, VMS } from './vms.ts';
 /** Each group of operations, with the shares of the requests from which a seed picks one. A group with a favorite gets the largest. */
 const GROUPS: readonly (readonly [readonly Operation[], shares: readonly number[]])[] = [
   [ALLOCATIONS, [100]],
+  [HOOK, [0, 8, 25]],
   [VMS, [0, 8, 25]],
   [HOSTS, [0, 0, 10, 50]],
   [NETWORKS, [0, 3, 10, 30]],

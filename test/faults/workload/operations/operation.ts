@@ -18,7 +18,7 @@ export interface Request {
   readonly path?: readonly (string | number | undefined)[];
   readonly query?: Readonly<Record<string, string | boolean | undefined>>;
   readonly headers?: Readonly<Record<string, string>>;
-  readonly body?: object | undefined;
+  readonly body?: object | string | undefined;
   /** The name of its token; the default is the administrator's. */
   readonly token?: string | undefined;
   /** The only VM whose addresses the request may release. */

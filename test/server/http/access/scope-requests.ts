@@ -1,11 +1,12 @@
 import type { CLUSTER_ENDPOINTS, EndpointId, NODE_ENDPOINTS } from '../../../../src/api/endpoints.ts';
+import { hookBody, savedFiles } from '../../../support/hook-body.ts';
 
 // Requests to every endpoint that name what a limited scope may not see, and, for comparison, what it may see.
 
 /** A request; its method is that of the endpoint, and `at` is the path below the version, or the whole path. */
 export interface ScopedRequest {
   readonly at: string;
-  readonly body?: object;
+  readonly body?: object | string;
   readonly headers?: Readonly<Record<string, string>>;
 }
 
@@ -375,6 +376,28 @@ export const SCOPED_REQUESTS: Table = {
       at: '/reconcile/offer',
       body: { host: 'hv1', allocations: addresses.map((ip) => ({ vm_id, ip, network: '10.0.0.0/8' })) },
     })),
+  'POST /api/v1/hook/start': ({ networks, addresses, vms }) => [
+    ...networks.flatMap((network) =>
+      [network, `default+${network}`].map((names) => ({
+        at: '/hook/start',
+        body: hookBody({ vm_id: 'new', networks: names }),
+      })),
+    ),
+    ...vms.flatMap((vm_id) =>
+      addresses.map((ip) => ({
+        at: '/hook/start',
+        body: hookBody({ vm_id, networks: 'default', files: 'names' }, savedFiles([{ vm_id, ip }])),
+      })),
+    ),
+  ],
+  'POST /api/v1/hook/offer': ({ addresses, vms }) =>
+    vms.map((vm_id) => ({ at: '/hook/offer', body: hookBody({}, savedFiles(addresses.map((ip) => ({ vm_id, ip })))) })),
+  'DELETE /api/v1/hook/release': ({ addresses, vms }) =>
+    vms.flatMap((vm_id) => [
+      ...addresses.map((ip) => at('/hook/release', { host: 'hv1', pending: `${vm_id},${ip},0.json.pending` })),
+      ...addresses.map((ip) => at('/hook/release', { host: 'hv1', vm_id, ip })),
+      at('/hook/release', { host: 'hv1', vm_id }),
+    ]),
 
   'GET /api/v1/export': ({ networks }) =>
     [{}, ...networks.map((network) => ({ network }))].flatMap((filter) =>

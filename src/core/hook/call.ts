@@ -1,0 +1,60 @@
+// What a hook sends, and what it is told to do.
+import type { PoolError } from '../../base/errors.ts';
+import type { ListEntry } from '../host-lists/request.ts';
+import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
+
+/** One address in a saved response. */
+export interface SavedEntry {
+  readonly entry: ListEntry;
+  /** Returns the content of a file that has only this address. */
+  content(): string;
+}
+
+/** A start or an offer: the state of the hook's folder. */
+export interface HookCall {
+  readonly host: string;
+  readonly program: 'hook' | 'vm-run' | 'cni';
+  /** How much of its files the hook has sent. It sends `none` as a last resort, when the server could not take them. */
+  readonly files: 'names' | 'all' | 'none';
+  /** The names of the responses and of the markers. */
+  readonly names: readonly string[];
+  /** Reads a file, if `files` is `all`. A damaged one has no entries. */
+  entriesOf(name: string): readonly SavedEntry[];
+  readonly note: string | undefined;
+  /** The kernel's boot ID. Empty if the host has none. */
+  readonly bootId: string;
+  /** Whether stopping a VM releases its addresses. */
+  readonly releasesOnStop: boolean;
+  /** The path of the folder. */
+  readonly folder: string;
+  /** Why the hook cannot use its folder. */
+  readonly unusable: string | undefined;
+  /** The path of another URL's folder that has responses. */
+  readonly otherFolder: string | undefined;
+}
+
+export interface FileToSave {
+  readonly name: string;
+  /** The text of the file, or the allocation whose response it gets. */
+  readonly content: string | LocatedAllocation;
+}
+
+/** The hook saves before it deletes, and does both even after a refusal. */
+export interface HookOrders {
+  /** Whether the hook must repeat its request with the contents of its files. */
+  readonly needsContents?: boolean;
+  /** Whether the pool has looked at all saved addresses. */
+  readonly isOffered?: boolean;
+  readonly saves?: readonly FileToSave[];
+  readonly deletes?: readonly string[];
+  readonly note?: string | undefined;
+  readonly warnings?: readonly string[];
+  /** Lines for the standard output. */
+  readonly sayings?: readonly string[];
+  /** Why the command fails although the request was served. */
+  readonly failure?: string | undefined;
+  /** Why the request was refused. */
+  readonly refusal?: PoolError | undefined;
+  /** Whether the VM's addresses have been released, so that all its files can go. */
+  readonly isReleased?: boolean;
+}

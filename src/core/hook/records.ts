@@ -1,0 +1,31 @@
+// Compares saved addresses with the pool's records.
+import type { Core } from '../engine/core.ts';
+import type { Scope } from '../engine/scope/scope.ts';
+import { recordFor } from '../host-lists/facts.ts';
+import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
+import { type SavedAddress, shortVrf } from './file-name.ts';
+
+/**
+ * Returns the allocation that records a saved address for its VM. Its time does not count, because a repair changes that. Nor does its
+ * host, even for a host's token, or the file of a migrated VM would stay doubtful forever.
+ */
+export function recordOf(core: Core, scope: Scope, address: SavedAddress): LocatedAllocation | undefined {
+  return recordsOf(core, scope, address).find(({ network }) => shortVrf(network.vrf) === address.vrf);
+}
+
+/** As {@link recordOf}, but in any VRF, because a network may have moved to another. */
+export function recordsOf({ visibility, now }: Core, scope: Scope, { vmId, ip }: SavedAddress): LocatedAllocation[] {
+  return visibility.containing(scope, ip).flatMap((network) => {
+    const allocation = recordFor(network, { vm_id: vmId, ip, says: 'has' });
+    return allocation && (allocation.attributes.expires_at ?? Infinity) > now() ? { network, allocation } : [];
+  });
+}
+
+export function addressOf(vmId: string, { network, allocation }: LocatedAllocation): SavedAddress {
+  const ip = network.ipAt(allocation.offset);
+  return { vmId, ip, allocatedAt: allocation.allocated_at, vrf: shortVrf(network.vrf) };
+}
+
+export function isSameAddress(a: SavedAddress | undefined, b: SavedAddress): boolean {
+  return a?.ip === b.ip && a.vrf === b.vrf;
+}

@@ -1,0 +1,95 @@
+// Reads the body of a hook's start or offer: a line of form fields, a line with each file's name, and `NAME:CONTENT` as grep -H prints it.
+import { HOST_RULE } from '../../../../api/schema.ts';
+import { invalid } from '../../../../api/validation/fields.ts';
+import { identifierFault } from '../../../../api/validation/identifier-fault.ts';
+import { TimeSlicer } from '../../../../base/timing/time-slicer.ts';
+import type { HookCall, SavedEntry } from '../../../../core/hook/call.ts';
+import { offeredEntriesOf } from '../../requests/live-list.ts';
+
+/** A VM's ID may contain `.json:`, but no comma. */
+const WITH_CONTENT = /^([^,]*,.*?\.json):/;
+/** The cost of splitting off a line; see {@link TimeSlicer.isDue}. */
+const LINE = 8;
+/** A longer text is no response. The limits also keep one step of the parser short. */
+const MAX_FORM = 64 * 1024;
+const MAX_CONTENT = 256 * 1024;
+const MAX_NAME = 255;
+
+/** @throws PoolError `invalid_request` */
+export async function readHookCall(
+  body: string,
+  program: HookCall['program'],
+  canStoreLifetimes: boolean,
+): Promise<{ call: HookCall; form: URLSearchParams }> {
+  const [first = ''] = linesOf(body);
+  if (first.length > MAX_FORM) throw invalid('body', 'its first line is too long: shorten the arguments and variables');
+  const form = new URLSearchParams(first);
+
+  const names = new Set<string>();
+  const contents = new Map<string, string>();
+  const read = (path: string): void => {
+    const line = path.startsWith('./') ? path.slice(2) : path;
+    const [head, name = line] = WITH_CONTENT.exec(line.slice(0, MAX_NAME + 1)) ?? [];
+    if (name.length > MAX_NAME || /[^!-~]|\//.test(name)) return;
+    names.add(name);
+    if (head !== undefined) contents.set(name, (contents.get(name) ?? '') + line.slice(head.length));
+  };
+  await new TimeSlicer().each(linesOf(body, first.length + 1), read, LINE);
+
+  const call: HookCall = {
+    host: hostField(form.get('host') ?? ''),
+    program,
+    files: choiceOf(form, 'files', ['names', 'all', 'none']),
+    names: [...names],
+    entriesOf: (name) => entriesIn(contents.get(name) ?? '', canStoreLifetimes),
+    note: form.get('note')?.split('\n', 1)[0] || undefined,
+    bootId: form.get('boot') ?? '',
+    releasesOnStop: form.get('release') === 'stop',
+    folder: form.get('folder') ?? '',
+    unusable: form.get('unusable') || undefined,
+    otherFolder: form.get('other') || undefined,
+  };
+  return { call, form };
+}
+
+/** @throws PoolError `invalid_request` that names the hook's variable */
+export function hostField(host: string): string {
+  const isValid = (text: string): boolean => /^[!-~]{1,255}$/.test(text);
+  if (isValid(host)) return host;
+  throw invalid('IPPOOL_HYPERVISOR', `${identifierFault(host, isValid)}; it must be ${HOST_RULE}`);
+}
+
+/** @throws PoolError `invalid_request` */
+export function choiceOf<const T extends string>(form: URLSearchParams, name: string, choices: readonly T[]): T {
+  const choice = choices.find((each) => each === (form.get(name) ?? ''));
+  if (choice === undefined) throw invalid(name, `it must be one of ${choices.filter(Boolean).join(', ')}`);
+  return choice;
+}
+
+function* linesOf(text: string, start = 0): Generator<string> {
+  while (start < text.length) {
+    const end = text.indexOf('\n', start);
+    yield text.slice(start, end < 0 ? undefined : end);
+    start = end < 0 ? text.length : end + 1;
+  }
+}
+
+function entriesIn(content: string, canStoreLifetimes: boolean): SavedEntry[] {
+  return resultsIn(content).flatMap((result) => {
+    const response = { results: [result] };
+    const entries = [...offeredEntriesOf([response], canStoreLifetimes)];
+    return entries.flatMap((entry) =>
+      typeof entry === 'string' ? [] : { entry, content: () => JSON.stringify(response) },
+    );
+  });
+}
+
+function resultsIn(content: string): unknown[] {
+  if (content === '' || content.length > MAX_CONTENT) return [];
+  try {
+    const { results } = JSON.parse(content) as { results?: unknown };
+    return Array.isArray(results) ? results : [];
+  } catch {
+    return [];
+  }
+}

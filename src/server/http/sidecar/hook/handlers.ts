@@ -1,0 +1,60 @@
+import type { HOOK_OPERATIONS } from '../../../../api/operations/hook.ts';
+import { vmIdField } from '../../../../api/validation/fields.ts';
+import { parseAddress } from '../../../../base/net/address.ts';
+import { type Allocations, invalidAddressError } from '../../../../core/allocations/allocations.ts';
+import type { HookAllocations } from '../../../../core/hook/allocations.ts';
+import type { Hooks } from '../../../../core/hook/hooks.ts';
+import type { HookReleases } from '../../../../core/hook/releases.ts';
+import type { SightingUseCases } from '../../../../features/hypervisors/sightings/use-cases.ts';
+import { scopeOf } from '../../access.ts';
+import type { Handlers } from '../../endpoints.ts';
+import type { HttpLog } from '../../error-handler.ts';
+import { SameMacs } from '../../same-macs.ts';
+import { warnOfStrangers } from '../../stranger-warning.ts';
+import { Views } from '../../views/view.ts';
+import { hostField, readHookCall } from './call.ts';
+import { respondOrders } from './lines.ts';
+import { variablesOf, vmStartOf } from './start.ts';
+
+interface Services extends Pick<SightingUseCases, 'strangers'> {
+  readonly allocations: Allocations;
+  readonly hooks: Hooks;
+  readonly hookAllocations: HookAllocations;
+  readonly hookReleases: HookReleases;
+}
+
+/** The handlers of config/vm-hook.sh. */
+export function hookHandlers(services: Services, log: HttpLog): Handlers<typeof HOOK_OPERATIONS> {
+  const { allocations, hooks, hookAllocations, hookReleases, strangers } = services;
+  const view = new Views();
+
+  return {
+    'POST /api/v1/hook/start': async (ctx, { body }) => {
+      const scope = scopeOf(ctx);
+      const { call, form } = await readHookCall(body, 'hook', allocations.canStoreLifetimes());
+      const { requests, ...vm } = vmStartOf(form, call.host);
+      const allocate = () => hookAllocations.allocate(scope, requests);
+      const { results, ...orders } = await hooks.start(scope, call, { ...vm, allocate });
+
+      warnOfStrangers(ctx, strangers, results);
+      new SameMacs(log).add(results).report(ctx);
+      respondOrders(ctx, view, orders, variablesOf(view, results, form.get('mac') === 'auto'));
+    },
+
+    'POST /api/v1/hook/offer': async (ctx, { body }) => {
+      const { call } = await readHookCall(body, 'hook', allocations.canStoreLifetimes());
+      respondOrders(ctx, view, await hooks.offer(scopeOf(ctx), call));
+    },
+
+    'DELETE /api/v1/hook/release': async (ctx, { query }) => {
+      const { vm_id = '', ip, pending } = query;
+      const host = hostField(query.host ?? '');
+      if (ip !== undefined && !parseAddress(ip)) throw invalidAddressError(ip);
+
+      const orders = await (pending === undefined
+        ? hookReleases.release(scopeOf(ctx), vmIdField('VM_ID', vm_id), { host, ip })
+        : hookReleases.releasePending(scopeOf(ctx), pending, { host }));
+      respondOrders(ctx, view, orders);
+    },
+  };
+}
