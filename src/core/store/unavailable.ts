@@ -7,5 +7,7 @@ export function storeUnavailable(reason: string, cause?: unknown): PoolError {
 
 /** The error for a shared store that has lost changes that it had already delivered, as after a restore from a backup. */
 export function restoredError(): PoolError {
-  return storeUnavailable('the store reverted to an older copy of its data, as after a restore: restart this node');
+  return storeUnavailable(
+    'the store reverted to an older copy of its data, as after a restore or a failover: restart this node',
+  );
 }

@@ -120,5 +120,10 @@ export interface Engine {
    * full.
    */
   announce(name: string, value: string): Promise<void>;
+  /**
+   * Returns a second engine on the same database, which the caller must close. Only an engine that refuses all calls once the database has
+   * reverted to an older copy has this method.
+   */
+  fresh?(): Engine;
   close(): Promise<void> | void;
 }

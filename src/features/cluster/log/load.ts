@@ -5,7 +5,7 @@ import { restoredError } from '../../../core/store/unavailable.ts';
 import { unpacked, unpackedEach } from './chunks.ts';
 import type { Document, DocumentView } from './engine.ts';
 import { ARCHIVE, INDEX, MIGRATION, numberAfterPrefix, numbered, RECORD, SEGMENT, SNAPSHOT, STATE } from './names.ts';
-import { recordPosition, unitPosition } from './record.ts';
+import { recordPosition } from './record.ts';
 import type { Replica } from './replica.ts';
 import type { Admitted } from './tail.ts';
 
@@ -162,17 +162,45 @@ export async function applyParts(parts: readonly Part[], replica: Replica, sourc
   return isBlind;
 }
 
+/**
+ * Whether the database lacks records that a replica has applied. It may also have gone back by other documents alone, such as those that
+ * the nodes renew every few seconds, and that is no loss.
+ */
+export async function hasLostChanges(view: DocumentView, replica: Replica): Promise<boolean> {
+  const open = replica.segments.at(-1);
+  if (!open) return false;
+
+  const { number, newest } = open;
+  const stored = await view.get(newest.name);
+  if (stored) return !isSame(stored, newest);
+
+  const index = await view.get(numbered(INDEX, number));
+  if (index) {
+    const chunks = await view.list(`${numbered(ARCHIVE, number)}/`);
+    return !(await isContinued({ number, head: archiveHeadOf(index), chunks }, replica));
+  }
+
+  // If only later segments are left, this one has expired while the node was away.
+  const [oldest] = await view.list(SEGMENT);
+  return !oldest || numberAfterPrefix(SEGMENT, oldest.name) <= number;
+}
+
 /** Whether the stored copy of the replica's open segment is consistent with what the replica has already applied. */
 async function isContinued(part: Part | undefined, replica: Replica): Promise<boolean> {
   const open = replica.segments.at(-1);
   if (!open || !part) return false;
-  if (!('head' in part)) return unitPosition(part.begins.position) === open.since;
+  if (!('head' in part)) return [part.begins, ...part.records].some((stored) => isSame(stored, open.newest));
+
   const { last } = open;
   if (part.head.since !== open.since || last === undefined) return part.head.since === open.since;
   for (const { value } of part.chunks) {
     if ((await admittedIn(value)).some(({ position }) => position === last)) return true;
   }
   return false;
+}
+
+function isSame(a: Document, b: Document): boolean {
+  return a.name === b.name && a.position === b.position && a.value.equals(b.value);
 }
 
 /** Decodes the commits in a chunk of an archive. */

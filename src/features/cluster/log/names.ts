@@ -3,6 +3,7 @@
  *
  *   log/fence/{node}                        the word of the process that may write as this node, or "removed"
  *   log/record/{segment}/{node}/{word}/{n}  the units that a node appended together
+ *   log/rollback/{node}/{word}              says that the database has lost changes, until the log does; see rollbacks.ts
  *   log/segment/{segment}                   begins a segment, ends the one before it, and names its format
  *     ------ the watch delivers all of the above
  *   archive/{segment}/{chunk}               the changes that took effect in a finished segment
@@ -14,6 +15,7 @@
  */
 export const FENCE = 'log/fence/';
 export const RECORD = 'log/record/';
+export const ROLLBACK = 'log/rollback/';
 export const SEGMENT = 'log/segment/';
 export const ARCHIVE = 'archive/';
 export const INDEX = 'index/';

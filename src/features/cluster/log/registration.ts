@@ -173,9 +173,14 @@ export class Registration {
     if (!this.#isListed && !this.#isClosed && !this.#options.readsOnly) void this.#repeatUntilListed(renew);
   }
 
-  async close(): Promise<void> {
+  /** Publishes no more, and leaves the document, which may belong to another process by now. */
+  stop(): void {
     this.#isClosed = true;
     clearInterval(this.#timer);
+  }
+
+  async close(): Promise<void> {
+    this.stop();
     const { engine, node } = this.#options;
     if (this.#timer) await engine.change({ remove: [escapedName(NODE, node)] }).catch(() => undefined); // on failure, the document expires
   }

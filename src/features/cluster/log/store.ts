@@ -1,4 +1,4 @@
-import { PoolError } from '../../../base/errors.ts';
+import { type ErrorCode, PoolError } from '../../../base/errors.ts';
 import { TIME_LIMITS } from '../../../base/timing/time-limits.ts';
 import type { Deliver } from '../../../core/store/delivered.ts';
 import type { DomainEvent } from '../../../core/store/reducers.ts';
@@ -7,19 +7,20 @@ import type { ReplicatedStore } from '../replicated-store.ts';
 import type { StoreHealth } from '../../../core/store/store.ts';
 import { storeUnavailable } from '../../../core/store/unavailable.ts';
 import { ConsistencyChecker } from './consistency-checker.ts';
-import type { Document } from './engine.ts';
+import type { Document, DocumentView } from './engine.ts';
 import { Fence, FenceLost } from './fence.ts';
 import { LogFollower } from './follower.ts';
 import { FORMAT, segmentText } from './format.ts';
 import { LogHistory } from './history.ts';
 import { Compactor } from './compactor.ts';
 import { applyAll, applyParts, readAll, readParts } from './load.ts';
-import { numberAfterPrefix, numbered, RECORD, SEGMENT } from './names.ts';
+import { numberAfterPrefix, numbered, RECORD, ROLLBACK, SEGMENT } from './names.ts';
 import type { LogStoreOptions } from './options.ts';
 import { unitOf } from './record.ts';
 import { retryAtStart } from './retry.ts';
 import { Registration } from './registration.ts';
 import { Replica } from './replica.ts';
+import { RollbackReports } from './rollbacks.ts';
 import { LogWriter } from './writer.ts';
 import { sleep, within } from '../../../base/timing/retry.ts';
 
@@ -31,7 +32,7 @@ import { sleep, within } from '../../../base/timing/retry.ts';
  * `LogStore` (below) connects the parts. `LogWriter` appends records, guarded by the `Fence`, whose unique token is called its word.
  * `LogFollower` watches the log, and `Replica` tests each unit with rule.ts and applies those that pass. `Compactor` turns finished
  * segments into archives and snapshots, which load.ts reads at startup and history.ts searches. Through `Registration`, the nodes exchange
- * their clocks, formats, and digests.
+ * their clocks, formats, and digests. rollbacks.ts deals with a database that has gone back.
  */
 
 const HEARTBEAT_MS = 1000;
@@ -39,6 +40,8 @@ const HEARTBEAT_MS = 1000;
 const BEHIND_MS = 50;
 const ASLEEP = 'this node was disconnected for longer than the history is kept: restart it';
 const OUTVOTED = "this node's state differs from that of most other nodes: restart it to load their state";
+/** The errors that a rollback can cause. A node may notice it first by its fence, which has gone back too. */
+const AFTER_ROLLBACK: ReadonlySet<ErrorCode> = new Set(['store_unavailable', 'data_locked']);
 const READS_ONLY = 'this node is read-only: send changes to another node';
 const DISPUTED = "two nodes have different states: restart the node whose state is wrong, so that it loads the other's";
 
@@ -61,6 +64,7 @@ export class LogStore implements ReplicatedStore {
   readonly #registration: Registration;
   readonly #consistency: ConsistencyChecker;
   readonly history: History;
+  readonly rollbacks: RollbackReports;
   readonly isShared = true;
   #state: 'closed' | 'open' | 'dead' = 'closed';
   #deliver: Deliver = () => undefined;
@@ -68,6 +72,8 @@ export class LogStore implements ReplicatedStore {
   #isDisputed = false;
   #hasMissedBarrier = false;
   #closing: Promise<void> | undefined;
+  /** Set while the node checks for lost changes before it exits. */
+  #dying: Promise<void> | undefined;
 
   constructor(options: LogStoreOptions) {
     const { engine, node, reducers, word, format = FORMAT, timeLimits = TIME_LIMITS } = options;
@@ -112,6 +118,7 @@ export class LogStore implements ReplicatedStore {
       slowest: () => this.#registration.slowest,
     });
     this.history = new LogHistory(engine, this.#replica);
+    this.rollbacks = new RollbackReports(options, this.#replica);
   }
 
   get revision(): number {
@@ -154,6 +161,7 @@ export class LogStore implements ReplicatedStore {
     if (!readsOnly) await retryAtStart(this.#options, () => this.#beginLog());
     const { position, stored } = await retryAtStart(this.#options, async () => {
       const view = await engine.view();
+      await this.#findReports(view);
       return { position: view.position, stored: await readAll(view) };
     });
     await applyAll(stored, this.#replica, deliver);
@@ -233,6 +241,7 @@ export class LogStore implements ReplicatedStore {
 
   async #close(): Promise<void> {
     clearInterval(this.#heartbeat);
+    await this.#dying;
     await this.#writer.close();
     await this.#compactor.close();
     await this.#registration.close();
@@ -261,6 +270,8 @@ export class LogStore implements ReplicatedStore {
         if (number !== this.#replica.number + 1) throw storeUnavailable('the log was reinitialized: restart this node');
         this.#replica.begin(number, document);
         this.#compactor.began(document);
+      } else if (name.startsWith(ROLLBACK)) {
+        this.rollbacks.see(document);
       } else if (name === this.#fence.name && !this.#fence.isOwn(value.toString())) {
         this.#writer.die(new FenceLost(document));
       }
@@ -275,10 +286,15 @@ export class LogStore implements ReplicatedStore {
     const from = this.#follower.position;
     const { number } = this.#replica;
     if (!(await view.get(numbered(SEGMENT, number)))) throw storeUnavailable(ASLEEP);
+    await this.#findReports(view);
     const isBlind = await applyParts(await readParts(view, number), this.#replica);
     if (isBlind) this.#writer.loseTrack();
     this.#options.log('info', { from, to: view.position }, 'the log was compacted: caught up');
     return view.position;
+  }
+
+  async #findReports(view: DocumentView): Promise<void> {
+    for (const report of await view.list(ROLLBACK)) this.rollbacks.see(report);
   }
 
   #beat(): void {
@@ -291,11 +307,21 @@ export class LogStore implements ReplicatedStore {
   }
 
   #die(error: PoolError): void {
-    if (this.#state === 'dead') return;
+    if (this.#state === 'dead' || this.#dying) return;
+    const { fatal, readsOnly = false } = this.#options;
+    const mustCheck = this.#state === 'open' && !readsOnly && AFTER_ROLLBACK.has(error.code);
+
     this.#state = 'dead';
     clearInterval(this.#heartbeat);
     this.#writer.stop();
     this.#follower.close();
-    this.#options.fatal(error);
+    if (!mustCheck) {
+      fatal(error);
+      return;
+    }
+
+    this.#registration.stop();
+    void this.#compactor.close();
+    this.#dying = this.rollbacks.leave(() => this.#state === 'closed').then(() => fatal(error));
   }
 }

@@ -229,6 +229,10 @@ export class PostgresEngine implements Engine {
     return (await this.#follows.query(text))[0]?.rows ?? [];
   }
 
+  fresh(): Engine {
+    return new PostgresEngine(this.#options);
+  }
+
   close(): void {
     clearInterval(this.#poll);
     this.#watch = undefined;
