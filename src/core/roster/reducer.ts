@@ -6,7 +6,7 @@ import { attachedHostsOf } from '../pool/allocation/attachment.ts';
 import type { IpAdopted, IpAllocated, PoolEvent } from '../pool/events/events.ts';
 import type { DomainEvent } from '../store/reducers.ts';
 import { type RosterEvent, SITE_REALM } from './events.ts';
-import { decideLoss } from './loss.ts';
+import { decideSiteLoss } from './lost-events.ts';
 import { tenantRealm, tokenRealm } from './realm.ts';
 import { Roster } from './roster.ts';
 import type { RosterSite } from './survey.ts';
@@ -92,8 +92,7 @@ export class RosterReducer {
       afterReplay: (event: RosterEvent) => event,
       afterMove: (event: RosterEvent) => event,
       notAfter: (event: RosterEvent, time: number) => notAfter(event, time),
-      afterRestore: (at: number) =>
-        decideLoss(this.#site, { realm: SITE_REALM }, { at, actor: 'ippool', request_id: 'restore' }),
+      afterRestore: (at: number, lost: readonly DomainEvent[]) => decideSiteLoss(this.#site, at, lost),
     };
   }
 }

@@ -133,8 +133,9 @@ export interface OfflineReducer<E extends DomainEvent = DomainEvent> {
    * Returns the events to apply before serving a state that may lack recent changes, such as a restored backup.
    *
    * @param at milliseconds since 1970
+   * @param lost what is known of the lost events of all families. Those from damaged text have only some of their fields
    */
-  afterRestore?(at: number): readonly E[];
+  afterRestore?(at: number, lost: readonly DomainEvent[]): readonly E[];
   /**
    * Used by a repair for an event that breaks a rule because earlier records are lost. Returns the events that the lost records must have
    * contained, followed by the event itself. If the result is empty or the method is absent, the repair drops the event.
@@ -321,8 +322,8 @@ export class Reducers implements ClaimedState {
   }
 
   /** See {@link OfflineReducer.afterRestore}. */
-  afterRestore(at: number): DomainEvent[] {
-    return this.#reducers.flatMap(({ offline }) => offline.afterRestore?.(at) ?? []);
+  afterRestore(at: number, lost: readonly DomainEvent[] = []): DomainEvent[] {
+    return this.#reducers.flatMap(({ offline }) => offline.afterRestore?.(at, lost) ?? []);
   }
 
   /** See {@link OfflineReducer.notAfter}. */

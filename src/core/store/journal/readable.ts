@@ -10,6 +10,8 @@ export interface Unreadable {
 
 /** Quotes are escaped inside JSON strings, so this occurs only at the beginning of a record. */
 const BEGINNING = /(?=\{"seq":\d{1,15},"event":)/;
+const GUESSED_FIELDS: readonly string[] =
+  'type network ip end_ip range cidr vm_id host lifetime name program realm'.split(' ');
 const SEAL = /"g":\d+,"crc":"[0-9a-f]{8}"\}/;
 
 /**
@@ -83,9 +85,9 @@ async function* partsOf(path: string, end: number): AsyncGenerator<{ offset: num
   }
 }
 
-/** Guesses from a damaged record which event it held, for the operator's report. Any of the fields may itself be damaged. */
+/** Guesses from a damaged record which event it held, for the operator's report and for the wait. Any of the fields may itself be damaged. */
 export function remainsOf({ text }: Unreadable): { readonly type: string } | undefined {
-  const fields = ['type', 'network', 'ip', 'end_ip', 'range', 'cidr', 'vm_id'].flatMap((name) => {
+  const fields = GUESSED_FIELDS.flatMap((name) => {
     const value = new RegExp(`"${name}":"([!#-~]{1,128})"`).exec(text)?.[1];
     return value === undefined ? [] : [[name, value] as const];
   });

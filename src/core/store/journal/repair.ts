@@ -154,16 +154,19 @@ function refuseLoss(dir: string, { lost, replay }: Salvage, acceptLoss: boolean)
 
 /**
  * Writes the salvaged state as a new snapshot and journal. If changes were lost, the state is treated like a restored backup: networks wait
- * for their agents, and the record numbers skip ahead, because clients may have seen the lost records.
+ * for their hosts, and the record numbers skip ahead, because clients may have seen the lost records.
  */
 async function writeGeneration(
   stage: string,
-  { replay, lost, seq }: Salvage,
+  { replay, lost, lostEvents, seq }: Salvage,
   chain: number,
   time: string,
 ): Promise<void> {
   const { reducers } = replay;
-  if (lost.length > 0) for (const event of reducers.afterRestore(Date.parse(time))) reducers.apply(event);
+  if (lost.length > 0) {
+    for (const event of reducers.afterRestore(Date.parse(time), lostEvents)) reducers.apply(event);
+  }
+
   const head = { seq: lost.length > 0 ? seq + POSITION_GAP : seq, chain };
   await writeSnapshot(stage, head, reducers.snapshot(), time);
   const log = await JournalLog.create(stage, head.seq, head.chain, time);

@@ -24,6 +24,8 @@ const MAX_DESCRIBED = 20;
 export class Salvage {
   /** Report lines for the changes that are missing from the recovered state. */
   readonly lost: string[] = [];
+  /** What is known of the events of those changes. */
+  readonly lostEvents: DomainEvent[] = [];
   /** Report lines about damage that lost no change, and about lost changes that could be reconstructed. */
   readonly notes: string[] = [];
   replay: Replay;
@@ -69,7 +71,7 @@ export class Salvage {
     if (isLastMissing) this.#continueAfter(newest);
     const missing = `any records after ${this.seq}`;
     if (isLastMissing) this.lost.push(`${journalName(newest)} is missing, with ${missing}`);
-    else if (mayHideRecord(this.#unreadable)) this.lost.push(this.#withDamage(`${missing} are missing`));
+    else if (mayHideRecord(this.#unreadable)) this.#loseUnreadable(`${missing} are missing`);
     this.#isBroken = true;
     await this.#endCommit();
   }
@@ -99,17 +101,26 @@ export class Salvage {
       this.seq = covered;
     }
     if (seq > this.seq) {
-      this.lost.push(this.#withDamage(missingRecords(this.seq + 1, seq)));
+      this.#loseUnreadable(missingRecords(this.seq + 1, seq));
       this.seq = seq;
       this.#isBroken = this.#hasGap = true;
     }
     this.#unreadable = [];
   }
 
+  #loseUnreadable(what: string): void {
+    this.lost.push(this.#withDamage(what));
+    for (const event of this.#remains) this.lostEvents.push(event);
+  }
+
+  get #remains(): DomainEvent[] {
+    return this.#unreadable.flatMap((part) => remainsOf(part) ?? []);
+  }
+
   #withDamage(what: string): string {
     const [first] = this.#unreadable;
     if (!first) return what;
-    const remains = this.#unreadable.flatMap((part) => remainsOf(part) ?? []);
+    const remains = this.#remains;
     const guess = remains.length === 0 ? '' : `; the damaged text suggests ${describeAll(remains)}`;
     return `${first.file} at byte ${first.offset}: ${what}${guess}`;
   }
@@ -143,6 +154,7 @@ export class Salvage {
       const which = first === last ? `record ${first.seq} is` : `records ${first.seq} to ${last.seq} are`;
       const events = describeAll(unusable.map(({ event }) => event));
       this.lost.push(`${which} left out, because the end of the commit is missing: ${events}`);
+      for (const { event } of unusable) this.lostEvents.push(event);
     }
     const kept = current.flatMap((record, index) => (usable[index] ? [{ ...record, event: usable[index] }] : []));
     return [...records.filter(({ seq }) => seq <= this.#base), ...kept];
@@ -161,6 +173,7 @@ export class Salvage {
     const implied = describeAll(events.slice(0, -1));
     if (events.length === 0) {
       this.lost.push(`record ${seq} is left out, because ${violation}: ${describeEvent(event)}`);
+      this.lostEvents.push(event);
     } else if (this.#hasGap && implied) {
       this.notes.push(`record ${seq} shows what missing records did, which is restored: ${implied}`);
     } else {
