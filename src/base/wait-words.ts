@@ -26,6 +26,13 @@ export const LOSS = 'ippool has lost data, or was restored';
 export const ANONYMOUS_WAIT =
   'ippool may have lost data, and gives out no new address until its hosts have reported. Try again later, or ask an operator';
 
+/** For the moment between a node's report of a loss and the commit that records it. Only an unfinished upgrade makes that last. */
+export const UNRECORDED_LOSS = {
+  problem:
+    "The cluster's database has lost changes. ippool gives out no new address until it has recorded which hosts to wait for",
+  remedy: 'Try again in a minute. If some nodes still run ippool 1.2.0, upgrade them',
+} as const;
+
 /** Returns the names of the hosts, sorted. */
 export function awaitedHostsOf(awaited: readonly AwaitedProgram[]): string[] {
   return [...new Set(awaited.map(({ name }) => name))].sort();
@@ -33,8 +40,9 @@ export function awaitedHostsOf(awaited: readonly AwaitedProgram[]): string[] {
 
 export function waitProblemOf({ awaited, networks = [], isOnlyByFlag }: WaitReasons): string {
   const sentences = [isOnlyByFlag ? 'The data is new, or --wait-for is new' : LOSS];
-  if (awaited.length > 0)
+  if (awaited.length > 0) {
     sentences.push(`It gives out no new address until it has heard from ${describeAwaited(awaited)}`);
+  }
   if (networks.length > 0) {
     const [have, wait] = networks.length === 1 ? ['has', 'it gives'] : ['have', 'they give'];
     sentences.push(

@@ -6,6 +6,7 @@ import { PoolError } from '../../base/errors.ts';
 import {
   ANONYMOUS_WAIT,
   awaitedHostsOf,
+  UNRECORDED_LOSS,
   waitProblemOf,
   type WaitReasons,
   waitRemedyOf,
@@ -76,6 +77,7 @@ export class HostWait {
   /** Whether anything but an agent is awaited. Every allocation reads this property. */
   get isOn(): boolean {
     const { roster } = this.site;
+    if (this.#state.store.hasUnrecordedLoss) return true;
     return roster.awaited.length + roster.unofferedNetworks.length > 0 || this.unheardNames.length > 0;
   }
 
@@ -94,6 +96,8 @@ export class HostWait {
 
   /** Returns undefined if nothing waits. It names VMs and addresses, so it is only for a caller who may see the whole site. */
   get report(): WaitReport | undefined {
+    if (this.#state.store.hasUnrecordedLoss) return { hosts: [], ...UNRECORDED_LOSS };
+
     const reasons = this.#reasons();
     const hosts = awaitedHostsOf(reasons.awaited);
     if (hosts.length + reasons.networks.length === 0) return undefined;
@@ -113,6 +117,10 @@ export class HostWait {
    * @throws PoolError `agents_pending` while the network waits
    */
   refuseChoice(network: Network | undefined, scope?: Scope): void {
+    if (this.#state.store.hasUnrecordedLoss) {
+      throw new PoolError('agents_pending', `${UNRECORDED_LOSS.problem}. ${UNRECORDED_LOSS.remedy}`);
+    }
+
     const reasons = this.#reasons(network);
     // Agents alone are left to their own guard, which lets them register their VMs.
     if (reasons.networks.length === 0 && reasons.awaited.every(({ program }) => program === 'agent')) return;

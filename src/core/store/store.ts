@@ -36,6 +36,8 @@ export interface Store {
   readonly isShared?: boolean;
   /** The log format that all nodes of a cluster understand; see features/cluster/log/format.ts. Absent in a store that is not shared. */
   readonly sharedFormat?: number;
+  /** Whether a shared store is known to have lost changes, and the events that begin the wait for the hosts are not committed yet. */
+  readonly hasUnrecordedLoss?: boolean;
   /** A queue in which the receiver of a delivery may defer applying it. If it is absent, every delivery must be applied immediately. */
   readonly backlog?: Backlog;
   /**

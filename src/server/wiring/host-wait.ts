@@ -1,6 +1,7 @@
 import { hasHeardMarker, removeHeardMarker } from '../../core/store/journal/heard-marker.ts';
 import { SITE_REALM } from '../../core/roster/events.ts';
 import type { ServiceParts } from './parts.ts';
+import { recordRollbacks } from './rollbacks.ts';
 
 const SELF = { actor: 'ippool', requestId: 'start' } as const;
 
@@ -10,6 +11,7 @@ export async function openHostWait(parts: ServiceParts): Promise<void> {
   if (!config.readsOnly) {
     try {
       await cases.hostNotes.open();
+      await recordRollbacks(parts);
       await adoptHeardMarker(parts);
       await cases.hostWait.settleNamedHosts(SELF);
     } catch (error) {

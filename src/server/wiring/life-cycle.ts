@@ -4,6 +4,7 @@ import { FillLevels } from '../../features/ipam/reports/fill-levels.ts';
 import { ChangeLog } from './change-log.ts';
 import { openToCallers } from './callers.ts';
 import { openHostWait } from './host-wait.ts';
+import { recordRollbacks } from './rollbacks.ts';
 import { logClock } from './startup-log.ts';
 import { sweepExpired } from './sweep.ts';
 import type { ServiceParts } from './parts.ts';
@@ -72,6 +73,7 @@ export function lifeCycleOf(parts: ServiceParts) {
   const run = async (url: string) => {
     sweeper = setInterval(() => {
       sweep().catch((error: unknown) => log.debug({ err: error }, 'could not release expired leases; will retry'));
+      recordRollbacks(parts).catch((err: unknown) => log.warn({ err }, 'could not record a loss; will retry'));
       invitations?.sweep().catch((error: unknown) => log.warn({ err: error }, 'could not delete an old invitation'));
     }, SWEEP_MS).unref();
 

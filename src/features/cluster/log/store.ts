@@ -129,6 +129,10 @@ export class LogStore implements ReplicatedStore {
     return this.#replica.format;
   }
 
+  get hasUnrecordedLoss(): boolean {
+    return this.rollbacks.isPending;
+  }
+
   get replicas(): ReplicatedStore['replicas'] {
     return this.#consistency.replicas;
   }

@@ -88,8 +88,9 @@ export class HostReducer {
       afterReplay: (event: FamilyEvent) => event,
       afterMove: (event: FamilyEvent) => event,
       notAfter: (event: FamilyEvent, time: number) => (event.at <= time ? event : movedBack(event, time)),
+      // The table keeps the inventories, which would make the commit too large for a cluster.
       afterRestore: (restored_at: number) =>
-        [...hosts.all.values()].flatMap(({ report: { disputed: _, ...report }, death }) =>
+        [...hosts.all.values()].flatMap(({ report: { disputed: _, inventory: __, ...report }, death }) =>
           death ? [] : [{ ...report, restored_at }],
         ),
     };

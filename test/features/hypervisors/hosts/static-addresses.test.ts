@@ -158,9 +158,11 @@ describe('the inventory of a host', () => {
     );
     const replayed = new HostReducer();
     for (const event of events) replayed.apply(event);
-    for (const [event] of [replayed.snapshot(), replayed.offline.afterRestore(app.clock.now)]) {
-      assert.deepEqual(event.inventory, inventory);
-    }
+    assert.deepEqual(replayed.snapshot()[0].inventory, inventory);
+
+    const [restored] = replayed.offline.afterRestore(app.clock.now);
+    replayed.apply(restored);
+    assert.deepEqual([restored.inventory, replayed.snapshot()[0].inventory], [undefined, inventory]);
     await assert.rejects(allocate('other', '10.9.0.2'), RESERVED);
 
     await admin.hosts.declareDead('pve1', { force: true });

@@ -1,0 +1,28 @@
+import type { InstallationOrigin } from '../../../core/installation/events.ts';
+import type { AddressSpace } from '../../../core/pool/address-space.ts';
+import type { DomainEvent } from '../../../core/store/reducers.ts';
+import type { HostReported } from '../host-state/events.ts';
+import type { HostTable } from '../host-state/table.ts';
+
+/**
+ * Returns the reports that make the networks wait for agents of which only a lost state knew that they serve them: agents that had joined,
+ * come back to life, or taken on another network.
+ */
+export function decideLostAgents(
+  { pool, hosts }: { readonly pool: AddressSpace; readonly hosts: HostTable },
+  lost: readonly DomainEvent[],
+  origin: InstallationOrigin,
+): HostReported[] {
+  const reports = lost.filter((event): event is HostReported => event.type === 'host_reported');
+
+  return reports.flatMap(({ name, networks, machine, at, seen_at = at }) => {
+    const added = networks.filter((id) => pool.find(id) !== undefined && !hosts.serves(name, id));
+    if (added.length === 0) return [];
+
+    // The rest of a lost report may refer to other lost things. The agent sends it again.
+    const stored = hosts.all.get(name)?.report ?? { name, networks: [], problems: [], ...(machine && { machine }) };
+    const { disputed: _, ...report }: Omit<HostReported, 'type' | keyof InstallationOrigin> = stored;
+    const served = [...new Set([...report.networks, ...added])];
+    return { ...report, type: 'host_reported', networks: served, seen_at, restored_at: origin.at, ...origin } as const;
+  });
+}
