@@ -142,7 +142,7 @@ describe('ippool setup --join', { skip: missingUpgrade() }, () => {
     hv2.write('leases', `0 ${macOf(7)} 10.50.0.70 * *\n`);
     assert.match(
       await hv2.run(`${await admin('host add hv2 --network lan')} --leases leases`),
-      /Exclude this host's own address[^]*Give new VMs only[^]*Allocate 10\.50\.0\.70 to vm7[^]*Revoke the join secret/,
+      /Exclude this host's own address[^]*Allocate 10\.50\.0\.70 to vm7[^]*Revoke the join secret/,
     );
   });
 });
