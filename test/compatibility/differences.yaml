@@ -3,3 +3,7 @@
 #
 # 'The flag `--old` is gone':
 #   - commands > serve > flags > --old VALUE is gone
+
+"`host_unprepared` and the summary's `unprepared_hosts` are gone":
+  - GET /api/v1/summary > 200 application/json\.unprepared_hosts is gone
+  - check-codes > (codes|severities) > host_unprepared is gone

@@ -58,24 +58,24 @@ describe('the previous release and the current code', { skip: missingProgram(pre
     assert.deepEqual(breaksOf('hook-calls', await hookCallsOf(previousRelease(), CURRENT)), []);
   });
 
-  it("the current hook's offers change nothing on a server of the previous release, and stop no start", async (t) => {
+  it("the current hook asks for an upgrade of the previous release's server, and leaves the previous hook able to recover", async (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'ippool-hook-'));
     t.after(() => rmSync(folder, { recursive: true }));
     await withServer(previousRelease(), ['--memory'], async ({ url }) => {
-      const start = async (vm: string) => {
-        const { code, stderr } = await runHook({ folder, url, env: { IPPOOL_HOST: 'hv1' } }, ['start', vm]);
-        assert.deepEqual([code, stderr], [0, '']);
-      };
+      const current = { folder, url, env: { IPPOOL_HYPERVISOR: 'hv1' } };
+      const previous = { ...current, wrapper: previousRelease('config/vm-hook.sh') };
       const pool = async () => (await fetch(`${url}/api/v1/allocations`)).json();
-      await start('web');
-      await start('db');
-      // A server that took an offer for the host's list would mark this VM as missing.
-      await new Client({ server: url }).allocations.create({ network: 'default', vm_id: 'unsaved', host: 'hv1' });
+      assert.equal((await runHook(previous, ['start', 'web'])).code, 0);
       const before = await pool();
 
-      await start('web');
-      await start('db');
+      for (const args of [['start', 'db'], ['offer']]) {
+        const { code, stderr } = await runHook(current, args);
+        assert.equal(code, 1);
+        assert.match(stderr, /upgrade the service to ippool 2\.0\.0/);
+      }
+
       assert.deepEqual(await pool(), before);
+      assert.match((await runHook(previous, ['offer'])).stdout, /: 1$/m);
     });
   });
 

@@ -1,0 +1,161 @@
+// Upgrades a cluster of the previous release one node at a time, while hosts with the hooks of both releases start VMs.
+import assert from 'node:assert/strict';
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { basename, join } from 'node:path';
+import { describe, it, type TestContext } from 'node:test';
+import { freePort, HOOK, ipIn, runHook } from '../config-files/hook-run.ts';
+import { missingEtcd } from '../support/programs/etcd-binary.ts';
+import { startEtcd } from '../support/programs/etcd.ts';
+import { missingPostgres } from '../support/programs/postgres-programs.ts';
+import { Postgres } from '../support/programs/postgres.ts';
+import { previousRelease } from '../support/programs/releases.ts';
+import { missingProgram } from '../support/programs/tools.ts';
+import { MAIN, type Server, startServer } from '../support/server.ts';
+import { until } from '../support/until.ts';
+
+/** A node of the cluster, whose URL stays the same across restarts. */
+class ClusterNode {
+  readonly url: string;
+  readonly #port: number;
+  readonly #args: readonly string[];
+  #server: Server | undefined;
+
+  constructor(id: string, port: number, store: readonly string[]) {
+    this.url = `http://127.0.0.1:${port}`;
+    this.#port = port;
+    this.#args = [...store, '--node-id', id, '--strategy', 'lowest'];
+  }
+
+  /** Replaces the running process. @param main the program of a release */
+  async restart(main: string): Promise<void> {
+    await this.stop();
+    this.#server = await startServer({
+      command: [process.execPath, main, 'serve'],
+      args: this.#args,
+      port: this.#port,
+    });
+    await until(async () => (await fetch(`${this.url}/readyz`, { headers: { Connection: 'close' } })).ok);
+  }
+
+  async stop(): Promise<void> {
+    await this.#server?.stop();
+  }
+}
+
+/** A hypervisor that always calls the same node. It begins with the hook of the previous release. */
+class Host {
+  hook = previousRelease('config/vm-hook.sh');
+  /** The address of each VM that has started here. */
+  readonly addresses = new Map<string, string>();
+  readonly #name: string;
+  readonly #url: string;
+  readonly #folder = mkdtempSync(join(tmpdir(), 'ippool-rolling-'));
+
+  constructor(t: TestContext, name: string, node: ClusterNode) {
+    this.#name = name;
+    this.#url = node.url;
+    t.after(() => rmSync(this.#folder, { recursive: true }));
+  }
+
+  get hasNote(): boolean {
+    return readdirSync(this.#folder, { recursive: true, encoding: 'utf8' }).some((path) => basename(path) === 'note');
+  }
+
+  /** Starts a new VM, and restarts the first one. */
+  async startVms(): Promise<void> {
+    const vm = `${this.#name}-${this.addresses.size}`;
+    this.addresses.set(vm, ipIn(await this.call('start', vm)));
+
+    const first = `${this.#name}-0`;
+    assert.equal(ipIn(await this.call('start', first)), this.addresses.get(first));
+  }
+
+  /** Fails if the hook fails or warns. */
+  async call(...args: string[]): Promise<string> {
+    const env = { IPPOOL_HYPERVISOR: this.#name };
+    const surroundings = { folder: this.#folder, url: this.#url, wrapper: this.hook, env, seconds: '30' };
+    const { code, stdout, stderr } = await runHook(surroundings, args);
+    assert.deepEqual({ code, stderr }, { code: 0, stderr: '' });
+    return stdout;
+  }
+}
+
+async function assertRollingUpgrade(t: TestContext, nodes: readonly ClusterNode[]): Promise<void> {
+  const [a, b] = nodes;
+  const early = new Host(t, 'early', a);
+  const late = new Host(t, 'late', b);
+  const never = new Host(t, 'never', b);
+  // This host starts nothing after the upgrade has begun, so a wait for it would not end.
+  const silent = new Host(t, 'silent', a);
+  const startEverywhere = async () => {
+    for (const host of [early, late, never]) await host.startVms();
+  };
+
+  for (const node of nodes) await node.restart(previousRelease('dist/main.js'));
+  await silent.startVms();
+  await startEverywhere();
+
+  await a.restart(MAIN);
+  await startEverywhere();
+  early.hook = HOOK;
+  await startEverywhere();
+
+  // The log still has the old format, so the previous release can rejoin.
+  await b.restart(previousRelease('dist/main.js'));
+  await startEverywhere();
+  assert.ok(!early.hasNote);
+
+  await b.restart(MAIN);
+  const hasNewFormat = async () => {
+    await early.startVms();
+    await never.startVms();
+    return early.hasNote;
+  };
+  await until('the log has the new format, which takes a minute', hasNewFormat, { everyMs: 3000 });
+  await startEverywhere();
+
+  late.hook = HOOK;
+  await late.call('offer');
+  await startEverywhere();
+
+  await assert.rejects(b.restart(previousRelease('dist/main.js')), /exited with 78/);
+  for (const node of [b, a]) {
+    await node.restart(MAIN);
+    await startEverywhere();
+  }
+
+  const addresses = [early, late, never, silent].flatMap((host) => [...host.addresses.values()]);
+  assert.equal(new Set(addresses).size, addresses.length);
+}
+
+async function upgradeOn(t: TestContext, store: readonly string[]): Promise<void> {
+  const nodes = [new ClusterNode('a', await freePort(), store), new ClusterNode('b', await freePort(), store)];
+  try {
+    await assertRollingUpgrade(t, nodes);
+  } finally {
+    await Promise.all(nodes.map((node) => node.stop()));
+  }
+}
+
+describe(
+  'a rolling upgrade from the previous release',
+  { skip: missingProgram(previousRelease), concurrency: true },
+  () => {
+    it('a rolling upgrade on etcd refuses no start and begins no wait', { skip: missingEtcd() }, async (t) => {
+      const etcd = await startEtcd();
+      t.after(() => etcd.stop());
+      await upgradeOn(t, ['--etcd', etcd.endpoints.join()]);
+    });
+
+    it(
+      'a rolling upgrade on PostgreSQL refuses no start and begins no wait',
+      { skip: missingPostgres() },
+      async (t) => {
+        const postgres = await Postgres.start();
+        t.after(() => postgres.stop());
+        await upgradeOn(t, ['--postgres', postgres.url]);
+      },
+    );
+  },
+);
