@@ -60,6 +60,7 @@ describe('--subnet-length', () => {
     assert.equal((await ippool(['restore', file, '--db', data])).code, 0);
     const { client } = await start(t, dir, data);
     t.after(() => rmSync(dir, { recursive: true }));
+    await client.hosts.resume();
     assert.equal((await client.allocations.create({ network: 'micro', vm_id: 'c' })).subnet, '10.200.0.2/31');
     assert.equal((await client.networks.stats('micro')).available_ips, 125);
   });

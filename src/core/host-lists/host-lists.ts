@@ -30,6 +30,7 @@ import { type Committing, withoutCommit } from '../engine/commit/dry-run.ts';
 import type { Core } from '../engine/core.ts';
 import type { Approvals, Permit } from '../engine/ports/approvals.ts';
 import { isLimited, type Scope, seesHosts } from '../engine/scope/scope.ts';
+import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
 import { isSameVm } from '../pool/owner/normalize.ts';
 import { ListComparison } from './compare.ts';
 import { listWarningsOf, unsafeListError, whyListIsUnsafe } from './doubts.ts';
@@ -45,6 +46,7 @@ import {
 import type { HostVisits, Visit, VisitRequest } from './host-visits.ts';
 import type { ListContext, ReceivedList } from './list.ts';
 import { moveRunningGuests } from './move.ts';
+import { releaseOutdated } from './outdated.ts';
 import { answerOffer, failsOffer, type OfferAnswer, offerRemedyOf, skipLostAddresses } from './offer.ts';
 import { cleanUpActionOf, clearMarks, judgeMissing, markOrRelease, type MissingAllocation } from './release.ts';
 import { ListRepair, REPAIR_BATCH } from './repair.ts';
@@ -64,6 +66,8 @@ interface HostListsOptions extends Omit<ListContext, 'core' | 'vms'> {
 
 interface OfferRequest extends Pick<HostListRequest, 'hosts' | 'live' | 'isComplete'> {
   readonly visit?: Visit | undefined;
+  /** Whether the sender has a response for a VM that it has left out, because the pool has that address. */
+  readonly hasOtherResponse?: (foldedId: string) => boolean;
 }
 
 const HANDOVER: Visit = { programs: [], obstacle: undefined, isAwaited: false, note: () => undefined };
@@ -198,7 +202,10 @@ export class HostLists {
    * @param request with `visit` if one of our scripts has sent all of its responses
    * @throws PoolError `invalid_request`, `forbidden`; as {@link WorkingMemory.run}
    */
-  async offer(scope: Scope, { isComplete, visit, ...offered }: OfferRequest): Promise<OfferAnswer> {
+  async offer(
+    scope: Scope,
+    { isComplete, visit, hasOtherResponse = () => false, ...offered }: OfferRequest,
+  ): Promise<OfferAnswer> {
     const request = { ...offered, hosts: hostsOf(scope, offered) };
     requireHost(request, 'An offer');
 
@@ -207,6 +214,9 @@ export class HostLists {
       await readList(list, reserve);
       await this.#visits.judgeEntries(list);
       if (!visit) await this.join(scope, list.source.host);
+
+      const lostAt = this.#visits.pendingLossOf(list, visit?.programs);
+      if (lostAt !== undefined) await releaseOutdated(list, { lostAt, hasOtherResponse });
       await new ListRepair(list, this.#bulk, list.source.host).run(list.entries);
       await skipLostAddresses(list);
 
@@ -224,6 +234,11 @@ export class HostLists {
     // A host's token may name another host, to hand a VM over.
     const isOwn = (scope.host ?? request.host) === request.host;
     return isOwn ? await this.#visits.begin(scope, request) : HANDOVER;
+  }
+
+  /** See {@link HostVisits.isOutdated}. */
+  isOutdated(scope: Scope, record: LocatedAllocation): boolean {
+    return this.#visits.isOutdated(scope, record);
   }
 
   /** Records that a user's program, or the hook of 1.2.0, saves the responses of a host. */

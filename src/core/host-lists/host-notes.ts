@@ -4,7 +4,7 @@ import type { Core } from '../engine/core.ts';
 import { newId } from '../engine/id.ts';
 import type { Scope } from '../engine/scope/scope.ts';
 import { type GuestProgram, type ReporterKey, type RosterOrigin, SITE_REALM } from '../roster/events.ts';
-import { decideLoss, decideMoreAwaited } from '../roster/loss.ts';
+import { decideLoss, decideMoreAwaited, NO_ORIGIN } from '../roster/loss.ts';
 import {
   encodeReporters,
   formatNote,
@@ -158,8 +158,6 @@ export class HostNotes {
     return [...inferred, ...known].filter((each) => realm === SITE_REALM || each.realm === realm);
   }
 }
-
-const NO_ORIGIN: RosterOrigin = { at: 0, actor: '', request_id: '' };
 
 /** A note is only as trustworthy as its sender, so a limited token names reporters of its own realm and networks only. */
 function notedIn(scope: Scope, note: HostNote) {

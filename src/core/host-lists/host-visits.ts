@@ -6,8 +6,17 @@ import { type ErrorCode, PoolError } from '../../base/errors.ts';
 import { DAY_MS } from '../../base/time-units.ts';
 import type { Core } from '../engine/core.ts';
 import type { Scope } from '../engine/scope/scope.ts';
-import { type GuestProgram, type Reporter, type ReporterKey, type RosterOrigin, SITE_REALM } from '../roster/events.ts';
-import { reporterEvent } from '../roster/loss.ts';
+import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
+import { isSameVm } from '../pool/owner/normalize.ts';
+import {
+  type DisputedAddress,
+  type GuestProgram,
+  type HostReporter,
+  type ReporterKey,
+  type RosterOrigin,
+  SITE_REALM,
+} from '../roster/events.ts';
+import { NO_ORIGIN, reporterEvent } from '../roster/loss.ts';
 import { parseNote } from '../roster/note.ts';
 import { hasAddresses, standsFor } from '../roster/survey.ts';
 import { supports } from '../store/formats.ts';
@@ -46,6 +55,7 @@ interface Report {
 
 /** Bounds the state that a token can create by inventing names of hosts. */
 const MAX_REPORTERS_IN_REALM = 10_000;
+const MAX_DISPUTED = 1000;
 
 const LIMITED_TOKEN =
   "its token is limited to some networks, and cannot speak for a whole host. Use the host's own token (--own), or one without limits";
@@ -122,7 +132,7 @@ export class HostVisits {
       );
     try {
       await this.#notes.beginRun();
-      if (decide({ at: now(), actor: '', request_id: '' }).length > 0) await changes.run(scope, decide);
+      if (decide({ ...NO_ORIGIN, at: now() }).length > 0) await changes.run(scope, decide);
     } catch (error) {
       if (!(error instanceof PoolError)) throw error;
     }
@@ -137,6 +147,27 @@ export class HostVisits {
   noteFor(scope: Scope, host: string): string | undefined {
     const isReporter = this.#wait.site.roster.find(keyOf(scope, host, 'hook')) !== undefined;
     return isReporter ? this.#notes.write(scope, host, []) : undefined;
+  }
+
+  /** Returns when the loss was noticed, if the sender of a list has yet to be heard since then. */
+  pendingLossOf({ scope, source }: ReceivedList, programs: readonly GuestProgram[] = ['hook']): number | undefined {
+    const isUnheard = this.#coveredBy(scope, source.host, programs).some(({ status }) => status !== 'heard');
+    return isUnheard ? this.#wait.site.roster.lostAt(realmOf(scope)) : undefined;
+  }
+
+  /**
+   * Judges a record for whose VM the starting host has no response, although a stop releases its addresses. If the record is older than the
+   * last loss, the VM may have released the address since.
+   *
+   * @returns whether another VM is known to have the address
+   * @throws PoolError `agents_pending` while that is not known
+   */
+  isOutdated(scope: Scope, { network, allocation }: LocatedAllocation): boolean {
+    if (allocation.allocated_at > (this.#wait.site.roster.lostAt(realmOf(scope)) ?? -Infinity)) return false;
+
+    this.#wait.refuseChoice(network, scope);
+    const rival = this.#core.strangers.listedFor?.(network, allocation.offset);
+    return rival !== undefined && !isSameVm(rival, allocation.vm_id);
   }
 
   /** Judges the notes in the entries of a list or an offer. Call it before the repairs. */
@@ -162,7 +193,7 @@ export class HostVisits {
 
     const obstacle = report.obstacle ?? (unprotected && obstacleOf(unprotected.fact));
     if (report.obstacle === undefined) this.#noteReport(scope, host, programs, !unprotected);
-    if (obstacle === undefined) await this.#markHeard(scope, host, programs);
+    if (obstacle === undefined) await this.#markHeard(list, programs);
     if (!this.#wait.isOn) return undefined;
 
     // A tenant can send any host's name, and knows nothing of the other tenants' guests there. The answer reveals no awaited name.
@@ -201,18 +232,20 @@ export class HostVisits {
     if (!old && roster.reporters.filter(({ realm }) => realm === key.realm).length >= MAX_REPORTERS_IN_REALM) return [];
 
     const held_at = old?.held_at ?? origin.at;
-    const reporter = { ...key, networks: limits, has_started, called_at: origin.at, held_at };
+    const reporter = { ...key, networks: limits, has_started, disputed: old?.disputed, called_at: origin.at, held_at };
     return [reporterEvent(reporter, old?.status ?? 'idle', origin)];
   }
 
-  async #markHeard(scope: Scope, host: string, programs: readonly GuestProgram[]): Promise<void> {
+  async #markHeard(
+    { scope, source: { host }, entries }: ReceivedList,
+    programs: readonly GuestProgram[],
+  ): Promise<void> {
     if (!this.#mustHear(scope, host, programs)) return;
 
-    await this.#core.changes.run(scope, (origin) =>
-      this.#coveredBy(scope, host, programs)
-        .filter(({ status }) => status !== 'heard')
-        .map((reporter) => reporterEvent(reporter, 'heard', origin)),
-    );
+    const reported = entries.flatMap(({ fact }) => disputeOf(fact) ?? []).slice(0, MAX_DISPUTED);
+    const decide = (origin: RosterOrigin) =>
+      this.#coveredBy(scope, host, programs).flatMap((reporter) => decideHeard(reporter, reported, origin) ?? []);
+    if (decide(NO_ORIGIN).length > 0) await this.#core.changes.run(scope, decide);
     await this.#wait.settleNamedHosts(scope);
   }
 
@@ -225,7 +258,9 @@ export class HostVisits {
     const { roster } = this.#wait.site;
     const hasHadLoss = roster.generationOf(SITE_REALM) + roster.generationOf(realmOf(scope)) > 0;
     if (!hasHadLoss) return this.#isAwaited(scope, host, programs);
-    return this.#coveredBy(scope, host, programs).some(({ status }) => status !== 'heard');
+    return this.#coveredBy(scope, host, programs).some(
+      ({ status, disputed }) => status !== 'heard' || disputed !== undefined,
+    );
   }
 
   #isAwaited(scope: Scope, host: string, programs: readonly GuestProgram[]): boolean {
@@ -245,8 +280,25 @@ function keyOf(scope: Scope, name: string, program: GuestProgram): ReporterKey {
   return { name, program, realm: realmOf(scope) };
 }
 
+/** Once a reporter is heard, its disputes can only end. Otherwise a token could withhold any address at any time. */
+function decideHeard(reporter: HostReporter, reported: readonly DisputedAddress[], origin: RosterOrigin) {
+  const { status, disputed: before = [] } = reporter;
+  const textOf = ({ network, ip, vm_id }: DisputedAddress) => `${network} ${ip} ${vm_id}`;
+  const lasting = new Set(reported.map(textOf));
+  const disputed = status === 'heard' ? before.filter((each) => lasting.has(textOf(each))) : reported;
+
+  if (status === 'heard' && disputed.length === before.length) return undefined;
+  return reporterEvent({ ...reporter, disputed: disputed.length > 0 ? disputed : undefined }, 'heard', origin);
+}
+
+/** Returns the address of an entry that another allocation has kept from coming back. */
+function disputeOf({ networkId, ip, vm_id, problem, withheldFor }: ListFact): DisputedAddress | undefined {
+  const isBlocked = problem?.code === 'address_taken' || (problem !== undefined && withheldFor !== undefined);
+  return isBlocked && networkId !== undefined ? { network: networkId, ip, vm_id } : undefined;
+}
+
 /** A host may use a different token for each network, so it holds up all networks that any of its tokens has seen. */
-function joinedNetworks(old: Reporter | undefined, networks: readonly string[] | undefined) {
+function joinedNetworks(old: HostReporter | undefined, networks: readonly string[] | undefined) {
   if (!old || old.is_inferred) return networks;
   return old.networks && networks && [...new Set([...old.networks, ...networks])];
 }

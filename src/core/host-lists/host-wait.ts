@@ -14,7 +14,13 @@ import {
 import type { Core } from '../engine/core.ts';
 import { type Scope, seesHosts } from '../engine/scope/scope.ts';
 import type { Network } from '../pool/network/network.ts';
-import { type GuestProgram, type Reporter, type RosterEvent, type RosterOrigin, SITE_REALM } from '../roster/events.ts';
+import {
+  type GuestProgram,
+  type HostReporter,
+  type RosterEvent,
+  type RosterOrigin,
+  SITE_REALM,
+} from '../roster/events.ts';
 import { reporterEvent } from '../roster/loss.ts';
 import { tenantOfRealm, tenantRealm, tokenRealm } from '../roster/realm.ts';
 import type { KnownAgents, RosterSite } from '../roster/survey.ts';
@@ -90,7 +96,7 @@ export class HostWait {
     const { roster } = this.site;
     if (this.#named.length === 0 || roster.areNamedHostsHeard) return NONE;
 
-    const isHeard = ({ realm, status }: Reporter) => realm === SITE_REALM && status === 'heard';
+    const isHeard = ({ realm, status }: HostReporter) => realm === SITE_REALM && status === 'heard';
     return this.#named.filter((name) => !roster.isRetired(name) && !roster.ofHost(name).some(isHeard));
   }
 
@@ -134,7 +140,7 @@ export class HostWait {
   reporters(scope: Scope): ReportingHost[] {
     const { roster } = this.site;
     const realm = realmOf(scope);
-    const isVisible = (reporter: Reporter) => realm === SITE_REALM || reporter.realm === realm;
+    const isVisible = (reporter: HostReporter) => realm === SITE_REALM || reporter.realm === realm;
     const named = realm === SITE_REALM ? this.unheardNames : NONE;
 
     const hosts = new Set([...roster.reporters.filter(isVisible).map(({ name }) => name), ...named]);
@@ -229,7 +235,7 @@ export class HostWait {
   }
 
   /** Whether a reporter may have got addresses in a network. */
-  #holdsUp({ realm, networks, is_inferred }: Reporter, network: Network): boolean {
+  #holdsUp({ realm, networks, is_inferred }: HostReporter, network: Network): boolean {
     const { agents, tenants } = this.site;
     const tenant = tenantOfRealm(realm);
     if (tenant !== undefined && !tenants.has(tenant, network)) return false;

@@ -7,24 +7,29 @@
  * - An offered address is cooling down after another owner's release (repair.ts). This case ends with the cool-down.
  *
  * The other cases rest on an allocation, which justifies only one address. Otherwise a list could block a pool past its quota.
+ *
+ * These facts last an hour. What a host reports after a loss is also stored in the roster, because it may not call again for months.
  */
 import type { Span } from '../../base/collections/span.ts';
 import { parseAddress } from '../../base/net/address.ts';
 import type { Network } from '../pool/network/network.ts';
 import type { Strangers } from '../pool/network/strangers.ts';
+import type { Roster } from '../roster/roster.ts';
 import { FOR_COOLDOWN, type ListFact } from './facts.ts';
 import type { HostWait } from './host-wait.ts';
 import type { ListMemory } from './memory.ts';
 
 /** By the network's ID, and then by the value of the address. */
-type WithheldIndex = Map<string | undefined, Map<bigint, ListFact>>;
+type WithheldIndex = Map<string | undefined, Map<bigint, Withheld>>;
+type Withheld = Pick<ListFact, 'networkId' | 'ip' | 'vm_id' | 'withheldFor'>;
 
 /** Wraps `strangers` so that the allocator skips the withheld addresses, and chooses none while hosts are awaited. */
 export function avoidingListed(strangers: Strangers, memory: ListMemory, wait: HostWait): Strangers {
-  let cached = { version: 0, index: indexOf([]) };
+  const { roster } = wait.site;
+  let cached: { version: number; index: WithheldIndex } = { version: 0, index: new Map() };
   const withheld = () => {
-    const { version } = memory;
-    if (version !== cached.version) cached = { version, index: indexOf(memory.withholding()) };
+    const version = memory.version + roster.version;
+    if (version !== cached.version) cached = { version, index: indexOf(memory.withholding(), roster) };
     return cached.index;
   };
 
@@ -55,7 +60,7 @@ export function avoidingListed(strangers: Strangers, memory: ListMemory, wait: H
       return strangers.isEmpty && withheld().size === 0 && !wait.isOn;
     },
     get version() {
-      return strangers.version + memory.version;
+      return strangers.version + memory.version + roster.version;
     },
     *candidates() {
       const others = yield* strangers.candidates();
@@ -73,7 +78,7 @@ export function avoidingListed(strangers: Strangers, memory: ListMemory, wait: H
   };
 }
 
-function indexOf(facts: readonly ListFact[]): WithheldIndex {
+function indexOf(facts: readonly ListFact[], roster: Roster): WithheldIndex {
   // If several addresses rest on one allocation, that of a running guest wins, and that of an offer loses.
   const justified = new Map<string | undefined, ListFact>();
   for (const fact of facts) {
@@ -82,9 +87,13 @@ function indexOf(facts: readonly ListFact[]): WithheldIndex {
     if (!rival || (rival.says !== 'runs' && fact.source.kind !== 'offer')) justified.set(basis, fact);
   }
 
+  const stored = roster.reporters.flatMap(({ disputed = [] }) =>
+    disputed.map(({ network, ...address }) => ({ ...address, networkId: network })),
+  );
+
   const index: WithheldIndex = new Map();
-  for (const fact of justified.values()) {
-    const ofNetwork = index.get(fact.networkId) ?? new Map<bigint, ListFact>();
+  for (const fact of [...justified.values(), ...stored]) {
+    const ofNetwork = index.get(fact.networkId) ?? new Map<bigint, Withheld>();
     index.set(fact.networkId, ofNetwork.set(parseAddress(fact.ip)?.value ?? 0n, fact));
   }
   return index;

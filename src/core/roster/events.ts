@@ -18,7 +18,15 @@ export interface ReporterKey {
   readonly realm: string;
 }
 
-export interface Reporter extends ReporterKey {
+/** An address that a guest has, according to its host. */
+export interface DisputedAddress {
+  /** The network's ID. */
+  readonly network: string;
+  readonly ip: string;
+  readonly vm_id: string;
+}
+
+export interface HostReporter extends ReporterKey {
   /** What has happened since the last loss. An `idle` reporter was not awaited, but a note may yet show that it has had addresses. */
   readonly status: 'idle' | 'awaited' | 'heard';
   /** The IDs of the networks to which its token is limited. For an inferred reporter, those in which it has addresses. */
@@ -27,6 +35,8 @@ export interface Reporter extends ReporterKey {
   readonly is_inferred?: true | undefined;
   /** Set if it has started a guest with a note. Only a folder with such a note can speak for it then. */
   readonly has_started?: true | undefined;
+  /** What it has reported after a loss, but the data records otherwise. No other VM gets these addresses, even once they are free. */
+  readonly disputed?: readonly DisputedAddress[] | undefined;
   /** When it called last, to within a day; milliseconds since 1970. */
   readonly called_at?: number | undefined;
   /** When it joined, or when an address of its host changed last; milliseconds since 1970. */
@@ -51,7 +61,7 @@ export interface RunBegan extends RosterOrigin {
 }
 
 /** Replaces all that is known about a reporter. */
-export interface ReporterSet extends RosterOrigin, Reporter {
+export interface ReporterSet extends RosterOrigin, HostReporter {
   readonly type: 'reporter_set';
 }
 

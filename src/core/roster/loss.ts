@@ -1,7 +1,10 @@
 // Decides whom to await after a loss.
-import { type Reporter, type ReporterSet, type RosterEvent, type RosterOrigin, SITE_REALM } from './events.ts';
+import { type HostReporter, type ReporterSet, type RosterEvent, type RosterOrigin, SITE_REALM } from './events.ts';
 import type { NotedReporter } from './note.ts';
 import { mayHaveAddresses, type RosterSite, surveyAllocations } from './survey.ts';
+
+/** For a decision that only asks whether there is anything to commit. */
+export const NO_ORIGIN: RosterOrigin = { at: 0, actor: '', request_id: '' };
 
 export interface NoticedLoss {
   /** The part of the site that must wait. */
@@ -9,7 +12,7 @@ export interface NoticedLoss {
   /** The generation that the data must have had, if that is known. */
   readonly generation?: number;
   /** The reporters that the lost data knew, as far as they are known. */
-  readonly noted?: readonly Omit<Reporter, 'status'>[];
+  readonly noted?: readonly Omit<HostReporter, 'status'>[];
   /** Whether a reporter has already sent all of its addresses to the present data. */
   readonly hasReported?: (reporter: NotedReporter) => boolean;
 }
@@ -25,7 +28,7 @@ export function decideLoss(site: RosterSite, loss: NoticedLoss, origin: RosterOr
   const known = roster.reporters.filter(
     (each) => each.status === 'awaited' || hasReported(each) || (!each.is_inferred && mayHaveAddresses(site, each)),
   );
-  const reporters = new Map<string, Omit<Reporter, 'status'>>();
+  const reporters = new Map<string, Omit<HostReporter, 'status'>>();
   for (const each of [...withStored(site, noted), ...inferred, ...known].filter(isInRealm)) {
     reporters.set(JSON.stringify([each.name, each.program, each.realm]), each);
   }
@@ -45,7 +48,7 @@ export function decideLoss(site: RosterSite, loss: NoticedLoss, origin: RosterOr
 /** Returns the events that add the reporters of a note to the wait for a loss that is already recorded. */
 export function decideMoreAwaited(
   site: RosterSite,
-  noted: readonly Omit<Reporter, 'status'>[],
+  noted: readonly Omit<HostReporter, 'status'>[],
   origin: RosterOrigin,
 ): ReporterSet[] {
   return withStored(site, noted)
@@ -54,15 +57,18 @@ export function decideMoreAwaited(
 }
 
 export function reporterEvent(
-  reporter: Omit<Reporter, 'status'>,
-  status: Reporter['status'],
+  reporter: Omit<HostReporter, 'status'>,
+  status: HostReporter['status'],
   origin: RosterOrigin,
 ): ReporterSet {
   return { ...reporter, type: 'reporter_set', status, ...origin };
 }
 
 /** Leaves out the retired hosts, and completes the others with what the data knows. */
-function withStored({ roster }: RosterSite, noted: readonly Omit<Reporter, 'status'>[]): Omit<Reporter, 'status'>[] {
+function withStored(
+  { roster }: RosterSite,
+  noted: readonly Omit<HostReporter, 'status'>[],
+): Omit<HostReporter, 'status'>[] {
   return noted
     .filter(({ name }) => !roster.isRetired(name))
     .map((each) => roster.find(each) ?? { ...each, is_inferred: true });

@@ -1,12 +1,12 @@
 // Reads whom to await from lost events: the remains of a damaged journal, or the newer state of a cluster's node.
 import type { DomainEvent } from '../store/reducers.ts';
-import { type LossNoticed, PROGRAMS, type Reporter, type RosterEvent, SITE_REALM } from './events.ts';
+import { type LossNoticed, PROGRAMS, type HostReporter, type RosterEvent, SITE_REALM } from './events.ts';
 import { decideLoss } from './loss.ts';
 import { tenantRealm } from './realm.ts';
 import type { RosterSite } from './survey.ts';
 
 /** An event from damaged text may lack any field. */
-type LostEvent = DomainEvent & Partial<Reporter> & { readonly host?: string; readonly lifetime?: string };
+type LostEvent = DomainEvent & Partial<HostReporter> & { readonly host?: string; readonly lifetime?: string };
 
 /** Returns the events that begin the wait for the whole site, including the hosts and the networks that only lost events name. */
 export function decideSiteLoss(site: RosterSite, at: number, lost: readonly DomainEvent[]): RosterEvent[] {
@@ -23,7 +23,7 @@ export function lossIn(lost: readonly DomainEvent[]): LossNoticed | undefined {
   return lost.find((event): event is LossNoticed => event.type === 'loss_noticed' && 'generation' in event);
 }
 
-export function reportersIn(site: RosterSite, lost: readonly LostEvent[]): Omit<Reporter, 'status'>[] {
+export function reportersIn(site: RosterSite, lost: readonly LostEvent[]): Omit<HostReporter, 'status'>[] {
   return lost.flatMap((event) => {
     const { name, program, realm = SITE_REALM, networks, has_started } = event;
     const isReporter = name !== undefined && program !== undefined && PROGRAMS.includes(program);
@@ -31,7 +31,7 @@ export function reportersIn(site: RosterSite, lost: readonly LostEvent[]): Omit<
   });
 }
 
-function reportersOfAddress(site: RosterSite, event: LostEvent): readonly Omit<Reporter, 'status'>[] {
+function reportersOfAddress(site: RosterSite, event: LostEvent): readonly Omit<HostReporter, 'status'>[] {
   const { roster, pool, tenants, agents } = site;
   const { host, ip, lifetime, network: id = '' } = event;
   if (host === undefined || ip === undefined) return [];

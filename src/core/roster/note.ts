@@ -10,10 +10,10 @@
  *     │ └ the generations of the site and of the realm
  *     └ the format; hosts store notes, so later releases must read this one
  */
-import { type GuestProgram, PROGRAMS, type Reporter, type ReporterKey, SITE_REALM } from './events.ts';
+import { type GuestProgram, PROGRAMS, type HostReporter, type ReporterKey, SITE_REALM } from './events.ts';
 import type { Roster } from './roster.ts';
 
-export type NotedReporter = ReporterKey & Pick<Reporter, 'has_started'>;
+export type NotedReporter = ReporterKey & Pick<HostReporter, 'has_started'>;
 
 export interface HostNote {
   readonly siteGeneration: number;

@@ -88,6 +88,12 @@ export class Roster {
     return this.#retired.has(name);
   }
 
+  /** When the last loss that affects a realm was noticed, in milliseconds since 1970. */
+  lostAt(realm: string): number | undefined {
+    const times = [SITE_REALM, realm].flatMap((each) => this.#losses.get(each)?.at ?? []);
+    return times.length > 0 ? Math.max(...times) : undefined;
+  }
+
   /** The IDs of the networks that wait for `resume`. */
   get unofferedNetworks(): readonly string[] {
     const loss = this.#resumed ? undefined : this.#losses.get(SITE_REALM);

@@ -5,7 +5,7 @@ import type { AddressSpace } from '../pool/address-space.ts';
 import { attachedHostsOf } from '../pool/allocation/attachment.ts';
 import { isStartedByScript } from '../pool/allocation/script-hosts.ts';
 import type { Network } from '../pool/network/network.ts';
-import { type GuestProgram, type Reporter, type ReporterKey, SITE_REALM } from './events.ts';
+import { type GuestProgram, type HostReporter, type ReporterKey, SITE_REALM } from './events.ts';
 import { tenantOfRealm, tenantRealm } from './realm.ts';
 import type { Roster } from './roster.ts';
 
@@ -37,7 +37,7 @@ interface AllocationSurvey {
 }
 
 /** Whether a reporter's host has an address, or had one lately. The time is that of the data, so an old backup awaits its hosts too. */
-export function mayHaveAddresses({ pool }: RosterSite, reporter: Reporter): boolean {
+export function mayHaveAddresses({ pool }: RosterSite, reporter: HostReporter): boolean {
   const { held_at } = reporter;
   return hasAddresses(pool, reporter) || (held_at !== undefined && pool.time - held_at < IDLE_MS);
 }
@@ -78,8 +78,8 @@ export function isUnknownReporter({ roster }: RosterSite, inferred: InferredRepo
 
 /** Whether a caller's report covers a reporter of the same host and program. */
 export function standsFor(
-  { realm, networks }: Pick<Reporter, 'realm' | 'networks'>,
-  reporter: Pick<Reporter, 'realm' | 'networks' | 'is_inferred'>,
+  { realm, networks }: Pick<HostReporter, 'realm' | 'networks'>,
+  reporter: Pick<HostReporter, 'realm' | 'networks' | 'is_inferred'>,
 ): boolean {
   if (realm === reporter.realm) return true;
 

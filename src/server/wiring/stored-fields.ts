@@ -156,7 +156,9 @@ const HOSTS: Table<HostEvent | FencedGroupEvent | GuestsReported | StartForced |
 
 const ROSTER: Table<RosterEvent> = {
   run_began: event('roster', 'number run positions'),
-  reporter_set: event('roster', 'name program realm status networks is_inferred has_started called_at held_at'),
+  reporter_set: event('roster', 'name program realm status networks is_inferred has_started called_at held_at', {
+    disputed: fields('roster', 'network ip vm_id'),
+  }),
   loss_noticed: event('roster', 'realm generation networks'),
   wait_resumed: event('roster', 'name'),
   named_hosts_heard: fields('roster', SHARED),

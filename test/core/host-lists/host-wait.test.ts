@@ -203,7 +203,7 @@ describe('hearing a host', () => {
   it('a host is not heard while its repairs wait for an agent', async (t) => {
     const { app, offer, wait } = await startWaiting(t);
     awaitHosts(app, 'kvm1');
-    assert.match((await offer('hv1', [LOST])).not_heard, /the agent on kvm1/);
+    assert.match((await offer('hv1', [LOST])).not_heard, /heard from kvm1 \(agent\)/);
     assert.deepEqual((await wait()).hosts, ['hv1', 'hv2']);
   });
 

@@ -1,6 +1,7 @@
 // When new VMs wait. test/core/host-lists/host-wait.test.ts has what the service does meanwhile.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import supertest from 'supertest';
 import { parseCidr } from '../../../src/base/net/cidr.ts';
 import { DAY_MS } from '../../../src/base/time-units.ts';
 import { MemoryStore } from '../../../src/core/store/memory.ts';
@@ -155,6 +156,32 @@ describe('a loss', () => {
     });
   });
 
+  it('an address that a host reports, but that is recorded otherwise, goes to no other VM, even after a restart', async () => {
+    const site = await RosterSite.open();
+    await site.allocate('released-since', { host: 'hv1' });
+    await site.allocate('moved-since', { host: 'hv1' });
+    await site.restore([...site.events]);
+
+    const offer = (allocations: object[]) =>
+      supertest(site.app.handler).post('/api/v1/reconcile/offer').send({ host: 'hv1', complete: true, allocations });
+    const next = async (vm: string) => {
+      const { network, allocation } = await site.allocate(vm);
+      return network.ipAt(allocation.offset);
+    };
+    await offer([
+      { vm_id: 'later', ip: '172.16.0.2' },
+      { vm_id: 'moved-since', ip: '172.16.0.4' },
+    ]);
+    await site.app.vms.release(ADMIN, { vmId: 'released-since' });
+    await site.startOn();
+    assert.equal(await next('a'), '172.16.0.5');
+
+    await offer([]);
+    await offer([{ vm_id: 'moved-since', ip: '172.16.0.4' }]);
+    await site.startOn();
+    assert.deepEqual([await next('b'), await next('c')], ['172.16.0.2', '172.16.0.4']);
+  });
+
   it('a snapshot has the runs and the wait', async () => {
     const { site, backup } = await siteWithBackup();
     await site.restore(backup);
@@ -175,7 +202,7 @@ describe('ending a wait', () => {
     await site.startOn([]);
     await site.call('hv1');
 
-    assert.deepEqual(await site.app.hostWait.resume(ADMIN, 'hv9'), []);
+    assert.deepEqual(await site.app.hostWait.resume(ADMIN, 'hv9'), undefined);
     assert.deepEqual(await site.app.hostWait.resume(ADMIN, 'hv2'), ['hv2']);
     assert.deepEqual(await site.app.hostWait.resume(ADMIN), ['hv3']);
     assert.equal(await site.call('hv3', 'new'), undefined);
