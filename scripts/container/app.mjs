@@ -5,6 +5,7 @@ import { execFileSync } from 'node:child_process';
 import {
   chmodSync,
   copyFileSync,
+  cpSync,
   mkdirSync,
   readdirSync,
   readFileSync,
@@ -28,6 +29,11 @@ const dist = join(home, 'dist');
 execFileSync(process.execPath, [join(ROOT, 'scripts/copy-program.mjs'), home], { env: {}, stdio: 'inherit' });
 // The source maps are almost as large as the code.
 for (const file of readdirSync(dist)) if (file.endsWith('.map')) rmSync(join(dist, file));
+
+// The scripts need a service of their own version, so hosts can copy them from the image.
+for (const path of ['hook-host.sh', 'vm-clone.sh', 'vm-hook.sh', 'vm-run.sh', 'inventory', 'libvirt/wrapper.sh']) {
+  cpSync(join(ROOT, 'config', path), join(home, 'config', path), { recursive: true });
+}
 
 for (const folder of ['usr/bin', 'var/lib/db/sbom']) mkdirSync(join(root, folder), { recursive: true });
 const program = join(root, 'usr/bin', name);

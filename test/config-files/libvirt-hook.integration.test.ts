@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
-import { rm, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { readFile, rm, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { SETTINGS_FILE } from '../docs/pasted-blocks.ts';
-import { pageText } from '../support/page.ts';
 import type { Server } from '../support/server.ts';
 import { missingTools } from '../support/programs/tools.ts';
 import { type Env, fakeClock, HOOK, runHook, startHookSite } from './hook-run.ts';
@@ -90,9 +89,9 @@ describe('config/vm-hook.sh as a hook of libvirt', { skip: missingTools({ curl: 
     assert.deepEqual(await found(), []);
   });
 
-  /** Calls the manual's wrapper with a fake clock. @param curl a line of shell that responds in place of the server */
+  /** Calls the wrapper with a fake clock. @param curl a line of shell that responds in place of the server */
   async function callWrapper(operation: string, curl: string, settings = '') {
-    const [, text] = /<<'EOF'\n([^]*?)^EOF$/m.exec(pageText('docs/reference/generic-hook.md'))!;
+    const text = await readFile(join(dirname(HOOK), 'libvirt/wrapper.sh'), 'utf8');
     const wrapper = join(folder, 'qemu');
     const local = text.replace('/etc/libvirt/hooks/vm-hook.sh', `'${HOOK}'`).replace(SETTINGS_FILE, './settings');
     await writeFile(wrapper, local, { mode: 0o755 });
@@ -106,7 +105,7 @@ describe('config/vm-hook.sh as a hook of libvirt', { skip: missingTools({ curl: 
     return { code, seconds: clock.seconds(), longestPause: clock.longestPause() };
   }
 
-  it("while the server is down, the manual's wrapper retries for three minutes only before a start", async () => {
+  it('while the server is down, the wrapper retries for three minutes only before a start', async () => {
     const down = 'exit 7';
     assert.deepEqual(await callWrapper('prepare', down), { code: 1, seconds: 180, longestPause: 5 });
     for (const operation of ['migrate', 'release']) {
@@ -118,7 +117,7 @@ describe('config/vm-hook.sh as a hook of libvirt', { skip: missingTools({ curl: 
     }
   });
 
-  it("with a broken settings file, the manual's wrapper refuses a start, but does not make libvirt kill a running guest", async () => {
+  it('with a broken settings file, the wrapper refuses a start, but does not make libvirt kill a running guest', async () => {
     const broken = 'export IPPOOL_TOKEN="unfinished\n';
     assert.deepEqual(await callWrapper('prepare', 'exit 7', broken), { code: 2, seconds: 0, longestPause: 0 });
     assert.equal((await callWrapper('reconnect', 'exit 7', broken)).code, 0);

@@ -74,6 +74,12 @@ describe('the image of the Dockerfile', { skip }, () => {
     );
   });
 
+  it('the image has the scripts for hosts, ready to run', async () => {
+    for (const name of ['hook-host.sh', 'vm-clone.sh', 'vm-hook.sh', 'vm-run.sh', 'libvirt/wrapper.sh']) {
+      assert.ok((await lstat(join(root, 'usr/lib/ippool/config', name))).mode & 0o001, name);
+    }
+  });
+
   it('all files in the image have the same timestamp, so that an unchanged layer keeps its digest', async () => {
     for (const name of ['node', 'ippool', 'sh']) {
       assert.equal((await lstat(join(root, 'usr/bin', name))).mtimeMs, 0, name);

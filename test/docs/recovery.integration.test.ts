@@ -1,15 +1,15 @@
-// Follows docs/operate/recovery.md on three hosts, with the manual's own commands, settings, timer, and script.
+// Follows docs/operate/recovery.md on three hosts, with the manual's own commands.
 import assert from 'node:assert/strict';
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { ippool, type Service, startService } from '../cli/in-process.ts';
-import { freePort, HOOK, ipIn, runHook } from '../config-files/hook-run.ts';
+import { hookHostIn } from '../config-files/hook-host.ts';
+import { freePort, ipIn, runHook } from '../config-files/hook-run.ts';
 import { pageText, unwrappedText } from '../support/page.ts';
 import { missingTools } from '../support/programs/tools.ts';
 import { MAIN } from '../support/server.ts';
-import { INSTALL_OFFER_TIMER, QUICK_LEAK_SCRIPT, SETTINGS_FILE, WRITE_SETTINGS } from './pasted-blocks.ts';
 
 const PAGE = 'docs/operate/recovery.md';
 const HOSTS = ['hv1', 'hv2', 'hv3'];
@@ -39,11 +39,6 @@ async function makeSite(t: TestContext) {
   const install = (name: string, text: string) => writeFileSync(join(folder, name), text, { mode: 0o755 });
   for (const host of HOSTS) writeFileSync(join(folder, `${host}.secret`), secretOf(host));
   install('ippool', `#!/bin/sh\nexec '${process.execPath}' '${MAIN}' "$@"\n`);
-  install('logger', '#!/bin/sh\ncat\n');
-  install('virsh', '#!/bin/sh\ncat "$IPPOOL_HYPERVISOR.vms"\n');
-  install('end-leaks', QUICK_LEAK_SCRIPT);
-  install('runuser', '#!/bin/sh\nshift 3\nexec "$@"\n');
-  symlinkSync(dirname(HOOK), join(folder, 'config'));
 
   const shell = (line: string, env: object) =>
     runHook({ folder, url, shell: 'sh', wrapper: '-c', env: { PATH: `${folder}:${process.env.PATH}`, ...env } }, [
@@ -62,27 +57,23 @@ async function makeSite(t: TestContext) {
     for (const host of HOSTS) await run(commandWith('--from-file').replaceAll('hv1', host));
   };
 
-  /** Pastes a block as a host, whose files from /etc lie in the site's folder. */
-  const paste = (host: string, block: string) => {
-    const local = block
-      .replace('user=root', 'user=$(id -u)')
-      .replaceAll(SETTINGS_FILE, `./${host}.env`)
-      .replaceAll('/etc/cron.d/ippool-offer', `${host}.cron`);
-    return shell(local, { HOME: join(folder, host), IPPOOL_SECONDS: '100' });
-  };
-  const withSettings = (host: string, line: string) => paste(host, `. ${SETTINGS_FILE}; ${line}`);
+  const settingsOf = (host: string) => ({
+    IPPOOL_URL: url,
+    IPPOOL_TOKEN: secretOf(host),
+    IPPOOL_VM_NETWORK: 'web',
+    IPPOOL_HYPERVISOR: host,
+    IPPOOL_SECONDS: '100',
+    IPPOOL_GRACE_SECONDS: '0',
+  });
+  const hosts = Object.fromEntries(HOSTS.map((host) => [host, hookHostIn(join(folder, host), settingsOf(host))]));
   const hook = (host: string, line: string, seconds = '100') =>
-    withSettings(host, `IPPOOL_SECONDS=${seconds} ${HOOK} ${line}`);
+    hosts[host].run(`. etc/ippool-hook.env; IPPOOL_SECONDS=${seconds} config/vm-hook.sh ${line}`);
 
-  /** Prepares the hosts, which needs a running server. */
-  const prepare = async () => {
-    for (const host of HOSTS) {
-      const settings = WRITE_SETTINGS.replace(/http:\S+/, url)
-        .replace('TOKEN=', `$&${secretOf(host)}`)
-        .replace('NETWORK=default', 'NETWORK=web')
-        .replace('$(uname -n)', host);
-      assert.match((await paste(host, settings + INSTALL_OFFER_TIMER)).stdout, /timer is installed/);
-    }
+  /** Runs what every host's timer runs. Returns what they have logged. */
+  const tick = async () => {
+    let log = '';
+    for (const host of HOSTS) log += (await hosts[host].run('config/hook-host.sh offer')).stderr;
+    return log;
   };
 
   await addWhatIsMissing();
@@ -93,28 +84,13 @@ async function makeSite(t: TestContext) {
     attempt,
     run,
     addWhatIsMissing,
-    prepare,
-    paste,
+    tick,
     hook,
     asAdmin: (line: string) => shell(line, admin),
     serve: async (flags: object = { 'wait-for': WAIT_FOR }) => {
       service = await startService({ data, port: String(port), ...flags });
     },
-    /** Runs every host's timer. Returns what they have logged. */
-    tick: async () => {
-      let log = '';
-      for (const host of HOSTS) {
-        const [, line] = /^(?:\* ){5}\S+ ([^%]*)$/.exec(readFileSync(join(folder, `${host}.cron`), 'utf8'));
-        log += (await paste(host, line)).stdout;
-      }
-      return log;
-    },
-    /** @param vms the output of the hypervisor's listing, which fails without it */
-    endLeaks: (host: string, vms?: string) => {
-      rmSync(join(folder, `${host}.vms`), { force: true });
-      if (vms !== undefined) writeFileSync(join(folder, `${host}.vms`), vms);
-      return withSettings(host, 'end-leaks');
-    },
+    endLeaks: (host: string, vms: string) => hosts[host].endLeaks(vms),
     owners: async () => {
       const rows = JSON.parse(await run('ippool list --json'));
       return rows.map(({ vm_id, host, ip }) => `${vm_id} ${host} ${ip}`).sort();
@@ -123,11 +99,9 @@ async function makeSite(t: TestContext) {
 }
 
 describe('the page on recovery', { skip: missingTools({ curl: 'curl', jq: 'jq' }) }, () => {
-  it('three hosts recover without a backup after a migration, and the script then releases only the VM that is gone', async (t) => {
-    const { data, serve, stop, prepare, tick, hook, run, attempt, addWhatIsMissing, endLeaks, owners } =
-      await makeSite(t);
+  it('three hosts recover without a backup after a migration, and the clean-up then releases only the VM that is gone', async (t) => {
+    const { data, serve, stop, tick, hook, run, attempt, addWhatIsMissing, endLeaks, owners } = await makeSite(t);
     await serve();
-    await prepare();
     assert.equal(await tick(), '');
     for (const vm of ['kept', 'moved', 'crashed']) await hook('hv1', `start ${vm}`);
     await run('ippool vm move moved --to hv2 --force');
@@ -140,8 +114,8 @@ describe('the page on recovery', { skip: missingTools({ curl: 'curl', jq: 'jq' }
     rmSync(data, { recursive: true });
     await addWhatIsMissing();
     await serve({ 'wait-for': WAIT_FOR, 'require-existing': true });
-    assert.match((await hook('hv3', 'start new', '4')).stderr, /heard from hv1, hv2, hv3/);
-    assert.match((await attempt('ippool status --check')).stdout, /offers_awaited: .*hv1, hv2, hv3/s);
+    assert.match((await hook('hv3', 'start new', '4')).stderr, /heard from hv1, hv2\./);
+    assert.match((await attempt('ippool status --check')).stdout, /offers_awaited: .*hv1, hv2/s);
     assert.equal(await tick(), '');
     assert.equal(await run('ippool status --check'), '');
 
@@ -154,46 +128,14 @@ describe('the page on recovery', { skip: missingTools({ curl: 'curl', jq: 'jq' }
 
     const rest = before.filter((row) => !row.startsWith('crashed'));
     assert.deepEqual(await owners(), rest);
-    for (let round = 0; round < 2; round++) assert.notEqual((await endLeaks('hv1')).code, 0);
     assert.equal(await tick(), '');
     assert.deepEqual(await owners(), rest);
   });
 
-  it('the leak script sends no empty list, and prints why the server refuses a list', async (t) => {
-    const { serve, prepare, hook, endLeaks, owners } = await makeSite(t);
-    await serve();
-    await prepare();
-    await hook('hv1', 'start kept');
-    const before = await owners();
-
-    for (const vms of ['', '\n', ' \n\n']) {
-      const { code, stderr } = await endLeaks('hv1', vms);
-      assert.deepEqual([code, stderr], [0, 'No VM is listed, so no address is released\n']);
-    }
-    const { code, stderr } = await endLeaks('hv1', 'a-name\n');
-    assert.equal(code, 1);
-    assert.match(stderr, /No listed VM has an address/);
-    assert.deepEqual(await owners(), before);
-  });
-
-  it("the timer's commands replace their own line, but not a cron file that also runs the leak script", async (t) => {
-    const { folder, serve, prepare, paste } = await makeSite(t);
-    await serve();
-    await prepare();
-    assert.match((await paste('hv1', INSTALL_OFFER_TIMER)).stdout, /timer is installed/);
-
-    const file = join(folder, 'hv1.cron');
-    const former = 'IPPOOL_HYPERVISOR=hv1\n* * * * * root vm-hook.sh offer\n* * * * * root end-leaks\n';
-    writeFileSync(file, former);
-    const { code, stderr } = await paste('hv1', INSTALL_OFFER_TIMER);
-    assert.deepEqual([code, readFileSync(file, 'utf8')], [1, former]);
-    assert.match(stderr, /^First move/);
-  });
-
   it('a copy of the folder waits for the hosts once it has been backed up and restored', async (t) => {
-    const { folder, data, serve, stop, prepare, tick, hook, run, attempt, owners } = await makeSite(t);
+    const { folder, data, serve, stop, tick, hook, run, attempt, owners } = await makeSite(t);
     await serve();
-    await prepare();
+    await tick();
     mkdirSync(join(folder, 'copy'));
     cpSync(data, join(folder, 'copy'), { recursive: true });
     const ip = ipIn((await hook('hv2', 'start later')).stdout);
@@ -210,9 +152,8 @@ describe('the page on recovery', { skip: missingTools({ curl: 'curl', jq: 'jq' }
   });
 
   it('drained networks take the offers and refuse new VMs, and only the formerly active ones become active again', async (t) => {
-    const { data, serve, stop, prepare, tick, hook, run, asAdmin, addWhatIsMissing, owners } = await makeSite(t);
+    const { data, serve, stop, tick, hook, run, asAdmin, addWhatIsMissing, owners } = await makeSite(t);
     await serve({});
-    await prepare();
     const ip = ipIn((await hook('hv2', 'start lost')).stdout);
 
     await stop();

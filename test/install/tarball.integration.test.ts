@@ -40,6 +40,13 @@ describe('the tarball of `npm pack`, installed globally', () => {
     assert.equal(run.stderr(), '', 'an installed package needs no setup');
   });
 
+  it('the installed npm tarball has the scripts for hosts, ready to run', async () => {
+    const config = join(prefix, 'lib/node_modules/ippool/config');
+    for (const name of ['hook-host.sh', 'libvirt/wrapper.sh', 'vm-clone.sh', 'vm-hook.sh']) {
+      await checkout.succeed('test', ['-x', join(config, name)], checkout.beside);
+    }
+  });
+
   it('the installed npm tarball has the packages that commands load on demand', async () => {
     const words = ['list', '--db', 'ippool-data', '--output', 'csv'];
     assert.match(await checkout.succeed(join(prefix, 'bin/ippool'), words, checkout.beside), /172\.16\.0\.2.*vm-1/);

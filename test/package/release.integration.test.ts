@@ -139,7 +139,8 @@ describe('the files of a release, built with Node 24 under umask 077', { skip },
   });
 
   it('release packages contain the hypervisor scripts, ready to run', () => {
-    for (const name of ['config/vm-hook.sh', 'config/vm-run.sh', 'examples/shell/start-vm.sh']) {
+    const scripts = ['hook-host.sh', 'libvirt/wrapper.sh', 'vm-clone.sh', 'vm-hook.sh', 'vm-run.sh'];
+    for (const name of [...scripts.map((script) => `config/${script}`), 'examples/shell/start-vm.sh']) {
       assert.ok(statSync(join(prefix, 'lib/ippool', name)).mode & 0o100, name);
     }
   });

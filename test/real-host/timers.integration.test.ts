@@ -1,29 +1,34 @@
-// The manual's settings file and timers, under Debian's cron and with libvirt. Each test continues from the one before.
+// The settings file and the timers of hook-host.sh, under Debian's cron and with libvirt. Each test continues from the one before.
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import {
+  formerBlocks,
   INSTALL_LEAK_TIMER,
   INSTALL_OFFER_TIMER,
   INSTALL_WRAPPER,
   OFFER_BY_HAND,
-  QUICK_LEAK_SCRIPT,
+  RELEASE_MOST,
   SETTINGS_FILE,
-  WAIT_FOR_LINE,
   WRITE_SETTINGS,
 } from '../docs/pasted-blocks.ts';
 import { sharedPackage } from '../package/shared.ts';
 import { cached } from '../support/programs/cache.ts';
+import { previousRelease } from '../support/programs/releases.ts';
 import { missingProgram } from '../support/programs/tools.ts';
 import { missingRealHost, RealHost } from './host.ts';
 import { define, failure } from './libvirt.ts';
 
-const skip = missingRealHost() || missingProgram(() => cached('real-host-cron'));
+const skip = missingRealHost() || missingProgram(() => [cached('real-host-cron'), previousRelease()]);
 
-describe("a host with the manual's timers", { skip }, () => {
+describe('a host with the timers of the generic hook', { skip }, () => {
   let host: RealHost;
   let token: string;
   before(async () => {
-    host = await RealHost.make({ 'ippool.deb': await sharedPackage(), cron: cached('real-host-cron') });
+    host = await RealHost.make({
+      'ippool.deb': await sharedPackage(),
+      cron: cached('real-host-cron'),
+      former: previousRelease('config'),
+    });
     await host.run(`dpkg --no-triggers --install /srv/ippool.deb
       echo 127.0.0.1 ippool.example.com >> /etc/hosts; ippool setup server --name ippool.example.com
       cp -r /srv/cron/etc/pam.d /etc; mkdir -p /var/spool/cron/crontabs; rm -f /etc/cron.d/*
@@ -39,12 +44,11 @@ describe("a host with the manual's timers", { skip }, () => {
   // cron ignores a file that its group may write to.
   const paste = (block: string) => host.run(`cd /usr/lib/ippool; umask 002\n${block}`);
 
-  async function prepare(user: string): Promise<void> {
-    await host.run(`rm -f ${SETTINGS_FILE}\n${WRITE_SETTINGS.replace('user=root', `user=${user}`)}
+  async function writeSettings(block: string): Promise<void> {
+    await paste(`rm -f ${SETTINGS_FILE}\n${block}
       sed -i -e 's|URL=.*|URL=https://ippool.example.com:8080/|' -e 's|TOKEN=|&${token}|' \\
-        -e 's|CACERT=|&/etc/ippool/server-ca.pem|' ${SETTINGS_FILE}`);
-    await host.write('/usr/local/bin/ippool-end-leaks', QUICK_LEAK_SCRIPT);
-    await paste(`${INSTALL_OFFER_TIMER}${INSTALL_LEAK_TIMER}`);
+        -e 's|CACERT=|&/etc/ippool/server-ca.pem|' ${SETTINGS_FILE}
+      echo export IPPOOL_GRACE_SECONDS=0 >> ${SETTINGS_FILE}`);
   }
 
   /** Lets cron run both timers now, and returns what they have logged. With -N, cron ends after one job, so it gets one file at a time. */
@@ -71,20 +75,39 @@ describe("a host with the manual's timers", { skip }, () => {
     assert.deepEqual(await addresses(), others);
   }
 
-  it('the offer of a host without VMs ends the wait, and the leak script says that it has no list', async () => {
-    await prepare('root');
-    await paste(INSTALL_WRAPPER);
-    await host.run(
-      `sed -i '1i ${WAIT_FOR_LINE.trim().replace(/=.*/, '=hv1')}' /etc/default/ippool; systemctl restart ippool`,
-    );
-    assert.match(await failure(host, 'ippool allocate --vm early'), /heard from hv1/);
+  it('the wrapper, the timers, and the settings from the manual of 1.2.0 keep working, and an upgrade mends the copy of the hook', async () => {
+    const former = formerBlocks();
+    await writeSettings(former.writeSettings);
+    await host.write('/usr/local/bin/ippool-end-leaks', former.leakScript);
+    await paste(`(mkdir /tmp/former; cp -r /srv/former /tmp/former/config; cd /tmp/former\n${former.installWrapper})
+      ${former.installOfferTimer}${former.installLeakTimer}`);
+    await define(host, 1, 'network', 'default');
+    await host.run('virsh start --paused vm1');
+    assert.equal(await tick(), '');
 
-    assert.match(await tick(), /^No VM is listed[^\n]*\n$/);
+    assert.match(await host.run('ippool setup upgrade'), /Update libvirt's copy of the generic hook/);
+    await host.run(`cd /usr/lib/ippool/config
+      cmp vm-hook.sh /etc/libvirt/hooks/vm-hook.sh; cmp libvirt/wrapper.sh /etc/libvirt/hooks/qemu`);
+    assert.doesNotMatch(await host.run('ippool setup upgrade --dry-run'), /generic hook/);
+    await host.run('virsh destroy vm1; virsh undefine vm1');
+    assert.deepEqual(await addresses(), {});
+  });
+
+  it('the shipped timers replace those of 1.2.0, and are silent on a host without VMs', async () => {
+    await host.run('mv timers/* /etc/cron.d; rm /usr/local/bin/ippool-end-leaks');
+    await paste(INSTALL_WRAPPER + INSTALL_OFFER_TIMER + INSTALL_LEAK_TIMER);
+    assert.equal(await tick(), '');
     assert.equal(await host.run('ippool status --check'), '');
   });
 
+  it('while the service does not respond, an upgrade leaves the copy of the hook alone, and still succeeds', async () => {
+    await host.run("echo '# older' >> /etc/libvirt/hooks/vm-hook.sh; systemctl stop ippool");
+    assert.match(await host.run('ippool setup upgrade'), /Note: The generic hook of libvirt stays as it is/);
+    await host.run("grep -x '# older' /etc/libvirt/hooks/vm-hook.sh; systemctl start ippool");
+  });
+
   it('the commands for each timer warn if cron is not running', async () => {
-    const timers = INSTALL_OFFER_TIMER + INSTALL_LEAK_TIMER;
+    const timers = `{ ${INSTALL_OFFER_TIMER}${INSTALL_LEAK_TIMER}} 2>&1`;
     assert.equal((await paste(timers)).match(/cron is not running/g)?.length, 2);
 
     // Any process with that name will do, and the real cron would run the timers at a time of its own.
@@ -114,14 +137,17 @@ describe("a host with the manual's timers", { skip }, () => {
     await host.run(`hostname renamed; systemctl stop ippool; ippool restore old.gz --data /var/lib/ippool --replace
       chown -R --reference=/var/lib/ippool/ /var/lib/ippool/; systemctl start ippool`);
     assert.equal((await addresses()).vm3, undefined);
+    assert.match(await failure(host, 'ippool allocate --vm early'), /hv1/);
     assert.equal(await tick(), '');
     assert.deepEqual(await addresses(), before);
+    assert.equal(await host.run('ippool status --check'), '');
     await host.run('hostname hv1');
   });
 
   it("the timer of a member of the group libvirt keeps that user's running domains, and releases the one that is gone", async () => {
     await host.run('rm /etc/libvirt/hooks/qemu');
-    await prepare('alice');
+    await writeSettings(`${WRITE_SETTINGS.trim()} alice`);
+    await paste(INSTALL_LEAK_TIMER);
     await define(host, 4, 'network', 'default');
     await host.write(
       '/tmp/start-vm4',
@@ -129,8 +155,22 @@ describe("a host with the manual's timers", { skip }, () => {
       /usr/lib/ippool/config/vm-hook.sh start "$(virsh domuuid vm4)" vm4; virsh start --paused vm4`,
     );
     await host.run('runuser -u alice -- sh -e /tmp/start-vm4');
-    assert.match(await paste(INSTALL_OFFER_TIMER), /from \/home\/alice\/.*: 1\n/);
+    assert.match(await paste(INSTALL_OFFER_TIMER), /from \/home\/alice\/.*: \d+\n/);
 
     await assertEndsLeak('vm3', 'virsh destroy vm3; virsh undefine vm3');
+  });
+
+  it('the timer keeps the addresses of a host that has lost its domains, until its user follows the advice of status', async () => {
+    const before = await addresses();
+    await host.run('for vm in vm1 vm4; do virsh destroy $vm; virsh undefine $vm; done');
+    await tick();
+    assert.match(await tick(), /^ippool: warning: Most VMs of hv1/);
+    assert.deepEqual(await addresses(), before);
+
+    const { stdout } = await host.attempt('ippool status --check');
+    assert.ok(stdout.replaceAll(/\s+/g, ' ').includes(`${RELEASE_MOST.trim()} on hv1`), stdout);
+    await paste(`runuser -u alice -- ${RELEASE_MOST}`);
+    assert.deepEqual(await addresses(), {});
+    assert.equal(await host.run('ippool status --check'), '');
   });
 });

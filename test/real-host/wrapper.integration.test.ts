@@ -1,12 +1,12 @@
-// The cheap checks of the manual's settings file and libvirt wrapper. At full size, test/real-host/own-kernel runs them under AppArmor.
+// The cheap checks of hook-host.sh's commands for root. At full size, test/real-host/own-kernel runs the wrapper under AppArmor.
 import assert from 'node:assert/strict';
 import { resolve } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import {
+  formerBlocks,
   INSTALL_LEAK_TIMER,
   INSTALL_OFFER_TIMER,
   INSTALL_WRAPPER,
-  LEAK_SCRIPT,
   SETTINGS_FILE,
   WRITE_SETTINGS,
 } from '../docs/pasted-blocks.ts';
@@ -18,7 +18,10 @@ const WRAPPER = '/etc/libvirt/hooks/qemu';
 /** Rust's coreutils come from a later release of Debian, so they run with its libraries. */
 const LIBRARIES = '/srv/rust/usr/lib/x86_64-linux-gnu';
 const RUST = `${LIBRARIES}/ld-linux-x86-64.so.2 --library-path ${LIBRARIES} /srv/rust/usr/bin/coreutils`;
-const USE_RUST = ['install', 'cat', 'chmod', 'mv'].map((name) => `${name}() { ${RUST} ${name} "$@"; }`).join('; ');
+const USE_RUST = `mkdir -p /opt/rust; PATH=/opt/rust:$PATH
+  for name in cat chmod id mkdir md5sum mv stat sync; do
+    printf '#!/bin/sh\\nexec ${RUST} %s "$@"\\n' $name > /opt/rust/$name; /bin/chmod +x /opt/rust/$name
+  done`;
 /** Stands in for systemctl, and prints each change. As with systemd, a restart starts a stopped unit, and fails for a missing one. */
 const SYSTEMCTL = `#!/bin/sh
 for unit; do :; done
@@ -39,18 +42,18 @@ function executablesIn(profile: string): RegExp[] {
   });
 }
 
-describe("the manual's settings file and libvirt wrapper", { skip }, () => {
+describe('the installation of the settings file, the libvirt wrapper, and the timers', { skip }, () => {
   let host: RealHost;
   before(async () => {
     host = await RealHost.make({ config: resolve('config'), rust: cached('real-host-coreutils') });
     // These tests need no running libvirt, whose start is dear.
     await host.write('systemctl', SYSTEMCTL);
-    await host.run(`install systemctl /usr/local/bin; useradd --create-home alice\n${WRITE_SETTINGS}`);
+    await host.run(`install systemctl /usr/local/bin; useradd --create-home alice; cd /srv\n${WRITE_SETTINGS}`);
   });
   after(() => host.stop());
 
   const paste = (prefix = '', block = INSTALL_WRAPPER) => host.run(`cd /srv; ${prefix}\n${block}`);
-  const settingsFor = (user: string) => WRITE_SETTINGS.replace('user=root', `user=${user}`);
+  const settingsFor = (user: string) => `${WRITE_SETTINGS.trim()} ${user}`;
 
   it("libvirt's AppArmor profile allows every script that the wrapper runs", async () => {
     await paste();
@@ -72,72 +75,78 @@ describe("the manual's settings file and libvirt wrapper", { skip }, () => {
   ]) {
     it(`with ${installed.replace(' ', ' and ')} installed, the commands restart ${active ? `only the active ${active}` : 'nothing if neither is active'}`, async () => {
       const changes = await paste(`export INSTALLED='${installed}' ACTIVE=${active}`);
-      assert.equal(changes, active && `restart ${active}\n`);
+      assert.equal(changes, `${active && `restart ${active}\n`}Installed ${WRAPPER}.\n`);
     });
   }
 
-  it("pasting the wrapper again replaces it, also with Rust's coreutils", async () => {
-    assert.match(await host.run(`${USE_RUST}; install --version`), /uutils/);
-    await paste(`echo '. ${SETTINGS_FILE}' > ${WRAPPER}; ${USE_RUST}`);
+  it("replaces the wrapper of 1.2.0, also with Rust's coreutils", async () => {
+    assert.match(await host.run(`${USE_RUST}; mv --version`), /uutils/);
+    await host.write(WRAPPER, formerBlocks().wrapper);
+    await paste(USE_RUST);
 
-    assert.match(await host.run(`cat ${WRAPPER}`), /^#!.*vm-hook/s);
-    assert.equal(await host.run(`stat -c %a ${WRAPPER}; ls /etc/libvirt/hooks`), '700\nqemu\nvm-hook.sh\n');
+    await host.run(`cmp ${WRAPPER} /srv/config/libvirt/wrapper.sh`);
+    assert.equal(await host.run(`stat -c %a ${WRAPPER}; ls -A /etc/libvirt/hooks`), '700\nqemu\nvm-hook.sh\n');
   });
 
-  it('in the wrong folder, the commands fail and leave the former wrapper alone', async () => {
+  it('without the files beside it, the script fails and leaves the former wrapper alone', async () => {
     const former = await host.run(`echo '# edited' >> ${WRAPPER}; cat ${WRAPPER}`);
-    await assert.rejects(paste('cd /; set +e'), /cannot stat .config\/vm-hook\.sh/);
+    const alone = 'install -D config/hook-host.sh /tmp/config/hook-host.sh; cd /tmp';
+    await assert.rejects(paste(alone), /vm-hook\.sh is missing/);
     assert.equal(await host.run(`cat ${WRAPPER}`), former);
   });
 
-  it('the commands do not replace another hook, or a wrapper with variables of its own', async () => {
-    const formerWrapper = 'export IPPOOL_RELEASE=never\nexec /etc/libvirt/hooks/vm-hook.sh "$@"\n';
-    for (const former of ['modprobe vfio-pci\n', formerWrapper]) {
+  it('does not replace another hook, or a wrapper with variables of its own', async () => {
+    const edited = formerBlocks().wrapper.replace('exec', 'export IPPOOL_RELEASE=never\n$&');
+    for (const former of ['modprobe vfio-pci\n', edited]) {
       await host.write(WRAPPER, former);
-      await assert.rejects(paste('set +e'), { message: /^First save what you need from \S+\/qemu, and delete it/ });
+      await assert.rejects(paste(), /qemu exists: move any variables/);
       assert.equal(await host.run(`cat ${WRAPPER}`), former);
     }
     await paste(`rm ${WRAPPER}`);
   });
 
-  it("root's settings keep the folder of running guests, which is the hook's default or the README's", async () => {
-    const folderAfter = (prefix: string) =>
-      paste(`rm ${SETTINGS_FILE}; ${prefix}`, `${WRITE_SETTINGS}. ${SETTINGS_FILE}; echo $IPPOOL_RUN_DIR`);
-    assert.equal(await folderAfter(''), '/run/ippool-vm-hook\n');
-
-    // A timer creates its folder even if the starts use another one, and responses outlast a reboot there.
-    const save = (boot: string) => `install -D /dev/null ~/.ippool-hook/hv1@${boot}/url/vm,1.json`;
-    assert.equal(await folderAfter(save('earlier-boot')), '/run/ippool-vm-hook\n');
-    assert.equal(await folderAfter(save('$(cat /proc/sys/kernel/random/boot_id)')), '/root/.ippool-hook\n');
+  it("installs no wrapper beside the agent's hook", async (t) => {
+    t.after(() => host.run('rm -r /etc/libvirt/hooks/qemu.d'));
+    await assert.rejects(paste('install -D /dev/null /etc/libvirt/hooks/qemu.d/ippool'), /must not have both/);
   });
 
-  it('pasting the settings again leaves the edited file alone', async () => {
+  it('leaves existing settings alone', async () => {
     await host.run(`echo '# edited' >> ${SETTINGS_FILE}`);
-    await assert.rejects(paste('set +e', WRITE_SETTINGS), /cannot overwrite existing file/);
+    await assert.rejects(paste('', WRITE_SETTINGS), /exists already/);
     await host.run(`grep edited ${SETTINGS_FILE}`);
   });
 
-  it('no timer is installed if its first offer fails', async () => {
-    await assert.rejects(paste('cd /; set +e', INSTALL_OFFER_TIMER), /vm-hook\.sh: not found/);
-    await host.run('test ! -e /etc/cron.d/ippool-offer');
+  it('installs no timer whose first run fails', async () => {
+    await host.run(`echo export IPPOOL_SECONDS=1 IPPOOL_LIST_COMMAND=no-virsh >> ${SETTINGS_FILE}`);
+    await assert.rejects(paste('', INSTALL_OFFER_TIMER), /no response from[^]*first run has failed/);
+    await assert.rejects(paste('', INSTALL_LEAK_TIMER), /no-virsh: not found[^]*first run has failed/);
+    assert.equal(await host.run('find /etc/cron.d -name "*ippool*"'), '');
   });
 
-  it('the timer for leaks is not installed if its first run fails', async () => {
-    await host.write('/usr/local/bin/ippool-end-leaks', LEAK_SCRIPT.replace('virsh ', 'no-virsh '));
-    await assert.rejects(paste('set +e', INSTALL_LEAK_TIMER), /no-virsh: not found/);
-    await host.run('test ! -e /etc/cron.d/ippool-leaks');
+  it('does not replace a cron file that has other jobs', async () => {
+    const former = '* * * * * root backup\n';
+    await host.write('/etc/cron.d/ippool-offer', former);
+    await assert.rejects(paste('', INSTALL_OFFER_TIMER), /ippool-offer has other lines/);
+    assert.equal(await host.run('cat /etc/cron.d/ippool-offer'), former);
   });
 
   it("only the hook's user can read the settings, and an unknown user gets none", async () => {
-    await assert.rejects(paste(`rm ${SETTINGS_FILE}; set +e`, settingsFor('alise')), /user alise does not exist/);
+    await assert.rejects(paste(`rm ${SETTINGS_FILE}`, settingsFor('alise')), /user alise does not exist/);
+    await assert.rejects(paste('', `runuser -u alice -- ${settingsFor('alice')}`), /run this command as root/);
     await paste('umask 022', settingsFor('alice'));
     assert.equal(await host.run(`stat -c '%U %a' ${SETTINGS_FILE}`), 'alice 600\n');
   });
 
-  it("no wrapper is installed if the settings are missing, or are another user's", async () => {
-    for (const prefix of [`rm ${WRAPPER}`, `rm ${SETTINGS_FILE}`]) {
-      await assert.rejects(paste(`${prefix}; set +e`), { message: /^First write/ });
-      await host.run(`test ! -e ${WRAPPER}`);
+  it("root never runs another user's settings", async () => {
+    await host.run(`echo touch /tmp/ran >> ${SETTINGS_FILE}`);
+    for (const command of ['offer', 'end-leaks', 'install libvirt']) {
+      await assert.rejects(paste('', `config/hook-host.sh ${command}`), /belongs to alice/);
     }
+    await host.run('test ! -e /tmp/ran');
+  });
+
+  it('installs no wrapper without settings', async () => {
+    await assert.rejects(paste(`rm ${WRAPPER} ${SETTINGS_FILE}`), /is missing: as root, run \/srv\S+ settings/);
+    await host.run(`test ! -e ${WRAPPER}`);
   });
 });

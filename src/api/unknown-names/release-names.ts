@@ -68,8 +68,9 @@ export function refuseMisnamed(id: string, { name, path = name, value }: Unknown
 /** @param name the caller's name for the field, whose suffix may be a unit */
 function limitsRelease(field: string, name: string, value: unknown): boolean {
   if (UNSET.includes(value)) return false;
-  if (field === 'complete' || field === 'spare_most')
+  if (field === 'complete' || field === 'spare_most') {
     return YES.includes(typeof value === 'string' ? value.toLowerCase() : value);
+  }
   if (field !== 'grace_seconds') return true;
   const [, unit = 1] = Object.entries(SECONDS_BY_SUFFIX).find(([suffix]) => name.endsWith(suffix)) ?? [];
   // A text such as "1h" is not a number, and may be longer than the default.

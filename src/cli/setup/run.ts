@@ -21,6 +21,7 @@ import { routerLinesOf } from './domain.ts';
 import { joinOf } from './join/flags.ts';
 import { inheritsAllGuests } from './join/inherit.ts';
 import { resolvedNotes } from './libvirt/resolved.ts';
+import { planWrapperUpdate } from './libvirt/wrapper.ts';
 import { movedLoginSteps } from './moved-login.ts';
 import { offerFinder, watchForOtherServers } from './other-dhcp.ts';
 import { planSetup, type Setup } from './plan.ts';
@@ -79,7 +80,10 @@ export async function runSetup(
 export async function runUpgrade(context: Context): Promise<number> {
   requireRoot();
   const progress = new SetupProgress(context);
-  await progress.run(await planUpgrade(new Programs(context.env)));
+  const programs = new Programs(context.env);
+  await progress.run(await planUpgrade(programs));
+  // This plan asks the service for its version, so a local service must have restarted by now.
+  await progress.run(await planWrapperUpdate(programs));
   return progress.finish([]);
 }
 

@@ -9,7 +9,6 @@ import { IS_FULL_SIZE } from '../../support/size.ts';
 import { complaints, define, failure, lease, scriptBelow } from '../libvirt.ts';
 import { EMULATED_LIMIT_MS, EmulatedHost, missingEmulatedHost } from './emulated-host.ts';
 
-const PASTE_WRAPPER = WRITE_SETTINGS + INSTALL_WRAPPER;
 const ALLOW_DNSMASQ = scriptBelow('AppArmor', 'docs/reference/dnsmasq.md');
 const [BRIDGE, [SERVE], [DNSMASQ, , ALLOCATE]] = shellBlocks('docs/guides/dhcp-dns.md', '## Boot a VM', 'shell');
 const [[, SETUP]] = shellBlocks('docs/start/first-vm.md', '## 1. Set up the host', 'shell');
@@ -62,13 +61,16 @@ function testOnOwnKernel(): void {
       apparmor_parser --replace /etc/apparmor.d/usr.sbin.dnsmasq`);
   });
 
-  it("a guest starts through the manual's wrapper, and its stop releases the address", async () => {
-    await host.run(`systemctl start ippool; cd /usr/lib/ippool\n${PASTE_WRAPPER}\nvirsh net-start default`);
+  it('a guest starts through the shipped wrapper, and its stop releases the address', async () => {
+    await host.run(
+      `systemctl start ippool; cd /usr/lib/ippool\n${WRITE_SETTINGS}${INSTALL_WRAPPER}virsh net-start default`,
+    );
     await define(host, 8, 'network', 'default');
 
     await host.run('virsh start --paused vm8');
     await assertEnforced('/run/libvirtd.pid', '/run/libvirt/qemu/vm8.pid');
     assert.deepEqual(await addresses(), { vm8: '172.16.0.2' });
+    await host.run('ls /var/lib/ippool-vm-hook/*/*/*,172.16.0.2,*.json');
 
     await host.run('virsh destroy vm8');
     assert.deepEqual(await addresses(), {});

@@ -29,12 +29,12 @@ const DAEMONS: readonly string[] = ['libvirtd', 'virtqemud', 'virtnetworkd'];
 
 /** Recognizes a copy of config/vm-hook.sh by a usage line that every release of the script contains. */
 const COPY = /^# +vm-hook\.sh start VM_ID/m;
-/** The lines of the wrapper in docs/reference/generic-hook.md. */
+/** The lines of config/libvirt/wrapper.sh, and of the wrappers that users have copied from earlier manuals. */
 const WRAPPER_LINES: readonly RegExp[] = [
   /^(?:#|$)/,
   /^\[ "\$2" != reconnect \] \|\| exit 0\s*(?:#|$)/,
   /^\. \/etc\/ippool-hook\.env$/,
-  /^(?:export +)?IPPOOL_\w/,
+  /^(?:if \[ "\$2" = prepare \]; then )?(?:export +)?IPPOOL_\w/,
   /^(?:exec +)?\S*vm-hook\.sh "\$@"$/,
 ];
 

@@ -1,0 +1,24 @@
+import { existsSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+import type { Programs } from '../programs.ts';
+import { planOf, type StepPlan } from '../steps.ts';
+import { oldHooks } from './hooks.ts';
+
+/**
+ * Updates the copies of the generic hook and its wrapper in libvirt's folder. The script that has installed them does the work, because a
+ * host may have no ippool. The former copies still work, so an obstacle, such as an older service, only becomes a note.
+ */
+export async function planWrapperUpdate(programs: Programs): Promise<StepPlan> {
+  // The bundle is in dist/, beside config/.
+  const script = fileURLToPath(new URL('../config/hook-host.sh', import.meta.url));
+  if (oldHooks().length === 0 || !existsSync(script)) return planOf([]);
+
+  const { isSuccess, stdout, stderr } = await programs.attempt('sh', script, 'update', '--dry-run');
+  if (!isSuccess) {
+    const reason = stderr.trim().replace(/^ippool: /, '');
+    return { steps: [], notes: [`The generic hook of libvirt stays as it is, because ${reason}.`] };
+  }
+
+  const run = () => programs.run('sh', script, 'update');
+  return planOf(stdout === '' ? [] : [{ text: "Update libvirt's copy of the generic hook", run }]);
+}

@@ -1,0 +1,129 @@
+import assert from 'node:assert/strict';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, it, type TestContext } from 'node:test';
+import { Client } from '../../src/client/client.ts';
+import { startService } from '../cli/in-process.ts';
+import { previousRelease } from '../support/programs/releases.ts';
+import { missingProgram, missingTools } from '../support/programs/tools.ts';
+import { startServer } from '../support/server.ts';
+import { hookHostIn } from './hook-host.ts';
+import { HOOK } from './hook-run.ts';
+
+const SILENT = { code: 0, stdout: '', stderr: '' };
+const skip = missingTools({ curl: 'curl' });
+
+/** The host hv1, with its own token. */
+async function makeHost(t: TestContext, url: string) {
+  const folder = mkdtempSync(join(tmpdir(), 'ippool-hook-host-'));
+  t.after(() => rmSync(folder, { recursive: true }));
+  const first = await new Client({ server: url }).tokens.create({ name: 'admin', role: 'admin' });
+  const admin = new Client({ server: url, token: first.secret });
+  const { secret } = await admin.tokens.create({ name: 'hv1', role: 'allocator', own: true });
+
+  const settings = { IPPOOL_URL: url, IPPOOL_TOKEN: secret, IPPOOL_HYPERVISOR: 'hv1', IPPOOL_GRACE_SECONDS: '0' };
+  return { ...hookHostIn(folder, settings), admin };
+}
+
+async function start(t: TestContext, ...vms: string[]) {
+  const service = await startService({ memory: true });
+  t.after(() => service.stop());
+  const host = await makeHost(t, service.url);
+  for (const vm_id of vms) await host.admin.ip.allocate({ vm_id, host: 'hv1' });
+
+  const owners = async (filter = {}) => (await host.admin.allocations.page(filter)).rows.map(({ vm_id }) => vm_id);
+  return { ...host, owners };
+}
+
+describe('hook-host.sh end-leaks', { skip }, () => {
+  it('releases and prints only the VM that is gone, whatever separates the IDs', async (t) => {
+    const { endLeaks, owners } = await start(t, 'a', 'b', 'c', 'gone');
+    const listing = ' a\tb\r\n\n"odd\\* c';
+    assert.deepEqual(await endLeaks(listing), SILENT);
+    assert.deepEqual(await endLeaks(listing), { ...SILENT, stdout: 'Released 172.16.0.5 of gone\n' });
+    assert.deepEqual(await owners(), ['a', 'b', 'c']);
+  });
+
+  for (const listing of ['a\n', '\n']) {
+    it(`releases most of a host only with --most, if the listing is ${JSON.stringify(listing)}`, async (t) => {
+      const { endLeaks, owners } = await start(t, 'a', 'b', 'c');
+      await endLeaks(listing);
+      const { code, stderr } = await endLeaks(listing);
+      assert.match(stderr, /^ippool: warning: Most VMs of hv1 .* end-leaks --most on hv1\n$/);
+      assert.deepEqual([code, await owners()], [0, ['a', 'b', 'c']]);
+
+      await endLeaks(listing, '--most');
+      assert.deepEqual(await owners(), listing.match(/\w/g) ?? []);
+    });
+  }
+
+  it('sends no list if the listing fails, even after some output', async (t) => {
+    const { configure, endLeaks, owners } = await start(t, 'a', 'b');
+    configure({ IPPOOL_LIST_COMMAND: 'cat vms; false; true' });
+    const { code, stderr } = await endLeaks('a\n');
+    assert.match(stderr, /no address is released, because this command has failed/);
+    assert.deepEqual([code, await owners({ missing: true })], [1, []]);
+  });
+
+  it('says why a list or a setting is refused', async (t) => {
+    const { configure, endLeaks, owners } = await start(t, 'a');
+    for (const [settings, reason] of [
+      [{}, /^ippool: No listed VM has an address.* its vm_id and ip\n$/],
+      [{ IPPOOL_TOKEN: '' }, /^ippool: .*token/],
+      [{ IPPOOL_GRACE_SECONDS: '10m' }, /IPPOOL_GRACE_SECONDS is 10m/],
+    ] as const) {
+      configure(settings);
+      const { code, stderr } = await endLeaks('a-name\n');
+      assert.notEqual(code, 0);
+      assert.match(stderr, reason);
+    }
+    assert.deepEqual(await owners({ missing: true }), []);
+  });
+});
+
+describe('hook-host.sh update', { skip }, () => {
+  /** Gives libvirt an outdated copy of the hook, and a wrapper that the user has edited. */
+  function installOutdated({ folder, settingsFile }) {
+    const hooks = join(folder, 'etc/libvirt/hooks');
+    const before = ['# outdated\n', `. ${settingsFile}\nlogger "$1"\nexec ${hooks}/vm-hook.sh "$@"\n`];
+    const paths = [join(hooks, 'vm-hook.sh'), join(hooks, 'qemu')];
+    for (const [index, path] of paths.entries()) writeFileSync(path, before[index]);
+    return { before, read: () => paths.map((path) => readFileSync(path, 'utf8')) };
+  }
+
+  it('replaces the copy of the hook once, and leaves an edited wrapper alone', async (t) => {
+    const host = await start(t);
+    assert.deepEqual(await host.run('config/hook-host.sh update'), SILENT);
+
+    const { before, read } = installOutdated(host);
+    assert.match((await host.run('config/hook-host.sh update --dry-run')).stdout, /^Replace \S+vm-hook\.sh\n$/);
+    assert.deepEqual(read(), before);
+
+    await host.run('config/hook-host.sh update');
+    assert.deepEqual(read(), [readFileSync(HOOK, 'utf8'), before[1]]);
+    assert.deepEqual(await host.run('config/hook-host.sh update'), SILENT);
+  });
+
+  it('keeps the copy while the service is that of 1.2.0', { skip: missingProgram(previousRelease) }, async (t) => {
+    const command = [process.execPath, previousRelease('dist/main.js')] as const;
+    const server = await startServer({ command, args: ['--memory'] });
+    t.after(() => server.stop());
+    const host = await makeHost(t, server.url);
+    const { before, read } = installOutdated(host);
+
+    const { code, stderr } = await host.run('config/hook-host.sh update');
+    assert.match(stderr, /does not know this version's hook: .* upgrade the service/);
+    assert.deepEqual([code, read()], [1, before]);
+  });
+});
+
+describe('hook-host.sh', { skip }, () => {
+  it('prints its usage for any other command', async (t) => {
+    const { run } = await start(t);
+    for (const words of ['', 'install', 'install cron', 'end-leaks --force', 'offer now', 'settings a b']) {
+      const { code, stderr } = await run(`config/hook-host.sh ${words}`);
+      assert.deepEqual([code, stderr.startsWith('ippool: usage: ')], [2, true], words);
+    }
+  });
+});
