@@ -1,4 +1,5 @@
 // For the faults in which a database loses changes that the nodes have applied. Each node must notice that, and exit.
+import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { eventually } from '../../../support/until.ts';
 import type { Caller } from '../caller.ts';
@@ -28,10 +29,14 @@ export function exitCodesOf(nodes: readonly Node[]): Promise<(number | null)[]> 
   return Promise.all(nodes.map((node) => Promise.race([node.ended(), sleep(PATIENCE_MS, null, { ref: false })])));
 }
 
-/** Starts the nodes again. @throws Error unless all have exited because of the loss */
+/** Starts the nodes again, and ends the wait. @throws Error unless all have exited because of the loss */
 export async function restartExited(nodes: readonly Node[], codes: readonly (number | null)[]): Promise<string> {
   const haveExited = codes.every((code) => code !== null && EXITS.includes(code));
   const said = fired(haveExited, `the nodes have ended with ${codes.map(String).join(', ')}`);
   for (const node of nodes) await node.startWithRetry();
+
+  // No host brings back the addresses of these clients, so the network waits for an operator.
+  const resume = () => fetch(`${nodes[0]!.url}/api/v1/resume`, { method: 'POST' });
+  await eventually(async () => assert.equal((await resume()).status, 200), { limitMs: PATIENCE_MS });
   return said;
 }
