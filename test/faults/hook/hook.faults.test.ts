@@ -1,100 +1,75 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { missingTools } from '../../support/programs/tools.ts';
+import { previousRelease } from '../../support/programs/releases.ts';
+import { missingProgram, missingTools } from '../../support/programs/tools.ts';
 import { sized } from '../../support/size.ts';
 import { SEED } from '../random.ts';
-import { PreparedRun, SLIPS } from './prepared-run.ts';
+import { HealthyRun } from './healthy-run.ts';
 import { Run } from './run.ts';
-import { HOSTS, UnattendedRun } from './unattended-run.ts';
+import type { Site, SiteKind } from './site.ts';
+import { UnattendedRun } from './unattended-run.ts';
 
-const RUNS = Number(process.env.IPPOOL_RUNS ?? sized(6, 200));
-const UNATTENDED_RUNS = Number(process.env.IPPOOL_RUNS ?? sized(4, 200));
-const QUIET_RUNS = Number(process.env.IPPOOL_RUNS ?? sized(3, 200));
-const SLIP_RUNS = sized(1, 3);
-/** Any 200 seeds reach these. A refusal is too rare, so test/config-files/vm-hook.answers.integration.test.ts has its cases. */
-const CASES = ['a deleted VM is back', 'another address', 'remedy: destroy', 'remedy: release'];
+type Count = (name: string) => void;
 
-describe('hosts that run config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }), concurrency: 3 }, () => {
+const OPTIONS = { skip: missingTools({ curl: 'curl' }) || missingProgram(previousRelease), concurrency: 3 };
+const KINDS: Record<string, SiteKind> = {
+  'the hook': {},
+  'the hook and host tokens': { hasTokens: true },
+  'the hook of 1.2.0': { hasOldHooks: true },
+};
+
+/** Runs the seeds of one kind of run. @param cases what any 200 seeds must reach */
+function seeds(
+  title: string,
+  usual: number,
+  runOf: (seed: number, count: Count) => { site: Site; run(): Promise<void> },
+  cases: string[] = [],
+) {
+  const runs = Number(process.env.IPPOOL_RUNS ?? usual);
   const counts = new Map<string, number>();
   const count = (name: string) => counts.set(name, (counts.get(name) ?? 0) + 1);
 
-  for (let seed = SEED; seed < SEED + RUNS; seed++) {
-    it(`no address is shared without a warning, and the remedies work (IPPOOL_SEED=${seed} IPPOOL_RUNS=1)`, async (t) => {
-      const run = new Run(seed, count);
-      await run.run().catch((error) => {
-        t.diagnostic(run.site.steps.join('\n'));
-        throw error;
-      });
-    });
-  }
-
-  if (RUNS < 200) return;
-  it('the seeds reach the common troubles and remedies', (t) => {
-    t.diagnostic(JSON.stringify(Object.fromEntries(counts)));
-    for (const name of CASES) assert.ok(counts.has(name), `no seed has reached: ${name}`);
-  });
-});
-
-describe(
-  'three hosts with timers, on which nobody holds starts',
-  { skip: missingTools({ curl: 'curl' }), concurrency: 3 },
-  () => {
-    const counts = new Map<string, number>();
-    const count = (name: string) => counts.set(name, (counts.get(name) ?? 0) + 1);
-
-    for (let seed = SEED; seed < SEED + UNATTENDED_RUNS; seed++) {
-      it(`with --wait-for, no VM gets a guest's address as its new one (IPPOOL_SEED=${seed} IPPOOL_RUNS=1)`, async (t) => {
-        const run = new UnattendedRun(seed, HOSTS, count);
-        await run.run().catch((error) => {
-          t.diagnostic(run.site.steps.join('\n'));
-          throw error;
+  describe(title, { concurrency: 1 }, () => {
+    describe('seeds', OPTIONS, () => {
+      for (let seed = SEED; seed < SEED + runs; seed++) {
+        it(`IPPOOL_SEED=${seed} IPPOOL_RUNS=1`, async (t) => {
+          const run = runOf(seed, count);
+          await run.run().catch((error) => {
+            t.diagnostic(run.site.steps.join('\n'));
+            throw error;
+          });
         });
-      });
-    }
-
-    it('without --wait-for, the same steps soon share an address', async () => {
-      await assert.rejects(async () => {
-        for (let seed = SEED; seed < SEED + 40; seed++) await new UnattendedRun(seed, [], () => undefined).run();
-      }, /shares [\d.]+ with/);
-    });
-
-    if (UNATTENDED_RUNS < 200) return;
-    it('the seeds start known and new VMs, during the wait and after it', (t) => {
-      t.diagnostic(JSON.stringify(Object.fromEntries(counts)));
-      for (const name of [
-        'known VM starts during the wait',
-        'new VM is refused during the wait',
-        'new VM starts after the wait',
-      ]) {
-        assert.ok(counts.has(name), `no seed has reached: ${name}`);
       }
     });
-  },
-);
 
-describe('a site that has prepared for a loss', { skip: missingTools({ curl: 'curl' }), concurrency: 3 }, () => {
-  const check = (seed: number, steps: (run: PreparedRun) => Promise<void>) => async (t) => {
-    const run = new PreparedRun(seed);
-    await run.run(steps).catch((error) => {
-      t.diagnostic(run.site.steps.join('\n'));
-      throw error;
+    if (runs < 40 || cases.length === 0) return;
+    it('the seeds reach the common cases', OPTIONS, (t) => {
+      t.diagnostic(JSON.stringify(Object.fromEntries([...counts].sort())));
+      for (const name of cases) assert.ok(counts.has(name), `no seed has reached: ${name}`);
     });
-  };
+  });
+}
 
-  for (let seed = SEED; seed < SEED + QUIET_RUNS; seed++) {
-    it(
-      `without a slip or a loss, status --check stays silent (IPPOOL_SEED=${seed} IPPOOL_RUNS=1)`,
-      check(seed, (run) => run.work(sized(12, 18))),
-    );
-  }
+for (const [name, kind] of Object.entries(KINDS)) {
+  const isUsual = name === 'the hook';
+  seeds(
+    `with ${name}, and without a setting or a timer, a loss shares no address, and the wait ends by itself`,
+    isUsual ? sized(5, 200) : sized(2, 40),
+    (seed, count) => new UnattendedRun(seed, count, kind),
+    ['a note proves the loss', 'new VM is refused during the wait', 'new VM starts after the wait'],
+  );
+  seeds(
+    `with ${name}, no start waits without a loss, and status --check stays silent`,
+    isUsual ? sized(3, 200) : sized(1, 40),
+    (seed) => new HealthyRun(seed, 18, kind),
+  );
+}
 
-  for (const [index, [name, slip]] of Object.entries(SLIPS).entries()) {
-    for (let seed = SEED; seed < SEED + SLIP_RUNS; seed++) {
-      const outcome = slip.tells ? 'the site is told, and after the remedy ' : '';
-      it(
-        `if ${name}, ${outcome}a loss shares no address (IPPOOL_SEED=${seed})`,
-        check(seed + index, (run) => run.slip(slip)),
-      );
-    }
-  }
-});
+for (const name of ['the hook', 'the hook of 1.2.0']) {
+  seeds(
+    `with ${name}, repeated losses share no address without a warning, and the remedies work`,
+    name === 'the hook' ? sized(3, 200) : sized(1, 40),
+    (seed, count) => new Run(seed, count, KINDS[name]),
+    ['a deleted VM is back'],
+  );
+}

@@ -6,21 +6,14 @@ import type { Site, Vm } from './site.ts';
 /** The remedies have failed if the warnings outlast this many of them. */
 const MAX_REMEDIES = 40;
 
-/** Recovers a site that has neither --wait-for nor a timer, while no new VM starts. */
+/** Lets each host offer its responses, while no new VM starts. */
 export async function recover(site: Site, hosts: readonly string[]): Promise<void> {
-  const offered = new Set<string>();
-  for (const host of hosts) {
-    const running = site.running.filter((vm) => vm.host === host);
-    const moved = running.filter(({ hasMoved }) => hasMoved);
-    for (const vm of moved.length > 0 ? moved : running.slice(0, 1)) await site.start(vm);
-    if (running.length > 0) offered.add(host);
-  }
+  for (const host of hosts) await site.offer(host);
+  for (const vm of site.running) if (vm.hasMoved) await site.start(vm);
 
-  // Exception: nothing protects a stopped guest after a reboot.
+  // Exception: the hook of 1.2.0 forgets a stopped guest at a reboot.
   if (site.mode === 'stop') return;
-  for (const vm of site.stopped) {
-    if (vm.ip !== undefined && (vm.isForgotten || !offered.has(vm.host))) await allocateByHand(site, vm);
-  }
+  for (const vm of site.stopped) if (vm.ip !== undefined && vm.isForgotten) await allocateByHand(site, vm);
 }
 
 async function allocateByHand(site: Site, { id, ip, host }: Vm): Promise<void> {

@@ -2,7 +2,7 @@ import { ApiError } from '../../../src/client/errors.ts';
 import { Random } from '../random.ts';
 import { followWarnings, recover } from './operator.ts';
 import { HISTORY_MS, Service } from './service.ts';
-import { type ReleaseMode, Site, type Vm } from './site.ts';
+import { type ReleaseMode, Site, type SiteKind, type Vm } from './site.ts';
 
 const MODES: readonly ReleaseMode[] = ['stop', 'destroy', 'never'];
 const HOSTS = [['hv1', 'hv2', 'hv3'], ['hv1']];
@@ -28,14 +28,14 @@ export class Run {
   readonly #count: (name: string) => void;
   #backup = [];
 
-  constructor(seed: number, count: (name: string) => void) {
+  constructor(seed: number, count: (name: string) => void, kind: SiteKind) {
     this.#random = new Random(seed);
     this.#hosts = HOSTS[seed % HOSTS.length];
     this.#count = count;
 
     const network = this.#random.pick(NETWORKS);
     this.#service = new Service({ cidr: '10.0.1.0/26', ...network });
-    this.site = new Site(this.#service, MODES[seed % MODES.length], count);
+    this.site = new Site(this.#service, MODES[seed % MODES.length], count, kind);
     this.site.steps.push(`IPPOOL_RELEASE=${this.site.mode} ${JSON.stringify(network)}`);
   }
 
@@ -121,7 +121,7 @@ export class Run {
       this.#service.pass(HISTORY_MS);
       return this.#startVm();
     }
-    await this.#service.restartWith(accident === 'loss' ? [] : this.#backup);
+    await this.#service.restartWith(accident === 'loss' ? [] : this.#backup, { isRestore: accident === 'restore' });
     const first = this.#random.below(this.#hosts.length);
     await recover(site, [...this.#hosts.slice(first), ...this.#hosts.slice(0, first)]);
   }

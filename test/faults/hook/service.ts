@@ -1,23 +1,27 @@
 import { once } from 'node:events';
-import { createServer, type ServerResponse } from 'node:http';
+import { createServer, type Server, type ServerResponse } from 'node:http';
 import { Client } from '../../../src/client/client.ts';
-import { HostWait } from '../../../src/core/host-lists/host-wait.ts';
 import { matches } from '../../../src/core/store/history.ts';
 import { MemoryStore } from '../../../src/core/store/memory.ts';
 import { type AppOptions, createTestApp, NOW, type TestApp } from '../../support/app.ts';
+import { seededRandom } from '../../support/site.ts';
 
 export const HISTORY_MS = 30 * 86_400_000;
 
-/** The real server behind one URL, with a simulated clock. Its data is a list of events, which a test can copy or lose. */
+/** The real server with a simulated clock, and no setting but its network. Its data is a list of events, which a test can copy or lose. */
 export class Service {
   /** The stored events. A backup is a copy of them. */
   events = [];
   now = NOW;
   url = '';
+  adminToken: string | undefined;
   client: Client;
   #app: TestApp;
   readonly #network: AppOptions;
-  readonly #listener = createServer((request, response) => this.#app.handler(request, withoutRetries(response)));
+  readonly #random = seededRandom();
+  /** Earlier ones stay open, so that the kernel cannot give their ports to the next. */
+  readonly #listeners: Server[] = [];
+  readonly #hostTokens = new Map<string, string>();
 
   constructor(network: AppOptions) {
     this.#network = network;
@@ -25,17 +29,34 @@ export class Service {
 
   async open(): Promise<void> {
     await this.restartWith([]);
-    await once(this.#listener.listen(0, '127.0.0.1'), 'listening');
-    this.url = `http://127.0.0.1:${this.#listener.address().port}`;
-    this.client = new Client({ server: this.url });
+    await this.takeNewUrl();
   }
 
   close(): void {
-    this.#listener.close().closeAllConnections();
+    for (const listener of this.#listeners) listener.close().closeAllConnections();
   }
 
-  /** @param waitFor as `serve --wait-for` */
-  async restartWith(backup, waitFor: readonly string[] = []): Promise<void> {
+  async takeNewUrl(): Promise<void> {
+    const listener = createServer((request, response) => this.#app.handler(request, withoutRetries(response)));
+    this.#listeners.push(listener);
+    await once(listener.listen(0, '127.0.0.1'), 'listening');
+    this.url = `http://127.0.0.1:${listener.address().port}`;
+    this.client = new Client({ server: this.url, token: this.adminToken });
+  }
+
+  /** Returns the secret of a host's own token, which it creates first if necessary. */
+  async tokenOf(name: string): Promise<string> {
+    this.adminToken ??= (await this.client.tokens.create({ name: 'admin', role: 'admin' })).secret;
+    this.client = new Client({ server: this.url, token: this.adminToken });
+    if (!this.#hostTokens.has(name)) {
+      this.#hostTokens.set(name, (await this.client.tokens.create({ name, role: 'allocator', own: true })).secret);
+    }
+    return this.#hostTokens.get(name);
+  }
+
+  /** Starts on a copy of the data. The operator has recreated the tokens that it lacks. */
+  async restartWith(copy, { isRestore = false } = {}): Promise<void> {
+    const tokens = this.events.filter((event) => event.type === 'token_added' && !copy.includes(event));
     const store = new MemoryStore();
     const commit = store.commit.bind(store);
     store.commit = (events) => {
@@ -45,20 +66,26 @@ export class Service {
     store.history.search = (query) => this.#search(query);
 
     this.events = [];
-    this.#app = await createTestApp({ ...this.#network, store, hostWait: new HostWait(waitFor) });
+    this.#app = await createTestApp({ ...this.#network, store, random: this.#random });
     this.#app.pass(this.now - NOW);
-    for (const event of backup) await store.commit([event]);
+    for (const event of [...copy, ...tokens]) await store.commit([event]);
+    if (isRestore) await store.commit(this.#app.reducers.afterRestore(this.now));
+    await this.#app.hostNotes.open();
   }
 
-  /** Restarts with all data, from which the hosts have already been heard. */
-  async restart(waitFor: readonly string[]): Promise<void> {
-    await this.restartWith(this.events, waitFor);
-    this.#app.hostWait.skip();
+  /** The hosts that `ippool status` names. */
+  async awaited(): Promise<string[]> {
+    return (await this.client.summary()).host_wait?.hosts ?? [];
   }
 
   pass(ms: number): void {
     this.now += ms;
     this.#app.pass(ms);
+  }
+
+  setClockBack(ms: number): void {
+    this.now -= ms;
+    this.#app.clock.now -= ms;
   }
 
   /** The events that have not expired, as a cluster keeps them. */

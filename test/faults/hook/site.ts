@@ -4,13 +4,25 @@
  * "Exception" stands for a sentence in docs/reference/recovery-limits.md.
  */
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type Env, ipIn, runHook } from '../../config-files/hook-run.ts';
+import { fileURLToPath } from 'node:url';
+import { type Env, HOOK, ipIn, runHook } from '../../config-files/hook-run.ts';
+import { previousRelease } from '../../support/programs/releases.ts';
 import type { Service } from './service.ts';
 
 export type ReleaseMode = 'destroy' | 'stop' | 'never';
+
+export interface SiteKind {
+  /** Whether each host has a token with `--own`. */
+  readonly hasTokens?: boolean;
+  /** Whether the hosts run the hook of 1.2.0 until they are upgraded. */
+  readonly hasOldHooks?: boolean;
+}
+
+const MACHINE = fileURLToPath(new URL('machine.sh', import.meta.url));
 
 export interface Vm {
   readonly id: string;
@@ -18,7 +30,7 @@ export interface Vm {
   state: 'running' | 'stopped' | 'gone';
   /** The address with which the guest has booted last. */
   ip?: string;
-  /** Whether its host has rebooted since the VM started. */
+  /** Whether its host has rebooted since the VM started, and runs the hook of 1.2.0. */
   isForgotten?: boolean;
   /** Whether it has come from another host. */
   hasMoved?: boolean;
@@ -29,6 +41,8 @@ export interface Vm {
 export class Site {
   readonly service: Service;
   readonly mode: ReleaseMode;
+  readonly hasTokens: boolean;
+  readonly hasOldHooks: boolean;
   readonly vms: Vm[] = [];
   readonly steps: string[] = [];
   /** False after a loss, a restore, or an expired history. */
@@ -41,14 +55,15 @@ export class Site {
   readonly toRestart = new Set<Vm>();
   /** What a refused start may say. Without it, a start may be refused only if stopping releases. */
   refusal: RegExp | undefined;
-  /** Exception: a VM gets its address in the backup, even if it has released it since, and another guest had it at the restore. */
-  reused: { ip: string; recorded: Vm; guest: Vm }[] = [];
-  /** Lets a run choose the script that calls the hook, and change its variables. A reboot removes the host's folder. */
-  launch: (host: string, verb: string, folder: string) => { wrapper?: string; env?: Env } = () => ({});
+  /** False if the run has a stricter check of its own. */
+  checksSharing = true;
+  readonly #upgraded = new Set<string>();
   readonly #folder = mkdtempSync(join(tmpdir(), 'ippool-hook-'));
   readonly #count: (name: string) => void;
 
-  constructor(service: Service, mode: ReleaseMode, count: (name: string) => void) {
+  constructor(service: Service, mode: ReleaseMode, count: (name: string) => void, kind: SiteKind = {}) {
+    this.hasTokens = kind.hasTokens ?? false;
+    this.hasOldHooks = kind.hasOldHooks ?? false;
     this.service = service;
     this.mode = mode;
     this.#count = count;
@@ -84,22 +99,20 @@ export class Site {
       return;
     }
 
-    const mustKeepAddress = this.mode !== 'stop' && vm.ip !== undefined && !this.warnedOf.has(vm.ip);
-    if (mustKeepAddress) assert.equal(ip, vm.ip, `${vm.id} has silently got another address`);
-    const other = this.running.find((each) => each.ip === ip);
-    if (other) {
-      const isExcused = this.warnedOf.has(ip) || this.wasReused(ip, vm, other);
-      assert.ok(isExcused, `${vm.id} shares ${ip} with ${other.id}, and no call has warned of it`);
-      this.#count('shared after a warning');
-    }
-
+    if (this.checksSharing) this.#checkAddress(vm, ip);
     vm.hasMoved ||= host !== vm.host;
     Object.assign(vm, { host, ip, state: 'running', isForgotten: false });
     this.toRestart.delete(vm);
   }
 
-  wasReused(ip: string, recorded: Vm, guest: Vm): boolean {
-    return this.reused.some((each) => each.ip === ip && each.recorded === recorded && each.guest === guest);
+  #checkAddress(vm: Vm, ip: string): void {
+    const mustKeepAddress = this.mode !== 'stop' && vm.ip !== undefined && !this.warnedOf.has(vm.ip);
+    if (mustKeepAddress) assert.equal(ip, vm.ip, `${vm.id} has silently got another address`);
+
+    const other = this.running.find((each) => each.ip === ip);
+    if (!other) return;
+    assert.ok(this.warnedOf.has(ip), `${vm.id} shares ${ip} with ${other.id}, and no call has warned of it`);
+    this.#count('shared after a warning');
   }
 
   #noteOtherAddress(vm: Vm, ip: string): void {
@@ -125,7 +138,7 @@ export class Site {
 
   async migrate(vm: Vm, target: string): Promise<void> {
     assert.equal(await this.#allocate(target, 'migrate-begin', vm), vm.ip, `${vm.id} has migrated to another address`);
-    const { code, lines } = await this.#run(vm.host, 'stop', vm.id);
+    const { code, lines } = await this.#run(vm.host, ['stop', vm.id]);
     assert.equal(code, 0);
     if (this.isHealthy) for (const line of lines) assert.match(line, /normal after a migration/);
 
@@ -135,11 +148,40 @@ export class Site {
 
   reboot(host: string): void {
     this.steps.push(`${host} reboots`);
-    rmSync(join(this.#folder, host), { recursive: true, force: true });
+    rmSync(join(this.#folder, host, 'run'), { recursive: true, force: true });
+    const isForgotten = this.#hasOldHook(host);
     for (const vm of this.vms) {
-      vm.printed.delete(host);
-      if (vm.host === host && vm.state !== 'gone') Object.assign(vm, { state: 'stopped', isForgotten: true });
+      if (isForgotten) vm.printed.delete(host);
+      if (vm.host === host && vm.state !== 'gone') Object.assign(vm, { state: 'stopped', isForgotten });
     }
+  }
+
+  upgrade(host: string): void {
+    this.#upgraded.add(host);
+  }
+
+  #hasOldHook(host: string): boolean {
+    return this.hasOldHooks && !this.#upgraded.has(host);
+  }
+
+  /** Runs a timer that reads another folder than the starts, once a start has chosen one. It must never speak for its host. */
+  async runStrayTimer(host: string): Promise<void> {
+    const hasStarted = this.service.events.some((event) => event.type === 'ip_allocated' && event.host === host);
+    if (hasStarted && !this.#hasOldHook(host))
+      await this.#run(host, ['offer'], { IPPOOL_RUN_DIR: '/var/lib/stray', HOME: '/' });
+  }
+
+  /** Runs the command that the host's last call has advised for the responses of another URL. Returns whether there was one. */
+  takeOverResponses(host: string): boolean {
+    const text = this.warnings.get(host)?.join('\n') ?? '';
+    const [command] = /cp -pu .* && rm -r \S*[^\s.]/.exec(text) ?? [];
+    if (command === undefined) return false;
+
+    const [, folder = '/'] = /In (\S+), run:/.exec(text) ?? [];
+    this.steps.push(`${host} ${command}`);
+    const env = { PATH: process.env.PATH, MACHINE: join(this.#folder, host), HOOK: 'sh' };
+    execFileSync(MACHINE, ['-c', `cd '${folder}' && ${command}`], { env });
+    return true;
   }
 
   /** Runs the host's timer, which must fail exactly if it warns. */
@@ -198,17 +240,24 @@ export class Site {
 
   /** Runs the hook, which must succeed silently on a healthy site. */
   async call(host: string, ...args: string[]) {
-    const outcome = await this.#run(host, ...args);
+    const outcome = await this.#run(host, args);
     if (this.isHealthy) assert.deepEqual([outcome.code, outcome.lines], [0, []], 'a healthy site has raised an alarm');
     return outcome;
   }
 
-  async #run(host: string, ...args: string[]) {
+  /** Runs the hook with its default folder. */
+  async #run(host: string, args: string[], changes: Env = {}) {
     this.service.pass(1000);
-    const folder = join(this.#folder, host);
-    const { wrapper, env: changes } = this.launch(host, args[0], folder);
-    const env = { IPPOOL_HOST: host, IPPOOL_RELEASE: this.mode, IPPOOL_RUN_DIR: folder, ...changes };
-    const surroundings = { folder: this.#folder, url: this.service.url, seconds: '100', env, wrapper };
+    const env = {
+      HOOK: this.#hasOldHook(host) ? previousRelease('config/vm-hook.sh') : HOOK,
+      MACHINE: join(this.#folder, host),
+      IPPOOL_HYPERVISOR: host,
+      IPPOOL_RELEASE: this.mode,
+      IPPOOL_RUN_DIR: '',
+      IPPOOL_TOKEN: this.hasTokens ? await this.service.tokenOf(host) : '',
+      ...changes,
+    };
+    const surroundings = { folder: this.#folder, url: this.service.url, seconds: '100', env, wrapper: MACHINE };
     const { code, stdout, stderr } = await runHook(surroundings, args);
 
     // On a loaded machine, curl may report an attempt that has timed out.

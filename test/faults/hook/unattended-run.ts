@@ -1,10 +1,17 @@
-// A loss or a restore in a nearly full network, after which starts and timers come in any order, and no operator does anything.
+// A loss in a nearly full network, after which the hosts call in any order. There is no timer, and the operator only follows a new URL's message.
 import assert from 'node:assert/strict';
 import { Random } from '../random.ts';
+import { Knowledge } from './knowledge.ts';
 import { Service } from './service.ts';
-import { type ReleaseMode, Site, type Vm } from './site.ts';
+import { type ReleaseMode, Site, type SiteKind, type Vm } from './site.ts';
 
-export const HOSTS = ['hv1', 'hv2', 'hv3'];
+export const LOSSES = [
+  'restore',
+  'lost volume',
+  'old copy',
+  'restore under a new URL',
+  'old copy that is written to',
+] as const;
 const MODES: readonly ReleaseMode[] = ['stop', 'destroy'];
 const NETWORKS = [
   { strategy: 'lowest' },
@@ -16,43 +23,47 @@ const CIDR = '10.0.1.0/28';
 const MAX_VMS = 11;
 const STEPS_BEFORE = 8;
 const STEPS_AFTER = 4;
+/** hv4 arrives late, so it is often newer than the backup. */
+const ARRIVAL_STEP = 9;
 
-/** The hook itself refuses a VM whose recorded address is saved for another. */
-const WAITING = /gives out no new address until it has heard from|must not start/;
+const WAITING = /gives out no new address until it has heard from/;
 /** A restore brings back VMs that have been deleted since, and those can fill the network. */
 const FULL = /No available IPs|must not start/;
 
-/** The steps of one seed. Any four consecutive seeds cover both release modes with a loss and with a restore. */
+/** The steps of one seed. Any ten consecutive seeds cover both release modes with each kind of loss. */
 export class UnattendedRun {
   readonly site: Site;
   readonly #service: Service;
   readonly #random: Random;
-  readonly #isLoss: boolean;
-  readonly #waitFor: readonly string[];
+  readonly #loss: (typeof LOSSES)[number];
   readonly #count: (name: string) => void;
-  /** The hosts whose timer has not run since the accident. */
+  readonly #knowledge = new Knowledge();
+  readonly #hosts = ['hv1', 'hv2', 'hv3'];
+  /** The hosts that have not been heard since the loss. */
   readonly #silent = new Set<string>();
-  /** With IPPOOL_RELEASE=stop: the VMs that the backup records, by their address. */
-  #inBackup = new Map<string, Vm>();
+  /** The hosts whose responses are still in the folder of the former URL. */
+  readonly #unmoved = new Set<string>();
+  /** The addresses that two guests share with an excuse. What happens to them later is not checked. */
+  readonly #excused = new Set<string>();
 
-  /** @param waitFor the hosts that `--wait-for` names */
-  constructor(seed: number, waitFor: readonly string[], count: (name: string) => void) {
+  constructor(seed: number, count: (name: string) => void, kind: SiteKind = {}) {
     this.#random = new Random(seed);
-    this.#isLoss = seed % 4 < 2;
-    this.#waitFor = waitFor;
+    this.#loss = LOSSES[seed % LOSSES.length];
     this.#count = count;
 
+    // The hook of 1.2.0 does not tell the server that stopping releases.
+    const mode = kind.hasOldHooks ? 'destroy' : MODES[seed % MODES.length];
     const network = this.#random.pick(NETWORKS);
     this.#service = new Service({ cidr: CIDR, ...network });
-    this.site = new Site(this.#service, MODES[seed % MODES.length], count);
-    this.site.steps.push(`IPPOOL_RELEASE=${this.site.mode} ${JSON.stringify(network)}`);
+    this.site = new Site(this.#service, mode, count, kind);
+    this.site.checksSharing = false;
+    this.site.steps.push(`IPPOOL_RELEASE=${mode} ${JSON.stringify(network)}`);
   }
 
   async run(): Promise<void> {
     await this.#service.open();
     try {
-      const backup = await this.#fill();
-      await this.#accident(backup);
+      await this.#lose(await this.#fill());
       await this.#recover();
     } finally {
       this.#service.close();
@@ -60,62 +71,97 @@ export class UnattendedRun {
     }
   }
 
-  /** Fills the network, and changes some VMs. Returns a backup from any moment in between. */
+  /** Fills the network, and changes some VMs. Returns a copy of the data from any moment in between. */
   async #fill() {
-    const { site } = this;
     const steps = MAX_VMS + STEPS_BEFORE;
-    const backupStep = this.#random.below(steps);
+    const copyStep = this.#random.below(steps);
 
-    let backup = [];
+    let copy;
     for (let step = 0; step < steps; step++) {
-      if (step === backupStep && !this.#isLoss) {
-        site.steps.push('backup');
-        backup = [...this.#service.events];
-        if (site.mode === 'stop') this.#inBackup = new Map(site.running.map((vm) => [vm.ip, vm]));
+      if (step === ARRIVAL_STEP) this.#hosts.push('hv4');
+      if (step === copyStep) {
+        this.site.steps.push('backup');
+        copy = { events: [...this.#service.events], moment: this.#knowledge.now };
       }
       await (step < MAX_VMS ? this.#start(this.#newVm()) : this.#change());
     }
-    return backup;
+    return copy;
   }
 
   async #change(): Promise<void> {
     const { site } = this;
-    const draw = this.#random.below(10);
+    const draw = this.#random.below(12);
     const vm = this.#random.pick([...site.running, ...site.stopped]);
-    const host = this.#random.pick(HOSTS);
+    const host = this.#random.pick(this.#hosts);
 
     if (site.running.length + site.stopped.length < MAX_VMS && draw < 7) return this.#start(this.#newVm());
     if (vm.state === 'stopped') return this.#start(vm);
     if (draw < 4) return site.stop(vm);
     if (draw < 7) return site.destroy(vm);
-    return draw < 9 && host !== vm.host ? site.migrate(vm, host) : site.offer(host);
+    if (draw < 9 && host !== vm.host && !site.hasTokens) return this.#migrate(vm, host);
+    if (draw < 10 && !site.hasOldHooks) return site.reboot(host);
+    if (draw < 11) return site.runStrayTimer(host);
+    return this.#restart();
   }
 
-  async #accident(backup): Promise<void> {
-    this.site.steps.push(this.#isLoss ? 'loss' : 'restore');
+  async #migrate(vm: Vm, host: string): Promise<void> {
+    await this.site.migrate(vm, host);
+    this.#knowledge.noteStart(host, false);
+    this.#knowledge.giveNote(host);
+  }
+
+  #restart(): Promise<void> {
+    this.site.steps.push('the server restarts');
+    return this.#service.restartWith(this.#service.events);
+  }
+
+  async #lose({ events, moment }): Promise<void> {
+    const loss = this.#loss;
+    const isRestore = loss.startsWith('restore');
+    this.site.steps.push(loss);
     this.site.isHealthy = false;
-    this.site.reused = this.site.running
-      .map((guest) => ({ ip: guest.ip, recorded: this.#inBackup.get(guest.ip), guest }))
-      .filter(({ recorded, guest }) => recorded !== undefined && recorded !== guest);
-    for (const host of HOSTS) this.#silent.add(host);
-    await this.#service.restartWith(backup, this.#waitFor);
+    this.site.refusal = new RegExp(`${WAITING.source}|${FULL.source}`);
+    for (const host of this.#hosts) this.#silent.add(host);
+
+    this.#knowledge.lose(loss === 'lost volume' ? undefined : moment, isRestore);
+    await this.#service.restartWith(loss === 'lost volume' ? [] : events, { isRestore });
+    if (loss === 'old copy that is written to') await this.#writeAndRestart();
+    if (loss !== 'restore under a new URL') return;
+
+    await this.#service.takeNewUrl();
+    for (const host of this.#hosts) this.#unmoved.add(host);
+  }
+
+  /** Gives out more addresses than were lost, so that only the end of the copy's last run shows the loss. */
+  async #writeAndRestart(): Promise<void> {
+    const { client } = this.#service;
+    await client.networks.add({ name: 'other', cidr: '10.0.2.0/24' });
+    const requests = Array.from({ length: 40 }, (_, at) => ({ network: 'other', vm_id: `other${at}` }));
+    await client.allocations.bulk({ requests });
+    for (const { vm_id } of requests) await client.ip.release(vm_id, { network: 'other' });
+    await this.#restart();
   }
 
   async #recover(): Promise<void> {
-    const { site } = this;
-    site.refusal = this.#waitFor.length > 0 ? WAITING : FULL;
     while (this.#silent.size > 0) {
-      if (this.#random.below(3) > 0) {
-        await this.#startOrStop();
-        continue;
-      }
+      const draw = this.#random.below(12);
       const host = this.#random.pick([...this.#silent]);
-      await site.offer(host);
-      this.#silent.delete(host);
+      if (draw < 8) await this.#startOrStop();
+      else if (draw < 10) await this.#offer(host);
+      else if (draw < 11) await this.site.runStrayTimer(host);
+      else await this.#restartAfterLoss();
     }
 
-    site.refusal = FULL;
+    assert.deepEqual(await this.#service.awaited(), [], 'the wait outlasts the calls of all hosts');
+    this.site.refusal = FULL;
+    if (this.#random.below(2) === 0) await this.#restart();
     for (let step = 0; step < STEPS_AFTER; step++) await this.#startOrStop();
+  }
+
+  /** Until a note has proven the loss, only the server's memory knows who has called. Such a host must call again after a restart. */
+  async #restartAfterLoss(): Promise<void> {
+    await this.#restart();
+    if (!this.#knowledge.isNoticed) for (const host of this.#hosts) this.#silent.add(host);
   }
 
   #startOrStop(): Promise<void> {
@@ -127,35 +173,69 @@ export class UnattendedRun {
   }
 
   #newVm(): Vm {
-    return this.site.create(this.#random.pick(HOSTS));
+    return this.site.create(this.#random.pick(this.#hosts));
+  }
+
+  async #offer(host: string): Promise<void> {
+    this.#showNote(host);
+    await this.site.offer(host);
+    if (this.#followNewUrl(host)) await this.#offer(host);
+    else this.#silent.delete(host);
   }
 
   async #start(vm: Vm): Promise<void> {
     const { site } = this;
-    const former = vm.ip;
+    const { host, ip: former } = vm;
+    const wasUnmoved = this.#unmoved.has(host);
+    this.#showNote(host);
     await site.start(vm);
 
     const hasStarted = vm.state === 'running';
-    if (!site.isHealthy) {
-      const when = this.#silent.size > 0 ? 'during' : 'after';
-      this.#count(`${former ? 'known' : 'new'} VM ${hasStarted ? 'starts' : 'is refused'} ${when} the wait`);
+    const isKnown = former !== undefined && site.mode !== 'stop';
+    if (hasStarted) {
+      this.#knowledge.noteStart(host, !isKnown);
+      if (!isKnown || !site.hasOldHooks) this.#knowledge.giveNote(host);
+      this.#checkAddress(vm);
+    }
+    if (site.isHealthy) return;
+
+    const when = this.#silent.size > 0 ? 'during' : 'after';
+    this.#count(`${isKnown ? 'known' : 'new'} VM ${hasStarted ? 'starts' : 'is refused'} ${when} the wait`);
+    if (isKnown && !wasUnmoved && !this.#mayHaveLost(former)) {
+      assert.ok(hasStarted && vm.ip === former, `${vm.id} has not started with ${former}`);
     }
 
-    if (hasStarted) this.#checkAddress(vm);
-    else assert.ok(site.mode === 'stop' || !former || site.warnedOf.has(former), `${vm.id} was refused needlessly`);
+    // A start with the hook of 1.2.0 does not say that it has offered everything.
+    if (!site.hasOldHooks && !this.#followNewUrl(host)) this.#silent.delete(host);
   }
 
-  /** Unlike the site's own check, this one protects stopped guests too, and a warning alone is no excuse. */
+  /** A host's own token cannot end the outdated record of another host's VM, so an operator must follow the warning. */
+  #mayHaveLost(ip: string): boolean {
+    return this.#excused.has(ip) || (this.site.hasTokens && this.site.warnedOf.has(ip));
+  }
+
+  #showNote(host: string): void {
+    if (this.#unmoved.has(host)) return;
+    const wasNoticed = this.#knowledge.isNoticed;
+    const isTooOld = this.#knowledge.showNote(host);
+    if (!wasNoticed && isTooOld !== undefined) this.#count(isTooOld ? 'a note is too old' : 'a note proves the loss');
+  }
+
+  /** Runs the command with which the last call has advised to take over the former URL's responses. Returns whether there was one. */
+  #followNewUrl(host: string): boolean {
+    return this.#unmoved.delete(host) && this.site.takeOverResponses(host);
+  }
+
+  /** This check protects stopped guests too, and a warning is no excuse. */
   #checkAddress(vm: Vm): void {
-    const { mode, running, stopped, reused, warnedOf } = this.site;
+    const { mode, running, stopped } = this.site;
     const guests = mode === 'stop' ? running : [...running, ...stopped];
     const other = guests.find((each) => each !== vm && each.ip === vm.ip);
-    if (!other) return;
+    if (!other || this.#excused.has(vm.ip)) return;
 
-    // Exception: if the recorded owner of a conflict releases the address, it is free until the guest's host offers it again.
-    const isFreedInConflict = warnedOf.has(vm.ip) && reused.some(({ ip, guest }) => ip === vm.ip && guest === other);
-    const isFromBackup = this.site.wasReused(vm.ip, vm, other);
-    assert.ok(isFreedInConflict || isFromBackup, `${vm.id} shares ${vm.ip} with ${other.id}`);
-    this.#count(isFromBackup ? 'exception: address in the backup' : 'exception: freed in a conflict');
+    const excuse = other.host === vm.host ? undefined : this.#knowledge.excuseFor(other.host);
+    assert.ok(excuse, `${vm.id} shares ${vm.ip} with ${other.id}`);
+    this.#excused.add(vm.ip);
+    this.#count(`shared, because ${excuse}`);
   }
 }
