@@ -121,8 +121,10 @@ find_default_folder() {
     default_folder=/var/lib/ippool-vm-hook
   elif is_own "${HOME:-/}/" && [ -w "${HOME:-/}" ]; then
     default_folder=${HOME:-}/.ippool-hook
-  else
+  elif [ -w /var/tmp ]; then
     default_folder=/var/tmp/ippool-vm-hook-$(id -u)
+  else # a container with a read-only root
+    default_folder=/dev/shm/ippool-vm-hook-$(id -u)
   fi
 }
 

@@ -127,7 +127,6 @@ describe('config/nginx.conf', { skip: missingEtcd() || missingNginx() }, () => {
         assert.equal(code, 0, stderr);
         return ipIn(stdout);
       };
-      // With a saved response, each later start needs two requests.
       const addresses = [await start('first')];
 
       nodes[0].child.kill('SIGSTOP');

@@ -80,13 +80,21 @@ describe('the default folder of config/vm-hook.sh', { skip }, () => {
     assert.deepEqual(await site.pool(), ['172.16.0.2 stopped hv1']);
   });
 
-  it('a user who cannot write to /var/lib gets a folder at home, or else in /var/tmp', async (t) => {
+  it('a user who cannot write to /var/lib gets a folder at home, or else in /var/tmp or /dev/shm', async (t) => {
     const { root, hook, responses } = await makeMachine(t);
     const SETUP = 'mount -n -t tmpfs -o ro none /var/lib';
     await hook('start a', { SETUP, HOME: join(root, 'home') });
-    await hook('destroy b', { SETUP, HOME: '/nonexistent' });
-    assert.deepEqual(responses(), ['/home/.ippool-hook a']);
-    assert.deepEqual(fs.readdirSync(join(root, 'var/tmp')), ['ippool-vm-hook-0']);
+    await hook('start b', { SETUP, HOME: '/nonexistent', IPPOOL_HOST: 'hv1b' });
+    await hook('start c', {
+      SETUP: `${SETUP}; mount -n -t tmpfs -o ro none /var/tmp`,
+      HOME: '/nonexistent',
+      IPPOOL_HOST: 'hv1c',
+    });
+    assert.deepEqual(responses(), [
+      '/dev/shm/ippool-vm-hook-0 c',
+      '/home/.ippool-hook a',
+      '/var/tmp/ippool-vm-hook-0 b',
+    ]);
   });
 
   it('"offer" fails if only the default folder has responses, and its command takes them over', async (t) => {

@@ -68,9 +68,7 @@ export const hook: Suite<readonly Row[]> = {
         formatSpread(spreadOf(rounds.map(({ server }) => server)), 1),
         formatSpread(spreadOf(rounds.map(({ ratio }) => ratio)), 2),
       ]),
-      notes: [
-        'Each start is for a VM that has its address, so the server writes nothing. The responses are in RAM, as they are in /run.',
-      ],
+      notes: ['Each start is for a VM that has its address, so the server writes nothing. The responses are in RAM.'],
     },
   ],
 };

@@ -41,7 +41,7 @@ const LATE_NETWORK = `[Unit]
 Before=network-online.target
 [Service]
 Type=oneshot
-ExecStart=sh -c 'until [ -d /run/ippool-vm-hook ]; do sleep 0.2; done; sleep 17'
+ExecStart=sh -c 'until [ -d /var/lib/ippool-vm-hook ]; do sleep 0.2; done; sleep 17'
 [Install]
 WantedBy=network-online.target`;
 

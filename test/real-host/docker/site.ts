@@ -62,7 +62,7 @@ export class Site {
   async reset(): Promise<void> {
     await this.host.run(`docker ps --all --quiet | xargs -r docker rm --force
       docker volume prune --all --force; docker network prune --force; docker image rm --force ippool
-      rm -rf /run/ippool-vm-hook ippool; mkdir ippool`);
+      rm -rf /var/lib/ippool-vm-hook ippool; mkdir ippool`);
     await this.checkOut('current');
     // At quick size, only test/container builds the image with all packages of the lock file.
     if (!IS_FULL_SIZE) await this.run('cp /srv/manifests/* .');

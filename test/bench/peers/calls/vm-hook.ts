@@ -15,7 +15,7 @@ export async function startVmHook(parent: { readonly folder: string }, held: num
   return {
     ...service,
     name: 'ippool, vm-hook.sh',
-    note: 'vm-hook.sh: a start offers the responses of all earlier calls, allocates, and saves the new response.',
+    note: 'vm-hook.sh: a start names the responses of all earlier calls, allocates, and saves the new response.',
     line: (n) => `IPPOOL_URL=${service.url} IPPOOL_RUN_DIR=${quoted(folder)} ${quoted(SCRIPT)} start vm-${n}`,
     success: /^IP='10\.1\./gm,
     async stop() {

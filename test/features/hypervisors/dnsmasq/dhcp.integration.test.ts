@@ -114,11 +114,11 @@ describe('ippool serve --dnsmasq', { skip: missingHost() }, () => {
   it("dnsmasq offers a deleted VM's address to its next owner at the first DHCPDISCOVER, and no longer answers the deleted VM", async () => {
     const ips = new Set<string | undefined>();
     for (const mac of [10, 11, 12, 13, 14]) {
-      const printed = await host.run(`IPPOOL_MAC=${macOf(mac)} sh ${quoted(HOOK)} start vm-${mac}`);
+      const printed = await host.run(`IPPOOL_RUN_DIR=hook IPPOOL_MAC=${macOf(mac)} sh ${quoted(HOOK)} start vm-${mac}`);
       const { ip } = await discover(mac);
       assert.match(printed, new RegExp(`^IP='${String(ip)}'`));
       ips.add(ip);
-      await host.run(`sh ${quoted(HOOK)} destroy vm-${mac}`);
+      await host.run(`IPPOOL_RUN_DIR=hook sh ${quoted(HOOK)} destroy vm-${mac}`);
     }
     assert.equal(ips.size, 1);
     assert.deepEqual(await discover(14, 1), {});
