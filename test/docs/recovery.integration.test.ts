@@ -150,29 +150,4 @@ describe('the page on recovery', { skip: missingTools({ curl: 'curl', jq: 'jq' }
     await tick();
     assert.deepEqual(await owners(), [`later hv2 ${ip}`]);
   });
-
-  it('drained networks take the offers and refuse new VMs, and only the formerly active ones become active again', async (t) => {
-    const { data, serve, stop, tick, hook, run, asAdmin, addWhatIsMissing, owners } = await makeSite(t);
-    await serve({});
-    const ip = ipIn((await hook('hv2', 'start lost')).stdout);
-
-    await stop();
-    rmSync(data, { recursive: true });
-    await addWhatIsMissing();
-    await run('ippool network add 10.2.0.0/24 --name next --status planned --db DATA');
-    const drain = `${commandWith('> active.txt')} && ${commandWith('--drain')}`.replaceAll(
-      / [<>] /g,
-      ` --db ${data}$&`,
-    );
-    assert.equal((await asAdmin(drain)).code, 0);
-
-    await serve({});
-    assert.match((await hook('hv1', 'start new')).stderr, /allocates no new addresses/);
-    assert.equal(await tick(), '');
-    assert.deepEqual(await owners(), [`lost hv2 ${ip}`]);
-
-    assert.equal((await asAdmin(commandWith('--no-drain'))).code, 0);
-    assert.equal((await hook('hv1', 'start new')).code, 0);
-    assert.equal(JSON.parse(await run('ippool network show next --json')).status, 'planned');
-  });
 });

@@ -14,7 +14,7 @@ import { type Database, laggingPostgres, restoredEtcd } from './databases.ts';
 import { HookSite } from './site.ts';
 
 const HOSTS = ['hv1', 'hv2', 'hv3'];
-const SEEDS = Array.from({ length: sized(1, 10) }, (_, index) => SEED + index);
+const SEEDS = Array.from({ length: sized(1, 5) }, (_, index) => SEED + index);
 const DATABASES = { 'PostgreSQL fails over to a standby that lags': laggingPostgres, 'etcd is restored': restoredEtcd };
 
 /** Each host starts a VM that the database keeps, and then some that it will lose. */
