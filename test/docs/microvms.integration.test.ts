@@ -42,6 +42,10 @@ describe(PAGE, { skip }, () => {
     await followOn(host.machine, script);
     const running = async () => (await host.run('ippool list --json | jq -r ".[].vm_id" | sort')).split('\n', 2);
 
+    // A jailer's user can open the clone's tap.
+    const jailed = "vm-clone.sh --user 123 sh -c 'echo $VM_IP $(cat /sys/class/net/tap0/owner)'";
+    assert.equal(await host.run(`IPPOOL_VM_NETWORK=micro vm-run.sh run probe -- ${jailed}`), '192.168.241.2 123\n');
+
     // The outside has no route back to the VMs, so it can answer only masqueraded packets.
     await host.run(`ip netns add outside; ip link add wan up type veth peer name eth0 netns outside
       ip address add 198.51.100.1/24 dev wan
