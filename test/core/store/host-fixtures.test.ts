@@ -172,8 +172,9 @@ function assertFormat10({ pool, reducers }: State): void {
 }
 
 /**
- * In two runs, the site had two losses, and `resume` ended the wait after the first. After the second, it ended the wait for `hv2`, `hv4`
- * was retired, and the hosts of `--wait-for` were heard. An address without a host holds up the network `default`.
+ * In two runs, the site had two losses, and `resume` ended the wait after the first. After the second, it ended the wait for `hv2`, which
+ * disputes an address, and for the agent of `kvm1`. `hv4` was retired, and the hosts of `--wait-for` were heard. An address without a host
+ * holds up the network `default`.
  */
 function assertFormat11({ reducers }: State): void {
   const events = [...reducers.snapshot().events];
@@ -195,7 +196,9 @@ function assertFormat11({ reducers }: State): void {
     ],
   );
   assert.deepEqual(stored('reporter_set', 'called_at', 'held_at')[0], [1_799_150_012_000, 1_799_150_012_000]);
+  assert.deepEqual(stored('reporter_set', 'disputed')[2], [[{ network: 'default', ip: '10.0.0.4', vm_id: 'lost' }]]);
   assert.deepEqual(stored('host_retired', 'name'), [['hv4']]);
+  assert.deepEqual(stored('host_resumed', 'name'), [['kvm1']]);
   assert.deepEqual([stored('named_hosts_heard').length, stored('wait_resumed').length], [1, 0]);
 }
 

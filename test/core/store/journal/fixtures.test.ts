@@ -102,7 +102,7 @@ const EXPECTED: Readonly<Record<string, Readonly<Record<keyof typeof TYPES | 'hi
   'fixture-v11': {
     allocations: '90a440e95222b63590ff9993d0139de3bef184fdef9c3b37c74c9e826fc83bb5',
     cooling: NOTHING,
-    history: '4161a38d4bb1ad5a55bf8b4c0a5e23ced8b5249904de1ab2a6e620aa898c25ad',
+    history: 'd9160532fee2f1b6cfab7bbae400e49cd982e48b6d9f60a52b3476c40cf7ea95',
     networks: '68ac85f3d82fd334fa654354b4c0166200b25df8203b3993aa6bcca87f3f1d62',
     reservations: NOTHING,
   },
