@@ -4,6 +4,7 @@ import { after, before, describe, it } from 'node:test';
 import { cached } from '../support/programs/cache.ts';
 import type { Hypervisor } from '../support/programs/hypervisor.ts';
 import { missingProgram } from '../support/programs/tools.ts';
+import { sized } from '../support/size.ts';
 import { brokenLinks } from './checks.ts';
 import { compared, domainOf, macOf, Site, uuidOf } from './site.ts';
 import { deleteRunning, folderOf, isHeld, missingUpgrade } from './upgrade.ts';
@@ -32,7 +33,7 @@ const ORIGINS = [
   },
 ];
 
-for (const { version, folder, keepsAgentsRunning, complaints } of ORIGINS) {
+for (const { version, folder, keepsAgentsRunning, complaints } of sized(ORIGINS.slice(0, 1), ORIGINS)) {
   describe(`an upgrade in place from ${version}`, { skip: missingUpgrade() || missingProgram(folder) }, () => {
     let site: Site;
     let hv1: Hypervisor;
