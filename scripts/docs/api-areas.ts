@@ -34,7 +34,7 @@ export const AREAS: readonly Area[] = [
     title: 'Hosts and agents',
     intro:
       '[The agent](../../guides/agent.md) explains held addresses, dead hosts, and what the token of a host can do.',
-    paths: /^(hosts|fenced-groups|filter-exemptions)/,
+    paths: /^(hosts|hypervisors|resume|fenced-groups|filter-exemptions)/,
   },
   {
     name: 'allocations',

@@ -46,12 +46,16 @@ export const HOST_STATE: readonly (HostEvent | FencedGroupEvent | ExemptionEvent
     join: { host: 'hv-11' },
     ...origin,
   },
+  { ...reported, name: 'hv-6', networks: [], restored_at: NOW },
   { type: 'fenced_group_set', name: 'ha', ...members, ...origin },
   { type: 'filter_exemption_added', name: 'router', ...origin },
   { type: 'host_declared_dead', name: 'hv-9', ...origin },
 ];
 
 export const HOST_CALLS: readonly Call[] = [
+  ['get /api/v1/hypervisors', 200],
+  ['post /api/v1/resume', 404, '?host=nobody'],
+  ['post /api/v1/resume', 200, '?host=hv-6'],
   [`put ${HOST}`, 200, '', { bindings }],
   [`put ${GROUP}`, 200, 'pair', members],
   [`put ${GROUP}`, 404, 'pair', { ...members, hosts: ['hv-7', 'nobody'] }],
@@ -114,6 +118,7 @@ export const HOST_CALLS: readonly Call[] = [
 ];
 
 export const HOST_CALLS_WHEN_FULL: readonly Call[] = [
+  ['post /api/v1/resume', 507],
   [`post ${HOST}/join-secret`, 507, 'hv-12', invited],
   [`post ${HOST}/join`, 507, 'hv-11', claim],
   [`delete ${HOST}/join-secret`, 507, 'hv-11'],

@@ -250,14 +250,13 @@ describe('ippool reconcile', () => {
 });
 
 describe('a host without an agent', () => {
-  it('ippool vm move refuses to move a VM off a host that has no agent, and suggests --force', async () => {
+  it('ippool vm move refuses to move a VM off a host that has no agent until that host is declared dead', async () => {
     await output('network', 'add', '10.55.0.0/24', '--name', 'hooked');
     await output('allocate', '-n', 'hooked', '--vm', 'hooked1', '--host', 'h8');
     const run = (line: string) => ippool([...line.split(' '), '--server', server.url], { cwd: dir });
     const { stderr } = await run('vm move hooked1 --to h9');
     assert.match(stderr, /may be running on host h8: .*--force/);
-    assert.doesNotMatch(stderr, /dead/);
-    const [, advised = ''] = /run ippool (vm move .*--force)/.exec((await run('host declare-dead h8')).stderr) ?? [];
+    const [, advised = ''] = /run: ippool (vm move .*)/.exec((await run('host declare-dead h8')).stderr) ?? [];
     assert.equal((await run(advised.replace('HOST', 'h9'))).code, 0);
     assert.match(await output('list', '--host', 'h9'), /hooked1/);
   });

@@ -222,7 +222,7 @@ const PROBLEMS: Record<string, Problem> = {
     flags: ' --url https://ippool.example.com',
     shows: /ippool setup/,
   },
-  hosts_awaited: { cause: ({ restore }) => restore(), shows: /hv1.*restore/s },
+  hosts_awaited: { cause: ({ restore }) => restore(), shows: /heard from .*hv1 \(agent\).*ippool resume/s },
   hosts_offline: { cause: ({ silenceHv1 }) => silenceHv1(), shows: /hv1.*offline/, vm: 'vm1' },
   hosts_not_in_step: {
     cause: ({ hv1 }) => hv1.report({ problems: ['dnsmasq is not running'] }),

@@ -1,5 +1,8 @@
 import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { describe, it, type TestContext } from 'node:test';
+import { join } from 'node:path';
 import { nicOf, startSite } from '../features/hypervisors/hosts/site.ts';
 import { ippool } from './in-process.ts';
 
@@ -175,6 +178,29 @@ describe('the wait after a loss', () => {
     await assert.rejects(hv1.declare(1), {
       message: /hv2 \(agent\) since, so this VM may be running there.*resume hv2/,
     });
+  });
+});
+
+describe('restore and resume on a data folder', () => {
+  it('restore names what will wait, and resume --db ends that before a server runs', async (t) => {
+    const dir = mkdtempSync(join(tmpdir(), 'ippool-resume-'));
+    t.after(() => rmSync(dir, { recursive: true, force: true }));
+    const run = (line: string) => ippool(line.split(' '), { cwd: dir });
+    await run('network add 10.1.0.0/24 --name web --db old');
+    await run('network add 10.2.0.0/24 --name lab --db old');
+    await run('allocate --vm a --network web --host hv1 --db old');
+    await run('allocate --vm b --network lab --db old');
+    await run('backup copy.gz --db old');
+
+    const { stdout } = await run('restore copy.gz --db new');
+    assert.match(stdout, /until ippool has heard from hv1\./);
+    assert.match(stdout, /new VMs in 10\.2\.0\.0\/24 wait for ippool resume/);
+
+    assert.match((await run('resume hv1 --db new')).stdout, /10\.2\.0\.0\/24 has addresses that no host reports/);
+    assert.equal((await run('allocate --vm c --network web --db new')).code, 0);
+    assert.match((await run('allocate --vm d --network lab --db new')).stderr, /agents_pending/);
+    assert.match((await run('resume --db new')).stdout, /^The wait has ended\. New VMs get addresses again/);
+    assert.equal((await run('allocate --vm d --network lab --db new')).code, 0);
   });
 });
 

@@ -123,11 +123,12 @@ describe('after the restore, while hv3 has the old URL', () => {
     const { admin, hv2, done } = await start(t);
     await assert.rejects(
       admin.allocations.create({ network: 'lan', vm_id: 'a' }),
-      /agents on hv2, hv3 .*--server NEW_URL/,
+      /from hv2 \(agent\), hv3 \(agent\).*--server NEW_URL/,
     );
     await hv2.report(done);
-    await assert.rejects(hv2.declare(2), { code: 'agents_pending', message: RECONNECT_FIRST });
-    await assert.rejects(admin.allocations.create({ network: 'lan', vm_id: 'a' }), RECONNECT_FIRST);
+    const message = /run this on hv3: ippool setup libvirt --server NEW_URL.*ippool resume hv3/;
+    await assert.rejects(hv2.declare(2), { code: 'agents_pending', message });
+    await assert.rejects(admin.allocations.create({ network: 'lan', vm_id: 'a' }), message);
   });
 
   it('after the service is restored elsewhere, host show and ippool why both advise reconnecting a host that still has the old URL', async (t) => {

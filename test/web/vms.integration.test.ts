@@ -142,11 +142,11 @@ describe('the page of hypervisors', () => {
     assert.deepEqual(problems, []);
 
     // An agent is offline after 90 seconds of silence.
-    const silent = (await client.hosts.list()).map((host) => ({ ...host, status: 'offline', in_step: false }));
-    await page.route('**/hosts', (route) => route.fulfill({ json: silent }));
+    const silent = (await client.hosts.listAll()).map((host) => ({ ...host, status: 'offline' }));
+    await page.route('**/hypervisors', (route) => route.fulfill({ json: silent }));
     await page.reload();
     await pressIn('hv-ill', 'Declare dead');
-    await page.unroute('**/hosts');
+    await page.unroute('**/hypervisors');
     await page.route('**/declare-dead', (route) => route.continue({ url: `${route.request().url()}?force=true` }));
     await form.dialog.getByRole('checkbox').check();
     await form.submit('Declare dead');
@@ -163,7 +163,7 @@ describe('the page of hypervisors', () => {
     for (const vm_id of ['hooked-1', 'hooked-2']) await client.allocations.create({ network, vm_id, host: 'hv-hook' });
     const { page, problems } = await open('#/hypervisors?sort=last_seen');
     const { row, link } = tablePage(page);
-    assert.match(await row('hv-hook').innerText(), /^hv-hook\s+2\s+No agent\s*$/);
+    assert.match(await row('hv-hook').innerText(), /^hv-hook\s+2\s+No agent\s+Declare dead\s*$/);
     assert.ok((await client.hosts.list()).every(({ name }) => name !== 'hv-hook'));
     await assertAccessible(page);
     await link('hv-hook').click();

@@ -77,10 +77,10 @@ const HOSTS: ListLayout<Hypervisor> = {
   none: 'No hosts found. A host appears when it starts its first VM, or when its ippool agent has started.',
   nameOf: ({ name }) => name,
   columns: columnsOf('name', 'status', 'step', 'lastSeen', 'held', 'networks', 'version', 'vms', 'awaited'),
-  wide: columnsOf('settings', 'programs'),
+  wide: columnsOf('programs', 'settings'),
   terminal: {
     usual: columnsOf('name', 'status', 'awaited', 'vms', 'step', 'lastSeen', 'held', 'networks', 'version'),
-    others: columnsOf('settings', 'programs'),
+    others: columnsOf('programs', 'settings'),
   },
 };
 
@@ -146,7 +146,7 @@ function adviceOnWait({ name, awaited, programs }: Hypervisor): string | undefin
 }
 
 function adviceOnVms({ name, status, vms }: Hypervisor): string | undefined {
-  if ((status !== 'dead' && status !== 'retired') || vms === 0) return undefined;
+  if (status !== 'retired' || vms === 0) return undefined;
   return `Its VMs keep their addresses. To give them to another host, run: ippool vm move --from ${shellWord(name)} --to HOST`;
 }
 

@@ -192,7 +192,7 @@ export function HypervisorsPage({ client, live, route, can }: PageProps) {
     live,
     () => loadRows(client),
     [],
-    ({ type }) => /^(?:host|ip|reservation)_/.test(type),
+    ({ type }) => /^(?:host|ip|reservation|loss|wait)_/.test(type),
     () => POLL_MS,
   );
   const [chosen, choose] = useState<{ readonly action: Action; readonly name: string }>();

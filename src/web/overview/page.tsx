@@ -56,9 +56,11 @@ export function OverviewPage(props: PageProps) {
 }
 
 function describeSite({ vms, hosts, networks }: Summary): string {
+  // The summary counts only the hypervisors that run an agent.
+  const noun = vms?.hosts.some(({ status }) => status === null) ? 'agent' : 'hypervisor';
   return [
     ...(vms ? [counted(vms.total, 'VM')] : []),
-    ...(hosts.total > 0 ? [counted(hosts.total, 'hypervisor')] : []),
+    ...(hosts.total > 0 ? [counted(hosts.total, noun)] : []),
     counted(networks, 'network'),
   ].join(' · ');
 }

@@ -149,6 +149,7 @@ export function readsOf(part: Part): Samples {
     'GET /api/v1/fenced-groups': [fenced],
     'GET /api/v1/fenced-groups/{group}': [fenced],
     'GET /api/v1/filter-exemptions': [registered],
+    'GET /api/v1/hypervisors': [registered],
     'GET /api/v1/hosts': [registered],
     'GET /api/v1/hosts/{host}': [registered],
     'GET /api/v1/hosts/{host}/join': [registered],

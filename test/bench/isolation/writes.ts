@@ -332,6 +332,7 @@ function hostSamples(part: Part, makeNetwork: MakeNetwork): Samples {
         }),
       },
     ],
+    'POST /api/v1/resume': [{}],
     'POST /api/v1/hosts/{host}/declare-dead': [{ prepare: started, query: 'force=true' }],
     'POST /api/v1/hosts/{host}/replace': [{ prepare: cloned, query: 'force=true' }],
     'DELETE /api/v1/hosts/{host}': [{ prepare: dead }],

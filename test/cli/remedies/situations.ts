@@ -131,7 +131,7 @@ const MOVES: readonly Situation[] = [
   },
   {
     title: 'a host without an agent is declared dead',
-    advice: ['cli/advice/advice.ts: vm move'],
+    advice: ['cli/commands/host.ts: vm move'],
     make: async ({ run, printedBy }) => {
       await run(`vm set vm1 ${NICS} --host old`);
       return once(await printedBy('host declare-dead old')());

@@ -300,6 +300,7 @@ export const HOSTS: readonly Operation[] = [
     return { path: [host], token: host, body: { vm_id, macs: [draw.mac(vm_id)], addresses, age: 60 } };
   }),
   api('POST /hosts/{host}/declare-dead', 0.7, (draw) => ({ path: [draw.host()], query: { force: draw.chance(0.8) } })),
+  api('POST /resume', 0.3, (draw) => ({ query: { host: draw.host() } })),
   api('POST /hosts/{host}/replace', 2, async (draw) => {
     const cloned = await draw.listed('/api/v1/hosts', ({ problems }) => problems.length > 0);
     return { path: [cloned?.name ?? draw.host()], query: { force: draw.chance(0.8) } };

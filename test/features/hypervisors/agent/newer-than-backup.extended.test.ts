@@ -81,7 +81,7 @@ describe('a host whose hardware was replaced after the backup', () => {
     await assert.rejects(clone.boot(1), { code: 'host_conflict' });
     await clone.stop();
     assert.equal(await hv.boot(1), IP);
-    await assert.rejects(hv.boot(2), { message: /in the backup that was restored.*ippool host replace hv1$/ });
+    await assert.rejects(hv.boot(2), { message: /in the data from before the loss.*ippool host replace hv1$/ });
     await admin.hosts.replace('hv1', { force: true });
     await eventually(async () => assert.equal(await hv.boot(2), '10.9.0.3'));
 

@@ -106,6 +106,29 @@ describe('a VM that is newer than a restored backup, and that two hosts remember
   });
 });
 
+describe('an agent for which an operator has ended the wait', () => {
+  it('registers its VMs when it returns, and reports the one whose address has gone to a new VM', async (t) => {
+    const { app, admin, url, tokenOf } = await startLan(t);
+    const hostOf = async (name: string) => new Hypervisor(t, name, url, { token: await tokenOf(name) }).start();
+    const hv1 = await hostOf('hv1');
+    const hv2 = await hostOf('hv2');
+    for (const number of [1, 2]) await hv2.boot(number);
+    await hv2.stop();
+    await admin.hosts.declareDead('hv2', { force: true });
+    for (const vm of ['vm1', 'vm2']) await admin.vms.delete(vm);
+    awaitHosts(app, 'hv2');
+    await assert.rejects(hv1.boot(3), { code: 'agents_pending' });
+
+    await admin.hosts.resume('hv2');
+    await eventually(async () => assert.equal(await hv1.boot(3), '10.9.0.2'));
+
+    await hv2.start();
+    await eventually(async () => assert.equal((await admin.ip.get('vm2', { network: 'lan' })).ip, '10.9.0.3'));
+    await eventually(async () => assert.match((await admin.hosts.get('hv2')).problems.join(), /vm1.*10\.9\.0\.2/));
+    await eventually(async () => assert.equal(await hv2.boot(4), '10.9.0.4'));
+  });
+});
+
 describe('an address that a restored backup gives to a deleted VM', () => {
   it("if a restored backup assigns a guest's address to a different VM, the agent suggests the release command that resolves the conflict", async (t) => {
     const { app, admin, url, tokenOf } = await startLan(t);

@@ -153,12 +153,12 @@ for (const [name, skip, nodes, makeStore] of STORES) {
           store = await makeStore(t, dir);
           assert.match(
             (await cli('restore', backup, store[0].replace('--data', '--db'), store[1])).stdout,
-            /ippool host list/,
+            /heard from hv1 \(agent\), hv2 \(agent\)/,
           );
           await serve();
           await eventually(async () => assert.equal((await admin.hosts.get('hv1')).restored_at, null));
           await assert.rejects(hv1.boot(7), { code: 'agents_pending' });
-          assert.match((await cli('host', 'list')).stdout, /hv2.*awaited after restore/);
+          assert.match((await cli('host', 'list')).stdout, /hv2.*awaited/);
           await hv2.reconnect();
           await eventually(async () => assert.equal(await hv1.boot(7), '10.9.0.7'));
           const ips = await Promise.all(

@@ -40,7 +40,7 @@ const anyEvent = fc.oneof(
       gone: few(fc.record(place)),
     }),
   },
-  { weight: 1, arbitrary: fc.record({ type: one(['host_declared_dead', 'host_removed']), ...origin }) },
+  { weight: 1, arbitrary: fc.record({ type: one(['host_declared_dead', 'host_resumed', 'host_removed']), ...origin }) },
 ) as fc.Arbitrary<HostEvent | GuestsReported>;
 
 /** Runs a check for each network after every event of random histories. */
@@ -60,6 +60,12 @@ const reportOf = (table: HostTable, name: string) => table.all.get(name)?.report
 const valueOf = (ip: string) => parseAddress(ip)?.value ?? assert.fail(ip);
 
 describe('the table of hosts', () => {
+  it('a network waits for exactly those of its hosts that are awaited', () =>
+    always((table, network) => {
+      const expected = table.namesAwaited.filter((name) => table.guards(name, network));
+      assert.deepEqual(table.namesAwaitedIn(network).toSorted(), expected.sort());
+    }));
+
   it("the index of hosts lists a network's hosts alphabetically, and tells whether any is set up to keep the LAN's existing DHCP server", () =>
     always((table, network) => {
       const names = table.namesServing(network);

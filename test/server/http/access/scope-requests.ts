@@ -441,6 +441,8 @@ export const SCOPED_REQUESTS: Table = {
   'GET /api/v1/filter-exemptions': one('/filter-exemptions'),
   'PUT /api/v1/filter-exemptions/{vm_id}': ({ vms }) => vms.map((vm) => ({ at: `/filter-exemptions/${vm}` })),
   'DELETE /api/v1/filter-exemptions/{vm_id}': ({ vms }) => vms.map((vm) => ({ at: `/filter-exemptions/${vm}` })),
+  'GET /api/v1/hypervisors': one('/hypervisors'),
+  'POST /api/v1/resume': one('/resume?host=hv'),
   'GET /api/v1/hosts': one('/hosts'),
   'GET /api/v1/hosts/{host}': one('/hosts/hv'),
   'PUT /api/v1/hosts/{host}': ({ networks }) =>

@@ -2,6 +2,7 @@
 import { BlockList, isIP } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { reconnectCommand } from '../../../../api/wording/reconnect-words.ts';
+import type { Client } from '../../../../client/client.ts';
 import { machineAddresses } from '../../../../config/machine-names.ts';
 import { shellWord } from '../../../../base/shell-quote.ts';
 import { firstFew } from '../../../../base/wait-words.ts';
@@ -70,7 +71,9 @@ export async function adviceOnHosts(
   const own = readAgent()?.host;
   const hosts = (await client.hosts.list()).filter(({ name, restored_at }) => restored_at !== null && name !== own);
   const awaited = hosts.map(({ name }) => name);
-  if (awaited.length === 0) return { awaited, lines: [] };
+  const others = await adviceOnOthers(client, [...awaited, own]);
+  if (awaited.length === 0) return { awaited, lines: others };
+
   const reconnections = hosts.map(({ networks }) =>
     reconnectCommand(
       networks.map(({ settings }) => settings),
@@ -86,5 +89,12 @@ export async function adviceOnHosts(
     ...(awaited.length > MAX_NAMED ? ['NAME'] : awaited).map((name) => `  ippool host declare-dead ${shellWord(name)}`),
     'To go on without a host, although new VMs may then get the addresses of its guests, run: ippool resume HOST',
   ];
-  return { awaited, lines };
+  return { awaited, lines: [...lines, ...others] };
+}
+
+/** Returns the lines about a wait that is not only for these agents. */
+async function adviceOnOthers(client: Client, agents: readonly (string | undefined)[]): Promise<string[]> {
+  const { host_wait: wait } = await client.summary();
+  if (!wait || (wait.hosts.length > 0 && wait.hosts.every((name) => agents.includes(name)))) return [];
+  return ['', `${wait.problem}.`, wait.remedy];
 }

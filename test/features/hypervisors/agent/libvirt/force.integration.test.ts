@@ -208,7 +208,7 @@ describe('a guest that was forced without the service', { concurrency: true }, (
     const nics = [{ mac: macOf(1), networks: ['lan'] }];
     const claim = () => admin.hosts.declareVm('hv2', uuidOf(1), { reason: 'attach', running_for: 1, nics });
     awaitHosts(app, 'hv1', 'hv3');
-    await assert.rejects(claim(), { code: 'agents_pending', message: /the agent on hv3 has not registered/ });
+    await assert.rejects(claim(), { code: 'agents_pending', message: /has not heard from hv3 \(agent\)/ });
 
     const bindings = [{ networks: ['lan'] }];
     const restored_at = (await admin.hosts.get('hv3')).restored_at ?? assert.fail();
