@@ -1,10 +1,12 @@
 // Runs the programs of the previous release with the current code, as during an upgrade that begins with the server.
 import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
 import { limitRanges, recordAddress } from '../../src/cli/setup/outside-ranges.ts';
 import { Client } from '../../src/client/client.ts';
 import type * as Library from '../../src/library/open.ts';
@@ -76,6 +78,27 @@ describe('the previous release and the current code', { skip: missingProgram(pre
 
       assert.deepEqual(await pool(), before);
       assert.match((await runHook(previous, ['offer'])).stdout, /: 1$/m);
+    });
+  });
+
+  it("the previous release's CLI raises no alarm for a host without an agent, and names the way out of a wait", async () => {
+    await withServer(CURRENT, ['--memory', '--wait-for', 'hv1'], async ({ url }) => {
+      const client = new Client({ server: url });
+      const previous = (...args: string[]) =>
+        promisify(execFile)(process.execPath, [previousRelease('dist/main.js'), ...args, '--server', url]);
+      assert.match((await previous('status')).stdout, /heard from hv1.*ippool resume hv1/s);
+
+      await client.offer({ host: 'hv1', allocations: [], complete: true });
+      await client.allocations.create({ network: 'default', vm_id: 'web', host: 'hv1' });
+      assert.match((await previous('status')).stdout, /Nothing needs attention/);
+      assert.deepEqual(JSON.parse((await previous('host', 'list', '--json')).stdout), []);
+    });
+  });
+
+  it("the current CLI lists the agents of the previous release's server", async () => {
+    await withServer(previousRelease(), ['--memory'], async ({ url }) => {
+      await new Client({ server: url }).hosts.report('hv1', { bindings: [] });
+      assert.match((await runCli(['host', 'list', '--server', url])).stdout, /^hv1 +online +in step/m);
     });
   });
 
