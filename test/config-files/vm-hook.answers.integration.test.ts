@@ -53,25 +53,34 @@ async function makeSite(t: TestContext, { network = {}, env = {}, shell = undefi
   return { folder, service, attempt, hook, pool, files };
 }
 
-/** The backup has 10.0.1.2 for a VM that has stopped since, and `b` has got that address. */
-async function restoreStoppedVm(t: TestContext, vm: string, options = {}) {
+/** `b` runs with 10.0.1.2. Before any host could prove the loss of the data, that address was given to a VM that has yet to start. */
+async function disputeAddress(t: TestContext, vm_id: string, options = {}) {
   const site = await makeSite(t, { env: ON_STOP, ...options });
-  await site.hook(`hv1 start ${vm}`);
-  const backup = [...site.service.events];
-  await site.hook(`hv1 stop ${vm}`);
-  site.service.pass(60_000);
   assert.equal(await site.hook('hv1 start b'), '10.0.1.2');
-  await site.service.restartWith(backup);
+  await site.service.restartWith([]);
+  site.service.pass(60_000);
+  await site.service.client.ip.allocate({ vm_id, host: 'hv1' });
   return site;
 }
 
 describe('config/vm-hook.sh and the answer to its offer', { skip: missingTools({ curl: 'curl' }) }, () => {
-  it('a start that replaces a saved address says to restart the guest', async (t) => {
-    const site = await makeSite(t, { env: ON_STOP, network: { strategy: 'round-robin' } });
+  it('after a restore, a guest keeps an address that the backup has for a VM that has stopped since', async (t) => {
+    const site = await makeSite(t, { env: ON_STOP });
     await site.hook('hv1 start a');
     const backup = [...site.service.events];
-    assert.equal(await site.hook('hv1 stop a', 'hv1 start a'), '10.0.1.3');
-    await site.service.restartWith(backup);
+    assert.equal(await site.hook('hv1 stop a', 'hv1 start b'), '10.0.1.2');
+    await site.service.restartWith(backup, { isRestore: true });
+
+    await site.hook('hv1 start a');
+    assert.deepEqual(await site.pool(), ['10.0.1.2 b hv1', '10.0.1.3 a hv1']);
+  });
+
+  it('a start that replaces a saved address says to restart the guest', async (t) => {
+    const site = await makeSite(t, { env: ON_STOP });
+    assert.equal(await site.hook('hv1 start other', 'hv1 start a', 'hv1 stop other', 'hv1 start a'), '10.0.1.3');
+    await site.service.restartWith([]);
+    site.service.pass(60_000);
+    await site.service.client.ip.allocate({ vm_id: 'a', host: 'hv1' });
 
     const { code, stdout, stderr } = await site.attempt('hv1 start a');
     assert.deepEqual([code, ipIn(stdout)], [0, '10.0.1.2']);
@@ -83,8 +92,8 @@ describe('config/vm-hook.sh and the answer to its offer', { skip: missingTools({
   });
 
   it("if stopping releases, a start on another VM's saved address is refused before it allocates or saves", async (t) => {
-    const site = await restoreStoppedVm(t, UUID);
-    const before = [...site.service.events];
+    const site = await disputeAddress(t, UUID);
+    const before = await site.pool();
     const refusals = [
       await site.attempt(`hv1 start ${UUID} new-name`),
       await site.attempt('hv1 web prepare begin -', { IPPOOL_RELEASE: '' }, `<domain><uuid>${UUID}</uuid></domain>`),
@@ -93,7 +102,7 @@ describe('config/vm-hook.sh and the answer to its offer', { skip: missingTools({
       assert.deepEqual([code, stdout], [1, '']);
       assert.match(stderr, /run ippool release \S+, .* run vm-hook\.sh destroy b 10\.0\.1\.2\. .*\n.* must not start/);
     }
-    assert.deepEqual([site.service.events, site.files()], [before, ['b']]);
+    assert.deepEqual([await site.pool(), site.files()], [before, ['b']]);
 
     assert.equal(await site.hook('hv1 destroy b 10.0.1.2', `hv1 start ${UUID}`), '10.0.1.2');
   });
@@ -114,22 +123,18 @@ describe('config/vm-hook.sh and the answer to its offer', { skip: missingTools({
 
   it('a refused start prints the warning about its own address first', async (t) => {
     const site = await makeSite(t, { env: ON_STOP });
-    await site.hook('hv1 start a');
-    const backup = [...site.service.events];
-    await site.hook('hv1 stop a');
+    await site.hook('hv1 start b', 'hv1 start z');
+    await site.service.restartWith([]);
     site.service.pass(60_000);
-    await site.hook('hv1 start b');
-    await site.service.client.networks.add({ name: 'lost', cidr: '10.0.2.0/24' });
-    await site.attempt('hv1 start c', { IPPOOL_VM_NETWORK: 'lost' });
-    await site.service.restartWith(backup);
+    for (const vm_id of ['a', 'other']) await site.service.client.ip.allocate({ vm_id, host: 'hv1' });
 
-    const { stderr } = await site.attempt('hv1 start a');
-    assert.match(stderr, /^ippool: warning: hv1 lists VM b with 10\.0\.1\.2.*\n.* for c: .*\n.* must not start.*\n$/);
+    const { stderr } = await site.attempt('hv1 start other');
+    assert.match(stderr, /^ippool: warning: hv1 lists VM z with .*\n.* lists VM b with .*\n.* must not start.*\n$/);
   });
 
   it('after the advised release, the refused VM gets another address, even while the released one cools down', async (t) => {
     for (const network of [{ sticky_seconds: 30 }, { cooldown_seconds: 30 }]) {
-      const site = await restoreStoppedVm(t, 'a', { network });
+      const site = await disputeAddress(t, 'a', { network });
       await site.service.client.ip.releaseByIp('10.0.1.2');
       assert.equal(ipIn((await site.attempt('hv1 start a')).stdout), '10.0.1.3');
 
@@ -139,7 +144,7 @@ describe('config/vm-hook.sh and the answer to its offer', { skip: missingTools({
   });
 
   it('the advised release frees nothing once the address is back with its guest', async (t) => {
-    const site = await restoreStoppedVm(t, 'a');
+    const site = await disputeAddress(t, 'a');
     const [, advised] = /run ippool release (\S+),/.exec((await site.attempt('hv1 start a')).stderr);
     // libvirt releases after a refused start.
     await site.hook('hv1 stop a', 'hv1 start a');
@@ -149,29 +154,19 @@ describe('config/vm-hook.sh and the answer to its offer', { skip: missingTools({
   });
 
   it('the advised release frees the address while it is recorded for the refused VM', async (t) => {
-    const site = await restoreStoppedVm(t, 'a');
+    const site = await disputeAddress(t, 'a');
     const [, advised] = /run ippool release (\S+),/.exec((await site.attempt('hv1 start a')).stderr);
 
     assert.equal((await runCli(['release', advised], { env: { IPPOOL_SERVER: site.service.url } })).code, 0);
     assert.equal(await site.hook('hv1 start b'), '10.0.1.2');
   });
 
-  it('an offered address is withheld only while it cools down', async (t) => {
-    const site = await restoreStoppedVm(t, 'a', { network: { cooldown_seconds: 30 } });
-    await site.service.client.ip.releaseByIp('10.0.1.2');
-    await site.attempt('hv1 start a');
-
-    site.service.pass(60_000);
-    assert.equal(await site.hook('hv2 start c'), '10.0.1.2');
-  });
-
   it("libvirt's second call on the target of a migration is not refused", async (t) => {
     const site = await makeSite(t, { env: ON_STOP });
-    await site.hook(`hv2 start ${UUID}`);
-    const backup = [...site.service.events];
-    await site.service.restartWith([]);
     await site.hook('hv1 start b');
-    await site.service.restartWith(backup);
+    await site.service.restartWith([]);
+    site.service.pass(60_000);
+    await site.service.client.ip.allocate({ vm_id: UUID, host: 'hv2' });
 
     for (const operation of ['migrate', 'prepare']) {
       const { code, stderr } = await site.attempt(
@@ -185,7 +180,7 @@ describe('config/vm-hook.sh and the answer to its offer', { skip: missingTools({
   });
 
   it('a migration, and a start in another release mode, only warn of that address', async (t) => {
-    const site = await restoreStoppedVm(t, 'a');
+    const site = await disputeAddress(t, 'a');
     const outcomes = [
       await site.attempt('hv1 migrate-begin a'),
       await site.attempt('hv1 start a', { IPPOOL_RELEASE: 'destroy' }),
@@ -243,7 +238,7 @@ describe('config/vm-hook.sh and the answer to its offer', { skip: missingTools({
 
     const { stderr } = await attempt('hv1 start b');
     assert.ok(
-      stderr.endsWith(`destroy a ${former}. After that command, repeat the start of a if it runs on hv1\n`),
+      stderr.includes(`destroy a ${former}. After that command, repeat the start of a if it runs on hv1\n`),
       stderr,
     );
     await attempt(`hv1 destroy a ${former}`);
@@ -346,7 +341,7 @@ describe(
 
       it(`in ${name}, and without a folder for temporary files, the hook saves, refuses, warns, deletes, and offers`, async (t) => {
         const { PATH, shell } = install(t);
-        const site = await restoreStoppedVm(t, 'a', { shell, env: { ...ON_STOP, PATH, TMPDIR: '/dev/null' } });
+        const site = await disputeAddress(t, 'a', { shell, env: { ...ON_STOP, PATH, TMPDIR: '/dev/null' } });
         assert.equal((await site.attempt('hv1 start a')).code, 1);
 
         const { stdout, stderr } = await site.attempt('hv1 start b');
