@@ -6,10 +6,9 @@ import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { ippool, type Service, startService } from '../cli/in-process.ts';
 import { hookHostIn } from '../config-files/hook-host.ts';
-import { freePort, ipIn, runHook } from '../config-files/hook-run.ts';
+import { freePort, ipIn } from '../config-files/hook-run.ts';
 import { pageText, unwrappedText } from '../support/page.ts';
 import { missingTools } from '../support/programs/tools.ts';
-import { MAIN } from '../support/server.ts';
 
 const PAGE = 'docs/operate/recovery.md';
 const HOSTS = ['hv1', 'hv2', 'hv3'];
@@ -36,14 +35,8 @@ async function makeSite(t: TestContext) {
   t.after(() => stop().then(() => rmSync(folder, { recursive: true })));
 
   const secretOf = (host: string) => host.repeat(12);
-  const install = (name: string, text: string) => writeFileSync(join(folder, name), text, { mode: 0o755 });
   for (const host of HOSTS) writeFileSync(join(folder, `${host}.secret`), secretOf(host));
-  install('ippool', `#!/bin/sh\nexec '${process.execPath}' '${MAIN}' "$@"\n`);
 
-  const shell = (line: string, env: object) =>
-    runHook({ folder, url, shell: 'sh', wrapper: '-c', env: { PATH: `${folder}:${process.env.PATH}`, ...env } }, [
-      line,
-    ]);
   const attempt = (line: string) =>
     ippool(line.replace('DATA', data).split(' ').slice(1), { cwd: folder, env: line.includes('DATA') ? {} : admin });
   const run = async (line: string) => {
@@ -86,7 +79,6 @@ async function makeSite(t: TestContext) {
     addWhatIsMissing,
     tick,
     hook,
-    asAdmin: (line: string) => shell(line, admin),
     serve: async (flags: object = { 'wait-for': WAIT_FOR }) => {
       service = await startService({ data, port: String(port), ...flags });
     },

@@ -35,6 +35,8 @@ it('a server whose data folder was deleted stops accepting changes, but still pr
   const restore = await runCli(['restore', file, '--db', 'd', '--replace'], { cwd: root });
   assert.equal(restore.code, 0, restore.stderr);
   server = await startServer({ args: ['--data', data] });
+  assert.equal((await allocate(server, 'c')).body.code, 'agents_pending');
+  assert.equal((await runCli(['resume', '--server', server.url])).code, 0);
   assert.equal((await allocate(server, 'c')).body.ip, '172.16.0.3');
   assert.equal((await allocate(server, 'a')).body.ip, ip);
 });
