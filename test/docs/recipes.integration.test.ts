@@ -15,7 +15,9 @@ import { MAIN, type Server, startServer } from '../support/server.ts';
 const PAGE = 'docs/start/own-program.md';
 const commandsOf = (page: string, heading: string, language?: 'shell') => shellBlocks(page, heading, language).flat();
 
-const [HOOK_SETTINGS, HOOK_START, HOOK_DESTROY] = commandsOf('README.md', '## In production');
+/** Without it, the hook would write to this machine's own folder. */
+const HOOK_SETTINGS = 'export IPPOOL_RUN_DIR="$HOME/.ippool-hook"';
+const [HOOK_START, HOOK_DESTROY] = commandsOf('README.md', '## In production');
 const [MAKE_FOLDER] = commandsOf(PAGE, '## Start ippool');
 const [LIST] = commandsOf(PAGE, '## Send the list');
 const [OFFER] = commandsOf(PAGE, '### Or send an offer');

@@ -56,6 +56,7 @@ export async function openTerminal(t: TestContext, { flags = [], variables = {} 
   write('.variables', '');
   const env = {
     HOME: folder,
+    IPPOOL_RUN_DIR: `${folder}/.ippool-hook`, // root's default is a folder of this machine
     ...variables,
     PATH: [variables.PATH, dirname(process.execPath), process.env.PATH].filter(Boolean).join(':'),
     IPPOOL_SERVER: server.url,

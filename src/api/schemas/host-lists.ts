@@ -209,7 +209,9 @@ export const OfferRequest = Type.Object(
 export type OfferRequest = Static<typeof OfferRequest>;
 
 export const OfferResponse = Type.Object({
-  not_heard: Type.Optional(Type.String({ description: 'with complete: why the offer does not count for --wait-for' })),
+  not_heard: Type.Optional(
+    Type.String({ description: 'with complete: why the offer does not end the wait for its host' }),
+  ),
   restored: Type.Array(VmAtAddress),
   not_restored: Type.Array(NotRestored),
   conflicts: Type.Array(Conflict),

@@ -167,8 +167,9 @@ export class Site {
   /** Runs a timer that reads another folder than the starts, once a start has chosen one. It must never speak for its host. */
   async runStrayTimer(host: string): Promise<void> {
     const hasStarted = this.service.events.some((event) => event.type === 'ip_allocated' && event.host === host);
-    if (hasStarted && !this.#hasOldHook(host))
+    if (hasStarted && !this.#hasOldHook(host)) {
       await this.#run(host, ['offer'], { IPPOOL_RUN_DIR: '/var/lib/stray', HOME: '/' });
+    }
   }
 
   /** Runs the command that the host's last call has advised for the responses of another URL. Returns whether there was one. */

@@ -14,7 +14,6 @@ import { followLink, foreignFileAdvice, syncFolder } from '../../../base/process
  *     journal-120.jsonl        records 121 to 4711
  *     history-0.jsonl          records 1 to 120: an older journal under another name, for the history; see history/thin.ts
  *     history-0.index.json     its index; made while the journal is written, or from the file when it is missing
- *     hosts-heard              a start need not wait for the hosts of --wait-for; see heard-marker.ts
  *     *.tmp                    unfinished; deleted at start
  *     *.torn-<time>            the torn tail of a journal, kept for inspection
  *     repair.json              the plan of a repair that has not finished; see repair.ts
