@@ -4,6 +4,8 @@
 #   vm-run.sh run ID [--bridge BRIDGE] [--user USER] [--keep] [--take-over] -- COMMAND…
 #   vm-run.sh reap      cleans up after the VMs of this host that have ended unnoticed; run it at boot and from a timer
 #
+# Both bring back this host's addresses if ippool has lost them.
+#
 # --bridge     the tap joins this bridge. Without it, the network must have a subnet for each VM, and the tap gets the gateway.
 # --user       this user, by name or number, owns the tap, for a VMM that gives up root before it opens the tap
 # --keep       the address stays allocated, for a VM that will resume
@@ -19,6 +21,7 @@
 # IPPOOL_VM_NETWORK  one network by id, name, or CIDR; default: default
 # IPPOOL_MAC         MAC address of the guest; the default, auto, derives one from the address
 # IPPOOL_HYPERVISOR  name of this hypervisor, default its host name. It must be unique: reap releases what that host does not run.
+# IPPOOL_RUN_DIR     folder for the saved responses, if root owns it; default /var/lib/ippool-vm-run
 #
 # Requires root, iproute2, flock, and curl 7.71 or later. `run` passes on signals and the exit code of COMMAND, and exits with 125
 # if it cannot set up the VM. `reap` exits with 1 if it cannot finish. Invalid usage is 2.
@@ -49,8 +52,10 @@ locks=/run/ippool-vm-run
 last_taps=/var/lib/ippool-vm-run
 open_seconds=60   # how long a detached VMM may take to open its tap
 reopen_seconds=10 # how long it may close its tap while its guest reboots
+read -r boot 2>/dev/null </proc/sys/kernel/random/boot_id || boot=''
 failure=1
-response=''
+lf='
+'
 
 say() {
   printf 'ippool: %s\n' "$1" >&2
@@ -83,22 +88,32 @@ check_defaults() {
   esac
 }
 
-# request PATH [FLAG…]: sets $status, $headers, and $body. It calls curl as vm-hook.sh does, where the flags are explained.
+# request PATH [FLAG…]: makes one attempt, and sets $status and $body. It calls curl as vm-hook.sh does, where the flags are explained.
 request() {
   path=$1
   shift
   [ -z "${IPPOOL_CACERT:-}" ] || set -- --cacert "$IPPOOL_CACERT" "$@"
-  response=$(mktemp) curl_code=0
-  headers=$(printf %s "${IPPOOL_TOKEN:+Authorization: Bearer $IPPOOL_TOKEN}" | curl --disable --silent --show-error --noproxy '*' --globoff \
-    --max-time 5 --retry "$seconds" --retry-connrefused --retry-all-errors --retry-max-time "$seconds" \
-    --header @- --output "$response" --dump-header - --write-out '%{http_code}' "$@" "${url%/}/api/v1/$path") || curl_code=$? headers=''
-  status=${headers##*[!0-9]} body=$(cat "$response")
-  rm -f "$response"
+  curl_code=0
+  body=$(printf %s "${IPPOOL_TOKEN:+Authorization: Bearer $IPPOOL_TOKEN}" | curl --disable --silent --show-error --noproxy '*' --globoff \
+    --max-time 5 --header @- --header Expect: --write-out '\n%{http_code}' "$@" "${url%/}/api/v1/$path") || curl_code=$? body=''
+  status=${body##*"$lf"} body=${body%"$lf"*}
   case $curl_code in
     60 | 77)
       fail "cannot verify the certificate of $url: set IPPOOL_CACERT to a readable file with its CA certificate, and check its host names and expiry"
       ;;
   esac
+}
+
+# retry COMMAND…: repeats a request every second while it fails temporarily, until IPPOOL_SECONDS have passed.
+retry() {
+  give_up_at=''
+  while :; do
+    "$@"
+    case $status in '' | 408 | 429 | 500 | 502 | 503 | 504) ;; *) return 0 ;; esac
+    now=$(seconds_since_boot)
+    [ "$now" -lt "${give_up_at:=$((now + seconds))}" ] || break
+    sleep 1
+  done
   [ -n "$status" ] || fail "no response from $url"
 }
 
@@ -112,48 +127,146 @@ member() {
   esac
 }
 
-# texts NAME: prints the text, or each text of the list, that is the member NAME of $body.
-texts() {
-  text='"([^"\\]|\\.)*"'
-  printf '%s\n' "$body" | sed -En "s/.*\"$1\":($text|\\[$text(,$text)*\\]).*/\\1/p" | grep -Eo "$text" | sed -E 's/^"|"$//g; s/\\(.)/\1/g'
-}
-
-# Prints the warnings of $body, and then those that only $headers has. A header has ? in place of a quote.
-warnings() {
-  listed=$(texts warnings)
-  [ -z "$listed" ] || printf '%s\n' "$listed"
-  printf '%s\n' "$headers" | sed -n 's/^[Ww]arning: [^"]*"\(.*\)".*/\1/p' | grep -vxF -e "$(printf %s "$listed" | sed 's/["\\]/?/g')" || true
-}
-
 refused() {
-  reason=$(texts error)
-  fail "${reason:-status $status from $url}${1:+. $1}"
+  error=$(printf '%s\n' "$body" | sed -En 's/.*"error":"(([^"\\]|\\.)*)".*/\1/p' | sed -E 's/\\(.)/\1/g')
+  fail "${error:-status $status from $url}"
 }
 
-# Prints a text as it stands between the quotes of JSON.
-json() {
-  case $1 in
-    *[\\\"]*) printf %s "$1" | sed 's/[\\"]/\\&/g' ;;
-    *) printf %s "$1" ;;
-  esac
-}
-
-# list [FLAG…]: sets $body to the allocations that this host must release, one on each line.
-list() {
-  request allocations --get --header 'Accept: application/x-ndjson' --data-urlencode "host=$host" --data lifetime=run "$@"
-  [ "$status" != 200 ] || return 0
-  case $body in *'"field":"host"'*) refused 'Check IPPOOL_HYPERVISOR, and that the service is ippool 0.4.0 or later' ;; *) refused ;; esac
-}
-
-# Releases $ip, unless the allocation has changed its address, host, or lifetime meanwhile.
+# Releases $ip, unless the allocation has changed its address, host, or lifetime meanwhile. Its saved response goes first, so that the
+# address cannot come back even if ippool is down now, and returns without its data.
 release() {
-  request "ip/release/$id" --get --request DELETE --data-urlencode "network=$network" --data-urlencode "host=$host" \
+  fold_id "$id"
+  [ -n "$unusable" ] || rm -f "${folder%/*}"/*/"$folded,$ip",*.json || true
+
+  retry request "ip/release/$id" --get --request DELETE --data-urlencode "network=$network_id" --data-urlencode "host=$host" \
     --data-urlencode "ip=$ip" ${lifetime:+--data "if_lifetime=$lifetime"}
   case $status:$(member code "$body") in
     200:*) printf 'Released %s of %s\n' "$ip" "$id" ;;
     404:allocation_not_found | 409:address_mismatch | 409:host_mismatch | 409:lifetime_mismatch) ;;
     *) refused ;;
   esac
+}
+
+# The saved responses. Their layout and their protocol are those of vm-hook.sh. This script does not call it, because it is installed alone.
+
+# encode TEXT: sets $encoded to the name of a folder.
+encode() {
+  encoded='' rest=$1
+  case $rest in .*) encoded=%2E rest=${rest#.} ;; esac
+  while :; do
+    plain=${rest%%[!A-Za-z0-9._~-]*}
+    encoded=$encoded$plain rest=${rest#"$plain"}
+    [ -n "$rest" ] || return 0
+    encoded=$encoded$(printf '%%%02X' "'$rest") rest=${rest#?}
+  done
+}
+
+# Creates $folder. If it cannot be used, sets $unusable to the reason.
+# shellcheck disable=SC3067 # dash, bash, and BusyBox have -O
+open_folder() {
+  # The hook's settings file may name a folder of the hook's user, or one that a reboot empties.
+  base=${IPPOOL_RUN_DIR:-$last_taps}
+  if [ "$base" = /run/ippool-vm-hook ] || { [ -e "$base" ] && [ ! -O "$base" ]; }; then base=$last_taps; fi
+  case $base in /*) ;; *) base=$PWD/$base ;; esac
+
+  encode "$host"
+  folder=$base/$encoded
+  encode "${url%/}"
+  folder=$folder/$encoded unusable=''
+
+  [ -d "$folder" ] || (umask 077 && mkdir -p "$folder") 2>/dev/null || unusable="cannot create the folder $folder"
+  for each in "$base" "${folder%/*}" "$folder"; do
+    if [ -L "$each" ] || [ ! -O "$each" ]; then unusable=${unusable:-"$each is a symbolic link, or belongs to another user"}; fi
+  done
+}
+
+exists() {
+  [ -e "$1" ]
+}
+
+# Prints the names of the saved responses, and their contents if $files is all.
+print_files() {
+  cd "$folder" || return
+  printf '%s\n' ./*
+  [ "$files" != all ] || grep -H '' ./*.json 2>/dev/null
+}
+
+# report ROUTE [FLAG…]: makes one attempt with the files as they are now, and obeys the answer. Sets $verdict, $warnings, and $reason.
+report() {
+  route=$1 listing='' other='' note=''
+  shift
+  if [ -z "$unusable" ]; then
+    listing=$(print_files) || true
+    read -r note 2>/dev/null <"$folder/note" || true
+    for each in "${folder%/*}"/*; do
+      if [ "$each" != "$folder" ] && exists "$each"/*.json; then other=$each; fi
+    done
+  fi
+
+  request "hook/$route" "$@" --header 'Accept: text/plain' --header 'Content-Type: text/plain' --data-urlencode "host=$host" \
+    --data-urlencode "note=$note" --data-urlencode "folder=$folder" --data-urlencode "other=$other" --data-urlencode "unusable=$unusable" \
+    --data "program=vm-run&files=$files&boot=$boot" --data-binary @/dev/fd/3 3<<EOF
+
+$listing
+EOF
+  verdict='' warnings='' reason='' is_saved=true
+  case $body in 'ippool '*) obey ;; esac
+}
+
+# The files to save come first. If that fails, the other files stay as they are.
+obey() {
+  while read -r order text; do
+    case $order:$is_saved:$unusable:${text%% *} in
+      ippool:*) verdict=$text ;;
+      set:*) set_variable "$text" ;;
+      warn:*) warnings="${warnings}ippool: warning: $text$lf" ;;
+      fail:*) reason=$text ;;
+      */*) ;;
+      save:true::*.json) save "$folder/${text%% *}" "${text#* }" ;;
+      delete:true::*.json) rm -f "$folder/${text%% *}" || true ;;
+      note:true::*) printf '%s\n' "$text" 2>/dev/null 1<>"$folder/note" || true ;;
+    esac
+  done <<EOF
+$body
+EOF
+}
+
+# save FILE TEXT: leaves a file with that text alone, because a full disk would tear it.
+save() {
+  if read -r saved 2>/dev/null <"$1" && [ "$saved" = "$2" ]; then return; fi
+  printf '%s\n' "$2" 2>/dev/null >"$1" || is_saved=false
+  $is_saved || warn "cannot save $1, so that address cannot come back after a loss: make the folder writable, or make room in it"
+}
+
+# set_variable NAME=VALUE: accepts only known names, and values that mean nothing to the shell.
+set_variable() {
+  case $1 in
+    *=*[!A-Za-z0-9.:/_-]*) ;;
+    VM_MAC=* | VM_IP=* | VM_INDEX=* | VM_GATEWAY=* | VM_PREFIX_LENGTH=* | VM_MTU=*) eval "$1" ;;
+    subnet=* | lifetime=* | network_id=* | is_new=* | is_lease=*) eval "$1" ;;
+  esac
+}
+
+# call ROUTE [FLAG…]: reports the names of the files, and their contents if ippool asks for them. Fails if ippool refuses.
+call() {
+  files=names
+  retry report "$@"
+  if [ "$verdict" = more ]; then
+    files=all
+    retry report "$@"
+  fi
+
+  [ "$verdict" != ok ] || return 0
+  printf %s "$warnings" >&2
+  case $verdict:$status in
+    :2??) not_from_ippool ;;
+    :40[45]) fail "$url has no routes for this script: check IPPOOL_URL, and upgrade the service to ippool 2.0.0 or later first" ;;
+    *) fail "${reason:-status $status from $url}" ;;
+  esac
+}
+
+not_from_ippool() {
+  fail "the response from $url is not from ippool: check IPPOOL_URL, and which program listens there"
 }
 
 # The lock and the tap
@@ -166,16 +279,22 @@ prepare() {
   ip -json link show dev lo >/dev/null 2>&1 || fail 'this ip command has no -json: install iproute2'
   [ -d $locks ] || (umask 077 && mkdir -p $locks) 2>/dev/null || true
   [ -w $locks ] || fail "cannot write to $locks: run vm-run.sh as root"
+  open_folder
 }
 
-# An interface's name has at most 15 characters, so the name of the tap is a hash of the ID. ippool ignores the case of a UUID, and
-# may list it in another spelling, so every spelling must have the same tap.
-tap_of() {
+# fold_id ID: sets $folded. ippool ignores the case of a UUID, and may list it in another spelling.
+fold_id() {
+  folded=$1
   case $1 in
     *[!0-9A-Fa-f-]* | *-*-*-*-*-*) ;;
-    ????????-????-????-????-????????????) set -- "$(printf %s "$1" | tr A-F a-f)" ;;
+    ????????-????-????-????-????????????) folded=$(printf %s "$1" | tr A-F a-f) ;;
   esac
-  printf 'vm-%.12s' "$(printf %s "$1" | sha256sum)"
+}
+
+# An interface's name has at most 15 characters, so the name of the tap is a hash of the ID.
+tap_of() {
+  fold_id "$1"
+  printf 'vm-%.12s' "$(printf %s "$folded" | sha256sum)"
 }
 
 # lock [wait]: locks $tap exclusively as file 9, or fails. A running VM holds its lock shared. Only a cleanup holds it exclusively,
@@ -228,45 +347,24 @@ clean_up() {
 # run
 
 allocate() {
-  # An earlier release would ignore take_over and lifetime, but it refuses this query.
-  list --data-urlencode "vm_id=$id"
-  earlier=$body
-  request ip/allocate --header 'Content-Type: application/json' --data-binary "{\"vm_id\":\"$id\",\"host\":\"$(json "$host")\",
-    \"network\":\"$(json "$network")\",\"mac\":\"$(json "${IPPOOL_MAC:-auto}")\",\"lifetime\":\"$wanted\",\"take_over\":$take_over}"
-  case $status:$(member code "$body") in
-    20[01]:*) ;;
-    409:host_mismatch) fail "$id runs on host $(member host "$body"): use another ID, or add --take-over once it has stopped there" ;;
-    *) refused ;;
-  esac
-  case $headers$body in
-    *[Ww]arning*) warnings | while read -r warning; do warn "$warning"; done ;;
-  esac
-  VM_TAP=$tap VM_MAC=$(member mac "$body") VM_IP=$(member ip "$body") VM_INDEX=$(member index "$body")
-  VM_GATEWAY=$(member gateway "$body") VM_PREFIX_LENGTH=$(member prefix_length "$body") VM_MTU=$(member mtu "$body")
-  subnet=$(member subnet "$body") lifetime=$(member lifetime "$body")
-  case $VM_IP in '' | *[!0-9a-f.:]*) fail "the response from $url is not from ippool: check IPPOOL_URL, and which program listens there" ;; esac
-  # If a response is lost, curl's next attempt gets 200 for a new allocation.
-  case $status:$lifetime:$take_over:$earlier in 201:* | 200:run:false:) is_new=true ;; *) is_new=false ;; esac
-  if $is_new || [ "$lifetime" = run ]; then ip=$VM_IP; fi
-  [ -n "$VM_MAC" ] || fail "ippool has stored no MAC for $id: check IPPOOL_MAC, and that the service is ippool 0.4.0 or later"
-}
+  VM_TAP=$tap VM_IP='' subnet='' is_new=false is_lease=false
+  call start --data-urlencode "vm_id=$id" --data-urlencode "networks=$network" --data-urlencode "wished_mac=${IPPOOL_MAC:-auto}" \
+    --data "lifetime=$wanted&take_over=$take_over"
+  printf %s "$warnings" >&2
+  [ -n "$VM_IP" ] || not_from_ippool
+  if [ "$is_new" = true ] || [ "$lifetime" = run ]; then ip=$VM_IP; fi
+  [ -n "$VM_MAC" ] || fail "ippool has stored no MAC for $id: check IPPOOL_MAC"
 
-# A pool can turn a new allocation into a lease. Nothing would renew it, so another VM could get the address of a running guest.
-refuse_lease() {
-  request allocations --get --data-urlencode "host=$host" --data-urlencode "vm_id=$id" --data-urlencode "ip=$VM_IP"
-  [ "$status" = 200 ] || refused
-  case $body in # a label may have the name of a member, so remove the labels
-    *'"labels":{'*) body=$(printf '%s\n' "$body" | sed -E 's/"labels":\{("([^"\\]|\\.)*"[:,]?)*\}//g') ;;
-  esac
-  case $body in
-    *'"expires_at":"'*) fail "$VM_IP is a lease, and would expire while $id runs: use a network whose pool has neither ttl nor max_ttl" ;;
-  esac
+  # A pool can turn a new allocation into a lease. Nothing would renew it, so another VM could get the address of a running guest.
+  if [ -n "$ip$lifetime" ] && [ "$is_lease" = true ]; then
+    fail "$VM_IP is a lease, and would expire while $id runs: use a network whose pool has neither ttl nor max_ttl"
+  fi
 }
 
 # The service adds the host name and the DNS servers, but it has no such parameter for a VM with several NICs or addresses.
 kernel_ip() {
   case $VM_IP in *:*) return ;; esac
-  request "vms/$id/config?format=kernel-ip&family=4"
+  retry request "vms/$id/config?format=kernel-ip&family=4"
   case $status:$body in "200:ip=$VM_IP:"*) printf %s "$body" && return ;; esac
   warn "VM_KERNEL_IP has no DNS servers, because ippool cannot tell them for $id. See: ippool vm show $id"
   mask=$((0xffffffff << (32 - VM_PREFIX_LENGTH)))
@@ -290,7 +388,7 @@ vacate_address() {
     fail "$VM_IP is this host's address on $bridge: exclude it from the network $network"
   # A VM that already had this address, or was the last to run with it, may be the router itself. The service's history cannot tell,
   # because a start that is refused here has had the address too.
-  if $is_new && host_addresses 2>/dev/null | grep -qxF "$bridge $VM_IP/32 a next hop" &&
+  if [ "$is_new" = true ] && host_addresses 2>/dev/null | grep -qxF "$bridge $VM_IP/32 a next hop" &&
     [ "$(readlink "$last_taps/$bridge-$VM_IP")" != "$tap" ]; then
     fail "$VM_IP is a next hop on $bridge: make it the gateway of the network $network, or exclude it. If $id is that router, allocate its address first"
   fi
@@ -379,10 +477,7 @@ make_tap() {
 
 # forward SIGNAL EXIT_CODE
 forward() {
-  if [ -z "${!:-}" ]; then # the command has not started
-    rm -f "$response"
-    exit "$2"
-  fi
+  [ -n "${!:-}" ] || exit "$2" # the command has not started
   kill -s "$1" $! 2>/dev/null || true
   interrupted=true
 }
@@ -467,7 +562,6 @@ run() {
   trap 'forward USR2 140' USR2
   trap 'forward TERM 143' TERM
   allocate
-  [ -z "$ip$lifetime" ] || refuse_lease
   VM_KERNEL_IP=$(kernel_ip)
   choose_mtu
   make_tap
@@ -487,7 +581,7 @@ run() {
 # reap_one TAP ID IP NETWORK [MARK]: cleans up if the VM is dead. Prints the arguments for a second look to file 3 if the tap is
 # closed, because its VMM may be about to reopen it.
 reap_one() (
-  tap=$1 id=$2 ip=${3#-} network=$4 lifetime=run
+  tap=$1 id=$2 ip=${3#-} network_id=$4 lifetime=run
   lock || exit 0
   look
   case $state:${5:-} in
@@ -519,7 +613,13 @@ candidates() {
 
 reap() {
   prepare
-  list
+  call offer
+  printf %s "$warnings" >&2
+  [ -z "$reason" ] || warn "$reason"
+
+  retry request allocations --get --header 'Accept: application/x-ndjson' --data-urlencode "host=$host" --data lifetime=run
+  [ "$status" = 200 ] || refused
+
   code=0
   { closed=$(candidates | reap_each 3>&1 >&4) || code=1; } 4>&1
   if [ -n "$closed" ]; then

@@ -21,6 +21,12 @@ export interface WaitReasons {
 
 const MAX_NAMED = 3;
 const PROGRAM_NAMES = { agent: 'agent', hook: 'hook', 'vm-run': 'vm-run.sh', cni: 'CNI' } as const;
+/** How each script reports without starting a VM. */
+const OFFERS = [
+  ['hook', 'run vm-hook.sh offer with the user and the variables of its starts'],
+  ['vm-run', 'run vm-run.sh reap'],
+  ['cni', 'call the CNI plugin with CNI_COMMAND=STATUS'],
+] as const;
 
 export const LOSS = 'ippool has lost data, or was restored';
 export const ANONYMOUS_WAIT =
@@ -58,6 +64,9 @@ export function waitRemedyOf({ awaited, networks = [], reconnect }: WaitReasons)
   const scripted = awaitedHostsOf(awaited.filter(({ program }) => program !== 'agent'));
   const [only, other] = awaitedHostsOf(awaited);
   const resume = `ippool resume ${only === undefined || other !== undefined ? 'HOST' : shellWord(only)}`;
+  // In a longer list, this host may not be among the few that a message names.
+  const isShort = awaitedHostsOf(awaited).length <= MAX_NAMED;
+  const onlyOf = (hosts: readonly string[]) => (isShort && hosts.length === 1 ? hosts[0] : undefined);
 
   const sentences = [];
   if (agents.length > 0 && reconnect !== undefined) {
@@ -70,9 +79,9 @@ export function waitRemedyOf({ awaited, networks = [], reconnect }: WaitReasons)
   }
   if (scripted.length > 0) {
     const where = onlyOf(scripted) ?? (agents.length > 0 ? 'each other host' : 'each of these hosts');
-    const hasHook = awaited.some(({ program }) => program === 'hook');
+    const ways = OFFERS.filter(([program]) => awaited.some((each) => each.program === program));
     sentences.push(
-      `On ${where}, start a VM${hasHook ? ', or run vm-hook.sh offer with the user and the variables of its starts' : ''}`,
+      `On ${where}, start a VM, or ${ways.map(([, way]) => way).join(', and ')}`,
       `If a host is gone, or does not use the hook, record its guests' addresses, and run ${resume}`,
     );
   } else if (agents.length > 0) {
@@ -81,7 +90,7 @@ export function waitRemedyOf({ awaited, networks = [], reconnect }: WaitReasons)
 
   sentences.push(
     networks.length > 0
-      ? 'Record any missing addresses with ippool allocate --ip, and then run ippool resume'
+      ? 'Record any missing addresses with ippool allocate --ip ADDRESS, and then run ippool resume'
       : 'If you have emptied the pool on purpose, run ippool resume',
   );
   return sentences.join('. ');
@@ -111,8 +120,4 @@ export function describeAwaited(awaited: readonly AwaitedProgram[]): string {
 export function firstFew(names: readonly string[]): string {
   const more = names.length > MAX_NAMED ? ` and ${names.length - MAX_NAMED} more` : '';
   return `${names.slice(0, MAX_NAMED).join(', ')}${more}`;
-}
-
-function onlyOf(hosts: readonly string[]): string | undefined {
-  return hosts.length === 1 ? hosts[0] : undefined;
 }

@@ -87,6 +87,7 @@ import { VmCounts } from '../features/ipam/reports/vm-counts.ts';
 import { Tokens } from '../core/tokens.ts';
 import { Usage } from '../features/ipam/reports/usage.ts';
 import { VmAddresses } from '../core/allocations/vm-addresses.ts';
+import { AttachmentFolders } from '../features/hypervisors/vms/attachment-folders.ts';
 import { type VmUseCases, vmUseCases } from '../features/hypervisors/vms/use-cases.ts';
 import { GuestWarnings } from '../features/hypervisors/vms/guest-warnings.ts';
 import { VmFinder } from '../features/hypervisors/vms/vm.ts';
@@ -147,6 +148,7 @@ export interface UseCases extends CloudUseCases, SightingUseCases, VmUseCases, H
   readonly hostLists: HostLists;
   readonly hostWait: HostWait;
   readonly hooks: Hooks;
+  readonly attachmentFolders: AttachmentFolders;
   readonly hookAllocations: HookAllocations;
   readonly hookReleases: HookReleases;
   readonly imports: Imports;
@@ -354,7 +356,9 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
   const realized = proposalTable.realizations.all;
   const healthChecks = new Checks(core, { occupancy, realized, hosts, settings: options.checks });
 
-  const vmCases = vmUseCases({ ...core, hosts, roster, finder, agents, forwarding, listing, counters });
+  const vmOptions = { ...core, hosts, roster, finder, agents, forwarding, listing, counters };
+  const vmCases = vmUseCases(vmOptions);
+  const hooks = new Hooks(core, hostLists, hosts);
   const { vmChanges, vmDirectory } = vmCases;
   const { lastHostOf } = sightings;
   const hostCases = hostUseCases({
@@ -397,7 +401,8 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     listing,
     hostLists,
     hostWait,
-    hooks: new Hooks(core, hostLists, hosts),
+    hooks,
+    attachmentFolders: new AttachmentFolders(vmOptions, hooks, hostLists),
     hookAllocations: new HookAllocations(core, allocations),
     hookReleases: new HookReleases(core),
     counters,

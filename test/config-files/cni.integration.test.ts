@@ -55,7 +55,7 @@ describe('config/cni/ippool', { skip: missingTools(TOOLS) }, () => {
     client = new Client({ server: `unix:${socket}`, token: admin });
     await client.networks.add({ cidr: '10.7.0.0/24', name: 'vms', gateway: 'first', sticky_seconds: 3600 });
     writeFileSync(token_file, (await client.tokens.create({ name: 'hv1', role: 'allocator' })).secret);
-    ipam = { ...GUIDE.ipam, server: undefined, socket, token_file };
+    ipam = { ...GUIDE.ipam, server: undefined, socket, token_file, dataDir: join(folder, 'saved') };
   });
   after(async () => {
     await server.kill('SIGKILL');
@@ -140,9 +140,9 @@ describe('config/cni/ippool', { skip: missingTools(TOOLS) }, () => {
     });
   }
 
-  it('the CNI plugin needs no external programs other than awk and curl', () => {
+  it('the CNI plugin needs no external programs other than awk, curl, grep, mkdir, and rm', () => {
     const PATH = mkdtempSync(join(folder, 'bin-'));
-    for (const program of ['awk', 'curl']) symlinkSync(pathOf(program)!, join(PATH, program));
+    for (const program of ['awk', 'curl', 'grep', 'mkdir', 'rm']) symlinkSync(pathOf(program)!, join(PATH, program));
     assert.ok(call('ADD', JSON.stringify(configWith()), { PATH }).ips);
     assert.equal(call('DEL', JSON.stringify(configWith()), { PATH }), undefined);
   });
@@ -163,7 +163,7 @@ describe('config/cni/ippool', { skip: missingTools(TOOLS) }, () => {
       [call('ADD', configWith({ server: 'http://localhost/elsewhere' })), 11],
       [call('ADD', away), 11],
       [call('DEL', away), 11],
-      [call('DEL', { cniVersion: '1.0.0', ipam: { socket: join(folder, '"last"') } }), 11],
+      [call('DEL', { cniVersion: '1.0.0', ipam: { dataDir: folder, socket: join(folder, '"last"') } }), 11],
       [call('STATUS', away), 50],
     ];
     for (const [{ cniVersion, code, msg }, expected] of failures) {
@@ -172,6 +172,21 @@ describe('config/cni/ippool', { skip: missingTools(TOOLS) }, () => {
     }
     assert.deepEqual(await allocated(), []);
   });
+
+  it(
+    'the CNI plugin says to upgrade a server of the previous release',
+    { skip: missingProgram(previousRelease) },
+    async (t) => {
+      const old = await startServer({
+        args: ['--memory'],
+        command: [process.execPath, previousRelease('dist/main.js')],
+      });
+      t.after(() => old.kill('SIGKILL'));
+      const { code, msg } = call('ADD', configWith({ server: old.url, socket: undefined, network: 'default' }));
+      assert.equal(code, 11);
+      assert.match(msg, /upgrade it to ippool 2\.0\.0/);
+    },
+  );
 
   it('the CNI plugin reads a token file that a Windows editor has saved', async () => {
     const token_file = join(folder, 'windows');

@@ -4,8 +4,8 @@ import { dirname, join } from 'node:path';
 import { after, afterEach, before, describe, it } from 'node:test';
 import { Host } from '../features/hypervisors/dnsmasq/host.ts';
 import { installQemu, missingQemu } from '../features/hypervisors/dnsmasq/qemu.ts';
-import { cached } from '../support/programs/cache.ts';
 import { quoted } from '../support/programs/machine.ts';
+import { previousRelease } from '../support/programs/releases.ts';
 import { missingProgram } from '../support/programs/tools.ts';
 import { installVmRun, VM_RUN } from './vm-run.ts';
 
@@ -23,9 +23,7 @@ const DETACHED = 'sh -c \'exec vmm -daemonize -pidfile qemu.pid "$@" 9>&-\' sh';
 /** Ends at once, after it has opened the tap. */
 const BRIEF = "sh -c 'echo quit | vmm -monitor stdio > /dev/null 2>&1'";
 
-const skip =
-  missingQemu() ||
-  missingProgram(() => [cached('release-82748a21'), cached('release-b32a0571'), cached('release-c472916e')]);
+const skip = missingQemu() || missingProgram(previousRelease);
 
 describe('config/vm-run.sh', { skip }, () => {
   let host: Host;
@@ -89,6 +87,7 @@ describe('config/vm-run.sh', { skip }, () => {
     host = await Host.make();
     await installQemu(host);
     installVmRun(host);
+    host.install('vm-run-previous.sh', quoted(previousRelease('config/vm-run.sh')));
     host.install('vmm', `sh -c ${quoted(VMM)} vmm`);
     await host.serve(SERVE);
     await api('POST', 'networks', {
@@ -171,11 +170,10 @@ describe('config/vm-run.sh', { skip }, () => {
   });
 
   for (const [starter, reaper] of [
-    ['vm-run-0.4.0.sh', 'vm-run.sh'],
-    ['vm-run.sh', 'vm-run-0.4.0.sh'],
+    ['vm-run-previous.sh', 'vm-run.sh'],
+    ['vm-run.sh', 'vm-run-previous.sh'],
   ]) {
     it(`${reaper} does not start a VM that ${starter} is already running, and frees the VM's resources a minute after the VM exits`, async () => {
-      host.install('vm-run-0.4.0.sh', quoted(join(cached('release-b32a0571'), 'config/vm-run.sh')));
       // Nothing opens the tap, so only the lock protects the VM, and afterward only the line in the lock's file.
       await assertRefused(`${starter} run a -- ${reaper} run a -- true`, 125, /a is already running on this host/);
       await run(`${starter} run a -- true; ${reaper} reap`);
@@ -408,7 +406,7 @@ describe('config/vm-run.sh', { skip }, () => {
     await assertRefused("vm-run.sh run a -- CODE=4 sh -c 'exit $CODE'", 4, /^$/);
   });
 
-  it('vm-run.sh refuses an address that a running VM still uses, if ippool hands it out again after restarting with an empty data folder', async (t) => {
+  it('vm-run.sh refuses an address that a running VM still uses, if both ippool and the host have lost their record of it', async (t) => {
     const serveIn = async (folder: string) => {
       await host.crash();
       await run(`mkdir -p ${folder}; rm ippool.log`);
@@ -420,14 +418,15 @@ describe('config/vm-run.sh', { skip }, () => {
       await host.crash();
       await host.serve(SERVE);
     });
+    const forgetful = 'IPPOOL_RUN_DIR=$(mktemp -d -p .) vm-run.sh';
     await serveIn('first');
-    await run(`vm-run.sh run a --bridge br0 -- ${DETACHED}`);
+    await run(`${forgetful} run a --bridge br0 -- ${DETACHED}`);
     assert.match(await serveIn('second'), /created a new data folder at \/\S+\/second\/ippool-data/);
-    const line = `vm-run.sh run b --bridge br0 -- ${BRIEF}`;
+    const line = `${forgetful} run b --bridge br0 -- ${BRIEF}`;
     await assertRefused(line, 125, /172\.16\.0\.2 is already in use on vm-\w+ by the VM a,.*data folder/);
     assert.deepEqual([await allocated(), await taps()], [[], ['a']]);
     await run('ip link add br1 up type bridge');
-    await assertRefused("vm-run.sh run b --bridge br1 -- sh -c 'echo $VM_IP >&2; exit 3'", 3, /^172\.16\.0\.2\n$/);
+    await assertRefused(`${forgetful} run b --bridge br1 -- sh -c 'echo $VM_IP >&2; exit 3'`, 3, /^172\.16\.0\.2\n$/);
 
     // Both remedies work.
     assert.doesNotMatch(await serveIn('first'), /new data folder/);
@@ -480,15 +479,17 @@ describe('config/vm-run.sh', { skip }, () => {
     await run('ip link add edge0 up type bridge; ip address add 172.17.0.1/29 dev edge0');
     t.after(() => run('ip link delete edge0'));
     const line = (id: string) => `IPPOOL_NETWORK=edge vm-run.sh run ${id} --bridge edge0 -- ${BRIEF}`;
-    // The note of the router's address is from release 0.8.0.
-    host.install('vm-run-0.8.0.sh', quoted(join(cached('release-c472916e'), 'config/vm-run.sh')));
-    await run(`${line('router').replace('vm-run', 'vm-run-0.8.0')}; ip route add 192.0.2.0/24 via 172.17.0.2`);
+    // The note of the router's address is from the previous release.
+    await run(`${line('router').replace('vm-run', 'vm-run-previous')}; ip route add 192.0.2.0/24 via 172.17.0.2`);
     await run(line('router'));
     // A refused start must not make the address the last one of that VM.
     for (let attempt = 0; attempt < 2; attempt++) await assertRefused(line('a'), 125, /172\.17\.0\.2 is a next hop/);
     // The response to the first attempt is lost, so the second finds an existing allocation.
     const curl = await run('mkdir lossy; command -v curl');
-    write('lossy/curl', `#!/bin/sh\ncase $* in */allocate) ${curl} "$@" > /dev/null ;; esac\nexec ${curl} "$@"\n`);
+    write(
+      'lossy/curl',
+      `#!/bin/sh\ncase $* in */start) cat <&3 > body; ${curl} "$@" 3< body > /dev/null; exec 3< body ;; esac\nexec ${curl} "$@"\n`,
+    );
     await assertRefused(`chmod +x lossy/curl; PATH=$PWD/lossy:$PATH ${line('a')}`, 125, /172\.17\.0\.2 is a next hop/);
     // A reboot empties /run.
     await run(`rm -r /run/ippool-vm-run; ${line('router')}`);
@@ -496,7 +497,7 @@ describe('config/vm-run.sh', { skip }, () => {
     // The VM has crashed with its allocation, on a host that has no note of it.
     await start('router --bridge edge0', 'IPPOOL_NETWORK=edge');
     await reboot();
-    await run(`rm -r /var/lib/ippool-vm-run; ${line('router')}`);
+    await run(`rm /var/lib/ippool-vm-run/edge0-*; ${line('router')}`);
   });
 
   it('vm-run.sh prints a warning that the service sends only in a header', async () => {
@@ -576,12 +577,12 @@ describe('config/vm-run.sh', { skip }, () => {
       [`busybox sh ${quoted(VM_RUN)} reap`, 1, /install iproute2/], // that shell prefers its own ip
       ['vm-run.sh run a --user -- true', 2, /--user needs/],
       ["vm-run.sh run a --user 'no one' -- true", 125, /"no one" does not exist/],
-      ['vm-run.sh run stats -- true', 125, /vm_id/],
+      ['vm-run.sh run stats -- true', 125, /VM_ID is invalid/],
       ['vm-run.sh run a --bridge lo -- true', 125, /lo is not a Linux bridge/],
       ['vm-run.sh run a --bridge br0 -- true', 125, /omit --bridge/],
       ['IPPOOL_NETWORK=shared vm-run.sh run a --keep -- true', 125, /add --bridge/],
       ["IPPOOL_NETWORK='no\"ne' vm-run.sh run a -- true", 125, /no"ne/],
-      ['IPPOOL_MAC=none vm-run.sh run a -- true', 125, /warning: mac was ignored: "none" is[^]*check IPPOOL_MAC/],
+      ['IPPOOL_MAC=none vm-run.sh run a -- true', 125, /IPPOOL_MAC is invalid: "none" is/],
     ] as const) {
       await assertRefused(line, code, message);
     }
@@ -594,7 +595,7 @@ describe('config/vm-run.sh', { skip }, () => {
       `let attempts = 0;
       require('node:http').createServer((request, response) => {
         if (request.url !== '/readyz' && ++attempts <= 11) response.writeHead(503, { 'Retry-After': '1' });
-        response.end('[]');
+        response.end(request.method === 'POST' && attempts > 11 ? 'ippool ok' : '');
       }).listen(8082);`,
     );
     await host.machine.start('node loading.cjs', 'loading.log');
@@ -602,12 +603,13 @@ describe('config/vm-run.sh', { skip }, () => {
     await run('IPPOOL_URL=http://127.0.0.1:8082 IPPOOL_SECONDS=600 vm-run.sh reap');
   });
 
-  it("vm-run.sh refuses to work with a service older than 0.4.0, which would let it take another host's VM", async () => {
+  it('vm-run.sh says to upgrade a service of the previous release, and allocates nothing there', async () => {
     const url = 'http://127.0.0.1:8081';
-    await host.machine.start(`node ${quoted(cached('release-82748a21'))}/dist/main.js --memory --port 8081`, 'old.log');
+    await host.machine.start(`node ${quoted(previousRelease('dist/main.js'))} --memory --port 8081`, 'old.log');
     await until(`curl -sf ${url}/readyz`);
-    await assertRefused(`IPPOOL_URL=${url} vm-run.sh run a -- true`, 125, /0\.4\.0 or later/);
-    await assertRefused(`IPPOOL_URL=${url} vm-run.sh reap`, 1, /0\.4\.0 or later/);
+    const variables = `IPPOOL_URL=${url} IPPOOL_RUN_DIR=old`;
+    await assertRefused(`${variables} vm-run.sh run a -- true`, 125, /upgrade the service/);
+    await assertRefused(`${variables} vm-run.sh reap`, 1, /upgrade the service/);
     assert.equal(await run(`curl -s ${url}/api/v1/allocations`), '[]');
   });
 

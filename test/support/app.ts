@@ -276,7 +276,7 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
       ...http,
       apis: [
         ...apis,
-        cniApi(cases.attachments, sharedServicesOf(http)),
+        cniApi(cases, sharedServicesOf(http)),
         ovnApi(cases.ovn, sharedServicesOf(http)),
         ...(netbox ? [netbox.netboxApi({ cases, tenants: tokens.tenants, store }, sharedServicesOf(http))] : []),
       ],

@@ -73,7 +73,7 @@ export class Hooks {
     scope: Scope,
     call: HookCall,
     start: HookStart<T>,
-    ownRecords: OwnRecords = () => this.#recordsOfHook(scope, call.host),
+    ownRecords: OwnRecords = () => this.#recordsOf(scope, call),
   ): Promise<HookOrders & { readonly results: readonly T[] }> {
     // A host's token may name another host, to hand a VM over. It cannot speak for that host.
     if ((scope.host ?? call.host) !== call.host) return { results: await start.allocate() };
@@ -111,7 +111,7 @@ export class Hooks {
   async offer(
     scope: Scope,
     call: HookCall,
-    ownRecords: OwnRecords = () => this.#recordsOfHook(scope, call.host),
+    ownRecords: OwnRecords = () => this.#recordsOf(scope, call),
   ): Promise<HookOrders> {
     const folder = await HookFolder.of(call);
     const offered = folder.files.filter(({ isOutdated }) => !isOutdated).length;
@@ -200,11 +200,14 @@ export class Hooks {
   }
 
   /** Leaves out what another program releases: that would not remove the file, and the address would come back after a loss. */
-  #recordsOfHook(scope: Scope, host: string): Promise<LocatedAllocation[]> {
+  #recordsOf(scope: Scope, { host, program }: HookCall): Promise<LocatedAllocation[]> {
     const { pool, visibility } = this.#core;
     return new TimeSlicer().filter(pool.ofHost(host), (located) => {
       const { attributes } = located.allocation;
-      const isOfOther = hasOwnCleanup(attributes) || isReleasedByAgent(this.#agents, located);
+      const isOfOther =
+        program === 'vm-run'
+          ? attributes.lifetime === undefined
+          : hasOwnCleanup(attributes) || isReleasedByAgent(this.#agents, located);
       return !isOfOther && !attributes.floating && visibility.canSee(scope, located.network);
     });
   }

@@ -60,7 +60,7 @@ const MAX_DISPUTED = 1000;
 const LIMITED_TOKEN =
   "its token is limited to some networks, and cannot speak for a whole host. Use the host's own token (--own), or one without limits";
 const UNUSED_FOLDER =
-  'no VM was started with the folder of that offer. Run vm-hook.sh offer with the user and the variables of the starts, or start a VM';
+  'no VM was started with the folder of that offer. Repeat it with the user and the variables of the starts, or start a VM';
 
 /** The refusals of a repair that keep new VMs from the address too. */
 const UNAVAILABLE: ReadonlySet<ErrorCode> = new Set([

@@ -5,7 +5,10 @@ import { TimeSlicer } from '../../base/timing/time-slicer.ts';
 import type { Bulk } from '../allocations/bulk.ts';
 import type { RequestedAllocation } from '../allocations/request-types.ts';
 import { onlyNetwork } from '../engine/wording/network-errors.ts';
+import type { Labeled } from '../own-labels.ts';
 import type { Allocation } from '../pool/allocation/allocation.ts';
+import { attachmentsOn } from '../pool/allocation/attachment.ts';
+import type { AttributesSpec } from '../pool/decide/update.ts';
 import type { Network } from '../pool/network/network.ts';
 import { ownerForHook } from '../pool/owner/declared-owner.ts';
 import { isSameVm } from '../pool/owner/normalize.ts';
@@ -220,5 +223,22 @@ function requestFor({ id }: Network, entry: ListEntry, host: string, now: number
 
   // The VM has kept its address if that was excluded, or left the ranges, after the allocation.
   const terms = { isRepair: true, outsideRanges: true, inExclusion: true };
-  return { ...entry.details(), network: id, owner, ip, ttl, report: { host }, ...terms };
+  const { attributes, ...block } = entry.details();
+  const report = attributes.host === null ? undefined : { host };
+  return {
+    ...block,
+    attributes: withLocalAttachments(attributes, host),
+    network: id,
+    owner,
+    ip,
+    ttl,
+    report,
+    ...terms,
+  };
+}
+
+/** A response from a live migration also has the attachment on the other host, which has probably ended since. */
+function withLocalAttachments(attributes: AttributesSpec, host: string): AttributesSpec {
+  const attachments = attachmentsOn(host, attributes.meta as Labeled);
+  return attachments.size === 0 ? attributes : { ...attributes, meta: { ...attributes.meta, marks: { attachments } } };
 }

@@ -187,7 +187,7 @@ function requireJoining(join: JoinState, { url = '' }: IncomingMessage, operatio
 
 function unauthorized(reason: 'missing' | 'invalid', problem: string, mayBeLost = false): PoolError {
   const remedy = mayBeLost
-    ? 'if it was lost with the data, create it again with ippool token create --from-file'
+    ? 'if it was lost with the data, create it again with ippool token create NAME --role ROLE --from-file FILE'
     : 'send Authorization: Bearer, or set --token or IPPOOL_TOKEN';
   return new PoolError('unauthorized', `${problem}: ${remedy}`, { reason });
 }

@@ -2,11 +2,12 @@ import type { Context, Middleware } from 'koa';
 import type { OperationId } from '../../api/endpoints.ts';
 import { refuseDryRun } from '../../api/unknown-names/intent.ts';
 import type { Validated } from '../../api/validation/validate.ts';
+import { BULK_BODY_LIMIT } from '../../api/values/limits.ts';
 import type { Scope } from '../../core/engine/scope/scope.ts';
 import { anonymous, untilAbandoned } from './access.ts';
 import type { AppOptions, MountedApi } from './app-options.ts';
 import { Caller } from './caller.ts';
-import { bodyReader, hasBody, strayReader } from './requests/body.ts';
+import { bodyReader, hasBody, strayReader, textReader } from './requests/body.ts';
 import { errorHead, toPoolError } from './errors.ts';
 import { pathPrefixOf } from './prefix.ts';
 
@@ -30,6 +31,7 @@ export function sharedServicesOf(
   bodyLimit?: number,
 ) {
   const read = bodyReader(bodyLimit);
+  const readText = textReader(BULK_BODY_LIMIT);
   const readStray = strayReader();
   const callerOf = ({ req, state }: Context) =>
     new Caller({ identify, limits, revisions, stalls }, req, state.requestId as string, state.operation as OperationId);
@@ -55,6 +57,12 @@ export function sharedServicesOf(
       });
       await callerOf(ctx).identify(); // the token may have been revoked while the body was on its way
       return body;
+    },
+
+    readText: async (ctx: Context): Promise<string> => {
+      const text = await readText(ctx);
+      await callerOf(ctx).identify(); // the token may have been revoked while the body was on its way
+      return text;
     },
 
     fail: (ctx: Context, thrown: unknown) => {

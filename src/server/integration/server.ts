@@ -20,6 +20,8 @@ export interface Server {
    */
   admit(ctx: Context, operation: OperationId, options?: { readonly isProbe: boolean }): Promise<Scope>;
   readBody<T>(ctx: Context, check: (value: unknown) => Validated<T>): Promise<T>;
+  /** Reads a body that is not JSON, up to the size of a bulk request. */
+  readText(ctx: Context): Promise<string>;
   /** Returns the path below which a reverse proxy serves us, or an empty string without a proxy. */
   prefixOf(ctx: Context): string;
   /** Converts a thrown value to a PoolError and our HTTP status for it, and sets the response headers that belong to the error. */

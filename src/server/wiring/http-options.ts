@@ -67,7 +67,7 @@ export function httpOptionsOf(parts: ServiceParts): AppOptions {
 export async function integrationsOf({ config, cases, states, store }: ServiceParts, http: AppOptions) {
   const netbox = config.hasNetbox ? await import('../integration/netbox/api.ts') : undefined;
   return [
-    cniApi(cases.attachments, sharedServicesOf(http, CNI_BODY_LIMIT)),
+    cniApi(cases, sharedServicesOf(http, CNI_BODY_LIMIT)),
     ...(config.hasOvn ? [ovnApi(cases.ovn, sharedServicesOf(http))] : []),
     ...(netbox ? [netbox.netboxApi({ cases, tenants: states.tokens.tenants, store }, sharedServicesOf(http))] : []),
   ];

@@ -6,6 +6,8 @@ import { checker } from '../../../api/validation/validate.ts';
 import { PoolError } from '../../../base/errors.ts';
 import { formatAddress } from '../../../base/net/address.ts';
 import type { ListEntry } from '../../../core/host-lists/request.ts';
+import type { Labeled } from '../../../core/own-labels.ts';
+import { attachedHostsOf } from '../../../core/pool/allocation/attachment.ts';
 import { guestMetadataOf } from '../../../core/pool/network/metadata.ts';
 import { importRowOf } from './allocation-body.ts';
 import { validOf } from './json.ts';
@@ -104,7 +106,10 @@ function details(this: SavedEntry): ReturnType<ListEntry['details']> {
   const { attributes, count, prefixLength } = importRowOf(item);
 
   const lifetime = canStoreLifetimes ? LIFETIMES.find((each) => each === saved.lifetime) : undefined;
-  return { attributes: { ...attributes, lifetime }, count, prefixLength };
+
+  // A container runtime releases only an allocation without a host, so the repair must not give it one.
+  const isHostless = typeof saved.host !== 'string' && attachedHostsOf(attributes.meta as Labeled).length > 0;
+  return { attributes: { ...attributes, lifetime, ...(isHostless && { host: null }) }, count, prefixLength };
 }
 
 function networkFlags(this: SavedEntry): string[] {

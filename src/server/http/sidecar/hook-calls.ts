@@ -148,7 +148,7 @@ function wishesOf({ ip, mac }: AllocateRequest): Wishes | undefined {
   return ip || mac ? { ip: ip ?? undefined, mac: mac ? macWishOf(mac) : undefined } : undefined;
 }
 
-function macWishOf(text: string): string | undefined {
+export function macWishOf(text: string): string | undefined {
   return text === 'auto' ? text : parseMac(text);
 }
 

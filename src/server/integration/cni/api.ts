@@ -3,8 +3,10 @@ import type { Context, Middleware } from 'koa';
 import type { OperationId } from '../../../api/endpoints.ts';
 import { PoolError } from '../../../base/errors.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
+import type { AttachmentFolders } from '../../../features/hypervisors/vms/attachment-folders.ts';
 import type { Attachments } from '../../../features/hypervisors/vms/attachments.ts';
 import { guestNicOf } from '../../../features/hypervisors/vms/guest-settings.ts';
+import { checkedBody } from '../../http/requests/json.ts';
 import { setJson } from '../json.ts';
 import type { Server } from '../server.ts';
 import { CniCall } from './call.ts';
@@ -16,61 +18,89 @@ import {
   requireValidRoutes,
   requireVersion,
 } from './config.ts';
+import { NO_FOLDER, openFolder, type PluginFolder, prependOrders, splitBody } from './folder.ts';
 import { errorView, requireSameResult } from './responses.ts';
 import { resultView } from './result.ts';
 
-const PREFIX = '/cni/v1';
+const PREFIX = '/cni';
 
 /** A GC request lists all containers of a host, with about 200 bytes for each. */
 export const CNI_BODY_LIMIT = 1024 * 1024;
 
+interface CniUseCases {
+  readonly attachments: Attachments;
+  readonly attachmentFolders: AttachmentFolders;
+}
+
+/** Returns the result of a command, or undefined if it has none. */
+type Command = (scope: Scope, call: CniCall, folder: PluginFolder, ctx: Context) => Promise<unknown>;
+
 /**
  * The logic of the CNI IPAM plugin. config/cni/ippool posts its standard input to the route of its command, with its environment in
- * headers. https://github.com/containernetworking/cni/blob/main/SPEC.md
+ * headers. Below /v2, it adds its saved responses (folder.ts); the plugin of release 1.2.0 has none, and calls /v1.
+ * https://github.com/containernetworking/cni/blob/main/SPEC.md
  */
-export function cniApi(attachments: Attachments, server: Server) {
+export function cniApi({ attachments, attachmentFolders }: CniUseCases, server: Server) {
   const router = new Router({ sensitive: true });
 
   /** Registers a CNI command. @param operation the operation of our own API whose permission and rate limit apply */
-  const command = (
-    name: string,
-    operation: OperationId,
-    run: (scope: Scope, call: CniCall, ctx: Context) => Promise<unknown>,
-  ) =>
-    router.post(`${PREFIX}/${name}`, async (ctx) => {
+  const command = (name: string, operation: OperationId, run: Command) => {
+    const check = name === 'DEL' ? checkConfigOfDel : checkConfig;
+    const admit = async (ctx: Context) => {
       const scope = await server.admit(ctx, operation, { isProbe: name === 'STATUS' });
-      if (scope.host !== undefined) {
-        throw new PoolError('forbidden', 'CNI needs a token that was created without --own');
-      }
+      if (scope.host === undefined) return scope;
+      throw new PoolError('forbidden', 'CNI needs a token that was created without --own');
+    };
 
-      const config = await server.readBody<CniConfig>(ctx, name === 'DEL' ? checkConfigOfDel : checkConfig);
-      const result = await run(scope, callOf(ctx, config), ctx);
+    router.post(`${PREFIX}/v1/${name}`, async (ctx) => {
+      const scope = await admit(ctx);
+      const config = await server.readBody<CniConfig>(ctx, check);
+      const result = await run(scope, callOf(ctx, config), NO_FOLDER, ctx);
       if (result === undefined) ctx.status = 204;
       else setJson(ctx, result);
     });
 
-  command('ADD', 'PUT /api/v1/vms/{vm_id}', async (scope, call) => {
+    router.post(`${PREFIX}/v2/${name}`, async (ctx) => {
+      const scope = await admit(ctx);
+      const { listing, json } = await splitBody(await server.readText(ctx), CNI_BODY_LIMIT);
+      const call = callOf(ctx, checkedBody<CniConfig>(json, check));
+      const folder = await openFolder(attachmentFolders, ctx, scope, call, listing);
+      setJson(ctx, (await run(scope, call, folder, ctx)) ?? {});
+    });
+  };
+
+  command('ADD', 'PUT /api/v1/vms/{vm_id}', async (scope, call, folder) => {
     requireValidRoutes(call.config);
-    const { vm, addresses } = await attachments.attach(scope, call.attachment(), call.nic());
-    return resultView(call.config, guestNicOf({ addresses }), vm.nics.map(guestNicOf));
+    const attachment = call.attachment();
+    const nic = call.nic();
+    const attached = await folder.add(attachment.vmId, () => attachments.attach(scope, attachment, nic));
+    return attached && resultView(call.config, guestNicOf(attached), attached.vm.nics.map(guestNicOf));
   });
 
-  command('DEL', 'DELETE /api/v1/vms/{vm_id}', (scope, call) => attachments.detach(scope, call.reference()));
-
-  command('CHECK', 'GET /api/v1/vms/{vm_id}', async (scope, call) => {
-    requireSameResult(call.config, await attachments.addresses(scope, call.reference()));
+  command('DEL', 'DELETE /api/v1/vms/{vm_id}', async (scope, call, folder) => {
+    const reference = call.reference();
+    await folder.remove(
+      (key) => key === reference.key,
+      () => attachments.detach(scope, reference),
+    );
   });
 
-  command('STATUS', 'GET /api/v1/vms', async (scope, { config }) => {
-    await attachments.requireRoom(scope, attachedNetworksOf(config));
+  command('CHECK', 'GET /api/v1/vms/{vm_id}', async (scope, call, folder) => {
+    if (await folder.offer()) requireSameResult(call.config, await attachments.addresses(scope, call.reference()));
   });
 
-  command('GC', 'DELETE /api/v1/vms/{vm_id}', async (scope, call, ctx) => {
+  command('STATUS', 'GET /api/v1/vms', async (scope, { config }, folder) => {
+    const networks = attachedNetworksOf(config);
+    if (await folder.offer()) await attachments.requireRoom(scope, networks);
+  });
+
+  command('GC', 'DELETE /api/v1/vms/{vm_id}', async (scope, call, folder, ctx) => {
     const isStale = call.staleness();
+    if (!isStale) return;
+
     // Stop if the plugin has disconnected: its runtime then goes on to start containers that are not in the list.
-    if (isStale) {
-      await attachments.collect(scope, attachedNetworksOf(call.config), (key) => isStale(key) && ctx.writable);
-    }
+    const networks = attachedNetworksOf(call.config);
+    await folder.remove(isStale, () => attachments.collect(scope, networks, (key) => isStale(key) && ctx.writable));
   });
 
   router.all(`${PREFIX}/{*rest}`, ({ method, path }) => {
@@ -98,7 +128,8 @@ function errors(server: Server): Middleware {
     } catch (thrown) {
       const { error, status } = server.fail(ctx, thrown);
       ctx.status = status;
-      setJson(ctx, errorView(error, status, ctx.path === `${PREFIX}/STATUS`));
+      setJson(ctx, errorView(error, status, ctx.path.endsWith('/STATUS')));
     }
+    prependOrders(ctx);
   };
 }

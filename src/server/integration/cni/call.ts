@@ -40,6 +40,11 @@ export class CniCall {
     this.#args = new Map(pairs.map(([name = '', value = '']) => [name, value]));
   }
 
+  /** Undefined if the name is invalid, which only ADD and GC refuse. */
+  get host(): string | undefined {
+    return HOST.test(this.#host) ? this.#host : undefined;
+  }
+
   /**
    * Identifies the attachment for DEL and CHECK. It does not use the arguments, because Multus passes some of them only to ADD. It
    * accepts names that ADD refuses, because after a failed ADD a runtime repeats DEL until it succeeds.

@@ -40,7 +40,8 @@ export type CniRoute = Type.Static<typeof CniRoute>;
 const Ipam = Type.Object(
   {
     type: Type.Optional(Type.String()),
-    // The next four fields are read by the plugin's script.
+    // The next five fields are read by the plugin's script.
+    dataDir: Type.Optional(text('a path')),
     server: Type.Optional(text('a URL')),
     socket: Type.Optional(text('a path')),
     token_file: Type.Optional(text('a path')),
@@ -120,7 +121,6 @@ export function requireValidRoutes({ ipam: { routes = [] } }: CniConfig): void {
 /** Advice for each setting of the `host-local` plugin, because users often reuse their configurations for it. */
 const HOST_LOCAL_REMEDIES: ReadonlyMap<string, string> = new Map([
   ['resolvConf', 'remove it, and run: ippool network update NETWORK --dns-servers ADDRESSES'],
-  ['dataDir', 'remove it, because the server stores the allocations'],
   ...['ranges', 'subnet', 'rangeStart', 'rangeEnd', 'gateway'].map((name): [string, string] => [
     name,
     'remove it, and set ipam.network to a network from: ippool network add CIDR --range RANGE --gateway ADDRESS',

@@ -60,7 +60,7 @@ describe('a token for a server that has none', () => {
     const admin = (await post('tokens', { name: 'admin', role: 'admin' }, newSecret())).body.secret;
     const unknown = await offer('hv1', saved.hv1);
     assert.equal(unknown.status, 401);
-    assert.match(unknown.body.error, /token create --from-file/);
+    assert.match(unknown.body.error, /token create .* --from-file/);
 
     writeFileSync(join(folder, 'secret'), SECRET);
     const create = ['token', 'create', 'hv1', '--role', 'allocator', '--from-file', join(folder, 'secret')];

@@ -4,6 +4,7 @@ import { invalid } from '../../../../api/validation/fields.ts';
 import { identifierFault } from '../../../../api/validation/identifier-fault.ts';
 import { TimeSlicer } from '../../../../base/timing/time-slicer.ts';
 import type { HookCall, SavedEntry } from '../../../../core/hook/call.ts';
+import { PROGRAMS } from '../../../../core/roster/events.ts';
 import { offeredEntriesOf } from '../../requests/live-list.ts';
 
 /** A VM's ID may contain `.json:`, but no comma. */
@@ -18,7 +19,6 @@ const MAX_NAME = 255;
 /** @throws PoolError `invalid_request` */
 export async function readHookCall(
   body: string,
-  program: HookCall['program'],
   canStoreLifetimes: boolean,
 ): Promise<{ call: HookCall; form: URLSearchParams }> {
   const [first = ''] = linesOf(body);
@@ -38,7 +38,7 @@ export async function readHookCall(
 
   const call: HookCall = {
     host: hostField(form.get('host') ?? ''),
-    program,
+    program: choiceOf(form, 'program', ['', ...PROGRAMS]) || 'hook',
     files: choiceOf(form, 'files', ['names', 'all', 'none']),
     names: [...names],
     entriesOf: (name) => entriesIn(contents.get(name) ?? '', canStoreLifetimes),

@@ -15,6 +15,7 @@ import { Views } from '../../views/view.ts';
 import { hostField, readHookCall } from './call.ts';
 import { respondOrders } from './lines.ts';
 import { variablesOf, vmStartOf } from './start.ts';
+import { vmRunRefusalOf, vmRunRequestOf, vmRunVariablesOf } from './vm-run.ts';
 
 interface Services extends Pick<SightingUseCases, 'strangers'> {
   readonly allocations: Allocations;
@@ -23,7 +24,7 @@ interface Services extends Pick<SightingUseCases, 'strangers'> {
   readonly hookReleases: HookReleases;
 }
 
-/** The handlers of config/vm-hook.sh. */
+/** The handlers of config/vm-hook.sh and config/vm-run.sh. */
 export function hookHandlers(services: Services, log: HttpLog): Handlers<typeof HOOK_OPERATIONS> {
   const { allocations, hooks, hookAllocations, hookReleases, strangers } = services;
   const view = new Views();
@@ -31,18 +32,27 @@ export function hookHandlers(services: Services, log: HttpLog): Handlers<typeof 
   return {
     'POST /api/v1/hook/start': async (ctx, { body }) => {
       const scope = scopeOf(ctx);
-      const { call, form } = await readHookCall(body, 'hook', allocations.canStoreLifetimes());
+      const canStoreLifetimes = allocations.canStoreLifetimes();
+      const { call, form } = await readHookCall(body, canStoreLifetimes);
+      const isVmRun = call.program === 'vm-run';
       const { requests, ...vm } = vmStartOf(form, call.host);
-      const allocate = () => hookAllocations.allocate(scope, requests);
+      const wanted = isVmRun ? requests.map((each) => vmRunRequestOf(form, each, canStoreLifetimes)) : requests;
+      const allocate = () => hookAllocations.allocate(scope, wanted);
       const { results, ...orders } = await hooks.start(scope, call, { ...vm, allocate });
 
       warnOfStrangers(ctx, strangers, results);
       new SameMacs(log).add(results).report(ctx);
-      respondOrders(ctx, view, orders, variablesOf(view, results, form.get('mac') === 'auto'));
+      if (isVmRun) {
+        const warnings = [...(orders.warnings ?? []), ...results.flatMap((result) => result.warnings ?? [])];
+        const variables = results.flatMap((result) => vmRunVariablesOf(view, call, form, result));
+        respondOrders(ctx, view, { ...orders, warnings, refusal: vmRunRefusalOf(orders.refusal, vm.vmId) }, variables);
+      } else {
+        respondOrders(ctx, view, orders, variablesOf(view, results, form.get('mac') === 'auto'));
+      }
     },
 
     'POST /api/v1/hook/offer': async (ctx, { body }) => {
-      const { call } = await readHookCall(body, 'hook', allocations.canStoreLifetimes());
+      const { call } = await readHookCall(body, allocations.canStoreLifetimes());
       respondOrders(ctx, view, await hooks.offer(scopeOf(ctx), call));
     },
 

@@ -19,7 +19,14 @@ const TEMPORARY: ReadonlySet<number> = new Set([408, 429, 500, 502, 503, 504]);
 
 /** Responds with orders. A refusal is thrown, so that it is logged and counted like any other; {@link hookLines} still sends the orders. */
 export function respondOrders(ctx: Context, view: Views, orders: HookOrders, variables: readonly string[] = []): void {
-  const { saves = [], deletes = [], note, warnings = [], sayings = [], failure, refusal } = orders;
+  ctx.state.hookLines = orderLinesOf(view, orders, variables);
+  ctx.state.hookVerdict = orders.needsContents ? 'more' : 'ok';
+  if (orders.refusal) throw orders.refusal;
+  ctx.status = 200;
+}
+
+export function orderLinesOf(view: Views, orders: HookOrders, variables: readonly string[] = []): string[] {
+  const { saves = [], deletes = [], note, warnings = [], sayings = [], failure } = orders;
   const lines = [
     ...saves.map(({ name, content }) => {
       const text =
@@ -35,11 +42,7 @@ export function respondOrders(ctx: Context, view: Views, orders: HookOrders, var
   if (orders.isOffered) lines.push('offered');
   if (orders.isReleased) lines.push('released');
   if (failure !== undefined) lines.push(orderOf('fail', failure));
-
-  ctx.state.hookLines = lines;
-  ctx.state.hookVerdict = orders.needsContents ? 'more' : 'ok';
-  if (refusal) throw refusal;
-  ctx.status = 200;
+  return lines;
 }
 
 /**
