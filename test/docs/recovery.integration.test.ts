@@ -7,16 +7,15 @@ import { describe, it, type TestContext } from 'node:test';
 import { ippool, type Service, startService } from '../cli/in-process.ts';
 import { hookHostIn } from '../config-files/hook-host.ts';
 import { freePort, ipIn } from '../config-files/hook-run.ts';
-import { pageText, unwrappedText } from '../support/page.ts';
+import { unwrappedText } from '../support/page.ts';
 import { missingTools } from '../support/programs/tools.ts';
 
 const PAGE = 'docs/operate/recovery.md';
 const HOSTS = ['hv1', 'hv2', 'hv3'];
-const WAIT_FOR = /^ippool serve --wait-for (\S+)$/m.exec(pageText(PAGE))[1];
 
 /** The first command of the page that contains a text, in a block or in a sentence. */
 function commandWith(text: string): string {
-  const commands = unwrappedText(PAGE).match(/(?<=^ *)(?:ippool|xargs) .*|(?<=`)ippool [^`]*/gm);
+  const commands = unwrappedText(PAGE).match(/(?<=^ *)ippool .*|(?<=`)ippool [^`]*/gm);
   return commands.find((command) => command.includes(text)) ?? assert.fail(`no command has ${text}`);
 }
 
@@ -79,8 +78,8 @@ async function makeSite(t: TestContext) {
     addWhatIsMissing,
     tick,
     hook,
-    serve: async (flags: object = { 'wait-for': WAIT_FOR }) => {
-      service = await startService({ data, port: String(port), ...flags });
+    serve: async () => {
+      service = await startService({ data, port: String(port) });
     },
     endLeaks: (host: string, vms: string) => hosts[host].endLeaks(vms),
     owners: async () => {
@@ -105,7 +104,7 @@ describe('the page on recovery', { skip: missingTools({ curl: 'curl', jq: 'jq' }
     await stop();
     rmSync(data, { recursive: true });
     await addWhatIsMissing();
-    await serve({ 'wait-for': WAIT_FOR, 'require-existing': true });
+    await serve();
     assert.match((await hook('hv3', 'start new', '4')).stderr, /heard from hv1, hv2\./);
     assert.match((await attempt('ippool status --check')).stdout, /offers_awaited: .*hv1, hv2/s);
     assert.equal(await tick(), '');
@@ -141,5 +140,23 @@ describe('the page on recovery', { skip: missingTools({ curl: 'curl', jq: 'jq' }
     assert.match((await attempt('ippool allocate --vm new --network web')).stderr, /heard from hv1, hv2, hv3/);
     await tick();
     assert.deepEqual(await owners(), [`later hv2 ${ip}`]);
+  });
+
+  it('resume ends the wait for a host that is gone, and then for the addresses of plain curl', async (t) => {
+    const { serve, stop, hook, run, attempt } = await makeSite(t);
+    await serve();
+    for (const host of ['hv1', 'hv3']) await hook(host, `start of-${host}`);
+    await run('ippool allocate --vm by-hand --network web');
+
+    await stop();
+    await run(commandWith('backup copy.gz'));
+    await run('ippool restore copy.gz --data DATA --replace');
+    await serve();
+    assert.equal((await hook('hv1', 'start of-hv1')).code, 0);
+
+    await run(commandWith('resume hv3').replace(/ +#.*/, ''));
+    assert.match((await attempt('ippool allocate --vm new --network web')).stderr, /10\.1\.0\.0\/24.*ippool resume/s);
+    await run(commandWith('end the whole wait').replace(/ +#.*/, ''));
+    assert.equal((await hook('hv1', 'start new')).code, 0);
   });
 });

@@ -11,6 +11,7 @@
 import { type ErrorCode, PoolError } from '../../base/errors.ts';
 import { TimeSlicer } from '../../base/timing/time-slicer.ts';
 import { foldVm } from '../../base/uuid.ts';
+import { VmAddresses } from '../allocations/vm-addresses.ts';
 import type { Core } from '../engine/core.ts';
 import type { Scope } from '../engine/scope/scope.ts';
 import type { HostLists } from '../host-lists/host-lists.ts';
@@ -57,11 +58,13 @@ export class Hooks {
   readonly #core: Core;
   readonly #hostLists: HostLists;
   readonly #agents: GuardingHosts;
+  readonly #vms: VmAddresses;
 
   constructor(core: Core, hostLists: HostLists, agents: GuardingHosts) {
     this.#core = core;
     this.#hostLists = hostLists;
     this.#agents = agents;
+    this.#vms = new VmAddresses(core);
   }
 
   /**
@@ -86,7 +89,7 @@ export class Hooks {
     const vmId = foldVm(start.vmId);
     const hearing = await this.#hear(scope, folder, doubtful, vmId);
     const { upkeep, answer } = hearing;
-    const { results = [], refusal } = await this.#allocate(scope, call, start, answer);
+    const { results = [], refusal } = await this.#allocate(scope, folder, start, answer);
 
     const replaced = refusal ? new Set<string>() : upkeep.saveStart(vmId, results);
     await upkeep.renew(false);
@@ -154,6 +157,7 @@ export class Hooks {
           live,
           visit,
           isComplete: command === 'offer',
+          hasOtherResponse: (id) => startedFilesOf(folder, id).some((file) => !doubtful.includes(file)),
         });
       }
     } catch (error) {
@@ -169,12 +173,12 @@ export class Hooks {
 
   async #allocate<T>(
     scope: Scope,
-    call: HookCall,
+    folder: HookFolder,
     start: HookStart<T>,
     answer: OfferAnswer | undefined,
   ): Promise<{ results?: readonly T[]; refusal?: PoolError }> {
     try {
-      if (call.releasesOnStop && answer) this.#refuseDisputed(scope, call, start, answer);
+      if (folder.call.releasesOnStop && !start.isMigrating) await this.#checkRecords(scope, folder, start.vmId, answer);
       return { results: await start.allocate() };
     } catch (error) {
       if (error instanceof PoolError) return { refusal: error };
@@ -183,20 +187,25 @@ export class Hooks {
   }
 
   /**
-   * After a restore, the pool may record an address for this VM that another VM has got since. If stopping releases, a stopped VM has no
-   * file, so the other VM runs or has crashed, and this one must not start. A migrating VM already runs; libvirt's second call for it does
-   * not say so, but its record does.
+   * After a loss, the pool may record an address for this VM that another VM has got since. If stopping releases, a stopped VM has no file,
+   * so it counts as new: it waits for the other hosts, and gets another address if one of them has reported the recorded one.
    */
-  #refuseDisputed(scope: Scope, { host }: HookCall, start: HookStart<unknown>, { messages }: OfferAnswer): void {
-    const vmId = foldVm(start.vmId);
-    if (start.isMigrating || !messages.some(({ owner }) => owner === vmId)) return;
-
-    const { pool, visibility } = this.#core;
-    const records = pool.ofVm(vmId).filter(({ network }) => visibility.canSee(scope, network));
+  async #checkRecords(scope: Scope, folder: HookFolder, id: string, answer: OfferAnswer | undefined): Promise<void> {
+    const { host } = folder.call;
+    const vmId = foldVm(id);
+    const records = this.#vms.releasable(scope, id);
+    // A migrating VM already runs. libvirt's second call for it does not say so, but its record does.
     if (records.some(({ allocation }) => allocation.attributes.migrating_to === host)) return;
 
-    const text = `${vmId} must not start, because its address is saved for a VM that runs or has crashed: follow the warning above, and try again`;
-    throw new PoolError('address_taken', text, { vm_id: vmId });
+    const isStopped = startedFilesOf(folder, vmId).length === 0;
+    const outdated = isStopped ? records.filter((record) => this.#hostLists.isOutdated(scope, record)) : [];
+    if (outdated[0]) {
+      const { network, allocation } = outdated[0];
+      await this.#vms.release(scope, { vmId: id, vrf: network.vrf, ip: network.ipAt(allocation.offset) });
+    } else if (answer?.messages.some(({ owner }) => owner === vmId)) {
+      const text = `${vmId} must not start, because its address is saved for a VM that runs or has crashed: follow the warning above, and try again`;
+      throw new PoolError('address_taken', text, { vm_id: vmId });
+    }
   }
 
   /** Leaves out what another program releases: that would not remove the file, and the address would come back after a loss. */
@@ -211,6 +220,11 @@ export class Hooks {
       return !isOfOther && !attributes.floating && visibility.canSee(scope, located.network);
     });
   }
+}
+
+/** Returns the files that starts of a VM have saved, and that still count. */
+function startedFilesOf(folder: HookFolder, vmId: string): SavedFile[] {
+  return folder.filesOf(vmId).filter(({ address, isOutdated }) => !address?.isCopy && !isOutdated);
 }
 
 function folderWarningsOf(call: HookCall, unreadable: readonly SavedFile[]): string[] {

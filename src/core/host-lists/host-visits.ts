@@ -212,12 +212,12 @@ export class HostVisits {
    * An empty offer may come from a timer that reads the wrong folder. So an offer speaks for the programs that have started guests with its
    * folder. It speaks for its own program too only while no start has chosen a folder, as on a host whose guests were there before the hook.
    */
-  #isOnlyOffering(scope: Scope, { host, program, hasResponses }: VisitRequest): boolean {
+  #isOnlyOffering(scope: Scope, { host, program, note, hasResponses }: VisitRequest): boolean {
     const reporter = this.#wait.site.roster.find(keyOf(scope, host, program));
     if (reporter?.has_started) return false;
 
     const mayHaveGuests = reporter?.is_inferred === true || hasAddresses(this.#core.pool, { name: host, program });
-    return hasResponses || !mayHaveGuests || !this.#isAwaited(scope, host, [program]);
+    return hasResponses || note !== undefined || !mayHaveGuests || !this.#isAwaited(scope, host, [program]);
   }
 
   #decideJoin(scope: Scope, key: ReporterKey, isStart: boolean, origin: RosterOrigin) {

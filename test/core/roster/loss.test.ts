@@ -253,6 +253,17 @@ describe('ending a wait', () => {
     assert.deepEqual(site.awaited, []);
   });
 
+  it('the timer of a host that has never started a VM counts after a lost volume', async () => {
+    const site = await RosterSite.open();
+    await site.call('idle');
+    await site.fill('hv1');
+    await site.startOn([]);
+
+    assert.equal(await site.call('hv1', 'new'), PENDING);
+    assert.equal(await site.call('idle'), undefined);
+    assert.deepEqual(site.awaited, []);
+  });
+
   it('the programs of a host are heard separately, unless they share a folder', async () => {
     const site = await RosterSite.open();
     await site.call('hv1', 'a');
