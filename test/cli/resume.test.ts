@@ -10,7 +10,8 @@ import { ippool } from './in-process.ts';
 async function start(t: TestContext) {
   const site = await startSite(t);
   const { app, admin, url } = site;
-  const [hv1, hv2] = [await site.register(1), await site.register(2)];
+  const hv1 = await site.register(1);
+  const hv2 = await site.register(2);
   await admin.networks.add({ name: 'web', cidr: '10.8.0.0/24' });
   const allocate = (vm_id: string, network = 'web', host?: string) =>
     admin.allocations.create({ network, vm_id, host });

@@ -69,7 +69,7 @@ const COLUMNS = {
   },
   programs: { name: 'programs', head: 'Reported by', rank: 8, cell: ({ programs }) => programs.join(', ') },
   settings: { name: 'settings', head: 'Settings', rank: 8, cell: ofAgent(describeSettings) },
-} satisfies Record<string, OutputColumn<Hypervisor>>;
+} as const satisfies Record<string, OutputColumn<Hypervisor>>;
 
 const columnsOf = (...names: (keyof typeof COLUMNS)[]) => names.map((name) => COLUMNS[name]);
 

@@ -19,7 +19,10 @@ export function Resume({ client, name, onClose }: Omit<FormProps, 'name'> & { re
       onClose={onClose}
       onSubmit={() => client.hosts.resume(name)}
     >
-      <p>Resume if the guests are off, or if you have emptied the pool on purpose.{' '}{resumeRisk(name === undefined ? [] : [name])}</p>
+      <p>
+        Resume if the guests are off, or if you have emptied the pool on purpose.{' '}
+        {resumeRisk(name === undefined ? [] : [name])}
+      </p>
       <CurlCommand method="POST" path={`/api/v1/resume${query}`} />
     </Dialog>
   );

@@ -117,8 +117,9 @@ export const restore: Command = {
 
       if (place && !isDry && !out.isJson) {
         const wait = waitAfterRestore(loaded.reducers, changes);
-        for (const hint of hintsOn(created, wait))
+        for (const hint of hintsOn(created, wait)) {
           await out.line(wrapAdvice(printable(`Hint: ${hint}`), 0, out.columns));
+        }
         if (changes.some(({ type }) => type === 'freeze_set')) {
           await out.line(
             'Hint: all providers are frozen. Sync them, look at the drift, then: ippool provider unfreeze',

@@ -93,8 +93,9 @@ export class Hypervisors {
   }
 
   #requireKnown(scope: Scope, name: string): void {
-    if (!this.#isKnown(scope, name))
+    if (!this.#isKnown(scope, name)) {
       throw new PoolError('host_not_found', `Host ${name} not found. See ippool host list`, { host: name });
+    }
   }
 
   #isKnown(scope: Scope, name: string): boolean {

@@ -69,13 +69,16 @@ describe('a network whose VMs an agent serves', () => {
     assert.deepEqual(hosts, ['hv1', 'hv2']);
   });
 
-  it('after a restore, only a recovery allocates until all hosts have registered, and the refusal names at most five of them', () => {
+  it('after a restore, only a recovery allocates until all hosts have registered, and the refusal names at most three of them', () => {
     const site = new Guarded();
     const allocation = site.allocation('web', 2);
-    for (const name of 'abcde') site.report(name, { restored_at: 1 });
-    assert.throws(() => site.guard(allocation), { code: 'agents_pending', message: /on a, b, c, d, e have not/ });
+    for (const name of 'abc') site.report(name, { restored_at: 1 });
+    assert.throws(() => site.guard(allocation), {
+      code: 'agents_pending',
+      message: /from a \(agent\), b \(agent\), c \(agent\)\./,
+    });
     site.report('f', { restored_at: 1 });
-    assert.throws(() => site.guard(allocation), /on a, b, c, d, e and 1 more/);
+    assert.throws(() => site.guard(allocation), /c \(agent\) and 1 more/);
     site.commit(allocation, { isRecovery: true });
   });
 
