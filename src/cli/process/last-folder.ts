@@ -8,7 +8,7 @@ import { clusterBackend } from '../../config/cluster-backend.ts';
 import type { Config } from '../../config/config.ts';
 import { setIn } from '../../config/environment.ts';
 import type { Raw } from '../../config/load.ts';
-import { isUnused } from '../../core/store/journal/unused.ts';
+import { isUnusedFolder } from '../../server/wiring/unused-folder.ts';
 
 const VERSION = 1;
 /** The file has one path, so a larger file is not ours. */
@@ -54,9 +54,9 @@ export class LastFolder {
 
   /** @throws PoolError `data_mismatch` if the server would create a pool that the user has not asked for, although the last one exists */
   refuseNewPool(): void {
-    if (this.#isChosen || !isUnused(this.#data)) return;
+    if (this.#isChosen || !isUnusedFolder(this.#data)) return;
     const last = this.#read();
-    if (last === undefined || isUnused(last)) return;
+    if (last === undefined || isUnusedFolder(last)) return;
 
     const text =
       `${this.#listener} was last served from ${last}, and a new pool in ${this.#data} would give out its addresses again. ` +

@@ -36,6 +36,8 @@ export interface HostNotesOptions {
 }
 
 const SELF: Scope = { actor: 'ippool', requestId: 'run' };
+/** An offer has a note in each response, and each may cost a commit. The newest ones know the most. */
+const MAX_JUDGED = 20;
 
 export class HostNotes {
   readonly #core: Core;
@@ -94,7 +96,7 @@ export class HostNotes {
     const suspects = [...notes].filter((note) => provesLoss(roster, note, realm)).sort(byNewest);
 
     // A node of a cluster may merely lag, so the commit decides again after it has caught up.
-    for (const note of suspects) {
+    for (const note of suspects.slice(0, MAX_JUDGED)) {
       if (!this.#isNews(scope, note)) continue;
       const events = await this.#core.changes.run(scope, (origin) => this.#decide(scope, note, origin));
       if (!events.some(({ type }) => type === 'loss_noticed')) continue;
@@ -113,7 +115,9 @@ export class HostNotes {
     const { site } = this.#options.wait;
     const losses = lossesSince(site.roster, note, realmOf(scope));
     if (losses !== 1) return losses === 0;
-    return !site.roster.isResumed && decideMoreAwaited(site, notedIn(scope, note), NO_ORIGIN).length > 0;
+    return (
+      !site.roster.isResumed(realmOf(scope)) && decideMoreAwaited(site, notedIn(scope, note), NO_ORIGIN).length > 0
+    );
   }
 
   #decide(scope: Scope, note: HostNote, origin: RosterOrigin): DomainEvent[] {
@@ -173,5 +177,10 @@ function keyOf({ name, program, realm }: ReporterKey): string {
 }
 
 function byNewest(a: HostNote, b: HostNote): number {
-  return b.siteGeneration - a.siteGeneration || b.realmGeneration - a.realmGeneration || b.number - a.number;
+  return (
+    b.siteGeneration - a.siteGeneration ||
+    b.realmGeneration - a.realmGeneration ||
+    b.number - a.number ||
+    b.position - a.position
+  );
 }

@@ -53,14 +53,16 @@ interface Report {
   readonly obstacle: string | undefined;
 }
 
-/** Bounds the state that a token can create by inventing names of hosts. */
-const MAX_REPORTERS_IN_REALM = 10_000;
 const MAX_DISPUTED = 1000;
 
 const LIMITED_TOKEN =
   "its token is limited to some networks, and cannot speak for a whole host. Use the host's own token (--own), or one without limits";
 const UNUSED_FOLDER =
   'no VM was started with the folder of that offer. Repeat it with the user and the variables of the starts, or start a VM';
+const OLD_TIMER =
+  'that offer was empty, and came from an older vm-hook.sh than its starts use. Let the timer run the new script, or start a VM';
+/** The report of a user's program, or of the hook of 1.2.0. */
+const OF_PROGRAM: Report = { programs: ['hook'], obstacle: undefined };
 
 /** The refusals of a repair that keep new VMs from the address too. */
 const UNAVAILABLE: ReadonlySet<ErrorCode> = new Set([
@@ -181,18 +183,16 @@ export class HostVisits {
    *
    * @param report absent if the sender is not one of our scripts
    */
-  async hear(
-    list: ReceivedList,
-    report: Report = { programs: ['hook'], obstacle: undefined },
-  ): Promise<string | undefined> {
+  async hear(list: ReceivedList, report: Report = OF_PROGRAM): Promise<string | undefined> {
     const { scope, entries } = list;
     const { host } = list.source;
     const { programs } = report;
+    const stated = report === OF_PROGRAM && this.#isLeftBehind(list) ? OLD_TIMER : report.obstacle;
     const unprotected = entries.find(({ fact }) => mustComeBackFirst(fact));
-    if (unprotected) this.#incomplete.add(report);
+    if (unprotected && report !== OF_PROGRAM) this.#incomplete.add(report);
 
-    const obstacle = report.obstacle ?? (unprotected && obstacleOf(unprotected.fact));
-    if (report.obstacle === undefined) this.#noteReport(scope, host, programs, !unprotected);
+    const obstacle = stated ?? (unprotected && obstacleOf(unprotected.fact));
+    if (stated === undefined) this.#noteReport(scope, host, programs, !unprotected);
     if (obstacle === undefined) await this.#markHeard(list, programs);
     if (!this.#wait.isOn) return undefined;
 
@@ -220,6 +220,12 @@ export class HostVisits {
     return hasResponses || note !== undefined || !mayHaveGuests || !this.#isAwaited(scope, host, [program]);
   }
 
+  /** The hook takes over the responses of 1.2.0, so a timer that still runs that release finds none. */
+  #isLeftBehind({ scope, source, ids }: ReceivedList): boolean {
+    const reporter = this.#wait.site.roster.find(keyOf(scope, source.host, 'hook'));
+    return source.kind === 'offer' && ids.size === 0 && reporter?.has_started === true;
+  }
+
   #decideJoin(scope: Scope, key: ReporterKey, isStart: boolean, origin: RosterOrigin) {
     const { roster } = this.#wait.site;
     const networks = scope.networks && [...scope.networks];
@@ -229,7 +235,7 @@ export class HostVisits {
     const isRecent = origin.at - (old?.called_at ?? -Infinity) < DAY_MS;
     const limits = joinedNetworks(old, networks);
     if (isRecent && has_started === old?.has_started && limits?.length === old?.networks?.length) return [];
-    if (!old && roster.reporters.filter(({ realm }) => realm === key.realm).length >= MAX_REPORTERS_IN_REALM) return [];
+    if (!roster.hasRoomFor(key)) return [];
 
     const held_at = old?.held_at ?? origin.at;
     const reporter = { ...key, networks: limits, has_started, disputed: old?.disputed, called_at: origin.at, held_at };

@@ -7,7 +7,7 @@ import type { RequestedAllocation } from '../allocations/request-types.ts';
 import { onlyNetwork } from '../engine/wording/network-errors.ts';
 import type { Labeled } from '../own-labels.ts';
 import type { Allocation } from '../pool/allocation/allocation.ts';
-import { attachmentsOn } from '../pool/allocation/attachment.ts';
+import { attachmentsOn } from '../pool/allocation/attachment-hosts.ts';
 import type { AttributesSpec } from '../pool/decide/update.ts';
 import type { Network } from '../pool/network/network.ts';
 import { ownerForHook } from '../pool/owner/declared-owner.ts';

@@ -21,7 +21,7 @@ export interface NoticedLoss {
 export function decideLoss(site: RosterSite, loss: NoticedLoss, origin: RosterOrigin): RosterEvent[] {
   const { roster } = site;
   const { realm, generation = 0, noted = [], hasReported = () => false } = loss;
-  const { inferred, unoffered } = surveyAllocations(site);
+  const { inferred, unoffered } = surveyAllocations(site, realm);
   const isInRealm = (reporter: NotedReporter) => realm === SITE_REALM || reporter.realm === realm;
 
   // A later entry replaces an earlier one, so what the data knows about a reporter comes last.
@@ -70,6 +70,6 @@ function withStored(
   noted: readonly Omit<HostReporter, 'status'>[],
 ): Omit<HostReporter, 'status'>[] {
   return noted
-    .filter(({ name }) => !roster.isRetired(name))
+    .filter((each) => !roster.isRetired(each.name) && roster.hasRoomFor(each))
     .map((each) => roster.find(each) ?? { ...each, is_inferred: true });
 }

@@ -5,7 +5,7 @@
  *     1~0.0~7.k3x9f0q2m1~42~hook~hv2:hook!,hv3:cni:tenant%3Aacme
  *     │ │   │            │  │    └ reporters to await after a loss: name, program, realm; `!` stands for `has_started`
  *     │ │   │            │  └ the programs that have started guests with this note
- *     │ │   │            └ the number of addresses that the realm had got in this run
+ *     │ │   │            └ the number of addresses that the realm had got in this run; `@REALM` follows unless that is the site
  *     │ │   └ the number and the ID of the run
  *     │ └ the generations of the site and of the realm
  *     └ the format; hosts store notes, so later releases must read this one
@@ -22,6 +22,8 @@ export interface HostNote {
   readonly number: number;
   readonly run: string;
   readonly position: number;
+  /** The realm of the token that has got the note. The host may have another token by now. */
+  readonly realm: string;
   readonly programs: readonly GuestProgram[];
   /** Only a loss needs them, so they stay encoded; see {@link reportersOfNote}. */
   readonly reporters: string;
@@ -31,20 +33,24 @@ export interface HostNote {
 const FOLLOWING = 16;
 /** The newest hosts are those that the other notes are most likely to lack. */
 const NEWEST = 8;
+/** A note that claims more is forged, and would raise the generation beyond what a note can hold. */
+const MAX_LOST_GENERATIONS = 1000;
 
-const NOTE = /^1~(\d{1,9})\.(\d{1,9})~(\d{1,9})\.(\w{1,32})~(\d{1,15})~([a-z,-]*)~([\w.%:,!-]{0,20000})$/;
+const NOTE =
+  /^1~(\d{1,15})\.(\d{1,15})~(\d{1,15})\.(\w{1,32})~(\d{1,15})(?:@([\w.%-]{1,800}))?~([a-z,-]*)~([\w.%:,!-]{0,20000})$/;
 
 /** Returns undefined for anything but a note. */
 export function parseNote(text: string): HostNote | undefined {
-  const [, site, realm, number, run, position, programs = '', reporters = ''] = NOTE.exec(text) ?? [];
+  const [, site, own, number, run, position, realm = SITE_REALM, programs = '', reporters = ''] = NOTE.exec(text) ?? [];
   if (run === undefined) return undefined;
 
   return {
     siteGeneration: Number(site),
-    realmGeneration: Number(realm),
+    realmGeneration: Number(own),
     number: Number(number),
     run,
     position: Number(position),
+    realm: unescaped(realm),
     programs: PROGRAMS.filter((program) => programs.split(',').includes(program)),
     reporters,
   };
@@ -61,15 +67,19 @@ export function formatNote(
   if (!began) return undefined;
 
   const generations = `${roster.generationOf(SITE_REALM)}.${ownGenerationOf(roster, realm)}`;
-  const position = roster.positionOf(began, realm);
-  return `1~${generations}~${began.number}.${began.run}~${position ?? 0}~${programs.join()}~${reporters}`;
+  const position = `${roster.positionOf(began, realm) ?? 0}${realm === SITE_REALM ? '' : `@${escaped(realm)}`}`;
+  return `1~${generations}~${began.number}.${began.run}~${position}~${programs.join()}~${reporters}`;
 }
 
 /** Whether the data lacks something that it had when the note was written. */
 export function provesLoss(roster: Roster, note: HostNote, realm: string): boolean {
-  if (note.siteGeneration > roster.generationOf(SITE_REALM)) return true;
+  const siteLead = note.siteGeneration - roster.generationOf(SITE_REALM);
+  if (Math.max(siteLead, note.realmGeneration - ownGenerationOf(roster, realm)) > MAX_LOST_GENERATIONS) return false;
+  if (siteLead > 0) return true;
   if (roster.hasForgotten(note.number)) return false;
-  return note.position > (roster.positionOf(note, realm) ?? -1);
+
+  const position = note.realm === realm ? note.position : 0;
+  return position > (roster.positionOf(note, realm) ?? -1);
 }
 
 /** Returns how many losses the data has recorded since the note was written. */

@@ -1,6 +1,7 @@
 import { SITE_REALM } from './events.ts';
 
 const TENANT = 'tenant:';
+const TOKEN = 'token:';
 
 export function tenantRealm(tenant: string | undefined): string {
   return tenant === undefined ? SITE_REALM : `${TENANT}${tenant}`;
@@ -8,7 +9,11 @@ export function tenantRealm(tenant: string | undefined): string {
 
 /** The realm of a token that is limited to some networks, and belongs to neither a tenant nor a host. */
 export function tokenRealm(token: string): string {
-  return `token:${token}`;
+  return `${TOKEN}${token}`;
+}
+
+export function isTokenRealm(realm: string): boolean {
+  return realm.startsWith(TOKEN);
 }
 
 export function tenantOfRealm(realm: string): string | undefined {

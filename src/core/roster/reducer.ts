@@ -2,14 +2,14 @@ import { DEFAULT_VRF } from '../../base/net/vrf.ts';
 import { TenantTable } from '../access/tenant-table.ts';
 import { NOTHING_CLAIMED, type Requirements } from '../claim.ts';
 import { AddressSpace } from '../pool/address-space.ts';
-import { attachedHostsOf } from '../pool/allocation/attachment.ts';
+import { attachedHostsOf } from '../pool/allocation/attachment-hosts.ts';
 import type { IpAdopted, IpAllocated, PoolEvent } from '../pool/events/events.ts';
 import type { DomainEvent } from '../store/reducers.ts';
 import { type RosterEvent, SITE_REALM } from './events.ts';
 import { decideSiteLoss } from './lost-events.ts';
 import { tenantRealm, tokenRealm } from './realm.ts';
 import { Roster } from './roster.ts';
-import type { RosterSite } from './survey.ts';
+import { programOf, type RosterSite } from './survey.ts';
 
 const TYPES: readonly RosterEvent['type'][] = [
   'run_began',
@@ -59,9 +59,9 @@ export class RosterReducer {
 
     const event = other as PoolEvent;
     if (event.type === 'ip_allocated' || event.type === 'ip_adopted') this.#count(event);
-    if ('host' in event && typeof event.host === 'string') roster.noteHeld(event.host, event.at);
+    if ('host' in event && typeof event.host === 'string') roster.noteHeld(event.host, programOf(event), event.at);
     if (event.type !== 'ip_allocated' || !event.meta) return;
-    for (const host of attachedHostsOf(event.meta)) roster.noteHeld(host, event.at);
+    for (const host of attachedHostsOf(event.meta)) roster.noteHeld(host, 'cni', event.at);
   }
 
   /** A realm has its own count, so that its notes reveal nothing about the others. */

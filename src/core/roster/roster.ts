@@ -1,8 +1,10 @@
 import { DAY_MS } from '../../base/time-units.ts';
 import {
   type LossNoticed,
+  type GuestProgram,
   type HostRetired,
   type NamedHostsHeard,
+  PROGRAMS,
   type ReporterKey,
   type ReporterSet,
   type RosterEvent,
@@ -10,9 +12,12 @@ import {
   SITE_REALM,
   type WaitResumed,
 } from './events.ts';
+import { tenantOfRealm } from './realm.ts';
 
 /** A note of an earlier run proves nothing. */
 const MAX_RUNS = 1000;
+/** Bounds the state that a token can create by inventing names of hosts. */
+const MAX_REPORTERS_IN_REALM = 10_000;
 
 interface StoredRun {
   readonly began: RunBegan;
@@ -75,6 +80,11 @@ export class Roster {
     return this.ofHost(name).find((each) => each.program === program && each.realm === realm);
   }
 
+  hasRoomFor(key: ReporterKey): boolean {
+    if (this.#reporters.size < MAX_REPORTERS_IN_REALM / PROGRAMS.length || this.find(key)) return true;
+    return this.reporters.filter(({ realm }) => realm === key.realm).length < MAX_REPORTERS_IN_REALM;
+  }
+
   get awaited(): readonly ReporterSet[] {
     return (this.#awaited ??= this.reporters.filter(({ status }) => status === 'awaited'));
   }
@@ -100,9 +110,10 @@ export class Roster {
     return loss?.networks ?? NONE;
   }
 
-  /** Whether a user has ended the whole wait since the site's last loss. */
-  get isResumed(): boolean {
-    return this.#resumed !== undefined;
+  /** Whether a user has ended the whole wait since the last loss that affects a realm. */
+  isResumed(realm = SITE_REALM): boolean {
+    const ownLoss = realm === SITE_REALM ? undefined : this.#losses.get(realm);
+    return this.#resumed !== undefined && this.#resumed.at > (ownLoss?.at ?? -Infinity);
   }
 
   get areNamedHostsHeard(): boolean {
@@ -115,11 +126,11 @@ export class Roster {
     positions?.set(realm, (positions.get(realm) ?? 0) + 1);
   }
 
-  /** Notes that a host had an address at this time. */
-  noteHeld(name: string, at: number): void {
+  /** Notes that a host's program had an address at this time. */
+  noteHeld(name: string, program: GuestProgram, at: number): void {
     const reporters = this.#reporters.get(name) ?? [];
     for (const [index, reporter] of reporters.entries()) {
-      if (at - (reporter.held_at ?? 0) < DAY_MS) continue;
+      if (reporter.program !== program || at - (reporter.held_at ?? 0) < DAY_MS) continue;
       reporters[index] = { ...reporter, held_at: at };
       this.#changed();
     }
@@ -174,7 +185,7 @@ export class Roster {
   #set(event: ReporterSet): void {
     const replaced = this.find(event);
     this.#reporters.set(event.name, [...this.ofHost(event.name).filter((each) => each !== replaced), event]);
-    this.#retired.delete(event.name);
+    if (tenantOfRealm(event.realm) === undefined) this.#retired.delete(event.name);
   }
 
   #lose(event: LossNoticed): void {

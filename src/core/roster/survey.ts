@@ -2,11 +2,12 @@
 import { DAY_MS } from '../../base/time-units.ts';
 import type { TenantTable } from '../access/tenant-table.ts';
 import type { AddressSpace } from '../pool/address-space.ts';
-import { attachedHostsOf } from '../pool/allocation/attachment.ts';
+import { attachedHostsOf } from '../pool/allocation/attachment-hosts.ts';
+import type { Attributes } from '../pool/allocation/attributes.ts';
 import { isStartedByScript } from '../pool/allocation/script-hosts.ts';
 import type { Network } from '../pool/network/network.ts';
 import { type GuestProgram, type HostReporter, type ReporterKey, SITE_REALM } from './events.ts';
-import { tenantOfRealm, tenantRealm } from './realm.ts';
+import { isTokenRealm, tenantRealm } from './realm.ts';
 import type { Roster } from './roster.ts';
 
 /** A host that has had no address for this long is not awaited. */
@@ -36,26 +37,43 @@ interface AllocationSurvey {
   readonly unoffered: string[];
 }
 
-/** Whether a reporter's host has an address, or had one lately. The time is that of the data, so an old backup awaits its hosts too. */
-export function mayHaveAddresses({ pool }: RosterSite, reporter: HostReporter): boolean {
-  const { held_at } = reporter;
-  return hasAddresses(pool, reporter) || (held_at !== undefined && pool.time - held_at < IDLE_MS);
+/** Whether a reporter has an address, or had one lately. The time is that of the data, so an old backup awaits its hosts too. */
+export function mayHaveAddresses({ roster, pool, agents }: RosterSite, reporter: HostReporter): boolean {
+  const { name, program, held_at } = reporter;
+  // An agent takes the place of the hook in the networks that it serves.
+  const mayBeReplaced = program === 'hook' && agents.all.has(name);
+  if (!mayBeReplaced && held_at !== undefined && pool.time - held_at < IDLE_MS) return true;
+
+  const isAlone = roster.ofHost(name).length === 1 && !agents.all.has(name);
+  if (isAlone || program === 'cni') return hasAddresses(pool, reporter);
+  return pool
+    .ofHost(name)
+    .some(
+      ({ network, allocation }) =>
+        programOf(allocation.attributes) === program && !(mayBeReplaced && agents.isServed(network.id)),
+    );
+}
+
+/** Returns the program that has made an allocation with a host, unless an agent has. */
+export function programOf({ lifetime }: Attributes): GuestProgram {
+  return lifetime === undefined ? 'hook' : 'vm-run';
 }
 
 export function hasAddresses(pool: AddressSpace, { name, program }: Pick<ReporterKey, 'name' | 'program'>): boolean {
   return program === 'cni' ? pool.countAttachments(name) > 0 : pool.hasHost(name);
 }
 
-/** Reads every allocation. */
-export function surveyAllocations(site: RosterSite): AllocationSurvey {
+/** Reads every allocation of a realm. */
+export function surveyAllocations(site: RosterSite, within = SITE_REALM): AllocationSurvey {
   const inferred = new Map<string, InferredReporter>();
   const unoffered: string[] = [];
 
   for (const network of site.pool.networks) {
+    const realm = tenantRealm(site.tenants.nameOf(network));
+    if (within !== SITE_REALM && realm !== within) continue;
+
     const { programsByHost, lacksHost } = surveyNetwork(site, network);
     if (lacksHost) unoffered.push(network.id);
-
-    const realm = tenantRealm(site.tenants.nameOf(network));
     for (const [name, programs] of programsByHost) {
       for (const program of programs) {
         const key = JSON.stringify([name, program, realm]);
@@ -83,10 +101,10 @@ export function standsFor(
 ): boolean {
   if (realm === reporter.realm) return true;
 
-  // Allocations do not show which kind of token has made them.
-  if (!reporter.is_inferred || !reporter.networks) return false;
-  if (realm === SITE_REALM) return true;
-  return tenantOfRealm(realm) === undefined && reporter.networks.every((id) => networks?.includes(id));
+  // Allocations do not show which kind of token has made them, and a host's token may have been replaced by one that sees as much.
+  const isOpen = isTokenRealm(reporter.realm) || (reporter.is_inferred === true && reporter.networks !== undefined);
+  if (!isOpen || realm === SITE_REALM) return isOpen;
+  return isTokenRealm(realm) && reporter.networks?.every((id) => networks?.includes(id)) === true;
 }
 
 function surveyNetwork({ roster, agents }: RosterSite, network: Network) {
@@ -98,7 +116,7 @@ function surveyNetwork({ roster, agents }: RosterSite, network: Network) {
 
   for (const allocation of network.allocations()) {
     const { vm_id, attributes } = allocation;
-    const { host, floating, lifetime } = attributes;
+    const { host, floating } = attributes;
     const attached = attachedHostsOf(attributes.meta);
     found.address = true;
     found.host ||= host !== undefined || attached.length > 0;
@@ -109,7 +127,7 @@ function surveyNetwork({ roster, agents }: RosterSite, network: Network) {
       const isOffered = host !== undefined && roster.ofHost(host).length > 0;
       found.unofferedVm ||= vm_id !== '' && !floating && !isOffered;
     } else if (!isServed || isStartedByScript({ network, allocation })) {
-      add(host, lifetime === undefined ? 'hook' : 'vm-run');
+      add(host, programOf(attributes));
     }
   }
 

@@ -34,7 +34,7 @@ function decideRollback(parts: ServiceParts, lost: readonly DomainEvent[], origi
   if (recorded < generation) return [...reducers.afterRestore(origin.at, lost), ...agents];
 
   // Another node or a host's note has revealed this loss first. A second wait would be needless, but this report may name more hosts.
-  if (recorded > generation || roster.isResumed) return [];
+  if (recorded > generation || roster.isResumed()) return [];
   const { site } = cases.hostWait;
   return [
     ...decideMoreAwaited(site, reportersIn(site, lost), origin),

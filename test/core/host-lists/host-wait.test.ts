@@ -204,7 +204,7 @@ describe('hearing a host', () => {
     const { app, offer, wait } = await startWaiting(t);
     awaitHosts(app, 'kvm1');
     assert.match((await offer('hv1', [LOST])).not_heard, /heard from kvm1 \(agent\)/);
-    assert.deepEqual((await wait()).hosts, ['hv1', 'hv2']);
+    assert.deepEqual((await wait()).hosts, ['hv1', 'hv2', 'kvm1']);
   });
 
   it('a host is not heard while a quota keeps its address from coming back', async (t) => {

@@ -264,6 +264,22 @@ describe('ending a wait', () => {
     assert.deepEqual(site.awaited, []);
   });
 
+  it('the empty offer of a timer of 1.2.0 does not count for a host whose starts use the new hook', async () => {
+    const { site, backup } = await siteWithBackup();
+    await site.restore(backup);
+    const offer = await site.app.hostLists.offer(ADMIN, { hosts: new Set(['hv1']), live: [], isComplete: true });
+    assert.match(offer.not_heard, /older vm-hook\.sh/);
+  });
+
+  it('a program that was tried once is not awaited for the VMs of the hook', async () => {
+    const site = await RosterSite.open();
+    await site.call('hv1', 'trial', { program: 'vm-run', folder: 'own' });
+    site.pass(31 * DAY_MS);
+    await site.call('hv1', 'web');
+    await site.restore([...site.events]);
+    assert.equal(await site.call('hv1', 'new'), undefined);
+  });
+
   it('the programs of a host are heard separately, unless they share a folder', async () => {
     const site = await RosterSite.open();
     await site.call('hv1', 'a');
@@ -286,6 +302,12 @@ describe('a healthy site', () => {
 
     for (const host of ['hv4', 'hv1', 'hv2']) assert.equal(await site.call(host, `third-of-${host}`), undefined);
     assert.equal(await site.call('hv3', 'last', { note: '1~0.0~9' }), undefined);
+  });
+
+  it('a note with an impossible generation is ignored', async () => {
+    const { site } = await siteWithBackup();
+    const note = site.notes.get('hv1').replace('1~0.0', '1~999999999999999.0');
+    assert.equal(await site.call('hv1', 'new', { note }), undefined);
   });
 
   it('a site without reporting hosts stores nothing for the wait', async () => {

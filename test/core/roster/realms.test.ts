@@ -59,6 +59,30 @@ describe("a tenant's hosts", () => {
   });
 });
 
+describe('a host that gets another token', () => {
+  it('its note proves no loss', async () => {
+    const { site, ofAcme } = await siteWithTenant();
+    assert.equal(await ofAcme('hv2', 'new', { note: site.notes.get('hv2') }), undefined);
+  });
+
+  it('it is not awaited under its former token, which was limited to networks', async () => {
+    const site = await RosterSite.open();
+    await site.call('hv1', 'web', { scope: { actor: 'former', requestId: 'test', networks: new Set(['default']) } });
+    await site.restore([...site.events]);
+    assert.equal(await site.call('hv1', 'new'), undefined);
+  });
+});
+
+describe('a retired host', () => {
+  it('a tenant that uses its name does not bring it back', async () => {
+    const { site, ofAcme } = await siteWithTenant();
+    await site.app.hostWait.retire(ADMIN, 'hv2');
+    await ofAcme('hv2', 'new');
+    await site.restore([...site.events]);
+    assert.equal(await site.call('hv1', 'new'), undefined);
+  });
+});
+
 describe("a host's own token", () => {
   it('its note begins the wait for all hosts, and it holds up only the networks that it may use', async () => {
     const site = await RosterSite.open();

@@ -3,7 +3,7 @@ import { PoolError } from '../../../base/errors.ts';
 import { followLink } from '../../../base/process/folder.ts';
 import { clusterBackend } from '../../../config/cluster-backend.ts';
 import type { Config } from '../../../config/config.ts';
-import { isUnused } from '../../../core/store/journal/unused.ts';
+import { isUnusedFolder } from '../../../server/wiring/unused-folder.ts';
 import { BACKUP_FOLDER } from '../../backup/series.ts';
 import { readRecord } from '../record.ts';
 import type { SetupStep } from '../steps.ts';
@@ -19,7 +19,7 @@ const PERMIT = '/run/ippool.start-empty';
  */
 export function requireServerData(config: Config): void {
   const { data: dir, memory } = config;
-  if (memory || clusterBackend(config) || !isUnused(dir) || existsSync(PERMIT)) return;
+  if (memory || clusterBackend(config) || !isUnusedFolder(dir) || existsSync(PERMIT)) return;
   const { server, has_service } = readRecord();
   if (!server && !has_service) return;
 

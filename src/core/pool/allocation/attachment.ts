@@ -1,5 +1,5 @@
 import { PoolError } from '../../../base/errors.ts';
-import { type Labeled, markOf, type MarksChange } from '../../own-labels.ts';
+import { markOf, type MarksChange } from '../../own-labels.ts';
 import { shellWord } from '../../../base/shell-quote.ts';
 import { isOnHost } from '../decide/host.ts';
 import type { Attributes } from '../events/events.ts';
@@ -38,25 +38,6 @@ function attachmentsOf({ meta }: Attributes = {}): [key: string, description: st
 
 export function attachmentKeysOf(attributes: Attributes): string[] {
   return attachmentsOf(attributes).map(([key]) => key);
-}
-
-/** Returns the text for people that is stored with an attachment. It is also the only record of the attachment's host. */
-export function describeAttachment(host: string, ifname: string, containerId: string): string {
-  return `${host} (${ifname} of ${containerId})`.slice(0, 255);
-}
-
-/** Returns the host of each attachment. The allocation itself has a host only if a hypervisor releases it. */
-export function attachedHostsOf(labeled: Labeled): string[] {
-  return [...(markOf(labeled, 'attachments')?.values() ?? [])].map(hostIn);
-}
-
-/** Returns the descriptions of one host's attachments, by their keys. */
-export function attachmentsOn(host: string, labeled: Labeled): Map<string, string> {
-  return new Map([...(markOf(labeled, 'attachments') ?? [])].filter(([, text]) => hostIn(text) === host));
-}
-
-function hostIn(description: string): string {
-  return description.split(' ', 1).join();
 }
 
 /**

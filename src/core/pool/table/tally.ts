@@ -1,4 +1,4 @@
-import { attachedHostsOf } from '../allocation/attachment.ts';
+import { attachedHostsOf } from '../allocation/attachment-hosts.ts';
 import { Amount } from './amount.ts';
 import type { Attributes } from '../events/events.ts';
 

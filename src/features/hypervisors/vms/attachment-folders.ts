@@ -12,7 +12,7 @@ import type { Hooks } from '../../../core/hook/hooks.ts';
 import { recordOf } from '../../../core/hook/records.ts';
 import type { HostLists } from '../../../core/host-lists/host-lists.ts';
 import { type Labeled, markOf } from '../../../core/own-labels.ts';
-import { attachmentsOn } from '../../../core/pool/allocation/attachment.ts';
+import { attachmentsOn } from '../../../core/pool/allocation/attachment-hosts.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
 import { decideUpdate } from '../../../core/pool/decide/update.ts';
 import { affectedOf } from './changes.ts';

@@ -7,7 +7,7 @@ import { PoolError } from '../../../base/errors.ts';
 import { formatAddress } from '../../../base/net/address.ts';
 import type { ListEntry } from '../../../core/host-lists/request.ts';
 import type { Labeled } from '../../../core/own-labels.ts';
-import { attachedHostsOf } from '../../../core/pool/allocation/attachment.ts';
+import { attachedHostsOf } from '../../../core/pool/allocation/attachment-hosts.ts';
 import { guestMetadataOf } from '../../../core/pool/network/metadata.ts';
 import { importRowOf } from './allocation-body.ts';
 import { validOf } from './json.ts';

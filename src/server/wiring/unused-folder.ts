@@ -7,7 +7,7 @@ const FIRST_JOURNAL = 'journal-0.jsonl';
  * Whether a server would create a new pool in a data folder. A journal with only its header counts as unused, because a start that failed
  * for lack of a token leaves one behind. A folder that cannot be read does not, because opening the journal reports that error.
  */
-export function isUnused(dir: string): boolean {
+export function isUnusedFolder(dir: string): boolean {
   try {
     return readdirSync(dir)
       .filter((name) => /^(?:journal|snapshot)-/.test(name))
