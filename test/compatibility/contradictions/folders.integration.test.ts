@@ -169,6 +169,8 @@ describe('a folder with a contradiction of an earlier release', () => {
     const added = readdirSync(data).find((name) => /^journal-\d+\.jsonl$/.test(name) && !before.includes(name));
     const [header] = readFileSync(join(data, added!), 'utf8').split('\n');
     writeFileSync(join(data, added!), `${header}\n`);
+    // Unlike this clean stop, a crash notes no last record.
+    writeFileSync(join(data, 'LOCK'), '');
     assertKept(fixture, await serving(data, stateOf));
   });
 

@@ -20,12 +20,38 @@ export async function assertSameAnswersInProcess({ at, answers }: Recorded, sett
   });
 }
 
+/** The same for a folder into which a backup of the release was restored. New VMs must wait there until `resume`. */
+export async function assertSameAnswersAfterRestore({ at, answers }: Recorded, data: string): Promise<void> {
+  await withClockAt(at, async () => {
+    const service = await startService({ data, 'audit-retention': RETENTION_DAYS });
+    const { url } = service;
+    try {
+      await assertAnswers(url, answers);
+
+      const { body } = await call(url, 'POST', '/allocations', { network: 'web', vm_id: 'new' });
+      assert.equal(body.code, 'agents_pending');
+      assert.equal((await call(url, 'POST', '/resume')).status, 200);
+      await assertAllocates(url, answers);
+    } finally {
+      await service.stop();
+    }
+  });
+}
+
 async function assertContinues(url: string, answers: Answers): Promise<void> {
+  await assertAnswers(url, answers);
+  await assertAllocates(url, answers);
+}
+
+async function assertAnswers(url: string, answers: Answers): Promise<void> {
   const current = await answersOf(url, Object.keys(answers));
   for (const [path, answer] of Object.entries(answers)) {
     const [expected, actual] = [answer, current[path]].map(withoutClusterEvents);
     assert.deepEqual({ [path]: asRecorded(actual, expected) }, { [path]: expected });
   }
+}
+
+async function assertAllocates(url: string, answers: Answers): Promise<void> {
   const allocate = async (body: object) => (await call(url, 'POST', '/allocations', { network: 'web', ...body })).body;
   assert.equal((await allocate({ vm_id: 'other', ip: '10.1.0.2' })).code, 'address_taken');
   assert.equal((await allocate({ vm_id: 'other', ip: '10.1.0.100' })).code, 'address_taken');

@@ -9,7 +9,7 @@ import { freePorts } from '../../support/programs/etcd.ts';
 import { missingPostgres } from '../../support/programs/postgres-programs.ts';
 import { Postgres } from '../../support/programs/postgres.ts';
 import { ramdir } from '../../support/ramdir.ts';
-import { assertSameAnswers, assertSameAnswersInProcess } from './answers.ts';
+import { assertSameAnswers, assertSameAnswersAfterRestore, assertSameAnswersInProcess } from './answers.ts';
 import { etcdKeysOf, FOLDER, LEGACY, placeNode, putKeys, recordedOf, releases, unpack, unzipped } from './fixtures.ts';
 
 function folder(t: TestContext): string {
@@ -72,14 +72,14 @@ describe('the data of an earlier release opens with the same answers', { skip: m
       await succeeds('backup', join(other, 'backup.gz'), '--node-data', dir, '--etcd-binary', etcdBinary());
       await assertSameAnswers(recordedOf(release, 'node'), placeNode(dir, port));
       await succeeds('restore', join(other, 'backup.gz'), '--db', join(other, 'data'));
-      await assertSameAnswersInProcess(recordedOf(release, 'node'), { data: join(other, 'data') });
+      await assertSameAnswersAfterRestore(recordedOf(release, 'node'), join(other, 'data'));
     });
 
     if (has('backup.gz')) {
       it(`a backup of release ${release} gives the same API responses as it did in that release`, async (t) => {
         const dir = join(folder(t), 'data');
         await succeeds('restore', join(FOLDER, release, 'backup.gz'), '--db', dir);
-        await assertSameAnswersInProcess(recordedOf(release, 'folder'), { data: dir });
+        await assertSameAnswersAfterRestore(recordedOf(release, 'folder'), dir);
       });
     }
 
