@@ -12,6 +12,7 @@ import { Postgres } from '../support/programs/postgres.ts';
 import { previousRelease } from '../support/programs/releases.ts';
 import { missingProgram } from '../support/programs/tools.ts';
 import { MAIN, type Server, startServer } from '../support/server.ts';
+import { IS_FULL_SIZE } from '../support/size.ts';
 import { until } from '../support/until.ts';
 
 /** A node of the cluster, whose URL stays the same across restarts. */
@@ -147,6 +148,8 @@ describe(
       t.after(() => etcd.stop());
       await upgradeOn(t, ['--etcd', etcd.endpoints.join()]);
     });
+
+    if (!IS_FULL_SIZE) return;
 
     it(
       'a rolling upgrade on PostgreSQL refuses no start and begins no wait',
