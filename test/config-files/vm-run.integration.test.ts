@@ -406,7 +406,7 @@ describe('config/vm-run.sh', { skip }, () => {
     await assertRefused("vm-run.sh run a -- CODE=4 sh -c 'exit $CODE'", 4, /^$/);
   });
 
-  it('vm-run.sh refuses an address that a running VM still uses, if both ippool and the host have lost their record of it', async (t) => {
+  it('vm-run.sh refuses an address that a running VM still uses, if both ippool and the host have lost their record of it', async () => {
     const serveIn = async (folder: string) => {
       await host.crash();
       await run(`mkdir -p ${folder}; rm ippool.log`);
@@ -414,27 +414,29 @@ describe('config/vm-run.sh', { skip }, () => {
       await until('grep "ready on" ippool.log');
       return run('cat ippool.log');
     };
-    t.after(async () => {
+    const forgetful = 'IPPOOL_RUN_DIR=$(mktemp -d -p .) vm-run.sh';
+    try {
+      await serveIn('first');
+      await run(`${forgetful} run a --bridge br0 -- ${DETACHED}`);
+      assert.match(await serveIn('second'), /created a new data folder at \/\S+\/second\/ippool-data/);
+      const line = `${forgetful} run b --bridge br0 -- ${BRIEF}`;
+      await assertRefused(line, 125, /172\.16\.0\.2 is already in use on vm-\w+ by the VM a,.*data folder/);
+      assert.deepEqual([await allocated(), await taps()], [[], ['a']]);
+      await run('ip link add br1 up type bridge');
+      await assertRefused(`${forgetful} run b --bridge br1 -- sh -c 'echo $VM_IP >&2; exit 3'`, 3, /^172\.16\.0\.2\n$/);
+
+      // Both remedies work.
+      assert.doesNotMatch(await serveIn('first'), /new data folder/);
+      await run(line);
+      await serveIn('second');
+      await kill('qemu');
+      await run(line);
+      assert.deepEqual(await taps(), []);
+    } finally {
+      // This comes before the reap of afterEach, whose note would otherwise report a loss to the other tests' service.
       await host.crash();
       await host.serve(SERVE);
-    });
-    const forgetful = 'IPPOOL_RUN_DIR=$(mktemp -d -p .) vm-run.sh';
-    await serveIn('first');
-    await run(`${forgetful} run a --bridge br0 -- ${DETACHED}`);
-    assert.match(await serveIn('second'), /created a new data folder at \/\S+\/second\/ippool-data/);
-    const line = `${forgetful} run b --bridge br0 -- ${BRIEF}`;
-    await assertRefused(line, 125, /172\.16\.0\.2 is already in use on vm-\w+ by the VM a,.*data folder/);
-    assert.deepEqual([await allocated(), await taps()], [[], ['a']]);
-    await run('ip link add br1 up type bridge');
-    await assertRefused(`${forgetful} run b --bridge br1 -- sh -c 'echo $VM_IP >&2; exit 3'`, 3, /^172\.16\.0\.2\n$/);
-
-    // Both remedies work.
-    assert.doesNotMatch(await serveIn('first'), /new data folder/);
-    await run(line);
-    await serveIn('second');
-    await kill('qemu');
-    await run(line);
-    assert.deepEqual(await taps(), []);
+    }
   });
 
   it("vm-run.sh refuses a VM subnet that contains the host's own address or next hop, and warns of other overlaps", async (t) => {
