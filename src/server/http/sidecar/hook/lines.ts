@@ -57,7 +57,9 @@ async function answer(ctx: Context, next: Next): Promise<void> {
   const hasFailed = ctx.status >= 400;
   if (hasFailed ? ctx.get('Accept') !== 'text/plain' : hookVerdict === undefined) return;
 
-  const lines = [`ippool ${hasFailed ? verdictOf(ctx) : hookVerdict}`, ...orders, ...takeWarnings(ctx)];
+  // A warning of an allocation may be in a header too.
+  const warnings = takeWarnings(ctx).filter((line) => !orders.includes(line));
+  const lines = [`ippool ${hasFailed ? verdictOf(ctx) : hookVerdict}`, ...orders, ...warnings];
   if (hasFailed) lines.push(orderOf('fail', (JSON.parse(ctx.body as string) as ErrorBody).error));
   ctx.set('Content-Type', TEXT_TYPE);
   ctx.body = `${lines.join('\n')}\n`;
