@@ -6,7 +6,7 @@
 #   hook-host.sh install libvirt       lets libvirt call vm-hook.sh with these settings
 #   hook-host.sh install offer-timer   lets cron run `offer` every minute
 #   hook-host.sh install leak-timer    lets cron run `end-leaks` every minute
-#   hook-host.sh update [--dry-run]    replaces libvirt's copies with the files of this version; `ippool setup upgrade` runs it
+#   hook-host.sh update [--dry-run]    replaces the copies for libvirt and cron with this version; `ippool setup upgrade` runs it
 #
 # As the owner of the settings:
 #   hook-host.sh offer                 runs `vm-hook.sh offer` with the settings
@@ -24,6 +24,7 @@ export LC_ALL=C
 settings=/etc/ippool-hook.env
 hooks=/etc/libvirt/hooks
 timers=/etc/cron.d
+timer_copies=/usr/local/lib/ippool-hook
 # Links stay unresolved, so that a timer follows a link to the current version.
 config=$(CDPATH='' cd "$(dirname "$0")" && pwd)
 self=$config/${0##*/}
@@ -181,6 +182,7 @@ update_copy() {
 
 # Prints nothing if there is nothing to do. libvirt opens its hook anew for each call, so it needs no restart.
 update() {
+  [ ! -d "$timer_copies" ] || copy_for_timers "$1"
   has_wrapper || return 0
   require_files vm-hook.sh libvirt/wrapper.sh
   update_copy vm-hook.sh vm-hook.sh 755 "$1"
@@ -189,18 +191,52 @@ update() {
 
 # The timers
 
+# is_protected PATH: whether only root and $owner can change the file, or replace a folder or a link on the way to it.
+is_protected() {
+  for path in "$1" "$(readlink -f "$1")"; do
+    while [ -n "$path" ]; do
+      # In a sticky folder, such as /tmp, only its owner can replace a file.
+      exposed=$(find "$path" -prune \( ! -user root ! -user "$owner" -o ! -type l \( -perm -020 -o -perm -002 \) ! \( -type d -perm -1000 \) \))
+      [ -z "$exposed" ] || return 1
+      path=${path%/*}
+    done
+  done
+}
+
+# copy_for_timers [--dry-run]
+copy_for_timers() {
+  require_files hook-host.sh vm-hook.sh
+  for name in hook-host.sh vm-hook.sh; do
+    if cmp -s "$config/$name" "$timer_copies/$name"; then continue; fi
+    echo "Replace $timer_copies/$name"
+    [ -n "$1" ] || replace_file "$timer_copies/$name" 755 <"$config/$name"
+  done
+}
+
+# Sets $script to what cron runs. Whoever can change that can act as $owner, so from another user's checkout, it is a copy.
+choose_timer_script() {
+  script=$self
+  if is_protected "$self" && { [ ! -e "$config/vm-hook.sh" ] || is_protected "$config/vm-hook.sh"; }; then return; fi
+
+  (umask 022 && mkdir -p "$timer_copies")
+  copy_for_timers '' >/dev/null
+  script=$timer_copies/hook-host.sh
+  echo "Other users can change $config, so the timer runs copies in $timer_copies. After an upgrade, run: $self update"
+}
+
 # install_timer NAME COMMAND REDIRECTION: first runs the command once, as cron will.
 install_timer() {
   file=$timers/$1
   find_owner
   [ -d "$timers" ] || fail "$timers is missing: install cron, or let another timer run $self $2 as $owner every minute"
-  case $self in *%* | *"$lf"*) fail "cron cannot run $self: move ippool to a folder without % and line breaks" ;; esac
   # The only line is from this script, or from the manual of 1.2.0.
   if [ -e "$file" ] && grep -qvE "^\* \* \* \* \* .*(vm-hook\.sh' offer|ippool-end-leaks|hook-host\.sh' ).* logger -t ippool\$" "$file"; then
     fail "$file has other lines: move your jobs to another file, and any variables to $settings. Then delete it"
   fi
 
-  job="$(quoted "$self") $2"
+  choose_timer_script
+  case $script in *%* | *"$lf"*) fail "cron cannot run $script: move ippool to a folder without % and line breaks" ;; esac
+  job="$(quoted "$script") $2"
   if [ "$owner" = root ]; then sh -c "$job"; else su -s /bin/sh -c "$job" "$owner"; fi ||
     fail 'the timer is not installed, because its first run has failed'
   printf '* * * * * %s %s %s | logger -t ippool\n' "$owner" "$job" "$3" | replace_file "$file" 644

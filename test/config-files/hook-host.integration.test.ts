@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
@@ -116,6 +116,39 @@ describe('hook-host.sh update', { skip }, () => {
     assert.match(stderr, /does not know this version's hook: .* upgrade the service/);
     assert.deepEqual([code, read()], [1, before]);
   });
+});
+
+describe('hook-host.sh install offer-timer', { skip }, () => {
+  /** Returns the script that cron runs. */
+  async function install({ folder, run }): Promise<string> {
+    mkdirSync(join(folder, 'etc/cron.d'));
+    const { code, stderr } = await run('config/hook-host.sh install offer-timer');
+    assert.equal(code, 0, stderr);
+    return /'(.+)' offer/.exec(readFileSync(join(folder, 'etc/cron.d/ippool-offer'), 'utf8'))[1];
+  }
+
+  it("lets cron run the folder's script, if no other user can change that", async (t) => {
+    const host = await start(t);
+    await host.run('chmod -R go-w config');
+    assert.equal(await install(host), join(host.folder, 'config/hook-host.sh'));
+  });
+
+  for (const path of ['.', 'config/vm-hook.sh']) {
+    it(`lets cron run copies, which "update" refreshes, if other users can write to ${path}`, async (t) => {
+      const host = await start(t);
+      chmodSync(join(host.folder, path), 0o777);
+      const copies = join(host.folder, 'usr/local/lib/ippool-hook');
+      assert.equal(await install(host), join(copies, 'hook-host.sh'));
+      assert.deepEqual(await host.run('config/hook-host.sh update'), SILENT);
+
+      appendFileSync(join(host.folder, 'config/vm-hook.sh'), '# newer\n');
+      const isUpdated = () => readFileSync(join(copies, 'vm-hook.sh'), 'utf8').endsWith('# newer\n');
+      assert.match((await host.run('config/hook-host.sh update --dry-run')).stdout, /^Replace \S+vm-hook\.sh\n$/);
+      assert.equal(isUpdated(), false);
+      await host.run('config/hook-host.sh update');
+      assert.equal(isUpdated(), true);
+    });
+  }
 });
 
 describe('hook-host.sh', { skip }, () => {

@@ -2,12 +2,13 @@ import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { HOOK, runHook } from './hook-run.ts';
 
-/** A host whose copy of config/ takes a folder for /etc, and its user for root. test/real-host runs the script unchanged. */
+/** A host whose copy of config/ takes a folder for /etc and /usr/local, and its user for root. test/real-host runs the script unchanged. */
 export function hookHostIn(folder: string, settings: Readonly<Record<string, string>>) {
   const script = join(folder, 'config/hook-host.sh');
   cpSync(dirname(HOOK), dirname(script), { recursive: true });
   const text = readFileSync(script, 'utf8');
-  writeFileSync(script, text.replaceAll('=/etc/', `=${folder}/etc/`).replace('"$(id -u)" = 0', 'true'));
+  const confined = text.replaceAll(/=\/(etc|usr\/local)\//g, (_, top) => `=${folder}/${top}/`);
+  writeFileSync(script, confined.replace('"$(id -u)" = 0', 'true').replace('if [ "$owner" = root ]', 'if true'));
 
   mkdirSync(join(folder, 'etc/libvirt/hooks'), { recursive: true });
   const settingsFile = join(folder, 'etc/ippool-hook.env');

@@ -4,14 +4,17 @@ import type { Programs } from '../programs.ts';
 import { planOf, type StepPlan } from '../steps.ts';
 import { oldHooks } from './hooks.ts';
 
+const TIMER_COPIES = '/usr/local/lib/ippool-hook';
+
 /**
- * Updates the copies of the generic hook and its wrapper in libvirt's folder. The script that has installed them does the work, because a
- * host may have no ippool. The former copies still work, so an obstacle, such as an older service, only becomes a note.
+ * Updates the copies of the generic hook that libvirt and cron run. The script that has installed them does the work, because a host may
+ * have no ippool. The former copies still work, so an obstacle, such as an older service, only becomes a note.
  */
 export async function planWrapperUpdate(programs: Programs): Promise<StepPlan> {
   // The bundle is in dist/, beside config/.
   const script = fileURLToPath(new URL('../config/hook-host.sh', import.meta.url));
-  if (oldHooks().length === 0 || !existsSync(script)) return planOf([]);
+  const hasCopies = oldHooks().length > 0 || existsSync(TIMER_COPIES);
+  if (!hasCopies || !existsSync(script)) return planOf([]);
 
   const { isSuccess, stdout, stderr } = await programs.attempt('sh', script, 'update', '--dry-run');
   if (!isSuccess) {
@@ -20,5 +23,6 @@ export async function planWrapperUpdate(programs: Programs): Promise<StepPlan> {
   }
 
   const run = () => programs.run('sh', script, 'update');
-  return planOf(stdout === '' ? [] : [{ text: "Update libvirt's copy of the generic hook", run }]);
+  const user = stdout.includes('/libvirt/') ? 'libvirt' : 'cron';
+  return planOf(stdout === '' ? [] : [{ text: `Update ${user}'s copy of the generic hook`, run }]);
 }
