@@ -89,14 +89,15 @@ check_defaults() {
 #   HOST/VM_ID,BOOT_ID,PID.release     exists while that process sends a release
 # HOST and URL are percent-encoded. The URL keeps the addresses of one service from being offered to another.
 
-# encode TEXT: sets $encoded to the text, with everything but letters, digits, and -._~ percent-encoded.
+# encode TEXT: sets $encoded to the name of a folder, with a leading dot and everything but letters, digits, and -._~ percent-encoded.
 encode() {
   encoded='' rest=$1
+  case $rest in .*) encoded=%2E rest=${rest#.} ;; esac
   while :; do
     plain=${rest%%[!A-Za-z0-9._~-]*}
     encoded=$encoded$plain rest=${rest#"$plain"}
     case $rest in
-      '') return ;;
+      '') return 0 ;;
       :*) encoded=$encoded%3A ;;
       /*) encoded=$encoded%2F ;;
       *) encoded=$encoded$(printf '%%%02X' "'$rest") ;;
@@ -133,7 +134,7 @@ open_folder() {
   [ -n "$run_dir" ] || find_default_folder
   base=${run_dir:-$default_folder}
   encode "$hypervisor"
-  case $encoded in .*) host_name=%2E${encoded#.} ;; *) host_name=$encoded ;; esac
+  host_name=$encoded
   encode "${url%/}"
   folder=$base/$host_name/$encoded
 
@@ -324,19 +325,22 @@ finish() {
 # Releases
 
 # Repeats the releases that earlier calls have left undone. The lock comes first, so that a start of the VM either has removed the marker,
-# or waits for this request.
+# or waits for this request. After a loss, ippool may have a marker kept for later. A few of those are enough for one call.
 send_pending() {
   [ -z "$unusable" ] || return 0
+  [ ! -r note ] || set -- --data-urlencode note@note
+  kept=0
   for marker in *.pending; do
     if [ ! -e "$marker" ] || [ "${marker%%,*}" = "$key" ]; then continue; fi
     verdict=ok
     marker_lock=../${marker%%,*},$boot,$$.release
     if true 2>/dev/null >"$marker_lock" && [ -e "$marker" ]; then
-      send 2 release --get --request DELETE --data-urlencode "pending=$marker" 2>/dev/null
+      send 2 release --get --request DELETE --data-urlencode "pending=$marker" "$@" 2>/dev/null
       [ "$verdict" != ok ] || remove "$marker"
     fi
     remove "$marker_lock"
-    [ "$verdict" = ok ] || return 0
+    [ "$verdict" != more ] || kept=$((kept + 1))
+    case $verdict:$kept in ok:* | more:[1-4]) ;; *) return 0 ;; esac
   done
 }
 
@@ -345,6 +349,7 @@ send_pending() {
 cancel_releases() {
   while [ -n "$key" ]; do
     if exists ../*/"$key",*.pending; then
+      revive_markers
       rm -f ../*/"$key",*.pending || fail "cannot cancel the release of $key: make $folder writable"
     fi
     for file in ../"$key,$boot",*.release; do
@@ -359,6 +364,14 @@ cancel_releases() {
   done
 }
 
+# If the start fails, the release that follows needs a response to leave a new marker. An empty copy is enough: see src/core/hook/doubts.ts.
+revive_markers() {
+  for marker in "$key",*.json.pending; do
+    name=${marker%.json.pending}
+    [ ! -e "$marker" ] || true 2>/dev/null >>"./${name%,copy},copy.json" || true
+  done
+}
+
 # has_responses [IP]: a late call, with an IP that no response has, must remove nothing.
 has_responses() {
   [ -n "$key" ] && exists ../*/"$key,${1:+$1,}"*.json
@@ -366,6 +379,7 @@ has_responses() {
 
 forget_responses() {
   rm -f ../*/"$key",*.json 2>/dev/null || true
+  [ -z "$adopted" ] || remove "$(printf '%s\n' "$adopted" | grep -F "/$key,")" # or the next call would copy them again
 }
 
 # release VM_ID IP
@@ -394,12 +408,12 @@ release() {
   done
 
   obey
+  if [ -n "$is_released" ] && has_responses; then forget_responses; fi # the VM may have got this IP after its last start
   if [ "$verdict" = ok ]; then
     remove "$markers$lf$lock"
   elif [ -n "$markers" ]; then
     warn "this host's next call repeats the release of $1"
   fi
-  if [ -n "$is_released" ] && has_responses; then forget_responses; fi # the VM may have got this IP after its last start
   finish
 }
 

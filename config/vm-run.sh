@@ -149,15 +149,20 @@ release() {
 
 # The saved responses. Their layout and their protocol are those of vm-hook.sh. This script does not call it, because it is installed alone.
 
-# encode TEXT: sets $encoded to the name of a folder.
+# encode TEXT: sets $encoded to the name of a folder, with a leading dot and everything but letters, digits, and -._~ percent-encoded.
 encode() {
   encoded='' rest=$1
   case $rest in .*) encoded=%2E rest=${rest#.} ;; esac
   while :; do
     plain=${rest%%[!A-Za-z0-9._~-]*}
     encoded=$encoded$plain rest=${rest#"$plain"}
-    [ -n "$rest" ] || return 0
-    encoded=$encoded$(printf '%%%02X' "'$rest") rest=${rest#?}
+    case $rest in
+      '') return 0 ;;
+      :*) encoded=$encoded%3A ;;
+      /*) encoded=$encoded%2F ;;
+      *) encoded=$encoded$(printf '%%%02X' "'$rest") ;;
+    esac
+    rest=${rest#?}
   done
 }
 

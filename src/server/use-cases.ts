@@ -66,6 +66,7 @@ import type { Proposing } from '../features/clouds/service/realization/realizati
 import { RealizationGuard } from '../features/clouds/service/realization/guard.ts';
 import { HookAllocations } from '../core/hook/allocations.ts';
 import { Hooks } from '../core/hook/hooks.ts';
+import { LostMigrations } from '../core/hook/migrations.ts';
 import { HookReleases } from '../core/hook/releases.ts';
 import { HostLists } from '../core/host-lists/host-lists.ts';
 import { HostNotes } from '../core/host-lists/host-notes.ts';
@@ -358,7 +359,8 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
 
   const vmOptions = { ...core, hosts, roster, finder, agents, forwarding, listing, counters };
   const vmCases = vmUseCases(vmOptions);
-  const hooks = new Hooks(core, hostLists, hosts);
+  const lostMigrations = new LostMigrations(core, hostWait);
+  const hooks = new Hooks(core, hostLists, hosts, lostMigrations);
   const { vmChanges, vmDirectory } = vmCases;
   const { lastHostOf } = sightings;
   const hostCases = hostUseCases({
@@ -404,7 +406,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     hooks,
     attachmentFolders: new AttachmentFolders(vmOptions, hooks, hostLists),
     hookAllocations: new HookAllocations(core, allocations),
-    hookReleases: new HookReleases(core),
+    hookReleases: new HookReleases(core, hostNotes, lostMigrations),
     counters,
     guestWarnings,
     chains: new Chains({

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
+import { basename, dirname, join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { missingTools } from '../support/programs/tools.ts';
 import { until } from '../support/until.ts';
@@ -43,6 +44,47 @@ describe('the releases of config/vm-hook.sh', { skip: missingTools({ curl: 'curl
     await site.hook('start web');
     await site.hook('offer');
     assert.deepEqual([await site.pool(), site.names()], [['172.16.0.2 web hv1'], ['web,172.16.0.2']]);
+  });
+
+  it('a release after a failed start leaves a marker again', async (t) => {
+    const site = await failRelease(t);
+    site.handlers.start = site.handlers.release = (response) => response.writeHead(403).end();
+    for (const verb of ['start', 'destroy']) assert.equal((await site.attempt(`${verb} web`)).code, 1);
+
+    delete site.handlers.release;
+    await site.hook('offer');
+    assert.deepEqual([await site.pool(), site.names()], [[], []]);
+  });
+
+  it('a marker comes with the note, and one that must stay holds up no other', async (t) => {
+    const site = await failRelease(t);
+    const [note] = site.files('/note');
+    fs.writeFileSync(join(dirname(note), 'moved,172.16.0.9,1.json.pending'), '');
+    const notes = [];
+    const [kept] = fs.readFileSync(note, 'utf8').split('\n');
+    site.handlers.release = (response, request) => {
+      notes.push(new URL(request.url, site.url).searchParams.get('note')?.split('\n')[0]);
+      if (request.url.includes('moved')) response.writeHead(200).end('ippool more\n');
+      else site.forward(request, response);
+    };
+
+    await site.hook('offer');
+    assert.deepEqual([notes, await site.pool(), site.names()], [[kept, kept], [], ['moved,172.16.0.9,1.pending']]);
+  });
+
+  it('a release that fails removes the file of 1.2.0 too', async (t) => {
+    const site = await makeSite(t);
+    await site.hook('start web');
+    const [file] = site.files('.json');
+    const boot = fs.readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim();
+    const old = join(site.runDir, `hv1@${boot}`, basename(dirname(file)));
+    fs.mkdirSync(old, { recursive: true });
+    fs.copyFileSync(file, join(old, 'my-web,2.json'));
+    fs.renameSync(file, join(old, 'web,1.json'));
+
+    site.handlers.release = (response) => response.writeHead(403).end();
+    assert.equal((await site.attempt('destroy web')).code, 1);
+    assert.deepEqual(site.names(), ['my-web,2', 'my-web,2']);
   });
 
   it('a pending release neither stops a start, nor gets its response back', async (t) => {

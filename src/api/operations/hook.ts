@@ -50,6 +50,7 @@ export const HOOK_OPERATIONS = {
         query('vm_id', 'the VM; required without pending', TEXT),
         query('ip', 'release nothing unless the VM has this address', TEXT),
         query('pending', 'the name of the marker that a failed release has left', TEXT),
+        query('note', "with pending, the note in the marker's folder", TEXT),
         ACTOR,
       ],
       errors: [400, 409, ...CHANGE],

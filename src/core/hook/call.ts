@@ -43,6 +43,8 @@ export interface FileToSave {
 export interface HookOrders {
   /** Whether the hook must repeat its request with the contents of its files. */
   readonly needsContents?: boolean;
+  /** Whether the hook must keep its marker, and send it again with a later call. */
+  readonly isDeferred?: boolean;
   /** Whether the pool has looked at all saved addresses. */
   readonly isOffered?: boolean;
   readonly saves?: readonly FileToSave[];

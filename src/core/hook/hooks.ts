@@ -6,7 +6,8 @@
  *     2.              The caller allocates.
  *     3. upkeep.ts    The answer says which files to save and to delete, and messages.ts what to print.
  *
- * Nothing is remembered between two requests, so restarts, old copies of the data, and load balancers need no rules of their own.
+ * Nothing is remembered between two requests, so restarts, old copies of the data, and load balancers need no rules of their own. The one
+ * exception is migrations.ts.
  */
 import { type ErrorCode, PoolError } from '../../base/errors.ts';
 import { TimeSlicer } from '../../base/timing/time-slicer.ts';
@@ -23,6 +24,7 @@ import type { HookCall, HookOrders } from './call.ts';
 import { doubtfulFiles, readDoubtful } from './doubts.ts';
 import { HookFolder, type SavedFile } from './folder.ts';
 import { damagedText, NOT_OFFERED, obstacleOf, offerWarningsOf, otherUrlText, unusableText } from './messages.ts';
+import type { LostMigrations } from './migrations.ts';
 import { addressOf } from './records.ts';
 import { Upkeep } from './upkeep.ts';
 
@@ -58,12 +60,14 @@ export class Hooks {
   readonly #core: Core;
   readonly #hostLists: HostLists;
   readonly #agents: GuardingHosts;
+  readonly #migrations: LostMigrations;
   readonly #vms: VmAddresses;
 
-  constructor(core: Core, hostLists: HostLists, agents: GuardingHosts) {
+  constructor(core: Core, hostLists: HostLists, agents: GuardingHosts, migrations: LostMigrations) {
     this.#core = core;
     this.#hostLists = hostLists;
     this.#agents = agents;
+    this.#migrations = migrations;
     this.#vms = new VmAddresses(core);
   }
 
@@ -168,6 +172,7 @@ export class Hooks {
     if (answer) await upkeep.settle(doubtful, answer, vmId);
 
     const isTrusted = obstacle === undefined && answer !== undefined && answer.not_heard === undefined;
+    if (isTrusted) await this.#migrations.note(scope, folder);
     return { upkeep, answer, unreadable, isTrusted, note: () => visit.note() };
   }
 
@@ -178,7 +183,7 @@ export class Hooks {
     answer: OfferAnswer | undefined,
   ): Promise<{ results?: readonly T[]; refusal?: PoolError }> {
     try {
-      if (folder.call.releasesOnStop && !start.isMigrating) await this.#checkRecords(scope, folder, start.vmId, answer);
+      if (!start.isMigrating) await this.#checkRecords(scope, folder, start.vmId, answer);
       return { results: await start.allocate() };
     } catch (error) {
       if (error instanceof PoolError) return { refusal: error };
@@ -188,12 +193,17 @@ export class Hooks {
 
   /**
    * After a loss, the pool may record an address for this VM that another VM has got since. If stopping releases, a stopped VM has no file,
-   * so it counts as new: it waits for the other hosts, and gets another address if one of them has reported the recorded one.
+   * so it counts as new: it waits for the other hosts, and gets another address if one of them has reported the recorded one. That
+   * also holds for the addresses that vm-run.sh and CNI release. A VM that vm-run.sh has kept still has its file.
    */
   async #checkRecords(scope: Scope, folder: HookFolder, id: string, answer: OfferAnswer | undefined): Promise<void> {
-    const { host } = folder.call;
+    const { host, program, releasesOnStop } = folder.call;
+    if (program === 'hook' && !releasesOnStop) return;
+
     const vmId = foldVm(id);
-    const records = this.#vms.releasable(scope, id);
+    const records = this.#vms
+      .releasable(scope, id)
+      .filter(({ allocation }) => releasesOnStop || hasOwnCleanup(allocation.attributes));
     // A migrating VM already runs. libvirt's second call for it does not say so, but its record does.
     if (records.some(({ allocation }) => allocation.attributes.migrating_to === host)) return;
 
@@ -202,7 +212,7 @@ export class Hooks {
     if (outdated[0]) {
       const { network, allocation } = outdated[0];
       await this.#vms.release(scope, { vmId: id, vrf: network.vrf, ip: network.ipAt(allocation.offset) });
-    } else if (answer?.messages.some(({ owner }) => owner === vmId)) {
+    } else if (releasesOnStop && answer?.messages.some(({ owner }) => owner === vmId)) {
       const text = `${vmId} must not start, because its address is saved for a VM that runs or has crashed: follow the warning above, and try again`;
       throw new PoolError('address_taken', text, { vm_id: vmId });
     }

@@ -15,7 +15,8 @@ export const NOT_OFFERED =
 export function obstacleOf(call: HookCall, unreadable: readonly SavedFile[]): string | undefined {
   if (call.unusable !== undefined) return unusableText(call.unusable);
   if (call.files === 'none') return 'ippool could not take its saved responses. Run vm-hook.sh offer on that host';
-  if (call.note === undefined && call.otherFolder !== undefined) return otherUrlText(call.otherFolder, call.folder);
+  // A note is no excuse: it may be from before the host has moved to the other URL.
+  if (call.otherFolder !== undefined) return otherUrlText(call.otherFolder, call.folder);
   return unreadable[0] && damagedText(call, unreadable[0]);
 }
 

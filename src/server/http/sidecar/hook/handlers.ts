@@ -57,13 +57,13 @@ export function hookHandlers(services: Services, log: HttpLog): Handlers<typeof 
     },
 
     'DELETE /api/v1/hook/release': async (ctx, { query }) => {
-      const { vm_id = '', ip, pending } = query;
+      const { vm_id = '', ip, pending, note } = query;
       const host = hostField(query.host ?? '');
       if (ip !== undefined && !parseAddress(ip)) throw invalidAddressError(ip);
 
       const orders = await (pending === undefined
         ? hookReleases.release(scopeOf(ctx), vmIdField('VM_ID', vm_id), { host, ip })
-        : hookReleases.releasePending(scopeOf(ctx), pending, { host }));
+        : hookReleases.releasePending(scopeOf(ctx), { host, marker: pending, note: note?.split('\n', 1)[0] }));
       respondOrders(ctx, view, orders);
     },
   };

@@ -6,7 +6,7 @@
  *     set NAME='VALUE', say TEXT                   go to the standard output
  *     warn TEXT, fail TEXT                         go to the standard error
  *
- * The hook ignores an order that it does not know.
+ * To a marker, `more` means that it must stay. The hook ignores an order that it does not know.
  */
 import type { Context, Middleware, Next } from 'koa';
 import type { ErrorBody } from '../../../../api/schema.ts';
@@ -20,7 +20,7 @@ const TEMPORARY: ReadonlySet<number> = new Set([408, 429, 500, 502, 503, 504]);
 /** Responds with orders. A refusal is thrown, so that it is logged and counted like any other; {@link hookLines} still sends the orders. */
 export function respondOrders(ctx: Context, view: Views, orders: HookOrders, variables: readonly string[] = []): void {
   ctx.state.hookLines = orderLinesOf(view, orders, variables);
-  ctx.state.hookVerdict = orders.needsContents ? 'more' : 'ok';
+  ctx.state.hookVerdict = (orders.needsContents ?? orders.isDeferred) ? 'more' : 'ok';
   if (orders.refusal) throw orders.refusal;
   ctx.status = 200;
 }
