@@ -37,8 +37,9 @@ async function makeMachine(t: TestContext) {
 
   const reboot = () => {
     for (const path of ['run', 'dev/shm']) fs.rmSync(join(root, path), { recursive: true, force: true });
-    for (const path of ['run', 'dev/shm', 'var/lib', 'var/tmp', 'home'])
+    for (const path of ['run', 'dev/shm', 'var/lib', 'var/tmp', 'home']) {
       fs.mkdirSync(join(root, path), { recursive: true });
+    }
     fs.writeFileSync(join(root, 'boot_id'), `${randomUUID()}\n`);
   };
   reboot();

@@ -1,4 +1,4 @@
-import { Type } from 'typebox';
+import * as Type from 'typebox';
 import { BULK_BODY_LIMIT } from '../values/limits.ts';
 import { ACTOR, CHANGE, type Operations } from './operation.ts';
 import { query, TEXT } from './parameter.ts';

@@ -40,7 +40,7 @@ export const Tenure = Type.Object({
   until: Type.Union([Time, Type.Null()], { description: 'null if still allocated' }),
   reason: Type.Union([Type.String(), Type.Null()], {
     description:
-      'why it ended: released, expired, reconciled, renumbered, adopted, network_removed, or moved (to another VRF, with its network)',
+      'why it ended: released, expired, reconciled, outdated (after a loss), renumbered, adopted, network_removed, or moved (to another VRF, with its network)',
   }),
   allocated_by: Type.Union([Type.String(), Type.Null()]),
   released_by: Type.Union([Type.String(), Type.Null()]),

@@ -22,7 +22,8 @@ export async function readDoubtful(
   const unreadable: SavedFile[] = [];
   const read = (file: SavedFile): void => {
     const entries = folder.entriesOf(file).map(({ entry }) => entry);
-    if (entries.length > 0) live.push(...entries.filter((entry) => !isSuperseded(folder, file, entry)));
+    const current = entries.filter((entry) => !isSuperseded(folder, file, entry));
+    if (entries.length > 0) live.push(...current.map((entry) => ({ ...entry, isCopy: file.address?.isCopy })));
     else if (file.address) live.push(entryOfName(file.address));
     else unreadable.push(file);
   };
@@ -47,12 +48,13 @@ export function isSuperseded(folder: HookFolder, file: SavedFile, entry: ListEnt
 }
 
 /** A power failure can leave a file empty. Its name still has enough to keep the address from other VMs. */
-function entryOfName({ vmId, ip, vrf, allocatedAt }: SavedAddress): ListEntry {
+function entryOfName({ vmId, ip, vrf, allocatedAt, isCopy }: SavedAddress): ListEntry {
   return {
     owner: { vm_id: vmId, nic: '' },
     ip,
     isRunning: false,
     isFloating: false,
+    isCopy,
     networkId: undefined,
     cidr: undefined,
     vrf,

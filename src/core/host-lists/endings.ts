@@ -103,14 +103,15 @@ function endingOf({ entry, fact: { source } }: LocatedEntry, event: Loss): Addre
   if (event.reason === 'renumbered') return 'replaced';
   // A list shows that the VM exists after all. An offer does not, because a crashed VM leaves its file.
   if (event.reason === 'reconciled' && source.kind !== 'offer') return undefined;
-
-  // Another host's offer may have ended an earlier allocation of this address, which the restored data had; see outdated.ts.
-  const { allocatedAt = 0, expiresAt } = entry;
-  const isLater = allocatedAt > (event.allocated_at ?? Infinity);
-  if (event.reason === 'reconciled' && source.isFirstAfterLoss && isLater) return undefined;
+  // Nobody has asked for that release (outdated.ts), so a host that has started the VM must learn of the conflict.
+  if (event.reason === 'outdated' && !entry.isCopy) return undefined;
   if (event.reason !== 'expired') return 'released';
 
   // A restore can bring back a lease that has since been renewed, or been replaced by a later allocation.
-  const isNewer = expiresAt === undefined ? isLater : expiresAt > source.at && expiresAt > (event.expires_at ?? 0);
+  const { allocatedAt = 0, expiresAt } = entry;
+  const isNewer =
+    expiresAt === undefined
+      ? allocatedAt > (event.allocated_at ?? Infinity)
+      : expiresAt > source.at && expiresAt > (event.expires_at ?? 0);
   return isNewer ? undefined : 'released';
 }

@@ -28,8 +28,6 @@ export interface FactSource {
   isForeign: boolean;
   /** Whether the list is complete and was accepted. Only such a list shows that a VM does not run on its host. */
   isConclusive: boolean;
-  /** Whether it is the first offer of its host since a loss. */
-  isFirstAfterLoss?: boolean;
   /** Whether a later list under the same host name has been remembered beside it. It then no longer shows that a guest runs. */
   isSuperseded?: boolean;
 }

@@ -32,7 +32,7 @@ export async function releaseOutdated(list: ReceivedList, recovery: Recovery): P
   await new TimeSlicer().each(list.entries, check, CHECK);
 
   await changeInBatches(list, [...outdated.values()], (current, origin) => ({
-    events: current.flatMap(({ network, allocation }) => decideRelease(network, allocation, 'reconciled', origin)),
+    events: current.flatMap(({ network, allocation }) => decideRelease(network, allocation, 'outdated', origin)),
     result: [],
   }));
 }

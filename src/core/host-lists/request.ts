@@ -16,6 +16,8 @@ export interface ListEntry {
   /** When the address was allocated, and when its lease ends, in milliseconds since 1970. */
   readonly allocatedAt: number | undefined;
   readonly expiresAt: number | undefined;
+  /** Whether it only repeats the pool's former record, and does not come from a start. */
+  readonly isCopy?: boolean | undefined;
   /** The note that came with the response; see ../roster/note.ts. */
   readonly note?: string | undefined;
   /** Reads the rest of the allocation, which only a repair needs. @throws PoolError `invalid_request` */

@@ -13,6 +13,7 @@ const SEARCHED = 1000;
 const REASONS: Readonly<Record<string, string>> = {
   expired: 'the lease ended',
   reconciled: 'the VM no longer existed',
+  outdated: 'a host had saved a later allocation, which was lost',
   network_removed: 'the network was deleted',
   adopted: 'another VM got it',
   renumbered: 'the VM moved to another network',

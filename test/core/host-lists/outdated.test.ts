@@ -38,6 +38,13 @@ describe('a record that a saved response outdates', () => {
     assert.deepEqual(await both.owners(), ['old 10.9.0.2']);
   });
 
+  it('if the recorded VM still has a response, its host learns of the conflict, and keeps the response', async (t) => {
+    const { old, saved, offer } = await startRestored(t);
+    await offer('hv2', [saved('between', '10.9.0.2', 500)]);
+    const { conflicts, ended } = await offer('hv1', [old]);
+    assert.deepEqual([conflicts.map(({ owner }) => owner), ended], [['between'], []]);
+  });
+
   const KEPT = {
     'the response is older': ({ saved, offer }) => offer('hv2', [saved('later', '10.9.0.2', -1000)]),
     'the response is dated after the restore': ({ saved, offer }) => offer('hv2', [saved('later', '10.9.0.2', 9000)]),

@@ -46,10 +46,7 @@ export class Checks {
     }
 
     if (list.isOffer) {
-      assert.ok(
-        events.every(({ type }) => type === 'ip_allocated'),
-        'an offer has changed an allocation',
-      );
+      for (const event of events) if (event.type !== 'ip_allocated') this.#checkOutdated(list, event);
       // Exception: an offer protects no address whose release or expiry the history shows.
       for (const guest of list.guests) {
         if (guest.isRunning && !this.#wasReleased(guest)) await this.#checkKeptFromNewVms(guest);
@@ -86,6 +83,15 @@ export class Checks {
       const isMost = released.length * 2 > before.filter((each) => each.host === host).length;
       assert.ok(!(sparesMost && isMost), `most of ${host} was released`);
     }
+  }
+
+  /** An offer may only release a record in favor of one of its entries, and that of a running guest only if both have its address. */
+  #checkOutdated(list: SentList, event): void {
+    const isReplaced = list.live.some(({ vm_id, ip }) => ip === event.ip || vm_id === event.vm_id);
+    assert.ok(event.type === 'ip_released' && isReplaced, 'an offer has changed an allocation');
+    const runs = this.#site.running.some((guest) => isOf(guest, event));
+    const isShared = list.guests.some(({ id, entry }) => id !== event.vm_id && entry.ip === event.ip);
+    assert.ok(!runs || isShared, `an offer has released the address of ${event.vm_id}, which runs`);
   }
 
   #checkRelease(event): void {

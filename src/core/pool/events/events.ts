@@ -218,7 +218,8 @@ export interface IpAdopted extends Origin, Owner, Attributes, Place, Identity {
   readonly allocated_at: number;
 }
 
-export type ReleaseReason = 'released' | 'expired' | 'reconciled' | 'network_removed' | 'adopted' | 'renumbered';
+export type ReleaseReason =
+  'released' | 'expired' | 'reconciled' | 'network_removed' | 'adopted' | 'renumbered' | 'outdated';
 
 /** Releases an allocation. The event carries its attributes, so that the history can show them without the earlier events. */
 export interface IpReleased extends Origin, Owner, Attributes, Place, Identity {

@@ -32,6 +32,9 @@ describe('the state of a backup', () => {
   it('restoring a backup does not freeze cloud changes if ippool is not set up to change any cloud', async () => {
     const { policies, reducers, world } = await startLab();
     await policies.remove(SCOPE, 'all');
-    assert.deepEqual(reducers.afterRestore(world.now), []);
+    assert.deepEqual(
+      reducers.afterRestore(world.now).map(({ type }) => type),
+      ['loss_noticed'],
+    );
   });
 });
