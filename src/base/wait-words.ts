@@ -27,6 +27,7 @@ const OFFERS = [
   ['vm-run', 'run vm-run.sh reap'],
   ['cni', 'call the CNI plugin with CNI_COMMAND=STATUS'],
 ] as const;
+const RECORD = 'ippool allocate --vm VM --ip ADDRESS';
 
 export const LOSS = 'ippool has lost data, or was restored';
 export const ANONYMOUS_WAIT =
@@ -82,7 +83,8 @@ export function waitRemedyOf({ awaited, networks = [], reconnect }: WaitReasons)
     const ways = OFFERS.filter(([program]) => awaited.some((each) => each.program === program));
     sentences.push(
       `On ${where}, start a VM, or ${ways.map(([, way]) => way).join(', and ')}`,
-      `If a host is gone, or does not use the hook, record its guests' addresses, and run ${resume}`,
+      `If a host cannot report, record its guests' addresses with ${RECORD}, and run ${resume}`,
+      'If it is gone for good, run ippool host retire HOST',
     );
   } else if (agents.length > 0) {
     sentences.push(`If a host and its guests are off, run ${resume}`);
@@ -90,7 +92,7 @@ export function waitRemedyOf({ awaited, networks = [], reconnect }: WaitReasons)
 
   sentences.push(
     networks.length > 0
-      ? 'Record any missing addresses with ippool allocate --ip ADDRESS, and then run ippool resume'
+      ? `Record any missing addresses with ${RECORD}, and then run ippool resume`
       : 'If you have emptied the pool on purpose, run ippool resume',
   );
   return sentences.join('. ');

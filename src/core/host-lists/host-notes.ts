@@ -100,7 +100,10 @@ export class HostNotes {
       if (!this.#isNews(scope, note)) continue;
       const events = await this.#core.changes.run(scope, (origin) => this.#decide(scope, note, origin));
       if (!events.some(({ type }) => type === 'loss_noticed')) continue;
-      this.#options.log?.warn({ host }, `The note of ${host} shows that data was lost: new VMs wait for the hosts`);
+      this.#options.log?.warn(
+        { host },
+        `The note of ${host} shows that data was lost: new VMs wait until all known hosts have reported`,
+      );
     }
   }
 

@@ -137,7 +137,7 @@ function hintsOn(created: string, wait: WaitReasons | undefined): string[] {
   if (!wait) return [`${lacking} It names no host to wait for, so new VMs can get them. See docs/operate/recovery.md`];
 
   const { awaited, networks = [] } = wait;
-  const hints = [lacking];
+  const hints = [`${lacking} Hosts bring back their own, but not those of plain curl or of commands.`];
   if (awaited.length > 0) hints.push(`new VMs wait until ippool has heard from ${describeAwaited(awaited)}.`);
   if (networks.length > 0) {
     hints.push(`new VMs in ${firstFew(networks)} wait for ippool resume, because no host reports the addresses there.`);
