@@ -1,6 +1,6 @@
 // A site without a loss, on which no start may wait, and nothing may raise an alarm.
 import assert from 'node:assert/strict';
-import { DAY_MS } from '../../../src/base/time-units.ts';
+import { DAY_MS, HOUR_MS } from '../../../src/base/time-units.ts';
 import { ippool } from '../../cli/in-process.ts';
 import { Random } from '../random.ts';
 import { Service } from './service.ts';
@@ -86,7 +86,8 @@ export class HealthyRun {
       if (site.mode === 'never') await this.#service.client.ip.release(vm.id);
     }
     this.#hosts.splice(this.#hosts.indexOf(host), 1);
-    await this.#command('host', 'declare-dead', host);
+    this.#service.pass(HOUR_MS);
+    await this.#command('host', 'retire', host);
   }
 
   async #command(...args: string[]): Promise<string> {

@@ -179,7 +179,12 @@ export class UnattendedRun {
   async #offer(host: string): Promise<void> {
     this.#showNote(host);
     await this.site.offer(host);
-    if (this.#followNewUrl(host)) await this.#offer(host);
+    if (this.#followNewUrl(host)) return this.#offer(host);
+
+    // Exception: under a new URL, a host without responses has nothing to take over, so its offer looks like that of a stray timer.
+    const hasNoGuests = this.site.running.every((vm) => vm.host !== host);
+    const needsStart = this.site.warnings.get(host)?.some((line) => line.endsWith('or start a VM'));
+    if (needsStart && hasNoGuests && this.#loss === 'restore under a new URL') this.#count('an offer needs a start');
     else this.#silent.delete(host);
   }
 
