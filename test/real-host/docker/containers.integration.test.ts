@@ -25,6 +25,7 @@ const [BACK_UP, RESTORE, UPGRADE, [MOVE], RESTORE_CLUSTER, [UPGRADE_CLUSTER]] = 
   '## Clusters',
   '### Upgrade a cluster',
 ].map((heading) => shellBlocks(PAGE, heading));
+const [RESUME_CLUSTER] = /docker compose exec [^`]*resume/.exec(pageText(PAGE))!;
 
 /** The manual's forms for a single server, in the order of its blocks. */
 const FORMS = [
@@ -239,7 +240,8 @@ describe('ippool under Docker', { skip: missingDockerHost() }, () => {
       const addToken = RESTORE[FORMS.length + form][0]
         .replace('run', 'run -e IPPOOL_TOKEN')
         .replace('network list', 'token create hv1 --role allocator --from-env');
-      await site.run(enter, `export IPPOOL_TOKEN=${secret}`, addToken, resume);
+      const endWait = RESTORE[FORMS.length + form][0].replace('network list', 'resume');
+      await site.run(enter, endWait, `export IPPOOL_TOKEN=${secret}`, addToken, resume);
       assert.match(await allocate('vm-2', secret), /"ip":"172\.16\.0\.3"/);
     });
   }
@@ -284,6 +286,7 @@ describe('ippool under Docker', { skip: missingDockerHost() }, () => {
       await site.untilReady(...PORTS);
       await site.assertPool(ONE_VM);
       await assertNamesInManual(file);
+      await site.run(select(file), RESUME_CLUSTER);
 
       await site.run(select(file), 'docker compose stop ippool-1', 'docker compose restart nginx');
       const pool = { ...ONE_VM, 'vm-2': await site.allocate('vm-2') };

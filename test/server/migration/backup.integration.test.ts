@@ -68,10 +68,14 @@ describe('a restored backup', { skip: missingPostgres() || missingEtcd() }, () =
     rmSync(dir, { recursive: true });
   });
 
-  it('only a restore to a data folder advises --wait-for, which a cluster refuses', async () => {
-    const hints = async (...place: string[]) => (await runCli(['restore', FIXTURE, ...place], { env })).stdout;
-    assert.match(await hints('--db', join(dir, 'hints')), /with serve --wait-for or by draining/);
-    assert.match(await hints('--etcd', etcd.endpoints.join(','), '--etcd-prefix', '/hints/'), /for them by draining/);
+  it('a restore says that new VMs wait, for a data folder and for a cluster', async () => {
+    const places = [
+      ['--db', join(dir, 'hints')],
+      ['--etcd', etcd.endpoints.join(','), '--etcd-prefix', '/hints/'],
+    ];
+    for (const place of places) {
+      assert.match((await runCli(['restore', FIXTURE, ...place], { env })).stdout, /new VMs .*wait.*ippool resume/s);
+    }
   });
 
   const stores: readonly (readonly [name: string, place: () => string[], args: string[]])[] = [
@@ -84,7 +88,9 @@ describe('a restored backup', { skip: missingPostgres() || missingEtcd() }, () =
       const restored = await run('restore', FIXTURE, ...place());
       assert.deepEqual(restored.summary, FIXTURE_SUMMARY);
       const offline = await run('backup', join(dir, 'offline.gz'), ...place());
-      assert.deepEqual([offline.summary, offline.history], [FIXTURE_SUMMARY, 19], 'a backup without a service');
+      // The state now has the wait too.
+      const { othersSum } = FIXTURE_SUMMARY;
+      assert.deepEqual([{ ...offline.summary, othersSum }, offline.history], [FIXTURE_SUMMARY, 19]);
 
       const server = await startServer({ args: [...place(), ...args], env });
       t.after(() => server.kill('SIGKILL'));
@@ -92,6 +98,8 @@ describe('a restored backup', { skip: missingPostgres() || missingEtcd() }, () =
       const past = await audited(client);
       assert.equal(past.length, 19);
       assert.match(past[1] ?? '', /ip_allocated 172\.16\.0\.2 /);
+      await assert.rejects(client.ip.allocate({ vm_id: 'vm-after' }), { code: 'agents_pending' });
+      await client.hosts.resume();
       const { ip } = await client.ip.allocate({ vm_id: 'vm-after' });
       assert.equal((await client.history({ ip: '172.16.0.2' })).length, 1);
 
