@@ -62,15 +62,6 @@ const COLUMNS: readonly TableColumn<Row>[] = [
     cell: ({ status }) => <AgentStatusBadge status={status} />,
   },
   {
-    name: 'awaited',
-    title: 'Wait',
-    isNeededFor: ({ awaited }) => awaited,
-    look: 'text',
-    canSort: true,
-    value: ({ awaited }) => String(awaited),
-    cell: (row) => row.awaited && <Awaited {...row} />,
-  },
-  {
     name: 'agent_version',
     title: 'Version',
     isNeededFor: hasAgent,
@@ -121,6 +112,15 @@ const COLUMNS: readonly TableColumn<Row>[] = [
           {describeSettings(host) && <small class="below">{describeSettings(host)}</small>}
         </>
       ),
+  },
+  {
+    name: 'awaited',
+    title: 'Wait',
+    isNeededFor: ({ awaited }) => awaited,
+    look: 'text',
+    canSort: true,
+    value: ({ awaited }) => String(awaited),
+    cell: (row) => row.awaited && <Awaited {...row} />,
   },
 ];
 

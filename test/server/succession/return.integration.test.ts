@@ -191,6 +191,7 @@ describe(
       await hosts.plugIn(3);
       await recover(backup, hosts.path('tls'), hosts.path('recovered'));
       await hosts.serve(3, '--data recovered');
+      await hosts.machine.until(`${hosts.curl(3, '/api/v1/resume')} --fail -X POST`);
       await hosts.allocate(3, 'second');
 
       // Only the store tells the successor's new node what it is.
