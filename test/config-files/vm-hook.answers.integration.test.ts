@@ -53,11 +53,11 @@ async function makeSite(t: TestContext, { network = {}, env = {}, shell = undefi
   return { folder, service, attempt, hook, pool, files };
 }
 
-/** `b` runs with 10.0.1.2. Before any host could prove the loss of the data, that address was given to a VM that has yet to start. */
+/** `b` runs with 10.0.1.2. After the restore of a backup that lacks hv1, that address was given to a VM that has yet to start. */
 async function disputeAddress(t: TestContext, vm_id: string, options = {}) {
   const site = await makeSite(t, { env: ON_STOP, ...options });
   assert.equal(await site.hook('hv1 start b'), '10.0.1.2');
-  await site.service.restartWith([]);
+  await site.service.restartWith([], { isRestore: true });
   site.service.pass(60_000);
   await site.service.client.ip.allocate({ vm_id, host: 'hv1' });
   return site;
@@ -124,7 +124,7 @@ describe('config/vm-hook.sh and the answer to its offer', { skip: missingTools({
   it('a refused start prints the warning about its own address first', async (t) => {
     const site = await makeSite(t, { env: ON_STOP });
     await site.hook('hv1 start b', 'hv1 start z');
-    await site.service.restartWith([]);
+    await site.service.restartWith([], { isRestore: true });
     site.service.pass(60_000);
     for (const vm_id of ['a', 'other']) await site.service.client.ip.allocate({ vm_id, host: 'hv1' });
 

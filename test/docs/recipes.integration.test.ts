@@ -172,11 +172,11 @@ describe('the recipes that users copy', { skip: missingTools({ bash: 'bash', cur
       deleteAll('brief');
       await site.assertPoolMatchesGuests();
 
-      // The second network and the tokens are lost too, and VMs start before anybody has noticed.
+      // The second network and the tokens are lost too, so new VMs wait until the host's addresses can come back.
       await site.loseData();
-      site.start('early', NETWORKS.first);
-      assert.throws(() => site.start('too-early', NETWORKS.dual), /404|No network/);
+      assert.throws(() => site.start('early', NETWORKS.first), /No network contains fd00:1::/);
       setUp();
+      site.start('early', NETWORKS.first);
       startAll('new');
       await site.assertPoolMatchesGuests();
 

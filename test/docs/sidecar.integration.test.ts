@@ -224,7 +224,7 @@ describe(PAGE, { skip }, () => {
     assert.match(await failure(host, './clean-up.sh'), /^(?=.*web1)(?=.*early).*172\.16\.0\.2/);
     assert.match(await failure(host, './clean-up.sh'), /stop web1, and start it/);
     await stopVm(host, 'web1');
-    assert.match(await host.run('./start-vm.sh web1; ./clean-up.sh'), /ip=172\.16\.0\.5:/);
+    assert.match(await host.run('ippool resume; ./start-vm.sh web1; ./clean-up.sh'), /ip=172\.16\.0\.5:/);
 
     await host.crash();
     await host.serve('ippool serve --data other-data --network 10.9.0.0/24');

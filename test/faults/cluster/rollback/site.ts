@@ -51,8 +51,14 @@ export class Node {
   /** Returns the hosts without an agent that new VMs wait for. */
   async awaited(): Promise<string[]> {
     await this.catchUp();
-    const summary = (await (await fetch(`${this.url}/api/v1/summary`)).json()) as { host_wait?: { hosts: string[] } };
-    return summary.host_wait?.hosts ?? [];
+
+    // A wait without hosts lasts only until the nodes have recorded every report.
+    let wait: { hosts: string[] } | undefined;
+    await eventually(async () => {
+      ({ host_wait: wait } = await (await fetch(`${this.url}/api/v1/summary`)).json());
+      assert.notEqual(wait?.hosts.length, 0);
+    });
+    return wait?.hosts ?? [];
   }
 }
 
