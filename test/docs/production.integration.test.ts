@@ -103,6 +103,7 @@ describe(PAGE, { skip: missingHypervisor() }, () => {
     assert.match(await host.run(`${restore}; cp /etc/ippool/server-ca.pem ca.pem`), /Local scripts need the URL/);
     assert.equal(await list(), before);
     assert.equal(await statusOn(host), '401');
+    await host.run('ippool resume');
     assert.match(await host.run('ippool allocate --vm vm-2 --quiet'), /^10\.20\.0\.(?!2$)\d+$/m);
 
     // Like a container's proxy, this process is not recognizable as ippool. The service has data now, which no trial may replace.
@@ -137,7 +138,11 @@ describe(PAGE, { skip: missingHypervisor() }, () => {
 
     await host.run(lose);
     await assertFails(host, 'ippool setup server --restore /var/lib/ippool-backups', /lacks the CA.*--force/);
-    await host.run(blocksFrom('docs/guides/host-failure.md', 'Recover the service')[0]!);
+    assert.match(
+      await host.run(blocksFrom('docs/guides/host-failure.md', 'Recover the service')[0]!),
+      /ippool\s+resume/,
+    );
+    await host.run('ippool resume');
     assert.notEqual(await allocate('vm-2'), first);
 
     await host.run(`${lose}; ippool setup server --start-empty`);

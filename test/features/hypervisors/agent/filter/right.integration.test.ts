@@ -233,7 +233,7 @@ describe('the port filter and a guest that is right', { skip: missingLab(), conc
     });
     await host.startAgent();
     await eventuallyInLab(() =>
-      assert.match(host.hv.agent.status().bindings[0]!.filter!.unfiltered[0]!.reason, /backup/),
+      assert.match(host.hv.agent.status().bindings[0]!.filter!.unfiltered[0]!.reason, /has lost data/),
     );
     await wire.passes(2, arp('10.9.0.3'), FREE);
   });
