@@ -13,6 +13,7 @@ const ALSO_SCHEMAS = [
   'CooldownPolicy',
   'Drift',
   'Host',
+  'HostWait',
   'Lifetime',
   'Network',
   'LostQuorum',

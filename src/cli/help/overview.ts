@@ -41,7 +41,7 @@ const FEATURED: Readonly<Record<string, readonly HelpRow[]>> = {
 const OTHERS: readonly HelpRow[] = [
   ['Addresses', 'search, allocation, reservation, history, stats'],
   ['Site', 'host, audit, login, token'],
-  ['Data', 'backup, restore, resume, export'],
+  ['Data', 'backup, restore, export'],
 ];
 
 const MORE = 'ippool help COMMAND describes a command, and ippool help --all lists them all.';

@@ -9,7 +9,7 @@ import { STATE_FILES } from '../../features/hypervisors/agent/state-folder.ts';
 import type { Input } from '../parse/input.ts';
 import { readAgentStatus } from './agent-status.ts';
 import { readTextIfExists, writeSetupFile } from './files.ts';
-import type { Hypervisor } from './hypervisor.ts';
+import type { SetupHypervisor } from './hypervisor.ts';
 import { readHostInterfaces } from '../../base/linux/links.ts';
 import type { Programs } from './programs.ts';
 import { bindingLabelOf, bindingOf, type SetupSegment } from './record.ts';
@@ -26,7 +26,7 @@ interface FilterSetup {
   readonly input: Input;
   /** The segment that `--filter` applies to. If it is undefined, the flag applies to all segments. */
   readonly selected: Pick<Binding, 'libvirt_network' | 'bridge'> | undefined;
-  readonly hypervisor: Hypervisor;
+  readonly hypervisor: SetupHypervisor;
   readonly programs: Programs;
   /** The default filter mode of each new segment, by its label. A segment without an entry gets `report`. */
   readonly defaultFilters?: ReadonlyMap<string, Binding['filter']>;

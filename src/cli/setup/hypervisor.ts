@@ -8,7 +8,7 @@ import type { SetupSegment } from './record.ts';
 import type { SetupStep, StepPlan } from './steps.ts';
 
 /** The parts of a setup that depend on the hypervisor. Every method only reads; changes happen when a step runs. */
-export interface Hypervisor {
+export interface SetupHypervisor {
   readonly name: HypervisorName;
   /** Builds the segment that the flags ask for, if it is not set up yet. @param networks the networks that exist in the service */
   newSegment(input: Input, networks: readonly Network[]): Promise<NewSegment>;

@@ -15,7 +15,7 @@ import { dnsmasqSteps } from './dnsmasq.ts';
 import { domainMarkSteps, planDomain } from './domain.ts';
 import { writeSteps } from './files.ts';
 import { filterOf, filterSteps } from './filter.ts';
-import type { Hypervisor } from './hypervisor.ts';
+import type { SetupHypervisor } from './hypervisor.ts';
 import { requireUnusedName } from './host-registration.ts';
 import { inherit } from './join/inherit.ts';
 import { keepDhcpNotes, withKeepDhcp } from './keep-dhcp.ts';
@@ -34,7 +34,7 @@ export interface Setup {
   readonly input: Input;
   /** The segment that the flags name. Undefined means all segments that are set up or, if there are none, the hypervisor's default. */
   readonly selected: Pick<Binding, 'libvirt_network' | 'bridge'> | undefined;
-  readonly hypervisor: Hypervisor;
+  readonly hypervisor: SetupHypervisor;
   readonly service: Service;
   readonly programs: Programs;
   readonly adoption: Adoption;

@@ -16,7 +16,7 @@ import type { Context } from '../command.ts';
 import { Adoption } from './adoption/adoption.ts';
 import { seLinuxChanges } from './confinement.ts';
 import { reportFirewall } from './firewall.ts';
-import type { Hypervisor } from './hypervisor.ts';
+import type { SetupHypervisor } from './hypervisor.ts';
 import { routerLinesOf } from './domain.ts';
 import { joinOf } from './join/flags.ts';
 import { inheritsAllGuests } from './join/inherit.ts';
@@ -41,7 +41,7 @@ const ROUTER_ADVICE =
 export async function runSetup(
   context: Context,
   selected: Setup['selected'],
-  open: (programs: Programs, allGuests: boolean) => Hypervisor | Promise<Hypervisor>,
+  open: (programs: Programs, allGuests: boolean) => SetupHypervisor | Promise<SetupHypervisor>,
 ): Promise<number> {
   requireRoot();
   const { input, env, out } = await withOwnServer(context);

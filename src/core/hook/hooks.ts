@@ -26,7 +26,7 @@ import { HookFolder, type SavedFile } from './folder.ts';
 import { damagedText, NOT_OFFERED, obstacleOf, offerWarningsOf, otherUrlText, unusableText } from './messages.ts';
 import type { LostMigrations } from './migrations.ts';
 import { addressOf } from './records.ts';
-import { Upkeep } from './upkeep.ts';
+import { FolderUpkeep } from './upkeep.ts';
 
 export interface HookStart<T> {
   readonly vmId: string;
@@ -41,7 +41,7 @@ export type OwnRecords = () => Promise<readonly LocatedAllocation[]> | readonly 
 
 /** A call whose files have been offered. */
 interface Hearing {
-  readonly upkeep: Upkeep;
+  readonly upkeep: FolderUpkeep;
   /** Undefined if the offer was not made, or was refused. */
   readonly answer: OfferAnswer | undefined;
   readonly unreadable: readonly SavedFile[];
@@ -80,7 +80,7 @@ export class Hooks {
     scope: Scope,
     call: HookCall,
     start: HookStart<T>,
-    ownRecords: OwnRecords = () => this.#recordsOf(scope, call),
+    ownRecords: OwnRecords = () => this.#recordsInAnyVrf(scope, call),
   ): Promise<HookOrders & { readonly results: readonly T[] }> {
     // A host's token may name another host, to hand a VM over. It cannot speak for that host.
     if ((scope.host ?? call.host) !== call.host) return { results: await start.allocate() };
@@ -118,7 +118,7 @@ export class Hooks {
   async offer(
     scope: Scope,
     call: HookCall,
-    ownRecords: OwnRecords = () => this.#recordsOf(scope, call),
+    ownRecords: OwnRecords = () => this.#recordsInAnyVrf(scope, call),
   ): Promise<HookOrders> {
     const folder = await HookFolder.of(call);
     const offered = folder.files.filter(({ isOutdated }) => !isOutdated).length;
@@ -168,7 +168,7 @@ export class Hooks {
       if (command === 'offer' || !(error instanceof PoolError) || TEMPORARY.has(error.code)) throw error;
     }
 
-    const upkeep = new Upkeep(this.#core, scope, folder, MAX_CHANGES[command]);
+    const upkeep = new FolderUpkeep(this.#core, scope, folder, MAX_CHANGES[command]);
     if (answer) await upkeep.settle(doubtful, answer, vmId);
 
     const isTrusted = obstacle === undefined && answer !== undefined && answer.not_heard === undefined;
@@ -219,7 +219,7 @@ export class Hooks {
   }
 
   /** Leaves out what another program releases: that would not remove the file, and the address would come back after a loss. */
-  #recordsOf(scope: Scope, { host, program }: HookCall): Promise<LocatedAllocation[]> {
+  #recordsInAnyVrf(scope: Scope, { host, program }: HookCall): Promise<LocatedAllocation[]> {
     const { pool, visibility } = this.#core;
     return new TimeSlicer().filter(pool.ofHost(host), (located) => {
       const { attributes } = located.allocation;

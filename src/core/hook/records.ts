@@ -10,11 +10,15 @@ import { type SavedAddress, shortVrf } from './file-name.ts';
  * host, even for a host's token, or the file of a migrated VM would stay doubtful forever.
  */
 export function recordOf(core: Core, scope: Scope, address: SavedAddress): LocatedAllocation | undefined {
-  return recordsOf(core, scope, address).find(({ network }) => shortVrf(network.vrf) === address.vrf);
+  return recordsInAnyVrf(core, scope, address).find(({ network }) => shortVrf(network.vrf) === address.vrf);
 }
 
 /** As {@link recordOf}, but in any VRF, because a network may have moved to another. */
-export function recordsOf({ visibility, now }: Core, scope: Scope, { vmId, ip }: SavedAddress): LocatedAllocation[] {
+export function recordsInAnyVrf(
+  { visibility, now }: Core,
+  scope: Scope,
+  { vmId, ip }: SavedAddress,
+): LocatedAllocation[] {
   return visibility.containing(scope, ip).flatMap((network) => {
     const allocation = recordFor(network, { vm_id: vmId, ip, says: 'has' });
     return allocation && (allocation.attributes.expires_at ?? Infinity) > now() ? { network, allocation } : [];

@@ -12,12 +12,12 @@ import type { SavedEntry } from './call.ts';
 import { isSuperseded } from './doubts.ts';
 import { fileNameOf, type SavedAddress, shortVrf } from './file-name.ts';
 import { CONTENT_COST, type HookFolder, NAME_COST, type SavedFile } from './folder.ts';
-import { addressOf, isSameAddress, recordOf, recordsOf } from './records.ts';
+import { addressOf, isSameAddress, recordOf, recordsInAnyVrf } from './records.ts';
 
 /** An ID that can begin the name of a file. An import may have recorded others. */
 const PLAIN_ID = /^[\w+~{}][\w.:@+~{}-]{0,127}$/;
 
-export class Upkeep {
+export class FolderUpkeep {
   readonly #core: Core;
   readonly #scope: Scope;
   readonly #folder: HookFolder;
@@ -106,7 +106,7 @@ export class Upkeep {
     const address = { vmId: file.vmId, ip, allocatedAt, vrf: shortVrf(vrf), boot, isCopy };
 
     // The network may have moved to another VRF.
-    const moved = recordsOf(this.#core, this.#scope, address).find(
+    const moved = recordsInAnyVrf(this.#core, this.#scope, address).find(
       ({ network, allocation }) => network.id === networkId || allocation.allocated_at === allocatedAt,
     );
     return moved ? { ...address, vrf: shortVrf(moved.network.vrf) } : address;

@@ -16,7 +16,7 @@ import {
 } from '../roster/note.ts';
 import { isRosterEvent } from '../roster/reducer.ts';
 import {
-  hasAddresses,
+  holdsAddresses,
   type InferredReporter,
   isUnknownReporter,
   mayHaveAddresses,
@@ -158,7 +158,7 @@ export class HostNotes {
     const { site } = this.#options.wait;
     this.#inferred ??= surveyAllocations(site).inferred;
 
-    const inferred = this.#inferred.filter((each) => hasAddresses(site.pool, each) && isUnknownReporter(site, each));
+    const inferred = this.#inferred.filter((each) => holdsAddresses(site.pool, each) && isUnknownReporter(site, each));
     const known = site.roster.reporters.filter(
       (each) => each.status === 'awaited' || (!each.is_inferred && mayHaveAddresses(site, each)),
     );

@@ -9,7 +9,7 @@ import type { Scope } from '../engine/scope/scope.ts';
 import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
 import { isSameVm } from '../pool/owner/normalize.ts';
 import {
-  type DisputedAddress,
+  type RosterDispute,
   type GuestProgram,
   type HostReporter,
   type ReporterKey,
@@ -18,7 +18,7 @@ import {
 } from '../roster/events.ts';
 import { NO_ORIGIN, reporterEvent } from '../roster/loss.ts';
 import { parseNote } from '../roster/note.ts';
-import { hasAddresses, standsFor } from '../roster/survey.ts';
+import { holdsAddresses, coversReporter } from '../roster/survey.ts';
 import { supports } from '../store/formats.ts';
 import { staleAdvice } from './advice.ts';
 import type { ListFact } from './facts.ts';
@@ -216,7 +216,7 @@ export class HostVisits {
     const reporter = this.#wait.site.roster.find(keyOf(scope, host, program));
     if (reporter?.has_started) return false;
 
-    const mayHaveGuests = reporter?.is_inferred === true || hasAddresses(this.#core.pool, { name: host, program });
+    const mayHaveGuests = reporter?.is_inferred === true || holdsAddresses(this.#core.pool, { name: host, program });
     return hasResponses || note !== undefined || !mayHaveGuests || !this.#isAwaited(scope, host, [program]);
   }
 
@@ -278,7 +278,7 @@ export class HostVisits {
     const caller = { realm: realmOf(scope), networks: scope.networks && [...scope.networks] };
     return this.#wait.site.roster
       .ofHost(host)
-      .filter((reporter) => programs.includes(reporter.program) && standsFor(caller, reporter));
+      .filter((reporter) => programs.includes(reporter.program) && coversReporter(caller, reporter));
   }
 }
 
@@ -287,9 +287,9 @@ function keyOf(scope: Scope, name: string, program: GuestProgram): ReporterKey {
 }
 
 /** Once a reporter is heard, its disputes can only end. Otherwise a token could withhold any address at any time. */
-function decideHeard(reporter: HostReporter, reported: readonly DisputedAddress[], origin: RosterOrigin) {
+function decideHeard(reporter: HostReporter, reported: readonly RosterDispute[], origin: RosterOrigin) {
   const { status, disputed: before = [] } = reporter;
-  const textOf = ({ network, ip, vm_id }: DisputedAddress) => `${network} ${ip} ${vm_id}`;
+  const textOf = ({ network, ip, vm_id }: RosterDispute) => `${network} ${ip} ${vm_id}`;
   const lasting = new Set(reported.map(textOf));
   const disputed = status === 'heard' ? before.filter((each) => lasting.has(textOf(each))) : reported;
 
@@ -298,7 +298,7 @@ function decideHeard(reporter: HostReporter, reported: readonly DisputedAddress[
 }
 
 /** Returns the address of an entry that another allocation has kept from coming back. */
-function disputeOf({ networkId, ip, vm_id, problem, withheldFor }: ListFact): DisputedAddress | undefined {
+function disputeOf({ networkId, ip, vm_id, problem, withheldFor }: ListFact): RosterDispute | undefined {
   const isBlocked = problem?.code === 'address_taken' || (problem !== undefined && withheldFor !== undefined);
   return isBlocked && networkId !== undefined ? { network: networkId, ip, vm_id } : undefined;
 }

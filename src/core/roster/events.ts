@@ -19,7 +19,7 @@ export interface ReporterKey {
 }
 
 /** An address that a guest has, according to its host. */
-export interface DisputedAddress {
+export interface RosterDispute {
   /** The network's ID. */
   readonly network: string;
   readonly ip: string;
@@ -36,7 +36,7 @@ export interface HostReporter extends ReporterKey {
   /** Set if it has started a guest with a note. Only a folder with such a note can speak for it then. */
   readonly has_started?: true | undefined;
   /** What it has reported after a loss, but the data records otherwise. No other VM gets these addresses, even once they are free. */
-  readonly disputed?: readonly DisputedAddress[] | undefined;
+  readonly disputed?: readonly RosterDispute[] | undefined;
   /** When it called last, to within a day; milliseconds since 1970. */
   readonly called_at?: number | undefined;
   /** When it joined, or when an address of its host changed last; milliseconds since 1970. */

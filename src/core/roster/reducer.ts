@@ -9,7 +9,7 @@ import { type RosterEvent, SITE_REALM } from './events.ts';
 import { decideSiteLoss } from './lost-events.ts';
 import { tenantRealm, tokenRealm } from './realm.ts';
 import { Roster } from './roster.ts';
-import { programOf, type RosterSite } from './survey.ts';
+import { guestProgramOf, type RosterSite } from './survey.ts';
 
 const TYPES: readonly RosterEvent['type'][] = [
   'run_began',
@@ -59,7 +59,7 @@ export class RosterReducer {
 
     const event = other as PoolEvent;
     if (event.type === 'ip_allocated' || event.type === 'ip_adopted') this.#count(event);
-    if ('host' in event && typeof event.host === 'string') roster.noteHeld(event.host, programOf(event), event.at);
+    if ('host' in event && typeof event.host === 'string') roster.noteHeld(event.host, guestProgramOf(event), event.at);
     if (event.type !== 'ip_allocated' || !event.meta) return;
     for (const host of attachedHostsOf(event.meta)) roster.noteHeld(host, 'cni', event.at);
   }

@@ -45,21 +45,21 @@ export function mayHaveAddresses({ roster, pool, agents }: RosterSite, reporter:
   if (!mayBeReplaced && held_at !== undefined && pool.time - held_at < IDLE_MS) return true;
 
   const isAlone = roster.ofHost(name).length === 1 && !agents.all.has(name);
-  if (isAlone || program === 'cni') return hasAddresses(pool, reporter);
+  if (isAlone || program === 'cni') return holdsAddresses(pool, reporter);
   return pool
     .ofHost(name)
     .some(
       ({ network, allocation }) =>
-        programOf(allocation.attributes) === program && !(mayBeReplaced && agents.isServed(network.id)),
+        guestProgramOf(allocation.attributes) === program && !(mayBeReplaced && agents.isServed(network.id)),
     );
 }
 
 /** Returns the program that has made an allocation with a host, unless an agent has. */
-export function programOf({ lifetime }: Attributes): GuestProgram {
+export function guestProgramOf({ lifetime }: Attributes): GuestProgram {
   return lifetime === undefined ? 'hook' : 'vm-run';
 }
 
-export function hasAddresses(pool: AddressSpace, { name, program }: Pick<ReporterKey, 'name' | 'program'>): boolean {
+export function holdsAddresses(pool: AddressSpace, { name, program }: Pick<ReporterKey, 'name' | 'program'>): boolean {
   return program === 'cni' ? pool.countAttachments(name) > 0 : pool.hasHost(name);
 }
 
@@ -90,12 +90,12 @@ export function surveyAllocations(site: RosterSite, within = SITE_REALM): Alloca
 /** Whether an inferred reporter is not retired, and no reporter that has called stands for it. */
 export function isUnknownReporter({ roster }: RosterSite, inferred: InferredReporter): boolean {
   const known = roster.ofHost(inferred.name).filter(({ is_inferred }) => !is_inferred);
-  const isKnown = known.some((each) => each.program === inferred.program && standsFor(each, inferred));
+  const isKnown = known.some((each) => each.program === inferred.program && coversReporter(each, inferred));
   return !isKnown && !roster.isRetired(inferred.name);
 }
 
 /** Whether a caller's report covers a reporter of the same host and program. */
-export function standsFor(
+export function coversReporter(
   { realm, networks }: Pick<HostReporter, 'realm' | 'networks'>,
   reporter: Pick<HostReporter, 'realm' | 'networks' | 'is_inferred'>,
 ): boolean {
@@ -127,7 +127,7 @@ function surveyNetwork({ roster, agents }: RosterSite, network: Network) {
       const isOffered = host !== undefined && roster.ofHost(host).length > 0;
       found.unofferedVm ||= vm_id !== '' && !floating && !isOffered;
     } else if (!isServed || isStartedByScript({ network, allocation })) {
-      add(host, programOf(attributes));
+      add(host, guestProgramOf(attributes));
     }
   }
 

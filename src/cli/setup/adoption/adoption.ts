@@ -12,7 +12,7 @@ import { confirm } from '../../input/confirm.ts';
 import { printable } from '../../output/printable.ts';
 import type { LeaseFileEntry } from '../../observe/lease.ts';
 import { flagError } from '../../parse/input.ts';
-import type { Hypervisor } from '../hypervisor.ts';
+import type { SetupHypervisor } from '../hypervisor.ts';
 import { readRecentNeighbors } from '../../../base/linux/neighbors.ts';
 import type { Programs } from '../programs.ts';
 import { bindingLabelOf, type SetupSegment } from '../record.ts';
@@ -51,7 +51,7 @@ interface Survey {
 
 /** The functions that find the VMs and the neighbors on a bridge. */
 interface Host {
-  readonly vms: Hypervisor['existingVms'];
+  readonly vms: SetupHypervisor['existingVms'];
   readonly neighbors: (segment: SetupSegment) => Promise<readonly SeenNeighbor[]>;
   /** Present if setup sweeps the bridge even without --sweep, as it does when joining. */
   readonly sweep?: typeof sweepUnasked;
@@ -70,7 +70,7 @@ export class Adoption {
     this.#host = host;
   }
 
-  static onThisHost(context: Context, hypervisor: Hypervisor, programs: Programs): Adoption {
+  static onThisHost(context: Context, hypervisor: SetupHypervisor, programs: Programs): Adoption {
     const { flags } = context.input;
     const sweepsUnasked = (flags.join ?? flags['join-file']) !== undefined && flags.sweep === undefined;
     return new Adoption(context, {

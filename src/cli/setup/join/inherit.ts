@@ -7,7 +7,7 @@ import type { Network } from '../../../client/client.ts';
 import { shellWord } from '../../../base/shell-quote.ts';
 import type { Input } from '../../parse/input.ts';
 import { obstacleOn } from '../filter.ts';
-import type { Hypervisor } from '../hypervisor.ts';
+import type { SetupHypervisor } from '../hypervisor.ts';
 import { findNetwork, withCurrentCidrs } from '../networks.ts';
 import type { Programs } from '../programs.ts';
 import { bindingLabelOf, type SetupSegment } from '../record.ts';
@@ -16,7 +16,7 @@ type FilterMode = HostSettings['filter'];
 
 interface Joining {
   readonly input: Input;
-  readonly hypervisor: Pick<Hypervisor, 'name' | 'existingVms'>;
+  readonly hypervisor: Pick<SetupHypervisor, 'name' | 'existingVms'>;
   readonly programs: Programs;
   readonly others: OtherHosts['hosts'];
   /** The agent's settings before this setup. */

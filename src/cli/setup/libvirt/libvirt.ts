@@ -17,7 +17,7 @@ import { bridgeNotes, bridgeSegment, guestSettings } from '../bridge.ts';
 import { configUpgradeSteps } from '../dnsmasq-config.ts';
 import { isDnsmasqRunning, needsRestart } from '../dnsmasq.ts';
 import { readTextIfExists } from '../files.ts';
-import type { Hypervisor } from '../hypervisor.ts';
+import type { SetupHypervisor } from '../hypervisor.ts';
 import { readHostInterfaces, readRoutes, reattach } from '../../../base/linux/links.ts';
 import { readRecentNeighbors } from '../../../base/linux/neighbors.ts';
 import type { NewSegment } from '../networks.ts';
@@ -41,9 +41,9 @@ import {
 import { DEFAULT_NAME, newNetworkSegment } from './new-network.ts';
 
 /** libvirt's part of the setup. */
-export class LibvirtSetup implements Hypervisor {
+export class LibvirtSetup implements SetupHypervisor {
   readonly name = 'libvirt';
-  readonly planHooks: Hypervisor['planHooks'] = (settings) => planHooks(settings, this.#programs);
+  readonly planHooks: SetupHypervisor['planHooks'] = (settings) => planHooks(settings, this.#programs);
   readonly hookRemovalSteps = hookRemovalSteps;
   readonly #programs: Programs;
   readonly #libvirtd: Libvirtd;
@@ -102,7 +102,7 @@ export class LibvirtSetup implements Hypervisor {
     });
   }
 
-  async planSegment(segment: SetupSegment, domain?: string): ReturnType<Hypervisor['planSegment']> {
+  async planSegment(segment: SetupSegment, domain?: string): ReturnType<SetupHypervisor['planSegment']> {
     const { libvirt_network: name, bridge, former_dhcp } = segment;
     if (name === undefined) return { steps: [], used: [], notes: bridgeNotes(segment) };
 
@@ -195,7 +195,7 @@ export class LibvirtSetup implements Hypervisor {
     return { steps: [{ text: `Delete the libvirt network ${network.name}`, run }], notes };
   }
 
-  existingVms(segment: SetupSegment): ReturnType<Hypervisor['existingVms']> {
+  existingVms(segment: SetupSegment): ReturnType<SetupHypervisor['existingVms']> {
     return existingLibvirtVms(this.#libvirtd, segment);
   }
 

@@ -23,7 +23,7 @@ import type { Network } from '../../../client/client.ts';
 import { flagError, type Input } from '../../parse/input.ts';
 import { bridgeNotes, bridgeSegment } from '../bridge.ts';
 import { isWritten, removeSteps, writeSetupFile, writeSteps } from '../files.ts';
-import type { Hypervisor } from '../hypervisor.ts';
+import type { SetupHypervisor } from '../hypervisor.ts';
 import { readHostInterfaces, readRoutes } from '../../../base/linux/links.ts';
 import type { NewSegment } from '../networks.ts';
 import type { Programs } from '../programs.ts';
@@ -36,7 +36,7 @@ import { existingProxmoxVms } from './existing-vms.ts';
 import { vlanOf } from './links.ts';
 
 /** Proxmox VE's part of the setup. */
-export class Proxmox implements Hypervisor {
+export class Proxmox implements SetupHypervisor {
   readonly name = 'proxmox';
   readonly cluster: ProxmoxCluster;
   readonly vlans: Vlans;
@@ -92,14 +92,14 @@ export class Proxmox implements Hypervisor {
     return vlan && !isDeepStrictEqual(vlan, vlanInName(bridge)) ? { ...segment, vlan } : segment;
   }
 
-  planSegment(segment: SetupSegment): ReturnType<Hypervisor['planSegment']> {
+  planSegment(segment: SetupSegment): ReturnType<SetupHypervisor['planSegment']> {
     const note = this.#servesAll
       ? `Every VM and container on ${segment.bridge} gets an address. To leave one out, give it the tag ${IGNORE_TAG}.`
       : `Only guests with the hookscript get addresses. Add --all-guests, or set it on each VM or template: qm set VMID --hookscript ${HOOKSCRIPT}`;
     return Promise.resolve({ steps: [], used: [], notes: bridgeNotes(segment, note) });
   }
 
-  existingVms(segment: SetupSegment): ReturnType<Hypervisor['existingVms']> {
+  existingVms(segment: SetupSegment): ReturnType<SetupHypervisor['existingVms']> {
     return Promise.resolve(
       existingProxmoxVms(
         { configs: this.vms, processes: this.#processes, vlans: this.vlans, servesAll: this.#servesAll },

@@ -17,7 +17,7 @@ export interface KnownHost {
 }
 
 /** What an operator does with hosts, whether or not they run an agent. */
-export class Hypervisors {
+export class HypervisorDirectory {
   readonly #options: HostOptions;
   readonly #agents: Hosts;
 

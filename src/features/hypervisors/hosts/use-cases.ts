@@ -6,13 +6,13 @@ import { ForcedStarts } from './forced-starts.ts';
 import { GuestReports } from './guest-reports.ts';
 import { HostVms } from './host-vms.ts';
 import { Hosts } from './hosts.ts';
-import { Hypervisors } from './hypervisors.ts';
+import { HypervisorDirectory } from './hypervisors.ts';
 import { Joins } from './joins.ts';
 import type { HostOptions } from './options.ts';
 
 export interface HostUseCases {
   readonly hosts: Hosts;
-  readonly hypervisors: Hypervisors;
+  readonly hypervisors: HypervisorDirectory;
   readonly joins: Joins;
   readonly fencedGroups: FencedGroups;
   readonly filterExemptions: FilterExemptions;
@@ -28,7 +28,7 @@ export function hostUseCases(options: HostOptions): HostUseCases {
   const hosts = new Hosts(options, guarded);
   return {
     hosts,
-    hypervisors: new Hypervisors(options, hosts),
+    hypervisors: new HypervisorDirectory(options, hosts),
     joins: new Joins(options),
     fencedGroups: new FencedGroups(options),
     filterExemptions: new FilterExemptions(options),

@@ -18,7 +18,7 @@ import {
   requireValidRoutes,
   requireVersion,
 } from './config.ts';
-import { NO_FOLDER, openFolder, type PluginFolder, prependOrders, splitBody } from './folder.ts';
+import { NO_FOLDER, openPluginFolder, type PluginFolder, prependOrders, splitBody } from './folder.ts';
 import { errorView, requireSameResult } from './responses.ts';
 import { resultView } from './result.ts';
 
@@ -64,7 +64,7 @@ export function cniApi({ attachments, attachmentFolders }: CniUseCases, server: 
       const scope = await admit(ctx);
       const { listing, json } = await splitBody(await server.readText(ctx), CNI_BODY_LIMIT);
       const call = callOf(ctx, checkedBody<CniConfig>(json, check));
-      const folder = await openFolder(attachmentFolders, ctx, scope, call, listing);
+      const folder = await openPluginFolder(attachmentFolders, ctx, scope, call, listing);
       setJson(ctx, (await run(scope, call, folder, ctx)) ?? {});
     });
   };

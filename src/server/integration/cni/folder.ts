@@ -48,7 +48,7 @@ export async function splitBody(body: string, limit: number): Promise<{ listing:
 }
 
 /** @throws PoolError `invalid_request` */
-export async function openFolder(
+export async function openPluginFolder(
   folders: AttachmentFolders,
   ctx: Context,
   scope: Scope,

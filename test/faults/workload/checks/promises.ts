@@ -88,7 +88,7 @@ export function checkEffects(
     }
   }
   // The entries of a list repair the pool even if its clean-up is refused, and a hook's files even if its start is.
-  const repairs = ['POST /api/v1/reconcile', 'POST /api/v1/hook/start'].includes(route);
+  const repairs = ['POST /api/v1/reconcile', 'POST /api/v1/hook/start', 'POST /cni/v2/ADD'].includes(route);
   const isRepair = (type: string) => repairs && type === 'ip_allocated';
   const change = events.find(
     ({ type, reason }) => CHANGES_OWNER.includes(type) && reason !== 'expired' && !isRepair(type),

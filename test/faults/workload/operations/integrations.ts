@@ -1,3 +1,4 @@
+import { hookBody } from '../../../support/hook-body.ts';
 import { CIDRS, type Draw, prefixLengthOf } from '../draw.ts';
 import type { Json } from '../node.ts';
 import { type Operation, other, type Request, type Told } from './operation.ts';
@@ -15,6 +16,12 @@ function cni(draw: Draw, container: string, config: object = {}): Request {
     },
     body: { cniVersion: '1.1.0', name: 'pods', ipam: { network: draw.name() }, ...config },
   };
+}
+
+/** The request of the current plugin, whose folder is empty. The CNI result is the last line of the response. */
+function withFolder(request: Request): Request {
+  const body = `${hookBody({ host: request.headers['cni-host'] })}\n--\n${JSON.stringify(request.body)}`;
+  return { ...request, body };
 }
 
 /** Multus passes the MAC of a KubeVirt guest only to ADD. */
@@ -55,6 +62,23 @@ export const CNI: readonly Operation[] = [
   }),
   other('POST /cni/v1/CHECK', 1, (draw) => cni(draw, draw.vm())),
   other('POST /cni/v1/STATUS', 0.3, (draw) => cni(draw, '')),
+  other('POST /cni/v2/ADD', 3, (draw) => {
+    const vm_id = draw.vm();
+    const granted = (text: string) => {
+      const { ips = [] } = JSON.parse(text.trimEnd().split('\n').at(-1));
+      return ips.map(({ address }: Json) => ({ ip: withoutLength(address), vm_id }));
+    };
+    return { ...withFolder(cni(draw, vm_id)), granted };
+  }),
+  other('POST /cni/v2/DEL', 2, (draw) => {
+    const vm = draw.vm();
+    return { ...withFolder(cni(draw, vm)), onlyOf: vm };
+  }),
+  other('POST /cni/v2/GC', 0.5, (draw) =>
+    withFolder(cni(draw, '', { 'cni.dev/valid-attachments': [{ containerID: draw.vm(), ifname: 'eth0' }] })),
+  ),
+  other('POST /cni/v2/CHECK', 0.5, (draw) => withFolder(cni(draw, draw.vm()))),
+  other('POST /cni/v2/STATUS', 0.3, (draw) => withFolder(cni(draw, ''))),
 ];
 
 const IPAM = '/netbox/api/ipam';

@@ -71,6 +71,8 @@ const OF_THE_WHOLE_SITE: readonly OperationId[] = [
   'GET /api/v1/filter-exemptions',
   'PUT /api/v1/filter-exemptions/{vm_id}',
   'DELETE /api/v1/filter-exemptions/{vm_id}',
+  'GET /api/v1/hypervisors',
+  'POST /api/v1/resume',
   'GET /api/v1/hosts',
   'GET /api/v1/hosts/{host}',
   'DELETE /api/v1/hosts/{host}',

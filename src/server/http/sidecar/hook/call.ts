@@ -37,7 +37,7 @@ export async function readHookCall(
   await new TimeSlicer().each(linesOf(body, first.length + 1), read, LINE);
 
   const call: HookCall = {
-    host: hostField(form.get('host') ?? ''),
+    host: hookHostField(form.get('host') ?? ''),
     program: choiceOf(form, 'program', ['', ...PROGRAMS]) || 'hook',
     files: choiceOf(form, 'files', ['names', 'all', 'none']),
     names: [...names],
@@ -53,7 +53,7 @@ export async function readHookCall(
 }
 
 /** @throws PoolError `invalid_request` that names the hook's variable */
-export function hostField(host: string): string {
+export function hookHostField(host: string): string {
   const isValid = (text: string): boolean => /^[!-~]{1,255}$/.test(text);
   if (isValid(host)) return host;
   throw invalid('IPPOOL_HYPERVISOR', `${identifierFault(host, isValid)}; it must be ${HOST_RULE}`);

@@ -12,7 +12,7 @@ import type { HttpLog } from '../../error-handler.ts';
 import { SameMacs } from '../../same-macs.ts';
 import { warnOfStrangers } from '../../stranger-warning.ts';
 import { Views } from '../../views/view.ts';
-import { hostField, readHookCall } from './call.ts';
+import { hookHostField, readHookCall } from './call.ts';
 import { respondOrders } from './lines.ts';
 import { variablesOf, vmStartOf } from './start.ts';
 import { vmRunRefusalOf, vmRunRequestOf, vmRunVariablesOf } from './vm-run.ts';
@@ -58,7 +58,7 @@ export function hookHandlers(services: Services, log: HttpLog): Handlers<typeof 
 
     'DELETE /api/v1/hook/release': async (ctx, { query }) => {
       const { vm_id = '', ip, pending, note } = query;
-      const host = hostField(query.host ?? '');
+      const host = hookHostField(query.host ?? '');
       if (ip !== undefined && !parseAddress(ip)) throw invalidAddressError(ip);
 
       const orders = await (pending === undefined
