@@ -40,7 +40,9 @@ describe('dry_run', () => {
             stream.on('end', () => done(null, JSON.parse(Buffer.concat(chunks).toString())));
           });
           const { details } = response.body as Partial<ErrorBody>;
-          if (details?.field !== 'dry_run') ignoring.push(`${method} ${template} (${place})`);
+          // The hook's routes take text, so they refuse any JSON.
+          const isRefusedWhole = place === 'body' && requestBody && !schema && [400, 415].includes(response.status);
+          if (details?.field !== 'dry_run' && !isRefusedWhole) ignoring.push(`${method} ${template} (${place})`);
         }
       }
     }

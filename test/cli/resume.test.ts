@@ -250,6 +250,20 @@ describe('hosts without an agent', () => {
     assert.deepEqual(await awaited(), ['hv2']);
   });
 
+  it('are retired by the command that a refusal advises, which ends the wait and frees no address', async (t) => {
+    const { app, admin, allocate, offer, run, lose } = await start(t);
+    app.pass(3_600_000);
+    lose();
+    await offer('hook2');
+
+    const { message } = await allocate('new').catch((error) => error);
+    const [, advised] = /run ippool (host retire \S+?)\./.exec(message);
+    assert.equal((await run(advised.replace('HOST', 'hook1'))).code, 0);
+
+    const kept = await admin.ip.get('vm-of-hook1', { network: 'web' });
+    assert.notEqual((await allocate('new')).ip, kept.ip);
+  });
+
   it('give up their VMs without --force once they are retired, and can then be deleted', async (t) => {
     const { admin, offer, run } = await start(t);
     const listed = async () =>

@@ -3,6 +3,7 @@ export const TESTED_ELSEWHERE: Readonly<Record<string, readonly string[]>> = {
   'test/features/hypervisors/agent/proxmox/takeovers.integration.test.ts': [
     'features/hypervisors/agent/proxmox/takeovers.ts: host declare-dead',
   ],
+  'test/cli/resume.test.ts': ['base/wait-words.ts: host declare-dead'],
   'test/cli/first-guesses.test.ts': [
     'cli/advice/router-address.ts: release',
     'cli/commands/release.ts: release',
