@@ -80,7 +80,7 @@ export class Hooks {
     scope: Scope,
     call: HookCall,
     start: HookStart<T>,
-    ownRecords: OwnRecords = () => this.#recordsInAnyVrf(scope, call),
+    ownRecords: OwnRecords = () => this.#recordsOfProgram(scope, call),
   ): Promise<HookOrders & { readonly results: readonly T[] }> {
     // A host's token may name another host, to hand a VM over. It cannot speak for that host.
     if ((scope.host ?? call.host) !== call.host) return { results: await start.allocate() };
@@ -118,7 +118,7 @@ export class Hooks {
   async offer(
     scope: Scope,
     call: HookCall,
-    ownRecords: OwnRecords = () => this.#recordsInAnyVrf(scope, call),
+    ownRecords: OwnRecords = () => this.#recordsOfProgram(scope, call),
   ): Promise<HookOrders> {
     const folder = await HookFolder.of(call);
     const offered = folder.files.filter(({ isOutdated }) => !isOutdated).length;
@@ -219,7 +219,7 @@ export class Hooks {
   }
 
   /** Leaves out what another program releases: that would not remove the file, and the address would come back after a loss. */
-  #recordsInAnyVrf(scope: Scope, { host, program }: HookCall): Promise<LocatedAllocation[]> {
+  #recordsOfProgram(scope: Scope, { host, program }: HookCall): Promise<LocatedAllocation[]> {
     const { pool, visibility } = this.#core;
     return new TimeSlicer().filter(pool.ofHost(host), (located) => {
       const { attributes } = located.allocation;
