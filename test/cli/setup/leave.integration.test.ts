@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { assertFails } from '../../proxmox/node.ts';
 import { cached } from '../../support/programs/cache.ts';
 import { etcdBinary, missingEtcd } from '../../support/programs/etcd-binary.ts';
-import { SetupHypervisor, missingHypervisor } from '../../support/programs/hypervisor.ts';
+import { Hypervisor, missingHypervisor } from '../../support/programs/hypervisor.ts';
 import { missingProgram } from '../../support/programs/tools.ts';
 import { eventually } from '../../support/until.ts';
 
@@ -17,7 +17,7 @@ describe('a node without a quorum', { skip }, () => {
     ['server', 'libvirt'],
   ]) {
     it(`a cluster node that has lost quorum can be uninstalled by passing --undo --force to setup ${order.join(' and then setup ')}`, async (t) => {
-      const host = await SetupHypervisor.make('hv1', ['journalctl']);
+      const host = await Hypervisor.make('hv1', ['journalctl']);
       t.after(() => host.stop());
       // A second voting member that never starts takes the quorum.
       await host.run(`ip link add lan up type bridge; ip address add 10.1.0.11/32 dev lan

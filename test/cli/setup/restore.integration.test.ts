@@ -4,7 +4,7 @@ import { after, before, describe, it } from 'node:test';
 import { mac } from '../../libvirt/checks.ts';
 import { assertFails } from '../../proxmox/node.ts';
 import { etcdBinary, missingEtcd } from '../../support/programs/etcd-binary.ts';
-import { SetupHypervisor, missingHypervisor, nicXml } from '../../support/programs/hypervisor.ts';
+import { Hypervisor, missingHypervisor, nicXml } from '../../support/programs/hypervisor.ts';
 
 const RESTORE = 'ippool setup server --restore';
 /** Without the agent's cache of networks and DNS names, which it updates in the background after a VM has started. */
@@ -12,8 +12,8 @@ const STATE = `find /etc/ippool /etc/default/ippool /var/lib/ippool* /etc/system
   ! -path '/var/lib/ippool-agent/*networks.json*' -exec cksum {} + || true`;
 
 describe('ippool setup server --restore', { skip: missingHypervisor() }, () => {
-  let server: SetupHypervisor;
-  let hv2: SetupHypervisor;
+  let server: Hypervisor;
+  let hv2: Hypervisor;
   const startNewVm = async (number: number) => {
     await hv2.define({ name: `vm${number}`, nics: nicXml('bridge', 'br0', mac(number)) });
     await hv2.machine.until(`virsh start --paused vm${number}`);
@@ -21,9 +21,9 @@ describe('ippool setup server --restore', { skip: missingHypervisor() }, () => {
   };
 
   before(async () => {
-    server = await SetupHypervisor.makeBare('hv1', () => Promise.resolve());
-    hv2 = await SetupHypervisor.make('hv2');
-    await SetupHypervisor.connect([server, hv2], ['10.1.0.11/24', '10.1.0.12/24']);
+    server = await Hypervisor.makeBare('hv1', () => Promise.resolve());
+    hv2 = await Hypervisor.make('hv2');
+    await Hypervisor.connect([server, hv2], ['10.1.0.11/24', '10.1.0.12/24']);
     const secret = await server.run(`ippool setup server --port 9000 > /dev/null
       ippool network add 10.1.0.0/24 --name lan --gateway 10.1.0.1 --range 10.1.0.100-10.1.0.199 --strategy lowest > /dev/null
       ippool host add hv2 --network lan --quiet`);

@@ -2,27 +2,27 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { mac } from '../../libvirt/checks.ts';
 import { assertFails, create, macOf, makeNode } from '../../proxmox/node.ts';
-import { SetupHypervisor, missingHypervisor, nicXml } from '../../support/programs/hypervisor.ts';
+import { Hypervisor, missingHypervisor, nicXml } from '../../support/programs/hypervisor.ts';
 
 const skip = missingHypervisor();
 const SETUP = 'ippool setup server';
 const SECRETS = 'cat /etc/ippool/{admin,agent}.token /var/lib/ippool/tls/*; grep TOKEN /etc/ippool/backup.env';
 
-async function startNewVm(host: SetupHypervisor, number: number): Promise<void> {
+async function startNewVm(host: Hypervisor, number: number): Promise<void> {
   await host.define({ name: `vm${number}`, nics: nicXml('network', 'ippool', mac(number)) });
   await host.run(`virsh start vm${number}; virsh destroy vm${number}`);
 }
 
-async function listenerOf(host: SetupHypervisor, port = 8080): Promise<string | undefined> {
+async function listenerOf(host: Hypervisor, port = 8080): Promise<string | undefined> {
   return (await host.run(`ss -Hltn sport = :${port}`)).split(/\s+/)[3];
 }
 
 describe('ippool setup server after setup libvirt', { skip }, () => {
-  let host: SetupHypervisor;
+  let host: Hypervisor;
   const state = () =>
     host.run('cksum /etc/default/ippool /etc/ippool/* /etc/systemd/system/ippool* *.pid; ls /var/lib/ippool/');
   before(async () => {
-    host = await SetupHypervisor.make('hv1', ['journalctl']);
+    host = await Hypervisor.make('hv1', ['journalctl']);
     await host.run('echo IPPOOL_STICKY=1h > /etc/default/ippool; ippool setup libvirt');
     await startNewVm(host, 1);
   });
@@ -114,9 +114,9 @@ describe('ippool setup server after setup libvirt', { skip }, () => {
 });
 
 describe('ippool setup server before setup libvirt', { skip }, () => {
-  let host: SetupHypervisor;
+  let host: Hypervisor;
   before(async () => {
-    host = await SetupHypervisor.make();
+    host = await Hypervisor.make();
   });
   after(() => host.stop());
 
@@ -160,7 +160,7 @@ describe('ippool setup server before setup libvirt', { skip }, () => {
 
 describe('ippool setup server after a restore', { skip }, () => {
   it('after a backup without tokens is restored, the service does not listen until setup server runs again', async (t) => {
-    const host = await SetupHypervisor.make();
+    const host = await Hypervisor.make();
     t.after(() => host.stop());
     await host.run(`ippool setup libvirt; ippool backup early.backup; ${SETUP}`);
     const secrets = 'cat /etc/ippool/admin.token /var/lib/ippool/tls/*';
