@@ -27,6 +27,8 @@ export interface Config extends SettingFields, SharedSettings, MonitoringSetting
   readonly program?: string;
   /** Whether only programs on this machine, or clients with a certificate, can connect. */
   readonly isLocal: boolean;
+  /** Whether this is the container image, whose host counts as its own machine. */
+  readonly isInImage?: boolean;
   /** If undefined, the service uses plain HTTP. */
   readonly tls: ServedTls | undefined;
   /** If set, the service issues the certificate for `tls` at startup. */

@@ -59,6 +59,7 @@ export const NEEDLESS: Readonly<Record<string, string>> = {
 export function withoutEffect(env: NodeJS.ProcessEnv, settings: readonly { readonly name: string }[]): string[] {
   const known = new Set([
     'CONFIG',
+    'IN_IMAGE',
     'URL',
     'SECONDS',
     'HYPERVISOR',

@@ -86,6 +86,7 @@ export function loadConfig(
     autoTls,
     oidc,
     isLocal: isOnlyLocal || served?.clientCa !== undefined,
+    isInImage: env.IPPOOL_IN_IMAGE === 'true',
     data,
     memory: place === 'memory',
     lockWaitMs: 0,
