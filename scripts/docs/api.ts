@@ -126,7 +126,7 @@ function inputRows({ parameters = [], body }: Operation): string[][] {
 }
 
 function facts(endpoint: Endpoint): string[] {
-  const { bodyLimit, isFrozen, isTolerant, hasETag, errors, rateClass } = endpoint.operation;
+  const { bodyLimit, hasETag, errors, rateClass } = endpoint.operation;
   const roles = rolesOf(endpoint);
   const kind = endpoint.id.startsWith('GET ') ? 'get' : 'other';
   const hasUsualRoles = roles?.join(', ') === USUAL_ROLES[kind];
@@ -140,7 +140,6 @@ function facts(endpoint: Endpoint): string[] {
     bodyLimit !== undefined &&
       `The body may have up to ${bodyLimit < MIB ? `${bodyLimit / KIB} KiB` : `${bodyLimit / MIB} MiB`}`,
     hasETag === true && 'Returns an [ETag](../api-conventions.md#concurrent-changes)',
-    (isFrozen ?? isTolerant) === true && '[Lenient](../api-conventions.md#unknown-fields) about unknown names',
   ].filter((fact) => fact !== false);
 }
 

@@ -243,12 +243,6 @@ export const HealthReport = Type.Object({
   cluster_mode: Type.Boolean(),
   version: Type.String(),
   uptime_seconds: Type.Integer(),
-  ignored_names: Type.Optional(
-    Type.Record(Type.String(), Type.Integer(), {
-      description:
-        'the number of requests with an unknown field or parameter that was ignored, by endpoint and name; absent if none',
-    }),
-  ),
   replaced_services: Type.Optional(
     Type.Array(ReplacedService, {
       description:

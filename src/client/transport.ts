@@ -37,7 +37,7 @@ export interface ClientOptions {
    * only to reads, and to allocations and releases by VM ID. By default, nothing is repeated.
    */
   readonly retryFor?: number | undefined;
-  /** Makes every invalid value an error. By default, some calls ignore an invalid value in a newer field, with a warning. */
+  /** Makes a service of 1.2.0 refuse every invalid value, as later releases always do. */
   readonly strict?: boolean;
   /** Receives the text of each warning in a response. The service warns when it has done something that the caller may not expect. */
   readonly onWarning?: ((text: string) => void) | undefined;

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { type Ignored, rowChecker } from '../../src/api/unknown-names/names.ts';
+import type { Ignored } from '../../src/api/unknown-names/members.ts';
+import { rowChecker } from '../../src/api/unknown-names/rows.ts';
 import { NetworkAllocation } from '../../src/api/schemas/allocations.ts';
 import { ObservationRequest } from '../../src/api/schemas/discovery.ts';
 import { AllocationRow } from '../../src/api/schemas/imports.ts';

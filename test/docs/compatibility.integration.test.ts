@@ -93,10 +93,9 @@ const GO: Readonly<Record<string, Check>> = {
     await site.add('127.0.0.0/24', { special: true });
   },
   'An unknown filter': async (site) => {
-    for (const query of ['netwrok_id=a', 'tenant_id=a']) {
+    for (const query of ['netwrok_id=a', 'tenant_id=a', 'color=red']) {
       assert.equal((await site.get(`/allocations?${query}`)).status, 400);
     }
-    await site.api.get('/api/v1/allocations?color=red').expect(200).expect('Warning', /color/);
     assert.equal((await site.post('/allocations', { network_id: 'default', hostnmae: 'a' })).status, 400);
   },
   'An unknown network is 404': async (site) => {

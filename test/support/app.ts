@@ -5,7 +5,6 @@ import { type AppOptions as HttpOptions, createApp } from '../../src/server/http
 import { byToken } from '../../src/server/http/access.ts';
 import { Metrics } from '../../src/server/http/metrics/metrics.ts';
 import { Requests } from '../../src/server/http/metrics/requests.ts';
-import { IgnoredNames } from '../../src/server/http/ignored-names.ts';
 import { hotPath } from '../../src/server/http/sidecar/hot-path.ts';
 import { sharedServicesOf } from '../../src/server/http/mount.ts';
 import { cniApi } from '../../src/server/integration/cni/api.ts';
@@ -252,7 +251,6 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
     allowedHosts: allowedHosts === 'any' ? undefined : allowedHosts,
     allowedOrigins,
     log: logger,
-    ignoredNames: new IgnoredNames(logger),
     logRequests,
     revisions,
     identify: identify ?? byToken({ tokens, now }),

@@ -51,7 +51,6 @@ const allocated = { anyOf: [NetworkAllocation, NetworkAllocationList] } as const
 export const ALLOCATION_OPERATIONS = {
   '/api/v1/allocations': {
     get: {
-      isFrozen: true,
       summary: 'List allocations by address, followed by past allocations, newest first',
       permission: 'read',
       allowsHostTokens: true,
@@ -93,7 +92,6 @@ export const ALLOCATION_OPERATIONS = {
       errors: [400, 404, 409, 503],
     },
     post: {
-      isFrozen: true,
       summary: 'Allocate an address, a range, a list, a prefix, or one address from each of several networks',
       permission: 'allocate',
       allowsHostTokens: true,
@@ -106,7 +104,6 @@ export const ALLOCATION_OPERATIONS = {
   },
   '/api/v1/allocations/bulk': {
     post: {
-      isFrozen: true,
       summary: 'Process up to 10,000 allocation requests, independently or atomically',
       permission: 'allocate',
       allowsHostTokens: true,
@@ -120,7 +117,6 @@ export const ALLOCATION_OPERATIONS = {
   },
   '/api/v1/allocations/{id}': {
     get: {
-      isFrozen: true,
       summary: 'Get a current or past allocation',
       permission: 'read',
       allowsHostTokens: true,
@@ -130,18 +126,6 @@ export const ALLOCATION_OPERATIONS = {
       errors: [400, 404, 503],
     },
     patch: {
-      isTolerant: true,
-      refusedMembers: [
-        'pool',
-        'end_ip',
-        'prefix',
-        'host',
-        'migrating_to',
-        'linked_uuid',
-        'floating',
-        'status',
-        'expires_at',
-      ],
       summary: 'Change attributes; null clears an attribute',
       permission: 'operate',
       rateClass: 'allocate',
@@ -153,7 +137,6 @@ export const ALLOCATION_OPERATIONS = {
   },
   '/api/v1/allocations/{id}/release': {
     post: {
-      isTolerant: true,
       summary: 'Release an allocation; only a dry run has a response body',
       permission: 'allocate',
       allowsHostTokens: true,
@@ -177,8 +160,6 @@ export const ALLOCATION_OPERATIONS = {
   },
   '/api/v1/allocations/{id}/renew': {
     post: {
-      isTolerant: true,
-      refusedMembers: ['expires_at'],
       summary: 'Renew a lease',
       permission: 'allocate',
       allowsHostTokens: true,

@@ -6,7 +6,6 @@ import { path, query, TEXT } from './parameter.ts';
 export const CLUSTER_OPERATIONS = {
   '/api/v1/cluster/status': {
     get: {
-      isFrozen: true,
       summary: 'Show the members of the cluster and their health',
       permission: 'read',
       rateClass: 'read',
@@ -17,7 +16,6 @@ export const CLUSTER_OPERATIONS = {
   },
   '/api/v1/cluster/nodes': {
     post: {
-      isFrozen: true,
       summary: 'Add a member; it votes once it has started and caught up',
       permission: 'admin',
       rateClass: 'network',
@@ -29,7 +27,6 @@ export const CLUSTER_OPERATIONS = {
   },
   '/api/v1/cluster/nodes/{node}': {
     delete: {
-      isFrozen: true,
       summary: 'Remove a member and fence its node, so that its later writes have no effect',
       permission: 'admin',
       rateClass: 'network',

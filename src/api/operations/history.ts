@@ -14,7 +14,6 @@ import { ID_TEXT, NAME, oneOf, query, TEXT, TIME, TIME_OR_DAY } from './paramete
 export const HISTORY_OPERATIONS = {
   '/api/v1/audit': {
     get: {
-      isFrozen: true,
       summary: 'List changes with their time and actor, newest first',
       permission: 'audit',
       rateClass: 'read',
@@ -47,7 +46,6 @@ export const HISTORY_OPERATIONS = {
   },
   '/api/v1/history': {
     get: {
-      isTolerant: true,
       summary: 'List the owners of an address, or the addresses of a VM, newest first',
       permission: 'audit',
       rateClass: 'read',

@@ -6,7 +6,6 @@ import { ACTOR, CHANGE, type Operations } from './operation.ts';
 export const HOST_LIST_OPERATIONS = {
   '/api/v1/reconcile': {
     post: {
-      isTolerant: true,
       summary: 'Find allocations whose VM is not in a list of existing VMs, and release those that stay missing',
       permission: 'operate',
       allowsHostTokens: true,

@@ -26,7 +26,6 @@ const vmId = path('vm_id', 'the VM', VM_ID_PARAMETER);
 export const IP_OPERATIONS = {
   '/api/v1/ip/allocate': {
     post: {
-      isFrozen: true,
       summary: 'Allocate an address for a VM; 200 with the same address if the VM already has one',
       permission: 'allocate',
       allowsHostTokens: true,
@@ -39,7 +38,6 @@ export const IP_OPERATIONS = {
   },
   '/api/v1/ip/release/{vm_id}': {
     delete: {
-      isFrozen: true,
       summary: 'Release the address of a VM',
       permission: 'allocate',
       allowsHostTokens: true,
@@ -67,7 +65,6 @@ export const IP_OPERATIONS = {
   },
   '/api/v1/ip/release-by-ip/{ip}': {
     delete: {
-      isFrozen: true,
       summary: 'Release an address, regardless of its owner',
       permission: 'allocate',
       allowsHostTokens: true,
@@ -84,7 +81,6 @@ export const IP_OPERATIONS = {
   },
   '/api/v1/ip/allocations': {
     get: {
-      isFrozen: true,
       summary: 'List allocations by address; the Link header has the next page',
       permission: 'read',
       allowsHostTokens: true,
@@ -106,7 +102,6 @@ export const IP_OPERATIONS = {
   },
   '/api/v1/ip/stats': {
     get: {
-      isFrozen: true,
       summary: 'Count the allocated and available addresses of a network',
       permission: 'read',
       rateClass: 'read',
@@ -117,7 +112,6 @@ export const IP_OPERATIONS = {
   },
   '/api/v1/ip/{vm_id}': {
     get: {
-      isFrozen: true,
       summary: 'Get the address of a VM',
       permission: 'read',
       allowsHostTokens: true,

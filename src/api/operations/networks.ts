@@ -10,7 +10,6 @@ import {
 import { DecommissionRequest } from '../schemas/realization.ts';
 import {
   ACTOR,
-  type AddedMembers,
   CHANGE,
   IF_MATCH,
   METADATA_QUERY,
@@ -26,13 +25,9 @@ import { FLAG, integer, NAME, oneOf, path, query, TEXT, VRF } from './parameter.
 
 export const NETWORK_PATH = path('network', 'the id, name, or CIDR (with %2F) of the network', TEXT);
 
-/** Only a reserved network can expire. In any other new network, `expires_at` is ignored with a warning. */
-export const NETWORK_END: AddedMembers = { names: ['expires_at'], onlyWith: ['status', 'reserved'] };
-
 export const NETWORK_OPERATIONS = {
   '/api/v1/networks': {
     get: {
-      isFrozen: true,
       summary: 'List networks',
       permission: 'read',
       allowsHostTokens: true,
@@ -76,16 +71,11 @@ export const NETWORK_OPERATIONS = {
       errors: [400, 503],
     },
     post: {
-      isFrozen: true,
       summary: 'Add a network, or a container for networks',
       permission: 'operate',
       rateClass: 'network',
       parameters: [ACTOR],
       body: NetworkRequest,
-      addedMembers: [
-        { names: ['provider', 'provider_network', 'zone', 'range_of', 'reason'], onlyWith: ['realize', true] },
-        NETWORK_END,
-      ],
       responses: { 200: Network, 201: Network },
       hasETag: true,
       errors: [400, 404, 409, 413, 415, ...CHANGE],
@@ -93,7 +83,6 @@ export const NETWORK_OPERATIONS = {
   },
   '/api/v1/networks/{network}': {
     get: {
-      isFrozen: true,
       summary: 'Get a network',
       permission: 'read',
       allowsHostTokens: true,
@@ -104,7 +93,6 @@ export const NETWORK_OPERATIONS = {
       errors: [400, 404, 409, 503],
     },
     patch: {
-      isTolerant: true,
       summary: 'Change settings; refused if an allocation would be outside the network',
       permission: 'operate',
       rateClass: 'network',
@@ -115,7 +103,6 @@ export const NETWORK_OPERATIONS = {
       errors: [400, 404, 409, 412, 413, 415, ...CHANGE],
     },
     delete: {
-      isFrozen: true,
       summary: 'Delete an empty network, or with force, a draining network and its allocations',
       permission: 'operate',
       rateClass: 'network',
@@ -162,7 +149,6 @@ export const NETWORK_OPERATIONS = {
   },
   '/api/v1/networks/{network}/stats': {
     get: {
-      isFrozen: true,
       summary: 'Count the addresses of a network by state',
       permission: 'read',
       rateClass: 'read',

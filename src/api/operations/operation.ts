@@ -55,30 +55,19 @@ export interface Operation extends AccessRule {
    * the log refuses a commit that was decided on an outdated state.
    */
   readonly catchesUp?: boolean;
-  /**
-   * Marks an operation that is compatible with another product, whose clients may send names that ippool does not know. Most such names are
-   * ignored with a warning instead of refused. See names.ts.
-   */
-  readonly isFrozen?: boolean;
-  /** Marks a route of our first release, which ignored unknown names. Names that would not affect the result still only cause a warning. */
-  readonly isTolerant?: boolean;
-  /**
-   * Fields of the response that a request cannot set. They are refused, because ignoring them would give an unintended result. They are
-   * still ignored if they have a default value, or if the client is sending a response back.
-   */
-  readonly refusedMembers?: readonly string[];
-  readonly addedMembers?: readonly AddedMembers[];
+  /** Marks a call that probes, scrapers, and other tools make with parameters of their own, as in `/readyz?verbose`. */
+  readonly acceptsAnyQuery?: boolean;
   /** Whether its successful responses have an ETag, for the header If-Match of a change. */
   readonly hasETag?: boolean;
   /** The error statuses. The OpenAPI document adds 405 and 500, and also 401 and 403 unless this list is empty. */
   readonly errors: readonly number[];
 }
 
-/** Members that were added to a frozen body. Clients may already send these names, so they take effect only together with `onlyWith`. */
-export interface AddedMembers {
-  readonly names: readonly string[];
-  readonly onlyWith: readonly [name: string, value: unknown];
-}
+export const queryNamesOf = ({ parameters = [] }: Pick<Operation, 'parameters'>): string[] =>
+  parameters.flatMap(({ in: place, name }) => (place === 'query' ? name : []));
+
+export const bodyNamesOf = ({ body }: Pick<Operation, 'body'>): string[] =>
+  Object.keys((body as { properties?: object } | undefined)?.properties ?? {});
 
 /** A table of operations, by path and then by lowercase method. */
 export type Operations = Readonly<Record<string, Readonly<Record<string, Operation>>>>;

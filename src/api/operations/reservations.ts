@@ -9,7 +9,6 @@ const reservation = path('reservation', 'the id of the reservation', TEXT);
 export const RESERVATION_OPERATIONS = {
   '/api/v1/networks/{network}/reservations': {
     get: {
-      isTolerant: true,
       summary: 'List reservations',
       permission: 'read',
       rateClass: 'read',
@@ -19,7 +18,6 @@ export const RESERVATION_OPERATIONS = {
       errors: [400, 404, 409, 503],
     },
     post: {
-      isTolerant: true,
       summary: 'Reserve addresses, optionally for one owner',
       permission: 'operate',
       rateClass: 'reserve',
@@ -41,7 +39,6 @@ export const RESERVATION_OPERATIONS = {
       errors: [400, 404, 409, 503],
     },
     delete: {
-      isTolerant: true,
       summary: 'Remove a reservation',
       permission: 'operate',
       rateClass: 'reserve',

@@ -9,7 +9,7 @@ import { FLAG, NAME, query } from './parameter.ts';
 export const METRICS_OPERATIONS = {
   '/metrics': {
     get: {
-      isFrozen: true,
+      acceptsAnyQuery: true,
       summary: 'Get metrics in the Prometheus text format; a token that is limited to networks sees only their metrics',
       permission: 'read',
       rateClass: 'read',
@@ -36,7 +36,6 @@ export const SERVICE_OPERATIONS = {
   },
   '/api/v1/import': {
     post: {
-      isTolerant: true,
       summary: 'Restore an export, or add networks and allocations; if a row is refused, nothing changes',
       permission: 'operate',
       rateClass: 'bulk',
@@ -49,7 +48,7 @@ export const SERVICE_OPERATIONS = {
   },
   '/api/v1/health': {
     get: {
-      isFrozen: true,
+      acceptsAnyQuery: true,
       summary: 'Show status, version, and uptime; 503 only while the service shuts down',
       permission: 'public',
       rateClass: 'none',
@@ -59,7 +58,7 @@ export const SERVICE_OPERATIONS = {
   },
   '/api/v1/openapi.json': {
     get: {
-      isFrozen: true,
+      acceptsAnyQuery: true,
       summary: 'Get this document',
       permission: 'public',
       rateClass: 'none',
@@ -78,7 +77,7 @@ export const SERVICE_OPERATIONS = {
   },
   '/livez': {
     get: {
-      isFrozen: true,
+      acceptsAnyQuery: true,
       summary: 'Check that the process is running',
       permission: 'public',
       rateClass: 'none',
@@ -88,7 +87,7 @@ export const SERVICE_OPERATIONS = {
   },
   '/readyz': {
     get: {
-      isFrozen: true,
+      acceptsAnyQuery: true,
       summary: 'Check that the service accepts requests',
       permission: 'public',
       rateClass: 'none',
@@ -98,7 +97,7 @@ export const SERVICE_OPERATIONS = {
   },
   '/healthz': {
     get: {
-      isFrozen: true,
+      acceptsAnyQuery: true,
       summary: 'The same as /readyz',
       permission: 'public',
       rateClass: 'none',

@@ -75,7 +75,6 @@ export const TOKEN_OPERATIONS = {
   },
   '/api/v1/tokens/{token}/rotate': {
     post: {
-      refusedMembers: ['role', 'networks', 'expires_at'],
       summary: 'Give a token a new secret',
       permission: 'admin',
       rateClass: 'network',

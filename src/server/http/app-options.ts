@@ -8,7 +8,6 @@ import type { Health } from '../../core/engine/health.ts';
 import type { UseCases } from '../use-cases.ts';
 import type { Identify } from './access.ts';
 import type { HttpLog } from './error-handler.ts';
-import type { IgnoredNames } from './ignored-names.ts';
 import type { PageFile } from './routes/console.ts';
 import type { BrowserLogin } from './routes/login.ts';
 import type { LoadBounds } from './limits/load.ts';
@@ -62,8 +61,6 @@ export interface AppOptions {
   /** The network templates from `--templates`, if any. */
   readonly templates?: Templates | undefined;
   readonly log: HttpLog;
-  /** Counts the unknown names in requests. */
-  readonly ignoredNames: IgnoredNames;
   /** Whether to log every request. */
   readonly logRequests: boolean;
   /** Reports how far this node's replica has caught up. Absent on a single node. */

@@ -101,16 +101,7 @@ export function createHandler(options: AppOptions): (request: IncomingMessage, r
  * none of our routes, after the checks, and its errors are reported in our format.
  */
 export function createApp(options: AppOptions): Koa {
-  const {
-    allowedOrigins = [],
-    log,
-    logRequests,
-    ignoredNames,
-    identify = anonymous,
-    limits,
-    requests,
-    apis = [],
-  } = options;
+  const { allowedOrigins = [], log, logRequests, identify = anonymous, limits, requests, apis = [] } = options;
 
   const app = new Koa();
   logLateErrors(app, log);
@@ -143,7 +134,6 @@ export function createApp(options: AppOptions): Koa {
   const router = {
     identify: refusedAgents.watching(identify),
     limits,
-    ignoredNames,
     revisions,
     stalls,
     published,
@@ -173,7 +163,6 @@ function nodeHandlers(
     deliveries,
     dns,
     health,
-    ignoredNames,
     log,
     version,
     metrics,
@@ -215,12 +204,12 @@ function nodeHandlers(
     ...jobHandlers(useCases),
     ...dnsHandlers(dns),
     ...eventHandlers(useCases, callerIds, limits),
-    ...importHandlers(useCases, ignoredNames, log),
+    ...importHandlers(useCases, log),
     ...backupHandlers(useCases.backups, version),
     ...tokenHandlers(useCases, log),
     ...webhookHandlers(useCases, deliveries),
     ...nodeListHandlers({ cluster, advertiseUrl, tls }, health),
-    ...healthHandlers(health, ignoredNames, version, identify),
+    ...healthHandlers(health, version, identify),
     ...metricsHandlers(metrics),
     ...openApiHandlers(version),
   };

@@ -1,11 +1,10 @@
 import { Readable } from 'node:stream';
 import type { Context } from 'koa';
 import { type EndpointId, type InputOf, listEndpoints, type OperationId } from '../../api/endpoints.ts';
-import { essentialNames } from '../../api/unknown-names/essential-names.ts';
-import { withRemedies } from '../../api/unknown-names/ignored-remedies.ts';
 import { IF_MATCH, type Operation, type Operations } from '../../api/operations/operation.ts';
 import { PoolError } from '../../base/errors.ts';
-import { type Ignored, stepwiseMemberRule, strayMemberRule, parameterRule } from '../../api/unknown-names/names.ts';
+import type { Ignored } from '../../api/unknown-names/members.ts';
+import { stepwiseMemberRule, strayMemberRule, parameterRule } from '../../api/unknown-names/names.ts';
 import { checker } from '../../api/validation/validate.ts';
 import { TimeSlicer } from '../../base/timing/time-slicer.ts';
 import { scopeOf, untilAbandoned } from './access.ts';
@@ -14,7 +13,7 @@ import { type AccessRules, Caller } from './caller.ts';
 import { bodyReader, hasBody, strayReader, textReader } from './requests/body.ts';
 import { acceptsVrfInBody, takeVrf } from './requests/body-vrf.ts';
 import type { AddNames, RequestedNames } from './dotmac-names.ts';
-import { handlingOf, type IgnoredNames } from './ignored-names.ts';
+import { reportIgnored } from './ignored-warnings.ts';
 import { pathParser, queryParser } from './requests/parameters.ts';
 import { awaitRevision } from './revision.ts';
 import { RouteGroups } from './route-groups.ts';
@@ -34,7 +33,6 @@ type Handler<Input> = (ctx: Context, input: Input) => unknown;
 export type Handlers<Table> = { readonly [Id in EndpointId<Table>]: Handler<InputOf<Table, Id>> };
 
 interface RouterOptions extends AccessRules {
-  readonly ignoredNames: IgnoredNames;
   readonly published?: Published | undefined;
   /** Returns a function that adds the field names of another product to the response, if the client expects them. */
   readonly addNames?: (operation: OperationId, input: RequestedNames, ctx: Context) => AddNames | undefined;
@@ -44,7 +42,7 @@ interface RouterOptions extends AccessRules {
 export function createRouter<Table extends Operations>(
   table: Table,
   handlers: Handlers<Table>,
-  { ignoredNames, published, addNames, ...rules }: RouterOptions,
+  { published, addNames, ...rules }: RouterOptions,
 ): RouteGroups {
   const router = new RouteGroups();
   for (const { id, method, path, operation } of listEndpoints(table)) {
@@ -55,7 +53,7 @@ export function createRouter<Table extends Operations>(
     const needsCaller = operation.permission !== 'public';
     // The parsers are created on the first request, because creating them for all operations would slow down every start.
     let parsers: Parsers | undefined;
-    const hasIfMatch = parameters.includes(IF_MATCH) || operation.isFrozen === true || method === 'get';
+    const hasIfMatch = parameters.includes(IF_MATCH) || method === 'get';
     router.add(method, path, async (ctx, next) => {
       ctx.state.operation = operationId;
       const texts = ctx.params as Readonly<Record<string, string>>;
@@ -73,17 +71,14 @@ export function createRouter<Table extends Operations>(
         if (rules.revisions) await awaitRevision(ctx, scope, rules.revisions);
       }
 
-      const { parsePath, parseQuery, readBody } = (parsers ??= parsersOf(id, method, operation));
-      const unknown: string[] = [];
+      const { parsePath, parseQuery, readBody } = (parsers ??= parsersOf(id, operation));
       const params = parsePath(texts);
-      const query = parseQuery(ctx.querystring, unknown);
-      const ignored = unknown.map((name): Ignored => ({ path: name, isInUrl: true }));
-      const read = await readBody(ctx, query, ignored);
+      const read = await readBody(ctx, parseQuery(ctx.querystring));
       const input = { params, query: read.query, body: read.body };
 
       // While the body was on its way, a token may have been revoked, or the first one created.
       if (hasBody(ctx) && needsCaller) ctx.state.scope = untilAbandoned(ctx, await caller.identify());
-      if (ignored.length > 0) ignoredNames.report(ctx, operationId, withRemedies(operationId, ignored));
+      if (read.ignored) reportIgnored(ctx, read.ignored);
       ctx.state.addNames = addNames?.(operationId, input, ctx);
 
       const recheck = () => caller.watch(ctx.res, scopeOf(ctx));
@@ -102,8 +97,8 @@ export function createRouter<Table extends Operations>(
 
 type Query = Readonly<Record<string, unknown>>;
 
-/** Reads a body, and appends its ignored fields to `ignored`. A `vrf` in the body is moved to the returned query. */
-type ReadBody = (ctx: Context, query: Query, ignored: Ignored[]) => Promise<{ query: Query; body: unknown }>;
+/** Reads a body. A `vrf` in the body is moved to the returned query. */
+type ReadBody = (ctx: Context, query: Query) => Promise<{ query: Query; body: unknown; ignored?: readonly Ignored[] }>;
 
 interface Parsers {
   readonly parsePath: ReturnType<typeof pathParser>;
@@ -111,26 +106,22 @@ interface Parsers {
   readonly readBody: ReadBody;
 }
 
-function parsersOf(id: string, method: string, operation: Operation): Parsers {
+function parsersOf(id: string, operation: Operation): Parsers {
   const { parameters = [] } = operation;
   return {
     parsePath: pathParser(parameters),
-    parseQuery: queryParser(parameters, parameterRule(id, method, operation)),
+    parseQuery: queryParser(parameters, parameterRule(id, operation)),
     readBody: bodyOf(id, operation),
   };
 }
 
-/**
- * Creates the body reader for an operation. If the operation declares no body, the reader reports the fields that were sent as ignored,
- * but may refuse a misplaced query parameter or a request for a dry run.
- */
 function bodyOf(id: string, operation: Operation): ReadBody {
   const { body: schema, bodyLimit, isBodyOptional } = operation;
   if (!schema) {
     const readStray = strayReader();
-    const ignoredIn = strayMemberRule(id, operation);
-    return async (ctx, query, ignored) => {
-      if (hasBody(ctx)) ignored.push(...ignoredIn(await readStray(ctx)));
+    const refuseStray = strayMemberRule(id, operation);
+    return async (ctx, query) => {
+      if (hasBody(ctx)) refuseStray(await readStray(ctx), ctx.params as Readonly<Record<string, string>>);
       return { query, body: undefined };
     };
   }
@@ -140,21 +131,22 @@ function bodyOf(id: string, operation: Operation): ReadBody {
     return async (ctx, query) => ({ query, body: await readText(ctx) });
   }
 
-  const read = bodyReader(bodyLimit, essentialNames(schema));
+  const read = bodyReader(bodyLimit);
   const check = checker(schema);
   const ignoredIn = stepwiseMemberRule(id, operation);
   const acceptsVrf = acceptsVrfInBody(operation);
-  return async (ctx, query, ignored) => {
+  return async (ctx, query) => {
     if (isBodyOptional && !hasBody(ctx)) return { query, body: undefined };
 
     let vrf = query.vrf as string | undefined;
+    let ignored: readonly Ignored[] = [];
     const body = await read(ctx, async (value) => {
       if (acceptsVrf) vrf = takeVrf(value, vrf);
       // Unknown names are checked before the schema, because `vmid is unknown: did you mean vm_id?` says more than `vm_id is missing`.
-      for (const each of await new TimeSlicer().run(ignoredIn(value, handlingOf(ctx.req)))) ignored.push(each);
+      ignored = await new TimeSlicer().run(ignoredIn(value));
       return check(value);
     });
-    return { query: vrf === query.vrf ? query : { ...query, vrf }, body };
+    return { query: vrf === query.vrf ? query : { ...query, vrf }, body, ignored };
   };
 }
 

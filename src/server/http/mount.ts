@@ -1,6 +1,6 @@
 import type { Context, Middleware } from 'koa';
 import type { OperationId } from '../../api/endpoints.ts';
-import { refuseDryRun } from '../../api/unknown-names/intent.ts';
+import { refuseDryRun } from '../../api/unknown-names/refusal.ts';
 import type { Validated } from '../../api/validation/validate.ts';
 import { BULK_BODY_LIMIT } from '../../api/values/limits.ts';
 import type { Scope } from '../../core/engine/scope/scope.ts';

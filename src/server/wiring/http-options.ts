@@ -2,7 +2,6 @@ import { packageVersion } from '../../base/process/version.ts';
 import { byToken } from '../http/access.ts';
 import type { AppOptions } from '../http/app.ts';
 import { LOAD_BOUNDS } from '../http/limits/load.ts';
-import { IgnoredNames } from '../http/ignored-names.ts';
 import { sharedServicesOf } from '../http/mount.ts';
 import { Requests } from '../http/metrics/requests.ts';
 import { SITE_REALM } from '../../core/roster/events.ts';
@@ -36,7 +35,6 @@ export function httpOptionsOf(parts: ServiceParts): AppOptions {
     allowedOrigins: config.allowedOrigins,
     templates: new Templates(config.templates),
     log,
-    ignoredNames: new IgnoredNames(log),
     limits: limited?.limits,
     load: {
       ...LOAD_BOUNDS,

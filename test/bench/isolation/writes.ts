@@ -230,7 +230,8 @@ function importSamples(part: Part): Samples {
       },
       {
         name: 'unknown names',
-        body: () => ({ allocations: [{ ...row(IMPORT_LIMIT), ...unknownNames(part(600_000)) }] }),
+        body: () => ({ allocations: [{ ...row(IMPORT_LIMIT), ...unknownNames(Math.max(part(600_000), MAX_NAMES)) }] }),
+        isRefused: true,
       },
       { name: 'too many rows', body: () => ({ allocations: list(part(2_700_000), () => ({})) }), isRefused: true },
     ],

@@ -134,7 +134,7 @@ describe('a body', () => {
     for (const text of twice) {
       assertError(await api.post(ALLOCATE).type('json').send(text), 400, 'invalid_json', 'body');
     }
-    await api.post(ALLOCATE).type('json').send('{"vm_id":"a","x":"\\"vm_id\\":","y":["vm_id"]}').expect(201);
+    await api.post(ALLOCATE).type('json').send('{"vm_id":"a","custom_fields":{"x":"\\"x\\":","y":["x"]}}').expect(201);
   });
 });
 

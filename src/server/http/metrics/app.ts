@@ -13,15 +13,13 @@ import { unrouted } from '../unrouted.ts';
 export function createMetricsHandler(
   options: AppOptions,
 ): (request: IncomingMessage, response: ServerResponse) => unknown {
-  const { log, logRequests, identify = anonymous, ignoredNames, metrics } = options;
+  const { log, logRequests, identify = anonymous, metrics } = options;
   const app = new Koa();
   logLateErrors(app, log);
   app.use(errorHandler(log, logRequests));
   app.use(refuseUnreadable);
   app.use(admission(options));
   app.use(unrouted);
-  app.use(
-    createRouter(METRICS_OPERATIONS, metricsHandlers(metrics), { identify, limits: undefined, ignoredNames }).routes(),
-  );
+  app.use(createRouter(METRICS_OPERATIONS, metricsHandlers(metrics), { identify, limits: undefined }).routes());
   return app.callback();
 }

@@ -5,7 +5,6 @@ import { BODY_LIMIT } from '../../../api/values/limits.ts';
 import type { Validated } from '../../../api/validation/validate.ts';
 import { PoolError } from '../../../base/errors.ts';
 import { type Body, bodyError, tooLarge, validOf, valueOf } from './json.ts';
-import type { IsEssential } from './large-json.ts';
 import { hasPlainBody, parsedBody, readPlainBody } from './plain-body.ts';
 import { hasSmallBody, smallBodyReader } from './small-body.ts';
 
@@ -27,16 +26,14 @@ export type BodyReader = <T>(
 /**
  * Makes a reader of JSON bodies of at most `limit` bytes. The Content-Type may be missing, because some clients send none.
  * koa-bodyparser parses ordinary bodies. Those that may be large are parsed in slices, so that they do not delay other requests.
- *
- * @param isEssential see {@link IsEssential}
  */
-export function bodyReader(limit = BODY_LIMIT, isEssential?: IsEssential): BodyReader {
+export function bodyReader(limit = BODY_LIMIT): BodyReader {
   const readSmall = smallBodyReader();
   const readBytes = bytesReader(limit);
   const read = (ctx: Context): Promise<Body> => {
     if (hasSmallBody(ctx.req.headers)) return readSmall(ctx);
-    if (hasPlainBody(ctx.req.headers, limit)) return readPlainBody(ctx.req, limit, isEssential);
-    return readBytes(ctx).then((bytes) => parsedBody(bytes, isEssential));
+    if (hasPlainBody(ctx.req.headers, limit)) return readPlainBody(ctx.req, limit);
+    return readBytes(ctx).then(parsedBody);
   };
   return async (ctx, check) => {
     refuseHeaders(ctx.req.headers, limit);

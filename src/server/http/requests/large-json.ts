@@ -24,15 +24,8 @@ const CLOSE_LIST = 0x5d;
 const OPEN_OBJECT = 0x7b;
 const CLOSE_OBJECT = 0x7d;
 
-/**
- * Decides which keys an object keeps after its first {@link MAX_NAMES} keys. If no test is given, such an object is refused. It is never
- * built in full, because growing or listing an object with 600,000 keys takes half a second and cannot be interrupted.
- */
-export type IsEssential = (name: string) => boolean;
-
 /** The state of the second pass. */
 interface Parsing {
-  readonly isEssential: IsEssential;
   isAmbiguous: boolean;
 }
 
@@ -81,8 +74,8 @@ class Container {
 }
 
 /** Parses an object or a list in valid UTF-8, like {@link parseSafeJson}. @throws SyntaxError; PoolError `invalid_json` beyond a limit */
-export function* parseStepwise(bytes: Buffer, isEssential: IsEssential = refuseName): Steps<Body> {
-  const parsing = { isEssential, isAmbiguous: false };
+export function* parseStepwise(bytes: Buffer): Steps<Body> {
+  const parsing = { isAmbiguous: false };
   const values = (yield* parse(bytes, yield* divide(bytes), parsing)) as unknown[];
   const [value] = values;
   if (values.length !== 1 || typeof value !== 'object' || value === null) {
@@ -185,7 +178,7 @@ function* parse(bytes: Buffer, container: Container, parsing: Parsing): Steps<ob
       for (const entry of entries) list.push(value ?? entry);
     } else {
       for (const name in entries) {
-        if (++names > MAX_NAMES && !parsing.isEssential(name)) continue;
+        if (++names > MAX_NAMES) refuseName();
         parsing.isAmbiguous ||= Object.hasOwn(object, name);
         object[name] = value ?? entries[name];
       }
@@ -195,6 +188,7 @@ function* parse(bytes: Buffer, container: Container, parsing: Parsing): Steps<ob
   return isObject ? object : list;
 }
 
+/** Growing or listing an object with 600,000 keys takes half a second, and cannot be interrupted. */
 function refuseName(): never {
   throw invalid(`An object in the body has more than ${MAX_NAMES} names: remove those that the API does not know`);
 }

@@ -17,30 +17,29 @@ export function pathParser(parameters: readonly Parameter[]): (texts: Readonly<R
  * Makes a parser of the query strings of an endpoint. It throws PoolError `invalid_request` for a parameter that is
  * malformed or appears more than once.
  *
- * @param refuseUnknown throws unless an unknown parameter may be ignored; the parser adds those to `ignored`
+ * @param refuseUnknown throws unless an unknown parameter may be ignored
  */
 export function queryParser(
   parameters: readonly Parameter[],
-  refuseUnknown: (name: string, values: Values, text: string) => void,
-): (querystring: string, ignored: string[]) => Values {
+  refuseUnknown: (name: string, values: Values) => void,
+): (querystring: string) => Values {
   const declared = new Map(parameters.filter(({ in: place }) => place === 'query').map((one) => [one.name, one]));
-  return (querystring, ignored) => {
+  return (querystring) => {
     if (querystring === '') return NONE;
     const values: Record<string, unknown> = {};
-    const unknown: (readonly [name: string, text: string])[] = [];
+    const unknown: string[] = [];
     // Not ctx.query, which drops everything after the thousandth parameter.
     for (const [name, text] of new URLSearchParams(querystring)) {
       const parameter = declared.get(name);
       if (!parameter) {
-        unknown.push([name, text]);
+        unknown.push(name);
         continue;
       }
       if (name in values) throw new PoolError('invalid_request', `${name} appears more than once`, { field: name });
       if (parameter.type.hasPlus && text.includes(' ')) refusePlus(name, querystring);
       values[name] = parameter.type.parse(name, text);
     }
-    for (const [name, text] of unknown) refuseUnknown(name, values, text);
-    ignored.push(...new Set(unknown.map(([name]) => name)));
+    for (const name of unknown) refuseUnknown(name, values);
     return values;
   };
 }

@@ -3,7 +3,7 @@ import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { PoolError } from '../../../base/errors.ts';
 import { TimeSlicer } from '../../../base/timing/time-slicer.ts';
 import { type Body, bodyError, hasDuplicateName, parseSafeJson } from './json.ts';
-import { type IsEssential, parseStepwise } from './large-json.ts';
+import { parseStepwise } from './large-json.ts';
 
 const BYTE_ORDER_MARK = 0xfeff;
 /** Bodies of up to this many bytes are parsed in one step. They cannot take long, however deeply they nest. */
@@ -28,11 +28,11 @@ export function hasPlainBody(headers: IncomingHttpHeaders, limit: number): boole
  *
  * @throws PoolError `invalid_json`, or `invalid_request` if the client disconnected
  */
-export async function readPlainBody(request: IncomingMessage, limit: number, isEssential?: IsEssential): Promise<Body> {
+export async function readPlainBody(request: IncomingMessage, limit: number): Promise<Body> {
   try {
     const chunks = await chunksOf(request);
     const [first] = chunks;
-    const body = parsedBody(first && chunks.length === 1 ? first : Buffer.concat(chunks), isEssential);
+    const body = parsedBody(first && chunks.length === 1 ? first : Buffer.concat(chunks));
     return body instanceof Promise ? await body : body;
   } catch (error) {
     throw error instanceof PoolError ? error : bodyError(error as Error, limit);
@@ -75,8 +75,8 @@ function chunksOf(request: IncomingMessage): Promise<Buffer[]> {
  *
  * @throws SyntaxError, PoolError `invalid_json`
  */
-export function parsedBody(bytes: Buffer, isEssential?: IsEssential): Body | Promise<Body> {
-  return bytes.length > SMALL ? parsedInSlices(bytes, isEssential) : parsedAtOnce(bytes);
+export function parsedBody(bytes: Buffer): Body | Promise<Body> {
+  return bytes.length > SMALL ? parsedInSlices(bytes) : parsedAtOnce(bytes);
 }
 
 function parsedAtOnce(bytes: Buffer): Body {
@@ -90,10 +90,10 @@ function parsedAtOnce(bytes: Buffer): Body {
   return { value, isAmbiguous: hasDuplicateName(json, value) };
 }
 
-async function parsedInSlices(bytes: Buffer, isEssential?: IsEssential): Promise<Body> {
+async function parsedInSlices(bytes: Buffer): Promise<Body> {
   requireUtf8(bytes);
   const hasMark = bytes.toString('utf8', 0, 3).charCodeAt(0) === BYTE_ORDER_MARK;
-  return new TimeSlicer().run(parseStepwise(hasMark ? bytes.subarray(3) : bytes, isEssential));
+  return new TimeSlicer().run(parseStepwise(hasMark ? bytes.subarray(3) : bytes));
 }
 
 /** @throws PoolError `invalid_json` */

@@ -5,7 +5,6 @@ import type { HealthReport, Liveness, Readiness } from '../../../api/schema.ts';
 import type { Health } from '../../../core/engine/health.ts';
 import { isLimited } from '../../../core/engine/scope/scope.ts';
 import type { Identify } from '../access.ts';
-import type { IgnoredNames } from '../ignored-names.ts';
 import { respondJson } from '../respond.ts';
 
 /** Paths that are served in every phase, including loading and draining. */
@@ -21,16 +20,8 @@ export const HEALTH_PATHS: ReadonlySet<string> = new Set([
 type HealthEndpoints = Pick<typeof SERVICE_OPERATIONS, '/livez' | '/readyz' | '/healthz' | '/api/v1/health'>;
 
 /** The handlers for probes and load balancers, which read only the status code. The bodies are for people. */
-export function healthHandlers(
-  health: Health,
-  ignoredNames: IgnoredNames,
-  version: string,
-  identify: Identify,
-): Handlers<HealthEndpoints> {
-  /**
-   * Whether the caller is unlimited. Only such a caller may see the ignored field names, which come from the requests of all tenants, and
-   * the addresses of replaced services.
-   */
+export function healthHandlers(health: Health, version: string, identify: Identify): Handlers<HealthEndpoints> {
+  /** Whether the caller is unlimited. Only such a caller may see the addresses of replaced services. */
   const seesEverything = async (ctx: Context) => {
     try {
       return !isLimited(await identify(ctx.req, ctx.state.requestId as string, 'GET /api/v1/health'));
@@ -62,7 +53,7 @@ export function healthHandlers(
 
     'GET /api/v1/health': async (ctx) => {
       const replaced = [...health.replacedServices];
-      const hasDetails = (!ignoredNames.isEmpty || replaced.length > 0) && (await seesEverything(ctx));
+      const hasDetails = replaced.length > 0 && (await seesEverything(ctx));
       const { status, ...cause } = health.summary;
       if (status === 'draining') ctx.set('Retry-After', '1');
       // Some deployments use this route as a liveness probe. It stays 200 until the shutdown begins, because a restart would not help.
@@ -73,8 +64,7 @@ export function healthHandlers(
         cluster_mode: health.isCluster,
         version,
         uptime_seconds: health.uptime,
-        ...(hasDetails && !ignoredNames.isEmpty && { ignored_names: ignoredNames.counts }),
-        ...(hasDetails && replaced.length > 0 && { replaced_services: replaced }),
+        ...(hasDetails && { replaced_services: replaced }),
       } satisfies HealthReport);
     },
   };

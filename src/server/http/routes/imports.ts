@@ -4,8 +4,8 @@ import { describeFields, describeSetAside, setAsideOf } from '../../../base/set-
 import type { Handlers } from '../endpoints.ts';
 import { AllocationRow, type ImportBody, type ImportResponse, NetworkRow } from '../../../api/schemas/imports.ts';
 import { NetworkAllocation } from '../../../api/schemas/allocations.ts';
-import { type Handling, type Ignored, rowChecker } from '../../../api/unknown-names/names.ts';
-import { NETWORK_END } from '../../../api/operations/networks.ts';
+import type { Ignored } from '../../../api/unknown-names/members.ts';
+import { rowChecker } from '../../../api/unknown-names/rows.ts';
 import { fromProxmoxIpam } from '../../../api/values/proxmox-row.ts';
 import { Network } from '../../../api/schemas/networks.ts';
 import type { Steps } from '../../../base/collections/steps.ts';
@@ -18,7 +18,7 @@ import { TimeSlicer } from '../../../base/timing/time-slicer.ts';
 import { respondJson, respondText } from '../respond.ts';
 import { importRowOf } from '../requests/allocation-body.ts';
 import type { HttpLog } from '../error-handler.ts';
-import { handlingOf, type IgnoredNames } from '../ignored-names.ts';
+import { reportIgnored } from '../ignored-warnings.ts';
 import { lostByImport } from '../import-losses.ts';
 import { warnOfLosses } from '../loss-warnings.ts';
 import { acceptExported, findSpellingTwins } from '../requests/earlier-export.ts';
@@ -36,15 +36,18 @@ interface Services {
   readonly accounts: Accounts;
 }
 
-const checkNetwork = rowChecker('network row', NetworkRow, Network, [NETWORK_END]);
-const checkAllocation = rowChecker('allocation row', AllocationRow, NetworkAllocation, [
-  { names: ['primary'], onlyWith: ['primary', true] },
-]);
+const checkNetwork = rowChecker('network row', NetworkRow, Network, {
+  name: 'expires_at',
+  onlyWith: ['status', 'reserved'],
+});
+const checkAllocation = rowChecker('allocation row', AllocationRow, NetworkAllocation, {
+  name: 'primary',
+  onlyWith: ['primary', true],
+});
 
 /** The handlers of exports and imports. */
 export function importHandlers(
   { imports, exports, accounts }: Services,
-  ignoredNames: IgnoredNames,
   log: HttpLog,
 ): Handlers<Pick<typeof SERVICE_OPERATIONS, '/api/v1/import' | '/api/v1/export'>> {
   return {
@@ -68,11 +71,7 @@ export function importHandlers(
         ...summary
       } = isExport(body)
         ? await imports.restore(scope, restoreRowsOf(body), dryRun)
-        : await imports.import(
-            scope,
-            await new TimeSlicer(scope.isAbandoned).run(importRowsOf(body, ignored, handlingOf(ctx.req))),
-            dryRun,
-          );
+        : await imports.import(scope, await new TimeSlicer(scope.isAbandoned).run(importRowsOf(body, ignored)), dryRun);
 
       const { leftOut: left_out, refused, ...counts } = viewSummary(summary);
       if (refused.length > 0 && !dryRun) {
@@ -81,7 +80,7 @@ export function importHandlers(
       }
       if (!dryRun) accountCount = await accounts.restore(scope, accountSpecs, false);
 
-      if (ignored.size > 0) ignoredNames.report(ctx, 'POST /api/v1/import', [...ignored.values()]);
+      reportIgnored(ctx, [...ignored.values()]);
       warnOfUse(ctx, cidrsOf(body));
       warnOfLosses(ctx, log, replaced.flatMap(lostByImport), dryRun);
       new SameMacs(log).add(withMac).report(ctx);
@@ -116,16 +115,15 @@ function requireList({ networks, reservations, allocations, released, accounts }
 function* importRowsOf(
   { networks = [], allocations = [], outside_ranges = true, in_reservation = false }: ImportBody,
   ignored: Map<string, Ignored>,
-  handling: Handling,
 ): Steps<ImportRow[]> {
   const rows: ImportRow[] = [];
   for (const [index, network] of networks.entries()) {
-    const row = yield* readRowStepwise(checkNetwork(acceptExported(network), ignored, handling), newNetworkOf);
+    const row = yield* readRowStepwise(checkNetwork(acceptExported(network), ignored), newNetworkOf);
     rows.push({ list: 'networks', index, row });
   }
   const terms = { outsideRanges: outside_ranges, inReservation: in_reservation };
   const read = (index: number) =>
-    readRowStepwise(checkAllocation(fromProxmoxIpam(allocations[index]), ignored, handling), (row) =>
+    readRowStepwise(checkAllocation(fromProxmoxIpam(allocations[index]), ignored), (row) =>
       Object.assign(importRowOf(row), terms),
     );
   // Rows that spell the same UUID differently come first, because a cluster accepts them only in the same commit.

@@ -11,7 +11,6 @@ export function openApiHandlers(version: string): Handlers<OpenApiEndpoints> {
   return {
     'GET /api/v1/openapi.json': async (ctx) => {
       const { describeApi } = await import('../../../api/openapi/openapi.ts'); // large, and rarely requested
-      ctx.state.ignored = undefined; // with `warnings`, the document would be invalid
       await respondLarge(ctx, 200, await new TimeSlicer().run(describeApi(version, pathPrefixOf(ctx) || '/')));
     },
     'GET /api/v1/openapi-hook.json': async (ctx) => {

@@ -3,8 +3,8 @@ import type { OperationId } from '../../../api/endpoints.ts';
 import { vmIdField } from '../../../api/validation/fields.ts';
 import { BODY_LIMIT } from '../../../api/values/limits.ts';
 import { AllocateRequest, ROUTE_WORDS } from '../../../api/schema.ts';
-import { withRemedies } from '../../../api/unknown-names/ignored-remedies.ts';
-import { type Ignored, memberRule } from '../../../api/unknown-names/names.ts';
+import type { Ignored } from '../../../api/unknown-names/members.ts';
+import { memberRule } from '../../../api/unknown-names/names.ts';
 import { IP_OPERATIONS } from '../../../api/operations/ip.ts';
 import { checker } from '../../../api/validation/validate.ts';
 import { DEFAULT_NETWORK_ID } from '../../../core/pool/network/network.ts';
@@ -15,7 +15,7 @@ import type { AppOptions } from '../app-options.ts';
 import { Caller } from '../caller.ts';
 import { logFailure, traced } from '../error-handler.ts';
 import { errorBody, errorHead, toPoolError } from '../errors.ts';
-import { withIgnored } from '../ignored-warnings.ts';
+import { describeIgnored, withIgnored } from '../ignored-warnings.ts';
 import { type Reply, SidecarCalls } from './hook-calls.ts';
 import { takeVrf } from '../requests/body-vrf.ts';
 import { type Body, checkedBody } from '../requests/json.ts';
@@ -80,7 +80,7 @@ export function hotPath(options: AppOptions, regular: Handler): Handler {
   };
 }
 
-function allocateCall({ useCases, ignoredNames, limits, published }: AppOptions, calls: SidecarCalls): Call {
+function allocateCall({ useCases, limits, published }: AppOptions, calls: SidecarCalls): Call {
   const operation = 'POST /api/v1/ip/allocate';
   const checkAllocate = checker(AllocateRequest);
   const ignoredIn = memberRule(operation, IP_OPERATIONS[ALLOCATE].post);
@@ -109,10 +109,7 @@ function allocateCall({ useCases, ignoredNames, limits, published }: AppOptions,
       ignored = ignoredIn(value);
       return checkAllocate(value);
     });
-    if (ignored.length > 0) {
-      ignored = withRemedies(operation, ignored);
-      headers.Warning = ignoredNames.add(operation, ignored);
-    }
+    if (ignored.length > 0) addWarning(headers, describeIgnored(ignored));
 
     const wait = waitOf(response, body.wait);
     if (wait) response.once(WAITS, () => caller.watch(response, scope));
@@ -182,7 +179,7 @@ function createResponder({ identify = anonymous, limits, revisions, stalls, publ
 
 /** Whether a request uses a feature that only the regular path has. */
 function needsMiddleware({ allowedOrigins, revisions, health }: AppOptions, { headers }: IncomingMessage): boolean {
-  if (headers.expect !== undefined || headers.prefer !== undefined) return true;
+  if (headers.expect !== undefined || headers['if-match'] !== undefined) return true;
   if (allowedOrigins?.length && headers.origin !== undefined) return true;
   return revisions !== undefined && (REVISION_HEADER.toLowerCase() in headers || health.lostQuorum !== undefined);
 }

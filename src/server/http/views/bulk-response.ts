@@ -1,4 +1,4 @@
-import type { Ignored } from '../../../api/unknown-names/names.ts';
+import type { Ignored } from '../../../api/unknown-names/members.ts';
 import type { BulkResponse } from '../../../api/schemas/allocations.ts';
 import type { AllocationOutcome } from '../../../core/allocations/allocations.ts';
 import type { PoolError } from '../../../base/errors.ts';

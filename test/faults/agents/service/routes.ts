@@ -2,7 +2,6 @@ import type { DispatchFunc } from 'light-my-request';
 import type { Fetch } from '../../../../src/client/client.ts';
 import { fetchOf } from '../../../../src/server/wiring/in-process.ts';
 import { type AppOptions, createApp } from '../../../../src/server/http/app.ts';
-import { IgnoredNames } from '../../../../src/server/http/ignored-names.ts';
 
 /** What the routes need of one run of the service. */
 export type Backend = Required<Pick<AppOptions, 'useCases' | 'health' | 'identify' | 'log'>>;
@@ -29,7 +28,6 @@ export class Routes {
       // Only the routes of webhooks use them.
       deliveries: undefined as never,
       log,
-      ignoredNames: new IgnoredNames(log),
       version: '1.2.3',
       allowedHosts: undefined,
       logRequests: false,

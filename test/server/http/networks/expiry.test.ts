@@ -116,7 +116,7 @@ describe('a reserved network with expires_at', () => {
     });
   }
 
-  it('adding a network ignores expires_at with a warning unless the network\'s status is "reserved"', async () => {
+  it('unless a new network\'s status is "reserved", a request refuses its expires_at, and an import ignores it', async () => {
     const { post, get, reservedAfter } = await start();
     const { expires_at } = RESERVED;
     const bodies = [
@@ -131,8 +131,8 @@ describe('a reserved network with expires_at', () => {
     for (const [index, body] of bodies.entries()) {
       const added = await post('/networks', { cidr: `10.1.${index}.0/24`, ...body });
       const imported = await post('/import', { networks: [{ cidr: `10.2.${index}.0/24`, ...body }] });
-      assert.deepEqual([added.status, imported.status], [201, 200], JSON.stringify(body));
-      for (const response of [added, imported]) assert.match(String(response.get('Warning')), /expires/);
+      assert.deepEqual([added.status, imported.status], [400, 200], JSON.stringify(body));
+      assert.match(String(imported.get('Warning')), /expires/);
     }
     const before = (await get('/networks')).body;
     await reservedAfter(MINUTE);

@@ -109,8 +109,8 @@ describe('the metadata of a network', () => {
     };
     for (const [field, values] of Object.entries(wrong)) {
       for (const value of values) {
-        const strict = api.post('/api/v1/networks').set('Prefer', 'handling=strict');
-        assertError(await strict.send({ cidr: '10.1.0.0/16', [field]: value }), 400, 'invalid_request', field);
+        const response = await api.post('/api/v1/networks').send({ cidr: '10.1.0.0/16', [field]: value });
+        assertError(response, 400, 'invalid_request', field);
       }
     }
   });

@@ -28,10 +28,10 @@ export const CHANGES: readonly Change[] = [
     differences: [[/^status$/, /^400$/, /^201$/]],
   },
   {
-    summary: 'An unknown name in a request causes a `Warning` header',
-    reason: 'A typo should be noticed.',
+    summary: 'An unknown name in a request is refused',
+    reason: 'A request that is only partly understood may get the wrong address.',
     sent: /"image":/,
-    differences: [[/^headers\.warning$/, /^undefined$/, /^"299 - .*image/]],
+    differences: [[/^status$/, /^201$/, /^400$/]],
   },
   {
     summary: 'The `details` in the audit log are text',

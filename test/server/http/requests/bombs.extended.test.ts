@@ -47,26 +47,12 @@ describe('a body that grows', () => {
     await api.get('/readyz').expect(200);
   });
 
-  it('an import row with very many unknown fields is accepted, and the known fields that follow them still take effect', async () => {
-    const { post, get } = await startSite();
+  it('an import row with too many names is refused, and nothing is imported', async () => {
+    const { post, ips } = await startSite();
     const unknown = Object.fromEntries(Array.from({ length: MAX_NAMES + 1 }, (_, n) => [`x${n}`, 0]));
-    const row = { ...unknown, network: 'default', vm_id: 'last', labels: { team: 'web' } };
-    const { ip } = (await post<{ ip: string }>('/allocations', { network: 'default', vm_id: 'first' })).body;
-    const next = ip.replace(/\d+$/, '77');
-    assertError(await post('/import', { allocations: [{ ...row, ip: next, dryRun: true }] }), 409, 'import_refused');
-    assert.equal((await post('/import', { allocations: [{ ...row, ip: next }] })).status, 200);
-    const [imported] = (await get<{ ip: string; labels: object }[]>('/allocations?vm_id=last')).body;
-    assert.deepEqual([imported?.ip, imported?.labels], [next, row.labels]);
-  });
-
-  it('POST /reconcile refuses an unsupported filter such as "tenant" even if thousands of ignorable fields precede it', async () => {
-    const { post } = await startSite();
-    const unknown = Object.fromEntries(Array.from({ length: MAX_NAMES }, (_, n) => [`x${n}`, 0]));
-    // A word that asks for something, a parameter of another call, and a setting of an allocation.
-    for (const name of ['except', 'tenant', 'hostname']) {
-      const refused = await post('/reconcile', { live: ['vm'], ...unknown, [name]: 'web' });
-      assertError(refused, 400, 'invalid_request', name);
-    }
+    const row = { ...unknown, network: 'default', vm_id: 'last', ip: '172.16.0.77' };
+    assertError(await post('/import', { allocations: [row] }), 400, 'invalid_json', 'body');
+    assert.deepEqual(await ips(''), []);
   });
 
   it('a subnet plan that would expand to too much data is refused before it is expanded', async () => {

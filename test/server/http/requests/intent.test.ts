@@ -20,7 +20,6 @@ describe('a request for a dry run that a call does not offer', () => {
     assertRefused(await post('/allocations?dry_run=false&dry_run=true', body), 'dry_run');
     assertRefused(await post('/allocations/bulk', { requests: [{ ...body, dry_run: true }] }), 'requests[0].dry_run');
     assert.deepEqual(await ips(''), []);
-    assert.equal((await post('/allocations?dry_run=false', { ...body, dry_run: false })).status, 201);
   });
 
   it('DELETE /ip/release, which has no dry-run mode, refuses dry_run in a JSON or form body and releases nothing', async () => {
@@ -83,19 +82,11 @@ describe('a field of a response that the call cannot set', () => {
     assert.equal((await patch(`/allocations/${allocation.id}`, allocation)).status, 200);
   });
 
-  it('updating or renewing an allocation succeeds if the request includes a read-only field with its current value', async () => {
+  it('updating an allocation accepts its current network, and refuses another', async () => {
     const { add, give, patch, post } = await startSite();
     await add('10.0.0.0/16', { kind: 'container', name: 'c' });
-    const request = { network: 'default', vm_id: 'a', hostname: 'a', ttl: 60 };
-    const { id } = await give(request);
-    for (const { status, text } of [
-      await patch(`/allocations/${id}`, { status: 'active' }),
-      await post(`/allocations/${id}/renew`, request),
-      await patch(`/allocations/${id}`, { network: 'default', hostname: 'b' }),
-      await post('/networks/default/reservations', { network_id: 'default', range: '172.16.0.9', reason: 'a' }),
-    ]) {
-      assert.ok(status < 300, text);
-    }
+    const { id } = await give({ network: 'default', vm_id: 'a', hostname: 'a', ttl: 60 });
+    assert.equal((await patch(`/allocations/${id}`, { network: 'default', hostname: 'b' })).status, 200);
     assertRefused(await patch(`/allocations/${id}`, { network: 'c' }), 'network');
     assertRefused(await post(`/allocations/${id}/renew`, { expires_at: '2030-01-01T00:00:00Z' }), 'expires_at');
   });
@@ -127,76 +118,6 @@ describe('the list of networks', () => {
     assertRefused(await get('/networks?cursor=nonsense'), 'cursor');
     for (const cidr of [a, b, c]) await remove(`/networks/${encodeURIComponent(cidr)}`);
     assert.deepEqual(await pagesOf('/networks?deleted=true&limit=2'), [[a, b], [c]]);
-  });
-});
-
-describe('an unknown name on a route of the first release', () => {
-  it('for backward compatibility, routes such as PATCH /networks/{id} ignore a harmless unknown field like "comment" with a warning', async () => {
-    const { api, give } = await startSite();
-    const { id } = await give({ network: 'default', vm_id: 'a' });
-    for (const path of ['/allocations', '/ip/allocations', '/networks', '/audit', '/networks/default/reservations']) {
-      await api
-        .get(`${V1}${path}?_=1&page=1`)
-        .expect(200)
-        .expect('Warning', /_, page/);
-    }
-    await api.get(`${V1}/history?vm_id=a&_=1`).expect(200).expect('Warning', /_/);
-    for (const path of [`/allocations/${id}`, '/networks/default']) {
-      await api
-        .patch(V1 + path)
-        .send({ comment: 'x' })
-        .expect(200)
-        .expect('Warning', /comment/);
-    }
-    await api
-      .delete(`${V1}/ip/release/a?reason=stop`)
-      .expect(200)
-      .expect('Warning', /reason/);
-  });
-
-  it('for backward compatibility, routes such as /ip/release ignore an unsupported "force" parameter with a warning', async () => {
-    const { api, add, give, post, ips } = await startSite();
-    const allocate = (vm_id: string) => give({ network: 'default', vm_id });
-    await allocate('a');
-    const b = await allocate('b');
-    const c = await allocate('c');
-    const d = await allocate('d');
-    const reserved = await post<{ id: string }>('/networks/default/reservations', { range: '172.16.0.9', reason: 'a' });
-    const empty = await add('10.0.0.0/24');
-    for (const send of [
-      () => api.delete(`${V1}/ip/release/a?force=true`),
-      () => api.delete(`${V1}/ip/release-by-ip/${b.ip}?force`),
-      () => api.post(`${V1}/allocations/${c.id}/release?force=1`),
-      () => api.patch(`${V1}/allocations/${d.id}?force=true`).send({ hostname: 'web' }),
-      () => api.delete(`${V1}/networks/default/reservations/${reserved.body.id}?force=true`),
-      () => api.patch(`${V1}/networks/default`).send({ description: 'lab', force: true }),
-      () => api.delete(`${V1}/networks/${empty.id}`).send({ force: true }),
-      () => api.get(`${V1}/ip/allocations?force=true`),
-    ]) {
-      const { status, text, headers } = await send();
-      assert.ok(status < 300, text);
-      assert.match(headers.warning ?? '', /force/);
-    }
-    assert.deepEqual(await ips(''), [d.ip]);
-  });
-
-  it("?force=true does not let a host release another host's allocation, or let a PATCH give an allocation to a different VM", async () => {
-    const { give, patch, remove } = await startSite();
-    const { id } = await give({ network: 'default', vm_id: 'a', host: 'hv1' });
-    assert.equal((await remove('/ip/release/a?host=hv2&force=true')).status, 409);
-    assert.equal((await patch(`/allocations/${id}?force=true`, { vm_id: 'b' })).status, 409);
-  });
-
-  it('the API refuses an unsupported parameter that seems meant to narrow a request, such as ?nic= on /ip/release', async () => {
-    const { get, give, patch, post, remove } = await startSite();
-    const { id } = await give({ network: 'default', vm_id: 'a' });
-    for (const name of ['page', 'offset', 'hostname', 'tenant_id', 'filter', 'createdAfter']) {
-      assertRefused(await get(`/ip/allocations?${name}=2`), name);
-    }
-    assertRefused(await remove('/ip/release/a?nic=eth1'), 'nic');
-    assertRefused(await remove('/ip/release/a?if_host=hv-1'), 'if_host');
-    assertRefused(await patch(`/allocations/${id}`, { ttl: 60 }), 'ttl');
-    assertRefused(await post('/reconcile', { live: ['b'], protected: ['a'] }), 'protected');
   });
 });
 

@@ -66,12 +66,10 @@ describe('parseStepwise', () => {
     assert.ok(parsed.mock.calls.every(({ arguments: [text] }) => text.length < 20_000));
   });
 
-  it('by default, the incremental JSON parser refuses an object with more than 10,000 keys', () => {
+  it('the incremental JSON parser refuses an object with more than 10,000 keys', () => {
     const objectOf = (length: number) => `{${Array.from({ length }, (_, n) => `"x${n}":0`).join()}}`;
     assert.equal(parse(objectOf(MAX_NAMES)).isAmbiguous, false);
     assert.throws(() => parse(objectOf(MAX_NAMES + 1)), { code: 'invalid_json', message: /10000 names/ });
-    const { value } = finish(parseStepwise(Buffer.from(objectOf(2 * MAX_NAMES)), (name) => name === 'x15000'));
-    assert.deepEqual(Object.keys(value as object).slice(MAX_NAMES - 1), ['x9999', 'x15000']);
   });
 
   it('the parser for large JSON request bodies skips a byte order mark, and rejects invalid UTF-8', async () => {

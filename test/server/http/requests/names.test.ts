@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import request from 'supertest';
+import { OPERATIONS_BY_ID } from '../../../../src/api/endpoints.ts';
+import type { Operation } from '../../../../src/api/operations/operation.ts';
+import { memberRule, parameterRule } from '../../../../src/api/unknown-names/names.ts';
 import { createTestApp } from '../../../support/app.ts';
 import { assertError } from '../../../support/error-response.ts';
 
@@ -32,6 +35,12 @@ describe('an unknown name', () => {
     [ALLOCATIONS, { network: 'default', usedBy: 'a' }, 'usedBy', 'vm_id'],
     [ALLOCATIONS, { network: 'default', vm_id: 'a', 'ttl-hours': 1 }, 'ttl-hours', 'ttl_hours'],
     [`${ALLOCATIONS}/bulk`, { requests: [{ network: 'default', vmid: 'a' }] }, 'requests[0].vmid', 'vm_id'],
+    [ALLOCATE, { vm_id: 'a', subnet: '10.0.0.0/24' }, 'subnet', 'network'],
+    [ALLOCATE, { vm_id: 'a', mac_address: 'auto' }, 'mac_address', 'mac'],
+    [NETWORKS, { cidr: '10.0.0.0/24', exclusions: ['10.0.0.9'] }, 'exclusions', 'excluded'],
+    [NETWORKS, { cidr: '10.0.0.0/24', ntp_server: '10.0.0.1' }, 'ntp_server', 'ntp_servers'],
+    ['/api/v1/reconcile', { live: ['a'], node: 'hv1' }, 'node', 'host'],
+    ['/api/v1/reconcile', { live: ['a'], grace: 3600 }, 'grace', 'grace_seconds'],
     [NETWORKS, { cidr: '10.0.0.0/24', gatway: '10.0.0.1' }, 'gatway', 'gateway'],
     [
       `${NETWORKS}/default/reservations`,
@@ -75,25 +84,68 @@ describe('an unknown name', () => {
     assertError(await api.delete('/api/v1/ip/release/a').send({ ip: '172.16.0.9' }), 400, 'invalid_request', 'ip');
     assertError(await api.get(ALLOCATIONS).send({ vm_id: 'b' }), 400, 'invalid_request', 'vm_id');
     assert.equal(pool.network('default').count, 1);
-    await api.delete('/api/v1/ip/release/a').send({ vm_id: 'a' }).expect(200).expect('Warning', /vm_id/);
+    await api.delete('/api/v1/ip/release/a').send({ vm_id: 'a' }).expect(200);
   });
 
-  it('POST /allocations succeeds with a warning if the body has the unknown field dns_server', async () => {
-    const { api } = await start();
-    const body = { network: 'default', dns_server: '10.0.0.1' };
-    await api
-      .post(ALLOCATIONS)
-      .send(body)
-      .expect(201)
-      .expect('Warning', /dns_server/);
+  it('a release refuses an unknown condition in its URL or body, and releases nothing', async () => {
+    const { api, pool } = await start();
+    await api.post(ALLOCATE).send({ vm_id: 'a', host: 'hv1' }).expect(201);
+    const path = '/api/v1/ip/release/a';
+    for (const request of [api.delete(`${path}?hypervisor=hv2`), api.delete(path).send({ hypervisor: 'hv2' })]) {
+      assert.equal(assertError(await request, 400, 'invalid_request', 'hypervisor').suggestion, 'host');
+    }
+    for (const name of ['force', 'instance', 'reason']) {
+      assertError(await api.delete(`${path}?${name}=true`), 400, 'invalid_request', name);
+    }
+    assertError(await api.delete(path).send({ vm_id: 'b' }), 400, 'invalid_request', 'vm_id');
+    assertError(await api.delete(path).set('If-Match', '"7"'), 400, 'invalid_request', 'If-Match');
+    assert.equal(pool.network('default').count, 1);
   });
 
-  it('/ip/allocate ignores the unknown field hostName with a warning, instead of rejecting it as a misspelling', async () => {
+  // A query takes a request off the fast path.
+  for (const path of [ALLOCATE, `${ALLOCATE}?network=default`]) {
+    it(`POST ${path} refuses a field of the long call, such as nic, and names that call`, async () => {
+      const { api, pool } = await start();
+      for (const [name, value] of Object.entries({ nic: 'eth1', ttl: 60, tags: ['a'] })) {
+        const response = await api.post(path).send({ vm_id: 'a', [name]: value });
+        assertError(response, 400, 'invalid_request', name);
+        assert.match(response.body.error, /use POST \/api\/v1\/allocations/);
+      }
+      assert.equal(pool.network('default').count, 0);
+    });
+  }
+
+  it('every operation refuses an unknown field, and all but the probes refuse an unknown query parameter', () => {
+    const lenient: string[] = [];
+    for (const [id, operation] of Object.entries<Operation>(OPERATIONS_BY_ID)) {
+      const refusal = { code: 'invalid_request', details: { field: 'flavour' } };
+      if (operation.body && !operation.bodyType) {
+        assert.throws(() => memberRule(id, operation)({ flavour: 'a' }), refusal, id);
+      }
+      if (operation.acceptsAnyQuery) lenient.push(id.replace('GET ', ''));
+      else assert.throws(() => parameterRule(id, operation)('flavour', {}), refusal, id);
+    }
+    assert.deepEqual(lenient.sort(), [
+      '/api/v1/health',
+      '/api/v1/openapi.json',
+      '/healthz',
+      '/livez',
+      '/metrics',
+      '/readyz',
+    ]);
+  });
+
+  it("a read accepts a cache buster, a probe accepts any parameter, and Terraform's GET may have a body", async () => {
     const { api } = await start();
-    for (const name of ['hostName', 'host_name']) {
-      const response = await api.post(ALLOCATE).send({ vm_id: name, host: 'kvm1', [name]: 'web' });
-      assert.ok(response.ok, response.text);
-      assert.match(String(response.get('Warning')), new RegExp(name));
+    await api.post(ALLOCATE).send({ vm_id: 'a' }).expect(201);
+    for (const request of [
+      api.get(`${ALLOCATIONS}?_=1767323045`),
+      api.get('/api/v1/vms?_=1767323045'),
+      api.get('/readyz?verbose'),
+      api.get('/livez?vrf=blue'),
+      api.get('/api/v1/vms/a').send({ name: 'eth0', networks: ['default'] }),
+    ]) {
+      assert.equal((await request.expect(200)).get('Warning'), undefined);
     }
   });
 
@@ -109,29 +161,15 @@ describe('an unknown name', () => {
     );
   });
 
-  it('the allocation routes ignore an unknown field, but report it in a Warning header, the log, and a counter in /health', async () => {
-    const { api, log } = await start();
-    assert.equal('ignored_names' in ((await api.get('/api/v1/health')).body as object), false);
-    const bodies: [path: string, body: object][] = [
-      [ALLOCATE, { vm_id: 'a', color: 'red', 'ü"\n': 1 }],
-      [ALLOCATIONS, { network: 'default', vm_id: 'b', vm_name: 'web', color: 'red' }],
-    ];
-    for (const [path, body] of bodies) {
-      const response = await api.post(path).send(body).expect(201);
-      assert.match(response.get('Warning') ?? '', /^299 - "[^"]*color[^"]*"$/);
-    }
-    await api.post(`${ALLOCATE}?color=red`).send({ vm_id: 'a' }).expect(200).expect('Warning', /color/);
-    await api.get('/readyz?verbose').expect(200);
-    const { ignored_names } = (await api.get('/api/v1/health')).body as { ignored_names: object };
-    assert.deepEqual(ignored_names, {
-      'POST /api/v1/ip/allocate color': 2,
-      'POST /api/v1/ip/allocate ???': 1,
-      'POST /api/v1/allocations vm_name': 1,
-      'POST /api/v1/allocations color': 1,
-      'GET /readyz verbose': 1,
-    });
-    const logged = log.filter(({ level }) => level === 'warn').map(({ facts }) => facts.name);
-    assert.deepEqual(logged, ['color', '???', 'vm_name', 'color', 'verbose']);
+  it('the unknown names in the rows of an import are ignored with a warning', async () => {
+    const { api } = await start();
+    const networks = [{ cidr: '10.1.0.0/24', ntp_server: 'a', expires_at: '2030-01-01' }];
+    const allocations = [{ ip: '10.1.0.9', vm_id: 'a', color: 'red', primary: 'no' }];
+    const { body } = await api.post('/api/v1/import').send({ networks, allocations }).expect(200);
+    assert.deepEqual(
+      [body.allocations, body.warnings],
+      [1, ['Unknown names are ignored: expires_at, ntp_server (did you mean ntp_servers?), primary, color']],
+    );
   });
 
   it('a misspelled field in a row of an import is refused', async () => {
@@ -148,14 +186,90 @@ describe('an unknown name', () => {
       [{ list: 'allocations', index: 0, field: 'vmid', code: 'invalid_request', error: '' }],
     );
   });
+});
 
-  it('the API accepts its own response for a network or an allocation as a request body, read-only fields included', async () => {
+describe('a malformed value', () => {
+  const cases: [path: string, body: object, field: string][] = [
+    [NETWORKS, { cidr: '10.1.0.0/24', ntp_servers: ['pool.ntp.org'] }, 'ntp_servers'],
+    [NETWORKS, { cidr: '10.1.0.0/24', subnet_length: '30' }, 'subnet_length'],
+    [ALLOCATIONS, { network: 'default', ptr: true }, 'ptr'],
+    [`${ALLOCATIONS}/bulk`, { requests: [{ network: 'default', aliases: 'www' }] }, 'requests[0].aliases'],
+    [ALLOCATE, { vm_id: 'a', take_over: 'false' }, 'take_over'],
+    ['/api/v1/reconcile', { live: ['a'], allow_empty: 'maybe' }, 'allow_empty'],
+  ];
+  for (const [path, body, field] of cases) {
+    it(`POST ${path} refuses a malformed ${field}, and changes nothing`, async () => {
+      const { api, pool } = await start();
+      assertError(await api.post(path).send(body), 400, 'invalid_request', field);
+      assert.deepEqual([[...pool.networks].length, pool.network('default').count], [1, 0]);
+    });
+  }
+});
+
+describe('a response that is sent back', () => {
+  for (const query of ['', '?names=dotmac']) {
+    it(`the API accepts its response to GET${query} for a network, in a change and to add it again`, async () => {
+      const { api } = await start();
+      const request = { cidr: '10.0.0.0/24', name: 'vms', pools: [{ name: 'a', range: '10.0.0.8/29' }] };
+      await api.post(NETWORKS).send(request).expect(201);
+      const { body } = await api.get(`${NETWORKS}/vms${query}`);
+      const listed = (await api.get(`${NETWORKS}?tree=true&stats=true&within=10.0.0.0/8`)).body[0];
+
+      for (const network of [body, listed]) {
+        const changed = await api.patch(`${NETWORKS}/vms`).send({ ...network, description: 'lab' });
+        assert.deepEqual([changed.status, changed.body.description], [200, 'lab'], changed.text);
+        await api.delete(`${NETWORKS}/vms`).expect(204);
+        const added = await api.post(NETWORKS).send(network);
+        assert.deepEqual([added.status, added.body.warnings], [201, undefined], added.text);
+      }
+    });
+
+    it(`the API accepts its response to GET${query} for an allocation, in every call that takes one`, async () => {
+      const { api } = await start();
+      const { id } = (await api.post(ALLOCATIONS).send({ network: 'default', vm_id: 'a', ttl: 60 })).body;
+      const { body } = await api.get(`${ALLOCATIONS}/${id}${query}`);
+      await api.patch(`${ALLOCATIONS}/${id}`).send(body).expect(200);
+      await api.post(`${ALLOCATIONS}/${id}/renew`).send(body).expect(200);
+      const { lease_time: _, ...again } = body; // a request has either a duration or an end
+      await api.post(ALLOCATIONS).send(again).expect(200);
+      await api
+        .post(`${ALLOCATIONS}/bulk`)
+        .send({ requests: [again] })
+        .expect(200, /"existing":1/);
+    });
+  }
+
+  it("the API accepts a reservation with DotMac's names, to add it again", async () => {
     const { api } = await start();
-    const network = (await api.post(NETWORKS).send({ cidr: '10.0.0.0/24' })).body as object;
-    const changed = await api.patch(`${NETWORKS}/10.0.0.0%2F24`).send({ ...network, name: 'vms' });
-    assert.equal(changed.status, 200, JSON.stringify(changed.body));
-    const allocation = (await api.post(ALLOCATE).send({ vm_id: 'a' })).body as object;
+    const path = `${NETWORKS}/default/reservations`;
+    const { body } = await api.post(path).send({ ip_address: '172.16.0.9', description: 'router' }).expect(201);
+    await api.delete(`${path}/${body.id}`).expect(204);
+    const { reservation_time: _, ...again } = body; // null, which no request may use for "forever"
+    await api.post(path).send(again).expect(201);
+  });
+
+  it('the short call accepts its own response, also one with several addresses', async () => {
+    const { api } = await start();
+    await api.post(NETWORKS).send({ cidr: '10.0.0.0/24', name: 'p2p', subnet_length: 30, dns_servers: ['10.9.9.9'] });
+    const allocation = (await api.post(ALLOCATE).send({ vm_id: 'a', network: 'p2p' })).body as object;
     await api.post(ALLOCATE).send(allocation).expect(200, allocation);
+    const dual = (await api.post(ALLOCATE).send({ vm_id: 'a', networks: ['p2p', 'default'] })).body as object;
+    await api.post(ALLOCATE).send(dual).expect(200);
+  });
+
+  it('a name that no response has is refused in a response too, and so is a read-only field on its own', async () => {
+    const { api } = await start();
+    const allocation = (await api.post(ALLOCATE).send({ vm_id: 'a' })).body as object;
+    assertError(await api.post(ALLOCATE).send({ ...allocation, nic: 'eth1' }), 400, 'invalid_request', 'nic');
+    const request = { network: 'default', gateway: '172.16.0.9' };
+    assertError(await api.post(ALLOCATIONS).send(request), 400, 'invalid_request', 'gateway');
+  });
+
+  it('a changed setting that the call cannot apply causes a warning', async () => {
+    const { api } = await start();
+    const { body } = await api.post(ALLOCATIONS).send({ network: 'default', vm_id: 'a', host: 'hv1' });
+    const changed = await api.patch(`${ALLOCATIONS}/${body.id}`).send({ ...body, host: 'hv2' });
+    assert.deepEqual([changed.body.host, changed.body.warnings], ['hv1', ['Unknown names are ignored: host']]);
   });
 });
 
@@ -207,7 +321,15 @@ describe("DotMac's names", () => {
     const { api } = await start();
     const path = `${NETWORKS}/default/reservations`;
     const reserve = (body: object) => api.post(path).send(body);
-    const dotmac = { ip_address: '172.16.0.9', reserved_for: 'vm-1', reservation_time: 3600, priority: 5 };
+    const dotmac = {
+      tenant_id: 'acme',
+      network_id: 'default',
+      custom_fields: {},
+      ip_address: '172.16.0.9',
+      reserved_for: 'vm-1',
+      reservation_time: 3600,
+      priority: 5,
+    };
     const reserved = await reserve({ ...dotmac, description: 'router' }).expect(201);
     const { range, vm_id, reason, expires_at } = reserved.body as Record<string, unknown>;
     assert.deepEqual(

@@ -7,7 +7,7 @@ import { pathParser, queryParser } from '../../../../src/server/http/requests/pa
 const refuseX = (name: string) => {
   if (name === 'x') throw new PoolError('invalid_request', 'x is unknown', { field: 'x' });
 };
-const parser = queryParser(
+const parse = queryParser(
   [
     path('id', '', TEXT),
     query('name', '', TEXT),
@@ -18,15 +18,12 @@ const parser = queryParser(
   ],
   refuseX,
 );
-const parse = (text: string, ignored: string[] = []) => parser(text, ignored);
 
 describe('http.queryParser', () => {
-  it('the query string parser converts each parameter to its declared type, and reports the unknown parameters that it ignored', () => {
+  it('the query string parser converts each parameter to its declared type, and skips the unknown parameters that its rule accepts', () => {
     assert.deepEqual(parse(''), {});
-    const ignored: string[] = [];
     const text = 'name=a%20b&force&limit=7&at=1970-01-01T00:00:01Z&status=off&id=x&constructor=1&id=y';
-    assert.deepEqual(parse(text, ignored), { name: 'a b', force: true, limit: 7, at: 1000, status: 'off' });
-    assert.deepEqual(ignored, ['id', 'constructor']);
+    assert.deepEqual(parse(text), { name: 'a b', force: true, limit: 7, at: 1000, status: 'off' });
   });
 
   it('the query parser names a parameter that is malformed or appears twice', () => {
@@ -50,11 +47,11 @@ describe('http.queryParser', () => {
   it('the query string parser refuses an unescaped + in a VM ID, and the error says to write %2B', () => {
     const ids = queryParser([query('vm_id', '', ID_TEXT), query('name', '', TEXT)], () => undefined);
     assert.throws(
-      () => ids('name=x&vm_id=a+b', []),
+      () => ids('name=x&vm_id=a+b'),
       (error) => error instanceof PoolError && error.details.field === 'vm_id' && error.message.includes('%2B'),
     );
-    assert.deepEqual(ids('name=a+b&vm_id=a%2Bb', []), { name: 'a b', vm_id: 'a+b' });
-    assert.deepEqual(ids('name=a+b&vm_id=a%20b', []), { name: 'a b', vm_id: 'a b' });
+    assert.deepEqual(ids('name=a+b&vm_id=a%2Bb'), { name: 'a b', vm_id: 'a+b' });
+    assert.deepEqual(ids('name=a+b&vm_id=a%20b'), { name: 'a b', vm_id: 'a b' });
   });
 
   it('the query string parser does not drop a parameter that follows more than 1,000 other parameters', () => {

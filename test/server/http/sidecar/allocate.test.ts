@@ -71,9 +71,9 @@ describe('POST /api/v1/ip/allocate', () => {
     for (const type of types) await api.post(ALLOCATE).set('Content-Type', type).send('{"vm_id":"vm-1"}').expect(200);
   });
 
-  it('/ip/allocate ignores a byte order mark and unknown fields', async () => {
+  it('/ip/allocate ignores a byte order mark', async () => {
     const { api } = await start();
-    await api.post(ALLOCATE).type('json').send('\ufeff{"vm_id":"vm-1","tags":{"vm_id":"no"}}').expect(201);
+    await api.post(ALLOCATE).type('json').send('\ufeff{"vm_id":"vm-1","custom_fields":{"vm_id":"no"}}').expect(201);
   });
 
   it('/ip/allocate accepts a compressed body', async () => {

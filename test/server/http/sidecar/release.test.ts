@@ -109,7 +109,7 @@ describe('DELETE /api/v1/ip/release/{vm_id}', () => {
     assertError(await api.delete('/api/v1/ip/release/vm-1?ip=::ffff:172.16.0.2'), 409, 'address_mismatch'); // of IPv6
     const hidden = (others: string) => `/api/v1/ip/release/vm-1?${others.repeat(1500)}ip=172.16.0.9`;
     assertError(await api.delete(hidden('&')), 409, 'address_mismatch');
-    assertError(await api.delete(hidden('a&')), 409, 'address_mismatch');
+    assertError(await api.delete(hidden('_&')), 409, 'address_mismatch');
     assert.equal(await ipOf('vm-1'), '172.16.0.2');
   });
 });

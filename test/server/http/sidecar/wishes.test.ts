@@ -139,7 +139,7 @@ for (const path of ['/api/v1/ip/allocate', '/api/v1/ip/allocate?network=default'
         ['a', OTHER_MAC, MAC, /a already has the MAC/],
         ['b', MAC, undefined, /already used by a$/],
         ['c', '01:00:5e:00:00:01', undefined, /unicast/],
-        ['d', 7, undefined, /mac is invalid.*was ignored/],
+        ['d', 'none', undefined, /neither auto nor/],
       ] as const;
       for (const [vm_id, mac, expected, reason] of cases) {
         const allocation = await allocate({ vm_id, mac });

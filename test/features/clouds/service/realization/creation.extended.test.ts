@@ -230,10 +230,8 @@ describe('a network that is realized', () => {
     await refused(lab.patch('/networks/default', { provider: 'lab' }), 'invalid_request', /only with "realize"/);
   });
 
-  it("adding a network without asking for a cloud subnet ignores the request's provider and zone fields, with a warning", async () => {
+  it('adding a network without asking for a cloud subnet is refused if the request names a provider', async () => {
     const lab = await startLab();
-    const response = await lab.post('/networks', { ...WEB, provider: 'Amazon Web Services', zone: 3, zones: ['a'] });
-    assert.equal(response.status, 201, response.text);
-    assert.match(response.get('Warning') ?? '', /ignored: provider, zone, zones/);
+    await refused(lab.post('/networks', { ...WEB, provider: 'lab' }), 'invalid_request', /only with "realize"/);
   });
 });
