@@ -10,6 +10,8 @@ import { PAUSE_IMAGE } from './node.ts';
 
 /** The tag of the image of the previous release. */
 export const RELEASED_TAG = 'released';
+/** The hook of the previous release, in the stand-in hypervisor. The current hook needs the current service. */
+export const RELEASED_HOOK = 'released-hook.sh';
 /** How long the stand-in hypervisor takes to stop its VM: longer than a pod without VMs may take. */
 const STOP_SECONDS = 30;
 
@@ -29,12 +31,13 @@ const PUSH = `docker() {
  * own network, because a tap needs a capability.
  */
 const HYPERVISOR = String.raw`#!/bin/sh -e
-settings=$(vm-hook.sh start guest)
+hook=${'$'}{1:-vm-hook.sh}
+settings=$($hook start guest)
 eval "$settings"
 qemu-system-x86_64 -nodefaults -display none -m 128 -serial null \
   -kernel /guest/vmlinuz -initrd /guest/initrd.cpio -append "${KERNEL_FLAGS} ip=$IP::$GATEWAY:255.255.255.0" \
   -netdev "user,id=lan,restrict=on,net=$NETWORK,host=$GATEWAY,hostfwd=tcp::2323-$IP:23" -device virtio-net-pci,netdev=lan,romfile= &
-trap 'sleep ${STOP_SECONDS}; kill $!; vm-hook.sh destroy guest "$IP"; exit' TERM
+trap 'sleep ${STOP_SECONDS}; kill $!; $hook destroy guest "$IP"; exit' TERM
 wait
 `;
 
@@ -68,6 +71,7 @@ export async function pushStandIns(host: RealHost): Promise<void> {
   await makeImage(host, hypervisor, {
     programs: ['/usr/bin/curl', '/usr/bin/qemu-system-x86_64'],
     lines: `install /tmp/hypervisor /srv/current/config/vm-hook.sh usr/bin
+      install /srv/released/config/vm-hook.sh usr/bin/${RELEASED_HOOK}
       mkdir guest; install -m 644 /srv/guest/{vmlinuz,initrd.cpio} guest
       cp --recursive --parents /usr/share/{qemu,seabios} .`,
     changes: ['CMD ["hypervisor"]'],

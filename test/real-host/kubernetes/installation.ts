@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { pageText, shellBlocks } from '../../support/page.ts';
+import { RELEASED_HOOK } from './images.ts';
 import type { Cluster } from './cluster.ts';
 
 export const PAGE = 'docs/operate/kubernetes.md';
@@ -18,6 +19,8 @@ export class Installation {
   /** A sidecar needs none. */
   #token = '';
   #vms = 0;
+  /** Whether the hosts still run the hook of the previous release. */
+  hasReleasedHook = false;
 
   private constructor(cluster: Cluster, form: Form, namespace: string) {
     this.#cluster = cluster;
@@ -58,8 +61,8 @@ export class Installation {
     const url = `http://ippool.${this.#namespace}.svc.cluster.local:8080`;
     const hook =
       this.#form === 'sidecar'
-        ? `kubectl exec ippool-0 -c hypervisor -- env IPPOOL_RUN_DIR=/dev/shm/${id} vm-hook.sh`
-        : `IPPOOL_URL=${url} IPPOOL_RUN_DIR=$(mktemp -d) config/vm-hook.sh`;
+        ? `kubectl exec ippool-0 -c hypervisor -- env IPPOOL_RUN_DIR=/dev/shm/${id} ${this.hasReleasedHook ? RELEASED_HOOK : 'vm-hook.sh'}`
+        : `IPPOOL_URL=${url} IPPOOL_RUN_DIR=$(mktemp -d) ${this.hasReleasedHook ? '/srv/released/' : ''}config/vm-hook.sh`;
     const settings = await this.run(`${hook} start ${id}`);
     this.addresses[id] = /^IP='(.+)'$/m.exec(settings)?.[1] ?? assert.fail(settings);
   }

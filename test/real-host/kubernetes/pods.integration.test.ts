@@ -4,7 +4,7 @@ import { after, before, describe, it } from 'node:test';
 import { shellBlocks } from '../../support/page.ts';
 import { IS_FULL_SIZE } from '../../support/size.ts';
 import { Cluster, missingCluster } from './cluster.ts';
-import { RELEASED_TAG } from './images.ts';
+import { RELEASED_HOOK, RELEASED_TAG } from './images.ts';
 import { type Form, Installation, PAGE } from './installation.ts';
 
 const [, [INSTALL], [APPLY]] = shellBlocks(PAGE, '## Start');
@@ -18,7 +18,14 @@ const CREATE_CERTIFICATE =
 
 /** The manual's installation, in the form for one machine. */
 const installOf = (form: Form) => `${INSTALL.replace('cluster.yaml', `${form}.yaml`)} --set antiAffinity=preferred`;
-const releasedInstallOf = (form: Form) => `cd /srv/released; ${installOf(form)} --set image.tag=${RELEASED_TAG}`;
+
+async function installReleased(cluster: Cluster, form: Form, namespace: string): Promise<Installation> {
+  const hook = form === 'sidecar' ? `--set 'hypervisor.containers[0].args={hypervisor,${RELEASED_HOOK}}'` : '';
+  const install = `cd /srv/released; ${installOf(form)} --set image.tag=${RELEASED_TAG} ${hook}`;
+  const site = await Installation.make(cluster, form, namespace, install);
+  site.hasReleasedHook = true;
+  return site;
+}
 
 if (IS_FULL_SIZE) describe('ippool in Kubernetes', { skip: missingCluster() }, testInPods);
 
@@ -56,7 +63,7 @@ function testInPods(): void {
     });
 
     it(`an upgrade from the chart of the previous release with --reuse-values keeps every address (${form})`, async () => {
-      site = await Installation.make(cluster, form, `released-${form}`, releasedInstallOf(form));
+      site = await installReleased(cluster, form, `released-${form}`);
       await site.startVm();
 
       const upgrade = async () => {
@@ -66,13 +73,14 @@ function testInPods(): void {
       await (form === 'cluster' ? site.whileVmsStart(upgrade) : upgrade());
       assert.ok(!(await site.run(`kubectl get pods -o 'jsonpath={..spec..image}'`)).includes(RELEASED_TAG));
 
+      site.hasReleasedHook = false;
       await site.startVm();
       await site.assertPool();
     });
   }
 
   it('a dead etcd member of the chart of the previous release is replaced while VMs start', async () => {
-    site = await Installation.make(cluster, 'cluster', 'released-member', releasedInstallOf('cluster'));
+    site = await installReleased(cluster, 'cluster', 'released-member');
     await site.startVm();
     await loseMember();
 
