@@ -75,7 +75,7 @@ function isTemporary(error: unknown): boolean {
 }
 
 /** https://html.spec.whatwg.org/multipage/server-sent-events.html#parsing-an-event-stream, as this service writes it */
-async function* messagesIn(pieces: AsyncIterable<string>): AsyncGenerator<Message> {
+export async function* messagesIn(pieces: AsyncIterable<string>): AsyncGenerator<Message> {
   let rest = '';
   for await (const piece of pieces) {
     const blocks = (rest + piece).split('\n\n');

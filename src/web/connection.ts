@@ -1,15 +1,21 @@
 import type { Activity } from '../client/client.ts';
+import { messagesIn } from '../client/events.ts';
 import { consoleUrlOf } from './root.ts';
+import { fetchFromService } from './service-fetch.ts';
 
 /** How long pages wait for the stream to open, in milliseconds. Without a limit, a proxy that buffers it would keep them empty. */
 const CONNECT_MS = 2000;
-/** The delay before reconnecting after the service has refused the stream, in milliseconds. */
+/** The delay before reconnecting after the stream has ended or was refused, in milliseconds. */
 const RETRY_MS = 2000;
+const STREAM_TYPE = 'text/event-stream';
 
 /** Receives each message of the stream. It gets undefined when the stream opens or reopens, because changes may have been missed. */
 type Listener = (activity: Activity | undefined) => void;
 
-/** The stream of server-sent events in which the service summarizes changes. It reconnects until it is closed. */
+/**
+ * The stream of server-sent events in which the service summarizes changes. It reconnects until it is closed. It is no EventSource, because
+ * that cannot send the session's key.
+ */
 export class LiveConnection {
   /** Resolves when the first attempt to connect has succeeded, failed, or taken too long. */
   readonly started: Promise<unknown>;
@@ -17,7 +23,7 @@ export class LiveConnection {
   readonly #listeners = new Set<Listener>();
   readonly #onState: () => void;
   readonly #onError: () => void;
-  #source: EventSource;
+  readonly #closed = new AbortController();
   #retry: ReturnType<typeof setTimeout> | undefined;
 
   /**
@@ -27,9 +33,8 @@ export class LiveConnection {
   constructor(onState: () => void, onError: () => void) {
     this.#onState = onState;
     this.#onError = onError;
-    this.#source = this.#connect();
-    this.started = new Promise((resolve) => {
-      for (const type of ['open', 'error']) this.#source.addEventListener(type, resolve);
+    this.started = new Promise<void>((resolve) => {
+      void this.#connect(resolve);
       setTimeout(resolve, CONNECT_MS);
     });
   }
@@ -42,24 +47,34 @@ export class LiveConnection {
 
   close(): void {
     clearTimeout(this.#retry);
-    this.#source.close();
+    this.#closed.abort();
   }
 
-  #connect(): EventSource {
-    const source = new EventSource(consoleUrlOf('/api/v1/activity'));
-    source.onmessage = ({ data }: MessageEvent<string>) => this.#publish(JSON.parse(data) as Activity);
-    source.onopen = () => {
-      this.#setLost(false);
-      this.#publish(undefined);
-    };
-    source.onerror = () => {
-      this.#setLost(true);
-      this.#onError();
-      // The browser connects again by itself, except after a response with an error.
-      if (source.readyState !== EventSource.CLOSED) return;
-      this.#retry = setTimeout(() => (this.#source = this.#connect()), RETRY_MS);
-    };
-    return source;
+  /** @param onAttempted called when the stream has opened, or has failed to */
+  async #connect(onAttempted?: () => void): Promise<void> {
+    await this.#read(onAttempted).catch(() => undefined); // the page shows only that the stream is lost
+    onAttempted?.();
+    if (this.#closed.signal.aborted) return;
+
+    this.#retry = setTimeout(() => void this.#connect(), RETRY_MS);
+    this.#setLost(true);
+    this.#onError();
+  }
+
+  async #read(onOpen?: () => void): Promise<void> {
+    const { ok, headers, body } = await fetchFromService(consoleUrlOf('/api/v1/activity'), {
+      headers: { Accept: STREAM_TYPE },
+      cache: 'no-store', // otherwise a second tab would wait for the first one's response to end
+      signal: this.#closed.signal,
+    });
+    if (!ok || !body || !headers.get('Content-Type')?.startsWith(STREAM_TYPE)) return;
+
+    this.#setLost(false);
+    this.#publish(undefined);
+    onOpen?.();
+    for await (const { data } of messagesIn(textPiecesOf(body))) {
+      if (data !== undefined) this.#publish(JSON.parse(data) as Activity);
+    }
   }
 
   #publish(activity: Activity | undefined): void {
@@ -71,4 +86,10 @@ export class LiveConnection {
     this.isLost = isLost;
     this.#onState();
   }
+}
+
+/** Safari cannot iterate over a stream with `for await`. */
+async function* textPiecesOf(body: NonNullable<Response['body']>): AsyncGenerator<string> {
+  const reader = body.pipeThrough(new TextDecoderStream()).getReader();
+  for (let piece = await reader.read(); !piece.done; piece = await reader.read()) yield piece.value;
 }

@@ -21,7 +21,7 @@ export function useCurl(): (call: CurlCall) => string {
       session?.has_private_ca && '--cacert "$IPPOOL_CACERT"',
       session?.needs_client_certificate && '--cert "$IPPOOL_CERT" --key "$IPPOOL_KEY"',
       method !== (body ? 'POST' : 'GET') && `-X ${method}`,
-      typeof session?.csrf_token === 'string' && '-H "Authorization: Bearer $IPPOOL_TOKEN"',
+      session?.has_session && '-H "Authorization: Bearer $IPPOOL_TOKEN"',
       body && `-H 'Content-Type: application/json' -d ${shellQuoted(JSON.stringify(body))}`,
       shellQuoted(consoleUrlOf(path)),
     ]

@@ -1,8 +1,10 @@
 import { CLOUD_FIELDS } from '../api/values/cloud-fields.ts';
+import { SESSION_KEY_HEADER, splitSessionKey } from '../api/values/session-key.ts';
 import { Unreachable } from '../client/errors.ts';
 import { apiErrorOf } from '../client/response.ts';
 import { consoleUrlOf } from './root.ts';
 import { fetchFromService } from './service-fetch.ts';
+import { storedSessionKey, storeSessionKey } from './session-key.ts';
 
 /** The response to GET /login/session. */
 export interface ConsoleSession {
@@ -11,8 +13,10 @@ export interface ConsoleSession {
   readonly role: string | null;
   /** Set if the user has the role `approver` in addition to `role`. */
   readonly is_approver?: true;
-  /** The token to send with every change. It is null if nobody has signed in, as when the service requires no sign-in. */
-  readonly csrf_token: string | null;
+  /** False if nobody has signed in, as when the service requires no sign-in. */
+  readonly has_session: boolean;
+  /** The key with which the session was loaded. It is not part of the response. */
+  readonly key: string | null;
   /** Whether users can sign in through an OpenID Connect provider. */
   readonly has_provider: boolean;
   readonly is_demo?: true;
@@ -34,7 +38,7 @@ export interface ConsoleSession {
 
 /** Whether two responses are about the same session, whatever has changed in the site between them. */
 export function isSameSession(a: ConsoleSession, b: ConsoleSession): boolean {
-  return (['actor', 'role', 'is_approver', 'csrf_token'] as const).every((name) => a[name] === b[name]);
+  return (['actor', 'role', 'is_approver', 'has_session', 'key'] as const).every((name) => a[name] === b[name]);
 }
 
 /** Whether an event of this type may change what a session says about the features that the site uses. */
@@ -56,31 +60,45 @@ export function isKnownUser(user: string | null): user is string {
   return user !== null && user !== 'anonymous';
 }
 
-/** Sends a request about the session, and returns the body of its response. @throws ApiError, Unreachable */
-async function call(path: string, init?: RequestInit): Promise<unknown> {
+/** Sends a request about the session. @throws ApiError, Unreachable */
+async function call(path: string, init?: RequestInit): Promise<{ readonly body: unknown; readonly headers: Headers }> {
   let response: Response;
   try {
     response = await fetchFromService(consoleUrlOf(path), init);
-    if (response.ok) return response.status === 204 ? undefined : await response.json();
+    const { ok, status, headers } = response;
+    if (ok) return { body: status === 204 ? undefined : await response.json(), headers };
   } catch (error) {
     throw new Unreachable(consoleUrlOf(''), error instanceof SyntaxError ? 'the response is not JSON' : error);
   }
   throw apiErrorOf(response, await response.text());
 }
 
-export async function loadSession(): Promise<ConsoleSession> {
-  return (await call('/login/session')) as ConsoleSession;
+export async function loadSession(key = storedSessionKey()): Promise<ConsoleSession> {
+  const { body } = await call('/login/session', { headers: key === null ? {} : { [SESSION_KEY_HEADER]: key } });
+  return { ...(body as ConsoleSession), key };
 }
 
-/** Exchanges a token for a cookie that no script can read. */
+/** Exchanges a token for a cookie that no script can read, and its key. */
 export async function signIn(token: string): Promise<void> {
-  await call('/login/token', { method: 'POST', headers: { Authorization: `Bearer ${token}` } });
+  const { headers } = await call('/login/token', { method: 'POST', headers: { Authorization: `Bearer ${token}` } });
+  storeSessionKey(headers.get(SESSION_KEY_HEADER));
+}
+
+/** Moves the key of a single sign-on from the URL to the storage. The URL is clean as soon as this function returns. */
+export async function finishSingleSignOn(): Promise<void> {
+  const { key, hash = '' } = splitSessionKey(location.hash) ?? {};
+  if (key === undefined) return;
+  history.replaceState(null, '', `${location.pathname}${location.search}${hash}`);
+
+  // An old URL from the browser's history must not replace the key of the current session.
+  const session = await loadSession(key).catch(() => undefined);
+  if (session?.has_session !== false) storeSessionKey(key);
 }
 
 /** Ends the session in ippool, and then opens the OpenID Connect provider's sign-out page if the service names one. */
-export async function signOut({ csrf_token }: ConsoleSession): Promise<void> {
-  const headers = { 'X-CSRF-Token': csrf_token ?? '' };
-  const { location: next } = (await call('/logout', { method: 'POST', headers })) as { readonly location: string };
+export async function signOut(): Promise<void> {
+  const { location: next } = (await call('/logout', { method: 'POST' })).body as { readonly location: string };
+  storeSessionKey(null);
   // Behind a proxy that does not pass on its path prefix, the service does not know that prefix, so the URL is built here.
   location.assign(next.startsWith('/') ? consoleUrlOf('/') : next);
 }

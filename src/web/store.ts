@@ -9,6 +9,7 @@ import type { Load } from './load.ts';
 import { consoleUrlOf } from './root.ts';
 import { routeOf } from './route.ts';
 import { fetchFromService } from './service-fetch.ts';
+import { onSessionKeyChange } from './session-key.ts';
 import { type ConsoleSession, isSameSession, loadSession, mayChangeFlags, signIn } from './session.ts';
 
 /** The delay before a retry when the session could not be loaded, in milliseconds. */
@@ -61,6 +62,7 @@ export class ConsoleStore {
       else if (id === undefined) this.listQuery = { ...Object.fromEntries(query), add: '', restore: '' };
       onChange(this);
     });
+    onSessionKeyChange(this.identify);
   }
 
   /** Whether the role of the caller has a permission. */
@@ -185,12 +187,8 @@ export class ConsoleStore {
     }
   }
 
-  readonly #fetch: Fetch = async (url, { headers, ...init }) => {
-    const token = this.session?.csrf_token ?? null;
-    const response = await fetchFromService(url, {
-      ...init,
-      headers: { ...headers, ...(token !== null && { 'X-CSRF-Token': token }) },
-    });
+  readonly #fetch: Fetch = async (url, init) => {
+    const response = await fetchFromService(url, init);
     if (response.status === 401) this.identify();
     if (init.method === 'GET') return response;
     for (const load of this.#loads.keys()) load.hurry();

@@ -1,13 +1,17 @@
+import { SESSION_KEY_HEADER, splitSessionKey } from '../../src/api/values/session-key.ts';
+
 interface Form {
   readonly method?: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string | URLSearchParams;
 }
 
-/** A browser without scripts: it keeps cookies, follows redirects, and sends forms. */
+/** A browser without scripts: it keeps cookies, follows redirects, and sends forms. Like the console, it also sends a session's key. */
 export class Browser {
   readonly #cookies = new Map<string, Map<string, string>>();
   url = '';
+  /** The key from the latest single sign-on. */
+  sessionKey = '';
   /** A path that it does not open. */
   avoids: string | undefined;
 
@@ -23,7 +27,8 @@ export class Browser {
       this.url = next;
       const cookies = this.cookiesOf(next);
       const Cookie = [...cookies].map(([name, value]) => `${name}=${value}`).join('; ');
-      const response = await fetch(next, { ...options, redirect: 'manual', headers: { ...options.headers, Cookie } });
+      const headers = { [SESSION_KEY_HEADER]: this.sessionKey, ...options.headers, Cookie };
+      const response = await fetch(next, { ...options, redirect: 'manual', headers });
       for (const text of response.headers.getSetCookie()) {
         const [, name = '', value = ''] = /^([^=]+)=([^;]*)/.exec(text) ?? [];
         if (value === '' || /Max-Age=0/i.test(text)) cookies.delete(name);
@@ -31,7 +36,13 @@ export class Browser {
       }
       const location = response.headers.get('Location');
       if (response.status >= 400 || location === null) return response;
-      next = new URL(location, next).href;
+      const target = new URL(location, next);
+      const signedOn = splitSessionKey(target.hash);
+      if (signedOn) {
+        this.sessionKey = signedOn.key;
+        target.hash = signedOn.hash;
+      }
+      next = target.href;
       if (this.avoids !== undefined && next.includes(this.avoids)) {
         this.url = next;
         return response;

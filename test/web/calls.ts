@@ -5,7 +5,7 @@ export function callsOf(page: Page): string[] {
   const calls: string[] = [];
   page.on('request', (request) => {
     const [, call] = request.url().split('/api/v1');
-    if (call !== undefined && request.resourceType() === 'fetch') calls.push(call);
+    if (call !== undefined && call !== '/activity' && request.resourceType() === 'fetch') calls.push(call);
   });
   return calls;
 }

@@ -1,9 +1,14 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer, type IncomingMessage } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { networkInterfaces, tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { after, before, describe, it } from 'node:test';
+import { after, before, describe, it, type TestContext } from 'node:test';
+import type { Page } from 'playwright-core';
 import { Client } from '../../src/client/client.ts';
+import { LIMIT_MS } from '../support/limit.ts';
 import { assertAccessible, openPage } from '../support/programs/chromium.ts';
 import { type Server, startServer } from '../support/server.ts';
 import { loginPage } from './pages/login.ts';
@@ -12,6 +17,52 @@ import { push } from './sample-discovery.ts';
 import { consoleSite } from './site.ts';
 
 const SECRET = 'a-secret-of-thirty-two-characters-';
+
+/** Opens a page in a browser profile that can have more tabs. */
+async function newTab(t: TestContext, url: string): Promise<Page> {
+  const context = await (await consoleSite()).browser.newContext();
+  t.after(() => context.close());
+  context.setDefaultTimeout(LIMIT_MS);
+  const page = await context.newPage();
+  await page.goto(url);
+  return page;
+}
+
+/** Leaves the console for another program on the same host, and tries everything that this program receives as a credential. */
+async function assertOtherPortGetsNothing(t: TestContext, page: Page, url: string): Promise<void> {
+  const other = createServer((_, response) => response.setHeader('Content-Type', 'text/html').end('<p>other</p>'));
+  await once(other.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => other.close().closeAllConnections());
+  const received = once(other, 'request');
+  await page.evaluate(`location.href = 'http://127.0.0.1:${(other.address() as AddressInfo).port}/'`);
+  const [{ headers }] = (await received) as [IncomingMessage];
+  await page.getByText('other', { exact: true }).waitFor();
+  assert.equal(await page.evaluate('localStorage.length + sessionStorage.length'), 0);
+
+  const Cookie = headers.cookie ?? '';
+  const [, value = ''] = /__Host-ippool=([^;]+)/.exec(Cookie) ?? assert.fail('browsers send cookies to every port');
+  assert.doesNotMatch(
+    `${JSON.stringify(headers)} ${Buffer.from(value, 'base64url').toString()}`,
+    /secret-of|eyJ.*\.eyJ|session_key/,
+  );
+  for (const attempt of [{ Cookie }, { Cookie, 'X-Session-Key': value }, { Authorization: `Bearer ${value}` }]) {
+    assert.equal((await fetch(`${url}/api/v1/networks`, { headers: attempt })).status, 401);
+    assert.equal((await (await fetch(`${url}/login/session`, { headers: attempt })).json()).actor, null);
+  }
+  await page.goBack();
+}
+
+/** Asserts that the session outlasts a reload, and that a second tab has it too. @returns that tab */
+async function assertStaysSignedIn(page: Page, url: string, role: string): Promise<Page> {
+  await page.reload();
+  const second = await page.context().newPage();
+  await second.goto(url);
+  for (const tab of [page, second]) {
+    await tab.getByTitle(`role ${role}`).waitFor();
+    await tab.locator('.state', { hasText: /^live$/ }).waitFor();
+  }
+  return second;
+}
 
 describe('a session with a token', () => {
   const folder = mkdtempSync(join(tmpdir(), 'ippool-console-'));
@@ -28,7 +79,7 @@ describe('a session with a token', () => {
     rmSync(folder, { recursive: true });
   });
 
-  it('a console session keeps the API token hidden from scripts, rejects changes without the CSRF token, and ends at sign-out', async () => {
+  it('a console session keeps the API token hidden from scripts, and ends at sign-out', async () => {
     const { page } = await openPage((await consoleSite()).browser, local);
     const { press, shows, token, signIn } = loginPage(page);
     await signIn(`${SECRET}wrong`);
@@ -38,11 +89,26 @@ describe('a session with a token', () => {
     await shows('Welcome to ippool');
     const readable = 'document.cookie + JSON.stringify([localStorage, sessionStorage]) + document.body.innerHTML';
     assert.ok(!String(await page.evaluate(readable)).includes(SECRET));
-    const change = `fetch('/api/v1/networks', { method: 'POST', body: '{"cidr":"10.8.0.0/24"}', headers: { 'Content-Type': 'application/json' } }).then(({ status }) => status)`;
-    assert.equal(await page.evaluate(change), 403);
+
+    const headers = await page.evaluate(`JSON.stringify({ 'X-Session-Key': Object.values(localStorage)[0] })`);
+    const read = `fetch('/api/v1/networks', { headers: ${String(headers)} }).then(({ status }) => status)`;
+    assert.equal(await page.evaluate(read), 200);
     await press('Sign out');
     await token.waitFor();
-    assert.equal(await page.evaluate(change), 401);
+    assert.equal(await page.evaluate(read), 401);
+  });
+
+  it('after a sign-in with a token, another port of the host receives nothing that opens the service, and other tabs share the session', async (t) => {
+    const page = await newTab(t, local);
+    await loginPage(page).signIn(SECRET);
+    await page.getByTitle('role admin').waitFor();
+    await assertOtherPortGetsNothing(t, page, local);
+
+    const second = await assertStaysSignedIn(page, local, 'admin');
+    await loginPage(second).press('Sign out');
+    await loginPage(page).token.waitFor();
+    await loginPage(second).signIn(SECRET);
+    await page.getByTitle('role admin').waitFor();
   });
 
   it("signing in to the console with an auditor's token opens the audit page, and revoking the token signs the user out", async () => {
@@ -124,5 +190,19 @@ describe('a session with the provider of the site', () => {
     await page.waitForURL((at) => at.href.startsWith(issuer));
     await press('Yes, sign me out');
     await token.waitFor();
+  });
+
+  it('after single sign-on, the requested page opens, another port receives nothing that opens the service, and other tabs share the session', async (t) => {
+    const { url } = await startWithPeople(t, { alice: ['operator'] });
+    const wanted = `${url}/#/networks?text=a&vrf=default`;
+    const page = await newTab(t, wanted);
+    await loginPage(page).signInAs('alice');
+    assert.equal(page.url(), wanted);
+    await assertOtherPortGetsNothing(t, page, url);
+    await assertStaysSignedIn(page, url, 'operator');
+
+    const fromHistory = await page.context().newPage();
+    await fromHistory.goto(`${url}/#session_key=${'A'.repeat(43)}&`);
+    await fromHistory.getByTitle('role operator').waitFor();
   });
 });

@@ -3,20 +3,8 @@
  * part of the invitation's secret and is never sent to the service. That user also signs the result with the CA's key, which proves to the
  * service that the caller can read that key.
  */
-import {
-  createCipheriv,
-  createDecipheriv,
-  createPrivateKey,
-  type KeyObject,
-  randomBytes,
-  sign,
-  verify,
-} from 'node:crypto';
-
-const CIPHER = 'aes-256-gcm';
-const PASSWORD_BYTES = 32;
-const NONCE_BYTES = 12;
-const TAG_BYTES = 16;
+import { createPrivateKey, type KeyObject, sign, verify } from 'node:crypto';
+import { decryptWithKey, encryptWithNewKey } from './encryption.ts';
 
 /** Both values are in base64url. */
 export interface SealedKey {
@@ -26,14 +14,9 @@ export interface SealedKey {
 
 /** @param key the CA's key in PEM format @param node the name of the invited node */
 export function sealKey(key: string, node: string): SealedKey & { readonly password: string } {
-  const password = randomBytes(PASSWORD_BYTES);
-  const nonce = randomBytes(NONCE_BYTES);
-  const cipher = createCipheriv(CIPHER, password, nonce);
-  const sealed_key = Buffer.concat([nonce, cipher.update(key), cipher.final(), cipher.getAuthTag()]).toString(
-    'base64url',
-  );
+  const { encrypted: sealed_key, key: password } = encryptWithNewKey(Buffer.from(key));
   const signature = sign('sha256', statementOf(node, sealed_key), createPrivateKey(key)).toString('base64url');
-  return { sealed_key, signature, password: password.toString('base64url') };
+  return { sealed_key, signature, password };
 }
 
 /** @param authority the CA's public key */
@@ -43,14 +26,7 @@ export function isSealedBy(authority: KeyObject, node: string, { sealed_key, sig
 
 /** @returns the key in PEM format, or undefined if the password is wrong or the text has been changed */
 export function unsealKey(sealedKey: string, password: string): string | undefined {
-  const bytes = Buffer.from(sealedKey, 'base64url');
-  try {
-    const decipher = createDecipheriv(CIPHER, Buffer.from(password, 'base64url'), bytes.subarray(0, NONCE_BYTES));
-    decipher.setAuthTag(bytes.subarray(-TAG_BYTES));
-    return Buffer.concat([decipher.update(bytes.subarray(NONCE_BYTES, -TAG_BYTES)), decipher.final()]).toString();
-  } catch {
-    return undefined;
-  }
+  return decryptWithKey(sealedKey, password)?.toString();
 }
 
 /** The prefix keeps the signature from being valid for anything else that the CA signs. */

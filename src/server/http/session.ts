@@ -1,36 +1,51 @@
-import { hash } from 'node:crypto';
+/*
+ * A browser sends a cookie to every port of a host, and so to other programs, such as Proxmox's. The session cookie therefore holds its
+ * credential encrypted. The key is in the page's storage, which belongs to one port, and arrives in a header. No other site can send that
+ * header, so the key also prevents forged requests. The server stores neither part, so every node of a cluster accepts the session.
+ */
 import type { IncomingMessage } from 'node:http';
+import { deflateRawSync, inflateRawSync } from 'node:zlib';
+import { SESSION_KEY_HEADER } from '../../api/values/session-key.ts';
 import { PoolError } from '../../base/errors.ts';
+import { decryptWithKey, encryptWithNewKey } from '../../base/process/encryption.ts';
 
 /** Browsers accept a cookie with this prefix from this host only, and over https only (RFC 6265bis, section 4.1.3.2). */
 const SESSION = '__Host-ippool';
-const SAFE: ReadonlySet<string | undefined> = new Set(['GET', 'HEAD', 'OPTIONS']);
-export const CSRF_HEADER = 'X-CSRF-Token';
 /** Browsers silently ignore a larger cookie. */
 const MAX_COOKIE = 4096;
+/** Anyone can make a cookie with a key of their own, so its expansion needs a limit, in bytes. */
+const MAX_CREDENTIAL = 16 * MAX_COOKIE;
 
 /**
- * Returns the credential in the session cookie: an ID token from the OIDC provider, or one of our tokens. Browsers accept this cookie only
- * over HTTPS, or over plain HTTP from their own machine, where nobody can read it in transit.
- *
- * @throws PoolError `foreign_origin` for a change without the CSRF token, which only pages of this service can read
+ * Returns the credential of the request's session: an ID token from the OIDC provider, or one of our tokens. Without the right key, there
+ * is no session. Browsers accept the cookie only over HTTPS, or over plain HTTP from their own machine.
  */
 export function sessionOf(request: IncomingMessage): string | undefined {
-  const session = cookieOf(request, SESSION);
-  if (session === undefined || SAFE.has(request.method)) return session;
-  if (request.headers[CSRF_HEADER.toLowerCase()] === csrfTokenOf(session)) return session;
-  const text = `${CSRF_HEADER} is missing or wrong: send the csrf_token from GET /login/session with every request that changes something`;
-  throw new PoolError('foreign_origin', text, { field: CSRF_HEADER });
+  const cookie = cookieOf(request, SESSION);
+  const key = request.headers[SESSION_KEY_HEADER.toLowerCase()];
+  const packed = cookie === undefined || typeof key !== 'string' ? undefined : decryptWithKey(cookie, key);
+  try {
+    return packed && inflateRawSync(packed, { maxOutputLength: MAX_CREDENTIAL }).toString();
+  } catch {
+    return undefined;
+  }
 }
 
-/** Derives the CSRF token from the session, so that every node can check it. Nobody can compute it without the cookie. */
-export function csrfTokenOf(session: string): string {
-  return hash('sha256', `csrf ${session}`, 'base64url');
+/**
+ * Returns the two parts of a session: the value for `Set-Cookie`, and the key, which must never be put into a cookie.
+ *
+ * @param seconds how long the browser keeps the cookie
+ * @throws PoolError `unauthorized` if the cookie is too large
+ */
+export function newSession(credential: string, seconds: number): { readonly cookie: string; readonly key: string } {
+  // An ID token is in Base64 already. Without compression, encoding it again would make it a third longer.
+  const { encrypted, key } = encryptWithNewKey(deflateRawSync(credential));
+  return { cookie: cookieText(SESSION, encrypted, seconds), key };
 }
 
-/** @param seconds how long the browser keeps the cookie; 0 deletes it @throws PoolError `unauthorized` if the cookie is too large */
-export function sessionCookie(session: string, seconds: number): string {
-  return cookieText(SESSION, session, seconds);
+/** Returns the value for `Set-Cookie` that deletes the session cookie. */
+export function endedSession(): string {
+  return cookieText(SESSION, '', 0);
 }
 
 const ATTEMPT = `${SESSION}-login-`;
@@ -49,7 +64,7 @@ export function attemptNames({ headers }: IncomingMessage): string[] {
 export function cookieText(name: string, value: string, seconds: number): string {
   const text = `${name}=${value}`;
   if (text.length > MAX_COOKIE) {
-    const problem = `The ID token has ${value.length} characters, which is too long for a cookie`;
+    const problem = `The ID token takes ${value.length} characters, which is too long for a cookie`;
     throw new PoolError('unauthorized', `${problem}: configure the provider to include fewer claims, such as groups`);
   }
   return `${text}; Path=/; Secure; HttpOnly; SameSite=Lax; Max-Age=${Math.max(0, Math.floor(seconds))}`;

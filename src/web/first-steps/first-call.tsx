@@ -79,10 +79,10 @@ export function CopyableCommand({ text }: { readonly text: string }) {
 /** Explains the variables in the commands. Renders nothing if the service needs neither a token nor TLS. */
 function Credentials() {
   const store = useContext(StoreContext);
-  const { csrf_token, has_private_ca, needs_client_certificate } = store?.session ?? {};
+  const { has_session, has_private_ca, needs_client_certificate } = store?.session ?? {};
   return (
     <>
-      {typeof csrf_token === 'string' && (
+      {has_session && (
         <p class="hint">
           First export <code>IPPOOL_TOKEN</code> with a token that may allocate
           {store?.can('admin') && (

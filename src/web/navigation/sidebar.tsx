@@ -66,8 +66,8 @@ export function Sidebar({ live, can, session, current, onSearch }: SidebarProps)
         <span class="text" title={`role ${session.role ?? ''}`}>
           {session.actor} <small>{session.role}</small>
         </span>
-        {session.csrf_token !== null && (
-          <button type="button" onClick={() => void signOut(session)}>
+        {session.has_session && (
+          <button type="button" onClick={() => void signOut()}>
             Sign out
           </button>
         )}

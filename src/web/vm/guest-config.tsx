@@ -6,6 +6,7 @@ import { Panel } from '../overview/panels.tsx';
 import type { PageProps } from '../page.ts';
 import { CopyButton, CurlCommand, Dropdown, Pending } from '../parts.tsx';
 import { consoleUrlOf } from '../root.ts';
+import { fetchFromService } from '../service-fetch.ts';
 import { changeQuery } from '../table/filter-bar.tsx';
 
 const FORMATS = {
@@ -64,7 +65,7 @@ export function GuestConfigView({ route, vm, vrf }: ConfigProps) {
  * response a warning belongs to.
  */
 async function loadConfig(path: string) {
-  const response = await fetch(consoleUrlOf(path));
+  const response = await fetchFromService(consoleUrlOf(path));
   const text = await response.text();
   if (!response.ok) throw apiErrorOf(response, text);
   return { path, text, warnings: warningsOf(response) };

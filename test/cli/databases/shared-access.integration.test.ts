@@ -9,6 +9,7 @@ import { type Server, startServer } from '../../support/server.ts';
 import { until } from '../../support/until.ts';
 import { ETCD, POSTGRES } from './shared-databases.ts';
 import { exposedNode } from './shared-exposure.ts';
+import { sessionHeaders } from '../../support/session.ts';
 
 type Node = 'a' | 'b';
 type Body = Readonly<Record<string, string>>;
@@ -205,11 +206,10 @@ for (const { name, skip, start } of [ETCD, POSTGRES]) {
         roles: 'viewer',
         iat: Math.floor(Date.now() / 1000),
       });
-      const headers = { Cookie: `__Host-ippool=${session}` };
+      const headers = sessionHeaders(session);
       const status = async () => (await open('b', '/api/v1/networks', { headers })).status;
       assert.equal(await status(), 200);
-      const { csrf_token } = (await (await open('a', '/login/session', { headers })).json()) as { csrf_token: string };
-      const out = await open('a', '/logout', { method: 'POST', headers: { ...headers, 'X-CSRF-Token': csrf_token } });
+      const out = await open('a', '/logout', { method: 'POST', headers });
       assert.equal(out.status, 200, await out.text());
       assert.equal((await (await open('b', '/login/session', { headers })).json()).actor, null);
       assert.equal(await status(), 401);

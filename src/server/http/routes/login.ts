@@ -1,12 +1,13 @@
 import Router from '@koa/router';
 import type { Context } from 'koa';
+import { withSessionKey } from '../../../api/values/session-key.ts';
 import { PoolError } from '../../../base/errors.ts';
 import { CALLBACK } from '../../oidc/callback.ts';
 import type { OidcLogin, SignInAttempt } from '../../oidc/login.ts';
 import type { Authenticator } from '../../oidc/authenticator.ts';
 import type { Tokens } from '../../../core/tokens.ts';
 import { pathPrefixOf } from '../prefix.ts';
-import { attemptName, attemptNames, cookieOf, cookieText, sessionCookie } from '../session.ts';
+import { attemptName, attemptNames, cookieOf, cookieText, newSession } from '../session.ts';
 
 const ATTEMPT_S = 600;
 /** Limits the cookies of pending sign-ins. A page of another site can start any number, and requests with too many cookies are refused. */
@@ -39,7 +40,10 @@ export function loginRouter({ login, authenticator }: BrowserLogin): Router {
     }
     const { idToken, seconds } = await login.finish(ctx.querystring, attempt);
     await authenticator.bySession(idToken); // refuses a user without a role before a session is created
-    redirect(ctx, pathIn(ctx, attempt.next), sessionCookie(idToken, seconds), cookieText(name, '', 0));
+
+    // The key is made only now, because other ports can read and replace the cookie of the attempt.
+    const { cookie, key } = newSession(idToken, seconds);
+    redirect(ctx, withSessionKey(pathIn(ctx, attempt.next), key), cookie, cookieText(name, '', 0));
   });
 
   return router;

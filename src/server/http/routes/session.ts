@@ -1,6 +1,7 @@
 import Router from '@koa/router';
 import type { Context } from 'koa';
 import { isPermitted } from '../../../core/access/permissions.ts';
+import { SESSION_KEY_HEADER } from '../../../api/values/session-key.ts';
 import { AGENTS_PROVIDER } from '../../../api/wording/drift-words.ts';
 import { PoolError } from '../../../base/errors.ts';
 import { isLimited, type Scope } from '../../../core/engine/scope/scope.ts';
@@ -13,11 +14,11 @@ import { presentedRootOf } from '../join-directions.ts';
 import { pathPrefixOf } from '../prefix.ts';
 import { respondEmpty, respondJson } from '../respond.ts';
 import { tryToCatchUp } from '../revision.ts';
-import { csrfTokenOf, sessionCookie, sessionOf } from '../session.ts';
+import { endedSession, newSession, sessionOf } from '../session.ts';
 
 /** The operation used to identify a session, because every role may call it. */
 const ANY = 'GET /api/v1/health';
-/** Matches the secrets that `--admin-token-file` accepts, all of which are valid in a cookie. */
+/** Matches the secrets that `--admin-token-file` accepts. */
 const SECRET = /^Bearer ([\w~+/=-]{32,256})$/;
 /** How long a session with a token lasts: a working day. */
 const TOKEN_SESSION_S = 12 * HOUR_SECONDS;
@@ -52,13 +53,12 @@ export function sessionRouter(identify: Identify, options: AppOptions): Router {
       throw error;
     });
 
-    const session = caller && sessionOf(ctx.req);
     ctx.set('Cache-Control', 'no-store');
     respondJson(ctx, 200, {
       actor: caller?.actor ?? null,
       role: caller ? (caller.role ?? 'admin') : null,
       ...(caller?.isApprover && { is_approver: true }),
-      csrf_token: session === undefined ? null : csrfTokenOf(session),
+      has_session: caller !== undefined && sessionOf(ctx.req) !== undefined,
       has_provider: provider !== undefined,
       ...(isDemo && { is_demo: true }),
       ...(caller && featuresInUse(site, caller)),
@@ -73,13 +73,14 @@ export function sessionRouter(identify: Identify, options: AppOptions): Router {
     }
 
     await callerOf(ctx);
-    ctx.set('Set-Cookie', sessionCookie(secret, TOKEN_SESSION_S));
+    const { cookie, key } = newSession(secret, TOKEN_SESSION_S);
+    ctx.set({ 'Set-Cookie': cookie, [SESSION_KEY_HEADER]: key });
     respondEmpty(ctx);
   });
 
   router.post('/logout', async (ctx) => {
     const cookie = sessionOf(ctx.req);
-    ctx.set('Set-Cookie', sessionCookie('', 0)); // deletes the cookie first, so that it is gone even if the rest fails
+    ctx.set('Set-Cookie', endedSession()); // deletes the cookie first, so that it is gone even if the rest fails
 
     const session =
       cookie === undefined ? undefined : await provider?.authenticator.session(cookie).catch(() => undefined); // fails for an ended session or an API token

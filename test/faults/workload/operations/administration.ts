@@ -1,4 +1,4 @@
-import { csrfTokenOf } from '../../../../src/server/http/session.ts';
+import { sessionHeaders } from '../../../support/session.ts';
 import { JOB_NAMES } from '../../../../src/features/ipam/reports/jobs.ts';
 import type { Draw } from '../draw.ts';
 import { secretOf } from '../node.ts';
@@ -49,7 +49,7 @@ export const ADMINISTRATION: readonly Operation[] = [
   other('POST /login/token', 0.3, () => ({})),
   other('POST /logout', 1, async (draw) => {
     const session = (await draw.world.signIn?.('carol')) ?? secretOf('admin');
-    return { headers: { cookie: `__Host-ippool=${session}`, 'x-csrf-token': csrfTokenOf(session) } };
+    return { headers: sessionHeaders(session) };
   }),
 ];
 

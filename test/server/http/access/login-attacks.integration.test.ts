@@ -6,6 +6,7 @@ import { LIMIT_MS } from '../../../support/limit.ts';
 import { freePorts } from '../../../support/programs/etcd.ts';
 import { type OidcSite, startProvider } from '../../../support/oidc.ts';
 import { type Server, startServer } from '../../../support/server.ts';
+import { sessionHeaders } from '../../../support/session.ts';
 import { untilLoginWorks } from './until-login.ts';
 
 const SESSION = '__Host-ippool';
@@ -36,19 +37,22 @@ describe('attacks on people who sign in', () => {
     (await fetch(`${server.url}/api/v1/networks`, { headers })).status;
 
   it('sign-in leaks no secret into the log or the sign-out URL', async () => {
-    const { browser, response } = await signInAt(server.url, 'alice');
-    const { csrf_token } = (await response.json()) as { csrf_token: string };
-    const session = browser.cookiesOf(server.url).get(SESSION) ?? '';
-    assert.equal(await statusWith({ Cookie: `${SESSION}=${session}` }), 200);
-    const options = { method: 'POST', headers: { 'X-CSRF-Token': csrf_token } };
+    const { browser } = await signInAt(server.url, 'alice');
+    const copy = {
+      Cookie: `${SESSION}=${browser.cookiesOf(server.url).get(SESSION)}`,
+      'X-Session-Key': browser.sessionKey,
+    };
+    assert.equal(await statusWith(copy), 200);
+    const options = { method: 'POST' };
     const { location } = (await (await browser.open(`${server.url}/logout`, options)).json()) as { location: string };
     assert.doesNotMatch(location, /eyJ/, 'whoever reads the log of the provider would have the session');
     assert.equal((await fetch(location)).status, 200);
-    assert.equal(await statusWith({ Cookie: `${SESSION}=${session}` }), 401, 'a copy of the cookie ends too');
+    assert.equal(await statusWith(copy), 401, 'a copy of the cookie ends too');
     assert.equal((await fetch(`${server.url}/api/v1/networks?token=ipp_secret`)).status, 401);
     assert.equal(await statusWith({ Authorization: 'Bearer ipp_secret' }), 401);
     assert.match(server.stdout(), /login\/callback/);
     assert.doesNotMatch(server.stdout(), /eyJ|code=|state=|__Host|ipp_/);
+    assert.ok(!server.stdout().includes(browser.sessionKey));
   });
 
   it('a server that starts with single sign-on but without any API token logs advice to use --admin-token-file', () => {
@@ -56,13 +60,13 @@ describe('attacks on people who sign in', () => {
   });
 
   it('the server rejects an OIDC ID token sent as a bearer token, and an access token sent as a session cookie', async () => {
-    const { browser } = await signInAt(server.url, 'alice');
-    const idToken = browser.cookiesOf(server.url).get(SESSION) ?? '';
+    const idToken = await provider.sign({ aud: provider.clientId, roles: 'admin' });
+    assert.equal(await statusWith(sessionHeaders(idToken)), 200);
     const accessToken = await provider.accessToken({ roles: 'admin' });
     assert.equal(await statusWith({ Authorization: `Bearer ${accessToken}` }), 200);
     assert.equal(await statusWith({ Authorization: `Bearer ${idToken}` }), 401);
-    assert.equal(await statusWith({ Cookie: `${SESSION}=${accessToken}` }), 401);
-    assert.equal(await statusWith({ Cookie: `${SESSION}=${idToken}`, Authorization: 'Bearer wrong' }), 401);
+    assert.equal(await statusWith(sessionHeaders(accessToken)), 401);
+    assert.equal(await statusWith({ ...sessionHeaders(idToken), Authorization: 'Bearer wrong' }), 401);
   });
 
   it('a browser can still sign in after it has started and abandoned 40 sign-ins', async () => {

@@ -4,7 +4,7 @@ import { request } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { csrfTokenOf } from '../../../../src/server/http/session.ts';
+import { sessionHeaders } from '../../../support/session.ts';
 import { type OidcSite, startProvider } from '../../../support/oidc.ts';
 import { missingPostgres } from '../../../support/programs/postgres-programs.ts';
 import { Postgres } from '../../../support/programs/postgres.ts';
@@ -78,7 +78,7 @@ describe('people who use a service', () => {
     await untilFound({ host, port });
     const session = await provider.sign({ aud: provider.clientId, roles: 'operator' });
     const allocate = (Origin: string, Host = NAME) => {
-      const own = { Cookie: `__Host-ippool=${session}`, 'X-CSRF-Token': csrfTokenOf(session) };
+      const own = sessionHeaders(session);
       const headers = { Host, Origin, 'X-Forwarded-Proto': 'https', 'Content-Type': 'application/json', ...own };
       return send({ host, port, method: 'POST', path: '/api/v1/ip/allocate' }, headers, '{"vm_id":"vm1"}');
     };

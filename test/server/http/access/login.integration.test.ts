@@ -53,7 +53,7 @@ describe('people who sign in with a browser', () => {
 
   it('signed-in users may do what their role permits, until they sign out', async () => {
     const { browser, response } = await signIn('alice');
-    const session = (await response.json()) as { actor: string; role: string; csrf_token: string };
+    const session = (await response.json()) as { actor: string; role: string };
     assert.deepEqual([session.actor, session.role], ['oidc:alice', 'operator']);
     assert.equal((await browser.open(`${server.url}/api/v1/networks`)).status, 200);
 
@@ -63,22 +63,21 @@ describe('people who sign in with a browser', () => {
         headers: { 'Content-Type': 'application/json', ...headers },
         body: '{"vm_id":"vm1"}',
       });
-    assert.equal((await allocate({})).status, 403, 'a page of another site does not know the CSRF token');
-    assert.equal((await allocate({ 'X-CSRF-Token': 'wrong' })).status, 403);
-    assert.equal((await allocate({ 'X-CSRF-Token': session.csrf_token })).status, 201);
+    for (const key of ['', 'wrong', 'A'.repeat(43)]) {
+      const headers = { 'X-Session-Key': key };
+      assert.equal((await allocate(headers)).status, 401);
+      assert.equal((await browser.open(`${server.url}/api/v1/networks`, { headers })).status, 401);
+    }
+    assert.equal((await allocate({})).status, 201);
 
-    const out = await browser.open(`${server.url}/logout`, {
-      method: 'POST',
-      headers: { 'X-CSRF-Token': session.csrf_token },
-    });
+    const out = await browser.open(`${server.url}/logout`, { method: 'POST' });
     assert.match(((await out.json()) as { location: string }).location, /\/session\/end\?/);
     assert.equal((await browser.open(`${server.url}/api/v1/networks`)).status, 401);
   });
 
   it("a signed-in user is refused with 403 for an action beyond the user's role, and a user with no role cannot sign in", async () => {
     const bob = await signIn('bob');
-    const { csrf_token } = (await bob.response.json()) as { csrf_token: string };
-    const headers = { 'Content-Type': 'application/json', 'X-CSRF-Token': csrf_token };
+    const headers = { 'Content-Type': 'application/json' };
     const options = { method: 'POST', headers, body: '{"vm_id":"vm2"}' };
     assert.equal((await bob.browser.open(`${server.url}/api/v1/ip/allocate`, options)).status, 403);
     const eve = await signIn('eve');

@@ -13,6 +13,7 @@ import { startProvider } from '../../../support/oidc.ts';
 import { startSite } from '../../../support/site.ts';
 import { settled } from '../../../support/manual-store.ts';
 import { eventually } from '../../../support/until.ts';
+import { sessionHeaders } from '../../../support/session.ts';
 
 /** The caller of an open response is checked every second. */
 const RECHECK_MS = 1000;
@@ -104,7 +105,7 @@ describe('a long response under way', () => {
       await settled();
     };
     const session = await provider.sign({ aud: provider.clientId, roles: 'viewer' });
-    const headers = { Cookie: `__Host-ippool=${session}` };
+    const headers = sessionHeaders(session);
     const complete = await open('/api/v1/export', headers);
     const interrupted = await open('/api/v1/export', headers);
     await recheckSessions();

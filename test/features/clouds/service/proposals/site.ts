@@ -6,7 +6,7 @@ import type { Policy, Proposal, Proposed } from '../../../../../src/api/schemas/
 import type { NewToken } from '../../../../../src/api/schemas/tokens.ts';
 import { observationKey } from '../../../../../src/features/observed/key.ts';
 import { byToken } from '../../../../../src/server/http/access.ts';
-import { csrfTokenOf } from '../../../../../src/server/http/session.ts';
+import { sessionHeaders } from '../../../../support/session.ts';
 import { Authenticator } from '../../../../../src/server/oidc/authenticator.ts';
 import { fakeProvider } from '../../../../../src/features/clouds/provider/fake/provider.ts';
 import { FakeSite } from '../../../../../src/features/clouds/provider/fake/site.ts';
@@ -61,7 +61,7 @@ export async function startReviewSite(options: AppOptions = {}) {
   /** In a browser. */
   const session = async (sub: string, roles: string): Promise<Caller> => {
     const idToken = await sign(AUDIENCES.clientId, sub, roles, {});
-    return { Cookie: `__Host-ippool=${idToken}`, 'X-CSRF-Token': csrfTokenOf(idToken) };
+    return sessionHeaders(idToken);
   };
   const send = async <T = Proposal>(caller: Caller, call: string, body?: object): Promise<TypedResponse<T>> => {
     const [method, path] = call.split(' ') as ['get', string];
