@@ -29,7 +29,7 @@ x-ippool-environment: &ippool-environment
   IPPOOL_NETWORK: ${IPPOOL_NETWORK:-}
   IPPOOL_GATEWAY: ${IPPOOL_GATEWAY:-}
   IPPOOL_ETCD: http://etcd-1:2379,http://etcd-2:2379,http://etcd-3:2379
-  # Trust the client address that nginx forwards. Otherwise, all clients without a token would share one rate limit.
+  # Trust the client address that nginx forwards. Otherwise, even this host would need a token.
   IPPOOL_TRUSTED_PROXY: &nginx-address 172.30.77.250
 
 x-etcd: &etcd
@@ -133,8 +133,7 @@ services:
       - ippool-1
       - ippool-2
       - ippool-3
-    # The port is published on this host only. Create a token before you expose it to other hosts:
-    # until then, any client that can connect can change allocations.
+    # The port is published on this host only. Other hosts also need a token.
     ports:
       - '127.0.0.1:${IPPOOL_PORT:-8080}:8080'
     volumes:

@@ -14,8 +14,7 @@ services:
       # Every flag has an environment variable; see config/default.json. An empty variable counts as unset.
       IPPOOL_NETWORK: ${IPPOOL_NETWORK:-}
       IPPOOL_GATEWAY: ${IPPOOL_GATEWAY:-}
-    # The port is published on this host only. Create a token before you expose it to other hosts:
-    # until then, any client that can connect can change allocations.
+    # The port is published on this host only. Other hosts also need a token.
     ports:
       - '127.0.0.1:${IPPOOL_PORT:-8080}:8080'
     # The server writes only to this folder, so the read-only container needs no tmpfs.

@@ -329,7 +329,7 @@ spec:
               exec:
                 command: [sleep, '5']
           env:
-            # The image sets it to true, for a container that only its host reaches.
+            # The image of release 1.2.0 sets it to true.
             - name: IPPOOL_INSECURE_NO_AUTH
               value: 'false'
             - name: POD_NAME

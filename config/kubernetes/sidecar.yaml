@@ -88,7 +88,7 @@ spec:
             timeoutSeconds: 3
             failureThreshold: 2
           env:
-            # The image sets it to true, for a container that only its host reaches.
+            # The image of release 1.2.0 sets it to true.
             - name: IPPOOL_INSECURE_NO_AUTH
               value: 'false'
           securityContext:

@@ -89,7 +89,7 @@ export const AREAS: readonly Area[] = [
     name: 'access',
     title: 'Tokens and tenants',
     intro:
-      'See [Tokens](../../operate/security.md) and [Tenants](../../operate/tenants.md). Until the first token exists, anyone can make these calls.',
+      "See [Tokens](../../operate/security.md) and [Tenants](../../operate/tenants.md). Until the first token exists, only the service's own machine can make these calls.",
     paths: /^(tokens|tenants)/,
   },
   {

@@ -5,12 +5,11 @@ import { code, page, sentence, shell, table } from './markdown.ts';
 /** What does not fit in a setting's line of help. */
 const NOTES: Readonly<Partial<Record<SettingName, string>>> = {
   'default-gateway': 'Imported networks, and networks of one or two addresses, get none.',
-  host: 'Create a [token](../operate/security.md) before other hosts can connect.',
+  host: 'Other machines also need a [token](../operate/security.md).',
   socket: 'The socket has mode 0660. A stale socket is replaced; one in use is refused.',
   'tls-auto': 'See [Automatic certificates](../operate/certificates.md).',
   'tls-cert': 'See [TLS](../operate/security.md#tls).',
   'admin-token-file': 'The token is an admin named `admin`. Make a secret with `openssl rand -hex 32`.',
-  'insecure-no-auth': 'The container image sets it.',
   data: 'See [Data folder](../operate/data-folder.md). The command `ipam` defaults to `./ipam-data`.',
   exclude: 'The network, broadcast, and gateway addresses are always excluded.',
   strategy: '`round-robin` reuses a released address as late as possible, so that stale ARP entries do no harm.',

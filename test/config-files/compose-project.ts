@@ -11,7 +11,7 @@ const IMAGES: readonly [image: RegExp, command: string, env: Readonly<Record<str
     {
       NODE_ENV: 'production',
       IPPOOL_HOST: '0.0.0.0',
-      IPPOOL_INSECURE_NO_AUTH: 'true',
+      IPPOOL_IN_IMAGE: 'true',
       IPPOOL_DATA: '/var/lib/ippool',
     },
   ],

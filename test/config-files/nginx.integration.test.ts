@@ -80,7 +80,7 @@ describe('config/nginx.conf', { skip: missingEtcd() || missingNginx() }, () => {
     assert.ok((await sum('127.0.0.2')) > 1);
     assert.equal(await counted('127.0.0.3'), 1);
     const before = await sum('127.0.0.2');
-    assert.ok((await sum('127.0.0.2', { 'X-Forwarded-For': '198.51.100.1' })) > before);
+    assert.ok((await sum('127.0.0.2', { 'X-Forwarded-For': '127.0.0.4' })) > before);
   });
 
   it("nginx with nginx.conf passes a node's 404 response and its JSON error code on to the client", async () => {

@@ -131,9 +131,11 @@ const GO: Readonly<Record<string, Check>> = {
     assert.equal(hostOf({}, { IPAM_HOST: '0.0.0.0' }), '0.0.0.0');
     assert.equal(hostOf({ address: ':8080' }), '0.0.0.0');
   },
-  'On another address, a new server needs a first token': async (_, t) => {
+  'Clients on other machines need a': async (_, t) => {
     const data = folderOf(t);
-    await assert.rejects(startServer({ args: ['--data', data, '--host', '0.0.0.0'] }), /--admin-token-file/);
+    const open = await startServer({ args: ['--memory', '--trusted-proxy', '127.0.0.1'] });
+    t.after(() => open.stop());
+    await request(open.url).get('/api/v1/networks').set('X-Real-IP', '192.0.2.7').expect(401);
 
     const secret = '0123456789abcdef'.repeat(4);
     writeFileSync(`${data}.token`, secret, { mode: 0o600 });

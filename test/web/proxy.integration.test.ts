@@ -13,6 +13,7 @@ import { startWithPeople } from './people.ts';
 import { consoleSite } from './site.ts';
 
 const MANUAL = readFileSync(new URL('../../docs/operate/reverse-proxy.md', import.meta.url), 'utf8');
+const SERVE = ['--memory', '--trusted-proxy', '127.0.0.1'];
 
 /** Starts nginx as the manual configures it. Everything outside of /ippool/ is an error. */
 async function startProxy(t: TestContext, port: number, upstream: string): Promise<string> {
@@ -24,7 +25,7 @@ async function startProxy(t: TestContext, port: number, upstream: string): Promi
 }
 
 async function start(t: TestContext) {
-  const server = await startServer({ args: ['--memory'] });
+  const server = await startServer({ args: SERVE });
   t.after(() => server.stop());
   const [port = 0] = await freePorts(1);
   const url = await startProxy(t, port, server.url);
@@ -90,7 +91,7 @@ describe('below a path of nginx', { skip: missingNginx() }, () => {
 
   it('while nginx answers 502 with its own page, the console says that the service cannot be reached, and keeps the open form', async (t) => {
     const [port = 0, upstream = 0] = await freePorts(2);
-    let server = await startServer({ args: ['--memory'], port: upstream });
+    let server = await startServer({ args: SERVE, port: upstream });
     t.after(() => server.stop());
     const url = await startProxy(t, port, server.url);
     const { page } = await openPage((await consoleSite()).browser, `${url}/#/networks?add=1`);
@@ -102,7 +103,7 @@ describe('below a path of nginx', { skip: missingNginx() }, () => {
     await banner.waitFor();
     assert.equal(await form.refusal('Add'), `Cannot reach ${url}: a proxy answered 502`);
 
-    server = await startServer({ args: ['--memory'], port: upstream });
+    server = await startServer({ args: SERVE, port: upstream });
     await banner.waitFor({ state: 'detached' });
     await form.submit('Add');
     assert.equal((await new Client({ server: url }).networks.get('typed')).cidr, '10.2.0.0/24');

@@ -102,13 +102,14 @@ function ipv6Addresses(table = ''): OwnAddress[] {
   );
 }
 
-function fromHostOrder(hex: string): bigint {
+/** Parses an IPv4 address as /proc/net/route shows it. */
+export function fromHostOrder(hex: string): bigint {
   const bytes = Buffer.from(hex, 'hex');
   return BigInt(endianness() === 'LE' ? bytes.readUInt32LE() : bytes.readUInt32BE());
 }
 
 /** Reads a file, or returns undefined if it is too long or missing, as `if_inet6` is in a kernel without IPv6. */
-function readUnlessLong(path: string): string | undefined {
+export function readUnlessLong(path: string): string | undefined {
   const page = Buffer.allocUnsafe(4096);
   let file: number | undefined;
   try {

@@ -18,7 +18,7 @@ import type { ListLayout } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
 
 const TOKENS: ListLayout<Token> = {
-  none: 'No tokens found: nobody needs one.',
+  none: "No tokens found: on the service's own machine, nobody needs one.",
   nameOf: ({ name }) => name,
   columns: [
     { name: 'name', head: 'Name', rank: 1, cell: ({ name }) => name },

@@ -95,7 +95,10 @@ async function isTrusted(server: string, tls: ClientTls): Promise<boolean> {
 /** @returns undefined if the service can be used without a token */
 async function tokenFor(server: string, tls: ClientTls, { out }: Context): Promise<string | undefined> {
   // If listing the tokens succeeds without a token, the service has no tokens and needs none.
-  if (!(await refusalOf(clientOf(server, tls).tokens.list()))) return undefined;
+  const withoutToken = await refusalOf(clientOf(server, tls).tokens.list());
+  if (!withoutToken) return undefined;
+  if (withoutToken.details.reason === 'no_tokens') throw withoutToken;
+
   if (server.startsWith('http:') && !isLocalServer(server)) {
     out.warn(`${server} has no TLS, so the token is sent unencrypted`);
   }

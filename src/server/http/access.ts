@@ -10,7 +10,7 @@ import { isPartOfJoining } from '../../api/joining/join-rights.ts';
 import { PoolError } from '../../base/errors.ts';
 import type { Authenticator } from '../oidc/authenticator.ts';
 import type { Scope } from '../../core/engine/scope/scope.ts';
-import { SECRET_PREFIX, secretDigestOf } from '../../base/process/secret.ts';
+import { secretDigestOf } from '../../base/process/secret.ts';
 import { sessionOf } from './session.ts';
 
 /**
@@ -76,6 +76,8 @@ export interface TokenOptions {
   readonly store?: { barrier(): Promise<void> } | undefined;
   /** Whether new VMs wait because data was lost. */
   readonly isRecovering?: () => boolean;
+  /** Identifies callers while no authentication is required. By default, every caller is {@link anonymous}. */
+  readonly withoutTokens?: Identify;
 }
 
 /** Names `--own` if the same role would be enough with it, or without it. */
@@ -95,13 +97,11 @@ function notPermittedError(
   return new PoolError('forbidden', text, { role });
 }
 
-/** Requires authentication if any token exists or OIDC is configured. Otherwise, every caller is {@link anonymous}. */
-export function byToken({ tokens, now, authenticator, store, isRecovering }: TokenOptions): Identify {
+/** Requires authentication if any token exists or OIDC is configured. */
+export function byToken(options: TokenOptions): Identify {
+  const { tokens, now, authenticator, store, isRecovering, withoutTokens = anonymous } = options;
   return (request, requestId, operation) => {
-    if (tokens.isEmpty && !authenticator) {
-      if (request.headers.authorization !== undefined && isRecovering?.()) refuseLostToken(request, operation);
-      return anonymous(request, requestId);
-    }
+    if (tokens.isEmpty && !authenticator) return withoutTokens(request, requestId, operation);
 
     const sent = bearerOf(request);
     const permitted = (caller: Omit<Scope, 'requestId'> & { readonly role: Role }): Scope => {
@@ -141,31 +141,6 @@ export function byToken({ tokens, now, authenticator, store, isRecovering }: Tok
     if (!store || !mayBeOutdated(token)) return ofToken(token);
     return store.barrier().then(() => ofToken(tokens.find(digest, now())));
   };
-}
-
-/**
- * Tokens are lost with the data. If the hosts were then served anonymously, nobody would notice that the service is open to all, and a
- * tenant's host could not be recognized as the one that is awaited.
- *
- * A site without tokens must get no such refusal. So it needs a secret that ippool has made, and not the placeholder on which some clients
- * insist. The calls with which an operator recovers pass too.
- */
-function refuseLostToken(request: IncomingMessage, operation: OperationId): void {
-  const isOfHost = OPERATIONS_BY_ID[operation].permission === 'allocate' && isFromAnotherMachine(request);
-  if (!isOfHost || !bearerOf(request)?.startsWith(SECRET_PREFIX)) return;
-
-  throw new PoolError(
-    'agents_pending',
-    'ippool has lost data, and has no tokens, but this request has one. Run ippool token create admin --role admin, ' +
-      "and then give each host's token its former secret: ippool token create NAME --role allocator --from-file FILE, " +
-      'with its former options. To go on without tokens, remove the token from this host',
-  );
-}
-
-/** The client of a proxy counts as another machine. */
-function isFromAnotherMachine({ headers, socket: { remoteAddress, localAddress } }: IncomingMessage): boolean {
-  if (headers.forwarded ?? headers['x-forwarded-for'] ?? headers['x-real-ip']) return true;
-  return remoteAddress !== localAddress && !/^(?:::ffff:)?127\./.test(remoteAddress ?? '');
 }
 
 /**

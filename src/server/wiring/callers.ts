@@ -2,8 +2,13 @@ import type { Logger } from 'pino';
 import type { TokenTable } from '../../core/access/token-table.ts';
 import type { Config } from '../../config/config.ts';
 import { PoolError } from '../../base/errors.ts';
+import { readContainerNetwork } from '../../base/linux/container-network.ts';
+import { readOwnAddresses } from '../../base/linux/own-addresses.ts';
 import { secretDigestOf } from '../../base/process/secret.ts';
 import type { Tokens } from '../../core/tokens.ts';
+import type { Identify } from '../http/access.ts';
+import { OwnMachine } from '../http/own-machine.ts';
+import { tokenless } from '../http/tokenless.ts';
 
 interface Callers {
   readonly log: Logger;
@@ -13,11 +18,23 @@ interface Callers {
   readonly isNew: boolean;
 }
 
+/** Returns the rule for callers while the service has neither a token nor OIDC. */
+export function tokenlessOf(config: Config, log: Logger, isRecovering: () => boolean): Identify {
+  const machine = new OwnMachine({
+    look: () => ({
+      addresses: readOwnAddresses().map(({ ip }) => ip),
+      container: config.isInImage ? readContainerNetwork() : undefined,
+    }),
+    proxies: config.limits.proxies,
+    isOnSocket: config.socket !== undefined,
+  });
+  return tokenless({ machine, servesEveryone: config.insecureNoAuth && !config.requireToken, isRecovering, log });
+}
+
 /**
- * Creates the first token from `--admin-token-file` if no token exists. With neither a token nor OIDC, anyone who can connect may change
- * everything. If other machines can connect, that is allowed only with existing data or with `--insecure-no-auth`.
+ * Creates the first token from `--admin-token-file` if no token exists. If there is none even then, it logs who is served.
  *
- * @throws PoolError `usage` when a new service, or one with `--require-token`, would be open to other machines
+ * @throws PoolError `usage` when a service with `--require-token` would listen to other machines without a token
  */
 export async function openToCallers(config: Config, { log, tokens, useCase, isNew }: Callers): Promise<void> {
   const { adminToken, host, isLocal, insecureNoAuth, requireToken, oidc, readsOnly } = config;
@@ -48,15 +65,8 @@ export async function openToCallers(config: Config, { log, tokens, useCase, isNe
     });
   }
 
-  const danger = `no token exists, so anyone who can connect to ${host} can change everything`;
-  if (isNew && !insecureNoAuth) {
-    const remedy =
-      'set --admin-token-file, or start with --host 127.0.0.1 and run: ippool token create NAME --role admin';
-    throw new PoolError(
-      'usage',
-      `${danger}: ${remedy}. To run without authentication anyway, pass --insecure-no-auth`,
-      { field: '--host' },
-    );
-  }
-  log.warn(`${danger}. Run: ippool token create NAME --role admin`);
+  const effect = insecureNoAuth
+    ? `anyone who can connect to ${host} can change everything`
+    : 'only this machine is served';
+  log.warn(`no token exists, so ${effect}. Run: ippool token create NAME --role admin`);
 }

@@ -9,6 +9,7 @@ import { RefusedAgents } from '../http/refused-agents.ts';
 import { Templates } from '../http/requests/templates.ts';
 import { CNI_BODY_LIMIT, cniApi } from '../integration/cni/api.ts';
 import { ovnApi } from '../integration/ovn/api.ts';
+import { tokenlessOf } from './callers.ts';
 import { metricsOf } from './metrics.ts';
 import type { ServiceParts } from './parts.ts';
 
@@ -20,6 +21,7 @@ export function httpOptionsOf(parts: ServiceParts): AppOptions {
   const requests = spans || config.metrics !== 'off' ? new Requests(spans) : undefined;
   const dns = siteDns && (() => siteDns.status);
   const refusedAgents = new RefusedAgents();
+  const isRecovering = () => cases.hostWait.isOn && cases.hostWait.site.roster.generationOf(SITE_REALM) > 0;
 
   return {
     useCases: cases,
@@ -50,7 +52,8 @@ export function httpOptionsOf(parts: ServiceParts): AppOptions {
       now: time,
       authenticator: signIn?.authenticator,
       store,
-      isRecovering: () => cases.hostWait.isOn && cases.hostWait.site.roster.generationOf(SITE_REALM) > 0,
+      isRecovering,
+      withoutTokens: tokenlessOf(config, log, isRecovering),
     }),
     isDemo: config.isDemo,
     login: signIn?.login,

@@ -87,7 +87,7 @@ export function TokensTab({ client, live, route }: PageProps) {
         version={client}
         empty={
           <p class="caution">
-            There is no token yet, so everybody who reaches this service may do everything. The first token is an admin.
+            There is no token yet, so everybody who can open this page may do everything. The first token is an admin.
           </p>
         }
       >

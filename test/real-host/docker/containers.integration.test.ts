@@ -46,6 +46,14 @@ ExecStart=sh -c 'until [ -d /var/lib/ippool-vm-hook ]; do sleep 0.2; done; sleep
 [Install]
 WantedBy=network-online.target`;
 
+/** Gives the host a LAN with another machine, which is also its default router. */
+const ADD_ROUTER = [
+  'ip netns add router; ip link add lan up type veth peer name eth0 netns router; ip -n router link set eth0 up',
+  'ip -n router address add 10.7.0.1/24 dev eth0; ip -n router address add fd00:7::1/64 dev eth0 nodad',
+  'ip address add 10.7.0.2/24 dev lan; ip address add fd00:7::2/64 dev lan nodad',
+  'ip route add default via 10.7.0.1; ip route add default via fd00:7::1',
+];
+
 /** The commands in the comment at the top of a Compose file. */
 function commandsOf(file: string): { start: string[]; request: string } {
   const start = [...pageText(`config/${file}`).matchAll(/^# ((?:printf|docker|curl) .*)/gm)].map(([, line]) => line);
@@ -262,6 +270,42 @@ describe('ippool under Docker', { skip: missingDockerHost() }, () => {
     await site.allocate('vm-1');
     await site.run(...UPGRADE[0]);
     await site.assertPool(ONE_VM);
+  });
+
+  it("without a token, the Rust ippool's command serves the host, but no other machine, over IPv4, IPv6, and the host's network", async (t) => {
+    const [start] = /^docker run .*/m.exec(pageText('test/docs/guides/rust-ippool.sh'))!;
+    t.after(() => site.attempt('ip link delete lan', 'ip netns delete router'));
+    const status = async (prefix: string, address: string, flags = '', path = 'api/v1/ip/allocations') =>
+      Number(
+        await site.run(`${prefix} curl -sS -o /dev/null -w '%{http_code}' ${flags} 'http://${address}:8080/${path}'`),
+      );
+    const router = 'ip netns exec router';
+    const forged = "-H 'Host: localhost:8080'";
+    const firstToken = `--json '{"name":"admin","role":"admin"}'`;
+    await site.run(...ADD_ROUTER, BUILD, start);
+    await site.allocate('vm-1');
+
+    for (const address of ['localhost', '127.0.0.1', '[::1]']) assert.equal(await status('', address), 200, address);
+    for (const address of ['10.7.0.2', '[fd00:7::2]']) {
+      assert.equal(await status(router, address), 401, address);
+      assert.equal(await status(router, address, '', 'readyz'), 200, address);
+    }
+    assert.equal(await status(router, '10.7.0.2', forged), 401);
+
+    // Docker's proxy for IPv6 hides the source. That is the limit which SECURITY.md names, and it does not reach the first token.
+    assert.equal(await status(router, '[fd00:7::2]', forged), 200);
+    assert.equal(await status(router, '[fd00:7::2]', `${forged} ${firstToken}`, 'api/v1/tokens'), 403);
+    const [advice] = /docker exec [^"]*/.exec(await site.run(`curl -sS ${firstToken} localhost:8080/api/v1/tokens`))!;
+    const [token] = /ipp_\S+/.exec(await site.run(advice.replace('CONTAINER', 'ippool')))!;
+    assert.equal(await status(router, '[fd00:7::2]', forged), 401);
+    assert.equal(await status(router, '10.7.0.2', `--oauth2-bearer ${token}`), 200);
+
+    await site.run('docker rm --force ippool', `${start.replace('-p 8080:8080', '--network host')} --host ::`);
+    await site.allocate('vm-1');
+    for (const address of ['10.7.0.2', '[fd00:7::2]']) {
+      assert.equal(await status('', address), 200, address);
+      assert.equal(await status(router, address, forged), 401, address);
+    }
   });
 
   it('compose.yaml starts with the commands in its comment, and keeps its network when the variable is no longer set', async () => {

@@ -14,14 +14,6 @@ const DANGER = /anyone who can connect to 0\.0\.0\.0 can change everything/;
 const ALL = ['--host', '0.0.0.0'];
 
 describe('a service without a token that others can reach', () => {
-  it('a service with data from an earlier release still starts on all interfaces without a token, and logs a warning', async (t) => {
-    const data = join(dir, 'earlier');
-    cpSync(fileURLToPath(new URL('../../core/store/journal/fixture-v5', import.meta.url)), data, { recursive: true });
-    const server = await startServer({ args: ['--data', data, ...ALL] });
-    t.after(() => server.kill('SIGKILL'));
-    assert.match(server.stdout(), DANGER);
-  });
-
   it('with --require-token, a server that has no token yet starts only on loopback, even if its data comes from an earlier release', async (t) => {
     const data = join(dir, 'restored');
     cpSync(fileURLToPath(new URL('../../core/store/journal/fixture-v5', import.meta.url)), data, { recursive: true });
@@ -31,18 +23,19 @@ describe('a service without a token that others can reach', () => {
     assert.match(stderr, /no token exists.*ippool setup server/);
     const server = await startServer({ args });
     t.after(() => server.kill('SIGKILL'));
+    const headers = { 'X-Forwarded-For': '192.0.2.7' };
+    assert.equal((await fetch(`${server.url}/api/v1/networks`, { headers })).status, 401);
   });
 
-  it('a new service without a token refuses to listen on all interfaces, unless --insecure-no-auth is given', async (t) => {
-    const data = ['--data', join(dir, 'new')];
-    for (let times = 0; times < 2; times++) {
-      const { code, stderr } = await runCli(['serve', '--port', '0', ...data, ...ALL]);
-      assert.equal(code, 2);
-      assert.match(stderr, /^ippool: [^\n]*--insecure-no-auth[^\n]*\n$/);
+  it('a service without a token starts on all interfaces, and logs whom it serves', async (t) => {
+    for (const [flags, logged] of [
+      [[], /no token exists, so only this machine is served/],
+      [['--insecure-no-auth'], DANGER],
+    ] as const) {
+      const server = await startServer({ args: ['--memory', ...ALL, ...flags] });
+      t.after(() => server.kill('SIGKILL'));
+      assert.match(server.stdout(), logged);
     }
-    const server = await startServer({ args: [...data, ...ALL, '--insecure-no-auth'] });
-    t.after(() => server.kill('SIGKILL'));
-    assert.match(server.stdout(), DANGER);
   });
 
   it('a new service listens on all interfaces and requires authentication if --admin-token-file provides the first token', async (t) => {
@@ -51,7 +44,7 @@ describe('a service without a token that others can reach', () => {
     writeFileSync(file, `${secret}\n`);
     const server = await startServer({ args: ['--data', join(dir, 'own'), ...ALL, '--admin-token-file', file] });
     t.after(() => server.kill('SIGKILL'));
-    assert.doesNotMatch(server.stdout(), DANGER);
+    assert.doesNotMatch(server.stdout(), /no token exists/);
     const url = new URL('/api/v1/networks', server.url.replace('0.0.0.0', '127.0.0.1'));
     assert.equal((await fetch(url)).status, 401);
     assert.equal((await fetch(url, { headers: { Authorization: `Bearer ${secret}` } })).status, 200);

@@ -122,7 +122,7 @@ command: [sh, -c, 'trap exit TERM; while :; do sleep 3600 & wait; done']
 {{ include "ippool.server" . }}
 {{- end }}
 env:
-  # The image sets it to true, for a container that only its host reaches.
+  # The image of release 1.2.0 sets it to true.
   - name: IPPOOL_INSECURE_NO_AUTH
     value: 'false'
   {{- if $isCluster }}

@@ -61,9 +61,10 @@ async function check(
     if (ca === undefined && fingerprint !== undefined) ca = await caWithFingerprint(server, fingerprint, tls);
     // Unlike a health check, this request also shows whether the service accepts the host name in the URL.
     await new Client({ server, fetch: nodeFetch(undefined, { ...tls, ca }), timeout: TIMEOUT_MS }).networks.list();
-    return new Unreachable(server, 'that service has no tokens, so the secret is not from there');
   } catch (error) {
-    if (error instanceof ApiError && error.code === 'unauthorized') return { server, ca };
-    return error instanceof Unreachable ? error : new Unreachable(server, error);
+    const isRefused = error instanceof ApiError && error.code === 'unauthorized';
+    if (!isRefused) return error instanceof Unreachable ? error : new Unreachable(server, error);
+    if (error.details.reason !== 'no_tokens') return { server, ca };
   }
+  return new Unreachable(server, 'that service has no tokens, so the secret is not from there');
 }

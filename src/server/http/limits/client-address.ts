@@ -15,12 +15,12 @@ const MAPPED = /^::ffff:(?=[\d.]+$)/i;
  * @param proxies addresses of trusted proxies
  */
 export function clientAddress({ socket, headers }: IncomingMessage, proxies: readonly Range[]): string {
-  let client = parse(socket.remoteAddress ?? '');
+  let client = parsePeer(socket.remoteAddress ?? '');
   if (!client) return 'local'; // a Unix socket
   if (proxies.length > 0) {
     const forwarded = [headers['x-forwarded-for'] ?? []].flat().join(',').split(',');
     for (let hop = forwarded.pop(); hop !== undefined && isOneOf(client, proxies); hop = forwarded.pop()) {
-      const next = parse(hop.trim());
+      const next = parsePeer(hop.trim());
       if (!next) break;
       client = next;
     }
@@ -29,10 +29,11 @@ export function clientAddress({ socket, headers }: IncomingMessage, proxies: rea
   return family === 4 ? formatAddress(4, value) : `${formatAddress(6, (value >> HOST_BITS) << HOST_BITS)}/64`;
 }
 
-function parse(text: string): Address | undefined {
+/** Parses an address as a socket reports it: possibly with a zone, or as IPv4 mapped into IPv6. */
+export function parsePeer(text: string): Address | undefined {
   return parseAddress(text.replace(MAPPED, '').replace(/%.*$/, ''));
 }
 
-function isOneOf({ family, value }: Address, ranges: readonly Range[]): boolean {
+export function isOneOf({ family, value }: Address, ranges: readonly Range[]): boolean {
   return ranges.some((range) => range.family === family && range.first <= value && value <= range.last);
 }

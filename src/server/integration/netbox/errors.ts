@@ -46,7 +46,7 @@ export function errors(server: Server): Middleware {
 }
 
 function netboxMessageOf({ code, message, details }: PoolError): string {
-  if (code === 'unauthorized') {
+  if (code === 'unauthorized' && details.reason !== 'no_tokens') {
     return details.reason === 'missing' ? 'Authentication credentials were not provided.' : 'Invalid token';
   }
   if (code === 'pool_exhausted' && details.free === undefined) {

@@ -31,24 +31,48 @@ async function startEmpty(t: TestContext, ...args: string[]) {
   const offer = (host: string, allocations: object[], secret = SECRET, headers?: object) =>
     post('reconcile/offer', { host, allocations, complete: true }, secret, headers);
   const allocate = (vm_id: string, host: string) => post('ip/allocate', { vm_id, host }, SECRET);
-  return { folder, url: server.url, post, offer, allocate };
+  return { folder, server, url: server.url, post, offer, allocate };
 }
 
-/** Returns an empty server, to which hv2's saved response has proven a loss. It still waits for hv1. */
+/** Returns an empty server that serves everyone, to which hv2's saved response has proven a loss. It still waits for hv1. */
 async function startAfterLoss(t: TestContext) {
-  const before = await startEmpty(t);
+  const before = await startEmpty(t, '--insecure-no-auth');
   const saved: Record<string, object[]> = {};
   for (const host of ['hv1', 'hv2']) {
     await before.offer(host, []);
     saved[host] = [(await before.allocate(`vm-of-${host}`, host)).body];
   }
 
-  const site = await startEmpty(t);
+  const site = await startEmpty(t, '--insecure-no-auth');
   await site.offer('hv2', saved.hv2);
   return { ...site, saved };
 }
 
 describe('a token for a server that has none', () => {
+  it("another machine's token gets the way back even if nothing has proven the loss, and works once it is created again", async (t) => {
+    const { post, offer, allocate } = await startEmpty(t);
+    for (const { status, body } of [await offer('hv1', []), await allocate('new', 'hv1')]) {
+      assert.equal(status, 503);
+      assert.match(body.error, /ippool token create NAME --role allocator --from-file/);
+    }
+    const first = { name: 'admin', role: 'admin' };
+    assert.equal((await post('tokens', first, SECRET)).status, 401);
+
+    const admin = (await post('tokens', first, '', {})).body.secret;
+    assert.equal((await post('tokens', { name: 'hv1', role: 'allocator', secret: SECRET }, admin)).status, 201);
+    assert.equal((await allocate('new', 'hv1')).status, 201);
+  });
+
+  it('a single host that has lost its tokens still starts VMs, stays closed to others, and logs the loss once', async (t) => {
+    const { server, post } = await startEmpty(t);
+    for (const vm_id of ['a', 'b']) assert.equal((await post('ip/allocate', { vm_id }, SECRET, {})).status, 201);
+    assert.equal((await post('ip/allocate', { vm_id: 'c' }, '')).status, 401);
+    await server.stop();
+    assert.equal(server.stdout().match(/a request has a token, but no token exists.*--from-file/g)?.length, 1);
+  });
+});
+
+describe('a token for a server that has none, with --insecure-no-auth', () => {
   it("after a loss, a host is told to wait for its token, and following the message ends the host's wait", async (t) => {
     const { folder, url, post, offer, allocate, saved } = await startAfterLoss(t);
     for (const { status, body } of [await offer('hv1', saved.hv1), await allocate('vm-of-hv2', 'hv2')]) {
@@ -77,7 +101,7 @@ describe('a token for a server that has none', () => {
   });
 
   it('a site that has lost nothing, or has recovered, ignores the token', async (t) => {
-    const fresh = await startEmpty(t, '--wait-for', 'hv1');
+    const fresh = await startEmpty(t, '--insecure-no-auth', '--wait-for', 'hv1');
     assert.equal((await fresh.offer('hv1', [])).status, 200);
     assert.equal((await fresh.allocate('new', 'hv1')).status, 201);
 
