@@ -7,3 +7,6 @@
 "`host_unprepared` and the summary's `unprepared_hosts` are gone":
   - GET /api/v1/summary > 200 application/json\.unprepared_hosts is gone
   - check-codes > (codes|severities) > host_unprepared is gone
+
+'An unknown field or query parameter, or a malformed value, is a 400 in every call':
+  - GET /api/v1/health > (200|503) application/json\.ignored_names is gone
