@@ -74,6 +74,7 @@ import { HostVisits } from '../core/host-lists/host-visits.ts';
 import { HostWait } from '../core/host-lists/host-wait.ts';
 import type { ListLog } from '../core/host-lists/list.ts';
 import { ListMemory } from '../core/host-lists/memory.ts';
+import type { SiteDevices } from '../core/pool/network/strangers.ts';
 import { avoidingListed } from '../core/host-lists/withheld.ts';
 import { Roster } from '../core/roster/roster.ts';
 import { Recommendations } from '../features/ipam/reports/recommendations.ts';
@@ -198,6 +199,7 @@ export interface UseCasesOptions {
   readonly waitFor?: readonly string[] | undefined;
   /** Whether the data ends with the process, as the user has asked with `--memory`. */
   readonly isVolatile?: boolean | undefined;
+  readonly siteDevices?: SiteDevices | undefined;
   readonly takeoverMs?: HostOptions['takeoverMs'] | undefined;
   readonly siteDns?: Sources['siteDns'];
   readonly onCommit?: TransactionsOptions['onCommit'];
@@ -296,7 +298,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
   );
   const listMemory = new ListMemory(now, heapLimit);
   const knownToAgents = avoidingStatic(avoidingDisputes(sightingCases.strangers, hosts), hosts);
-  const strangers = avoidingListed(knownToAgents, listMemory, hostWait);
+  const strangers = Object.assign(avoidingListed(knownToAgents, listMemory, hostWait), { site: options.siteDevices });
   const rooms = new Rooms({
     transactions,
     quotas: state.quotas,

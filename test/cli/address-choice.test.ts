@@ -289,3 +289,30 @@ describe('--set-aside', () => {
     assert.match((await ippool(['list', '--db', db])).stdout, /10\.0\.1\.3 .*switch1/);
   });
 });
+
+describe('a network without a gateway', () => {
+  const cases = [
+    ['10.9.0.0/30', ['10.9.0.2', '10.9.0.1']],
+    ['fd09::/126', ['fd09::2', 'fd09::3', 'fd09::1']],
+    ['10.9.0.0/31', ['10.9.0.0', '10.9.0.1']],
+  ] as const;
+  for (const [cidr, expected] of cases) {
+    it(`VMs in ${cidr} get ${expected.join(', ')}, so that a router's usual address goes last`, async (t) => {
+      const site = await start(t, [`network add ${cidr} --name lab`]);
+      const given: string[] = [];
+      for (const vm_id of expected.keys())
+        given.push((await site.allocate({ vm_id: `vm${vm_id}`, network: 'lab' })).ip);
+      assert.deepEqual(given, expected);
+    });
+  }
+
+  it("a VM gets another VM's former address before the router's usual one", async (t) => {
+    const site = await start(t, ['network add 10.9.0.0/30 --name lab', 'allocate --vm a -n lab', 'release 10.9.0.2']);
+    assert.equal((await site.allocate({ vm_id: 'b', network: 'lab' })).ip, '10.9.0.2');
+  });
+
+  it('an allocation without a VM gets the first address', async (t) => {
+    const site = await start(t, ['network add 10.9.0.0/24 --name lab']);
+    assert.match((await site.run('allocate -n lab --hostname router')).stdout, /10\.9\.0\.1\b/);
+  });
+});

@@ -80,7 +80,7 @@ describe('ippool stats', () => {
     const text = await output('stats', 'tiny', '--free');
     assert.match(
       text,
-      /^Network +Total IPs [^\n]+\n10\.52\.0\.0\/29 +8 +1 +5 +2 +0 +16\.7% +net-\w+\nFree in 10\.52\.0\.0\/29: 10\.52\.0\.2-10\.52\.0\.6\n$/,
+      /^Network +Total IPs [^\n]+\n10\.52\.0\.0\/29 +8 +1 +5 +2 +0 +16\.7% +net-\w+\nFree in 10\.52\.0\.0\/29: 10\.52\.0\.1, 10\.52\.0\.3-10\.52\.0\.6\n$/,
     );
   });
 });
@@ -216,7 +216,7 @@ describe('ippool reconcile', () => {
     const follow = async (text: string, pattern: RegExp) =>
       (await run(pattern.exec(text)?.[1] ?? assert.fail(text))).stdout;
     await run('reconcile --live FILE --host h5');
-    assert.match(await output('show', '10.59.0.1'), /Missing: +since \S+ on h5/);
+    assert.match(await output('show', '10.59.0.2'), /Missing: +since \S+ on h5/);
     assert.match(await follow((await run('status')).stdout, /ippool (list --missing)/), /\bfir\b/);
     assert.match(await follow((await run('why fir')).stdout, /ippool (reconcile [^.]*)/), /2 checked, 1 missing/);
 

@@ -481,15 +481,17 @@ describe('a first guess', () => {
 
   describe('in a network without a gateway', () => {
     for (const [at, line] of ['allocate vmN', 'vm set vmN', 'allocate --from vms.csv'].entries()) {
-      it(`in a network without a gateway, "ippool ${line}" allocates the first address, and warns that a router may need it`, async () => {
+      it(`in a network without a gateway, "ippool ${line}" allocates the first address if no other is left, and warns that a router may need it`, async () => {
         writeFileSync(join(dir, 'vms.csv'), `vm_id\nvm${at}\n`);
-        await output(`network add 10.2${at}.0.0/24 --name bare${at}`);
+        await output(`network add 10.2${at}.0.0/30 --name bare${at}`);
+        await output(`allocate other${at} -n bare${at}`);
         const allocate = `${line.replace('N', String(at))} -n bare${at}`;
         const { code, stderr } = await run(allocate);
         assert.deepEqual([code, await addressesOf(`vm${at}`)], [0, [`10.2${at}.0.1`]]);
         for (const advised of /: ippool (.*) && ippool (.*)\n/.exec(stderr)?.slice(1) ?? assert.fail(stderr)) {
           await output(advised);
         }
+        await output(`release --vm other${at}`);
         assert.equal((await run(allocate)).stderr, '');
         assert.deepEqual(await addressesOf(`vm${at}`), [`10.2${at}.0.2`]);
       });

@@ -52,6 +52,6 @@ describe('ippool --db', () => {
     const db = join(dir, 'made');
     assert.equal((await ippool(['network', 'add', 'fd00:1::/64', '--name', 'v6', '--db', db])).code, 0);
     const { stdout } = await ippool(['--db', db, 'allocate', '-n', 'v6', '--vm', 'vm-1', '--quiet']);
-    assert.equal(stdout, 'fd00:1::1\n');
+    assert.equal(stdout, 'fd00:1::2\n');
   });
 });

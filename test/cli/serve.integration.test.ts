@@ -25,8 +25,7 @@ async function refused(args: readonly string[], env: Readonly<Record<string, str
   return stderr;
 }
 
-/** Leaves out the warning that depends on the addresses of the machine that runs the test. */
-const isWarning = (line: string) => line.includes('"level":40') && !line.includes('this machine uses');
+const isWarning = (line: string) => line.includes('"level":40');
 
 describe('ippool', () => {
   it('ippool prints the version from package.json', async () => {

@@ -27,10 +27,10 @@ describe('ippool vm', () => {
     );
     assert.match(
       shown,
-      /Hostname: +4711\n.*hv1\n +NIC eth0: +10\.50\.0\.2\/24, fd00:5::1\/64, MAC 02:69:0a:32:00:02\n/,
+      /Hostname: +4711\n.*hv1\n +NIC eth0: +10\.50\.0\.2\/24, fd00:5::2\/64, MAC 02:69:0a:32:00:02\n/,
     );
     assert.equal(await output('vm', 'show', 'web'), shown);
-    assert.match(await output('vm', 'list', '--host', 'hv1'), /web +4711 +hv1 +10\.50\.0\.2,fd00:5::1/);
+    assert.match(await output('vm', 'list', '--host', 'hv1'), /web +4711 +hv1 +10\.50\.0\.2,fd00:5::2/);
     assert.deepEqual(await json('vm', 'list', '--host', 'hv2'), []);
     assert.match((await run('vm', 'set', 'web', '-n', 'default', '--host', 'hv2')).stderr, /runs on host hv1/);
     await output('vm', 'delete', 'web');

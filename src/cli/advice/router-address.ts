@@ -1,4 +1,4 @@
-// A network without a gateway gives its first address to a VM, although a router usually has that address.
+// A router usually has the first address of a network without a gateway. A VM gets it last, but any other allocation gets it first.
 import type { Network } from '../../client/client.ts';
 import { firstHost, parseCidr, sizeOf } from '../../base/net/cidr.ts';
 import { formatAddress } from '../../base/net/address.ts';

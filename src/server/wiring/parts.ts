@@ -6,6 +6,7 @@ import { type BuildOptions, coreParts, type CoreParts } from './core-parts.ts';
 import { providerAccess } from './discovery.ts';
 import { loadInvitations, loadLocalDhcp, loadRateLimits, loadSignIn, loadSiteDns } from './optional-parts.ts';
 import { serviceOptions } from './service-options.ts';
+import { siteDevices } from './site-devices.ts';
 import { spansTo } from './tracing.ts';
 
 export type ServiceParts = Awaited<ReturnType<typeof createParts>>;
@@ -26,6 +27,7 @@ export async function createParts(options: BuildOptions) {
     siteDns: (): DnsStatus | undefined => siteDns?.status,
     onCommit: dnsmasq?.noteCommit,
     localDhcp: dnsmasq,
+    siteDevices: siteDevices(),
     waitFor: config.waitFor,
     isVolatile: config.memory,
     listLog: {

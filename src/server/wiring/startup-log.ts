@@ -4,14 +4,11 @@ import type { Logger } from 'pino';
 import { shellWord } from '../../base/shell-quote.ts';
 import type { Config } from '../../config/config.ts';
 import { clusterBackend } from '../../config/cluster-backend.ts';
-import { readOwnAddresses } from '../../base/linux/own-addresses.ts';
 import { plural } from '../../base/plural.ts';
 import { notify } from '../../base/process/systemd.ts';
 import { packageVersion } from '../../base/process/version.ts';
 import { countOf } from '../../base/net/count.ts';
-import { DEFAULT_VRF } from '../../base/net/vrf.ts';
 import type { AddressSpace } from '../../core/pool/address-space.ts';
-import type { Network } from '../../core/pool/network/network.ts';
 import { type Clock, FIRST_SET } from '../../core/engine/time/clock.ts';
 import { HOUR_MS } from '../../base/time-units.ts';
 import type { DefaultNetwork } from './default-network.ts';
@@ -49,26 +46,6 @@ export function logClockSet(log: Logger, set: { readonly now: number; readonly b
   log.info(facts, `the system clock was set; ${set.begun} leases and reservations start now`);
 }
 
-/** Returns a warning for each network that could give a VM one of this machine's own addresses. */
-function ownAddressWarnings(pool: AddressSpace): string[] {
-  const exposed = new Map<Network, string[]>();
-  for (const { ip, family, value } of readOwnAddresses()) {
-    // Skip IPv6 addresses with a large host part, as from SLAAC: they may change every day, and an allocation is unlikely to hit one.
-    if (family === 6 && BigInt.asUintN(64, value) >= 2n ** 32n) continue;
-    // eslint-disable-next-line ippool/no-unfiltered-lookup -- the warning goes to the server's log, which no caller sees
-    for (const network of pool.networksAt(ip, DEFAULT_VRF)) {
-      const offset = network.offsetOf(ip);
-      if (offset === undefined || network.assignable.unassignableAt(offset) !== undefined) continue;
-      // An allocated address is fine: the service may itself run in a VM that got its address from this network.
-      if (!network.within({ first: offset, last: offset })) exposed.set(network, [...(exposed.get(network) ?? []), ip]);
-    }
-  }
-  return Array.from(exposed, ([{ id, cidrText, settings }, ips]) => {
-    const remedy = `ippool network update ${id} --exclude ${[...settings.excluded, ...ips].join(',')}`;
-    return `this machine uses ${ips.join(', ')}, which a VM may get from ${cidrText}. Run: ${remedy}`;
-  });
-}
-
 /** Logs what this node serves, and notifies systemd. */
 export function logReady(
   config: Config,
@@ -78,7 +55,7 @@ export function logReady(
   own: Pick<DefaultNetwork, 'network' | 'differences'>,
 ): void {
   const { network, differences } = own;
-  for (const sentence of [...config.withoutEffect, ...differences, ...ownAddressWarnings(pool)]) log.warn(sentence);
+  for (const sentence of [...config.withoutEffect, ...differences]) log.warn(sentence);
   if (network?.subnets && config.dnsmasq?.vrf === network.vrf) {
     log.warn(
       `--dnsmasq does not serve ${network.cidrText}, because each of its VMs gets its own subnet: configure these guests with ippool vm config`,

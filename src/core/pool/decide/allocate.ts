@@ -32,7 +32,7 @@ import { findPlace } from './choice/place.ts';
 import { leaseWithin } from './lease.ts';
 import { refuseOtherThanSubnet } from './subnet-length.ts';
 import { type AttributesSpec, decideUpdate, merge } from './update.ts';
-import type { Strangers } from '../network/strangers.ts';
+import { serverOffsetsIn, type Strangers } from '../network/strangers.ts';
 
 const NONE: Attributes = {};
 const REQUESTED = { requested: true } as const;
@@ -187,6 +187,9 @@ export function needOf(
     standsFor,
     hostsIn: (span) => strangers?.hostsIn?.(network, span) ?? [],
     strangers: strangers?.isEmpty ? undefined : strangers,
+    serverOffsets: serverOffsetsIn(network, strangers),
+    // An allocation without a VM may be for that very router, and a prefix is routed as a whole.
+    router: owner.vm_id === '' || spec.prefixLength !== undefined ? undefined : strangers?.site?.routerOf(network),
     mac,
     macChoice: macChoiceIn(pool, network, owner, mac, size),
   };

@@ -1,12 +1,23 @@
 import type { Span } from '../../../base/collections/span.ts';
+import type { Address } from '../../../base/net/address.ts';
+import { contains } from '../../../base/net/cidr.ts';
+import { DEFAULT_VRF } from '../../../base/net/vrf.ts';
 import type { Network } from './network.ts';
 import type { Pins } from './pins.ts';
-import { skipping } from '../space/skipping.ts';
+import { amongOffsets, skipping } from '../space/skipping.ts';
 import type { Searchable } from '../space/strategy.ts';
 import type { Steps } from '../../../base/collections/steps.ts';
 
 /** Returns every offset at which a stranger may be suspected, and possibly more. They are in no order, and may be repeated. */
 export type FindCandidates = (network: Network) => bigint[];
+
+/** The devices that a running service knows of, or presumes, although nobody has reported them. */
+export interface SiteDevices {
+  /** Returns the addresses of the machine that runs ippool. Every allocation calls it. */
+  serverAddresses(): readonly Address[];
+  /** Returns the offset that a router probably has, if the network's settings do not protect it. */
+  routerOf(network: Network): bigint | undefined;
+}
 
 /**
  * Tracks "sightings": unallocated addresses at which an unknown device (a "stranger") was seen. Sightings only influence which address is
@@ -47,6 +58,8 @@ export interface Strangers {
    * @param network absent for one that is about to be added, which waits while any other does
    */
   refuseChoice?(network?: Network): void;
+  /** No other member of this interface knows of these devices, not even `isEmpty`. */
+  readonly site?: SiteDevices | undefined;
   /** The pinned addresses. `findSuspected` and `findWithheld` find them too. */
   readonly pins?: Pins | undefined;
   /** The static addresses in the configurations of guests. */
@@ -57,6 +70,12 @@ export interface Strangers {
     all(network: Network): bigint[];
     isFor(network: Network, offset: bigint, mac: string | undefined): boolean;
   };
+}
+
+/** Returns the offsets that ippool's own machine has. Another VRF may use the same addresses for other devices. */
+export function serverOffsetsIn({ vrf, cidr, origin }: Network, strangers: Strangers | undefined): bigint[] {
+  const addresses = vrf === DEFAULT_VRF ? (strangers?.site?.serverAddresses() ?? []) : [];
+  return addresses.filter((address) => contains(cidr, address)).map(({ value }) => value - origin);
 }
 
 /** Returns what keeps an unallocated address from a new VM that has no MAC yet, if anything does. */
@@ -77,9 +96,8 @@ export function occupiedIn(network: Network, strangers: Strangers | undefined): 
   return offsets.length === 0 ? offsets : [...new Set(offsets)].filter((offset) => network.free.has(offset));
 }
 
-/** Returns the free offsets that can be suggested to a client, because no unknown device was seen at them. */
+/** Returns the free offsets that can be suggested to a client, because neither the server nor an unknown device has them. */
 export function unsuspectedIn(network: Network, strangers: Strangers | undefined): Searchable {
-  return !strangers || strangers.isEmpty
-    ? network.free
-    : skipping(network.free, (span) => strangers.findSuspected(network, span));
+  const free = skipping(network.free, amongOffsets(serverOffsetsIn(network, strangers)));
+  return !strangers || strangers.isEmpty ? free : skipping(free, (span) => strangers.findSuspected(network, span));
 }

@@ -17,3 +17,9 @@ export function skipping(free: Searchable, findObstacle: FindObstacle | undefine
   };
   return { nextRun, next: (from) => nextRun(from, 1n) };
 }
+
+/** Returns a test that rejects a few offsets, or undefined if there are none. */
+export function amongOffsets(offsets: readonly bigint[]): FindObstacle | undefined {
+  if (offsets.length === 0) return undefined;
+  return ({ first, last }) => offsets.find((offset) => first <= offset && offset <= last);
+}

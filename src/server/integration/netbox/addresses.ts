@@ -14,6 +14,8 @@ import type { AddressQuery } from './filters.ts';
 import { nextOffsetFor } from './ids.ts';
 import type { NetboxPage } from './page.ts';
 import { impliedOf, type IpRange, isPosted, type Prefixes, refuseOtherVrf } from './prefixes.ts';
+import { serverOffsetsIn } from '../../../core/pool/network/strangers.ts';
+import { amongOffsets, skipping } from '../../../core/pool/space/skipping.ts';
 import { type AddressBody, hasLengthOf, hostField, type NetboxHostAddress, vrfIdOf } from './requests.ts';
 
 /** The prefix of the VM IDs that this API generates. */
@@ -144,14 +146,14 @@ export class NetboxAddresses {
   }
 }
 
-/** Returns the first free offsets of a source, skipping addresses that an unknown device uses. */
+/** Returns the first free offsets of a source, skipping addresses that the server or an unknown device uses. */
 export function freeIn(
   { network, pool }: NetboxAddressSource,
   limit: number,
   strangers: UseCases['strangers'],
 ): bigint[] {
   const free: bigint[] = [];
-  const offsets = network.freeFor(pool);
+  const offsets = skipping(network.freeFor(pool), amongOffsets(serverOffsetsIn(network, strangers)));
   for (const { first, last } of (pool ?? network.pools?.usual)?.spans ?? [network.assignable.space]) {
     for (let at = offsets.next(first); at !== undefined && at <= last && free.length < limit;) {
       if (strangers.isEmpty || strangers.findWithheld(network, { first: at, last: at }, undefined) === undefined) {

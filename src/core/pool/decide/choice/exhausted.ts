@@ -5,7 +5,7 @@ import { type Pin, unpinCommand } from '../../network/pins.ts';
 import { addedRangeAdvice } from '../../reservation/growth.ts';
 import type { CoolingSpan } from '../../space/cooling-span.ts';
 import type { NetworkPool } from '../../space/network-pools.ts';
-import { type FindObstacle, skipping } from '../../space/skipping.ts';
+import { amongOffsets, type FindObstacle, skipping } from '../../space/skipping.ts';
 import { lowest } from '../../space/strategy.ts';
 import { occupantOf } from './address-state.ts';
 import { isInRegion, type Need } from './need.ts';
@@ -62,8 +62,8 @@ export function firstCooldownEnd(
 function obstacleTo(network: Network, need: Need): Obstacle | undefined {
   const { size, pool, strangers, macChoice } = need;
   if (size !== 1n) return undefined;
-  const firstFree = (findObstacle?: FindObstacle) =>
-    pickFree(network, skipping(network.free, findObstacle), need, lowest);
+  const free = skipping(network.free, amongOffsets(need.serverOffsets ?? []));
+  const firstFree = (findObstacle?: FindObstacle) => pickFree(network, skipping(free, findObstacle), need, lowest);
 
   if (strangers && firstFree(macChoice?.findObstacle) !== undefined) {
     const pinAt = (offset: bigint | undefined) =>
@@ -84,6 +84,11 @@ function obstacleTo(network: Network, need: Need): Obstacle | undefined {
       advice:
         'the free addresses have fixed MACs; give the NIC one of those MACs, after taking it from any other NIC that has it',
     };
+  }
+
+  const own = pickFree(network, network.free, need, lowest);
+  if (own !== undefined && need.serverOffsets?.includes(own)) {
+    return { advice: `${network.ipAt(own)} is not allocated, but the machine that runs ippool has that address` };
   }
   return !pool && network.pools && network.free.count > 0n
     ? { advice: 'the free addresses are in pools that a request must name; set pool, or change the pools' }

@@ -34,6 +34,10 @@ export interface Need extends Claimant {
   readonly isRepair?: boolean | undefined;
   /** The sightings of unknown devices; undefined if there are none. */
   readonly strangers?: Strangers | undefined;
+  /** The offsets that ippool's own machine has. A request gets one only by naming it, or by a reservation. */
+  readonly serverOffsets?: readonly bigint[];
+  /** The offset at which a router is presumed. */
+  readonly router?: bigint | undefined;
   /** The MAC in the request, which may be `auto`. */
   readonly mac?: string | null | undefined;
   /** How fixed MACs restrict the choice; undefined if the network has no fixed MACs. */

@@ -7,7 +7,7 @@ import { isSameVm } from '../../owner/normalize.ts';
 import { isForNobody, letsReturn, type ReservedSpan } from '../../reservation/reservation.ts';
 import type { CoolingSpan } from '../../space/cooling-span.ts';
 import { coolingAt } from '../../space/network-pools.ts';
-import { type FindObstacle } from '../../space/skipping.ts';
+import { amongOffsets, type FindObstacle } from '../../space/skipping.ts';
 import { obstacleToRecording, recordsOutsideRanges } from '../outside-ranges.ts';
 import { occupantOf } from './address-state.ts';
 import { assignableFor, demandIn, isInRegion, type Need, regionOf, reservationsOf, spanFrom } from './need.ts';
@@ -58,13 +58,15 @@ export function previousAddress(network: Network, need: Need, now: number): bigi
 }
 
 /**
- * Whether an owner should not get its previous address back, because the address now has another fixed or pinned MAC, or another device
- * or a listed VM uses it. If the request has no MAC, a device that was seen at the address is ignored, because it may be the owner itself.
+ * Whether an owner should not get its previous address back, because the address now has another fixed or pinned MAC, or the server, another
+ * device, or a listed VM uses it. If the request has no MAC, a device that was seen at the address is ignored, because it may be the owner.
  */
-function isLost(network: Network, { strangers, owner, mac, macChoice, size }: Need, previous: bigint): boolean {
+function isLost(network: Network, need: Need, previous: bigint): boolean {
+  const { strangers, serverOffsets = [], owner, mac, macChoice, size } = need;
   if (!isSameVm(strangers?.listedFor?.(network, previous) ?? owner.vm_id, owner.vm_id)) return true;
 
   const span = { first: previous, last: previous + size - 1n };
+  if (amongOffsets(serverOffsets)?.(span) !== undefined) return true;
   if (macChoice?.findObstacle(span) !== undefined || rivalPinAt(strangers?.pins, network, previous, mac)) return true;
   if (strangers?.configured?.find(network, span) !== undefined) {
     return !strangers.configured.isFor(network, previous, mac ?? undefined);

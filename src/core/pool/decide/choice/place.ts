@@ -5,11 +5,11 @@
 
 import { type Span } from '../../../../base/collections/span.ts';
 import type { Network } from '../../network/network.ts';
-import { type FindObstacle } from '../../space/skipping.ts';
+import { amongOffsets, type FindObstacle } from '../../space/skipping.ts';
 import { type SearchStrategy } from '../../space/strategy.ts';
 import { demandedAddress } from './demand.ts';
 import { exhaustedError } from './exhausted.ts';
-import { type ChosenOffsets, demandIn, type Need } from './need.ts';
+import { type ChosenOffsets, type Need } from './need.ts';
 import { formerAddress, ofFixedMac, previousAddress, reservedAddress } from './own-addresses.ts';
 import { ofPin } from './pinned.ts';
 import { freeAddress, oldestCooling, oldestSticky } from './unused-addresses.ts';
@@ -43,31 +43,45 @@ export function findPlace(network: Network, need: Need, strategy: SearchStrategy
   return usual;
 }
 
+/** Chooses unused addresses, but never the server's own. It takes a presumed router's address only if no other is left. */
+function unusedPlace(network: Network, need: Need, strategy: SearchStrategy): ChosenOffsets | undefined {
+  const taken = [...(need.serverOffsets ?? []), ...(need.demandedByOthers ?? [])];
+  const { router } = need;
+  const besideRouter = router === undefined ? undefined : unseenPlace(network, need, strategy, [...taken, router]);
+  return besideRouter ?? unseenPlace(network, need, strategy, taken);
+}
+
 /**
  * Chooses addresses at which no unknown device was seen. If none is free, it accepts an address whose sighting is
  * doubtful, or shows the MAC in the request. It never accepts an address with a credible sighting of another device.
  */
-function unusedPlace(network: Network, need: Need, strategy: SearchStrategy): ChosenOffsets | undefined {
+function unseenPlace(
+  network: Network,
+  need: Need,
+  strategy: SearchStrategy,
+  skipped: readonly bigint[],
+): ChosenOffsets | undefined {
   const { strangers, mac } = need;
-  if (!strangers) return unusedAround(network, need, strategy);
+  const findSkipped = amongOffsets(skipped);
+  if (!strangers) return unusedAround(network, need, strategy, findSkipped);
+
+  const around = (findStranger: FindObstacle) =>
+    unusedAround(network, need, strategy, (span) => findSkipped?.(span) ?? findStranger(span));
   return (
-    unusedAround(network, need, strategy, (span) => strangers.findSuspected(network, span)) ??
-    unusedAround(network, need, strategy, (span) => strangers.findWithheld(network, span, mac ?? undefined))
+    around((span) => strangers.findSuspected(network, span)) ??
+    around((span) => strangers.findWithheld(network, span, mac ?? undefined))
   );
 }
 
-/** Chooses addresses that are free or may be reused, except where `findStranger` finds something. */
+/** Chooses addresses that are free or may be reused, except where `findOther` finds something. */
 function unusedAround(
   network: Network,
   need: Need,
   strategy: SearchStrategy,
-  findStranger?: FindObstacle,
+  findOther: FindObstacle | undefined,
 ): ChosenOffsets | undefined {
-  const { macChoice, demandedByOthers } = need;
-  const avoid =
-    (macChoice ?? demandedByOthers)
-      ? (span: Span) => macChoice?.findObstacle(span) ?? demandIn(span, need) ?? findStranger?.(span)
-      : findStranger;
+  const { macChoice } = need;
+  const avoid = macChoice ? (span: Span) => macChoice.findObstacle(span) ?? findOther?.(span) : findOther;
   const free = freeAddress(network, need, strategy, avoid);
   if (free !== undefined) return { offset: free, last: free + need.size - 1n, requested: false };
   return placeIfAny(oldestSticky(network, need, strategy, avoid) ?? oldestCooling(network, need, avoid), need);

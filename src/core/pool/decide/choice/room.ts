@@ -8,7 +8,13 @@ import type { AddressSpace } from '../../address-space.ts';
 import type { Network } from '../../network/network.ts';
 import type { Pin } from '../../network/pins.ts';
 import { isExistingPool } from '../../network/ranges.ts';
-import { type FindCandidates, occupiedIn, strangerAt, type Strangers } from '../../network/strangers.ts';
+import {
+  type FindCandidates,
+  occupiedIn,
+  serverOffsetsIn,
+  strangerAt,
+  type Strangers,
+} from '../../network/strangers.ts';
 import { isAddedRange } from '../../reservation/growth.ts';
 import { Assignable } from '../../space/assignable.ts';
 import { type Counts, countsOf, fullnessOf } from '../../space/counts.ts';
@@ -74,7 +80,7 @@ interface RoomContext {
 }
 
 /** The unallocated offsets that the allocator skips. It takes a `doubtful` one if it finds no other. */
-type Skipped = ReadonlyMap<bigint, RoomObstacle | 'doubtful'>;
+type Skipped = ReadonlyMap<bigint, RoomObstacle | 'doubtful' | 'server'>;
 
 const OF_STRANGER = { pin: 'pins', device: 'devices', static_address: 'static_addresses' } as const;
 /** Smaller networks, such as those between two routers, are meant to be full. */
@@ -140,7 +146,7 @@ export function sizeWithoutReservations({ cidr, gateway, settings, origin }: Net
 }
 
 function* skippedIn(network: Network, { space, strangers, candidatesIn }: RoomContext): Steps<Skipped> {
-  const skipped = new Map<bigint, RoomObstacle | 'doubtful'>();
+  const skipped = new Map<bigint, RoomObstacle | 'doubtful' | 'server'>();
   for (const offset of candidatesIn(network)) {
     yield EXAMINE;
     if (skipped.has(offset) || network.byOffset(offset)) continue;
@@ -151,6 +157,10 @@ function* skippedIn(network: Network, { space, strangers, candidatesIn }: RoomCo
     } else if (strangers.findSuspected(network, { first: offset, last: offset }) !== undefined) {
       skipped.set(offset, 'doubtful');
     }
+  }
+
+  for (const offset of serverOffsetsIn(network, strangers)) {
+    if (!network.byOffset(offset) && skipped.get(offset) !== 'static_addresses') skipped.set(offset, 'server');
   }
 
   const macChoice = macChoiceIn(space, network, { vm_id: '', nic: '' }, undefined, 1n);
@@ -188,13 +198,16 @@ function roomOfRegion(survey: Survey, { strangers }: RoomContext, pool: NetworkP
     if ((onRequest ?? network.freeSpace).has(offset)) {
       free--;
       // Static addresses already count as allocated.
-      if (obstacle !== 'static_addresses') keptFree[obstacle] = (keptFree[obstacle] ?? 0n) + 1n;
+      if (obstacle !== 'static_addresses' && obstacle !== 'server')
+        keptFree[obstacle] = (keptFree[obstacle] ?? 0n) + 1n;
     } else if (network.released?.at(offset) && spanAt(network.requestable.spans, offset)) {
       cooling--;
     } else {
       continue;
     }
 
+    // The server's address is never named as the limit, because the user cannot free it.
+    if (obstacle === 'server') continue;
     kept[obstacle] = (kept[obstacle] ?? 0n) + 1n;
     if (obstacle === 'pins') pin ??= strangers.pins?.at(network, offset)[0];
   }
