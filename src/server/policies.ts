@@ -6,6 +6,7 @@ import { refuseFirstUse, refuseGrowth } from '../core/engine/limits/heap-limit.t
 import { refuseExposedGateways } from '../core/engine/scope/outside-gateways.ts';
 import type { Scope } from '../core/engine/scope/scope.ts';
 import { refuseForeignDomains } from '../core/engine/scope/tenant-domains.ts';
+import { withWholeVms } from '../core/engine/scope/vm-host.ts';
 import type { AgentGuard } from '../features/hypervisors/holds/agent-guard.ts';
 import type { GrowthGuard } from '../features/hypervisors/holds/growth-guard.ts';
 import { JoinLimits } from '../features/hypervisors/holds/join-limits.ts';
@@ -60,12 +61,13 @@ export class Policies implements DecisionChecks {
    * Passes a decision through the checks, unless it has no events. The order matters: each step sees the events that earlier steps have
    * added. For example, a release that is mirrored to the other network of a renumbering gets its hold too.
    */
-  run<T>(scope: Scope, decided: Decision<T>, origin: Origin): Decision<T> {
-    if (!hasEvents(decided)) return decided;
+  run<T>(scope: Scope, requested: Decision<T>, origin: Origin): Decision<T> {
+    if (!hasEvents(requested)) return requested;
 
     const { pool, visibility, quotas } = this.#state;
     const { guard, mirror, agents, growth, heapShare } = this.#options;
 
+    const decided = withWholeVms(this.#state, scope, requested, origin);
     refuseForeignVms(this.#state, scope, decided);
     this.#joinLimits.check(scope, decided);
     refuseForeignDomains(this.#state, scope, decided.events);

@@ -19,6 +19,7 @@ import { AllocationIds } from '../pool/allocation/allocation-id.ts';
 import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
 import { requireReservationAccess, type Scope } from '../engine/scope/scope.ts';
 import { handOverError, namesakeNetworksOf, permittedReport, vmAllocationsOf } from '../engine/scope/host-token.ts';
+import { withVmHost } from '../engine/scope/vm-host.ts';
 import { newAllocationOf } from './new-allocation.ts';
 import type { AllocationResult, RequestedAllocation, RequestPart } from './request-types.ts';
 import { decideWishes } from './wishes.ts';
@@ -111,11 +112,12 @@ export function decidePart(
 /** As {@link decidePart}, but ignores the request's wishes and the limits of its host. */
 export function decideRequest(
   core: Core,
-  { network, request }: RequestPart,
+  { network, request: requested, scope }: RequestPart,
   mac: string | undefined,
   origin: Origin,
 ): Decision<AllocationResult> {
   const { pool, random, strangers } = core;
+  const request = scope ? withVmHost(core, scope, network, requested, origin.at) : requested;
   const strategy = strategyNamed(strategyIn(network, request.pool), random);
   const isAuto = mac !== undefined && request.attributes.mac === 'auto';
   const spec = isAuto ? { ...request, attributes: { ...request.attributes, mac } } : request;

@@ -28,6 +28,7 @@ import { type Affected, affectedBy, type Decision, type Earmark } from '../engin
 import { type Precondition, required } from '../engine/commit/precondition.ts';
 import type { Scope } from '../engine/scope/scope.ts';
 import type { Visibility } from '../engine/scope/visibility.ts';
+import { lockKeysOfVms, withVmHost } from '../engine/scope/vm-host.ts';
 import { AllocationCounters } from './counters.ts';
 import type { Forwarding } from './forwarding.ts';
 import { decideAmong } from './network-picker.ts';
@@ -88,7 +89,11 @@ export class Allocations {
   async allocate(scope: Scope, request: RequestedAllocation): Promise<AllocationResult> {
     const affected = () => {
       const part = partOf(this.#forwarding, scope, request, 0);
-      return { networks: [part.network], owners: lockKeysOfPart(part), part };
+      return {
+        networks: [part.network],
+        owners: [...lockKeysOfPart(part), ...lockKeysOfVms(this.#core, [part.request])],
+        part,
+      };
     };
 
     try {
@@ -137,7 +142,8 @@ export class Allocations {
       const all = requestPartsOf(this.#forwarding, scope, requests, field);
       const parts = [...new Set(all)];
       const locked = parts.flatMap((part) => (part.others ? [part, ...part.others] : part));
-      return { networks: [...new Set(locked.map(({ network }) => network))], owners: lockKeysOf(locked), parts, all };
+      const owners = [...lockKeysOf(locked), ...lockKeysOfVms(this.#core, requests)];
+      return { networks: [...new Set(locked.map(({ network }) => network))], owners, parts, all };
     };
 
     const transactions = this.#transactions;
@@ -254,7 +260,9 @@ export class Allocations {
       const { network, allocation } = required(found, request.precondition);
       const spec = { ...request, owner: owner(found), attributes: this.#withMac(found, request.attributes) };
       if (spec.owner === allocation) return decideUpdate(network, allocation, spec.attributes, origin);
-      return decideAdopt(network, allocation, spec, origin);
+      // The new owner of a floating address inherits no host.
+      const hosted = allocation.attributes.floating ? spec : withVmHost(this.#core, scope, network, spec, origin.at);
+      return decideAdopt(network, allocation, hosted, origin);
     };
     return this.#change(scope, id, decide, owner);
   }

@@ -5,6 +5,7 @@ import type { AddressSpace } from '../pool/address-space.ts';
 import type { Origin } from '../pool/events/events.ts';
 import type { Earmark } from '../engine/commit/decision.ts';
 import { requireLifetime } from '../pool/allocation/lifetime.ts';
+import { declaredPosition } from '../pool/allocation/declaration.ts';
 import { outlivesDomain } from '../pool/owner/link.ts';
 import { isSameVm } from '../pool/owner/normalize.ts';
 import { notFoundError, type ReleaseConditions } from './allocations.ts';
@@ -20,6 +21,8 @@ interface VmRelease extends ReleaseConditions {
   readonly vrf?: string | undefined;
   /** Leaves the VM's other allocations alone. */
   readonly only?: (located: LocatedAllocation) => boolean;
+  /** Whether the VM has only stopped. The addresses that a user has declared then stay, but a migration still ends for them. */
+  readonly isStop?: boolean | undefined;
 }
 
 /** The use cases for all addresses of a VM, in every network and for every NIC. */
@@ -62,7 +65,7 @@ export class VmAddresses {
    *   `store_unavailable`
    */
   async release(scope: Scope, release: VmRelease): Promise<LocatedAllocation[]> {
-    const { vmId, vrf, ip, host = scope.host, lifetime, only = () => true } = release;
+    const { vmId, vrf, ip, host = scope.host, lifetime, isStop, only = () => true } = release;
     const affected = () => {
       const found = this.#ofOneVm(this.releasable(scope, vmId, vrf).filter(only), { vmId, ip, host });
       const owners = found.flatMap(({ network, allocation }) => ownerLockKey(network, allocation) ?? []);
@@ -80,8 +83,10 @@ export class VmAddresses {
 
       const releases = found.map(({ network, allocation }) => decideHostRelease(network, allocation, host, origin));
       const refused = releases.filter(({ refusal }) => refusal !== undefined);
-      const events = (refused.length > 0 ? refused : releases).flatMap(({ events }) => events);
-      return { events, result: { found, refusal: refused[0]?.refusal } };
+      const isFreed = found.map(({ allocation }) => !isStop || declaredPosition(allocation.attributes) === undefined);
+      const taken = refused.length > 0 ? refused : releases.filter((_, index) => isFreed[index]);
+      const freed = found.filter((_, index) => isFreed[index]);
+      return { events: taken.flatMap(({ events }) => events), result: { found: freed, refusal: refused[0]?.refusal } };
     };
 
     const transactions = this.#transactions;

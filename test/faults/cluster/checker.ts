@@ -1,5 +1,5 @@
 import { type Certainty, certainties } from './certainty.ts';
-import { groupBy } from './group.ts';
+import { groupBy } from '../../../src/base/collections/group-by.ts';
 import type { Listing, Operation } from './record.ts';
 
 export type Wrong =

@@ -1,6 +1,6 @@
 import { type Violation, wrong } from './checker.ts';
 import type { Act, Grant, Story, Tenure } from './grants.ts';
-import { groupBy } from './group.ts';
+import { groupBy } from '../../../src/base/collections/group-by.ts';
 
 /** How far the clock of a node may be ahead of ours. */
 const EARLY_MS = 1_000;

@@ -1,6 +1,6 @@
 import { type Violation, wrong } from './checker.ts';
 import type { Act, Story } from './grants.ts';
-import { groupBy } from './group.ts';
+import { groupBy } from '../../../src/base/collections/group-by.ts';
 
 /** All machines have this process's clock. A node whose clock a fault has changed learns the time from the others, a little late. */
 const TOLERANCE_MS = 2_000;

@@ -33,6 +33,8 @@ export interface Decision<T> {
   /** If true, the events pass the same checks as those of a real request, and are then dropped. */
   readonly isDryRun?: boolean | undefined;
   readonly assurances?: Assurances | undefined;
+  /** Set if the caller has chosen the addresses that change their host, so that no others follow; see ../scope/vm-host.ts. */
+  readonly movesPartOfVm?: boolean | undefined;
   readonly result: T;
 }
 

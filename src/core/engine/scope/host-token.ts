@@ -10,6 +10,7 @@ import type { CoreState } from '../state.ts';
 import { command, vrfFlagOf } from '../wording/remedy.ts';
 import { Realms } from './realms.ts';
 import type { Scope } from './scope.ts';
+import { addressesWithId } from './vm-identity.ts';
 
 type VmEvent = Pick<IpAllocated, 'network' | 'vrf' | 'vm_id' | 'at'>;
 
@@ -31,19 +32,14 @@ export function permittedReport(host: string | undefined, report: VmHostReport |
   throw new PoolError('forbidden', text, { field: 'host' });
 }
 
-/** Returns the existing allocations of an event's VM. Networks that the scope cannot see are left out, so that they stay secret. */
-export function vmAllocationsOf(
-  { pool, visibility, tenants }: CoreState,
-  scope: Scope,
-  event: VmEvent,
-): LocatedAllocation[] {
+/** Returns the existing allocations of an event's VM in the event's realm, on any host. */
+export function vmAllocationsOf(state: CoreState, scope: Scope, event: VmEvent): LocatedAllocation[] {
+  const { tenants } = state;
   const { network: id, vrf = DEFAULT_VRF, vm_id, at } = event;
   const tenant = tenants.nameOf({ id, vrf });
-  return pool.ofVm(vm_id).filter(({ network, allocation }) => {
-    // The same ID in another VRF, or in a network of another tenant, may be another VM.
-    if (network.vrf !== vrf || tenants.nameOf(network) !== tenant) return false;
-    return visibility.canSee(scope, network) && (allocation.attributes.expires_at ?? Infinity) > at;
-  });
+  return addressesWithId(state, scope, vm_id, at).filter(
+    ({ network }) => network.vrf === vrf && tenants.nameOf(network) === tenant,
+  );
 }
 
 /** Returns the networks of other VRFs or tenants in which the VM's ID is used too, as far as the scope can see them. */
@@ -89,8 +85,9 @@ function handOverAdvice(
     return `its current host must hand it over first. Or stop the VM there, and have an admin run ${move} --force`;
   }
 
-  // Once a VM has a host, `vm move` skips the addresses that have none. And it can tell the VMs of two tenants apart only by their hosts.
-  const canMove = placed.length === 0 && namesakes.every(({ vrf }) => vrf !== network.vrf);
+  // `vm move` gives a floating address no host. And it can tell the VMs of two tenants apart only by their hosts.
+  const isMoved = !allocation.attributes.floating || all.every((each) => each.allocation.attributes.floating);
+  const canMove = isMoved && namesakes.every(({ vrf }) => vrf !== network.vrf);
   const nicFlag = nic === '' ? [] : ['--nic', nic];
   const assign = command('allocate', '--vm', id, ...nicFlag, '--network', network.id, '--host', host);
   return `that address has no host yet, so have an admin run ${canMove ? move : assign}`;

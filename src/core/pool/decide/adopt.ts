@@ -69,7 +69,8 @@ export function decideAdopt(
   });
   // When the allocation moves to another VM, clear its CNI attachments, epoch, and linked UUID, because they describe the previous VM.
   const detached = isSameVm(vm_id, owner.vm_id) ? {} : { epoch: null, linked_uuid: null, meta: { marks: DETACHED } };
-  const change = { ...attributes, ...VM_EXISTS, host: report?.host ?? null, migrating_to: null, lifetime: null };
+  const place = { host: report?.host ?? attributes.host ?? null, migrating_to: attributes.migrating_to ?? null };
+  const change = { ...attributes, ...VM_EXISTS, ...place, lifetime: null };
   const after = merge(merge(undeclared, detached), change);
 
   // If the previous VM still uses the MAC, a floating address drops it, so that `unique_mac` does not block the failover.

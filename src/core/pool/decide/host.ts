@@ -25,6 +25,11 @@ export function isOnHost({ host, migrating_to }: Attributes, name: string): bool
   return host === name || migrating_to === name;
 }
 
+/** The host of an allocation, and the target of its migration. */
+export function placedOn({ host, migrating_to }: Attributes): string[] {
+  return [host, migrating_to].filter((name) => name !== undefined);
+}
+
 /**
  * Whether an allocation represents the hypervisor `name` itself instead of a guest, and so may use that hypervisor's own address. There are
  * two cases: the allocation is named after the hypervisor, as in an inventory; or it is a floating address that the machines configure

@@ -16,7 +16,8 @@ import type { LocatedAllocation } from '../../../core/pool/allocation/located-al
 import type { Network } from '../../../core/pool/network/network.ts';
 import { isSameVm } from '../../../core/pool/owner/normalize.ts';
 import { decideHold, type HeldAddress, heldAt, heldIn, heldOfVm, holdOf } from './held-addresses.ts';
-import { isGuardable, isHostless, placedOn, type ServingHosts } from './serving-hosts.ts';
+import { isGuardable, isHostless, type ServingHosts } from './serving-hosts.ts';
+import { placedOn } from '../../../core/pool/decide/host.ts';
 
 /** The net effect of a whole commit on one address. */
 interface Change {

@@ -1,7 +1,7 @@
 import type { Allocation } from '../../../core/pool/allocation/allocation.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
 import type { HostTable } from '../host-state/table.ts';
-import { placedOn } from './serving-hosts.ts';
+import { placedOn } from '../../../core/pool/decide/host.ts';
 
 /** Whether a host is configured to run alongside another DHCP server in a network (`keep_dhcp`). */
 export function keepsDhcp(hosts: HostTable, name: string, { id }: Pick<Network, 'id'>): boolean {

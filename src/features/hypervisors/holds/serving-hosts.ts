@@ -1,5 +1,5 @@
 import type { Allocation } from '../../../core/pool/allocation/allocation.ts';
-import type { Attributes } from '../../../core/pool/events/events.ts';
+import { placedOn } from '../../../core/pool/decide/host.ts';
 import { guestIdOf } from '../../../core/pool/owner/link.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
@@ -42,11 +42,6 @@ export class ServingHosts {
     // Do not filter by the caller's scope, because the guest uses its addresses whether or not the caller may see them.
     return pool.ofGuest(guestId).filter((sibling) => realms.keyOf(sibling.network) === realm);
   }
-}
-
-/** The host of an allocation, and the target of its migration. */
-export function placedOn({ host, migrating_to }: Attributes): string[] {
-  return [host, migrating_to].filter((name) => name !== undefined);
 }
 
 /**

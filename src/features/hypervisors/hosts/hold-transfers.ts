@@ -3,7 +3,7 @@ import { isOfGuest } from '../../../core/pool/owner/link.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
 import { isSameVm, storedOwner } from '../../../core/pool/owner/normalize.ts';
 import { decideHold, type HeldAddress, heldOfVm } from '../holds/held-addresses.ts';
-import { placedOn } from '../holds/serving-hosts.ts';
+import { placedOn } from '../../../core/pool/decide/host.ts';
 import { keptBy, possiblyRunningOn } from './holds.ts';
 import { MacUsers } from './mac-users.ts';
 import { heirsOf } from './peers.ts';

@@ -6,7 +6,7 @@ import { foldVm } from '../../../base/uuid.ts';
 import type { StartForced } from '../host-state/forced-start.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { heldOfVm } from '../holds/held-addresses.ts';
-import { placedOn } from '../holds/serving-hosts.ts';
+import { placedOn } from '../../../core/pool/decide/host.ts';
 import { type LocalRequest, networksOfNics, type ReportedDomain } from './domain.ts';
 import { formerHostsOf, type LastStart } from './holds.ts';
 import type { HostOptions } from './options.ts';

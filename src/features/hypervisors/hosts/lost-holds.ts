@@ -6,7 +6,7 @@ import type { Network } from '../../../core/pool/network/network.ts';
 import { isSameVm, storedOwner } from '../../../core/pool/owner/normalize.ts';
 import type { Dispute } from '../holds/disputed-addresses.ts';
 import { decideHold, heldAt } from '../holds/held-addresses.ts';
-import { placedOn } from '../holds/serving-hosts.ts';
+import { placedOn } from '../../../core/pool/decide/host.ts';
 import type { LocalVms } from './local-vm.ts';
 
 // Recreates the holds that a restored backup lacks because they were made after it. The agents tell the service which addresses their

@@ -7,7 +7,7 @@ import type { HostTable } from '../host-state/table.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { awaitedStartError } from '../holds/awaited-hosts.ts';
 import { disputedStartError, findDisputeOf } from '../holds/disputed-addresses.ts';
-import { placedOn } from '../holds/serving-hosts.ts';
+import { placedOn } from '../../../core/pool/decide/host.ts';
 import { placementOf } from '../vms/placement.ts';
 import { networksOfNics, type ReportedDomain } from './domain.ts';
 import { nextEpoch, staleRequestError } from './epoch.ts';

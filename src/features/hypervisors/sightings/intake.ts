@@ -3,7 +3,7 @@ import type { AgentSighting } from '../../observed/observed.ts';
 import { isSame, SEEN_MS } from '../../observed/reading.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
 import { isLeftToRouter } from '../holds/idle-addresses.ts';
-import { placedOn } from '../holds/serving-hosts.ts';
+import { placedOn } from '../../../core/pool/decide/host.ts';
 import { type Edit, forget } from './edits.ts';
 import type { SightingOptions } from './options.ts';
 import { SightingRoom } from './room.ts';

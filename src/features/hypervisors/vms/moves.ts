@@ -10,6 +10,7 @@ import { affectedOf } from './changes.ts';
 import { type ChangeOptions, commitOnLatest } from './commit.ts';
 import { isOff, livingRivalOf } from './placement.ts';
 import { severalRealmsError } from '../../../core/engine/scope/realms.ts';
+import { vmsAmong } from '../../../core/engine/scope/vm-identity.ts';
 import { type Vm, vmHostFieldsOf, vmNotFoundError, type VmReference } from './vm.ts';
 import type { VmOptions } from './options.ts';
 
@@ -68,25 +69,26 @@ export class VmMoves {
       return { events, network, allocation: allocationAfter(allocation, events[0]) };
     });
     const vm = this.#options.finder.assemble(vmId, updates);
-    return { events: updates.flatMap(({ events }) => events), result: { vm, from } };
+    return { events: updates.flatMap(({ events }) => events), movesPartOfVm: true, result: { vm, from } };
   }
 
   /**
-   * Returns the allocations that get the new host. An allocation without a host usually stays unchanged, because it is served on the host
-   * of the VM's other allocations.
+   * Returns the allocations that get the new host: all fixed addresses, and the floating ones that name a host. Without `from`, this joins
+   * the addresses of one realm that name different hosts.
    */
   #movingOf({ vmId, host, from }: Move, all: readonly LocatedAllocation[]): readonly LocatedAllocation[] {
-    const { realms } = this.#options;
-    const placed = all.filter(({ allocation }) => allocation.attributes.host !== undefined);
+    const vms = vmsAmong(this.#options.realms, all);
     if (from === undefined) {
-      if (realms.of(all).length > 1) throw severalRealmsError(vmId, all, 'name its current host in from (--from)');
-      const fixed = all.filter(({ allocation }) => !allocation.attributes.floating);
-      return [placed, fixed].find(({ length }) => length > 0) ?? all;
+      const isOneVm = vms.length === 1 || this.#options.realms.of(all).length === 1;
+      if (!isOneVm) throw severalRealmsError(vmId, all, 'name its current host in from (--from)');
+      return movableOf(all);
     }
-    const on = (name: string) => placed.filter(({ allocation }) => allocation.attributes.host === name);
+
+    const on = (name: string) => vms.filter((vm) => vm.some(({ allocation }) => allocation.attributes.host === name));
     // If the VM is not on the source host, look on the target host, where a repeated request finds it.
-    const own = realms.of(on(from).length > 0 ? on(from) : on(host));
-    if (own.length > 0) return placed.filter(({ network }) => own.includes(realms.keyOf(network)));
+    const own = on(from).length > 0 ? on(from) : on(host);
+    if (own.length > 0) return own.flatMap(movableOf);
+
     const current = vmHostFieldsOf(all).host;
     const text = `Nothing was moved: ${vmId} is on ${current ?? 'no host'}, not on ${from}`;
     throw new PoolError('host_mismatch', text, { field: 'from', vm_id: vmId, host: current });
@@ -113,4 +115,10 @@ export class VmMoves {
       : `${vmId} may be running on host ${host}: stop it there and force the move (--force), or declare ${host} dead if it is off`;
     throw new PoolError('host_mismatch', text, { field: 'force', vm_id: vmId, host });
   }
+}
+
+/** Leaves out the floating addresses without a host, unless the VM has no others. */
+function movableOf(vm: readonly LocatedAllocation[]): readonly LocatedAllocation[] {
+  const movable = vm.filter(({ allocation: { attributes } }) => !attributes.floating || attributes.host !== undefined);
+  return movable.length > 0 ? movable : vm;
 }

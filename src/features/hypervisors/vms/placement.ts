@@ -1,5 +1,5 @@
 import { PoolError } from '../../../base/errors.ts';
-import { hostChange, isOnHost, type VmHostReport } from '../../../core/pool/decide/host.ts';
+import { hostChange, isOnHost, type VmHostReport, placedOn } from '../../../core/pool/decide/host.ts';
 import { type AttributesSpec, merge } from '../../../core/pool/decide/update.ts';
 import { latestStartOf } from '../../../core/pool/allocation/epoch.ts';
 import type { Attributes } from '../../../core/pool/events/events.ts';
@@ -8,7 +8,6 @@ import type { Roster } from '../../../core/roster/roster.ts';
 import type { HostTable } from '../host-state/table.ts';
 import { handOverError, permittedReport } from '../../../core/engine/scope/host-token.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
-import { placedOn } from '../holds/serving-hosts.ts';
 import type { Declaration } from './declaration.ts';
 import { highestEpochOf } from './vm.ts';
 

@@ -27,6 +27,7 @@ import { ImportReport, type ImportSummary, type RowOrError, type RowOutcome } fr
 import { Rehearsal } from './rehearsal.ts';
 import { ownerLockKey, type LockKey } from '../../../core/engine/commit/inflight.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
+import { withVmHost } from '../../../core/engine/scope/vm-host.ts';
 import { onlyNetwork } from '../../../core/engine/wording/network-errors.ts';
 import { Visibility } from '../../../core/engine/scope/visibility.ts';
 import type { Core } from '../../../core/engine/core.ts';
@@ -139,7 +140,8 @@ export class ImportDraft {
     const report = this.#isLinked(network, owner) ? undefined : row.report;
     const { outsideRanges = true } = row;
     const terms = { owner, isInUse, outsideRanges, inExclusion: outsideRanges, report, ...lease };
-    const spec = withoutOwnLength(network, { ...asEntered(row, current), ...terms });
+    const entered = withoutOwnLength(network, { ...asEntered(row, current), ...terms });
+    const spec = withVmHost(this.#options, this.#options.scope, network, entered, origin.at);
 
     const existing = isNew ? anonymousAt(network, spec) : undefined;
     const own = row.keepsSpelling ? spelledKey(network, owner) : ownerLockKey(network, owner, existing?.offset);
@@ -153,7 +155,7 @@ export class ImportDraft {
       if (!existing) return decideAllocate(pool, network, spec, strategy, origin, strangers);
       return ownerKey(spec.owner) === undefined
         ? decideUpdate(network, existing, attributes, origin)
-        : decideAdopt(network, existing, { owner: spec.owner, attributes, report, force: false }, origin);
+        : decideAdopt(network, existing, { owner: spec.owner, attributes, report: spec.report, force: false }, origin);
     };
     const strategy = strategyNamed(strategyIn(network, spec.pool), random);
     const events = this.#decide(spec, () =>

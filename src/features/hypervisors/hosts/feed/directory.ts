@@ -6,7 +6,7 @@ import type { Owner } from '../../../../core/pool/events/events.ts';
 import { guestIdOf } from '../../../../core/pool/owner/link.ts';
 import type { Network } from '../../../../core/pool/network/network.ts';
 import { storedOwner } from '../../../../core/pool/owner/normalize.ts';
-import { placedOn } from '../../holds/serving-hosts.ts';
+import { placedOn } from '../../../../core/pool/decide/host.ts';
 import { servedNamesOf } from '../served.ts';
 import type { FeedMessage } from './message.ts';
 

@@ -13,7 +13,7 @@ import { isHostEvent } from '../../host-state/reducer.ts';
 import { Lane, TimeSlicer } from '../../../../base/timing/time-slicer.ts';
 import type { FeedSubscription } from '../../../../core/engine/feed.ts';
 import type { Scope } from '../../../../core/engine/scope/scope.ts';
-import { placedOn } from '../../holds/serving-hosts.ts';
+import { placedOn } from '../../../../core/pool/decide/host.ts';
 import { requireRegistered } from '../access.ts';
 import type { GuardedRanges } from '../filter/guarded-ranges.ts';
 import { keepsDhcp } from '../../holds/idle-addresses.ts';

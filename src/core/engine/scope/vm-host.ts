@@ -1,0 +1,99 @@
+// Keeps the addresses of a VM on one host: a new address inherits it, and all addresses change it together.
+import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
+import type { AllocationSpec } from '../../pool/decide/allocate.ts';
+import { hostChange, isOnHost } from '../../pool/decide/host.ts';
+import { decideUpdate, merge } from '../../pool/decide/update.ts';
+import type { IpUpdated, Origin, PoolEvent } from '../../pool/events/events.ts';
+import type { Network } from '../../pool/network/network.ts';
+import type { Decision } from '../commit/decision.ts';
+import { type LockKey, ownerLockKey } from '../commit/inflight.ts';
+import type { CoreState } from '../state.ts';
+import type { Scope } from './scope.ts';
+import { addressesWithId, isVmOnHost, placeOfVm, vmsAmong } from './vm-identity.ts';
+
+type HostedSpec = Pick<AllocationSpec, 'owner' | 'attributes' | 'report'>;
+
+/**
+ * Returns a request that gives an address without a host the place of its VM. A floating address inherits none. Nor does a request that
+ * starts the VM on another host, because that may be a namesake.
+ */
+export function withVmHost<Spec extends HostedSpec>(
+  state: CoreState,
+  scope: Scope,
+  network: Network,
+  spec: Spec,
+  at: number,
+): Spec {
+  const { realms } = state;
+  const { owner, attributes, report } = spec;
+  if (owner.vm_id === '' || attributes.floating) return spec;
+  const current = network.byOwner(owner)?.attributes;
+  if (current && (!report || current.floating || current.host !== undefined)) return spec;
+
+  const all = addressesWithId(state, scope, owner.vm_id, at);
+  if (all.length === 0) return spec;
+  const realm = realms.keyOf(network);
+  const vms = vmsAmong(realms, all).filter((each) => realms.of(each).includes(realm));
+  // If the ID may be several VMs, only the request can tell which one it means. A host's token means that of its own host.
+  const host = scope.host ?? (vms.length > 1 ? report?.host : undefined);
+  const [vm, another] = host === undefined ? vms : vms.filter((each) => isVmOnHost(each, host));
+  const place = vm && !another ? placeOfVm(vm) : undefined;
+  if (!place || (report && !report.migrating && !isOnHost(place, report.host))) return spec;
+
+  return { ...spec, attributes: { ...attributes, ...merge(place, hostChange(place, report)) }, report: undefined };
+}
+
+/**
+ * Returns a decision in which the other addresses of a VM follow each fixed address that changes its host, or begins or ends a migration.
+ * A floating address follows only if it names a host. The routes of agents, and the repairs after a loss, say where each address is.
+ */
+export function withWholeVms<T>(state: CoreState, scope: Scope, decision: Decision<T>, origin: Origin): Decision<T> {
+  const { events, assurances, movesPartOfVm } = decision;
+  if (assurances || movesPartOfVm || !events.some(isHostChange)) return decision;
+
+  const { realms, visibility } = state;
+  const changed = new Set(events.map(changedAddressOf));
+  const moved = new Set<string>();
+  const followers: PoolEvent[] = [];
+
+  for (const event of events.filter(isHostChange)) {
+    const key = changedAddressOf(event);
+    if (moved.has(key)) continue;
+
+    const vms = vmsAmong(realms, addressesWithId(state, scope, event.vm_id, origin.at));
+    const place = { host: event.host, migrating_to: event.migrating_to ?? null };
+    for (const located of vms.find((vm) => vm.some((each) => addressKeyOf(each) === key)) ?? []) {
+      const { network, allocation } = located;
+      const { attributes } = allocation;
+      moved.add(addressKeyOf(located));
+      if (changed.has(addressKeyOf(located)) || !visibility.canSeeAllocation(scope, attributes)) continue;
+      if (attributes.floating && attributes.host === undefined) continue;
+      followers.push(...decideUpdate(network, allocation, place, origin));
+    }
+  }
+
+  return followers.length === 0 ? decision : { ...decision, events: [...events, ...followers] };
+}
+
+/** Locks all addresses of the requests' VMs, so that a new address cannot inherit a host that a change in flight takes from its VM. */
+export function lockKeysOfVms({ pool }: CoreState, requests: readonly Pick<HostedSpec, 'owner'>[]): LockKey[] {
+  const keys: LockKey[] = [];
+  for (const vmId of new Set(requests.map(({ owner }) => owner.vm_id))) {
+    if (vmId === '') continue;
+    for (const { network, allocation } of pool.ofVm(vmId)) keys.push(ownerLockKey(network, allocation) ?? '');
+  }
+  return keys;
+}
+
+function isHostChange(event: PoolEvent): event is IpUpdated {
+  if (event.type !== 'ip_updated' || event.vm_id === '' || event.floating || event.host === undefined) return false;
+  return event.before?.host !== undefined || event.before?.migrating_to !== undefined;
+}
+
+function changedAddressOf(event: PoolEvent): string {
+  return 'ip' in event ? `${event.network} ${event.ip}` : '';
+}
+
+function addressKeyOf({ network, allocation }: LocatedAllocation): string {
+  return `${network.id} ${network.ipAt(allocation.offset)}`;
+}

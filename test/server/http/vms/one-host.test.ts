@@ -1,0 +1,125 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { NetworkAllocation } from '../../../../src/api/schemas/allocations.ts';
+import { startSite, V1 } from '../../../support/site.ts';
+
+async function start() {
+  const site = await startSite();
+  await site.add('10.1.0.0/24', { name: 'lan' });
+  await site.add('10.2.0.0/24', { name: 'storage' });
+  await site.add('10.3.0.0/24', { name: 'other', vrf: 'blue' });
+
+  /** Returns `HOST` or `HOST>TARGET` for each NIC of `web`. */
+  const places = async () => {
+    const { body } = await site.get<NetworkAllocation[]>('/allocations?vm_id=web');
+    const placeOf = ({ host, migrating_to }: NetworkAllocation) => [host, migrating_to].filter(Boolean).join('>');
+    return Object.fromEntries(body.map((each) => [each.nic || 'eth0', placeOf(each)]));
+  };
+  const allocate = async (fields: object) => {
+    const response = await site.post('/allocations', { network: 'lan', vm_id: 'web', ...fields });
+    assert.ok(response.ok, response.text);
+    return response.body;
+  };
+  return { ...site, places, allocate };
+}
+
+type Site = Awaited<ReturnType<typeof start>>;
+
+const ETH1 = { network: 'storage', nic: 'eth1' };
+const VIP = { nic: 'vip', ip: '10.1.0.200', floating: true };
+
+describe('a new address of a VM', () => {
+  const WAYS: Record<string, (site: Site) => Promise<unknown>> = {
+    'an allocation': async (site) => assert.equal((await site.allocate(ETH1)).host, 'hv1'),
+    'a bulk request': (site) => site.post('/allocations/bulk', { requests: [{ ...ETH1, vm_id: 'web' }] }),
+    'an import': (site) => site.post('/import', { allocations: [{ ...ETH1, vm_id: 'web', ip: '10.2.0.9' }] }),
+    'a claim': async (site) => {
+      const { ip } = await site.give({ network: 'storage' });
+      await site.allocate({ ...ETH1, ip, claim: true });
+    },
+    'a transfer from a VM on another host': async (site) => {
+      const { id } = await site.give({ network: 'storage', vm_id: 'db', host: 'hv9' });
+      await site.patch(`/allocations/${id}`, { vm_id: 'web', nic: 'eth1', force: true });
+    },
+  };
+  for (const [way, add] of Object.entries(WAYS)) {
+    it(`an address from ${way} inherits the host of its VM`, async () => {
+      const site = await start();
+      await site.allocate({ host: 'hv1' });
+      await add(site);
+      assert.deepEqual(await site.places(), { eth0: 'hv1', eth1: 'hv1' });
+    });
+  }
+
+  it('a floating address, a namesake in another VRF, and one on another host inherit no host', async () => {
+    const { allocate, places } = await start();
+    await allocate({ host: 'hv1' });
+    await allocate(VIP);
+    await allocate({ network: 'other', nic: 'blue' });
+    await allocate({ ...ETH1, host: 'hv2' });
+    await allocate({ nic: 'unclear' });
+    assert.deepEqual(await places(), { eth0: 'hv1', vip: '', blue: '', eth1: 'hv2', unclear: '' });
+  });
+
+  it('an address that is added while a migration begins takes part in the migration', async () => {
+    const { allocate, places } = await start();
+    await allocate({ host: 'hv1' });
+    await Promise.all([allocate({ host: 'hv2', migrating: true }), allocate(ETH1)]);
+    await allocate({ nic: 'eth2', host: 'hv2' });
+    assert.deepEqual(await places(), { eth0: 'hv1>hv2', eth1: 'hv1>hv2', eth2: 'hv1>hv2' });
+  });
+});
+
+describe('the host of a VM', () => {
+  it('a migration moves all fixed addresses, although its requests name only one', async () => {
+    const { allocate, places, remove } = await start();
+    for (const fields of [{ host: 'hv1' }, ETH1, VIP, { network: 'other', nic: 'blue', host: 'hv3' }]) {
+      await allocate(fields);
+    }
+
+    await allocate({ host: 'hv2', migrating: true });
+    assert.deepEqual(await places(), { eth0: 'hv1>hv2', eth1: 'hv1>hv2', vip: '', blue: 'hv3' });
+    await remove('/ip/release/web?network=lan&host=hv1').expect(409);
+    assert.deepEqual(await places(), { eth0: 'hv2', eth1: 'hv2', vip: '', blue: 'hv3' });
+  });
+
+  it('a start on another host moves the VM, but not its namesake on a third host', async () => {
+    const { allocate, places } = await start();
+    for (const fields of [{ host: 'hv1' }, ETH1, { nic: 'namesake', host: 'hv3' }]) await allocate(fields);
+
+    await allocate({ host: 'hv2' });
+    assert.deepEqual(await places(), { eth0: 'hv2', eth1: 'hv2', namesake: 'hv3' });
+  });
+
+  it('a request for a floating address does not move its VM', async () => {
+    const { allocate, places } = await start();
+    for (const fields of [{ host: 'hv1' }, { ...VIP, host: 'hv1' }, { ...VIP, host: 'hv2' }]) await allocate(fields);
+    assert.deepEqual(await places(), { eth0: 'hv1', vip: 'hv2' });
+  });
+
+  it('"vm move" gives its host to the fixed addresses that have none', async () => {
+    const { allocate, places, post } = await start();
+    for (const fields of [ETH1, { host: 'hv1' }, VIP]) await allocate(fields);
+    assert.deepEqual(await places(), { eth0: 'hv1', eth1: '', vip: '' });
+
+    assert.equal((await post('/vms/web/move', { host: 'hv1' })).status, 200);
+    assert.deepEqual(await places(), { eth0: 'hv1', eth1: 'hv1', vip: '' });
+  });
+
+  it('"vm move" joins addresses on different hosts, unless it names one of the hosts or a VRF', async () => {
+    const { allocate, places, api } = await start();
+    await allocate({ host: 'hv1' });
+    await allocate({ ...ETH1, host: 'hv2' });
+    await allocate({ network: 'other', nic: 'blue', host: 'hv1' });
+    const move = (query: string, fields: object) =>
+      api
+        .post(`${V1}/vms/web/move${query}`)
+        .send({ force: true, ...fields })
+        .expect(200);
+
+    await move('', { from: 'hv2', host: 'hv3' });
+    assert.deepEqual(await places(), { eth0: 'hv1', eth1: 'hv3', blue: 'hv1' });
+    await move('?vrf=default', { host: 'hv4' });
+    assert.deepEqual(await places(), { eth0: 'hv4', eth1: 'hv4', blue: 'hv1' });
+  });
+});
