@@ -4,7 +4,7 @@ import { KnownNames } from './suggestion.ts';
 // Compares the names in a body with those of its schema.
 
 /** The parts of a JSON schema that declare names. */
-export interface Described {
+interface Described {
   readonly properties?: Readonly<Record<string, Described>>;
   readonly items?: Described;
   readonly anyOf?: readonly Described[];
