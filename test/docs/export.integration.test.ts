@@ -27,14 +27,14 @@ const LABELS = {
 };
 /** The ID of each VM, and its name in the inventory. */
 const HOSTS = {
-  'vm-1': 'vm-1',
-  '101': '101',
-  '{{playbook_dir}}': '%7B%7Bplaybook_dir%7D%7D',
-  'web:2222': 'web%3A2222',
-  'root@web': 'root%40web',
-  localhost: 'vm=localhost',
-  '127.0.0.1': 'vm=127.0.0.1',
-  all: 'vm=all',
+  'vm-1': 'ippool-vm-1',
+  '101': 'ippool-101',
+  '{{playbook_dir}}': 'ippool-%7B%7Bplaybook_dir%7D%7D',
+  'web:2222': 'ippool-web%3A2222',
+  'root@web': 'ippool-root%40web',
+  localhost: 'ippool-localhost',
+  '127.0.0.1': 'ippool-127.0.0.1',
+  all: 'ippool-all',
 };
 
 async function start(t: TestContext, variablesOf = automationVariables) {
@@ -103,12 +103,12 @@ describe('the export guide', { skip: missingAutomation() || missingPrometheus() 
       assert.deepEqual(Object.keys(_meta.hostvars).sort(), Object.values(HOSTS).sort());
       for (const [id, name] of Object.entries(HOSTS)) {
         const variables = _meta.hostvars[name] ?? {};
-        assert.deepEqual(Object.keys(variables).sort(), ['ansible_host', 'ippool_labels', 'ippool_name']);
+        assert.deepEqual(Object.keys(variables).sort(), ['ansible_host', 'ippool_id', 'ippool_labels', 'ippool_name']);
         assert.equal(variables.ansible_host, addresses[id]);
       }
       // Only a task shows whether Ansible evaluates a text.
       const task = `--connection local --module-name debug --args '{"msg":{"name":"{{ ippool_name }}","labels":"{{ ippool_labels }}"}}'`;
-      const printed = output(`ansible --inventory inventory.json vm-1 ${task}`);
+      const printed = output(`ansible --inventory inventory.json ippool-vm-1 ${task}`);
       const { msg } = JSON.parse(printed.slice(printed.indexOf('=> ') + 3)) as { msg: unknown };
       assert.deepEqual(msg, { name: TEMPLATE, labels: LABELS });
     });
@@ -120,7 +120,7 @@ describe('the export guide', { skip: missingAutomation() || missingPrometheus() 
       await client.allocations.create({ network, vm_id: UUID, nic: 'eth0#1', ip: '10.7.0.20' });
       await client.allocations.create({ network: 'default', vm_id: 'vm-1', hostname: 'db-1.example.test' });
       await client.allocations.create({ network, vm_id: 'vm-1', ip: '10.7.0.30' });
-      for (const [at, hostname] of ['vm-1', 'localhost', 'all', 'ungrouped', '_meta'].entries()) {
+      for (const [at, hostname] of ['vm-1', 'ippool-vm-1', 'localhost', 'all', 'ungrouped', '_meta'].entries()) {
         await client.allocations.create({ network, vm_id: `impostor${at}`, hostname });
       }
       await follow(/vms\.json|inventory\.json/);
@@ -132,11 +132,34 @@ describe('the export guide', { skip: missingAutomation() || missingPrometheus() 
         assert.doesNotMatch(printed, /WARNING/);
         return Array.from(printed.matchAll(/"msg": "(.*)"/g), ([, text]) => text).sort();
       };
-      assert.deepEqual(reached('web1,db-1.example.test'), [`${UUID} 10.7.0.100`, 'vm-1 10.7.0.30']);
+      assert.deepEqual(reached('ippool_web1,ippool_db-1.example.test'), [
+        `ippool-${UUID} 10.7.0.100`,
+        'ippool-vm-1 10.7.0.30',
+      ]);
       assert.deepEqual(
-        reached('vm-1,localhost').map((text) => text?.split(' ')[0]),
-        ['localhost', 'vm-1'],
+        reached('ippool-vm-1,localhost').map((text) => text?.split(' ')[0]),
+        ['ippool-vm-1', 'localhost'],
       );
+    });
+
+    it(`in ${release} Ansible, no name or ID of a VM gets the plays or the password of the user's own group`, async (t) => {
+      const { client, follow, output } = await start(t, variablesOf);
+      const { id: network } = await client.networks.add({ cidr: '10.7.0.0/24', name: 'lab' });
+      await client.allocations.create({ network, vm_id: 'vm-1', hostname: 'dbservers' });
+      await client.allocations.create({ network, vm_id: 'db1' });
+      await client.allocations.create({ network, vm_id: 'backups' });
+      await follow(/vms\.json|inventory\.json/);
+      output(
+        `printf '%s\\n' [dbservers] 'db1 ansible_host=192.0.2.1' [backups:children] dbservers [dbservers:vars] password=secret > own.ini`,
+      );
+
+      const task = `--connection local --module-name debug --args 'msg="{{ ansible_host }} {{ password | default(0) }}"'`;
+      const reached = (pattern: string) => {
+        const printed = output(`ansible -i own.ini -i inventory.json ${pattern} ${task}`);
+        return Array.from(printed.matchAll(/"msg": "(.*)"/g), ([, text]) => text).sort();
+      };
+      assert.deepEqual(reached('dbservers,backups'), ['192.0.2.1 secret']);
+      assert.deepEqual(reached('all'), ['10.7.0.2 0', '10.7.0.3 0', '10.7.0.4 0', '192.0.2.1 secret']);
     });
   }
 
