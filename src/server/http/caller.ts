@@ -3,9 +3,12 @@ import { type OperationId, OPERATIONS_BY_ID } from '../../api/endpoints.ts';
 import type { CatchUp, Scope, Sender } from '../../core/engine/scope/scope.ts';
 import type { Identify } from './access.ts';
 import type { RateLimits } from './limits/rate-limits.ts';
-import { type Revisions, tryToCatchUp } from './revision.ts';
+import { catchUp, type Revisions, tryToCatchUp } from './revision.ts';
 import { endWhenRefused } from './revocation.ts';
 import type { StallWatch } from './stalls.ts';
+
+/** The one read that a node answers from memory when it cannot catch up, because `status` and the console explain the outage with it. */
+const SUMMARY: OperationId = 'GET /api/v1/summary';
 
 export interface AccessRules {
   readonly identify: Identify;
@@ -43,14 +46,18 @@ export class Caller {
    *
    * @param setHeaders receives the rate limit headers, even if the request is refused
    * @param mayWait false for a probe or a stream that shares its operation with an ordinary read
-   * @throws PoolError `rate_limited`, or any error of {@link Identify}
+   * @throws PoolError `rate_limited`, `store_unavailable`, or any error of {@link Identify}
    */
   admit(setHeaders: (headers: Record<string, string>) => void, mayWait = true): Scope | Promise<Scope> {
     const { limits, revisions } = this.#rules;
     const admitted = limits
       ? limits.admit(this.#request, this.#operation, () => this.identify(), setHeaders)
       : this.identify();
-    return revisions && mayWait && catchesUp(this.#operation) ? this.#caughtUp(admitted, revisions) : admitted;
+    if (!revisions || !catchesUp(this.#operation)) return admitted;
+
+    // A stream gets later writes anyway, but only from a node that still receives them.
+    const isDeadStream = OPERATIONS_BY_ID[this.#operation].isStream === true && revisions.isCutOff;
+    return mayWait || isDeadStream ? this.#caughtUp(admitted, revisions) : admitted;
   }
 
   /** Checks the caller's current rights. Call it after reading a body: a token may have been revoked meanwhile, or the first one created. */
@@ -67,7 +74,7 @@ export class Caller {
   async #caughtUp(admitted: Scope | Promise<Scope>, revisions: Revisions): Promise<Scope> {
     const { revision } = revisions;
     const scope = await admitted;
-    this.#catchUp = await tryToCatchUp(revisions);
+    this.#catchUp = await (this.#operation === SUMMARY ? tryToCatchUp(revisions) : catchUp(revisions));
     // A write that has arrived meanwhile may have revoked the caller's token.
     return revisions.revision === revision ? this.#keep(scope) : this.identify();
   }

@@ -35,6 +35,13 @@ export function revisionHeader(revisions: Revisions): Middleware {
   };
 }
 
+/** Waits until the replica has every acknowledged write. @throws PoolError `store_unavailable` */
+export async function catchUp(revisions: Revisions): Promise<CatchUp> {
+  const barrier = revisions.barrier();
+  await barrier;
+  return { barrier, isStale: false };
+}
+
 /** Waits until the replica has every acknowledged write, or has failed to get them. During a known outage, it does not wait. */
 export async function tryToCatchUp(revisions: Revisions): Promise<CatchUp> {
   const barrier = revisions.barrier();

@@ -91,25 +91,40 @@ describe('a read on a node that lags', () => {
     }
   });
 
-  it('a cluster node that cannot reach the store serves lists with a stale-data warning, but answers GET /ip/{vm_id} with 503', async (t) => {
-    const { reader, list, query } = await start(t);
+  it('a node that cannot reach the store answers lists and lookups with 503, also for a token that was revoked meanwhile', async (t) => {
+    const { writer, reader, query } = await start(t);
+    const bearer = ({ body }) => ({ Authorization: `Bearer ${body.secret}` });
+    const admin = bearer(await writer.post('/api/v1/tokens').send({ name: 'root', role: 'admin' }));
+    const guest = bearer(await writer.post('/api/v1/tokens').set(admin).send({ name: 'guest', role: 'operator' }));
+    await reader.get(LIST).set(guest).expect(200);
+
     query.mockImplementation(fail);
-    assert.deepEqual(await list(), [0, STALE]);
-    await reader.get('/api/v1/ip/vm1').expect(503);
-    assert.equal(query.callCount(), 2);
+    await writer.delete('/api/v1/tokens/guest').set(admin).expect(204);
+    for (const path of [LIST, '/api/v1/networks', '/api/v1/ip/stats', '/api/v1/history?vm_id=a', '/api/v1/ip/vm1']) {
+      for (const token of [admin, guest]) {
+        const { body } = await reader.get(path).set(token).expect(503);
+        assert.equal(body.code, 'store_unavailable', path);
+      }
+    }
+
     query.restore();
-    assert.deepEqual(await list(), [0, undefined]);
+    await reader.get(LIST).set(admin).expect(200);
+    await reader.get(LIST).set(guest).expect(401);
   });
 
-  it('during a known outage of the store, a node serves a list with a warning instead of waiting for the store', async (t) => {
-    const { list, time, query } = await start(t);
+  it('during a known outage of the store, a node opens no event stream, but serves the summary and the probes at once', async (t) => {
+    const { reader, time, query } = await start(t);
     query.mockImplementation(fail);
-    await list();
+    await reader.get('/api/v1/summary').expect(200).expect('Warning', STALE);
     time.elapsed += RAISED_LIMITS.commitMs + 1;
+    await reader.get('/api/v1/events').set('Accept', 'text/event-stream').expect(503);
+
     t.mock.timers.reset();
     t.mock.timers.enable({ apis: ['setTimeout'] });
     query.mockImplementation(() => new Promise(() => undefined));
-    assert.deepEqual(await list(), [0, STALE]);
+    await reader.get('/api/v1/summary').expect(200).expect('Warning', STALE);
+    await reader.get('/api/v1/health').expect(200, /does not respond/);
+    await reader.get('/readyz').expect(503, /does not respond/);
   });
 
   it('a node that was paused for a long time still fetches the latest changes before it serves a read', async (t) => {
