@@ -165,12 +165,12 @@ function byName(tokens: TokenTable, name: string): Token | undefined {
   return [...tokens].find((token) => token.name === name);
 }
 
-function hasLastingAdmin(tokens: TokenTable): boolean {
+export function hasLastingAdmin(tokens: TokenTable): boolean {
   return [...tokens].some(isLastingAdmin);
 }
 
 /** Whether a token is an admin token that never expires, and so can always create other tokens. */
-function isLastingAdmin({ role, expires_at }: Token): boolean {
+export function isLastingAdmin({ role, expires_at }: Token): boolean {
   return role === 'admin' && expires_at === undefined;
 }
 

@@ -49,7 +49,8 @@ function linesOf(
   return backupLines({ created, application, position: origin.position, snapshot, history });
 }
 
-async function* commitsOf({ position, history, corrections = [] }: ClusterOrigin): AsyncGenerator<Delivered> {
+/** Yields the history that leads up to a state, oldest first. */
+export async function* commitsOf({ position, history, corrections = [] }: ClusterOrigin): AsyncGenerator<Delivered> {
   for await (const delivered of history.after()) {
     if (delivered.position > position) break;
     yield delivered;

@@ -57,8 +57,6 @@ export interface ClusterOrigin {
   readonly history: Pick<History, 'after'>;
   /** The events that are part of the state, but not of the history; see {@link Replay.correct}. */
   readonly corrections?: readonly DomainEvent[];
-  /** The history for a migration to copy. If undefined, no history is copied. */
-  readonly past?: Past;
 }
 
 /** A cluster that is only read; see {@link ClusterState} for the methods. */

@@ -1,13 +1,16 @@
 import { PoolError } from '../../base/errors.ts';
-import type { ClusterSource, ClusterState } from './cluster-state.ts';
+import type { ClusterOrigin, ClusterSource, ClusterState } from './cluster-state.ts';
 import type { DomainEvent, Reducers } from '../../core/store/reducers.ts';
 import { createDataFolder } from '../../core/store/journal/create.ts';
 import { inspect, load } from '../../core/store/journal/offline.ts';
+import type { Past } from '../../core/store/history.ts';
+import { commitsOf } from './backup.ts';
 import { type StateSummary, stateSummaryOf } from './checksum.ts';
+import { pastOf } from './past.ts';
 
-// This folder moves a whole state between data folders, clusters, and backup files. This file copies the state between data folders and the
-// databases of clusters; the history is copied only from the legacy layout of etcd. Each copy is read back and compared with the original
-// by its `StateSummary` (checksum.ts).
+// This folder moves a whole state between data folders, clusters, and backup files. This file copies the state and its history between data
+// folders and the databases of clusters. Each copy of a state is read back and compared with the original by its `StateSummary`
+// (checksum.ts).
 //
 // A cluster is read through a `ClusterSource`, and written through `ClusterState` (cluster-state.ts). backup.ts and restore.ts write and
 // load backups, and convert-etcd.ts converts the legacy layout (legacy-etcd.ts) in place.
@@ -19,7 +22,10 @@ import { type StateSummary, stateSummaryOf } from './checksum.ts';
  * @throws PoolError `data_mismatch` when the cluster has data already; `data_locked` when a server uses the folder
  */
 export function toCluster(dir: string, cluster: ClusterState, registry: Reducers): Promise<StateSummary> {
-  return inspect(dir, registry, (reducers) => copy(reducers, cluster, () => Promise.resolve()));
+  return inspect(dir, registry, async (reducers, origin) => {
+    const past = await pastBefore(origin);
+    return copy(reducers, cluster, () => cluster.writeHistory(past));
+  });
 }
 
 /**
@@ -27,7 +33,6 @@ export function toCluster(dir: string, cluster: ClusterState, registry: Reducers
  *
  * @param registry the event families that may be in the cluster; their state is not used
  * @param created milliseconds since 1970
- * @param onNoHistory called before anything is written, unless the history is copied too
  * @throws PoolError `data_mismatch` when the folder has data already, or the cluster has none; `data_locked` while nodes run
  */
 export async function fromCluster(
@@ -35,13 +40,11 @@ export async function fromCluster(
   dir: string,
   registry: Reducers,
   created: number,
-  onNoHistory?: () => void,
 ): Promise<StateSummary> {
   const { reducers, past } = await stateOf(cluster, registry);
-  if (!past) onNoHistory?.();
   const summary = stateSummaryOf(reducers);
   await cluster.refuseLive(); // a node may have started meanwhile
-  await createDataFolder(dir, reducers.snapshot(), new Date(created).toISOString(), past && { past });
+  await createDataFolder(dir, reducers.snapshot(), new Date(created).toISOString(), { past });
   verifyMigration(summary, await load(dir, registry));
   return summary;
 }
@@ -51,12 +54,10 @@ export async function betweenClusters(
   from: ClusterSource,
   to: ClusterState,
   registry: Reducers,
-  onNoHistory?: () => void,
 ): Promise<StateSummary> {
   const { reducers, past } = await stateOf(from, registry);
-  if (!past) onNoHistory?.();
   return copy(reducers, to, async () => {
-    if (past) await to.writeHistory(past);
+    await to.writeHistory(past);
     await from.refuseLive();
   });
 }
@@ -64,9 +65,19 @@ export async function betweenClusters(
 async function stateOf(cluster: ClusterSource, registry: Reducers) {
   await cluster.refuseLive();
   const reducers = registry.empty();
-  const { past } = await cluster.read(reducers);
+  const origin = await cluster.read(reducers);
   if (reducers.isEmpty()) throw new PoolError('data_mismatch', `${cluster.place} has no data`);
-  return { reducers, past };
+  return { reducers, past: await pastBefore(origin) };
+}
+
+/** Reads the history once to count it, so that a damaged history stops the migration before anything is written. */
+async function pastBefore(origin: ClusterOrigin): Promise<Past> {
+  let count = 0;
+  for await (const { events } of commitsOf(origin)) count += events.length;
+
+  return pastOf(origin.position, count, async (add) => {
+    for await (const { events } of commitsOf(origin)) await add(events);
+  });
 }
 
 /**

@@ -9,10 +9,10 @@ import type { Past } from '../../core/store/history.ts';
 import { createDataFolder } from '../../core/store/journal/create.ts';
 import { makeFolder } from '../../core/store/journal/folder.ts';
 import { load } from '../../core/store/journal/offline.ts';
-import { parsePosition, POSITION_GAP } from '../../core/store/position.ts';
 import { type StateSummary, stateSummaryOf } from './checksum.ts';
 import type { ClusterState } from './cluster-state.ts';
 import { copy, verifyMigration } from './migrate.ts';
+import { pastOf } from './past.ts';
 
 export { checkedBackup } from '../../core/store/backup/read.ts';
 
@@ -21,11 +21,11 @@ export interface LoadedBackup extends BackupFacts {
   readonly file: string;
   readonly reducers: Reducers;
   readonly summary: StateSummary;
+  /** Events that were applied to the state after the file was loaded, and that the restored history must end with. */
+  readonly later?: readonly DomainEvent[];
 }
 
 const REMEDY = 'Select a new folder, or use --replace, which moves the existing files to a subfolder';
-/** The number of history events to collect before writing them as one batch. */
-const BATCH = 5000;
 
 /**
  * Reads a backup to its end before anything is restored.
@@ -85,7 +85,7 @@ export async function restoreFolder(
   keepIn: string | undefined,
 ): Promise<void> {
   const { reducers } = backup;
-  const past = pastOf(backup);
+  const past = pastIn(backup);
   // systemd makes the data folder a link, which remains when the folder itself is deleted.
   const target = await readlink(resolve(dir)).catch(() => undefined);
   if (target !== undefined) await makeFolder(resolve(await realpath(dirname(resolve(dir))), target));
@@ -95,30 +95,15 @@ export async function restoreFolder(
 
 /** Restores a backup into a cluster without data, with its history. @throws PoolError `data_mismatch` when it has data */
 export async function restoreCluster(backup: LoadedBackup, cluster: ClusterState): Promise<void> {
-  await copy(backup.reducers, cluster, () => cluster.writeHistory(pastOf(backup)));
+  await copy(backup.reducers, cluster, () => cluster.writeHistory(pastIn(backup)));
 }
 
-function pastOf({ file, head, counts: { history: count } }: LoadedBackup): Past {
-  return {
-    last: (parsePosition(head.position) ?? 0) + count + POSITION_GAP,
-    count,
-    read: (receive) => readCommits(file, (commits) => receive(commits.map(([, events]) => ({ events })))),
-  };
-}
-
-/** Reads a backup's history, and passes it to `receive` in batches. Each but the last has at least {@link BATCH} events. */
-async function readCommits(file: string, receive: (commits: readonly BackupCommit[]) => Promise<void>): Promise<void> {
-  let batch: BackupCommit[] = [];
-  let count = 0;
-  await readBackup(file, {
-    history: async (commits) => {
-      batch.push(...commits);
-      for (const [, events] of commits) count += events.length;
-      if (count < BATCH) return;
-      await receive(batch);
-      batch = [];
-      count = 0;
-    },
+function pastIn({ file, head, counts, later = [] }: LoadedBackup): Past {
+  return pastOf(head.position, counts.history + later.length, async (add) => {
+    const history = async (commits: readonly BackupCommit[]) => {
+      for (const [, events] of commits) await add(events);
+    };
+    await readBackup(file, { history });
+    for (const event of later) await add([event]);
   });
-  if (batch.length > 0) await receive(batch);
 }

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
@@ -14,7 +14,6 @@ import { startServer } from '../../support/server.ts';
 import { COUNTS, exported, fill } from './full-folder.ts';
 
 // About 10 s.
-const NO_HISTORY = /^Warning: The history .* not moved.* ippool backup and ippool restore/;
 
 describe('ippool migrate', { skip: missingEtcd() }, () => {
   const folder = mkdtempSync(join(tmpdir(), 'ippool-migrate-'));
@@ -54,18 +53,41 @@ describe('ippool migrate', { skip: missingEtcd() }, () => {
     const { code, stderr } = await there(source);
     assert.equal(code, 78);
     assert.match(stderr, /--etcd-prefix/);
-    assert.match(stderr, NO_HISTORY, 'the warning comes before the copy');
   });
 
   it('ippool migrate moves data from etcd back to a folder, and prints the checksums of the original data', async () => {
     const { code, stdout, stderr } = await back(join(folder, 'back'));
     assert.equal(code, 0, stderr);
     assert.ok(stdout.includes(moved.allocationsSum), stdout);
-    assert.match(stderr, NO_HISTORY);
     assert.ok(stdout.includes(moved.othersSum), stdout);
     assert.equal((await runCli(['journal', 'verify', join(folder, 'back')])).code, 0);
     const [before, after] = await Promise.all([exported(source), exported(join(folder, 'back'))]);
     assert.deepEqual(after, before);
+  });
+
+  it('ippool migrate moves the history and its retention to etcd and back, without a warning', async () => {
+    const [from, to] = [join(folder, 'with-history'), join(folder, 'with-history-back')];
+    const prefix = ['--etcd-prefix', '/history/'];
+    const historyOf = async (...args: string[]) => {
+      const server = await startServer({ args });
+      const response = await fetch(`${server.url}/api/v1/history?vm_id=vm-cool`);
+      const entries = (await response.json()) as Record<string, unknown>[];
+      await server.stop();
+      return { entries: entries.map(({ id: _, ...entry }) => entry), log: server.stdout() };
+    };
+    cpSync(source, from, { recursive: true });
+    const original = await historyOf('--data', from, '--audit-retention', '3650');
+    assert.equal(original.entries.length, 1);
+    assert.match(original.log, /kept for 3650 days/);
+
+    assert.equal((await there(from, ...prefix)).stderr, '');
+    const inEtcd = await historyOf('--etcd', etcd.endpoints.join(','), ...prefix, '--node-id', 'a');
+    assert.deepEqual(inEtcd.entries, original.entries);
+
+    assert.equal((await back(to, ...prefix)).stderr, '');
+    const returned = await historyOf('--data', to, '--audit-retention', '3650');
+    assert.deepEqual(returned.entries, original.entries);
+    assert.doesNotMatch(returned.log, /kept for/, 'the data has that retention already');
   });
 
   it('ippool migrate refuses a target folder that already contains data', async () => {
@@ -137,9 +159,16 @@ describe('ippool migrate', { skip: missingEtcd() }, () => {
   it('ippool migrate overwrites a target folder that an interrupted migration left, but not one that a server has written to', async () => {
     const prefix = ['--etcd-prefix', '/broken/'];
     const folderOf = join(folder, 'broken');
+    const removeSnapshot = () =>
+      rmSync(
+        join(
+          folderOf,
+          readdirSync(folderOf).find((name) => name.startsWith('snapshot-'))!,
+        ),
+      );
     assert.equal((await there(source, ...prefix)).code, 0);
     assert.equal((await back(folderOf, ...prefix)).code, 0);
-    rmSync(join(folderOf, 'snapshot-1.json')); // as after kill -9: the journal is created first
+    removeSnapshot(); // as after kill -9: the journal is created first
     assert.equal((await runCli(['serve', '--port', '0', '--data', folderOf])).code, 65);
     const { code, stderr } = await back(folderOf, ...prefix);
     assert.equal(code, 0, stderr);
@@ -148,7 +177,7 @@ describe('ippool migrate', { skip: missingEtcd() }, () => {
     await new Client({ server: server.url }).ip.allocate({ vm_id: 'vm-since' });
     assert.equal((await back(folderOf, ...prefix)).code, 75, 'a server uses it');
     await server.stop();
-    rmSync(join(folderOf, 'snapshot-1.json'));
+    removeSnapshot();
     assert.equal(
       (await back(folderOf, ...prefix)).code,
       78,

@@ -11,13 +11,10 @@ import {
 import type { Input } from '../../parse/input.ts';
 import { summaryFactsOf } from '../../output/summary.ts';
 
-const NO_HISTORY =
-  'The history and the audit log are not moved, and stay in the source. To keep them, use ippool backup and ippool restore instead';
-
 export const migrate: Command = {
   words: 'migrate',
   group: 'Cluster',
-  help: 'Move all but the history between a folder, etcd, and PostgreSQL, while no server runs',
+  help: 'Move the data and its history between a folder, etcd, and PostgreSQL, while no server runs',
   flags: [
     { name: 'from', kind: 'text', completes: 'folder', help: 'Data folder to move from' },
     { name: 'from-etcd', kind: 'list', help: 'Endpoints of the etcd to move from' },
@@ -49,18 +46,13 @@ export const migrate: Command = {
     const registry = emptyReducers();
     const clusterAt = async <T>(place: DataLocation, work: (cluster: ClusterState) => Promise<T>): Promise<T> =>
       withClusterState(await databaseConfigOf(context, place), work);
-    const onNoHistory = () => {
-      // With --json, scripts parse all of stderr as one error.
-      if (!out.isJson) out.warn(NO_HISTORY);
-    };
 
-    if (from.kind === 'folder') onNoHistory();
     const summary = await (from.kind === 'folder'
       ? clusterAt(to, (cluster) => toCluster(from.value, cluster, registry))
       : withClusterSource(await databaseConfigOf(context, from), (cluster) =>
           to.kind === 'folder'
-            ? fromCluster(cluster, to.value, registry, Date.now(), onNoHistory)
-            : clusterAt(to, (other) => betweenClusters(cluster, other, registry, onNoHistory)),
+            ? fromCluster(cluster, to.value, registry, Date.now())
+            : clusterAt(to, (other) => betweenClusters(cluster, other, registry)),
         ));
 
     await out.value(

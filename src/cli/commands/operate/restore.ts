@@ -75,11 +75,13 @@ export const restore: Command = {
       { emptyReducers, withClusterState, withNewMember },
       { disarm, loadBackup, restoreCluster, restoreFolder },
       { waitAfterRestore },
+      { keepRevocations },
       { withFile },
     ] = await Promise.all([
       import('../../../server/wiring/offline.ts'),
       import('../../../server/migration/restore.ts'),
       import('../../../server/migration/restored-wait.ts'),
+      import('../../../server/migration/revocations.ts'),
       import('../../backup/open.ts'),
     ]);
 
@@ -98,8 +100,9 @@ export const restore: Command = {
       const keepIn = input.on('replace')
         ? `before-restore-${new Date(now).toISOString().replaceAll(':', '-')}`
         : undefined;
+      const { later = [], notes = [] } = place && keepIn && !isDry ? await keepRevocations(loaded, place.value) : {};
       const restoreTo = async (target: DataLocation): Promise<void> => {
-        if (target.kind === 'folder') return restoreFolder(loaded, target.value, now, keepIn);
+        if (target.kind === 'folder') return restoreFolder({ ...loaded, later }, target.value, now, keepIn);
         const config = await databaseConfigOf(context, target);
         const write = () => withClusterState(config, (cluster) => restoreCluster(loaded, cluster));
         return target.kind === 'node' ? withNewMember(config, write) : write();
@@ -117,7 +120,7 @@ export const restore: Command = {
 
       if (place && !isDry && !out.isJson) {
         const wait = waitAfterRestore(loaded.reducers, changes);
-        for (const hint of hintsOn(created, wait)) {
+        for (const hint of [...notes, ...hintsOn(created, wait)]) {
           await out.line(wrapAdvice(printable(`Hint: ${hint}`), 0, out.columns));
         }
         if (changes.some(({ type }) => type === 'freeze_set')) {

@@ -1,4 +1,4 @@
-import { mkdir, readFile, rename, stat, unlink } from 'node:fs/promises';
+import { mkdir, readFile, rename, rm, rmdir, stat, unlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { PoolError } from '../../../base/errors.ts';
 import type { ReducersSnapshot } from '../reducers.ts';
@@ -8,7 +8,6 @@ import {
   type FolderContents,
   listFolder,
   makeFolder,
-  type Numbered,
   REPAIR_PLAN,
   segmentName,
   syncDataFolder,
@@ -21,6 +20,8 @@ import { writeSnapshot } from './snapshot.ts';
 const FIRST = { seq: 1, chain: 0 } as const;
 /** The maximum size of a journal's header, in bytes. A larger file must contain records. */
 const MAX_HEADER = 1024;
+/** The subfolder in which the history is written, so that nothing takes a part of it for a journal. */
+const DRAFT = 'unfinished-history';
 
 export interface CreateOptions {
   /** The history to write. If undefined, the folder starts without history. */
@@ -47,17 +48,22 @@ export async function createDataFolder(
   const lock = await lockDataFolder(dir);
   try {
     if (keepIn !== undefined) await moveAll(dir, await listFolder(dir), keepIn);
-    const { journals: found, snapshots, segments, unfinished, isRepairing } = await listFolder(dir);
-    const journals = snapshots.length + segments.length > 0 ? found : await withoutLeftover(found);
-    if (journals.length + snapshots.length + segments.length > 0 || isRepairing) {
+    const contents = await listFolder(dir);
+    const { journals, snapshots, segments, isRepairing } = contents;
+    if (await isLeftover(contents)) {
+      for (const { path } of [...segments, ...journals]) await unlink(path);
+    } else if (journals.length + snapshots.length + segments.length > 0 || isRepairing) {
       throw new PoolError('data_mismatch', `${dir} already contains data: nothing was changed. ${remedy}`, {
         dir,
       });
     }
-    await deleteUnfinished(dir, { unfinished });
-    const head = past ? { seq: past.last, chain: await writePast(dir, past, created) } : FIRST;
-    const log = await JournalLog.create(dir, head.seq, head.chain, created);
-    await log.close();
+    await deleteUnfinished(dir, contents);
+    await rm(join(dir, DRAFT), { recursive: true, force: true });
+
+    // The journal comes first, because a server refuses a journal without its snapshot, but would take an empty folder for a new one.
+    const seq = past?.last ?? FIRST.seq;
+    await (await JournalLog.create(dir, seq, FIRST.chain, created)).close();
+    const head = { seq, chain: past && past.count > 0 ? await writePast(dir, past, created) : FIRST.chain };
     await writeSnapshot(dir, head, snapshot, created);
     await syncDataFolder(dir);
     await signLock(lock, process.pid);
@@ -66,11 +72,13 @@ export async function createDataFolder(
   }
 }
 
-/** Writes the history of the folder. Returns the crc of its last record. */
+/** Writes the history of the folder, and chains the empty journal to it. Returns the crc of its last record. */
 async function writePast(dir: string, { last, count, read }: Past, created: string): Promise<number> {
-  if (count === 0) return FIRST.chain;
+  const draft = join(dir, DRAFT);
+  await mkdir(draft, { mode: 0o700 });
+
   const base = last - count;
-  const log = await JournalLog.create(dir, base, FIRST.chain, created);
+  const log = await JournalLog.create(draft, base, FIRST.chain, created);
   try {
     await read((commits) => log.append(commits));
   } finally {
@@ -79,7 +87,10 @@ async function writePast(dir: string, { last, count, read }: Past, created: stri
   if (log.seq !== last) {
     throw new PoolError('internal', `The history has ${log.seq - base} records instead of ${count}`);
   }
+
   await rename(log.path, join(dir, segmentName(base)));
+  await rmdir(draft);
+  await (await JournalLog.create(dir, last, log.crc, created)).close();
   return log.crc;
 }
 
@@ -105,13 +116,13 @@ async function moveAll(dir: string, contents: FolderContents, name: string): Pro
   await syncDataFolder(dir);
 }
 
-/** Deletes the leftover of an interrupted attempt: an empty journal whose snapshot is missing. Returns the remaining journals. */
-async function withoutLeftover(journals: readonly Numbered[]): Promise<readonly Numbered[]> {
+/** Whether a folder has only what an interrupted attempt leaves: an empty journal, perhaps its history, and no snapshot. */
+async function isLeftover({ journals, snapshots, segments, isRepairing }: FolderContents): Promise<boolean> {
   const [rest, ...others] = journals;
-  if (!rest || rest.seq === 0 || others.length > 0) return journals;
-  if ((await stat(rest.path)).size > MAX_HEADER) return journals;
+  if (!rest || rest.seq === 0 || others.length + snapshots.length > 0 || segments.length > 1 || isRepairing)
+    return false;
+  if ((await stat(rest.path)).size > MAX_HEADER) return false;
+
   const [, ...records] = (await readFile(rest.path, 'utf8')).split('\n');
-  if (records.some((line) => line !== '')) return journals;
-  await unlink(rest.path);
-  return [];
+  return records.every((line) => line === '');
 }

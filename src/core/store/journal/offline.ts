@@ -15,9 +15,11 @@ import { type Repaired, repairFolder } from './repair.ts';
 import { findLater, type Later, setFolderTime } from './set-time.ts';
 import { type VerifiedFolder, verifyFolder } from './verify.ts';
 
-// The operations that the CLI runs on a data folder while no server uses it. All except `journalFormatOf` lock the folder first, although
-// those that only read go on without a lock if the folder has no LOCK file. The `registry` parameters only list the event families that a
+// The operations that the CLI runs on a data folder while no server uses it. All except `journalFormatOf` and `readUnlocked` lock the folder
+// first, although those that only read go on without a lock if the folder has no LOCK file. The `registry` parameters only list the event families that a
 // folder may contain; their own state is not used.
+
+type FolderOrigin = StateOrigin & { readonly corrections: readonly DomainEvent[] };
 
 /** The number of bytes to read for a header, which has about 110. */
 const HEADER_BYTES = 1000;
@@ -57,17 +59,27 @@ export function load(dir: string, registry: Reducers): Promise<Reducers> {
 export function inspect<T>(
   dir: string,
   registry: Reducers,
-  work: (reducers: Reducers, origin: StateOrigin & { readonly corrections: readonly DomainEvent[] }) => Promise<T>,
+  work: (reducers: Reducers, origin: FolderOrigin) => Promise<T>,
 ): Promise<T> {
   return locked(dir, async () => {
-    const replay = new Replay(registry.empty());
-    const { last } = await replayFolder(dir, replay);
-    if (!last) throw noDataError(dir);
-    const corrections = replay.correct();
-    const { base, end: bytes, seq, places } = last;
-    const history = new JournalHistory(dir, () => ({ base, bytes, places: new Map([[base, places]]) }));
-    return work(replay.reducers, { position: formatPosition(seq), history, corrections });
+    const { reducers, origin } = await readUnlocked(dir, registry);
+    return work(reducers, origin);
   });
+}
+
+/** Reads the state of a folder that a server may be using. @throws PoolError `data_corrupt`, `data_mismatch` */
+export async function readUnlocked(
+  dir: string,
+  registry: Reducers,
+): Promise<{ reducers: Reducers; origin: FolderOrigin }> {
+  const replay = new Replay(registry.empty());
+  const { last } = await replayFolder(dir, replay);
+  if (!last) throw noDataError(dir);
+
+  const corrections = replay.correct();
+  const { base, end: bytes, seq, places } = last;
+  const history = new JournalHistory(dir, () => ({ base, bytes, places: new Map([[base, places]]) }));
+  return { reducers: replay.reducers, origin: { position: formatPosition(seq), history, corrections } };
 }
 
 /**

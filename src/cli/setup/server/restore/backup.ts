@@ -40,6 +40,11 @@ export async function readRecoveryFile(file: string, folder: string): Promise<Ba
   return { ...loaded, ...siteFactsOf(loaded.reducers, Date.now()), folder, isNamed: false, asOf };
 }
 
+/** Returns a backup whose facts include events that were applied to its state. */
+export function withLaterEvents(backup: Backup, later: NonNullable<LoadedBackup['later']>): Backup {
+  return later.length === 0 ? backup : { ...backup, ...siteFactsOf(backup.reducers, Date.now()), later };
+}
+
 export function describeContent({ summary, asOf }: Backup): string {
   return `${plural(summary.allocations, 'allocation')} as of ${timeWithAge(asOf)}`;
 }

@@ -13,6 +13,7 @@ import { RETIRE_COMMAND } from '../../../../api/values/succession.ts';
 import { offline } from '../../../../server/wiring/offline.ts';
 import { clusterBackend } from '../../../../config/cluster-backend.ts';
 import { disarm, restoreFolder } from '../../../../server/migration/restore.ts';
+import { keepRevocations } from '../../../../server/migration/revocations.ts';
 import { readSuccession } from '../../../../server/succession/file.ts';
 import { makeSuccessor } from '../../../../server/succession/recover.ts';
 import type { Context } from '../../../command.ts';
@@ -32,7 +33,7 @@ import { type Goal, goalOf } from '../plan.ts';
 import { ServiceSettings } from '../settings.ts';
 import { trialOn } from '../trial.ts';
 import { findAuthority } from './authority.ts';
-import { type Backup, describeContent, openBackup, readRecoveryFile, timeWithAge } from './backup.ts';
+import { type Backup, describeContent, openBackup, readRecoveryFile, timeWithAge, withLaterEvents } from './backup.ts';
 import { backupAsSource, chooseSource, type RecoverySource } from './node-data.ts';
 import { knownUrls, remoteUrls, requireOldServiceGone } from './old-service.ts';
 import { type Secrets, secretsOf, secretSteps } from './secrets.ts';
@@ -68,19 +69,21 @@ export async function planRecovery(named: string, context: Context, programs: Pr
   const source = await sourceOf(given, goal, programs);
   const { chosen: backup, machines } = source;
   const formerUrls = knownUrls(backup, agent);
-  const situation = { backup, machines, goal, agent, context, programs };
+  const found = { backup, machines, goal, agent, context, programs };
   const recovery = { input, backup, formerUrls };
   if (await isRestored(backup, goal)) {
     // An earlier run has restored the backup. If the restored service is stopped, check again that the old service has not come back.
-    if (!(await goal.settings.unit.isActive())) await requireOldServiceGone(situation, undefined, formerUrls);
+    if (!(await goal.settings.unit.isActive())) await requireOldServiceGone(found, undefined, formerUrls);
     if (backup.head.created !== restoredTimeOf(goal.config.data)) {
       context.out.warn(
         `${basename(backup.file)} was not restored, because it was made after this service was recovered. To replace the service's data with the backup, see "Restore under systemd" in docs/operate/backup.md`,
       );
     }
-    return { ...recovery, steps: await handoverSteps(situation, 'resumed'), notes: [] };
+    return { ...recovery, steps: await handoverSteps(found, 'resumed'), notes: [] };
   }
 
+  const revocations = await keepRevocations(backup, goal.config.data);
+  const situation = { ...found, backup: withLaterEvents(backup, revocations.later) };
   const secrets = await secretsOf(situation);
   const asked = await requireOldServiceGone(situation, secrets.authority, formerUrls);
   await requireStartable(situation);
@@ -93,7 +96,7 @@ export async function planRecovery(named: string, context: Context, programs: Pr
   return {
     ...recovery,
     steps: [...steps, ...(await handoverSteps(situation, 'new'))],
-    notes: [...notes, ...warningsOf(situation, secrets, asked)],
+    notes: [...notes, ...revocations.notes.map((note) => `Tokens: ${note}.`), ...warningsOf(situation, secrets, asked)],
   };
 }
 

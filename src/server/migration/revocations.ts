@@ -1,0 +1,95 @@
+// A restore would make every secret valid again that was withdrawn after the backup. This file takes those withdrawals from the data that
+// the restore replaces. Only its history proves one: a token may also be missing there because that data is older than the backup.
+import { existsSync } from 'node:fs';
+import { hasLastingAdmin, isLastingAdmin } from '../../core/access/decide.ts';
+import type { AccessEvent, TokenAdded } from '../../core/access/events.ts';
+import { AccessReducer } from '../../core/access/reducer.ts';
+import { TokenTable } from '../../core/access/token-table.ts';
+import { listFolder } from '../../core/store/journal/folder.ts';
+import { readUnlocked } from '../../core/store/journal/offline.ts';
+import type { Reducers } from '../../core/store/reducers.ts';
+import { latestChangeIn, type LoadedBackup } from './restore.ts';
+
+interface KeptRevocations {
+  /** The events that were applied to the backup's state; see {@link LoadedBackup.later}. */
+  readonly later: readonly AccessEvent[];
+  /** What the user must know about them, in sentences without a full stop. */
+  readonly notes: readonly string[];
+}
+
+const WITHDRAWALS = ['token_revoked', 'token_rotated', 'signed_out'];
+const UNREADABLE =
+  'the replaced data is unreadable, so tokens that were revoked or rotated after the backup work again: revoke them';
+
+/**
+ * Applies a data folder's later revocations, rotations, and sign-outs to the state of a backup. Token IDs are random, so the data of
+ * another site changes nothing. The folder is not locked, and stays as it is.
+ */
+export async function keepRevocations(backup: LoadedBackup, dir: string): Promise<KeptRevocations> {
+  const tokens = tokensIn(backup.reducers);
+  const replaced = await readReplaced(dir, backup.reducers).catch(() => undefined);
+  if (!replaced) return { later: [], notes: tokens.isEmpty ? [] : [UNREADABLE] };
+
+  const hadAdmin = hasLastingAdmin(tokens);
+  const events: AccessEvent[] = [];
+  const keep = (event: AccessEvent) => {
+    if (tokens.violation(event) !== undefined) return;
+    tokens.apply(event);
+    backup.reducers.apply(event);
+    events.push(event);
+  };
+
+  const since = replaced.withdrawals.length > 0 ? await latestChangeIn(backup.file) : 0;
+  for (const event of replaced.withdrawals) if (isNews(event, tokens, since)) keep(event);
+
+  // Without an admin nobody could create tokens, and without any token the service would ask for none.
+  if (hadAdmin && !hasLastingAdmin(tokens)) adminsToKeep(replaced.tokens, tokens).forEach(keep);
+  return { later: events, notes: notesOn(events) };
+}
+
+/** Returns the tokens of a folder and the withdrawals in its history, oldest first. Both are empty if the folder has no data. */
+async function readReplaced(dir: string, registry: Reducers) {
+  const withdrawals: AccessEvent[] = [];
+  if (!existsSync(dir) || (await listFolder(dir)).journals.length === 0)
+    return { tokens: new TokenTable(), withdrawals };
+
+  const { reducers, origin } = await readUnlocked(dir, registry);
+  for await (const { event } of origin.history.search({ types: WITHDRAWALS })) withdrawals.push(event as AccessEvent);
+  return { tokens: tokensIn(reducers), withdrawals: withdrawals.reverse() };
+}
+
+/** @param since the time of the backup's last change */
+function isNews(event: AccessEvent, tokens: TokenTable, since: number): boolean {
+  if (event.type === 'signed_out') return event.at >= since && !tokens.signOuts.has(event.session);
+  return event.type === 'token_revoked' || event.at >= since;
+}
+
+function adminsToKeep(replaced: TokenTable, restored: TokenTable): TokenAdded[] {
+  const taken = new Set([...restored].map(({ name }) => name));
+  const ids = new Set(
+    [...replaced].filter((token) => isLastingAdmin(token) && !taken.has(token.name)).map(({ id }) => id),
+  );
+  return replaced
+    .snapshot()
+    .filter((event): event is TokenAdded => event.type === 'token_added' && ids.has(event.token));
+}
+
+function tokensIn(reducers: Reducers): TokenTable {
+  const access = new AccessReducer();
+  for (const event of reducers.snapshot().events as Iterable<AccessEvent>) {
+    if (access.types.includes(event.type)) access.apply(event);
+  }
+  return access.tokens;
+}
+
+function notesOn(events: readonly AccessEvent[]): string[] {
+  const note = (type: AccessEvent['type'], text: string) => {
+    const names = new Set(events.filter((event) => event.type === type).map(({ name }) => name));
+    return names.size === 0 ? [] : [`${text}: ${[...names].join(', ')}`];
+  };
+  return [
+    ...note('token_revoked', 'these tokens of the backup stay revoked'),
+    ...note('token_rotated', 'these tokens keep their newer secrets'),
+    ...note('token_added', 'no admin token of the backup is left, so these are kept from the replaced data'),
+  ];
+}

@@ -1,0 +1,107 @@
+import assert from 'node:assert/strict';
+import { cpSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, it, type TestContext } from 'node:test';
+import { ippool, startService } from '../../cli/in-process.ts';
+
+function folders(t: TestContext) {
+  const home = mkdtempSync(join(tmpdir(), 'ippool-revocations-'));
+  t.after(() => rmSync(home, { recursive: true }));
+  const file = join(home, 'saved.backup.gz');
+  const run = async (...args: string[]) => {
+    const { code, stdout, stderr } = await ippool(args);
+    assert.equal(code, 0, stderr);
+    return stdout;
+  };
+
+  const folder = (name: string) => {
+    const dir = join(home, name);
+    const token = async (...args: string[]): Promise<string> =>
+      JSON.parse(await run('token', ...args, '--db', dir, '--json')).secret;
+    return {
+      dir,
+      init: async () => (await startService({ data: dir })).stop(),
+      create: (name: string, role: string) => token('create', name, '--role', role),
+      rotate: (name: string) => token('rotate', name, '--grace', '0'),
+      revoke: (name: string) => run('token', 'revoke', name, '--db', dir),
+      backUp: () => run('backup', file, '--db', dir),
+      restore: async () => (await run('restore', file, '--db', dir, '--replace')).replaceAll(/\s+/g, ' '),
+      /** Returns the status of a list for each secret. */
+      statuses: async (...secrets: string[]) => {
+        const service = await startService({ data: dir });
+        const list = (secret: string) =>
+          fetch(`${service.url}/api/v1/networks`, { headers: { Authorization: `Bearer ${secret}` } });
+        const responses = await Promise.all(secrets.map(list)).finally(() => service.stop());
+        return responses.map(({ status }) => status);
+      },
+    };
+  };
+  return { folder, run };
+}
+
+describe('restore --replace', () => {
+  it('tokens that were revoked or rotated after the backup stay invalid, also after a second restore', async (t) => {
+    const { folder, run } = folders(t);
+    const site = folder('site');
+    await site.init();
+    const kept = await site.create('root', 'admin');
+    const revoked = await site.create('leaver', 'admin');
+    const leaked = await site.create('ci', 'allocator');
+    await site.backUp();
+    await site.revoke('leaver');
+    const rotated = await site.rotate('ci');
+    const later = await site.create('later', 'viewer');
+
+    for (let round = 0; round < 2; round++) {
+      assert.match(await site.restore(), /stay revoked: leaver .* newer secrets: ci /);
+      assert.deepEqual(await site.statuses(kept, rotated, revoked, leaked, later), [200, 200, 401, 401, 401]);
+    }
+    await run('journal', 'verify', site.dir);
+  });
+
+  it("if the backup's only admin was revoked, its successor is kept, so that the service neither opens nor locks everyone out", async (t) => {
+    const site = folders(t).folder('site');
+    await site.init();
+    const first = await site.create('first', 'admin');
+    await site.backUp();
+    const second = await site.create('second', 'admin');
+    await site.revoke('first');
+
+    assert.match(await site.restore(), /kept from the replaced data: second /);
+    assert.deepEqual(await site.statuses(first, second), [401, 200]);
+  });
+
+  it('an older copy of the site, another site, and a new folder take nothing from a backup', async (t) => {
+    const { folder } = folders(t);
+    const [site, older, other] = [folder('site'), folder('older'), folder('other')];
+    await site.init();
+    await site.create('root', 'admin');
+    const outdated = await site.rotate('root');
+    cpSync(site.dir, older.dir, { recursive: true });
+    const secrets = [await site.rotate('root'), await site.create('hv1', 'allocator')];
+    await site.backUp();
+
+    await other.init();
+    await other.create('root', 'admin');
+    await other.create('hv1', 'allocator');
+    await other.revoke('hv1');
+
+    for (const target of [older, other, folder('new')]) {
+      assert.doesNotMatch(await target.restore(), /token/);
+      assert.deepEqual(await target.statuses(...secrets, outdated), [200, 200, 401]);
+    }
+  });
+
+  it('a restore over unreadable data succeeds, and says that revoked tokens work again', async (t) => {
+    const site = folders(t).folder('site');
+    await site.init();
+    const secret = await site.create('root', 'admin');
+    await site.backUp();
+    const journal = readdirSync(site.dir).find((name) => name.startsWith('journal-'))!;
+    writeFileSync(join(site.dir, journal), 'damaged\n'.repeat(100));
+
+    assert.match(await site.restore(), /replaced data is unreadable/);
+    assert.deepEqual(await site.statuses(secret), [200]);
+  });
+});
