@@ -23,7 +23,7 @@ const DETAILS: Readonly<Partial<Record<SettingName, string>>> = {
   'oidc-issuer': 'Example: https://login.example.com/realms/site. null: only API tokens are accepted.',
   'oidc-roles': 'null: the claim contains role names.',
   'oidc-tenant-claim': 'Admins do not need it.',
-  'oidc-identity-claim': 'Okta: ["uid", "sub"]. Entra ID: ["oid"].',
+  'oidc-identity-claim': 'Entra ID: ["oid"].',
   'oidc-client-id': 'null: no browser sign-in.',
   dnsmasq: 'It serves the networks that have unique_mac, which this setting turns on for the network default.',
   'dns-server': 'It also needs dns-key-file, dns-zones, and dns-owner.',
@@ -63,8 +63,8 @@ function commentOn(setting: ServeSetting): string {
 }
 
 /** A default that does not always apply is null, because a value in the file always does. */
-function valueOf({ kind, fallback, fallbackInCluster, isConditional }: ServeSetting): string | number | boolean | null {
+function valueOf({ kind, fallback, isConditional }: ServeSetting): string | number | boolean | null {
   if (kind === 'switch') return fallback === 'on';
-  if (fallback === undefined || fallbackInCluster !== undefined || isConditional) return null;
+  if (fallback === undefined || isConditional) return null;
   return /^\d+$/.test(fallback) ? Number(fallback) : fallback;
 }

@@ -72,7 +72,7 @@ export const MAX_TRIAL_ADDRESSES = 3;
 
 /** The settings for a command that works on a data folder without a running server. */
 export const OFFLINE: Config = {
-  ...new SettingValues({ flags: {}, env: {} }).fields({ isCluster: false }),
+  ...new SettingValues({ flags: {}, env: {} }).fields(),
   initialNetwork: DEFAULT_NETWORK,
   port: 0,
   tls: undefined,

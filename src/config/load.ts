@@ -66,8 +66,7 @@ export function loadConfig(
   if (place === undefined && platform === undefined) refuseBlankUrl(env);
   const isPlatformIgnored = wantsPlatform && platform === undefined && setIn(env, 'DATABASE_URL') !== undefined;
 
-  const isCluster = (endpoints ?? postgres) !== undefined;
-  const fields = values.fields({ isCluster });
+  const fields = values.fields();
 
   const { host, socket } = fields;
   const isOnlyLocal = socket !== undefined || isLoopback(host);

@@ -15,6 +15,9 @@ import { readPem, readSettingsText } from './input-file.ts';
 import { parsePostgres, POSTGRES_RULE } from './postgres-url.ts';
 import { parseSchedules, SCHEDULES_RULE } from './schedule.ts';
 
+/** The largest number of days that a setting accepts. */
+export const MAX_DAYS = 36_500;
+
 /** Returns undefined for a text that it refuses. */
 type Parse<T> = (text: string) => T | undefined;
 
@@ -68,7 +71,7 @@ export const PARSERS = {
   name: single(parseName, 'must not be empty'),
   pattern: single(parsePattern, 'must be a regular expression such as ^[a-z]+-[a-z0-9]+$'),
   bytes: single(upTo(2 ** 40), 'must be a number of bytes'),
-  days: single(upTo(36_500), 'must be a number of days up to 36500'),
+  days: single(upTo(MAX_DAYS), `must be a number of days up to ${MAX_DAYS}`),
   seconds: single(parseSpan, `${DURATION_RULE}; at most 365d`),
 
   file: path('file', parsePath, 'must be a file'),

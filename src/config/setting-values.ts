@@ -100,12 +100,8 @@ export class SettingValues {
   }
 
   /** The values of the rows that have a `field`. @throws PoolError `usage` */
-  fields({ isCluster }: { readonly isCluster: boolean }): SettingFields {
-    const entries = SERVE_SETTINGS.flatMap(({ name, field, parser, fallbackInCluster }) => {
-      if (field === undefined) return [];
-      const differs = isCluster && fallbackInCluster !== undefined && !this.#values.has(name);
-      return [[field, differs ? parser.parse(fallbackInCluster) : this.get(name)]];
-    });
+  fields(): SettingFields {
+    const entries = SERVE_SETTINGS.flatMap(({ name, field }) => (field === undefined ? [] : [[field, this.get(name)]]));
     return Object.fromEntries(entries) as SettingFields;
   }
 

@@ -8,7 +8,6 @@ export interface SettingRow {
   readonly variable?: string;
   /** The default, as a user would write it, or `on` for a switch. If it is absent, `help` may describe the default. */
   readonly fallback?: string;
-  readonly fallbackInCluster?: string;
   /** Set if the reader of the setting decides whether `fallback` applies, as for a value that the data folder stores. */
   readonly isConditional?: true;
   /** The field of `Config` that gets the value. It is absent if `loadConfig` combines the setting with others. */
@@ -197,8 +196,8 @@ const GROUPS = {
       help: 'Claim that contains the tenant (default: users see all networks)',
     },
     'oidc-identity-claim': {
-      parser: { ...PARSERS.claims, unset: ['sub'] },
-      help: 'Claims that identify a user in all tokens; the first one present counts (default: sub)',
+      parser: PARSERS.claims,
+      help: "Claims that identify a user in all tokens; the first one present counts (default: sub, or Okta's uid)",
     },
     'oidc-client-id': { parser: PARSERS.name, help: 'OpenID Connect client ID for signing in with a browser' },
     'oidc-client-secret': {
@@ -274,10 +273,10 @@ const GROUPS = {
     'audit-retention': {
       parser: PARSERS.days,
       fallback: '400',
-      fallbackInCluster: '30',
+      isConditional: true,
       field: 'auditRetention',
       option: 'auditRetention',
-      help: 'Days to keep the history; the default is 30 in cluster mode',
+      help: 'Days to keep the history; the data remembers the value',
     },
     'deleted-retention': {
       parser: PARSERS.seconds,

@@ -53,7 +53,7 @@ export interface Settings {
   readonly networkNames?: string | undefined;
   readonly jobs?: string | undefined;
   readonly compactBytes?: number | undefined;
-  /** How long the history is kept, in days. */
+  /** How long the history is kept, in days. The data remembers the value. */
   readonly auditRetention?: number | undefined;
   readonly deletedRetention?: Duration | undefined;
 }

@@ -215,7 +215,7 @@ const ROWS: readonly Row[] = [
     env: '0',
     file: 36_500,
     read: ({ auditRetention }) => auditRetention,
-    expected: [30, 0, 36_500, 400],
+    expected: [30, 0, 36_500, undefined],
   },
   {
     name: 'deleted-retention',
@@ -365,10 +365,9 @@ const ROWS: readonly Row[] = [
 
 describe('setting sources', () => {
   it("every setting's default is a value that its parser accepts", () => {
-    for (const { name, kind, parser, fallback, fallbackInCluster } of SERVE_SETTINGS) {
-      for (const text of [fallback, fallbackInCluster].filter((each) => each !== undefined)) {
-        assert.ok(kind === 'switch' ? text === 'on' : parser.parse(text) !== undefined, `--${name} ${text}`);
-      }
+    for (const { name, kind, parser, fallback } of SERVE_SETTINGS) {
+      if (fallback === undefined) continue;
+      assert.ok(kind === 'switch' ? fallback === 'on' : parser.parse(fallback) !== undefined, `--${name} ${fallback}`);
     }
   });
 

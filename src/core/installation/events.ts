@@ -152,10 +152,16 @@ export interface ServiceRecovered extends InstallationOrigin, Recovery {
   readonly is_copy?: true;
 }
 
+/** Sets how long the history is kept; see server/wiring/retention-setting.ts. */
+export interface RetentionSet extends InstallationOrigin {
+  readonly type: 'retention_set';
+  readonly days: number;
+}
+
 export type WebhookEvent = WebhookAdded | WebhookRemoved | WebhookAdvanced | WebhookFailed;
 export type AccountEvent = AccountSet | AccountRemoved;
 export type JobEvent = JobBegun | JobFinished;
 export type ClusterEvent = NodeChanged | MemberChanged | LeaderChanged;
 /** The events of the installation reducer. Every type that was ever written must stay readable. */
 export type InstallationEvent =
-  WebhookEvent | AccountEvent | JobEvent | ClusterEvent | DismissedRecommendation | ServiceRecovered;
+  WebhookEvent | AccountEvent | JobEvent | ClusterEvent | DismissedRecommendation | ServiceRecovered | RetentionSet;

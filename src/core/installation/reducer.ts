@@ -20,6 +20,7 @@ const KINDS: Readonly<Record<InstallationEvent['type'], string | undefined>> = {
   member_removed: undefined,
   leader_changed: undefined,
   service_recovered: undefined,
+  retention_set: undefined,
 };
 /** The event types that only record the service's own progress, instead of a requested change. The audit log omits them. */
 export const HOUSEKEEPING_TYPES: readonly string[] = [
@@ -29,6 +30,7 @@ export const HOUSEKEEPING_TYPES: readonly string[] = [
   'job_begun',
   'job_finished',
   'service_recovered',
+  'retention_set',
   'host_reported',
   'guests_reported',
   'run_began',
@@ -42,6 +44,9 @@ const ACCOUNTS = 'accounts';
 const JOBS = 'jobs';
 const ADVICE = 'advice';
 const CLUSTER = 'cluster';
+const RETENTION = 'retention';
+/** The housekeeping events that several nodes may decide at once. */
+const CONTESTED: readonly string[] = ['job_begun', 'retention_set'];
 
 /** Whether an event belongs to this family. */
 export function isInstallationEvent(event: { readonly type: string }): event is InstallationEvent {
@@ -52,6 +57,7 @@ function aspectOf({ type }: InstallationEvent): string {
   if (type.startsWith('webhook')) return WEBHOOKS;
   if (type.startsWith('job')) return JOBS;
   if (type === 'recommendation_dismissed') return ADVICE;
+  if (type === 'retention_set') return RETENTION;
   return type.startsWith('account') ? ACCOUNTS : CLUSTER;
 }
 
@@ -84,7 +90,7 @@ export class InstallationReducer {
    * housekeeping events, such as a webhook's progress, cannot conflict and claim nothing.
    */
   requirementsOf(events: readonly InstallationEvent[]): Requirements {
-    const decided = events.filter((event) => event.type === 'job_begun' || !HOUSEKEEPING_TYPES.includes(event.type));
+    const decided = events.filter(({ type }) => CONTESTED.includes(type) || !HOUSEKEEPING_TYPES.includes(type));
     const aspects = [...new Set(decided.map(aspectOf))];
     return { claims: aspects.map((aspect) => ['same', aspect] as const), changes: aspects };
   }
@@ -120,7 +126,7 @@ export class InstallationReducer {
       afterReplay: (event: InstallationEvent) => event,
       // In another store, event IDs are different, and so are the nodes.
       afterMove: (event: InstallationEvent) => {
-        if (event.type === 'account_set' || event.type === 'service_recovered') return event;
+        if (['account_set', 'service_recovered', 'retention_set'].includes(event.type)) return event;
         if (event.type !== 'webhook_added') return undefined;
         const { after: _, ...rest } = event;
         return rest;

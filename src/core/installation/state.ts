@@ -1,6 +1,6 @@
 /*
  * This folder holds the stored state that is about the installation instead of addresses. `InstallationState`, below, contains webhooks,
- * accounts, background jobs, dismissed recommendations, the cluster's nodes and members, and the last recovery.
+ * accounts, background jobs, dismissed recommendations, the cluster's nodes and members, the history's retention, and the last recovery.
  * The `decide…` files produce the events of events.ts, and reducer.ts connects the state to the stores. Hypervisors have their own state
  * and reducer in hosts/.
  */
@@ -16,6 +16,7 @@ import type {
   LeaderChanged,
   MemberChanged,
   NodeChanged,
+  RetentionSet,
   ServiceRecovered,
   InstallationEvent,
   WebhookAdded,
@@ -54,6 +55,7 @@ export class InstallationState {
   readonly #members = new Map<string, MemberChanged>();
   #leader: LeaderChanged | undefined;
   #recovery: ServiceRecovered | undefined;
+  #retention: RetentionSet | undefined;
 
   get webhooks(): ReadonlyMap<string, Webhook> {
     return this.#webhooks;
@@ -94,6 +96,10 @@ export class InstallationState {
     return this.#recovery;
   }
 
+  get retention(): RetentionSet | undefined {
+    return this.#retention;
+  }
+
   apply(event: InstallationEvent): void {
     switch (event.type) {
       case 'webhook_added':
@@ -125,6 +131,9 @@ export class InstallationState {
       case 'service_recovered':
         if (event.rank >= (this.#recovery?.rank ?? 0)) this.#recovery = event;
         return;
+      case 'retention_set':
+        this.#retention = event;
+        return;
       default:
         this.#applyCluster(event);
     }
@@ -144,6 +153,7 @@ export class InstallationState {
     yield* [...this.#accounts.values(), ...this.#nodes.values(), ...this.#members.values()];
     if (this.#leader) yield this.#leader;
     if (this.#recovery) yield this.#recovery;
+    if (this.#retention) yield this.#retention;
   }
 
   #advance(

@@ -15,6 +15,7 @@ import { SearchOrigin } from '../../core/engine/commit/search-origin.ts';
 import { Batches } from '../../core/store/batches.ts';
 import { reducersWithStates } from './reducers.ts';
 import { DefaultNetwork } from './default-network.ts';
+import { RetentionSetting } from './retention-setting.ts';
 import { openableStore } from './stores.ts';
 
 export interface BuildOptions {
@@ -46,6 +47,7 @@ export async function coreParts({ config, log, fatal, origin, heap, now = () => 
     if (origin) defaultNetwork.accept(origin, applier.isEmpty);
   };
 
+  const retention = new RetentionSetting(config, states.installation, { isService: origin !== undefined });
   const changes = new ChangeCounts();
   const batches = new Batches(() => performance.now());
   const { store, cluster, node } = await openableStore({
@@ -55,6 +57,7 @@ export async function coreParts({ config, log, fatal, origin, heap, now = () => 
     accept,
     fatal,
     onBatch: batches.add,
+    retentionMs: retention.periodMs,
     log,
     now,
   });
@@ -80,6 +83,7 @@ export async function coreParts({ config, log, fatal, origin, heap, now = () => 
     applier,
     searchOrigin,
     defaultNetwork,
+    retention,
     store,
     cluster,
     node,

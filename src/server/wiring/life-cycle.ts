@@ -56,6 +56,7 @@ export function lifeCycleOf(parts: ServiceParts) {
     }
 
     if (!origin) return;
+    await parts.retention.settle(parts);
     await dnsmasq?.start(config.readsOnly ? undefined : cases.hosts);
     levels = new FillLevels(pool, log);
     levels.start();
@@ -74,6 +75,7 @@ export function lifeCycleOf(parts: ServiceParts) {
     sweeper = setInterval(() => {
       sweep().catch((error: unknown) => log.debug({ err: error }, 'could not release expired leases; will retry'));
       recordRollbacks(parts).catch((err: unknown) => log.warn({ err }, 'could not record a loss; will retry'));
+      void parts.retention.settle(parts);
       invitations?.sweep().catch((error: unknown) => log.warn({ err: error }, 'could not delete an old invitation'));
     }, SWEEP_MS).unref();
 

@@ -4,9 +4,8 @@ import { packageVersion } from '../../base/process/version.ts';
 import { ClusterState } from '../migration/cluster-state.ts';
 import { Cluster } from '../../features/cluster/members/cluster.ts';
 import { type PostgresSession, Servers } from '../../features/cluster/postgres/connection.ts';
-import { PostgresEngine } from '../../features/cluster/postgres/engine.ts';
+import { PostgresEngine, type PostgresOptions } from '../../features/cluster/postgres/engine.ts';
 import { PostgresMembership } from '../../features/cluster/postgres/membership.ts';
-import { DAY_MS } from '../../base/time-units.ts';
 import { clusterProbe } from './cluster-probe.ts';
 import { sharedLog, type SharedLogOptions } from './shared-log.ts';
 
@@ -27,8 +26,8 @@ const CONNECT_MS = 10_000;
 
 /** Creates the store in PostgreSQL, and the node. Unlike an etcd node, it has no member to start or stop. */
 export function postgresParts(url: string, options: SharedLogOptions) {
-  const { config } = options;
-  const engine = postgresEngine(url, config);
+  const { config, retentionMs } = options;
+  const engine = postgresEngine(url, config, { retentionMs });
   const cluster = new Cluster({
     membership: new PostgresMembership(engine),
     node: config.nodeId,
@@ -54,7 +53,7 @@ export async function withPostgresState<T>(
   word: string,
   work: (cluster: ClusterState) => Promise<T>,
 ): Promise<T> {
-  const engine = postgresEngine(config.postgres ?? '', config, MIGRATION_MS);
+  const engine = postgresEngine(config.postgres ?? '', config, { changeMs: MIGRATION_MS });
   try {
     return await work(new ClusterState(engine, `PostgreSQL in schema ${config.postgresSchema}`, word));
   } finally {
@@ -93,19 +92,18 @@ export async function withSchema<T>(
   }
 }
 
-/** Creates the engine for the configured schema. @param changeMs a longer timeout for writes, in milliseconds */
+/** Creates the engine for the configured schema. */
 export function postgresEngine(
   url: string,
-  { postgresSchema: schema, readsOnly, auditRetention, timeLimits }: Config,
-  changeMs?: number,
+  { postgresSchema: schema, readsOnly, timeLimits }: Config,
+  others: Pick<PostgresOptions, 'changeMs' | 'retentionMs'> = {},
 ): PostgresEngine {
   return new PostgresEngine({
     servers: new Servers(url, readsOnly),
     schema,
     queryMs: timeLimits.postgresQueryMs,
-    ...(changeMs === undefined ? {} : { changeMs }),
     readsOnly,
-    retentionMs: auditRetention * DAY_MS,
     application: packageVersion(),
+    ...others,
   });
 }

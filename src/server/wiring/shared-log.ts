@@ -8,7 +8,6 @@ import type { OnBatch } from '../../core/store/batches.ts';
 import type { Reducers } from '../../core/store/reducers.ts';
 import type { Engine } from '../../features/cluster/log/engine.ts';
 import { LogStore } from '../../features/cluster/log/store.ts';
-import { DAY_MS } from '../../base/time-units.ts';
 import { formatOfEvent } from './stored-fields.ts';
 
 export interface SharedLogOptions {
@@ -18,6 +17,8 @@ export interface SharedLogOptions {
   /** Called when the process must end, for example because its etcd member has exited, or another process uses this node's id. */
   readonly fatal: (error: PoolError) => void;
   readonly onBatch: OnBatch;
+  /** Returns how long the history is kept. */
+  readonly retentionMs: () => number;
   readonly log: (level: 'info' | 'warn', facts: object, message: string) => void;
   /** Milliseconds since 1970. */
   readonly now: () => number;
@@ -29,7 +30,7 @@ export interface SharedLogOptions {
 
 /** Creates the store that all nodes share, on the given database engine. */
 export function sharedLog(engine: Engine, options: SharedLogOptions): LogStore {
-  const { config, reducers, searchOrigin, fatal, onBatch, log, now, clock, word } = options;
+  const { config, reducers, searchOrigin, fatal, onBatch, retentionMs, log, now, clock, word } = options;
   return new LogStore({
     engine,
     node: config.nodeId,
@@ -42,7 +43,7 @@ export function sharedLog(engine: Engine, options: SharedLogOptions): LogStore {
     log,
     readsOnly: config.readsOnly,
     timeLimits: config.timeLimits,
-    retentionMs: config.auditRetention * DAY_MS,
+    retentionMs,
     now,
     clock,
     word,

@@ -201,6 +201,7 @@ const SYSTEM: Table<InstallationEvent> = {
   member_removed: event('system', 'member address name'),
   leader_changed: event('system', 'name'),
   service_recovered: event('subnets', 'recovered_at rank replaced is_copy'),
+  retention_set: event('roster', 'days'),
   recommendation_dismissed: event('system', 'recommendation reason facts'),
 };
 

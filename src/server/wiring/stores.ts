@@ -11,7 +11,6 @@ import { MemoryStore } from '../../core/store/memory.ts';
 import type { ReplicatedStore } from '../../features/cluster/replicated-store.ts';
 import type { Store } from '../../core/store/store.ts';
 import type { Cluster } from '../../features/cluster/members/cluster.ts';
-import { DAY_MS } from '../../base/time-units.ts';
 import { word } from './word.ts';
 
 /** The journal may grow to twice the size of its snapshot. Compared with a ratio of 1, snapshots are rarer, but startup is slower. */
@@ -26,6 +25,8 @@ interface StoreOptions {
   readonly accept: () => void;
   readonly fatal: (error: PoolError) => void;
   readonly onBatch: OnBatch;
+  /** Returns how long the history is kept. */
+  readonly retentionMs: () => number;
   readonly log: Logger;
   /** Milliseconds since 1970. */
   readonly now: () => number;
@@ -54,7 +55,7 @@ export interface OpenableStore {
 }
 
 export async function openableStore(options: StoreOptions): Promise<OpenableStore> {
-  const { config, reducers, searchOrigin, fatal, onBatch, log, now } = options;
+  const { config, reducers, searchOrigin, fatal, onBatch, retentionMs, log, now } = options;
   const { etcd: endpoints, postgres } = config;
   if (!searchOrigin) return { store: config.memory ? new MemoryStore() : journalOf(options) };
   const shared = {
@@ -63,6 +64,7 @@ export async function openableStore(options: StoreOptions): Promise<OpenableStor
     searchOrigin,
     fatal,
     onBatch,
+    retentionMs,
     log: (level: 'info' | 'warn', facts: object, message: string) => log[level](facts, message),
     now,
     clock: () => performance.now(),
@@ -76,7 +78,7 @@ export async function openableStore(options: StoreOptions): Promise<OpenableStor
   return { store: cluster, cluster, node };
 }
 
-function journalOf({ config, reducers, accept, fatal, onBatch, log, now }: StoreOptions): Journal {
+function journalOf({ config, reducers, accept, fatal, onBatch, retentionMs, log, now }: StoreOptions): Journal {
   return new Journal({
     dir: resolve(config.data),
     requireExisting: config.requireExisting,
@@ -89,6 +91,6 @@ function journalOf({ config, reducers, accept, fatal, onBatch, log, now }: Store
     now,
     compactBytes: config.compactBytes,
     compactRatio: COMPACT_RATIO,
-    auditRetentionMs: config.auditRetention * DAY_MS,
+    auditRetentionMs: retentionMs,
   });
 }

@@ -42,7 +42,7 @@ export async function withStore<T>(
     return run(logOn(new EtcdEngine(client, '/history/'), reducers)).finally(() => etcd.stop());
   }
   const postgres = await Postgres.start();
-  const options = { schema: 'history', application: 'bench', retentionMs: RETENTION_MS, changeMs: 30_000 };
+  const options = { schema: 'history', application: 'bench', retentionMs: () => RETENTION_MS, changeMs: 30_000 };
   const engine = new PostgresEngine({ servers: new PostgresServers(postgres.url), ...options });
   return run(logOn(engine, reducers)).finally(() => postgres.stop());
 }
@@ -68,7 +68,7 @@ function logOn(engine: Engine, reducers: Reducers): LogStore {
     node: 'n1',
     self: thisProcess(),
     overtaken: () => undefined,
-    retentionMs: RETENTION_MS,
+    retentionMs: () => RETENTION_MS,
     clock: () => performance.now(),
     word: () => randomBytes(8).toString('hex'),
     segmentBytes: SEGMENT_BYTES,

@@ -80,7 +80,7 @@ export async function measureHeldByPostgres(
 
 /** Writes a network with its first `count` addresses, as a migration does. */
 async function fill(url: string, schema: string, count: number): Promise<void> {
-  const engine = new PostgresEngine({ servers: new Servers(url), schema, application: 'bench', retentionMs: 1 });
+  const engine = new PostgresEngine({ servers: new Servers(url), schema, application: 'bench', retentionMs: () => 1 });
   try {
     const state = new ClusterState(engine, schema, 'word');
     await state.write(heldEvents(count));

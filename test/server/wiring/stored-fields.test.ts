@@ -24,6 +24,7 @@ describe('formatOfEvent', () => {
     [9, { type: 'networks_reshaped', parts: [{}, ROUTED] }],
     [9, { type: 'plan_set', blocks: [{ added: ROUTED }] }],
     [9, { type: 'network_removed', kept: { events: [ROUTED] } }],
+    [12, { type: 'retention_set', days: 30 }],
     [10, { type: 'reservation_added', kind: 'user' }],
   ] as const) {
     it(`the oldest storage format that can hold the event ${JSON.stringify(event)} is format ${format}`, () =>

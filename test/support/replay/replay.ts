@@ -95,7 +95,7 @@ async function replay(
     now: Date.now,
     compactBytes: Infinity,
     compactRatio: 1,
-    auditRetentionMs: Infinity,
+    auditRetentionMs: () => Infinity,
   });
   const violations: string[] = [];
   let position = '';

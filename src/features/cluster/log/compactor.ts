@@ -134,7 +134,7 @@ export class Compactor {
    * either.
    */
   async #trim(): Promise<void> {
-    const { engine, slowest, retentionMs, historyBytes = HISTORY_BYTES } = this.#options;
+    const { engine, slowest, log, retentionMs, historyBytes = HISTORY_BYTES } = this.#options;
     const view = await engine.view();
     const snapshots = await snapshotsIn(view);
     const needed = snapshots.at(-2)?.number ?? 0;
@@ -150,7 +150,8 @@ export class Compactor {
     for (const document of archives) {
       const number = numberAfterPrefix(INDEX, document.name);
       const { to, bytes } = archiveHeadOf(document);
-      if (number > needed || (to >= slowest() - retentionMs && left <= historyBytes)) return;
+      const isExpired = to < slowest() - retentionMs();
+      if (number > needed || (!isExpired && left <= historyBytes)) return;
       left -= bytes;
 
       // Delete the segment's start document only now, together with its archive. While the document exists, a delayed write can neither
@@ -159,6 +160,10 @@ export class Compactor {
       const names = [INDEX, FILTER, SEGMENT].map((kind) => numbered(kind, number));
       const state = number < needed ? [`${numbered(STATE, number)}/`] : []; // left by a process that was killed
       await this.#change({ remove: [...names, `${numbered(ARCHIVE, number)}/`, ...state] });
+      if (isExpired) continue;
+
+      const until = new Date(to).toISOString();
+      log('info', { until }, 'deleted history before the end of its retention, because a cluster keeps at most 1 GiB');
     }
   }
 

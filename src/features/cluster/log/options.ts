@@ -26,8 +26,8 @@ export interface LogStoreOptions {
   /** Follows the log and never writes. */
   readonly readsOnly?: boolean;
   readonly timeLimits?: TimeLimits;
-  /** How long history is kept; milliseconds. */
-  readonly retentionMs: number;
+  /** Returns how long history is kept, in milliseconds, or Infinity. */
+  readonly retentionMs: () => number;
   /** Returns the wall-clock time, in milliseconds since 1970. */
   readonly now: () => number;
   /** A monotonic clock, in milliseconds. */

@@ -44,8 +44,8 @@ export interface PostgresOptions {
   readonly changeMs?: number;
   /** If true, the engine only reads, so the server may be a standby. */
   readonly readsOnly?: boolean;
-  /** How long the rows of the `history` table are kept, in milliseconds. They are deleted a whole month at a time. */
-  readonly retentionMs: number;
+  /** Returns how long the rows of the `history` table are kept; forever by default. They are deleted a whole month at a time. */
+  readonly retentionMs?: () => number;
   /** Version of this ippool. */
   readonly application: string;
 }
@@ -221,7 +221,10 @@ export class PostgresEngine implements Engine {
 
   async announce(name: string, value: string): Promise<void> {
     await this.#call(this.#writes, `announce(${this.#seen()}, ${literal(name)}, ${bytes(value)}, ${LIFETIME})`);
-    await this.#call(this.#writes, `purge(${PAST}, '${this.#options.retentionMs} ms')`);
+
+    // With NULL, no month counts as expired.
+    const retentionMs = this.#options.retentionMs?.() ?? Infinity;
+    await this.#call(this.#writes, `purge(${PAST}, ${retentionMs === Infinity ? 'NULL' : `'${retentionMs} ms'`})`);
   }
 
   /** Runs a query about the connected server itself, and returns its rows. */

@@ -29,7 +29,7 @@ it("random allocation requests get the addresses that the manual's rules promise
         // With every third seed, a restart replays all events instead of a snapshot.
         compactBytes: seed % 3 === 0 ? Infinity : 8000,
         compactRatio: 0,
-        auditRetentionMs: DAY_MS,
+        auditRetentionMs: () => DAY_MS,
       });
     const rows = await runSeed(seed, { nodes: 1, storeOf }).finally(() => rmSync(dir, { recursive: true }));
     for (const row of rows) usedRows.add(row);

@@ -39,7 +39,7 @@ export class Place {
     const journal = new Journal({
       dir: this.dir,
       requireExisting: false,
-      auditRetentionMs: Number.POSITIVE_INFINITY, // the test events have times near 1970
+      auditRetentionMs: () => Number.POSITIVE_INFINITY, // the test events have times near 1970
       accept: () => undefined,
       reducers: acceptingReducers(),
       fatal: (error) => {

@@ -37,7 +37,7 @@ export async function tidied(place: Place, options: { now?: number; auditRetenti
   const log = (_level: string, { file }: Record<string, unknown>, message: string) => {
     logs.push(`${String(file)}: ${message}`);
   };
-  await new HistoryRetention({ dir: place.dir, now: () => now, auditRetentionMs, log }).tidy();
+  await new HistoryRetention({ dir: place.dir, now: () => now, auditRetentionMs: () => auditRetentionMs, log }).tidy();
   return logs;
 }
 

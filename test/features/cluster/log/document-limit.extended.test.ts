@@ -46,7 +46,11 @@ const chunksOn = ({ documents }: Shelf) => [...documents.values()].filter(({ nam
 async function archive(t: TestContext, commits: readonly DomainEvent[][], options: Partial<LogStoreOptions> = {}) {
   const shelf = new Shelf();
   const open = async (segmentBytes: number) => {
-    const store = logStore(t, new LimitedEngine(shelf, LIMIT), { segmentBytes, retentionMs: Infinity, ...options });
+    const store = logStore(t, new LimitedEngine(shelf, LIMIT), {
+      segmentBytes,
+      retentionMs: () => Infinity,
+      ...options,
+    });
     await store.open(() => undefined);
     return store;
   };

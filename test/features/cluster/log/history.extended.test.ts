@@ -11,7 +11,7 @@ import { logStore } from './node.ts';
 async function archived(t: TestContext) {
   const shelf = new Shelf();
   const engine = new MemoryEngine(shelf);
-  const store = logStore(t, engine, { segmentBytes: 1, retentionMs: Infinity });
+  const store = logStore(t, engine, { segmentBytes: 1, retentionMs: () => Infinity });
   await store.open(() => undefined);
   for (const [index, events] of PARTS.entries()) {
     await store.commit(events);

@@ -21,7 +21,7 @@ export function logStore(t: TestContext, engine: Engine, options: Partial<LogSto
     },
     log: () => undefined,
     timeLimits: RAISED_LIMITS,
-    retentionMs: 86_400_000,
+    retentionMs: () => 86_400_000,
     now: () => Date.now(),
     clock: () => performance.now(),
     word: () => randomBytes(8).toString('hex'),

@@ -49,11 +49,11 @@ describe('upkeep of a shared log', () => {
   /** A cluster with one old allocation and three new ones. */
   async function aged(t: TestContext, retentionMs: number) {
     const shelf = new Shelf();
-    const old = await nodeOn(t, shelf, { now: () => NOON - 3 * DAY, retentionMs });
+    const old = await nodeOn(t, shelf, { now: () => NOON - 3 * DAY, retentionMs: () => retentionMs });
     await commit(shelf, old, { ...added('default', '10.0.0.0/24'), at: NOON - 3 * DAY });
     await commit(shelf, old, allocated('old', '10.0.0.1', { at: NOON - 3 * DAY }));
     await old.close();
-    const one = await nodeOn(t, shelf, { node: 'one', now: () => NOON, retentionMs: 30 * DAY });
+    const one = await nodeOn(t, shelf, { node: 'one', now: () => NOON, retentionMs: () => 30 * DAY });
     for (let n = 2; n < 5; n++) await commit(shelf, one, allocated(`new ${n}`, `10.0.0.${n}`, { at: NOON }));
     return { shelf, one };
   }
@@ -74,7 +74,7 @@ describe('upkeep of a shared log', () => {
     const next = await nodeOn(t, shelf, {
       node: 'next',
       now: () => NOON,
-      retentionMs: DAY,
+      retentionMs: () => DAY,
       reducers: reducersOf(pool),
     });
     // A process was killed while it wrote the first snapshot of all.
@@ -90,7 +90,12 @@ describe('upkeep of a shared log', () => {
   it('a cluster deletes its oldest history when the size limit is exceeded, even within the retention period', async (t) => {
     const { shelf, one } = await aged(t, 30 * DAY);
     await one.close();
-    const next = await nodeOn(t, shelf, { node: 'next', now: () => NOON, retentionMs: 30 * DAY, historyBytes: 2000 });
+    const next = await nodeOn(t, shelf, {
+      node: 'next',
+      now: () => NOON,
+      retentionMs: () => 30 * DAY,
+      historyBytes: 2000,
+    });
     await commitLast(shelf, next);
     await until('the old history is gone', async () => !(await ownersIn(next)).includes('old'));
     assert.equal((await ownersIn(next)).at(-1), LAST.at(-1));
@@ -100,7 +105,7 @@ describe('upkeep of a shared log', () => {
     const { shelf, one } = await aged(t, 30 * DAY);
     one.register(() => ({}));
     await until('it is registered', () => shelf.documents.has(`${NODE}one`));
-    const ahead = await nodeOn(t, shelf, { node: 'ahead', now: () => NOON + 9 * DAY, retentionMs: DAY });
+    const ahead = await nodeOn(t, shelf, { node: 'ahead', now: () => NOON + 9 * DAY, retentionMs: () => DAY });
     await commitLast(shelf, ahead);
     await until('the old history is gone', async () => !(await ownersIn(one)).includes('old'));
     assert.deepEqual(await ownersIn(one), [...NEW, ...LAST]);

@@ -22,7 +22,13 @@ describe('a PostgreSQL with settings of its own', { skip: missingPostgres() }, (
     await site.postgres.sql(`CREATE ROLE ${role} LOGIN SUPERUSER`);
     for (const setting of settings) await site.postgres.sql(`ALTER ROLE ${role} SET ${setting}`);
     const servers = new Servers(site.postgres.url.replace('postgres@', `${role}@`));
-    const options = { servers, schema: site.schema(), application: 'test', retentionMs: 1000, changeMs: LIMIT_MS };
+    const options = {
+      servers,
+      schema: site.schema(),
+      application: 'test',
+      retentionMs: () => 1000,
+      changeMs: LIMIT_MS,
+    };
     const engine = new PostgresEngine(options);
     t.after(() => engine.close());
     return engine;

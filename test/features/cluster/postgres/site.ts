@@ -34,7 +34,7 @@ export class Site {
       servers: new Servers(this.postgres.url),
       schema,
       application: 'test',
-      retentionMs: 1000,
+      retentionMs: () => 1000,
       queryMs: RAISED_LIMITS.postgresQueryMs,
     });
   }

@@ -12,7 +12,6 @@ import { join } from 'node:path';
 import { CA_FOLDER, MEMBER_CERTIFICATE } from '../../../../config/auto-tls.ts';
 import { clusterBackend } from '../../../../config/cluster-backend.ts';
 import { checkClusterFile, type ClusterFile, nodeIdOf, readClusterFile } from '../../../../config/cluster-file.ts';
-import { SETTING_ROWS } from '../../../../config/settings.ts';
 import { SUCCESSION_FILE } from '../../../../config/succession.ts';
 import { openPortNote } from '../../../doctor/firewall/advice.ts';
 import { jsonText, readTextIfExists, removeSteps, SETTINGS_FOLDER, writeSteps } from '../../files.ts';
@@ -113,8 +112,7 @@ export async function peerAdvice(address: string, programs: Programs): Promise<s
 
 /** Returns the note about the ways in which a cluster differs from a single server. */
 export function clusterAdvice(): string {
-  const { fallback, fallbackInCluster } = SETTING_ROWS['audit-retention'];
-  return `A cluster keeps its history for ${fallbackInCluster} days instead of ${fallback} (IPPOOL_AUDIT_RETENTION), and at most 1 GiB of it. Addresses are not allocated in order, and one request can allocate about 5,000 at most. See docs/operate/etcd.md.`;
+  return `A cluster keeps at most 1 GiB of history. Addresses are not allocated in order, and one request can allocate about 5,000 at most. See docs/operate/etcd.md.`;
 }
 
 /** Returns a name for a subfolder of the data folder, such as `before-cluster-20260131T120000Z`. */

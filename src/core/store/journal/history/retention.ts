@@ -11,8 +11,8 @@ export interface RetentionOptions extends ThinOptions {
   readonly log: (level: 'info' | 'warn' | 'error', facts: Record<string, unknown>, message: string) => void;
   /** Milliseconds since 1970. */
   readonly now: () => number;
-  /** How long the history is kept, in milliseconds; forever if absent. The journals of the two newest generations are always kept. */
-  readonly auditRetentionMs?: number;
+  /** Returns how long the history is kept, in milliseconds; forever if absent. The journals of the two newest generations are always kept. */
+  readonly auditRetentionMs?: () => number;
 }
 
 /** Bytes per read when looking for the last record of a file. */
@@ -74,7 +74,7 @@ export class HistoryRetention {
   }
 
   async #index(): Promise<void> {
-    const { dir, log, now, auditRetentionMs = Infinity } = this.#options;
+    const { dir, log, now, auditRetentionMs = () => Infinity } = this.#options;
     const { journals, segments, indexes } = await listFolder(dir);
 
     // Delete the indexes that belong to no file. The current journal is not indexed yet, so an index with its number is also stale: it
@@ -82,7 +82,7 @@ export class HistoryRetention {
     const known = new Set([...journals.slice(0, -1), ...segments].map(({ seq }) => seq));
     for (const { path } of indexes.filter(({ seq }) => !known.has(seq))) await unlink(path);
 
-    const oldest = Math.min(now(), await newestTime(dir)) - auditRetentionMs;
+    const oldest = Math.min(now(), await newestTime(dir)) - auditRetentionMs();
     for (const segment of segments) {
       try {
         let index = await readIndex(dir, segment);

@@ -124,7 +124,7 @@ describe('history: a segment', () => {
     await mkdir(place.path('history-6.index.json.tmp'));
     const logs: string[] = [];
     const log = (_level: string, _facts: unknown, message: string) => logs.push(message);
-    const keep = new HistoryRetention({ dir: place.dir, now: () => 3001, auditRetentionMs: 1000, log });
+    const keep = new HistoryRetention({ dir: place.dir, now: () => 3001, auditRetentionMs: () => 1000, log });
     await keep.archive({ base: 6, last_seq: 8, bytes: 1, places: new BlockIndex(), ...new Indexer().index(0) });
     assert.ok(!readdirSync(place.dir).includes('history-0.jsonl'));
     assert.deepEqual(logs, ['deleted history older than the retention period', 'cannot maintain the history files']);
@@ -202,7 +202,7 @@ describe('history: a segment', () => {
   it('history files are deleted after 400 days by default, but a clock that is far ahead of the newest event deletes none early', async (t) => {
     const place = await written(t);
     const day = 24 * 60 * 60 * 1000;
-    const auditRetentionMs = defaultOf('audit-retention') * day;
+    const auditRetentionMs = () => defaultOf('audit-retention') * day;
     const start = async (now: number) => {
       const deleted: string[] = [];
       const log = (_level: string, { file }: Record<string, unknown>, message: string) => {

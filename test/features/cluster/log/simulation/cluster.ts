@@ -39,7 +39,7 @@ export class SimulatedNode implements Process {
       overtaken: () => undefined,
       fatal: (error) => cluster.ended(this, error),
       log: (level, facts, message) => cluster.trace(`${id} ${level} ${message}`, facts),
-      retentionMs: 20_000,
+      retentionMs: () => 20_000,
       now: () => EPOCH + time.now,
       clock: () => time.now,
       word: () => String(random.next()),
