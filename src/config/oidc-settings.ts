@@ -12,8 +12,8 @@ export interface OidcSettings {
   readonly roles: ReadonlyMap<string, Role> | undefined;
   /** The claim that names a user's tenant. If undefined, users see the networks of all tenants. */
   readonly tenantClaim: string | undefined;
-  /** The claims that identify a person, in order of preference. */
-  readonly identityClaims: readonly string[];
+  /** The claims that identify a person, in order of preference. If undefined, the kind of token decides. */
+  readonly identityClaims: readonly string[] | undefined;
   /** If undefined, signing in with a browser is disabled. */
   readonly browser: BrowserSettings | undefined;
 }

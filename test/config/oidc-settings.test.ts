@@ -17,7 +17,7 @@ describe('the OpenID Connect provider', () => {
       roleClaim: 'roles',
       roles: undefined,
       tenantClaim: undefined,
-      identityClaims: ['sub'],
+      identityClaims: undefined,
       browser: undefined,
     });
     const browser = { ...API, 'oidc-client-id': 'web', 'public-url': 'https://ippool.test', 'oidc-client-secret': 's' };

@@ -9,7 +9,7 @@ export interface ClaimNames {
   readonly roles: ReadonlyMap<string, Role> | undefined;
   /** The claim with the tenant. If undefined, users see the networks of all tenants. */
   readonly tenant?: string | undefined;
-  /** The claims that identify a person. The first one that a token has is used. The default is `sub`. */
+  /** The claims that identify a person. The first one that a token has is used. The default is `sub`, or Okta's `uid`. */
   readonly identity?: readonly string[] | undefined;
 }
 
@@ -21,6 +21,8 @@ export interface Principal {
    * section 5.7). Absent if the token belongs to a program.
    */
   readonly person?: string;
+  /** Other identities under which stored tokens, proposals, and approvals may know this person. */
+  readonly behind?: readonly string[];
   readonly role: Role;
   /** Set if the user has the role `approver` in addition to `role`. */
   readonly isApprover?: true;
@@ -49,8 +51,15 @@ export function principalOf(claims: Claims, names: ClaimNames): Principal {
     throw new PoolError('forbidden', `${actor} has no role: the claim ${names.role} ${found}`, { actor });
   }
   const person = identityOf(claims, names, actor);
+  const behind = person === undefined ? undefined : oktaLoginOf(claims);
   const isApprover = role !== 'approver' && roles.includes('approver');
-  const caller = { actor, ...(person !== undefined && { person }), role, ...(isApprover && { isApprover }) };
+  const caller = {
+    actor,
+    ...(person !== undefined && { person }),
+    ...(behind && { behind }),
+    role,
+    ...(isApprover && { isApprover }),
+  };
   if (names.tenant === undefined || role === 'admin') return caller;
   const [tenant, another] = textsOf(claimAt(claims, names.tenant));
   if (tenant !== undefined && another === undefined) return { ...caller, tenant };
@@ -62,7 +71,8 @@ export function principalOf(claims: Claims, names: ClaimNames): Principal {
  * Returns `ISSUER#SUBJECT`, which is unambiguous because no issuer contains `#`. Returns undefined for a program: a token that a client
  * obtained for itself has the client's ID as its subject (RFC 9068, section 2.2; Okta puts the client's ID in `cid`).
  */
-function identityOf(claims: Claims, { identity = ['sub'] }: ClaimNames, actor: string): string | undefined {
+function identityOf(claims: Claims, names: ClaimNames, actor: string): string | undefined {
+  const identity = names.identity ?? (isOktaAccessToken(claims) ? ['uid'] : ['sub']);
   const { iss, sub, client_id, azp, cid } = claims;
   if (typeof iss !== 'string' || typeof sub !== 'string' || [client_id, azp, cid].includes(sub)) return undefined;
   const value = identity.map((name) => claimAt(claims, name)).find((each) => typeof each === 'string' && each !== '');
@@ -71,6 +81,21 @@ function identityOf(claims: Claims, { identity = ['sub'] }: ClaimNames, actor: s
   // that change with another token that has the claim.
   const text = `${actor} has no identity: the claim ${identity.join(' or ')} is missing. Add it to the token, or change --oidc-identity-claim`;
   throw new PoolError('forbidden', text, { actor });
+}
+
+/**
+ * Okta's access tokens have the login in `sub`, and the user's ID in `uid`. Its ID tokens have that ID in `sub`. Other providers use `uid`
+ * for other things, such as an ID of the token, so that claim alone proves nothing.
+ */
+function isOktaAccessToken({ cid, uid }: Claims): boolean {
+  return typeof cid === 'string' && typeof uid === 'string' && uid !== '';
+}
+
+/** Returns the identity that release 1.2.0 has stored for an Okta user who sent an access token. `idp` marks an ID token. */
+function oktaLoginOf(claims: Claims): string[] | undefined {
+  const { iss, sub, idp, preferred_username } = claims;
+  const login = isOktaAccessToken(claims) ? sub : idp !== undefined && preferred_username;
+  return typeof iss === 'string' && typeof login === 'string' ? [`${iss}#${login}`] : undefined;
 }
 
 /** Returns the user name in ASCII, for headers and logs. The Buffer round trip replaces lone surrogates, which encodeURI refuses. */

@@ -30,14 +30,22 @@ describe('the claims of a person', () => {
   });
 
   it('an Okta access token with the user\'s ID in "uid" and an ID token with it in "sub" identify the same person', () => {
-    const okta = { ...names, identity: ['uid', 'sub'] };
     const common = { iss: 'https://login.test', roles: 'approver' };
     const access = { ...common, sub: 'alice@example.com', uid: '00u1', cid: 'cli' };
     for (const claims of [access, { ...common, sub: '00u1' }]) {
-      assert.equal(principalOf(claims, okta).person, 'https://login.test#00u1');
+      assert.equal(principalOf(claims, names).person, 'https://login.test#00u1');
     }
-    assert.equal(principalOf({ ...common, sub: 'cli', cid: 'cli' }, okta).person, undefined);
+    assert.equal(principalOf({ ...common, sub: 'cli', cid: 'cli' }, names).person, undefined);
     assert.throws(() => principalOf(access, { ...names, identity: ['oid'] }), { code: 'forbidden' });
+  });
+
+  it('the claim "uid" of another provider does not identify a person, and a chosen claim overrides that of Okta', () => {
+    const claims = { iss: 'https://login.test', roles: 'approver', sub: 'alice', uid: 'x7' };
+    assert.equal(principalOf(claims, names).person, 'https://login.test#alice');
+    assert.equal(
+      principalOf({ ...claims, cid: 'cli' }, { ...names, identity: ['sub'] }).person,
+      'https://login.test#alice',
+    );
   });
 
   it('the role claim may be nested in an object, or have a name with dots', () => {

@@ -10,7 +10,7 @@ export interface Scope {
   readonly requestId: string;
   /** The OIDC issuer and subject of the signed-in user. Undefined if the caller is not a person, and so cannot approve anything. */
   readonly person?: string | undefined;
-  /** The people who have had the secret of the caller's token, because they created or rotated it. */
+  /** The people who have had the secret of the caller's token, because they created or rotated it; or other identities of `person`. */
   readonly behind?: readonly string[] | undefined;
   /** The caller's role. Undefined if no token is required, or if the caller is not a client of the service. */
   readonly role?: Role | undefined;
@@ -51,9 +51,9 @@ export interface CatchUp {
   readonly isStale: boolean;
 }
 
-/** Returns the signed-in user, or else the people who have had the secret of the caller's token. Undefined if none are known. */
+/** Returns the identities of the signed-in user, or else the people who have had the secret of the caller's token. Undefined if none are known. */
 export function peopleOf({ person, behind }: Scope): readonly string[] | undefined {
-  return person === undefined ? behind : [person];
+  return person === undefined ? behind : [person, ...(behind ?? [])];
 }
 
 /** Whether a scope is limited to certain networks, to a tenant, or to a host. */

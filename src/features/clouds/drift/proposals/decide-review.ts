@@ -20,10 +20,16 @@ export function resolveProposal(table: ProposalTable, id: string): Proposal {
  * Decides on an approval. Returns no event if this user has already approved, or if there are already two approvals.
  *
  * @param person the issuer and subject of the signed-in user, or undefined if the caller is not a signed-in user
+ * @param aliases other identities of that user
  * @throws PoolError `forbidden` if the caller is not a signed-in user, or is the proposal's author; `proposal_conflict` if the proposal
  *   has begun or ended
  */
-export function decideApprove(proposal: Proposal, person: string | undefined, origin: DriftOrigin): ProposalApproved[] {
+export function decideApprove(
+  proposal: Proposal,
+  person: string | undefined,
+  origin: DriftOrigin,
+  aliases: readonly string[] = [],
+): ProposalApproved[] {
   const { proposal: id, people = [], actor, policy, action } = proposal.made;
   if (person === undefined) {
     // The strictest policy wins, so if a policy already matches, adding another would not help.
@@ -36,12 +42,14 @@ export function decideApprove(proposal: Proposal, person: string | undefined, or
       `To proceed without approval, ${change}, withdraw ${id}, and propose it again`;
     throw new PoolError('forbidden', text, { proposal: id });
   }
-  if (people.includes(person)) {
+
+  const isCaller = (identity: string) => identity === person || aliases.includes(identity);
+  if (people.some(isCaller)) {
     const text = `You proposed ${id} yourself, as ${actor}: another user must approve it`;
     throw new PoolError('forbidden', text, { proposal: id });
   }
   const approvals = approvalsOf(proposal);
-  if (approvals.some((approval) => approval.person === person)) return [];
+  if (approvals.some((approval) => isCaller(approval.person))) return [];
   requireWaiting(proposal, 'approved', origin.at);
   // A second approval is stored even if one is enough, because a policy may become stricter.
   return approvals.length < 2 ? [{ type: 'proposal_approved', proposal: id, person, ...origin }] : [];

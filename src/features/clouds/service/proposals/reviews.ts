@@ -136,8 +136,8 @@ export class Reviews {
     return this.#change(scope, id, (proposal, origin) => decideComment(proposal, text, origin));
   }
 
-  #decideApprove({ person }: Scope, proposal: Proposal, origin: DriftOrigin): ProposalEvent[] {
-    const events = decideApprove(proposal, person, origin);
+  #decideApprove({ person, behind }: Scope, proposal: Proposal, origin: DriftOrigin): ProposalEvent[] {
+    const events = decideApprove(proposal, person, origin, behind);
     const { made } = proposal;
     const { provider } = made.action;
     if (events.length === 0 || provider === undefined) return events;

@@ -60,6 +60,33 @@ describe('the approval of a proposal', () => {
     assert.equal((await show(id)).cannot_approve, null);
   });
 
+  it("by default, Okta's access token and its session are one person, who can neither approve their own proposal nor count twice", async () => {
+    const { setPolicy, propose, approve, person, session, show } = await startReviewSite();
+    const okta = (login: string, uid: string) => person(login, 'operator approver', { uid, cid: 'cli' });
+    await setPolicy({ name: 'careful', approvals: 'two' });
+    const id = await propose('s1', await okta('bea@example.com', '00u1'));
+    assertError(await approve(await session('00u1', 'approver'), id), 403, 'forbidden');
+
+    await approve(await okta('carl@example.com', '00u2'), id);
+    await approve(await session('00u2', 'approver'), id);
+    assert.equal((await show(id)).approvals.length, 1);
+  });
+
+  it("the proposals and approvals that are stored under an Okta user's login still count as that user's", async () => {
+    const { setPolicy, propose, approve, person, show } = await startReviewSite();
+    await setPolicy({ name: 'careful', approvals: 'two' });
+    const id = await propose('s1', await person('bea@example.com', 'operator'));
+    await approve(await person('carl@example.com', 'approver'), id);
+
+    const tokensOf = (login: string, uid: string) => [
+      person(login, 'approver', { uid, cid: 'cli' }),
+      person(uid, 'approver', { idp: '00o1', preferred_username: login }),
+    ];
+    for (const bea of tokensOf('bea@example.com', '00u1')) assertError(await approve(await bea, id), 403, 'forbidden');
+    for (const carl of tokensOf('carl@example.com', '00u2')) assert.equal((await approve(await carl, id)).status, 200);
+    assert.equal((await show(id)).approvals.length, 1);
+  });
+
   it("a user who created or rotated a token is refused as an approver of that token's proposals", async () => {
     const { admin: ada, token, propose, approve, person } = await startReviewSite();
     const bea = await person('bea', 'admin');
