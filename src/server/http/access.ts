@@ -100,8 +100,19 @@ function notPermittedError(
 /** Requires authentication if any token exists or OIDC is configured. */
 export function byToken(options: TokenOptions): Identify {
   const { tokens, now, authenticator, store, isRecovering, withoutTokens = anonymous } = options;
-  return (request, requestId, operation) => {
-    if (tokens.isEmpty && !authenticator) return withoutTokens(request, requestId, operation);
+
+  const beforeFirstToken: Identify = (request, requestId, operation) => {
+    try {
+      return withoutTokens(request, requestId, operation);
+    } catch (error) {
+      if (!store || bearerOf(request) === undefined) throw error;
+      // Another node may just have created the first token.
+      return store.barrier().then(() => (tokens.isEmpty ? withoutTokens : identify)(request, requestId, operation));
+    }
+  };
+
+  const identify: Identify = (request, requestId, operation) => {
+    if (tokens.isEmpty && !authenticator) return beforeFirstToken(request, requestId, operation);
 
     const sent = bearerOf(request);
     const permitted = (caller: Omit<Scope, 'requestId'> & { readonly role: Role }): Scope => {
@@ -141,6 +152,7 @@ export function byToken(options: TokenOptions): Identify {
     if (!store || !mayBeOutdated(token)) return ofToken(token);
     return store.barrier().then(() => ofToken(tokens.find(digest, now())));
   };
+  return identify;
 }
 
 /**

@@ -253,6 +253,23 @@ describe('a token', () => {
     assert.equal(asked, 2);
   });
 
+  it("a cluster node without tokens accepts another machine's token that another node has just created", async () => {
+    const tokens = new TokenTable();
+    const barrier = () => {
+      const origin = { at: 0, actor: 'anonymous', request_id: 'r-0' };
+      const secret = { digest: secretDigestOf('ipp_first'), id_key: newIdKey() };
+      tokens.apply({ type: 'token_added', token: 'token-1', name: 'first', role: 'admin', ...origin, ...secret });
+      return Promise.resolve();
+    };
+    const withoutTokens = () => assert.fail('refused');
+    const identify = byToken({ tokens, now: () => 1, store: { barrier }, withoutTokens });
+    const request = new IncomingMessage(new Socket());
+    await assert.rejects(async () => identify(request, 'r-1', 'GET /api/v1/networks'), /refused/);
+
+    request.headers.authorization = 'Bearer ipp_first';
+    assert.equal((await identify(request, 'r-2', 'GET /api/v1/networks')).actor, 'first');
+  });
+
   it('a cluster node rejects the secret for enrolling a hypervisor if another node has just rotated that secret', async () => {
     const tokens = new TokenTable();
     const token = { token: 'token-join', name: 'join:hv2', at: 0, actor: 'root', request_id: 'r-0' };
