@@ -58,8 +58,8 @@ function ipOf({ network, allocation }: LocatedAllocation): string {
 export function errorView(error: PoolError, status: number, isStatusCall: boolean): object {
   const code = codeOf(error, status);
   const isInvalid = code <= CODE.invalidConfig;
-  const text =
-    error.code === 'unauthorized' ? 'The server requires a valid token: check ipam.token_file' : error.message;
+  const lacksToken = error.code === 'unauthorized' && error.details.reason !== 'no_tokens';
+  const text = lacksToken ? 'The server requires a valid token: check ipam.token_file' : error.message;
   return { code: isStatusCall && !isInvalid ? CODE.unavailable : code, msg: `ippool: ${text}`, details: error.code };
 }
 
