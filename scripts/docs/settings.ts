@@ -35,7 +35,8 @@ const STORED = `The network \`default\` is stored with its gateway, exclusions, 
 
 - A setting that you omit keeps its stored value.
 - A setting that is unchanged since the last start does not override a change made through the API. The log shows both values.
-- A setting that has changed since the last start replaces the stored value. A VM keeps an address that becomes excluded.
+- A setting that has changed since the last start replaces the stored value. \`--exclude\` only adds and removes the addresses that have
+  changed in it, so exclusions from the API stay. A VM keeps an address that becomes excluded.
 - A different \`--network\` or \`--gateway\` than at the last start is refused with exit code 78, unless it matches the stored network. The
   message has the commands that change the network.
 - On a single server, another IPv4 \`--network\` or \`--gateway\` does replace the example network, 172.16.0.0/24 with the gateway .1,

@@ -1,6 +1,5 @@
 import { lostQuorumIn } from '../base/lost-quorum.ts';
 import { ApiError, bodyWithLostQuorum, Unreachable } from '../client/errors.ts';
-import { withConnectionFlags } from './advice/command-line.ts';
 import type { Command, Context } from './command.ts';
 import type { ClientConnection } from './connect/connection.ts';
 import { errorReportOf, exitCodeOf, withNetworkNames } from './exit.ts';
@@ -46,10 +45,6 @@ export async function runCommand(
     if (!warnings.has(text)) out.warn(text);
     warnings.add(text);
   };
-  const onUndo = (commands: readonly string[]) => {
-    const line = commands.map((each) => withConnectionFlags(each, input)).join(' && ');
-    onWarning(`To get back what was lost, and keep what was added, run: ${line}`);
-  };
 
   const client = async () => {
     const { connect, withAgentSettings } = await import('./connect/connection.ts');
@@ -59,7 +54,7 @@ export async function runCommand(
     const { flags, notice } = await withAgentSettings(command, input.flags, io.env);
     // Cron mails whatever `status --check` prints.
     if (notice !== undefined && !input.on('check')) out.note(out.isJson ? JSON.stringify({ warning: notice }) : notice);
-    connection = await connect(flags, io, { missingFolder, fatal, onWarning, onUndo });
+    connection = await connect(flags, io, { missingFolder, fatal, onWarning });
     await checkProviders(connection.client, command.flags, input, onWarning);
     return connection.client;
   };

@@ -104,7 +104,7 @@ export type { DiscoveredResource, ObservationRequest, Resource } from '../api/sc
 export type { ResourceFilter } from './discovery.ts';
 export type { AddressReport, ListedAddress, SearchResult } from '../api/schemas/search.ts';
 export type { NewToken, Tenant, Token, TokenRequest } from '../api/schemas/tokens.ts';
-export type { DeclaredVm, DeletedVm, MovedVm, RestoredVm, Vm, VmRequest } from '../api/schemas/vms.ts';
+export type { DeclaredVm, DeletedVm, MovedVm, RestoredVm, Vm, VmAmendment, VmRequest } from '../api/schemas/vms.ts';
 export type { FencedGroup } from '../api/schemas/fenced-groups.ts';
 export type { FilterExemption } from '../api/schemas/filter.ts';
 export type { Host } from '../api/schemas/hosts.ts';

@@ -1,5 +1,4 @@
 import type { ErrorBody } from '../api/schema.ts';
-import { UNDO_HEADER } from '../api/values/undo-header.ts';
 import { ApiError } from './errors.ts';
 import type { FetchResponse } from './fetch.ts';
 
@@ -20,12 +19,6 @@ export function warningsOf({ headers }: FetchResponse, hasData = true): string[]
   return [...found]
     .filter(([all]) => hasData || !all.startsWith('110'))
     .map(([, text = '']) => text.replaceAll(/\\(.)/g, '$1'));
-}
-
-/** The commands in the header {@link UNDO_HEADER}. */
-export function undoCommandsOf({ headers }: FetchResponse): string[] {
-  const commands = parsed(headers.get(UNDO_HEADER) ?? '[]');
-  return Array.isArray(commands) ? commands.map(String) : [];
 }
 
 /** The next page, from the header `Link` (RFC 8288). */

@@ -2,7 +2,7 @@ import type { LineOf, OperationId, PathParameterOf, ResultOf } from '../api/endp
 import { ApiError, Unreachable } from './errors.ts';
 import type { Fetch, FetchInit, FetchResponse } from './fetch.ts';
 import { type Retrier, retrierFor } from './retry.ts';
-import { apiErrorOf, nextOf, parsed, undoCommandsOf, warningsOf } from './response.ts';
+import { apiErrorOf, nextOf, parsed, warningsOf } from './response.ts';
 
 export type Query = Readonly<Record<string, string | number | boolean | undefined>>;
 
@@ -41,8 +41,6 @@ export interface ClientOptions {
   readonly strict?: boolean;
   /** Receives the text of each warning in a response. The service warns when it has done something that the caller may not expect. */
   readonly onWarning?: ((text: string) => void) | undefined;
-  /** Receives the commands that bring back what a request has taken away unasked. @internal */
-  readonly onUndo?: ((commands: readonly string[]) => void) | undefined;
 }
 
 /** An object as it was read. A change that sends its ETag is refused if somebody else has changed the object since. */
@@ -113,14 +111,12 @@ export class Transport {
   readonly #timeout: number;
   readonly #retrier: Retrier;
   readonly #onWarning: ((text: string) => void) | undefined;
-  readonly #onUndo: ((commands: readonly string[]) => void) | undefined;
 
   constructor(options: ClientOptions) {
     // Not in the parameter list, because the published declaration would repeat it, and name an option that it omits.
     const { server, serverInUse, token, actor, traceparent, fetch: send, strict, onWarning } = options;
     const { timeout = TIMEOUT_MS, retryFor = 0 } = options;
     this.#onWarning = onWarning;
-    this.#onUndo = options.onUndo;
     const socketPath = /^unix:(?:\/\/)?(\/.+)$/.exec(server)?.[1];
     const url = server.replace(/\/+$/, '');
     this.#serverInUse = serverInUse ?? (() => url);
@@ -305,8 +301,6 @@ export class Transport {
 
     const hasData = response.status !== 503 && path !== '/api/v1/health';
     if (this.#onWarning) for (const text of warningsOf(response, hasData)) this.#onWarning(text);
-    const undo = undoCommandsOf(response);
-    if (undo.length > 0) this.#onUndo?.(undo);
     return response;
   }
 }

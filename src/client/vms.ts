@@ -7,6 +7,7 @@ import type {
   MovedVm,
   RestoredVm,
   Vm,
+  VmAmendment,
   VmChange,
   VmMove,
   VmRequest,
@@ -132,13 +133,17 @@ export class VmsClient {
     return text;
   }
 
-  /** Declares all NICs of a VM: allocates missing addresses, and releases those that only an earlier call listed. Safe to repeat. */
-  set(vmId: string, request: VmRequest, options: ChangeOptions = {}): Promise<DeclaredVm> {
+  /**
+   * Declares all NICs of a VM: allocates missing addresses, and releases those that only an earlier call listed. With `nic_changes`, it
+   * changes only the NICs that those name.
+   */
+  set(vmId: string, request: VmRequest | VmAmendment, options: ChangeOptions = {}): Promise<DeclaredVm> {
     return this.#transport.json('PUT /api/v1/vms/{vm_id}', {
       params: { vm_id: vmId },
       query: { ...options },
       body: request,
-      isRepeatable: true,
+      // A repeated removal is refused, because the NIC or the address is gone by then.
+      isRepeatable: !('nic_changes' in request && removesAny(request.nic_changes)),
     });
   }
 
@@ -205,4 +210,8 @@ export class VmsClient {
     const deleted = this.#transport.json('DELETE /api/v1/vms/{vm_id}', call);
     return ifExists ? ignoringNotFound(deleted) : deleted;
   }
+}
+
+function removesAny({ set = [], remove = [] }: VmAmendment['nic_changes']): boolean {
+  return remove.length > 0 || set.some(({ remove_networks = [] }) => remove_networks.length > 0);
 }

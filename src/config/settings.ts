@@ -66,7 +66,7 @@ const GROUPS = {
       parser: PARSERS.exclusions,
       field: 'exclude',
       option: 'exclude',
-      help: 'Addresses, ranges a-b, or CIDRs to never allocate, separated by commas; none clears the list',
+      help: 'Addresses, ranges a-b, or CIDRs to never allocate, separated by commas; none lifts those of earlier starts',
     },
     strategy: {
       parser: PARSERS.strategy,

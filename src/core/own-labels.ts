@@ -6,6 +6,8 @@
  * has read, with or without the marks. A mark that a request names with an empty value is removed.
  */
 
+import { changeList, type EntryChanges, type ListChange, withinLimit } from '../base/collections/list-change.ts';
+
 type Labels = Readonly<Record<string, string>>;
 type Label = readonly [name: string, value: string];
 /** Stored metadata, or an allocation or network as the API shows it. */
@@ -50,7 +52,7 @@ interface Marks {
 export type MarksChange = { readonly [Name in keyof Marks]?: Marks[Name] | null | undefined };
 
 /** Sets single labels, or removes them with null. */
-export type LabelChanges = Readonly<Record<string, string | null>>;
+export type LabelChanges = EntryChanges;
 
 export interface LabelsChange {
   /** Replaces the labels of users. Undefined leaves them unchanged, and null removes them all. */
@@ -258,6 +260,8 @@ interface Tagged {
 export interface TagsChange {
   /** Replaces the tags of users. Undefined leaves them unchanged. */
   readonly tags?: readonly string[] | undefined;
+  /** Applied after `tags`. */
+  readonly tagChanges?: ListChange | undefined;
   /** Replaces the list of clusters that have registered the network. Undefined leaves it unchanged. */
   readonly ovnClusters?: readonly string[] | undefined;
 }
@@ -266,12 +270,18 @@ export function ovnClustersOf({ tags = [] }: Tagged): string[] {
   return tags.filter((tag) => tag.startsWith(CLUSTER_TAG)).map((tag) => tag.slice(CLUSTER_TAG.length));
 }
 
+/** Returns a list of tags after single changes. @throws PoolError `invalid_request` if there are too many */
+export function withTagChanges(tags: Tagged['tags'], changes: ListChange | undefined): Tagged['tags'] {
+  return changes ? withinLimit(changeList(tags, changes), Math.max(MAX_TAGS, tags?.length ?? 0), 'tags') : tags;
+}
+
 /** The stored tags of a network after a change. */
 export function changeTags(
   vrf: string,
   before: Tagged,
-  { tags = before.tags, ovnClusters }: TagsChange,
+  { tags: listed = before.tags, tagChanges, ovnClusters }: TagsChange,
 ): Tagged['tags'] {
+  const tags = withTagChanges(listed, tagChanges);
   if (!vrf.startsWith(OVN_VRF_PREFIX)) return tags;
   const marks = (ovnClusters ?? ovnClustersOf(before)).map((cluster) => CLUSTER_TAG + cluster);
   const kept = (tags ?? []).filter((tag) => !ovnClusters || !tag.startsWith(CLUSTER_TAG) || marks.includes(tag));

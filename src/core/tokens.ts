@@ -1,5 +1,5 @@
 import { decideAddToken, decideRevokeToken, decideRotateToken, type TokenSpec } from './access/decide.ts';
-import { decideRemoveTenant, decideSetTenant, type TenantSpec } from './access/decide-tenant.ts';
+import { decideRemoveTenant, decideSetTenant, type TenantChange } from './access/decide-tenant.ts';
 import type { AccessEvent, AccessOrigin, TenantSet } from './access/events.ts';
 import type { Token } from './access/token-table.ts';
 import { PoolError } from '../base/errors.ts';
@@ -67,23 +67,15 @@ export class Tokens {
     return [...this.#core.tokens.tenants];
   }
 
-  /** Returns the VRFs of a tenant, and those of its networks that still exist. An unknown tenant has none. */
-  async shareOf(scope: Scope, name: string): Promise<{ vrfs: string[]; networks: Network[] }> {
-    const { tokens, transactions, visibility } = this.#core;
-    await transactions.latest();
-    const { vrfs = [], networks = [] } = tokens.tenants.find(name) ?? {};
-    return { vrfs: vrfs.map(([vrf]) => vrf), networks: networks.flatMap(([id]) => visibility.find(scope, id) ?? []) };
-  }
-
   /**
-   * Creates a tenant, or replaces its VRFs, networks, and quota.
+   * Creates a tenant, or changes its VRFs, networks, and quota.
    *
    * @throws PoolError `network_not_found`, `ambiguous_vrf`, `tenant_conflict`
    */
-  async setTenant(scope: Scope, { networks: names, ...spec }: TenantSpec): Promise<TenantSet> {
+  async setTenant(scope: Scope, { networks: names, ...spec }: TenantChange): Promise<TenantSet> {
     const { tokens, transactions, visibility } = this.#core;
     await transactions.latest();
-    const networks = names.map((name) => visibility.resolveNetwork(scope, name).id);
+    const networks = names && names.map((name) => visibility.resolveNetwork(scope, name).id);
     const [event] = await this.#change(scope, (origin) => decideSetTenant(tokens, { ...spec, networks }, origin));
     const tenant = event?.type === 'tenant_set' ? event : tokens.tenants.find(spec.name);
     if (!tenant) throw new PoolError('conflict', `The tenant ${spec.name} was deleted by a concurrent request`);

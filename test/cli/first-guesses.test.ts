@@ -192,13 +192,13 @@ describe('a first guess', () => {
   describe('with a label', () => {
     const labelsOf = async (line: string) => (await json<{ labels?: object }>(line)).labels;
 
-    it('--label sets labels and keeps the others, whereas --labels replaces them', async () => {
+    it('--label sets labels and keeps the others, whereas --labels with --only replaces them', async () => {
       await output('allocate tagged --label team=web');
       await output('network add 10.14.0.0/24 --name labeled --gateway first --label team=web');
       for (const edit of ['allocation edit tagged', 'network update labeled']) {
         assert.deepEqual(await labelsOf(`${edit} --label a=1 --label b=2,a=3`), { team: 'web', a: '3', b: '2' });
-        assert.deepEqual(await labelsOf(`${edit} --labels team=db,a=1`), { team: 'db', a: '1' });
-        for (const flags of ['--label a', '--label a=1 --labels b=2']) {
+        assert.deepEqual(await labelsOf(`${edit} --labels team=db,a=1 --only`), { team: 'db', a: '1' });
+        for (const flags of ['--label a', '--label a=1 --only']) {
           assert.equal((await run(`${edit} ${flags}`)).code, 2);
         }
       }
@@ -229,7 +229,7 @@ describe('a first guess', () => {
         backup: 'daily',
         c: '',
       });
-      assert.deepEqual(await labelsOf('allocate alder --labels only=1'), { only: '1' });
+      assert.deepEqual(await labelsOf('allocate alder --labels only=1 --only'), { only: '1' });
     });
 
     it('--label refuses a label beyond the limit, and changes nothing', async () => {
@@ -474,7 +474,7 @@ describe('a first guess', () => {
       const { code, stderr } = await run('vm move web1 --network lab');
       const line = /with: ippool (.*)\n$/.exec(stderr)?.[1] ?? assert.fail(stderr);
       const before = await addressesOf(uuid(1));
-      assert.match((await run(line.replace('ID', uuid(1)).replace('NETWORK', 'lab'))).stdout, /10\.3\.0\./);
+      assert.match((await run(line.replace('ID', uuid(1)).replace('NEW,OLD-', 'lab,lan-'))).stdout, /10\.3\.0\./);
       assert.deepEqual([code, await addressesOf(uuid(1))], [2, before]);
     });
   });

@@ -29,8 +29,8 @@ describe('the flags for guests', () => {
   });
 
   it("--nic with primary=NETWORK marks that network as the primary one among the NIC's networks", () => {
-    const nics = nicsOf(new Input({ nic: 'eth0,network=lan,network=wan,primary=wan' }, []));
-    assert.deepEqual(nics, [{ name: 'eth0', networks: ['lan', 'wan'], primary_networks: ['wan'] }]);
+    const nics = nicsOf(new Input({ nic: 'eth0,network=lan,network=wan,primary=wan', only: true }, []));
+    assert.deepEqual(nics, { nics: [{ name: 'eth0', networks: ['lan', 'wan'], primary_networks: ['wan'] }] });
   });
 });
 

@@ -28,10 +28,11 @@ describe('ippool vm set --replace', () => {
   it('without a terminal, "vm set --replace" with a name releases only the address that it replaces', async () => {
     await output('network add 10.51.0.0/24 --name storage');
     await output('vm set vm-db --hostname db --nic eth0,network=default --nic eth1,network=storage,ip=10.51.0.9');
-    const refused = await refusal('vm set db --network default --ip 10.50.0.77 --replace');
-    assert.match(refused, /omits 10\.51\.0\.9, which would be released/);
+    const refused = await refusal('vm set db --network default --ip 10.50.0.77 --replace --only');
+    assert.match(refused, /would release 10\.51\.0\.9/);
+    assert.match(await refusal('vm set db --nic eth1-'), /would release 10\.51\.0\.9/);
     assert.doesNotMatch(await output('vm show db'), /10\.50\.0\.77/);
-    const preview = await run('vm set db --network default --ip 10.50.0.77 --replace --dry-run');
+    const preview = await run('vm set db --network default --ip 10.50.0.77 --replace --only --dry-run');
     assert.match(preview.stdout, /Released: +10\.51/);
     assert.match(await output('vm set db --ip 10.50.0.76 --replace'), /10\.51\.0\.9/);
     assert.match((await run(/run: ippool (.*)/.exec(refused)[1])).stdout, /Released: +10\.51\.0\.9/);
@@ -43,7 +44,7 @@ describe('ippool vm set --replace', () => {
     for (const nics of ['', ' -n default']) {
       assert.match(await refusal(`vm set blgo --ip 10.50.0.60 --replace${nics}`), /blgo not found/);
     }
-    assert.match(await refusal('vm set vm-2 --ip 10.50.0.60 --replace --host hv1'), /--host needs the NICs/);
+    assert.match(await refusal('vm set vm-2 --ip 10.50.0.60 --replace --host hv1'), /--host needs a NIC/);
     assert.match(await refusal('vm set vm-2 --ip 10.50.0.60'), /--replace/);
     assert.match(await refusal('vm set vm-2 --replace'), /the new address/);
   });

@@ -94,7 +94,7 @@ describe('ippool vm', () => {
     for (const [flags, message] of cases) assert.match((await run('vm', 'set', 'bad', ...flags)).stderr, message);
   });
 
-  it('"vm set --aliases" works without a list of the VM\'s NICs, but "vm set --ttl" requires the list', async () => {
+  it('"vm set --aliases" works without a list of the VM\'s NICs, but "vm set --ttl" requires a NIC', async () => {
     await output('network', 'add', '10.77.0.0/24', '--name', 'mail', '--domain', 'vm.test');
     const { stderr } = await run('vm', 'set', 'mail-1', '-n', 'mail', '--hostname', 'mx', '--ptr', 'mx.example.org');
     assert.match(stderr, /^Warning: The PTR name .* --dns-zones/);
@@ -102,6 +102,6 @@ describe('ippool vm', () => {
       await output('vm', 'set', 'mail-1', '--aliases', 'smtp,imap'),
       /Aliases: +smtp, imap\n +PTR: +mx\.example\.org/,
     );
-    assert.match((await run('vm', 'set', 'mx', '--aliases', 'none', '--ttl', '60')).stderr, /--ttl needs the NICs/);
+    assert.match((await run('vm', 'set', 'mx', '--aliases', 'none', '--ttl', '60')).stderr, /--ttl needs a NIC/);
   });
 });

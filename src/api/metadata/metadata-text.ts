@@ -17,8 +17,8 @@ export function parseMetadata({ kind }: MetadataField, text: string): unknown {
   return kind === 'labels' || kind === 'macs' ? Object.fromEntries(pairs) : pairs.map(([to, via]) => ({ to, via }));
 }
 
-/** Parses a list such as `team=web,old-`, in which `old-` removes a label, as in kubectl. Returns undefined for other text. */
-export function parseLabelChanges(text: string): Record<string, string | null> | undefined {
+/** Parses a list such as `team=web,old-`, in which `old-` removes an entry, as in kubectl. Returns undefined for other text. */
+export function parseEntryChanges(text: string): Record<string, string | null> | undefined {
   const items = itemsOf(text).map((item) => /^([^=]*)(?:=(.*)|-)$/s.exec(item));
   if (!items.every((item) => item !== null)) return undefined;
   return Object.fromEntries(items.map(([, key = '', value = null]) => [key, value]));

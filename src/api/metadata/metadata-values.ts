@@ -1,3 +1,4 @@
+import type { EntryChanges } from '../../base/collections/list-change.ts';
 import { BITS, formatAddress } from '../../base/net/address.ts';
 import { formatCidr } from '../../base/net/cidr.ts';
 import { findSpecialUse } from '../../base/net/special-use.ts';
@@ -19,12 +20,22 @@ export function canonicalValue(name: string, value: unknown): unknown {
   return value;
 }
 
-function fixedMacsOf(requested: Readonly<Record<string, string>>): Record<string, string> {
-  const macs: Record<string, string> = {};
+/** Checks and normalizes the destinations and next hops in `route_changes`. @throws PoolError `invalid_request` */
+export function canonicalRouteChanges(changes: EntryChanges): EntryChanges {
+  const entries = Object.entries(changes).map(([to, via]) => {
+    const route = via === null ? { to: formatCidr(cidrField('routes', to)), via } : routeOf({ to, via });
+    return [route.to, route.via] as const;
+  });
+  return Object.fromEntries(entries);
+}
+
+/** Checks and normalizes the addresses and MACs in `fixed_macs` or `fixed_mac_changes`. @throws PoolError `invalid_request` */
+export function fixedMacsOf(requested: EntryChanges): EntryChanges {
+  const macs: Record<string, string | null> = {};
   for (const [text, mac] of Object.entries(requested)) {
     const ip = addressText('fixed_macs', text);
     if (ip in macs) throw invalid('fixed_macs', `it lists ${ip} twice`);
-    macs[ip] = macField('fixed_macs', mac);
+    macs[ip] = mac === null ? null : macField('fixed_macs', mac);
   }
   return macs;
 }

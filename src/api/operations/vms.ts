@@ -86,7 +86,7 @@ export const VM_OPERATIONS = {
       errors: [400, 404, 503],
     },
     put: {
-      summary: 'Declare all NICs of a VM: allocate what is missing, and release what only an earlier PUT listed',
+      summary: 'Declare all NICs of a VM, and release what only an earlier PUT listed; or change single NICs',
       permission: 'allocate',
       allowsHostTokens: true,
       rateClass: 'allocate',

@@ -4,11 +4,12 @@ import { BULK_LIMIT, COUNT_LIMIT } from '../values/limits.ts';
 import {
   ALLOCATION_METADATA,
   GUEST_METADATA,
+  ALIAS_CHANGES,
   LABEL_CHANGES,
   METADATA,
   REQUESTED_ALLOCATION_METADATA,
 } from './metadata.ts';
-import { Description, Nic, RequestedTags, TagValue, Vrf } from './networks.ts';
+import { Description, Nic, RequestedTags, TagValue, Vrf, TAG_CHANGES } from './networks.ts';
 import { LastSeen } from './sightings.ts';
 import {
   ErrorBody,
@@ -128,10 +129,12 @@ const Select = Type.Object(
 );
 export type Select = Static<typeof Select>;
 
+const ITEM_CHANGES = { label_changes: LABEL_CHANGES, tag_changes: TAG_CHANGES, alias_changes: ALIAS_CHANGES } as const;
+
 export const AllocationRequest = Type.Object(
   {
     ...REQUESTED,
-    label_changes: LABEL_CHANGES,
+    ...ITEM_CHANGES,
     id: Type.Optional(nullable(Type.String({ maxLength: 128 }), 'the ID of the allocation at ip, as in responses')),
     contiguous: Type.Optional(nullable(Type.Boolean(), 'true or false')),
     claim: Type.Optional(
@@ -181,7 +184,7 @@ const Unchanged = (what: string) =>
 export const AllocationChange = Type.Object(
   {
     ...ATTRIBUTES,
-    label_changes: LABEL_CHANGES,
+    ...ITEM_CHANGES,
     vm_id: Type.Optional(nullable(VmId, VM_ID_RULE)),
     nic: Type.Optional(nullable(Nic)),
     force: Type.Optional(nullable(Type.Boolean(), 'true or false; true moves an allocation from another VM')),

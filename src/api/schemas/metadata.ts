@@ -1,5 +1,7 @@
 import * as Type from 'typebox';
 import { isMarkLabel, type LabelChanges, MAX_LABELS, MAX_MARK_LABELS } from '../../core/own-labels.ts';
+import { MAX_FIXED_MACS, MAX_ROUTES } from '../../base/net/list-limits.ts';
+import type { EntryChanges } from '../../base/collections/list-change.ts';
 import { MAX_ALIASES } from '../../base/net/host-name.ts';
 import { METADATA_FIELDS, type MetadataField, type MetadataName } from '../metadata/metadata-fields.ts';
 
@@ -42,7 +44,7 @@ const KINDS: Readonly<Record<MetadataField['kind'], (field: MetadataField) => ob
   addresses: () => ({ type: 'array', maxItems: 16, items: { type: 'string', maxLength: 64 } }),
   routes: () => ({
     type: 'array',
-    maxItems: 64,
+    maxItems: MAX_ROUTES,
     items: {
       type: 'object',
       properties: { to: { type: 'string', maxLength: 64 }, via: { type: 'string', maxLength: 64 } },
@@ -52,7 +54,7 @@ const KINDS: Readonly<Record<MetadataField['kind'], (field: MetadataField) => ob
   }),
   macs: () => ({
     type: 'object',
-    maxProperties: 256,
+    maxProperties: MAX_FIXED_MACS,
     patternProperties: { '^.{1,64}$': { type: 'string', maxLength: 24 } },
     additionalProperties: false,
   }),
@@ -97,6 +99,32 @@ export const LABEL_CHANGES = Type.Optional(
   }),
 );
 
+/** The schema of a change of single items in a list. */
+export function listChanges<List extends Type.TSchema>(list: List, what: string, example: string) {
+  return Type.Optional(
+    Type.Object(
+      { add: Type.Optional(list), remove: Type.Optional(list) },
+      { description: `${what} to add and to remove, such as ${example}; the others stay` },
+    ),
+  );
+}
+
+function entryChanges(maxProperties: number, description: string) {
+  const value = { anyOf: [{ type: 'string', maxLength: 64 }, { type: 'null' }] };
+  const entries = { type: 'object', patternProperties: { '^.{1,64}$': value }, additionalProperties: false };
+  return Type.Optional(Type.Unsafe<EntryChanges>({ ...entries, maxProperties, description }));
+}
+
+export const ROUTE_CHANGES = entryChanges(
+  MAX_ROUTES,
+  'the next hops of destinations, or null to remove a route, such as {"10.0.0.0/8":"10.1.0.1"}; the other routes stay',
+);
+
+export const FIXED_MAC_CHANGES = entryChanges(
+  MAX_FIXED_MACS,
+  'the fixed MACs of addresses, or null to remove one, such as {"203.0.113.7":null}; the others stay',
+);
+
 /** The fields of a network's metadata that a VM receives together with its address. */
 export const GUEST_METADATA = {
   dns_servers: METADATA.dns_servers,
@@ -128,6 +156,8 @@ const Ptr = Type.Unsafe<string>({
   pattern: `^(?:${LABEL}(?:\\.${LABEL})+\\.?)?$`,
   description: PTR_RULE,
 });
+
+export const ALIAS_CHANGES = listChanges(Aliases, 'aliases', '{"add":["www"],"remove":["old"]}');
 
 /** The metadata fields that an allocation can have. */
 export const ALLOCATION_METADATA = {

@@ -1,7 +1,16 @@
 import type { Static } from 'typebox';
 import * as Type from 'typebox';
 import { VRF_PATTERN, VRF_RULE } from '../../base/net/vrf.ts';
-import { LABEL_CHANGES, LABELS, METADATA, REQUESTED_METADATA } from './metadata.ts';
+import { MAX_RANGES } from '../../base/net/list-limits.ts';
+import {
+  FIXED_MAC_CHANGES,
+  LABEL_CHANGES,
+  LABELS,
+  listChanges,
+  METADATA,
+  REQUESTED_METADATA,
+  ROUTE_CHANGES,
+} from './metadata.ts';
 import { Pool, PoolRequests } from './pools.ts';
 import { REALIZATION, REALIZATION_REQUEST } from './realization.ts';
 import { Name, NAME_RULE, nullable, ROOM_FIELDS, Strategy } from '../schema.ts';
@@ -24,6 +33,7 @@ export const Tags = Type.Array(Type.String({ pattern: '^[A-Za-z0-9](?:[A-Za-z0-9
   maxItems: 32,
   description: TAGS_RULE,
 });
+export const TAG_CHANGES = listChanges(Tags, 'tags', '{"add":["web"],"remove":["old"]}');
 /** Accepts a list of tags, or an object of labels, because other products call their labels tags. */
 export const RequestedTags = Type.Optional(
   nullable(Type.Union([Tags, LABELS]), `${TAGS_RULE}; or labels such as {"team":"web"}`),
@@ -32,8 +42,8 @@ const Seconds = (rule: string) => Type.Integer({ minimum: 0, maximum: 31_536_000
 /** An address, a range `a-b`, or a CIDR; parsed by base/net/range.ts. */
 const RangeText = Type.String({ maxLength: 96 });
 const Ranges = Type.Array(RangeText, {
-  maxItems: 1000,
-  description: 'a list of at most 1000 addresses, ranges a-b, or CIDRs',
+  maxItems: MAX_RANGES,
+  description: `a list of at most ${MAX_RANGES} addresses, ranges a-b, or CIDRs`,
 });
 export const CidrText = Type.String({ maxLength: 64, description: 'a network such as 10.1.0.0/16 or fd00:1::/64' });
 export const GatewayText = Type.String({
@@ -185,6 +195,10 @@ export const NetworkChange = Type.Object(
     ),
     ...SETTINGS,
     label_changes: LABEL_CHANGES,
+    tag_changes: TAG_CHANGES,
+    excluded_changes: listChanges(Ranges, 'exclusions', '{"add":["10.1.0.10-10.1.0.20"],"remove":["10.1.0.5"]}'),
+    route_changes: ROUTE_CHANGES,
+    fixed_mac_changes: FIXED_MAC_CHANGES,
     keep_allocations: Type.Optional(
       Type.Boolean({ description: 'true or false; true lets allocations stay outside new ranges' }),
     ),

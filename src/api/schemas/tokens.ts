@@ -120,7 +120,10 @@ export const TenantRequest = Type.Object(
     prefixes: Most(`the maximum number of delegated prefixes; default: ${PREFIXES_RULE}`),
     requests: Most(REQUESTS_RULE),
   },
-  { description: 'a JSON object such as {"name":"acme","vrfs":["blue"]}' },
+  {
+    description:
+      'a JSON object such as {"name":"acme","vrfs":["blue"]}; an omitted field keeps its value, and null clears it',
+  },
 );
 export type TenantRequest = Static<typeof TenantRequest>;
 

@@ -1,7 +1,7 @@
 import type { Static } from 'typebox';
 import * as Type from 'typebox';
 import { HOST_REPORT, HOST_RULE, Hostname, HOSTNAME_RULE, nullable, PoolOfRequest } from '../schema.ts';
-import { ALLOCATION_METADATA, GUEST_METADATA, REQUESTED_ALLOCATION_METADATA } from './metadata.ts';
+import { ALIAS_CHANGES, ALLOCATION_METADATA, GUEST_METADATA, REQUESTED_ALLOCATION_METADATA } from './metadata.ts';
 import { Description, Vrf } from './networks.ts';
 
 // A VM with all its NICs: requests and responses.
@@ -41,10 +41,47 @@ export const NicRequest = Type.Object(
   { description: 'a JSON object such as {"name":"eth0","networks":["lan"],"mac":"auto"}' },
 );
 
+const NicChange = Type.Object(
+  {
+    ...NicRequest.properties,
+    name: Type.Optional(NicRequest.properties.name),
+    networks: Type.Optional(
+      Type.Array(Reference, { maxItems: 4, description: 'a list of up to 4 networks to add to the NIC' }),
+    ),
+    remove_networks: Type.Optional(
+      Type.Array(Reference, {
+        maxItems: 4,
+        description: 'a list of up to 4 networks whose addresses the NIC gives up',
+      }),
+    ),
+  },
+  { description: 'a JSON object such as {"name":"eth1","networks":["storage"]}' },
+);
+
+const NicChanges = Type.Object(
+  {
+    set: Type.Optional(
+      Type.Array(NicChange, {
+        maxItems: 16,
+        description:
+          'a list of at most 16 NICs to add or change. One without a name is the NIC that has one of its networks, or else eth0, or else the first',
+      }),
+    ),
+    remove: Type.Optional(
+      Type.Array(Reference, { maxItems: 16, description: 'a list of at most 16 names of NICs to remove' }),
+    ),
+  },
+  {
+    description:
+      'instead of nics: NICs to add, change, or remove, such as {"set":[{"name":"eth1","networks":["storage"]}],"remove":["eth2"]}; the others stay',
+  },
+);
+
 export const VmChange = Type.Object(
   {
     hostname: Type.Optional(nullable(Hostname, HOSTNAME_RULE)),
     aliases: REQUESTED_ALLOCATION_METADATA.aliases,
+    alias_changes: ALIAS_CHANGES,
     ptr: REQUESTED_ALLOCATION_METADATA.ptr,
   },
   { description: 'a JSON object such as {"aliases":["www"]}' },
@@ -53,10 +90,13 @@ export type VmChange = Static<typeof VmChange>;
 
 export const VmRequest = Type.Object(
   {
-    nics: Type.Array(NicRequest, {
-      maxItems: 16,
-      description: 'a list of all NICs of the VM, at most 16, such as [{"name":"eth0","networks":["lan"]}]',
-    }),
+    nics: Type.Optional(
+      Type.Array(NicRequest, {
+        maxItems: 16,
+        description: 'a list of all NICs of the VM, at most 16, such as [{"name":"eth0","networks":["lan"]}]',
+      }),
+    ),
+    nic_changes: Type.Optional(NicChanges),
     ...VmChange.properties,
     ...HOST_REPORT,
     force: Type.Optional(
@@ -75,7 +115,11 @@ export const VmRequest = Type.Object(
   },
   { description: 'a JSON object such as {"nics":[{"name":"eth0","networks":["lan"]}]}' },
 );
-export type VmRequest = Static<typeof VmRequest>;
+type VmFields = Omit<Static<typeof VmRequest>, 'nics' | 'nic_changes'>;
+/** Lists all NICs of a VM. */
+export type VmRequest = VmFields & { nics: Static<typeof NicRequest>[] };
+/** Changes some NICs of a VM, and keeps the others. */
+export type VmAmendment = VmFields & { nic_changes: Static<typeof NicChanges> };
 
 export const AddressReplacement = Type.Object(
   {
@@ -216,6 +260,9 @@ const ReleasedAddress = Type.Object({
 export const DeclaredVm = Type.Object({
   ...Vm.properties,
   released: Type.Array(ReleasedAddress, { description: 'the addresses that this request released' }),
+  kept: Type.Optional(
+    Type.Array(Type.String(), { description: 'with nic_changes: the addresses that the request did not name' }),
+  ),
   dry_run: Type.Boolean(),
 });
 export type DeclaredVm = Static<typeof DeclaredVm>;

@@ -4,22 +4,20 @@ import { ApiError, type Client, type Network, type NetworkChange } from '../../c
 const ATTEMPTS = 8;
 
 /**
- * Makes a change that depends on the network's current settings, and retries if the network was modified concurrently. With the user's own
- * `ifMatch`, a modified network is an error instead.
+ * Makes a change that depends on the network's current settings, and retries if the network was modified concurrently.
  */
 export async function changeNetwork(
   { networks }: Client,
   name: string,
-  { vrf, ifMatch }: { readonly vrf: string | undefined; readonly ifMatch?: string | undefined },
+  { vrf }: { readonly vrf: string | undefined },
   decide: (current: Network) => NetworkChange,
 ): Promise<Network> {
-  const attempts = ifMatch === undefined ? ATTEMPTS : 1;
   for (let attempt = 1; ; attempt++) {
     const { value, etag } = await networks.getTagged(name, { vrf });
     try {
-      return await networks.update(value.id, decide(value), { ifMatch: ifMatch ?? etag });
+      return await networks.update(value.id, decide(value), { ifMatch: etag });
     } catch (error) {
-      if (!(error instanceof ApiError) || error.code !== 'precondition_failed' || attempt >= attempts) throw error;
+      if (!(error instanceof ApiError) || error.code !== 'precondition_failed' || attempt >= ATTEMPTS) throw error;
     }
   }
 }

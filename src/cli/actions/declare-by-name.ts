@@ -1,4 +1,4 @@
-// A declaration releases the addresses of the NICs that it omits. As for `release`, a name may do that only if a person confirms it.
+// `vm set` can release addresses. As for `release`, a name may do that only if a person confirms it.
 import type { DeclaredVm } from '../../client/client.ts';
 import { PoolError } from '../../base/errors.ts';
 import { commandLine } from '../advice/command-line.ts';
@@ -17,7 +17,7 @@ export async function confirmOmittedNics({ input, out }: Context, { vm_id, relea
   const omitted = released.flatMap(({ ip, replaced_by }) => (replaced_by === undefined ? ip : []));
   if (omitted.length === 0) return;
   const { operand: name = '', flags } = input;
-  const fact = `${hostNameFact(name, [vm_id])}. This command omits ${omitted.join(', ')}, which would be released`;
+  const fact = `${hostNameFact(name, [vm_id])}. This command would release ${omitted.join(', ')}`;
   const advice = 'To change one address and keep the others, use only --ip and --replace';
   if (!canAsk(out)) {
     const line = commandLine('vm set', { operands: [vm_id], flags });

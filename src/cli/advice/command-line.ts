@@ -11,11 +11,6 @@ export function commandLine(
   return ['ippool', ...words.split(' '), ...operands, ...flagWordsOf(flags), ...added].map(shellWord).join(' ');
 }
 
-/** Completes a command that the service has suggested, so that it reaches the same service as the command that the user has typed. */
-export function withConnectionFlags(line: string, input: Input): string {
-  return [line, ...flagWordsOf(connectionFlagsOf(input)).map(shellWord)].join(' ');
-}
-
 function flagWordsOf(flags: Input['flags']): string[] {
   return Object.entries(flags).flatMap(([name, values]) =>
     [values ?? []].flat().flatMap((value) => {

@@ -169,7 +169,6 @@ function cautionFor({ command, words, flags, dropped }: FilledLine, [meaning = '
   if (command.words === 'vm set' && has('hostname')) {
     return ["Only a VM's host name can change: its ID stays, so hooks and scripts must keep using that ID"];
   }
-  if (command.words === 'allocation edit' && has('tags')) return ['The new tags replace the old ones'];
   const namesVm = command.words === 'allocate' && words[1]?.startsWith('--') === false;
   if (namesVm && has('ip') && /^(?:ip )?add$/.test(meaning)) {
     return ['A name alone means a VM. For a device, put --hostname before its name'];

@@ -70,7 +70,7 @@ export async function warnOfUnnamedNic(context: Context, vm: Vm): Promise<void> 
   context.out.warn(
     `No declared NIC of ${vm.vm_id} has ${listed}, so vm config may fail or be wrong. ` +
       `If the guest does not need ${listed}, run: ${commandLine('release', { operands: ips, flags })}. ` +
-      `To keep all addresses, run: ${commandLine('vm set', { operands: [vm.vm_id, ...nics], flags })}`,
+      `To keep all addresses, run: ${commandLine('vm set', { operands: [vm.vm_id, ...nics, '--only'], flags })}`,
   );
 }
 

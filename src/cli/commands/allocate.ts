@@ -1,6 +1,5 @@
 import { BULK_LIMIT, COUNT_LIMIT, WAIT_LIMIT } from '../../api/values/limits.ts';
-import type { AllocationRequest, Client, NetworkAllocation } from '../../client/client.ts';
-import { showsLabelChanges, withWholeLabels } from '../../api/metadata/label-changes.ts';
+import type { AllocationRequest, NetworkAllocation } from '../../client/client.ts';
 import { warnOfLooseAddresses } from '../advice/loose-addresses.ts';
 import { warnOfRouterAddresses } from '../advice/router-address.ts';
 import { ALLOCATIONS, expandAddresses, printAllocation } from '../views/allocation.ts';
@@ -9,7 +8,15 @@ import { DATE_FLAGS, MAP_FLAG, RENAME_VRF_FLAG } from '../exchange/read-flags.ts
 import { idempotencyKeyOf } from '../flags/idempotency-key.ts';
 import type { Flag } from '../parse/flag.ts';
 import { defined, type Input, flagError } from '../parse/input.ts';
-import { ALLOCATION_METADATA_FLAGS, metadataIn, NAME_FLAGS, readNameFlags } from '../flags/metadata.ts';
+import { ONLY_FLAG, requireListForOnly } from '../flags/lists.ts';
+import {
+  ALLOCATION_METADATA_FLAGS,
+  metadataChangesIn,
+  NAME_FLAGS,
+  readNameFlags,
+  TAGS_FLAG,
+  tagsIn,
+} from '../flags/metadata.ts';
 import { sendSetAside, SET_ASIDE_FLAG } from '../actions/set-aside.ts';
 
 const DEFAULT_NETWORK = 'default';
@@ -27,7 +34,6 @@ export const ATTRIBUTE_FLAGS: readonly Flag[] = [
   { name: 'hostname', short: 'H', kind: 'text', help: 'Hostname' },
   { name: 'mac', kind: 'text', help: 'MAC address, or auto to generate one' },
   { name: 'description', short: 'd', kind: 'text', allowsEmpty: true, help: 'Description' },
-  { name: 'tags', short: 't', kind: 'list', allowsEmpty: true, help: 'Tags, separated by commas; replaces the list' },
 ];
 
 export const allocate: Command = {
@@ -64,8 +70,10 @@ export const allocate: Command = {
     { name: 'ttl', short: 'T', kind: 'text', help: 'Lease: seconds, 90m, 12h, 7d (default: until released)' },
     { name: 'wait', kind: 'text', help: `Seconds to wait for an address; at most ${WAIT_LIMIT}` },
     ...ATTRIBUTE_FLAGS,
+    TAGS_FLAG,
     ...NAME_FLAGS,
     ...ALLOCATION_METADATA_FLAGS,
+    ONLY_FLAG,
     {
       name: 'idempotency-key',
       kind: 'text',
@@ -95,7 +103,7 @@ export const allocate: Command = {
     Owner: ['nic', 'host', 'claim', 'floating', 'idempotency-key'],
     'Larger blocks': ['separate', 'prefix-length'],
     DNS: ['aliases', 'ptr'],
-    Details: ['description', 'tags', 'role', 'purpose', 'environment', 'labels', 'label'],
+    Details: ['description', 'tags', 'role', 'purpose', 'environment', 'labels', 'label', 'only'],
     'From a file': ['from', 'format', 'map', 'rename-vrf', 'date-order', 'utc-offset', 'atomic'],
   },
   examples: [
@@ -134,11 +142,7 @@ export const allocate: Command = {
     if (vm !== undefined) await (await advice()).refuseMistakenVm(context, vm);
 
     const { allocations } = await client();
-    const send: Create = (body) => allocations.create(body, { idempotencyKey });
-    const create: Create = (terms) =>
-      request.vm_id === undefined && idempotencyKey === undefined
-        ? send(withWholeLabels({ ...request, ...terms }))
-        : createKeepingLabels(send, { ...request, ...terms });
+    const create = (terms: AllocationRequest) => allocations.create({ ...request, ...terms }, { idempotencyKey });
     const response = await sendSetAside(input, create).catch(async (error: unknown) => {
       const network = await (await advice()).networkInsteadOfDefault(context, error);
       return sendSetAside(input, (terms) => create({ ...terms, network }));
@@ -157,17 +161,6 @@ export const allocate: Command = {
   },
 };
 
-type Create = (terms: AllocationRequest) => ReturnType<Client['allocations']['create']>;
-
-/** Sends a request whose owner may already have labels. If an older service ignores `label_changes`, repeats it with all labels. */
-async function createKeepingLabels(send: Create, request: AllocationRequest): ReturnType<Create> {
-  const response = await send(request);
-  const all = [response].flat();
-  if (all.every((each) => showsLabelChanges(request, each))) return response;
-  const labels = Object.fromEntries(all.flatMap((each) => Object.entries(each.labels ?? {})));
-  return send(withWholeLabels(request, { labels }));
-}
-
 function titleOf({ prefix, end_ip }: NetworkAllocation): string {
   if (prefix !== undefined) return 'Prefix allocated successfully';
   return end_ip === undefined ? 'IP allocated successfully' : 'IP range allocated successfully';
@@ -178,6 +171,7 @@ function requestOf(input: Input): AllocationRequest {
   const cidr = input.text('cidr');
   if (input.on('separate') && input.text('count') === undefined) throw flagError('separate', 'needs --count');
   if (input.on('set-aside') && input.text('ip') === undefined) throw flagError('set-aside', 'needs --ip');
+  requireListForOnly(input, allocate.flags);
 
   return defined({
     ...(networks.length > 1
@@ -198,9 +192,9 @@ function requestOf(input: Input): AllocationRequest {
     hostname: input.text('hostname'),
     mac: input.text('mac'),
     description: input.text('description'),
-    tags: input.clearableList('tags'),
+    ...tagsIn(input),
     ...readNameFlags(input),
-    ...metadataIn(input),
+    ...metadataChangesIn(input),
     ttl: input.seconds('ttl'),
     wait: input.whole('wait', 1, WAIT_LIMIT),
   });

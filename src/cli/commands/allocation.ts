@@ -1,6 +1,5 @@
 import { shellWord } from '../../base/shell-quote.ts';
 import type { AllocationChange, NetworkAllocation, Vm } from '../../client/client.ts';
-import { updateWithLabels } from '../../api/metadata/label-changes.ts';
 import { parseAddress } from '../../base/net/address.ts';
 import { isSameHost } from '../../core/pool/owner/normalize.ts';
 import { ALLOCATIONS, formatSpan, printAllocation } from '../views/allocation.ts';
@@ -10,7 +9,15 @@ import { findAllocation, findByName, findOfNic, isUnknownName, searchAreaOf } fr
 import { exists, vmIdToShow } from '../find/find-vm.ts';
 import { vmFactsOf } from '../views/vm-facts.ts';
 import { defined, flagError, missingInputError } from '../parse/input.ts';
-import { ALLOCATION_METADATA_FLAGS, metadataIn, NAME_FLAGS, readNameFlags } from '../flags/metadata.ts';
+import { ONLY_FLAG, requireListForOnly } from '../flags/lists.ts';
+import {
+  ALLOCATION_METADATA_FLAGS,
+  metadataChangesIn,
+  NAME_FLAGS,
+  readNameFlags,
+  TAGS_FLAG,
+  tagsIn,
+} from '../flags/metadata.ts';
 import { ATTRIBUTE_FLAGS } from './allocate.ts';
 import { sendSetAside, SET_ASIDE_FLAG } from '../actions/set-aside.ts';
 import { DEFAULT_VRF } from '../../base/net/vrf.ts';
@@ -51,13 +58,15 @@ export const allocationEdit: Command = {
     { name: 'ip', kind: 'text', help: 'Give a device without a VM this address, and release its old one' },
     SET_ASIDE_FLAG,
     ...ATTRIBUTE_FLAGS.map((flag) => ({ ...flag, help: `${flag.help}; none clears it` })),
+    TAGS_FLAG,
     ...NAME_FLAGS,
     ...ALLOCATION_METADATA_FLAGS,
+    ONLY_FLAG,
     ...PLACE_FLAGS,
   ],
   flagGroups: {
     DNS: ['aliases', 'ptr'],
-    Details: ['role', 'purpose', 'environment', 'labels', 'label'],
+    Details: ['role', 'purpose', 'environment', 'labels', 'label', 'only'],
   },
   examples: [
     'allocation edit 192.168.1.7 --hostname web-1 --tags web,prod',
@@ -66,13 +75,14 @@ export const allocationEdit: Command = {
   ],
   run: async (context) => {
     const { input, out, client } = context;
+    requireListForOnly(input, allocationEdit.flags);
     const change: AllocationChange = defined({
       hostname: input.clearable('hostname'),
       mac: input.clearable('mac'),
       description: input.clearable('description'),
-      tags: input.clearableList('tags'),
+      ...tagsIn(input),
       ...readNameFlags(input),
-      ...metadataIn(input),
+      ...metadataChangesIn(input),
     });
 
     const ip = input.text('ip');
@@ -91,20 +101,14 @@ export const allocationEdit: Command = {
 
     const service = await client();
     const found = await findOfNic(service, input.operand ?? '', searchAreaOf(input));
-    const edit = (one: NetworkAllocation, body: AllocationChange, method: 'update' | 'previewUpdate') =>
-      updateWithLabels(
-        body,
-        (each) => service.allocations[method](one.id, each),
-        () => service.allocations.get(one.id),
-      );
 
     // A change that one address refuses must not reach the others.
-    if (found.length > 1) for (const one of found) await edit(one, change, 'previewUpdate');
+    if (found.length > 1) for (const one of found) await service.allocations.previewUpdate(one.id, change);
     const edited: NetworkAllocation[] = [];
     for (const one of found) {
       // The addresses of a NIC must share the MAC that is derived for the first.
       const mac = change.mac === 'auto' ? edited[0]?.mac : undefined;
-      edited.push(await edit(one, { ...change, ...defined({ mac }) }, 'update'));
+      edited.push(await service.allocations.update(one.id, { ...change, ...defined({ mac }) }));
     }
 
     const [only] = edited;

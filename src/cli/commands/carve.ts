@@ -7,7 +7,6 @@ import { idempotencyKeyOf } from '../flags/idempotency-key.ts';
 import { defined, missingInputError } from '../parse/input.ts';
 import type { ListLayout } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
-import { withWholeLabels } from '../../api/metadata/label-changes.ts';
 import { METADATA_FLAGS, metadataIn } from '../flags/metadata.ts';
 import { NETWORK_FLAG_GROUPS } from '../flags/network-flag-groups.ts';
 import { STATUS_FLAGS, statusIn } from '../flags/network-status.ts';
@@ -92,7 +91,7 @@ export const networkCarve: Command = {
       tags: input.list('tags'),
       ...statusIn(input),
       ...newNetworkIn(input),
-      ...withWholeLabels(metadataIn(input)),
+      ...metadataIn(input),
       ...realizationIn(input),
     });
     const where = { vrf: input.text('vrf'), idempotencyKey: idempotencyKeyOf(input) };

@@ -65,12 +65,18 @@ const set: Command = {
     const { input } = context;
     const hosts = input.list('hosts');
     const names = input.list('vms');
-    if (!hosts) throw flagError('hosts', 'is missing: pass all hosts of the group, such as hv1,hv2');
-    if (!names) throw flagError('vms', 'is missing: pass all VMs that the cluster manager runs, such as web1,db1');
+    const name = input.operand ?? '';
+    if (!hosts && !names) throw flagError('hosts', 'is missing: pass all hosts of the group, such as hv1,hv2');
     const client = await context.client();
-    const vms: string[] = [];
-    for (const name of names) vms.push(await vmIdOf(client, name));
-    const group = await client.fencedGroups.set(input.operand ?? '', { hosts, vms });
+    const known = hosts && names ? undefined : (await client.fencedGroups.list()).find((each) => each.name === name);
+    if (!hosts && !known) throw flagError('hosts', 'is missing: pass all hosts of the group, such as hv1,hv2');
+    if (!names && !known) {
+      throw flagError('vms', 'is missing: pass all VMs that the cluster manager runs, such as web1,db1');
+    }
+
+    const vms = names ? [] : [...(known?.vms ?? [])];
+    for (const each of names ?? []) vms.push(await vmIdOf(client, each));
+    const group = await client.fencedGroups.set(name, { hosts: hosts ?? known?.hosts ?? [], vms });
     await show(context, group, `Fenced group ${group.name} set`);
     return 0;
   },

@@ -4,12 +4,19 @@ import { commandLine, didYouMeanLines } from '../advice/command-line.ts';
 import { hintAtExample } from '../advice/example-network.ts';
 import { unprotectedRouter } from '../advice/router-address.ts';
 import { type Command, type Context, VRF_FLAG } from '../command.ts';
-import { sendLabelChanges, withWholeLabels } from '../../api/metadata/label-changes.ts';
-import { changeNetwork } from '../actions/change-network.ts';
 import type { Flag } from '../parse/flag.ts';
 import { IF_MATCH_FLAG, ifMatchHeader, shownEtag } from '../flags/etag.ts';
 import { defined, flagError, type Input, missingInputError } from '../parse/input.ts';
-import { METADATA_FLAGS, metadataFacts, metadataIn } from '../flags/metadata.ts';
+import { listUpdateIn, ONLY_FLAG, requireListForOnly } from '../flags/lists.ts';
+import {
+  METADATA_CHANGE_FLAGS,
+  METADATA_FLAGS,
+  metadataChangesIn,
+  metadataFacts,
+  metadataIn,
+  TAGS_FLAG,
+  tagsIn,
+} from '../flags/metadata.ts';
 import { NETWORK_FLAG_GROUPS } from '../flags/network-flag-groups.ts';
 import { NETWORK_STATUS_CHOICES, STATUS_FLAGS, statusIn } from '../flags/network-status.ts';
 import { NEW_NETWORK_FLAGS, newNetworkIn, SUBNET_LENGTH_FLAG, subnetLengthIn } from '../flags/new-network.ts';
@@ -24,13 +31,7 @@ const POLICIES = ['refuse', 'oldest'] as const;
 
 const SETTINGS_FLAGS: readonly Flag[] = [
   { name: 'description', short: 'd', kind: 'text', allowsEmpty: true, help: 'Description' },
-  {
-    name: 'tags',
-    short: 't',
-    kind: 'list',
-    allowsEmpty: true,
-    help: 'Tags, separated by commas; replaces the list, and none clears it',
-  },
+  { ...TAGS_FLAG, help: 'Tags, separated by commas' },
   { name: 'name', kind: 'text', help: 'Name by which other commands can refer to the network' },
   { name: 'gateway', short: 'g', kind: 'text', help: 'Gateway, never allocated: an address, first, last, or none' },
   SUBNET_LENGTH_FLAG,
@@ -40,7 +41,7 @@ const SETTINGS_FLAGS: readonly Flag[] = [
     kind: 'list',
     help: 'Choose only from these addresses, ranges a-b, or CIDRs; replaces the list, and none allows the whole network',
   },
-  { name: 'exclude', kind: 'list', help: 'Never allocate these; replaces the list, and none clears it' },
+  { name: 'exclude', kind: 'list', help: 'Never allocate these addresses, ranges a-b, or CIDRs' },
   { name: 'cooldown', kind: 'text', help: 'Time before another VM can get a released address: seconds, 90m, 12h, 7d' },
   {
     name: 'cooldown-policy',
@@ -60,6 +61,17 @@ const SETTINGS_FLAGS: readonly Flag[] = [
   },
   ...METADATA_FLAGS,
   ...REALIZATION_FLAGS,
+];
+
+/** In `network update`, these take the place of the {@link SETTINGS_FLAGS} with the same names. */
+const CHANGE_FLAGS: readonly Flag[] = [
+  TAGS_FLAG,
+  {
+    name: 'exclude',
+    kind: 'list',
+    help: 'Add addresses, ranges a-b, or CIDRs to never allocate; ITEM- removes one, and none all',
+  },
+  ...METADATA_CHANGE_FLAGS,
 ];
 
 const COLUMNS: readonly OutputColumn<Network>[] = [
@@ -135,11 +147,13 @@ export const networkAdd: Command = {
       ...defined({ vrf: input.text('vrf') }),
       ...newNetworkIn(input),
       ...settingsOf(input),
+      ...defined({ tags: input.clearableList('tags'), excluded: input.clearableList('exclude') }),
+      ...metadataIn(input),
     };
     // Refuse this here, because the service would only warn.
     if (request.expires_at && request.status !== 'reserved') throw flagError('until', 'needs --status reserved');
 
-    const network = await (await client()).networks.add(withWholeLabels(request));
+    const network = await (await client()).networks.add(request);
     await printChanged(out, network, `${kind ? 'Container' : 'Network'} added successfully`);
 
     if (!kind && !network.realization && !out.isJson && input.text('gateway') === undefined) {
@@ -212,7 +226,8 @@ export const networkUpdate: Command = {
   flags: [
     { name: 'cidr', short: 'c', kind: 'text', help: 'Grow or shrink it to this CIDR' },
     VRF_FLAG,
-    ...SETTINGS_FLAGS,
+    ...SETTINGS_FLAGS.map((flag) => CHANGE_FLAGS.find(({ name }) => name === flag.name) ?? flag),
+    ONLY_FLAG,
     { name: 'keep-allocations', kind: 'switch', help: 'With --range: let allocations stay outside the new ranges' },
     IF_MATCH_FLAG,
   ],
@@ -223,21 +238,27 @@ export const networkUpdate: Command = {
     ...NETWORK_FLAG_GROUPS,
     Safety: ['vrf', 'if-match'],
   },
-  examples: ['network update vms --drain', 'network update 10.1.0.0/16 --exclude 10.1.0.10-10.1.0.20'],
+  examples: [
+    'network update vms --drain',
+    'network update 10.1.0.0/16 --exclude 10.1.0.10-10.1.0.20',
+    'network update 10.1.0.0/16 --exclude 10.1.0.15-',
+  ],
   run: async ({ input, out, client }: Context) => {
     const { operand: name = '' } = input;
-    const change: NetworkChange = { ...defined({ cidr: input.text('cidr') }), ...settingsOf(input) };
+    requireListForOnly(input, networkUpdate.flags);
+    const exclusions = listUpdateIn(input, 'exclude');
+    const change: NetworkChange = {
+      ...defined({ cidr: input.text('cidr'), excluded: exclusions.whole, excluded_changes: exclusions.changes }),
+      ...settingsOf(input),
+      ...tagsIn(input),
+      ...metadataChangesIn(input),
+    };
     if (Object.keys(change).length === 0) {
       throw missingInputError('what to change', `network update ${shellWord(name)} --description TEXT`);
     }
     const where = { vrf: input.text('vrf'), ifMatch: ifMatchHeader(input) };
     const request = { ...change, ...defined({ keep_allocations: input.switch('keep-allocations') }) };
-    const service = await client();
-    const network = await sendLabelChanges(
-      request,
-      (body) => service.networks.update(name, body, where),
-      () => changeNetwork(service, name, where, (current) => withWholeLabels(request, current)),
-    );
+    const network = await (await client()).networks.update(name, request, where);
     await printChanged(out, network, `Network ${network.id} updated successfully`);
     return 0;
   },
@@ -250,19 +271,17 @@ async function printChanged(out: Context['out'], network: Network, title: string
   await confirmProposals(out, [realization], dry_run);
 }
 
+/** Reads the settings that mean the same for a new and an existing network. */
 function settingsOf(input: Input): Omit<NetworkChange, 'cidr'> {
   const quota = readQuotaFlags(input);
   return defined({
-    ...metadataIn(input),
     ...realizationIn(input),
     description: input.clearable('description'),
-    tags: input.clearableList('tags'),
     name: input.clearable('name'),
     gateway: input.clearable('gateway'),
     subnet_length: subnetLengthIn(input),
     strategy: input.oneOf('strategy', STRATEGIES),
     ranges: input.clearableList('range'),
-    excluded: input.clearableList('exclude'),
     cooldown_seconds: input.seconds('cooldown'),
     cooldown_policy: input.oneOf('cooldown-policy', POLICIES),
     sticky_seconds: input.seconds('sticky'),

@@ -1,6 +1,7 @@
 import type { Tenant } from '../../api/schemas/tokens.ts';
 import type { Command } from '../command.ts';
 import { defined } from '../parse/input.ts';
+import { ONLY_GIVEN_FLAG } from '../flags/lists.ts';
 import { IGNORE_FLAG, removeEach } from '../actions/remove.ts';
 import {
   QUOTA_FLAGS,
@@ -36,29 +37,31 @@ export const tenantSet: Command = {
   words: 'tenant set',
   group: 'Service',
   operand: '<name>',
-  help: 'Create a tenant, or replace its VRFs, networks, and quota',
+  help: 'Create a tenant, or change its VRFs, networks, or quota',
   flags: [
-    { name: 'vrf', kind: 'list', help: 'All VRFs of the tenant; replaces the list, even if omitted' },
+    { name: 'vrf', kind: 'list', help: 'All VRFs of the tenant; replaces the list, and none clears it' },
     {
       name: 'network',
       short: 'n',
       kind: 'list',
       completes: 'network',
-      help: 'All its networks in shared VRFs; replaces the list, even if omitted',
+      help: 'All its networks in shared VRFs; replaces the list, and none clears it',
     },
     ...QUOTA_FLAGS,
     REQUESTS_FLAG,
+    ONLY_GIVEN_FLAG,
   ],
-  examples: ['tenant set acme --vrf blue,green --network office'],
+  examples: ['tenant set acme --vrf blue,green --network office', 'tenant set acme --quota 500'],
   run: async ({ input, out, client }) => {
     const request = defined({
       name: input.operand ?? '',
-      vrfs: input.list('vrf'),
-      networks: input.list('network'),
+      vrfs: input.clearableList('vrf'),
+      networks: input.clearableList('network'),
       ...readQuotaFlags(input),
       ...readRequestsFlag(input),
     });
-    const tenant = await (await client()).tokens.setTenant(request);
+    const cleared = input.on('only') && { vrfs: [], networks: [], addresses: null, prefixes: null, requests: null };
+    const tenant = await (await client()).tokens.setTenant({ ...cleared, ...request });
     await out.value(tenant, `Tenant ${tenant.name} changed successfully`, [
       ['VRFs', tenant.vrfs.join(', ')],
       ['Networks', await out.named(tenant.networks.join(', '))],

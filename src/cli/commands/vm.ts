@@ -12,6 +12,7 @@ import { warnOfUnnamedNic } from '../advice/loose-addresses.ts';
 import { warnOfRouterAddresses } from '../advice/router-address.ts';
 import { exitCodeOf } from '../exit.ts';
 import { formerVmIdOf, isOnTerminal, ownVmIdOf, shownVmIdOf, vmIdToShow, vmIdOf } from '../find/find-vm.ts';
+import { ONLY_FLAG, requireListForOnly } from '../flags/lists.ts';
 import { NAME_FLAGS, readNameFlags } from '../flags/metadata.ts';
 import { nicsOf } from '../flags/nic-flags.ts';
 import { sortColumnsOf, viewFlags } from '../output/view.ts';
@@ -31,9 +32,9 @@ const vmSet: Command = {
   words: 'vm set',
   group: 'Addresses',
   operand: '<vm>',
-  help: 'Declare the NICs of a VM, or change its address or name',
+  help: 'Create a VM, or change its NICs, addresses, or names',
   flags: [
-    { ...NETWORK_FLAG, kind: 'list', help: 'All networks of a VM whose only NIC is eth0; replaces its NICs' },
+    { ...NETWORK_FLAG, kind: 'list', help: "Add networks to the VM's first NIC; NET- releases its address there" },
     { name: 'mac', kind: 'text', help: 'With --network: MAC address, or auto' },
     { name: 'ip', kind: 'list', help: 'With --network or --replace: request these addresses' },
     {
@@ -45,7 +46,11 @@ const vmSet: Command = {
     {
       name: 'nic',
       kind: 'list',
-      help: 'A NIC as NAME,network=NET, optionally with mac=, ip=, pool=, vrf=, primary=yes|no|NET; replaces its NICs, so repeat it for each',
+      help: 'Add or change a NIC: NAME,network=NET, optionally with mac=, ip=, pool=, vrf=, primary=yes|no|NET; NAME- removes it',
+    },
+    {
+      ...ONLY_FLAG,
+      help: 'Release the NICs and networks that the command omits; with --aliases, drop the other names',
     },
     { name: 'hostname', kind: 'text', allowsEmpty: true, help: 'Host name of the guest; an empty value removes it' },
     ...NAME_FLAGS,
@@ -64,12 +69,15 @@ const vmSet: Command = {
   examples: [
     'vm set web1 --network lan,lan6 --mac auto --hostname web1',
     'vm set db1 --nic eth0,network=lan,mac=auto --nic eth1,network=storage,ip=10.2.0.7',
+    'vm set web1 --nic eth1,network=storage',
+    'vm set web1 --nic eth1-',
     'vm set web1 --ip 10.1.0.50 --replace',
     'vm set web1 --hostname shop1',
     'vm set web1 --aliases www,shop',
   ],
   takesOnlyVmIds: (input) => actionOf(input) === declare && !input.on('replace'),
   run: async (context) => {
+    if (context.input.flags.network === undefined) requireListForOnly(context.input, vmSet.flags);
     const vm = await actionOf(context.input)(context);
     const facts = vmFactsOf(vm);
     for (const [name, text] of releasesOf(vm)) facts.push([name, await context.out.named(text)]);
@@ -79,7 +87,7 @@ const vmSet: Command = {
 };
 
 function actionOf(input: Input): (context: Context) => Promise<DeclaredVm> {
-  if (input.list('network') !== undefined || input.list('nic')?.some((part) => part.includes('='))) return declare;
+  if (input.list('network') !== undefined || input.list('nic')?.some((part) => /=|-$/.test(part))) return declare;
   if (input.on('replace')) return replaceAddresses;
   return NAMING_FLAGS.some((name) => input.flags[name] !== undefined) ? updateNames : declare;
 }
@@ -101,22 +109,40 @@ async function declare(context: Context): Promise<DeclaredVm> {
   const service = await client();
   const options = optionsOf(input);
   const { operand = '' } = input;
-  if (!request.replace && isOnTerminal(context)) await refuseNameOfVm(context, operand);
-  const id = request.replace ? await ownVmIdOf(service, operand, options.vrf) : operand;
+  const set = 'nics' in nics ? nics.nics : (nics.nic_changes.set ?? []);
+  const mayCreate = !request.replace && set.some(({ networks = [] }) => networks.length > 0);
+  if (mayCreate && isOnTerminal(context)) await refuseNameOfVm(context, operand);
+  const id = mayCreate ? operand : await ownVmIdOf(service, operand, options.vrf);
   // Check that the VM exists. Otherwise, a misspelled name would create a second VM.
-  if (request.replace) await service.vms.get(id, { vrf: options.vrf });
+  if (!mayCreate) await service.vms.get(id, { vrf: options.vrf });
   if (id !== operand && !options.dry_run) {
-    await confirmOmittedNics(context, await service.vms.set(id, { ...request, nics }, { ...options, dry_run: true }));
+    await confirmOmittedNics(
+      context,
+      await service.vms.set(id, { ...request, ...nics }, { ...options, dry_run: true }),
+    );
   }
 
-  const vm = await service.vms.set(id, { ...request, nics }, options);
+  const vm = await service.vms.set(id, { ...request, ...nics }, options).catch((error: unknown) => {
+    // A service of 1.2.0 does not know the field.
+    if (
+      !(error instanceof ApiError) ||
+      !['nics', 'nic_changes'].includes(String(error.details.field)) ||
+      !/unknown|required|missing/i.test(error.message)
+    )
+      throw error;
+    throw new PoolError(
+      'usage',
+      'The service is too old to add to a VM: upgrade it, or list all NICs of the VM with --only',
+      {},
+      error,
+    );
+  });
   if (vm.dry_run) return vm;
 
-  const requested = nics.flatMap(({ ips }) => ips ?? []);
+  const requested = [...set.flatMap(({ ips }) => ips ?? []), ...(vm.kept ?? [])];
   const chosen = vm.nics.flatMap(({ addresses }) => addresses).filter(({ ip }) => !requested.includes(ip));
   await warnOfRouterAddresses(context, chosen);
-  // That advice would release the omitted addresses again after they have been restored, so it waits for `vm restore`.
-  if (vm.released.every(({ replaced_by }) => replaced_by !== undefined)) await warnOfUnnamedNic(context, vm);
+  await warnOfUnnamedNic(context, vm);
   return vm;
 }
 
@@ -147,7 +173,7 @@ async function replaceAddresses({ input, client }: Context): Promise<DeclaredVm>
 }
 
 async function updateNames({ input, client }: Context): Promise<DeclaredVm> {
-  allowWithoutNics(input, NAMING_FLAGS);
+  allowWithoutNics(input, [...NAMING_FLAGS, 'only']);
   const hostname = input.text('hostname');
   const names = readNameFlags(input);
   const options = optionsOf(input);
@@ -168,15 +194,12 @@ async function updateNames({ input, client }: Context): Promise<DeclaredVm> {
   return vm;
 }
 
-/** Refuses every flag of `vm set` except `flags`, --vrf, and --dry-run, because the others need the VM's NICs to be listed. */
+/** Refuses every flag of `vm set` except `flags`, --vrf, and --dry-run, because the others need a NIC. */
 function allowWithoutNics(input: Input, flags: readonly string[]): void {
   const allowed = [...flags, 'vrf', 'dry-run'];
   const other = vmSet.flags.find(({ name }) => !allowed.includes(name) && input.flags[name] !== undefined);
   if (other) {
-    throw flagError(
-      other.name,
-      'needs the NICs of the VM: omit it, or list all of them with --network or --nic. A NIC that is not listed loses its addresses',
-    );
+    throw flagError(other.name, 'needs a NIC of the VM: omit it, or name one with --network or --nic');
   }
 }
 
@@ -189,7 +212,7 @@ const vmMove: Command = {
     '--network':
       'vm move changes only the hypervisor. If an agent serves the VM, connect its NIC to the other network in libvirt or Proxmox, and ' +
       'start it again. If a hook starts it, stop it, release its address, and start it with the other network in IPPOOL_VM_NETWORK. ' +
-      'Otherwise, get its ID from ippool vm show, and see the effect first with: ippool vm set ID --network NETWORK --dry-run',
+      'Otherwise, get its ID from ippool vm show, and see the effect first with: ippool vm set ID --network NEW,OLD- --dry-run',
   },
   flags: [
     { name: 'to', kind: 'text', help: 'Hypervisor that gets the VMs' },

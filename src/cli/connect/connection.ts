@@ -33,7 +33,6 @@ interface ConnectOptions {
   readonly fatal: (error: unknown) => void;
   /** Receives the warnings in responses, and those about the choice of the service. */
   readonly onWarning: (text: string) => void;
-  readonly onUndo?: ClientOptions['onUndo'];
 }
 
 /** How long to wait for the lock of a data folder before telling the user about the wait. */
@@ -47,7 +46,7 @@ const NOTICE_MS = 1000;
 export async function connect(
   flags: Raw,
   { env, stderr }: Io,
-  { missingFolder, fatal, onWarning, onUndo }: ConnectOptions,
+  { missingFolder, fatal, onWarning }: ConnectOptions,
 ): Promise<ClientConnection> {
   const target = targetOf(flags, env);
   const { server, db, token, actor, login } = target;
@@ -57,7 +56,7 @@ export async function connect(
     const warning = ignoredUrlWarning(target, flags, env);
     if (warning !== undefined) onWarning(warning);
     const fetch = server.startsWith('unix:') ? undefined : nodeFetch(undefined, clientTls(flags, env, login));
-    const options = { server, token, actor, traceparent, strict: true, onWarning, onUndo };
+    const options = { server, token, actor, traceparent, strict: true, onWarning };
     // Fail over to the login's other nodes only if the user has named no server, because a user who names a server wants exactly that node.
     if (login && fetch && canLearnFrom(server) && chosenBy(flags, env) === undefined) {
       return (await import('./login-nodes.ts')).connectToLogin(login, { ...options, fetch });
@@ -85,7 +84,7 @@ export async function connect(
   const { handle, close } = await withNotice(stderr, db, () => openFolder(isTemporary ? undefined : db, fatal));
   const fetch = fetchOf((request, response) => void handle(request, response));
   return {
-    client: new Client({ server: 'http://localhost', actor, traceparent, fetch, strict: true, onWarning, onUndo }),
+    client: new Client({ server: 'http://localhost', actor, traceparent, fetch, strict: true, onWarning }),
     close,
   };
 }

@@ -13,10 +13,11 @@ export function describeMove(vm: MovedVm, host: string): string {
   return vmTitleOf(moved_from === host ? `VM ${name} stays on ${host}` : `VM ${name} moved${source} to ${host}`, vm);
 }
 
-export function releasesOf({ released }: DeclaredVm): [string, string][] {
+export function releasesOf({ released, kept = [] }: DeclaredVm): [string, string][] {
   const dropped = released.filter(({ replaced_by }) => replaced_by === undefined);
   const replaced = released.filter(({ replaced_by }) => replaced_by !== undefined);
   return [
+    ['Kept', kept.join(', ')],
     ['Released', dropped.map(({ ip }) => ip).join(', ')],
     ...replaced.map((address): [string, string] => ['Replaced', `${address.ip}, which ${protectionOf(address)}`]),
   ];

@@ -3,22 +3,35 @@ import type { AccessOrigin, Since, TenantRemoved, TenantSet } from './events.ts'
 import { type CallerQuota, isSameQuota, quotaOf } from './quota.ts';
 import type { TokenTable } from './token-table.ts';
 
-export interface TenantSpec extends CallerQuota {
+/** An undefined field keeps its value, and null clears it. A list replaces the present one, because adding to it would grant access. */
+export type TenantChange = {
   readonly name: string;
-  readonly vrfs: readonly string[];
+  readonly vrfs?: readonly string[] | null | undefined;
   /** The IDs of the networks that are delegated to the tenant. */
-  readonly networks: readonly string[];
+  readonly networks?: readonly string[] | null | undefined;
   /** A newly generated key, which is used only if the tenant has none yet; see {@link TenantSet}. */
   readonly id_key?: string | undefined;
-}
+} & { readonly [Name in keyof CallerQuota]?: number | null | undefined };
 
 /**
- * Decides to create a tenant, or to replace its VRFs, networks, and quota. Returns no event if nothing changes.
+ * Decides to create a tenant, or to change its VRFs, networks, and quota. Returns no event if nothing changes.
  *
  * @throws PoolError `tenant_conflict` if one of the VRFs or networks belongs to another tenant
  */
-export function decideSetTenant({ tenants }: TokenTable, spec: TenantSpec, origin: AccessOrigin): TenantSet[] {
-  const known = tenants.find(spec.name);
+export function decideSetTenant({ tenants }: TokenTable, change: TenantChange, origin: AccessOrigin): TenantSet[] {
+  const known = tenants.find(change.name);
+  const listOf = (kind: 'vrfs' | 'networks') =>
+    (change[kind] === undefined ? known?.[kind].map(([id]) => id) : change[kind]) ?? [];
+  const limitOf = (name: keyof CallerQuota) =>
+    change[name] === undefined ? known?.[name] : (change[name] ?? undefined);
+  const spec = {
+    ...change,
+    vrfs: listOf('vrfs'),
+    networks: listOf('networks'),
+    addresses: limitOf('addresses'),
+    prefixes: limitOf('prefixes'),
+    requests: limitOf('requests'),
+  };
 
   for (const other of tenants) {
     if (other.name === spec.name) continue;

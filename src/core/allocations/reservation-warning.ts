@@ -49,11 +49,11 @@ export function reservationWarningOf(
   }
 
   if (isOpen) return undefined;
-  // A declaration releases the addresses that it omits, so a complete command is safe only for a VM that has none.
+  // The VM may have several NICs, so the command is complete only if the reservation names one, or the VM is new.
   const remedy =
-    ofVm.length === 0
+    ofVm.length === 0 || owner.nic !== ''
       ? `run: ${declarationOf(network, owner, ip)}`
-      : 'name it when you declare all its NICs (vm set --ip or --nic)';
+      : 'name it when you add the network to a NIC (vm set --ip or --nic)';
   return `${ip} is outside the ranges of the network, and will not be chosen. To give it to ${owner.vm_id}, ${remedy}`;
 }
 

@@ -4,8 +4,6 @@ import { subtractSpans } from '../../base/collections/span.ts';
 import { PoolError } from '../../base/errors.ts';
 import { type Cidr, formatCidr } from '../../base/net/cidr.ts';
 import { DEFAULT_VRF } from '../../base/net/vrf.ts';
-import type { TenantSpec } from '../../core/access/decide-tenant.ts';
-import { tenantCommand } from '../../core/engine/wording/tenant-command.ts';
 import { assertValidNetwork, refuseUnreachable } from '../../core/pool/decide/network-validation.ts';
 import type { Network } from '../../core/pool/network/network.ts';
 import { networkStatusOf } from '../../core/pool/network/network-status.ts';
@@ -28,8 +26,6 @@ export interface RemedyContext {
   readonly isRealized: boolean;
   /** Whether the caller may see hosts, sightings, and tenants. */
   readonly seesSite: boolean;
-  /** The network's tenant with its existing networks, if it has a quota. */
-  readonly tenant: TenantSpec | undefined;
   readonly rooms: RoomFinder;
 }
 
@@ -76,7 +72,7 @@ function problemOf(
 /** Says what keeps the unallocated addresses from new VMs, and how to change that. It is empty if the network is simply too small. */
 function causeOf(
   { room, counts: { used: allocated, capacity } }: AddressShortage,
-  { seesSite, tenant }: RemedyContext,
+  { seesSite }: RemedyContext,
 ): [cause?: string, remedy?: CheckRemedy] {
   const { network, pool, limit, pin, quota } = room;
   const { id, cidrText } = network;
@@ -132,15 +128,18 @@ function causeOf(
         [RAISE_QUOTA, `ippool pool update ${shellWord(name)} -n ${id} --quota COUNT`],
       ];
     case 'tenant_quota':
-      return tenant
-        ? [`the quota of the tenant ${name} allows no more`, ofSite(RAISE_QUOTA, tenantCommand(tenant, 'COUNT'))]
-        : [];
+      return [
+        `the quota of the tenant ${name} allows no more`,
+        ofSite(RAISE_QUOTA, `ippool tenant set ${shellWord(name)} --quota COUNT`),
+      ];
     case 'addresses':
       // A few reservations are usual. They are the cause only if they take more addresses than the VMs do.
       if (!pool && network.reservations.size > 0 && sizeWithoutReservations(network) - capacity > allocated) {
         return ['the rest are reserved or held', ['Delete unused reservations', `ippool reservation list -n ${id}`]];
       }
-      return !pool && capacity === 0n ? ['all are excluded', ['Exclude fewer', `${update} --exclude RANGES`]] : [];
+      return !pool && capacity === 0n
+        ? ['all are excluded', ['Exclude fewer', `${update} --exclude RANGES --only`]]
+        : [];
   }
 }
 

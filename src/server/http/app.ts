@@ -175,7 +175,7 @@ function nodeHandlers(
   const callerIds = new CallerIds(useCases);
   return {
     ...ipHandlers(useCases),
-    ...networkHandlers(useCases, templates, log),
+    ...networkHandlers(useCases, templates),
     ...containerHandlers(useCases, templates),
     ...reshapingHandlers(useCases),
     ...planHandlers(useCases, templates),
@@ -187,8 +187,8 @@ function nodeHandlers(
     ...allocationHandlers(useCases, log, callerIds),
     ...vmHandlers(useCases, log),
     ...hostHandlers(useCases, health),
-    ...joinHandlers(useCases.joins, { cluster, advertiseUrl, tls }, log),
-    ...fencedGroupHandlers(useCases, log),
+    ...joinHandlers(useCases.joins, { cluster, advertiseUrl, tls }),
+    ...fencedGroupHandlers(useCases),
     ...filterHandlers(useCases),
     ...sightingHandlers(useCases),
     ...whyHandlers(useCases),
@@ -206,7 +206,7 @@ function nodeHandlers(
     ...eventHandlers(useCases, callerIds, limits),
     ...importHandlers(useCases, log),
     ...backupHandlers(useCases.backups, version),
-    ...tokenHandlers(useCases, log),
+    ...tokenHandlers(useCases),
     ...webhookHandlers(useCases, deliveries),
     ...nodeListHandlers({ cluster, advertiseUrl, tls }, health),
     ...healthHandlers(health, version, identify),

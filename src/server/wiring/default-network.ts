@@ -164,7 +164,7 @@ export class DefaultNetwork {
    * @param isEmpty whether the store has never had a network. A removed network is added again only if a setting names it
    */
   settle(origin: Origin, isEmpty: boolean): PoolEvent[] {
-    const { network, exclude, strategy, sticky, cooldown } = this.#config;
+    const { network, strategy, sticky, cooldown } = this.#config;
     const known = this.network;
     if (!known) {
       if (network) this.differences = this.#warningsOfReturn(network);
@@ -180,7 +180,7 @@ export class DefaultNetwork {
     const replacement = this.#conflictingFlag(known) === undefined ? undefined : this.#replacementOf(known, origin);
     this.differences = replacement ? start.replacements() : start.differences();
     const settings = {
-      excluded: start.isUnchanged('exclude') ? undefined : exclude,
+      excludedChanges: replacement ? undefined : start.exclusionChanges,
       strategy: start.isUnchanged('strategy') ? undefined : strategy,
       sticky_seconds: start.isUnchanged('sticky') ? undefined : sticky,
       cooldown_seconds: start.isUnchanged('cooldown') ? undefined : cooldown,

@@ -3,7 +3,9 @@ import type { Config } from '../../config/config.ts';
 import { defaultOf } from '../../config/setting-values.ts';
 import { formatAddress } from '../../base/net/address.ts';
 import { formatCidr } from '../../base/net/cidr.ts';
-import { formatRange, normalizeRanges } from '../../base/net/range.ts';
+import type { ListChange } from '../../base/collections/list-change.ts';
+import { formatRange, normalizeRanges, type Range } from '../../base/net/range.ts';
+import { parseStoredRanges, subtractRanges } from '../../core/pool/decide/exclusions.ts';
 import type { Network } from '../../core/pool/network/network.ts';
 
 type Name = 'network' | 'gateway' | 'subnet-length' | 'exclude' | 'strategy' | 'sticky' | 'cooldown';
@@ -12,7 +14,8 @@ type Texts = Readonly<Partial<Record<Name, string>>>;
 /**
  * The settings of `serve` for an existing network. The network records the settings of the last start. A setting that has not changed
  * since then yields to what an operator has set through the API, and a changed setting replaces it. The exceptions are the gateway and the
- * subnet length: if a changed one differs from the network's, `DefaultNetwork.accept` refuses the start.
+ * subnet length: if a changed one differs from the network's, `DefaultNetwork.accept` refuses the start. A changed `--exclude` adds
+ * and removes only the addresses in which it differs from the recorded one.
  *
  * `--network` changes no existing network but the example. A cluster records it only when it creates the network: after a resize, the
  * nodes may get the new value one at a time, and must not lock each other out.
@@ -75,6 +78,18 @@ export class StartSettings {
     return this.#current[name] === this.#before[name];
   }
 
+  /** What `--exclude` has gained and lost since the last start that specified it. */
+  get exclusionChanges(): ListChange<Range> | undefined {
+    if (this.#current.exclude === undefined || this.isUnchanged('exclude')) return undefined;
+    const current = exclusionsIn(this.#current);
+    const before = exclusionsIn(this.#before);
+    const stored = exclusionsIn(this.#stored);
+
+    const dropped = subtractRanges(before, current);
+    const alreadyGone = subtractRanges(dropped, stored);
+    return { add: subtractRanges(current, before), remove: subtractRanges(dropped, alreadyGone) };
+  }
+
   /** Whether the network has the default settings, and the addresses of the last start that specified them. */
   get hasDefaults(): boolean {
     const defaults = { exclude: 'none', strategy: defaultOf('strategy'), sticky: defaultOf('sticky'), cooldown: 0 };
@@ -85,6 +100,7 @@ export class StartSettings {
   /** A sentence for each setting that differs from the network, for the log. */
   differences(): string[] {
     return this.#describeDiffering((name, stored) => {
+      if (name === 'exclude') return this.#describeExclusions();
       if (name === 'network') {
         return `has no effect: ippool allocates from the stored network ${stored}. Update the flag, or omit it`;
       }
@@ -104,13 +120,31 @@ export class StartSettings {
     return this.#describeDiffering(() => `has no effect: ${reason}. Update the flag, or omit it`);
   }
 
-  #describeDiffering(describe: (name: Name, stored: string) => string): string[] {
+  /** Exclusions that were added through the API are no difference, because the flag leaves them alone. */
+  #describeExclusions(): string | undefined {
+    const { add = [], remove = [] } = this.exclusionChanges ?? {};
+    const lifted = subtractRanges(exclusionsIn(this.#current), [...exclusionsIn(this.#stored), ...add]);
+    const parts = [
+      ...(remove.length > 0 ? [`no longer excludes ${listOf(remove.map(formatRange))}`] : []),
+      ...(lifted.length > 0
+        ? [`has no effect: the exclusion of ${listOf(lifted.map(formatRange))} was lifted through the API`]
+        : []),
+    ];
+    return parts.length === 0 ? undefined : parts.join(', and ');
+  }
+
+  #describeDiffering(describe: (name: Name, stored: string) => string | undefined): string[] {
     return (Object.keys(this.#current) as Name[]).flatMap((name) => {
       const current = this.#current[name];
       const stored = this.#stored[name];
-      return stored === undefined || current === stored ? [] : `--${name} ${current} ${describe(name, stored)}`;
+      const text = stored === undefined || current === stored ? undefined : describe(name, stored);
+      return text === undefined ? [] : `--${name} ${current} ${text}`;
     });
   }
+}
+
+function exclusionsIn({ exclude = 'none' }: Texts): Range[] {
+  return exclude === 'none' ? [] : parseStoredRanges(exclude.split(','));
 }
 
 function listOf(ranges: readonly string[]): string {

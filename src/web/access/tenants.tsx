@@ -97,7 +97,9 @@ function EditTenant({ client, tenant, onClose }: EditProps) {
     requests: limitText(tenant.requests),
   });
 
-  const body = { name: name.trim(), vrfs: listOf(vrfs), networks: listOf(networks), ...quotasOf(limits) };
+  // An omitted limit would keep its value, so an empty field must be sent as null.
+  const quotas = { addresses: null, prefixes: null, requests: null, ...quotasOf(limits) };
+  const body = { name: name.trim(), vrfs: listOf(vrfs), networks: listOf(networks), ...quotas };
   const save = async () => {
     // The API would silently replace an existing tenant with the same name.
     if (tenant.name === '' && (await client.tokens.tenants()).some((each) => each.name === body.name)) {

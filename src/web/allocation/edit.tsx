@@ -1,6 +1,5 @@
 import { useState } from 'preact/hooks';
 import type { AllocationChange, Client, NetworkAllocation } from '../../client/client.ts';
-import { updateWithLabels } from '../../api/metadata/label-changes.ts';
 import { userLabelsOf } from '../../core/own-labels.ts';
 import { CurlCommand, Dialog, Field } from '../parts.tsx';
 import { formatAllocation } from '../allocations/addresses.ts';
@@ -39,10 +38,9 @@ export function EditAllocation({ client, allocation, onClose }: AllocationFormPr
     ...(tags !== before.tags && { tags: editedTags(current, tagsIn(before.tags), tagsIn(tags)) }),
     ...(labels !== before.labels && { label_changes: changesBetweenLabels(labelsIn(before.labels), labelsIn(labels)) }),
   });
-  const read = () => client.allocations.get(id);
   // The service replaces tags as a whole, so the edits are applied to the latest ones.
   const save = async (send: (body: AllocationChange) => Promise<NetworkAllocation>) =>
-    updateWithLabels(changeOf(await read()), send, read);
+    send(changeOf(await client.allocations.get(id)));
 
   return (
     <Dialog

@@ -1,6 +1,5 @@
 import { useState } from 'preact/hooks';
 import type { AllocationChange, Client, NetworkAllocation } from '../../client/client.ts';
-import { updateWithLabels } from '../../api/metadata/label-changes.ts';
 import { HOUR_SECONDS } from '../../base/time-units.ts';
 import { userLabelsOf } from '../../core/own-labels.ts';
 import type { PageProps } from '../page.ts';
@@ -49,11 +48,7 @@ function send(
   { id }: NetworkAllocation,
   change: AllocationChange,
 ) {
-  return updateWithLabels(
-    change,
-    (body) => allocations[method](id, body),
-    () => allocations.get(id),
-  );
+  return allocations[method](id, change);
 }
 
 const titleOf = (verb: string, [first, ...others]: readonly NetworkAllocation[]) =>

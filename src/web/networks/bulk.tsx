@@ -1,6 +1,5 @@
 import { useState } from 'preact/hooks';
 import type { Client, ListedNetwork, NetworkChange } from '../../client/client.ts';
-import { updateWithLabels } from '../../api/metadata/label-changes.ts';
 import { TIERS } from '../../api/metadata/metadata-fields.ts';
 import { CurlCommand, Dialog, Field } from '../parts.tsx';
 import { useLabelChange } from '../settings/label-change.tsx';
@@ -41,13 +40,7 @@ async function forEach(networks: readonly ListedNetwork[], act: (network: Listed
 
 /** Makes the same change to each network. */
 function updateAll(client: Client, networks: readonly ListedNetwork[], change: NetworkChange) {
-  return forEach(networks, ({ id }) =>
-    updateWithLabels(
-      change,
-      (each) => client.networks.update(id, each),
-      () => client.networks.get(id),
-    ),
-  );
+  return forEach(networks, ({ id }) => client.networks.update(id, change));
 }
 
 /** Lists the selected networks, because a search or a collapsed container may hide some of their rows. */

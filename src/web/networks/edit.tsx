@@ -6,7 +6,6 @@ import {
   type NetworkAllocation,
   type NetworkChange,
 } from '../../client/client.ts';
-import { updateWithLabels } from '../../api/metadata/label-changes.ts';
 import { fullTitleOf } from '../../api/wording/network-title.ts';
 import { allocationNameOf } from '../allocations/name.tsx';
 import { reserveForRouter, singleAllocationAt } from '../network/gateway.ts';
@@ -57,14 +56,13 @@ export function EditNetwork({ client, network, onClose }: FormProps) {
     const preview = (change: NetworkChange) => networks.update(network.id, { ...change, dry_run: true });
     // The router's address is still allocated, so only the other settings can be tried. Their errors may come from the missing gateway.
     if (offer?.isRouter) await preview(others).catch(() => undefined);
-    else await updateWithLabels(body, preview, () => Promise.resolve(current)).catch(explain);
+    else await preview(body).catch(explain);
   };
 
   const send = async (change: NetworkChange) => {
     if (!isChanged) return [];
     if (offer?.isRouter && !('dry_run' in change && change.dry_run)) await reserveForRouter(client, offer.allocation);
-    const update = (each: NetworkChange) => client.networks.update(network.id, each);
-    return [await updateWithLabels(change, update, () => client.networks.get(network.id)).catch(explain)];
+    return [await client.networks.update(network.id, change).catch(explain)];
   };
 
   return (

@@ -25,7 +25,6 @@ export const TESTED_ELSEWHERE: Readonly<Record<string, readonly string[]>> = {
     'core/store/journal/repair.ts: journal repair',
   ],
   'test/cli/exchange/whole-file.extended.test.ts': ['importer/checks/stored-devices.ts: allocation renew'],
-  'test/cli/losses.test.ts': ['server/http/vm-losses.ts: vm set', 'server/http/vm-losses.ts: release'],
   'test/cli/vm-changes.test.ts': ['cli/actions/declare-by-name.ts: vm set'],
   'test/cli/find-vm.test.ts': ['cli/actions/declare-by-name.ts: vm set'],
   'test/cli/nics.test.ts': ['cli/advice/loose-addresses.ts: release', 'cli/advice/loose-addresses.ts: vm set'],

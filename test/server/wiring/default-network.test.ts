@@ -63,13 +63,30 @@ describe('a change through the API', () => {
     assert.deepEqual(site.start({}), { ...changed, log: [] });
   });
 
-  it('restarting the server with a changed --exclude overrides the value set through the API, but a changed --gateway is refused', () => {
+  it('restarting the server with a changed --exclude keeps the exclusions from the API, but a changed --gateway is refused', () => {
     const site = restarts();
     site.start(flags);
     site.change(change);
     const { excluded, log } = site.start({ exclude: [range('172.16.0.6')] });
-    assert.deepEqual([excluded, log], [['172.16.0.6'], ['--exclude 172.16.0.6 replaces 172.16.0.7']]);
+    assert.deepEqual([excluded, log], [['172.16.0.6-172.16.0.7'], []]);
     assert.throws(() => site.start({ gateway: address('172.16.0.3') }), { code: 'data_mismatch' });
+  });
+
+  it('a start lifts only the exclusions that --exclude has lost, and is silent about those from the API', () => {
+    const site = restarts();
+    const startWith = (...texts: string[]) => {
+      const { excluded, log } = site.start({ exclude: texts.map(range) });
+      return [excluded, log];
+    };
+    startWith('172.16.0.10-172.16.0.19');
+    site.change({ excludedChanges: { add: [range('172.16.0.50')] } });
+
+    assert.deepEqual(startWith('172.16.0.10-172.16.0.19'), [['172.16.0.10-172.16.0.19', '172.16.0.50'], []]);
+    assert.deepEqual(startWith('172.16.0.12-172.16.0.20'), [
+      ['172.16.0.12-172.16.0.20', '172.16.0.50'],
+      ['--exclude 172.16.0.12-172.16.0.20 no longer excludes 172.16.0.10-172.16.0.11'],
+    ]);
+    assert.deepEqual(startWith()[0], ['172.16.0.50']);
   });
 });
 

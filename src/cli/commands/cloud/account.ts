@@ -2,7 +2,9 @@ import type { Account, AccountRequest } from '../../../client/client.ts';
 import { plural } from '../../../base/plural.ts';
 import type { Command } from '../../command.ts';
 import { choicesOf, MAP_FLAG } from '../../exchange/read-flags.ts';
-import { METADATA_FLAGS, metadataIn } from '../../flags/metadata.ts';
+import { changeEntries, changeList, type EntryChanges } from '../../../base/collections/list-change.ts';
+import { listUpdateIn, ONLY_GIVEN_FLAG } from '../../flags/lists.ts';
+import { METADATA_CHANGE_FLAGS, metadataChangesIn } from '../../flags/metadata.ts';
 import { defined } from '../../parse/input.ts';
 import { IGNORE_FLAG, removeEach } from '../../actions/remove.ts';
 import type { ListLayout } from '../../output/table.ts';
@@ -40,21 +42,33 @@ export const accountSet: Command = {
     { name: 'platform', kind: 'text', help: 'Platform, such as kvm' },
     { name: 'tier', kind: 'text', help: 'Tier: dev, stg, sbx, prd' },
     { name: 'environment', kind: 'text', help: 'Environment, such as production' },
-    { name: 'regions', kind: 'list', help: 'Regions, separated by commas' },
-    ...METADATA_FLAGS.filter(({ name }) => name === 'labels'),
+    { name: 'regions', kind: 'list', help: 'Add regions, separated by commas; REGION- removes one, and none all' },
+    ...METADATA_CHANGE_FLAGS.filter(({ name }) => name === 'labels'),
+    ONLY_GIVEN_FLAG,
   ],
   flagGroups: { Details: ['platform', 'tier', 'environment', 'labels'] },
   examples: ['account set aws:123456789012 --name shop --regions eu-west-1,us-east-1'],
   run: async ({ input, out, client }) => {
-    const texts = TEXTS.map((name) => [name, input.text(name.replace('_', '-'))] as const);
-    const { labels } = metadataIn(input) as Pick<AccountRequest, 'labels'>;
+    const { operand: key = '' } = input;
+    const regions = listUpdateIn(input, 'regions');
+    const { labels, label_changes } = metadataChangesIn(input) as Pick<AccountRequest, 'labels'> & {
+      label_changes?: EntryChanges;
+    };
+    const { accounts } = await client();
+    const known = input.on('only') ? undefined : (await accounts.list()).find((each) => each.key === key);
+
+    // A response shows a missing text as "" or null.
+    const texts = TEXTS.map(
+      (name) => [name, input.text(name.replace('_', '-')) ?? (known?.[name] || undefined)] as const,
+    );
+    const changedLabels = Object.fromEntries(changeEntries(Object.entries(known?.labels ?? {}), label_changes ?? {}));
     const request = defined({
-      key: input.operand ?? '',
+      key,
       ...Object.fromEntries(texts),
-      regions: input.list('regions'),
-      labels,
+      regions: regions.whole ?? changeList(known?.regions, regions.changes ?? {}),
+      labels: labels === undefined ? changedLabels : labels,
     });
-    const account = await (await client()).accounts.set(request);
+    const account = await accounts.set(request);
     await out.value(account, `Account ${account.key} changed successfully`, [
       ['Name', account.name],
       ['Regions', account.regions.join(', ')],

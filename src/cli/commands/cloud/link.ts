@@ -5,6 +5,7 @@ import { type Command, NETWORK_FLAG, VRF_FLAG } from '../../command.ts';
 import { formatDetails } from '../../output/details.ts';
 import { defined, missingInputError } from '../../parse/input.ts';
 import type { ListLayout, OutputColumn } from '../../output/table.ts';
+import { keptFacts, ONLY_GIVEN_FLAG } from '../../flags/lists.ts';
 import { viewFlags } from '../../output/view.ts';
 import { futureProviderFlag } from '../../flags/provider-flag.ts';
 
@@ -177,7 +178,7 @@ const ruleSet: Command = {
   words: 'rule set',
   group,
   operand: '<name>',
-  help: 'Create or replace a rule for VRF mapping, drift severity, or unseen addresses',
+  help: 'Create or change a rule for VRF mapping, drift severity, or unseen addresses',
   flags: [
     { name: 'kind', kind: 'text', choices: DRIFT_KIND_WORDS, help: 'For drift of this kind' },
     futureProviderFlag('For this provider'),
@@ -191,6 +192,7 @@ const ruleSet: Command = {
       kind: 'text',
       help: 'Days before an allocated address counts as unseen: 1 to 30 (default: 7)',
     },
+    ONLY_GIVEN_FLAG,
   ],
   examples: ["rule set tenants --provider openstack --to-vrf 'os-{id}'", 'rule set labs --tag env=lab --severity info'],
   run: async ({ input, out, client }) => {
@@ -202,8 +204,11 @@ const ruleSet: Command = {
       severity: input.oneOf('severity', DRIFT_SEVERITIES),
       unseen_days: input.whole('unseen-days', 1, 30),
     });
-    const rule = await (await client()).drift.setRule({ name: input.operand ?? '', ...facts });
-    await out.value(rule, `Rule ${rule.name} set successfully`);
+    const { operand: name = '' } = input;
+    const { drift } = await client();
+    const known = input.on('only') ? undefined : (await drift.rules()).find((each) => each.name === name);
+    const rule = await drift.setRule({ ...known, ...facts, name });
+    await out.value(rule, `Rule ${rule.name} set successfully`, keptFacts(known, facts));
     return 0;
   },
 };

@@ -5,6 +5,7 @@ import type { Command } from '../../command.ts';
 import { formatDetails } from '../../output/details.ts';
 import { defined, type Input, flagError } from '../../parse/input.ts';
 import type { ListLayout } from '../../output/table.ts';
+import { keptFacts, ONLY_GIVEN_FLAG } from '../../flags/lists.ts';
 import { viewFlags } from '../../output/view.ts';
 import { futureProviderFlag } from '../../flags/provider-flag.ts';
 
@@ -68,8 +69,9 @@ const policySet: Command = {
     {
       name: 'may-delete',
       kind: 'list',
-      help: 'IDs of subnets that may be deleted even if in use or not created by ippool',
+      help: 'IDs of subnets that may be deleted even if in use or not created by ippool; replaces the list, and none clears it',
     },
+    ONLY_GIVEN_FLAG,
   ],
   flagGroups: { Conditions: ['provider', 'account', 'severity', 'kind', 'min-size', 'max-size'] },
   examples: [
@@ -86,10 +88,14 @@ const policySet: Command = {
       max_size: sizeOf(input, 'max-size'),
       approvals: input.oneOf('approvals', APPROVAL_WORDS),
       expires_seconds: input.seconds('expires'),
-      may_delete: input.list('may-delete'),
+      may_delete: input.clearableList('may-delete'),
     });
-    const policy = await (await client()).proposals.setPolicy({ name: input.operand ?? '', ...facts });
-    await out.value(policy, `Policy ${policy.name} set successfully`);
+    const { operand: name = '' } = input;
+    const { proposals } = await client();
+    const known = input.on('only') ? undefined : (await proposals.policies()).find((each) => each.name === name);
+    const { may_delete = [], ...rest }: Policy = { ...known, ...facts, name };
+    const policy = await proposals.setPolicy({ ...rest, ...(may_delete.length > 0 && { may_delete }) });
+    await out.value(policy, `Policy ${policy.name} set successfully`, keptFacts(known, facts));
     return 0;
   },
 };

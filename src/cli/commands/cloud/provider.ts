@@ -4,6 +4,8 @@ import type { Command } from '../../command.ts';
 import { defined, type Input, missingInputError, flagError } from '../../parse/input.ts';
 import { IGNORE_FLAG, removeEach } from '../../actions/remove.ts';
 import type { ListLayout } from '../../output/table.ts';
+import { changeEntries } from '../../../base/collections/list-change.ts';
+import { keptFacts, ONLY_GIVEN_FLAG } from '../../flags/lists.ts';
 import { viewFlags } from '../../output/view.ts';
 
 const timeColumn = (name: string, head: string, rank: number, read: (provider: Provider) => string | null) => ({
@@ -40,37 +42,54 @@ export const providerAdd: Command = {
   aliases: ['provider set'],
   group: 'Discovery',
   operand: '<name>',
-  help: 'Add a cloud or hypervisor to discover, or replace its settings',
+  help: 'Add a cloud or hypervisor to discover, or change its settings',
   flags: [
     { name: 'type', kind: 'text', help: 'Provider type; see ippool provider types' },
-    { name: 'set', kind: 'list', help: 'Provider setting as NAME=VALUE; repeat the flag for more' },
+    {
+      name: 'set',
+      kind: 'list',
+      help: 'Provider setting as NAME=VALUE, or NAME- to remove it; repeat the flag for more',
+    },
     { name: 'every', kind: 'text', help: 'Time between syncs, such as 1h; 0: on request only', fallback: '15m' },
     {
       name: 'reclaim',
       kind: 'list',
-      help: 'Release the addresses of VMs on these hosts that the provider no longer lists',
+      help: 'Release the addresses of VMs on these hosts that the provider no longer lists; replaces the list, and none clears it',
     },
     { name: 'grace', kind: 'text', help: 'With --reclaim: how long a VM must have been missing', fallback: '10m' },
+    ONLY_GIVEN_FLAG,
   ],
   examples: ['provider add lab --type fake --set subnets=5 --every 1h'],
   run: async ({ input, out, client }) => {
-    const type = input.text('type');
+    const { operand: name = '' } = input;
+    const texts = [input.flags.set ?? []].flat().map(String);
+    const removed = texts.flatMap((text) => /^([^=]+)-$/.exec(text)?.[1] ?? []);
+    const settings = parseSettings(texts.filter((text) => !/^[^=]+-$/.test(text)));
+    const changes = { ...Object.fromEntries(removed.map((each) => [each, null])), ...settings };
+    const { providers } = await client();
+    const known = (await providers.list()).find((each) => each.name === name);
+    const type = input.text('type') ?? known?.type;
     if (type === undefined) throw missingInputError('the provider type', 'provider add lab --type fake');
-    const hosts = input.list('reclaim');
-    const grace_seconds = input.seconds('grace');
-    if (!hosts && grace_seconds !== undefined) throw flagError('grace', 'has no effect without --reclaim');
+
+    // The settings of one type mean nothing to another.
+    const kept = input.on('only') || known?.type !== type ? undefined : known;
+    const hosts = input.clearableList('reclaim') ?? kept?.reclaim?.hosts ?? [];
+    const grace = input.seconds('grace');
+    if (hosts.length === 0 && grace !== undefined) throw flagError('grace', 'has no effect without --reclaim');
     const request = defined({
-      name: input.operand ?? '',
+      name,
       type,
-      settings: readSetFlags(input),
-      interval_seconds: input.seconds('every'),
-      reclaim: hosts && defined({ hosts, grace_seconds }),
+      settings: Object.fromEntries(changeEntries(Object.entries(kept?.settings ?? {}), changes)),
+      interval_seconds: input.seconds('every') ?? kept?.interval_seconds,
+      reclaim:
+        hosts.length === 0 ? undefined : defined({ hosts, grace_seconds: grace ?? kept?.reclaim?.grace_seconds }),
     });
-    const provider = await (await client()).providers.set(request);
+    const provider = await providers.set(request);
     const { interval_seconds: seconds } = provider;
     await out.value(provider, `Provider ${provider.name} set up successfully`, [
       ['Type', provider.type],
       ['Syncs', seconds === 0 ? 'on request' : `every ${seconds} s`],
+      ...keptFacts(kept?.settings, changes),
       ['Reclaims on', provider.reclaim?.hosts.join(', ')],
     ]);
     return 0;
@@ -79,8 +98,12 @@ export const providerAdd: Command = {
 
 /** Reads the --set flags. Unlike most lists, they are not split at commas, because a value such as `regions` may contain commas. */
 export function readSetFlags({ flags }: Input): Record<string, string> {
-  const pairs = [flags.set ?? []].flat().map((text) => {
-    const [, name, value = ''] = /^([^=]+)=(.*)$/s.exec(String(text)) ?? [];
+  return parseSettings([flags.set ?? []].flat().map(String));
+}
+
+function parseSettings(texts: readonly string[]): Record<string, string> {
+  const pairs = texts.map((text) => {
+    const [, name, value = ''] = /^([^=]+)=(.*)$/s.exec(text) ?? [];
     if (name === undefined) throw flagError('set', 'must be NAME=VALUE, such as subnets=5');
     return [name, value] as const;
   });

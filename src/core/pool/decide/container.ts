@@ -4,6 +4,7 @@ import { DEFAULT_VRF, isVrfName, VRF_RULE } from '../../../base/net/vrf.ts';
 import type { Container } from '../tree/container.ts';
 import type { ContainerEvent, Origin } from '../events/events.ts';
 import type { ContainerSettings } from '../network/network-settings.ts';
+import { type TagsChange, withTagChanges } from '../../own-labels.ts';
 import { changeMetadata, type MetadataChange } from '../network/metadata.ts';
 import { type LifecycleSpec, lifecycleOf } from '../network/network-status.ts';
 import type { AddressSpace } from '../address-space.ts';
@@ -12,13 +13,12 @@ import { assertUniqueName } from './network-validation.ts';
 import { changedSettings } from './changed-settings.ts';
 
 /** The requested settings of a container. An undefined field stays unchanged or unset; null removes it. */
-export interface ContainerSpec extends LifecycleSpec {
+export interface ContainerSpec extends LifecycleSpec, Pick<TagsChange, 'tags' | 'tagChanges'> {
   /** Set when the container is added, and never changed. */
   readonly vrf?: string | undefined;
   readonly cidr?: Cidr | undefined;
   readonly name?: string | null | undefined;
   readonly description?: string | null | undefined;
-  readonly tags?: readonly string[] | undefined;
   readonly meta?: MetadataChange | undefined;
 }
 
@@ -105,7 +105,7 @@ export function decideRemoveContainer(container: Container, origin: Origin, keep
 function settingsOf(spec: ContainerSpec, before: ContainerSettings): ContainerSettings {
   const name = spec.name === undefined ? before.name : spec.name;
   const description = spec.description === undefined ? before.description : spec.description;
-  const tags = spec.tags ?? before.tags ?? [];
+  const tags = withTagChanges(spec.tags ?? before.tags, spec.tagChanges) ?? [];
   const meta = changeMetadata(before.meta, spec.meta);
   if (meta?.fixed_macs) {
     const text = 'fixed_macs cannot be set on a container, which provides no addresses: set it on a network';

@@ -4,6 +4,7 @@ import { type Cidr, contains, firstHost, formatCidr, lastAddress, lastHost, over
 import { formatRange, normalizeRanges, parseRange, type Range } from '../../../base/net/range.ts';
 import { findSpecialUse } from '../../../base/net/special-use.ts';
 import { DEFAULT_VRF, isVrfName, VRF_RULE } from '../../../base/net/vrf.ts';
+import type { ListChange } from '../../../base/collections/list-change.ts';
 import { PoolError } from '../../../base/errors.ts';
 import { plural } from '../../../base/plural.ts';
 import type { Origin, PoolEvent } from '../events/events.ts';
@@ -16,6 +17,7 @@ import { isScattered } from '../network/scattered.ts';
 import { restorableFor } from '../snapshot/snapshot.ts';
 import { Assignable } from '../space/assignable.ts';
 import { refuseUnusable } from './announced.ts';
+import { changeExclusions, parseStoredRanges } from './exclusions.ts';
 import { refuseInvalidFixedMacs, refuseOtherMacs } from './fixed-macs.ts';
 import { inUseError, refuseOrphans, reservationsOutside } from './in-use.ts';
 import { assertValidNetwork, refuseUnreachable } from './network-validation.ts';
@@ -39,6 +41,8 @@ export interface NetworkSpec extends LifecycleSpec, TagsChange {
   /** Lets allocations stay outside new `ranges`. Not stored. */
   readonly keep_allocations?: boolean | undefined;
   readonly excluded?: readonly Range[] | undefined;
+  /** Applied after `excluded`. */
+  readonly excludedChanges?: ListChange<Range> | undefined;
   /** Only for a new network: how many host addresses at the start and at the end to exclude, in addition to `excluded`. */
   readonly reserve_first?: number | null | undefined;
   readonly reserve_last?: number | null | undefined;
@@ -260,7 +264,7 @@ function settingsOf(
     routerAt({ family: cidr.family, value: gateway });
   }
 
-  const excluded = spec.excluded ? rangeTexts(cidr, spec.excluded, 'excluded') : before.excluded;
+  const excluded = exclusionsAfter(cidr, before.excluded, spec);
   const assignable = () => new Assignable(cidr, gateway, { ranges, excluded, ...(meta && { meta }) }, [], 0n).spans;
   const pools = poolsFor(cidr, spec.pools, before.pools ?? [], assignable);
 
@@ -285,6 +289,15 @@ function settingsOf(
     ...(before.retired && { retired: before.retired }),
     ...(meta ? { meta } : {}),
   };
+}
+
+function exclusionsAfter(cidr: Cidr, before: readonly string[], spec: NetworkSpec): readonly string[] {
+  const listed = spec.excluded ? rangeTexts(cidr, spec.excluded, 'excluded') : before;
+  if (!spec.excludedChanges) return listed;
+
+  // Check only the new ranges, because an older one may lie outside a network that has shrunk.
+  rangeTexts(cidr, spec.excludedChanges.add ?? [], 'excluded');
+  return changeExclusions(parseStoredRanges(listed), spec.excludedChanges).map(formatRange);
 }
 
 /** Returns the ranges that `reserve_first` and `reserve_last` exclude at the two ends of a network. */

@@ -1,3 +1,5 @@
+import type { ListChange } from '../../../base/collections/list-change.ts';
+import { withTagChanges } from '../../own-labels.ts';
 import { type Allocation, attributesOf, identityOf, ownerOf } from '../allocation/allocation.ts';
 import { isSignOfLife } from '../allocation/leak-mark.ts';
 import type { Attributes, IpUpdated, Origin, PoolEvent } from '../events/events.ts';
@@ -10,7 +12,7 @@ import { ipFieldsOf } from './release.ts';
 /** A requested change of attributes. An undefined field stays unchanged; null removes it. */
 export type AttributesSpec = {
   readonly [Name in Exclude<keyof Attributes, 'meta'>]?: Attributes[Name] | null | undefined;
-} & { readonly meta?: MetadataChange | undefined };
+} & { readonly meta?: MetadataChange | undefined; readonly tagChanges?: ListChange | undefined };
 
 /** Changes attributes of an allocation; no event when nothing differs. @throws PoolError `mac_taken`, `address_reserved` */
 export function decideUpdate(
@@ -55,9 +57,13 @@ export function merge(before: Attributes, spec: AttributesSpec): Attributes {
   const after: Record<string, unknown> = { ...before };
   for (const name in spec) {
     const value = spec[name as keyof Attributes];
-    if (value === undefined) continue;
+    if (value === undefined || name === 'tagChanges') continue;
     if (name === 'meta') after.meta = changeMetadata(before.meta, spec.meta);
     else after[name] = value === null || (Array.isArray(value) && value.length === 0) ? undefined : value;
+  }
+  if (spec.tagChanges) {
+    const tags = withTagChanges(after.tags as Attributes['tags'], spec.tagChanges);
+    after.tags = tags?.length === 0 ? undefined : tags;
   }
   if (before.missing_since !== undefined && isSignOfLife(spec)) after.missing_since = undefined;
   return attributesOf(after);

@@ -1,4 +1,13 @@
+import {
+  changeEntries,
+  changeList,
+  type EntryChanges,
+  type ListChange,
+  withinLimit,
+} from '../../../base/collections/list-change.ts';
 import { PoolError } from '../../../base/errors.ts';
+import { dnsName, MAX_ALIASES } from '../../../base/net/host-name.ts';
+import { MAX_FIXED_MACS, MAX_ROUTES } from '../../../base/net/list-limits.ts';
 import {
   changeLabels,
   countMarks,
@@ -98,7 +107,16 @@ export function announcedBy({
 /** A requested change of metadata. An undefined field stays unchanged; null or false removes it. */
 export type MetadataChange = {
   readonly [Field in keyof AnyMetadata]?: AnyMetadata[Field] | null | undefined;
-} & LabelsChange;
+} & LabelsChange &
+  ItemChanges;
+
+/** Changes of single items. Each is applied after the change of its whole list. */
+interface ItemChanges {
+  readonly aliasChanges?: ListChange | undefined;
+  /** Next hops by destination. */
+  readonly routeChanges?: EntryChanges | undefined;
+  readonly fixedMacChanges?: EntryChanges | undefined;
+}
 
 /**
  * Returns the metadata after a change, with its fields sorted so that equal metadata serializes to equal JSON. Marks that the change does
@@ -108,14 +126,38 @@ export type MetadataChange = {
  */
 export function changeMetadata(before: AnyMetadata | undefined, change?: MetadataChange): AnyMetadata | undefined {
   if (!before && !change) return undefined;
-  const { labels, labelChanges, marks, ...others } = change ?? {};
+  const { labels, labelChanges, marks, aliasChanges, routeChanges, fixedMacChanges, ...others } = change ?? {};
   const after: Record<string, unknown> = { ...before };
   for (const [field, value] of Object.entries(others)) if (value !== undefined) after[field] = sorted(value);
   if (labels !== undefined || labelChanges || marks) {
     after.labels = sorted(labelsAfter(before, { labels, labelChanges, marks }));
   }
+
+  if (aliasChanges) after.aliases = aliasesAfter(after, aliasChanges);
+  if (routeChanges) after.routes = routesAfter(after, routeChanges);
+  if (fixedMacChanges) after.fixed_macs = sorted(fixedMacsAfter(after, fixedMacChanges));
+
   const fields = Object.entries(after).filter(([, value]) => !isNothing(value));
   return fields.length === 0 ? undefined : Object.fromEntries(fields.sort(byName));
+}
+
+function aliasesAfter({ aliases }: AnyMetadata, changes: ListChange): string[] {
+  const after = changeList(aliases, changes, (alias) => dnsName(alias) ?? alias);
+  return withinLimit(after, MAX_ALIASES, 'aliases');
+}
+
+/** A list may have several routes to one destination. Those stay, unless the change names that destination. */
+function routesAfter({ routes }: AnyMetadata, changes: EntryChanges): NetworkRoute[] {
+  const kept = (routes ?? []).filter(({ to, via }) => changes[to] === undefined || changes[to] === via);
+  const added = Object.entries(changes).flatMap(([to, via]) =>
+    via === null || kept.some((route) => route.to === to) ? [] : { to, via },
+  );
+  return withinLimit([...kept, ...added], MAX_ROUTES, 'routes');
+}
+
+function fixedMacsAfter({ fixed_macs }: AnyMetadata, changes: EntryChanges): Record<string, string> {
+  const entries = changeEntries(Object.entries(fixed_macs ?? {}), changes);
+  return Object.fromEntries(withinLimit(entries, MAX_FIXED_MACS, 'fixed_macs'));
 }
 
 /** @throws PoolError `invalid_request` if the change adds too many labels or marks */

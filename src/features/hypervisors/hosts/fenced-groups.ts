@@ -36,19 +36,6 @@ export class FencedGroups {
     return groupOf(this.#require(name));
   }
 
-  /** Returns a group without the hosts and VMs that no longer exist. An unknown group has no members. */
-  async membersOf(scope: Scope, name: string): Promise<FencedGroup> {
-    const { hosts, transactions } = this.#options;
-    requireWholeSite(scope, 'fenced groups');
-    await transactions.latest();
-    const { hosts: names = [], vms = [] } = hosts.groups.all.get(name) ?? {};
-    return {
-      name,
-      hosts: names.filter((host) => hosts.all.has(host)),
-      vms: vms.filter((vmId) => this.#mayBeVm(scope, vmId)),
-    };
-  }
-
   /** Creates or replaces a group. Only new members are checked. @throws PoolError `invalid_request`, `host_not_found` */
   async set(scope: Scope, { name, hosts: names, vms }: FencedGroup): Promise<FencedGroup> {
     const { hosts, changes } = this.#options;

@@ -11,6 +11,7 @@ import type { Affected, Assurances, Decision, Earmark } from '../../../core/engi
 import { ownerLockKey } from '../../../core/engine/commit/inflight.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
+import { amend, type Amendment } from './amendment.ts';
 import { type ChangeOptions, commitOnLatest } from './commit.ts';
 import type { Declaration, DeclaredNic } from './declaration.ts';
 import { DeclarationDraft } from './draft.ts';
@@ -30,8 +31,9 @@ export interface DeclarationResult {
   readonly released: readonly GivenUpAddress[];
 }
 
-export interface DeclarationChange extends DeclarationResult {
-  readonly before: Vm;
+interface DeclarationChange extends DeclarationResult {
+  /** After an amendment: the fixed addresses that it did not name. */
+  readonly kept?: readonly LocatedAllocation[] | undefined;
 }
 
 interface Removal extends VmReference {
@@ -72,25 +74,28 @@ export class VmChanges {
   /**
    * Allocates the declared addresses that the VM lacks, and releases the addresses that only an earlier declaration listed. It never
    * releases a floating or attached address, or an address that is being renumbered. During a migration, a declaration that would release
-   * an address is refused. So is one that would release what a later request has been given.
+   * an address is refused. So is one that would release what a later request has been given. An amendment releases only
+   * what it names.
    *
    * @throws PoolError as {@link SlotMatcher.match}, {@link placementOf}, and an allocation; `ambiguous_vrf`
    */
-  declare(scope: Scope, declaration: Declaration, options: ChangeOptions = {}): Promise<DeclarationChange> {
+  declare(scope: Scope, request: Declaration | Amendment, options: ChangeOptions = {}): Promise<DeclarationChange> {
     const { transactions } = this.#options;
+    const affected = () => {
+      const { declaration, dropped, kept } =
+        'nics' in request ? { declaration: request } : amend(this.#options, scope, request);
+      return { ...this.#replacing(scope, declaration, dropped), declaration, kept };
+    };
+    const decide = (origin: Origin, earmark: Earmark, subject: ReturnType<typeof affected>) => {
+      const decision = this.#decide(scope, subject.declaration, subject, origin, earmark);
+      return { ...decision, result: { ...decision.result, kept: subject.kept } };
+    };
+
     const declared = transactions.order.runRelease((turn) =>
-      commitOnLatest(
-        transactions,
-        scope,
-        () => this.#replacing(scope, declaration),
-        (origin, earmark, subject) => this.#decide(scope, declaration, subject, origin, earmark),
-        options,
-        turn,
-      ),
+      commitOnLatest(transactions, scope, affected, decide, options, turn),
     );
-    return options.dryRun
-      ? declared
-      : this.#counted(declared, declaration.nics.flatMap(({ networks }) => networks).length);
+    const nics = 'nics' in request ? request.nics : request.changedNics;
+    return options.dryRun ? declared : this.#counted(declared, nics.flatMap(({ networks }) => networks).length);
   }
 
   /**
@@ -185,20 +190,23 @@ export class VmChanges {
     return { ...affectedOf(link?.uuid ?? declaration.vmId, locked, slots), slots, existing, releasable: [] };
   }
 
-  #replacing(scope: Scope, declaration: Declaration): Subject {
+  /** @param dropped what may be released, instead of all that earlier declarations have listed */
+  #replacing(scope: Scope, declaration: Declaration, dropped?: readonly LocatedAllocation[]): Subject {
     const { finder, realms } = this.#options;
     const { vmId } = declaration;
     const visible = finder.visible(scope, declaration);
     const slots = this.#matcher.match(scope, declaration, visible);
     const earlier = visible.filter(isDeclared);
-    const own = realms.of(slots.length === 0 ? earlier.slice(0, 1) : slots);
+    const own = realms.of([...(slots.length === 0 ? earlier.slice(0, 1) : slots), ...(dropped ?? [])]);
     const isOwn = ({ network }: LocatedAllocation) => own.includes(realms.keyOf(network));
     if (!earlier.every(isOwn)) {
       throw severalRealmsError(vmId, [...slots, ...earlier], 'first release the addresses that it gives up');
     }
     const existing = finder.onAnyHost(scope, declaration).filter(isOwn);
+    const mayGo = (located: LocatedAllocation) =>
+      dropped ? dropped.some((each) => isSameAllocation(each, located)) : isDeclared(located);
     const releasable = existing.filter(
-      (located) => isDeclared(located) && !located.allocation.attributes.floating && !finder.isBeingRenumbered(located),
+      (located) => mayGo(located) && !located.allocation.attributes.floating && !finder.isBeingRenumbered(located),
     );
     const filled = declaration.replace ? withPredecessors(slots, releasable) : slots;
     return { ...affectedOf(vmId, existing, slots), slots: filled, existing, releasable };
@@ -271,7 +279,7 @@ export class VmChanges {
       events,
       confirmed: declared,
       workload: request.workload,
-      result: { vm, before, created: existing.length === 0 && declared.length > 0, declared, released },
+      result: { vm, created: existing.length === 0 && declared.length > 0, declared, released },
     };
   }
 }

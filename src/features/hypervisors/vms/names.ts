@@ -10,7 +10,7 @@ export interface VmNames {
 }
 
 /** A change of the names. Undefined leaves a name unchanged, and null or an empty value removes it. */
-export type NamesChange = Pick<MetadataChange, 'aliases' | 'ptr'>;
+export type NamesChange = Pick<MetadataChange, 'aliases' | 'aliasChanges' | 'ptr'>;
 
 /** Whether an address gets the names of its VM. A floating address is named after a service instead. @param vmName the VM's host name */
 export function sharesNames({ floating, hostname }: Attributes, vmName: string | undefined): boolean {
@@ -32,6 +32,9 @@ export function vmNamesOf(all: readonly LocatedAllocation[], vmName: string | un
 }
 
 /** Returns the aliases and the PTR name for a new address. It inherits them from its VM, unless the request changes them. */
-export function inheritedNames(vm: VmNames, { aliases = vm.aliases, ptr = vm.ptr }: NamesChange = {}): NamesChange {
-  return { aliases, ptr };
+export function inheritedNames(
+  vm: VmNames,
+  { aliases = vm.aliases, aliasChanges, ptr = vm.ptr }: NamesChange = {},
+): NamesChange {
+  return { aliases, aliasChanges, ptr };
 }

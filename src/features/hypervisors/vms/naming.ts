@@ -22,11 +22,6 @@ interface NamingRequest extends VmReference {
   readonly names: NamesChange;
 }
 
-interface Renamed {
-  readonly before: Vm;
-  readonly vm: Vm;
-}
-
 /**
  * Changes the names of a VM. Unlike a declaration, it needs no list of the VM's NICs, which an agent may be maintaining.
  */
@@ -38,7 +33,7 @@ export class VmNaming {
   }
 
   /** @throws PoolError `allocation_not_found`, `ambiguous_vrf`, `invalid_request` */
-  update(scope: Scope, request: NamingRequest, options: ChangeOptions): Promise<Renamed> {
+  update(scope: Scope, request: NamingRequest, options: ChangeOptions): Promise<Vm> {
     const { finder, transactions } = this.#options;
     const affected = () => {
       const all = finder.visible(scope, request);
@@ -53,11 +48,7 @@ export class VmNaming {
     );
   }
 
-  #decide(
-    { vmId, hostname, names }: NamingRequest,
-    all: readonly LocatedAllocation[],
-    origin: Origin,
-  ): Decision<Renamed> {
+  #decide({ vmId, hostname, names }: NamingRequest, all: readonly LocatedAllocation[], origin: Origin): Decision<Vm> {
     const { finder, realms } = this.#options;
     if (all.length === 0) throw vmNotFoundError(vmId);
     if (realms.of(all).length > 1) throw severalRealmsError(vmId, all, 'declare it with all its NICs');
@@ -77,25 +68,19 @@ export class VmNaming {
         : [];
       return { events, network, allocation: allocationAfter(allocation, events[0]) };
     });
-    return { events: updates.flatMap(({ events }) => events), result: { before, vm: finder.assemble(vmId, updates) } };
+    return { events: updates.flatMap(({ events }) => events), result: finder.assemble(vmId, updates) };
   }
 
   /** Refuses a name that the VM's next start would replace. A VM that a user has entered under another ID than its UUID keeps its name. */
   #refuseNamedByHypervisor(vm: Vm, all: readonly LocatedAllocation[], wanted: string | null): void {
-    const { id, host = '', aliases = [] } = vm;
+    const { id, host = '' } = vm;
     const agent = this.#options.hosts.all.get(host);
     if (!agent || all.some(isLinked) || !(isUuid(id) || hasStarted(all))) return;
     const name = wanted ?? 'NAME';
     const rename = agent.report.inventory
       ? "Change the guest's name in Proxmox (Options > Name, or DNS > Hostname for a container)"
       : `Shut the VM down, and run virsh domrename ${shellWord(id)} ${shellWord(name)} on ${host}`;
-    const alias = command(
-      'vm set',
-      id,
-      '--aliases',
-      [...new Set([...aliases, name])].join(),
-      ...vrfFlagOf(all[0]?.network.vrf),
-    );
+    const alias = command('vm set', id, '--aliases', name, ...vrfFlagOf(all[0]?.network.vrf));
     const text = `VM ${id} gets its host name from its hypervisor. ${rename}. To add a DNS name instead, run: ${alias}`;
     throw new PoolError('invalid_request', text, { field: 'hostname', vm_id: id });
   }

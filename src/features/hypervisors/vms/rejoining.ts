@@ -32,7 +32,8 @@ export function withPresentNic(release: IpReleased, existing: readonly LocatedAl
 
 /**
  * Returns the position of each declared NIC, by name. A NIC that comes back gets its former position, and moves any NIC that has taken that
- * position back, so that the guest's first NIC is first again. It stays behind a NIC with an older address, such as the one from a hook.
+ * position back, so that the guest's first NIC is first again. It stays behind an older address from a hook, which leaves
+ * the first NIC unnamed until a declaration calls it eth0.
  */
 export function nicPositionsOf(
   existing: readonly LocatedAllocation[],
@@ -51,7 +52,9 @@ export function nicPositionsOf(
   for (const { release, former } of returning.sort((a, b) => a.former - b.former)) {
     if (positions.has(release.nic)) continue;
     const older = existing.filter(({ allocation }) => allocation.allocated_at < (release.allocated_at ?? 0));
-    const isBehind = older.some(({ allocation: { nic } }) => (nic === '' ? 0 : positions.get(nic)) === former);
+    const isBehind =
+      former === 0 &&
+      older.some(({ allocation: { nic } }) => nic === '' || (nic === 'eth0' && positions.get(nic) === 0));
     const position = isBehind ? former + 1 : former;
 
     if ([...positions.values()].includes(position)) {

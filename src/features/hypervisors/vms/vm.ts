@@ -4,8 +4,8 @@
  *
  * The main change is a `Declaration`, which lists all NICs that a VM should have. `VmChanges` (changes.ts) matches it with the existing
  * allocations (slots.ts), determines the VM's host (placement.ts), and collects the events in a `DeclarationDraft` (draft.ts) for one
- * commit. directory.ts reads VMs, and use-cases.ts lists the other use cases. After a request, guest-warnings.ts and name-warnings.ts
- * report the settings and names that will not reach the guest or DNS.
+ * commit. A change of single NICs first becomes a declaration (amendment.ts). directory.ts reads VMs, and use-cases.ts lists the other
+ * use cases. After a request, guest-warnings.ts and name-warnings.ts report the settings and names that will not reach the guest or DNS.
  */
 
 import { PoolError } from '../../../base/errors.ts';
@@ -33,7 +33,7 @@ export interface Vm extends VmNames {
   readonly hostname: string | undefined;
   readonly host: string | undefined;
   readonly migratingTo: string | undefined;
-  /** Declared NICs in the order of their declaration, followed by the others; but see {@link withHooksNicFirst}. */
+  /** Declared NICs in the order of their declaration, followed by the others; but see {@link withOlderNicsInGaps} and {@link withHooksNicFirst}. */
   readonly nics: readonly VmNic[];
 }
 
@@ -133,7 +133,7 @@ export class VmFinder {
       linkedUuid: linked?.attributes.linked_uuid,
       ...facts,
       ...vmNamesOf(sorted, facts.hostname),
-      nics: withHooksNicFirst([...nics.values()].map(nicOf)),
+      nics: withHooksNicFirst(withOlderNicsInGaps([...nics.values()].map(nicOf))),
     };
   }
 
@@ -242,12 +242,33 @@ function nicOf(addresses: VmAddress[]): VmNic {
   return { name: first ? nicNameOf(first) : '', mac, position, addresses: addresses.sort(byRank) };
 }
 
+export function hasFixedAddress({ addresses }: VmNic): boolean {
+  return addresses.some(({ allocation }) => !allocation.attributes.floating);
+}
+
+/** A NIC that is added to a VM leaves the positions of the VM's undeclared NICs free (see amendment.ts). This puts those NICs there. */
+function withOlderNicsInGaps(nics: VmNic[]): VmNic[] {
+  if (nics.length === 1) return nics;
+  const undeclared = nics.filter((nic) => nic.position === undefined && hasFixedAddress(nic));
+  const ordered = new Set<VmNic>();
+  for (const nic of nics) {
+    for (const other of undeclared) {
+      if (ordered.size < (nic.position ?? 0) && startOf(other) <= startOf(nic)) ordered.add(other);
+    }
+    ordered.add(nic);
+  }
+  return [...ordered];
+}
+
+function startOf({ addresses }: VmNic): number {
+  return Math.min(...addresses.map(({ allocation }) => allocation.allocated_at));
+}
+
 /** A hook leaves a VM's first NIC unnamed. That NIC stays first if a later declaration begins with a NIC such as `eth1`. */
 function withHooksNicFirst(nics: VmNic[]): VmNic[] {
   const [first] = nics;
   const unnamed = nics.find(({ name }) => name === '');
   if (!first || !unnamed || !interfaceNumberIn(first.name)) return nics;
-  const startOf = ({ addresses }: VmNic) => Math.min(...addresses.map(({ allocation }) => allocation.allocated_at));
   return startOf(unnamed) <= startOf(first) ? [unnamed, ...nics.filter((nic) => nic !== unnamed)] : nics;
 }
 

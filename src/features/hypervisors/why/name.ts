@@ -54,11 +54,10 @@ function sharedNameLink(subject: WhySubject, holders: readonly LocatedAllocation
   const { network, allocation } = subject;
   const name = dnsNameOf(network, allocation) ?? '';
   const { vm_id, attributes } = ([subject, ...holders].find((each) => !isMeantToBeShared(each)) ?? subject).allocation;
-  const aliases = [...(attributes.meta?.aliases ?? []), attributes.hostname ?? name].join();
-  const intend = command('vm set', vm_id, '--aliases', aliases, ...vrfFlagOf(network.vrf));
+  const intend = command('vm set', vm_id, '--aliases', attributes.hostname ?? name, ...vrfFlagOf(network.vrf));
   // The VM that got the name last is probably the copy.
   const newest = holders.toSorted((a, b) => a.allocation.allocated_at - b.allocation.allocated_at).at(-1) ?? subject;
-  const remedy = `Rename one of them in its hypervisor, or with ${renaming(newest, false)}. If they share the name on purpose, make it an alias of each, as in ${intend}`;
+  const remedy = `Rename one of them in its hypervisor, or with ${renaming(newest)}. If they share the name on purpose, make it an alias of each, as in ${intend}`;
   const vms = [...new Map(holders.map((each) => [each.allocation.vm_id, describeHolder(each)])).values()];
   return {
     ...brokenLink('duplicate_name', `${name} also resolves to another VM with the same host name`, remedy),
@@ -84,7 +83,7 @@ function servedNameLink(sources: Sources, subject: WhySubject, delivery: LinkFin
     return brokenLink(
       'invalid_name',
       `DNS cannot serve the host name "${hostname}" of ${ip}`,
-      `Use letters, digits, and hyphens, and dots only in a network with a DNS domain: ${renaming(subject, false)}`,
+      `Use letters, digits, and hyphens, and dots only in a network with a DNS domain: ${renaming(subject)}`,
     );
   }
 
@@ -119,7 +118,7 @@ function inDnsmasq(sources: Sources, subject: WhySubject, name: string, isAlias:
   return brokenLink(
     'taken_name',
     `${name} is taken, and does not resolve to this VM`,
-    `Choose another name: ${renaming(subject, isAlias)}`,
+    `Choose another name: ${renaming(subject, isAlias ? name : undefined)}`,
   );
 }
 
@@ -134,14 +133,13 @@ function reportedFaultOf({ hosts }: Sources, { network, ip, host = '' }: WhySubj
   return hosts.guests.get(host)?.at({ vrf: network.vrf, ip })?.name_fault;
 }
 
-function renaming({ network, allocation }: LocatedAllocation, isAlias: boolean): string {
-  return command(
-    'allocation edit',
-    network.ipAt(allocation.offset),
-    ...vrfFlagOf(network.vrf),
-    isAlias ? '--aliases' : '--hostname',
-    'NAME',
-  );
+/** @param alias the alias to replace, perhaps with its domain; undefined for the host name */
+function renaming({ network, allocation }: LocatedAllocation, alias?: string): string {
+  const isMeant = (each: string) =>
+    [`${alias}.`, `${alias}`].includes(each.toLowerCase()) || alias?.startsWith(`${each.toLowerCase()}.`);
+  const stored = allocation.attributes.meta?.aliases?.find(isMeant) ?? alias;
+  const flags = alias === undefined ? ['--hostname', 'NAME'] : ['--aliases', `NAME,${stored}-`];
+  return command('allocation edit', network.ipAt(allocation.offset), ...vrfFlagOf(network.vrf), ...flags);
 }
 
 /** Splits a problem of a zone, to find the names and addresses in it. */

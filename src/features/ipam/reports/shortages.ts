@@ -1,6 +1,5 @@
 import { type AddressShortage, shortagesOf } from '../../checks/fill.ts';
 import type { CheckFinding } from '../../checks/finding.ts';
-import type { TenantSpec } from '../../../core/access/decide-tenant.ts';
 import { undersized } from '../../checks/shortage-words.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
 import { type PlanSurroundings, RoomFinder } from '../../../core/pool/tree/surroundings.ts';
@@ -46,19 +45,10 @@ export class Shortages {
     for (const shortage of shortages) {
       const around = await this.#surroundingsOf(scope, shortage.room.network);
       const isRealized = this.#options.realized.has(shortage.room.network.id);
-      const tenant = this.#limitingTenantOf(shortage.room.network);
-      findings.push(undersized(shortage, { around, isRealized, seesSite, tenant, rooms }));
+      findings.push(undersized(shortage, { around, isRealized, seesSite, rooms }));
       if (slicer.isDue(DESCRIBE)) await slicer.pause();
     }
     return findings;
-  }
-
-  #limitingTenantOf(network: Network): TenantSpec | undefined {
-    const { tenants, pool } = this.#core;
-    const tenant = tenants.limitedBy(network);
-    if (!tenant) return undefined;
-    const networks = tenant.networks.flatMap(([id]) => (pool.find(id) ? id : []));
-    return { ...tenant, vrfs: tenant.vrfs.map(([vrf]) => vrf), networks };
   }
 
   /** Prepares the state for a search for free space next to a network. Returns undefined if the caller cannot see the whole VRF. */

@@ -146,12 +146,12 @@ function checkEnd(item: BulkItem): void {
 }
 
 function requestOf(
-  item: BulkItem & Pick<AllocationRequest, 'label_changes'>,
+  item: BulkItem & Pick<AllocationRequest, 'label_changes' | 'tag_changes' | 'alias_changes'>,
   network: string,
   block: RequestedBlock,
   owner: RequestedAllocation['owner'],
 ): RequestedAllocation {
-  const { vrf, pool, hostname, description, expires_at, floating, label_changes: labelChanges } = item;
+  const { vrf, pool, hostname, description, expires_at, floating } = item;
   const meta = changeMetadata(undefined, metadataOf(item));
   if (floating && (block.ip === undefined || owner.vm_id === '' || owner.nic === '')) {
     const text = 'floating requires ip, vm_id, and nic: the address moves between VMs that have the same nic';
@@ -168,7 +168,8 @@ function requestOf(
       mac: parseMacField(item.mac ?? item.mac_address),
       description: description === '' ? undefined : (description ?? undefined),
       tags: tagsOf(item),
-      meta: labelChanges ? { ...meta, labelChanges } : meta,
+      ...(item.tag_changes && { tagChanges: item.tag_changes }),
+      meta: withItemChanges(meta, item),
       floating: floating ? true : undefined,
     },
     ttl: ttlOf(item),
@@ -196,6 +197,17 @@ export function metadataOf({
   // A bulk request gets here for each item, and Object.values is several times slower than this loop.
   for (const name in meta) if (meta[name as keyof typeof meta] !== undefined) return meta;
   return undefined;
+}
+
+/** Adds a request's changes of single labels and aliases to its metadata. */
+export function withItemChanges(
+  meta: MetadataChange | undefined,
+  {
+    label_changes: labelChanges,
+    alias_changes: aliasChanges,
+  }: Pick<AllocationChange, 'label_changes' | 'alias_changes'>,
+): MetadataChange | undefined {
+  return (labelChanges ?? aliasChanges) ? { ...meta, labelChanges, aliasChanges } : meta;
 }
 
 function tagsOf(item: BulkItem): readonly string[] | undefined {

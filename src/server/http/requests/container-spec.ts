@@ -10,6 +10,7 @@ const OF_ADDRESSES: readonly string[] = [
   'subnet_length',
   'ranges',
   'excluded',
+  'excludedChanges',
   'unique_mac',
   'expires_at',
   'reserve_first',
@@ -28,15 +29,18 @@ export function containerSpecOf<S extends ContainerSpec>({
   name,
   description,
   tags,
+  tagChanges,
   meta,
   status,
   drain,
   ...rest
 }: S) {
   const set = Object.entries(rest).find(([setting, value]) => OF_ADDRESSES.includes(setting) && !isEmpty(value));
-  if (!set) return { cidr, vrf, name, description, tags, meta, status, drain } as Pick<S, keyof ContainerSpec>;
-  const text = `${set[0]} cannot be set on a container, which provides no addresses: it has only a name, a description, tags, a status, and metadata`;
-  throw new PoolError('invalid_request', text, { field: set[0] });
+  if (!set)
+    return { cidr, vrf, name, description, tags, tagChanges, meta, status, drain } as Pick<S, keyof ContainerSpec>;
+  const field = set[0] === 'excludedChanges' ? 'excluded_changes' : set[0];
+  const text = `${field} cannot be set on a container, which provides no addresses: it has only a name, a description, tags, a status, and metadata`;
+  throw new PoolError('invalid_request', text, { field });
 }
 
 function isEmpty(value: unknown): boolean {

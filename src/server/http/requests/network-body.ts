@@ -1,4 +1,5 @@
 import { addressField, cidrField, rangeField, rangesField, timeField } from '../../../api/validation/fields.ts';
+import { canonicalRouteChanges, fixedMacsOf } from '../../../api/metadata/metadata-values.ts';
 import type { NetworkChange, NetworkRequest } from '../../../api/schemas/networks.ts';
 import type { PoolRequests } from '../../../api/schemas/pools.ts';
 import { PoolError } from '../../../base/errors.ts';
@@ -28,17 +29,32 @@ function poolSpecOf({ range, share, ...rest }: PoolRequests[number], index: numb
 /** Parses the addresses and ranges in the settings of a network, which may have the names of other products. */
 export function specOf({
   label_changes: labelChanges,
+  tag_changes,
+  excluded_changes,
+  route_changes,
+  fixed_mac_changes,
   ...settings
-}: NetworkNames & Pick<NetworkChange, 'label_changes'>) {
+}: NetworkNames & Pick<NetworkChange, Extract<keyof NetworkChange, `${string}_changes`>>) {
   const { vrf, gateway, ranges, excluded, pools, tags, name, description, expires_at, marks, ...more } =
     withOwnNames(settings);
   const { meta, rest } = takeMetadata(more);
   if (gateway === '') {
     throw new PoolError('invalid_request', 'gateway is invalid: use none for no gateway', { field: 'gateway' });
   }
+
+  const routeChanges = route_changes && canonicalRouteChanges(route_changes);
+  const fixedMacChanges = fixed_mac_changes && fixedMacsOf(fixed_mac_changes);
+  const hasChanges = (marks ?? labelChanges ?? routeChanges ?? fixedMacChanges) !== undefined;
   return {
     ...rest,
-    meta: (marks ?? labelChanges) ? { ...meta, marks, labelChanges } : meta,
+    meta: hasChanges ? { ...meta, marks, labelChanges, routeChanges, fixedMacChanges } : meta,
+    ...(tag_changes && { tagChanges: tag_changes }),
+    ...(excluded_changes && {
+      excludedChanges: {
+        add: rangesField('excluded_changes.add', excluded_changes.add ?? []),
+        remove: rangesField('excluded_changes.remove', excluded_changes.remove ?? []),
+      },
+    }),
     vrf: vrf ?? undefined,
     // Responses show a missing name or description as "", and clients may send that back.
     name: name === '' ? null : name,

@@ -1,33 +1,22 @@
+import type { Static } from 'typebox';
 import { invalid, macField } from '../../../api/validation/fields.ts';
-import type { VmRequest } from '../../../api/schemas/vms.ts';
+import type { VmChange, VmRequest } from '../../../api/schemas/vms.ts';
 import type { Declaration, DeclaredNic } from '../../../features/hypervisors/vms/declaration.ts';
+import type { Amendment } from '../../../features/hypervisors/vms/amendment.ts';
+import type { NamesChange } from '../../../features/hypervisors/vms/names.ts';
 import type { VmReference } from '../../../features/hypervisors/vms/vm.ts';
 import { hostReportOf } from './allocation-body.ts';
 
 /** Converts the body of a PUT. @throws PoolError `invalid_request` */
-export function declarationOf(reference: VmReference, body: VmRequest): Declaration {
-  const nics = body.nics.map(nicOf);
-  for (const [position, { name }] of nics.entries()) {
-    if (nics.slice(0, position).some((nic) => nic.name === name)) {
-      throw invalid(`nics[${position}].name`, `another NIC is also named ${name}`);
-    }
-  }
-
-  const [first, second] = nics.filter(({ primary }) => primary);
-  if (first && second) {
-    throw invalid(
-      `nics[${nics.indexOf(second)}].primary`,
-      `${first.name} is primary too, and a VM has one default route`,
-    );
-  }
-
+export function declarationOf(reference: VmReference, body: Static<typeof VmRequest>): Declaration | Amendment {
+  const nics = nicsOf(body);
   if (body.force && !body.host) throw invalid('force', 'it requires host: name the host that takes over the VM');
 
   return {
     ...reference,
-    nics,
+    ...nics,
     hostname: body.hostname === '' ? null : body.hostname,
-    names: { aliases: body.aliases, ptr: body.ptr },
+    names: namesOf(body),
     report: hostReportOf(body),
     force: body.force ?? false,
     replace: body.replace ?? false,
@@ -37,17 +26,59 @@ export function declarationOf(reference: VmReference, body: VmRequest): Declarat
   };
 }
 
-function nicOf(nic: VmRequest['nics'][number], position: number): DeclaredNic {
-  const { name, networks, vrf, mac, ips, pool, primary, primary_networks } = nic;
+export function namesOf({ aliases, alias_changes, ptr }: VmChange): NamesChange {
+  return { aliases, aliasChanges: alias_changes, ptr };
+}
+
+function nicsOf({ nics, nic_changes }: Static<typeof VmRequest>) {
+  if (nics && nic_changes) throw invalid('nic_changes', 'it cannot be combined with nics, which lists all NICs');
+  if (nics) {
+    const declared = nics.map((nic, index) => ({ ...detailsOf(nic, `nics[${index}]`), name: nic.name }));
+    return { nics: withoutRivals(declared, 'nics') };
+  }
+  if (!nic_changes) throw invalid('nics', 'it is missing: list all NICs of the VM, or change some with nic_changes');
+
+  const changed = (nic_changes.set ?? []).map(({ name, networks = [], remove_networks = [], ...rest }, index) => ({
+    ...detailsOf({ ...rest, networks }, `nic_changes.set[${index}]`),
+    name,
+    removedNetworks: remove_networks,
+  }));
+  return { changedNics: withoutRivals(changed, 'nic_changes.set'), removedNics: nic_changes.remove ?? [] };
+}
+
+/** Refuses two NICs that have the same name, or that are both primary. */
+function withoutRivals<Nic extends { name: string | undefined; primary?: boolean | undefined }>(
+  nics: Nic[],
+  field: string,
+): Nic[] {
+  for (const [position, { name }] of nics.entries()) {
+    if (nics.length > 1 && name === undefined)
+      throw invalid(`${field}[${position}].name`, 'each of several NICs needs a name');
+    if (nics.slice(0, position).some((nic) => nic.name === name)) {
+      throw invalid(`${field}[${position}].name`, `another NIC is also named ${name}`);
+    }
+  }
+
+  const [first, second] = nics.filter(({ primary }) => primary);
+  if (first && second) {
+    throw invalid(
+      `${field}[${nics.indexOf(second)}].primary`,
+      `${first.name} is primary too, and a VM has one default route`,
+    );
+  }
+  return nics;
+}
+
+function detailsOf(nic: Omit<VmRequest['nics'][number], 'name'>, field: string): Omit<DeclaredNic, 'name'> {
+  const { networks, vrf, mac, ips, pool, primary, primary_networks } = nic;
   const hasPreference = (primary_networks?.length ?? 0) > 0;
   if (hasPreference && primary === false) {
-    throw invalid(`nics[${position}].primary_networks`, 'it cannot be combined with "primary": false');
+    throw invalid(`${field}.primary_networks`, 'it cannot be combined with "primary": false');
   }
   return {
-    name,
     networks,
     vrf: vrf ?? undefined,
-    mac: mac === 'auto' ? mac : mac ? macField(`nics[${position}].mac`, mac) : undefined,
+    mac: mac === 'auto' ? mac : mac ? macField(`${field}.mac`, mac) : undefined,
     ips: ips ?? undefined,
     pool: pool ?? undefined,
     primary: hasPreference || (primary ?? undefined),

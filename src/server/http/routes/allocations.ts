@@ -31,13 +31,12 @@ import {
   parseMacField,
   selectedRequestOf,
   ttlOf,
+  withItemChanges,
 } from '../requests/allocation-body.ts';
 import { BulkBody } from '../views/bulk-response.ts';
 import type { CallerIds } from '../caller-ids.ts';
 import type { Handlers } from '../endpoints.ts';
 import type { HttpLog } from '../error-handler.ts';
-import { warnOfLosses } from '../loss-warnings.ts';
-import { lostAddressAliases } from '../vm-losses.ts';
 import { tagsAndLabels } from '../requests/own-names.ts';
 import { parseCursor, respondList, pageRequestOf } from '../pagination.ts';
 import { ignoredOf } from '../ignored-warnings.ts';
@@ -92,11 +91,6 @@ export function allocationHandlers(
       : allocations.allocateAll(scope, requests);
   }
 
-  async function addressesOf(scope: Scope, vmId: string): Promise<LocatedAllocation[]> {
-    const vm = await services.vmDirectory.get(scope, { vmId }).catch(() => undefined);
-    return vm?.nics.flatMap(({ addresses }) => addresses) ?? [];
-  }
-
   /** Like {@link Bulk.allocate}, but atomic: all requests succeed, or none. */
   async function* allocateAll(
     scope: Scope,
@@ -145,8 +139,6 @@ export function allocationHandlers(
       const scope = scopeOf(ctx);
       const { select } = body;
       const wait = waitOf(ctx.res, body.wait);
-      // A repeated request replaces the aliases of the address that it finds.
-      const before = body.aliases && body.vm_id ? await addressesOf(scope, body.vm_id) : undefined;
 
       if (select) {
         refuseJoinSecret(scope, 'select a network');
@@ -155,7 +147,6 @@ export function allocationHandlers(
         const result = await waitQueue.allocate(scope, [request], select, wait, allocate);
         new SameMacs(log).add([result]).report(ctx);
         warnOfStrangers(ctx, strangers, [result]);
-        if (before) warnOfLosses(ctx, log, lostAddressAliases(before, [result]));
         respondJson(ctx, statusOf([result]), savedView(scope)(result));
         return;
       }
@@ -167,7 +158,6 @@ export function allocationHandlers(
 
       new SameMacs(log).add(results).report(ctx);
       warnOfStrangers(ctx, strangers, results);
-      if (before) warnOfLosses(ctx, log, lostAddressAliases(before, results));
       const isList = body.contiguous === false || Array.isArray(body.networks);
       if (isList) await respondEntries(ctx, statusOf(results), results, savedView(scope));
       else respondJson(ctx, statusOf(results), results.map(savedView(scope))[0] ?? {});
@@ -232,20 +222,19 @@ export function allocationHandlers(
 
       const attributes = {
         tags: tagsAndLabels(tags).tags,
-        meta: body.label_changes ? { ...metadataOf(body), labelChanges: body.label_changes } : metadataOf(body),
+        tagChanges: body.tag_changes,
+        meta: withItemChanges(metadataOf(body), body),
         hostname: hostname === '' ? null : hostname,
         description: description === '' ? null : description,
         mac: mac === undefined ? undefined : mac === null || mac === '' ? null : parseMacField(mac),
       };
 
-      const before = body.aliases ? await listing.byId(scopeOf(ctx), params.id) : undefined;
       const isAdopted = vm_id !== undefined || (nic !== undefined && nic !== null);
       const adoption = { vm_id, nic: nic ?? undefined, attributes, force: force ?? false };
       const changed = isAdopted
         ? await allocationsFor(query).adopt(scopeOf(ctx), params.id, adoption)
         : await allocationsFor(query).update(scopeOf(ctx), params.id, attributes);
 
-      if (before) warnOfLosses(ctx, log, lostAddressAliases([before], [changed]), query.dry_run);
       if (!query.dry_run) new SameMacs(log).add([changed]).report(ctx);
       respondJson(ctx, 200, view.allocation(changed));
     },

@@ -2,16 +2,10 @@ import type { FENCED_GROUP_OPERATIONS } from '../../../api/operations/fenced-gro
 import type { HostUseCases } from '../../../features/hypervisors/hosts/use-cases.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
-import type { HttpLog } from '../error-handler.ts';
-import { warnOfLosses } from '../loss-warnings.ts';
-import { lostByFencedGroup } from '../losses.ts';
 import { respondAll } from '../pagination.ts';
 import { respondEmpty, respondJson } from '../respond.ts';
 
-export function fencedGroupHandlers(
-  { fencedGroups }: HostUseCases,
-  log: HttpLog,
-): Handlers<typeof FENCED_GROUP_OPERATIONS> {
+export function fencedGroupHandlers({ fencedGroups }: HostUseCases): Handlers<typeof FENCED_GROUP_OPERATIONS> {
   return {
     'GET /api/v1/fenced-groups': async (ctx) => {
       await respondAll(ctx, fencedGroups.list(scopeOf(ctx)));
@@ -22,10 +16,7 @@ export function fencedGroupHandlers(
     },
 
     'PUT /api/v1/fenced-groups/{group}': async (ctx, { params, body: { hosts, vms } }) => {
-      const before = await fencedGroups.membersOf(scopeOf(ctx), params.group);
-      const group = await fencedGroups.set(scopeOf(ctx), { name: params.group, hosts, vms });
-      warnOfLosses(ctx, log, lostByFencedGroup(before, group));
-      respondJson(ctx, 200, group);
+      respondJson(ctx, 200, await fencedGroups.set(scopeOf(ctx), { name: params.group, hosts, vms }));
     },
 
     'DELETE /api/v1/fenced-groups/{group}': async (ctx, { params }) => {

@@ -19,8 +19,7 @@ import { respondJson, respondText } from '../respond.ts';
 import { importRowOf } from '../requests/allocation-body.ts';
 import type { HttpLog } from '../error-handler.ts';
 import { reportIgnored } from '../ignored-warnings.ts';
-import { lostByImport } from '../import-losses.ts';
-import { warnOfLosses } from '../loss-warnings.ts';
+import { warnOfReplacedNetworks } from '../freed-addresses.ts';
 import { acceptExported, findSpellingTwins } from '../requests/earlier-export.ts';
 import { readRowStepwise } from '../requests/import-row.ts';
 import { restoreRowsOf } from '../requests/restore-rows.ts';
@@ -82,7 +81,7 @@ export function importHandlers(
 
       reportIgnored(ctx, [...ignored.values()]);
       warnOfUse(ctx, cidrsOf(body));
-      warnOfLosses(ctx, log, replaced.flatMap(lostByImport), dryRun);
+      warnOfReplacedNetworks(ctx, replaced);
       new SameMacs(log).add(withMac).report(ctx);
       respondJson(ctx, 200, {
         dry_run: dryRun,

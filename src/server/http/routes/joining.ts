@@ -4,16 +4,15 @@ import type { NewJoinSecret, OtherHosts } from '../../../api/schemas/joining.ts'
 import type { Joins } from '../../../features/hypervisors/hosts/joins.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
-import type { HttpLog } from '../error-handler.ts';
-import { warnOfLosses } from '../loss-warnings.ts';
-import { lostByJoining } from '../losses.ts';
+import { addWarnings } from '../warning.ts';
+import { abbreviateNames } from '../../../base/abbreviate.ts';
 import { bestUrls, type Directions, nodesFor, trustFor } from '../join-directions.ts';
 import { agentOf } from '../requests/agent-headers.ts';
 import { respondEmpty, respondJson } from '../respond.ts';
 import { newIdKey, newSecret, secretDigestOf } from '../../../base/process/secret.ts';
 
 /** The handlers with which a host joins. */
-export function joinHandlers(joins: Joins, directions: Directions, log: HttpLog): Handlers<typeof JOIN_OPERATIONS> {
+export function joinHandlers(joins: Joins, directions: Directions): Handlers<typeof JOIN_OPERATIONS> {
   return {
     'POST /api/v1/hosts/{host}/join-secret': async (ctx, { params: { host }, body }) => {
       const candidates = await nodesFor(ctx, directions, body.urls);
@@ -21,7 +20,14 @@ export function joinHandlers(joins: Joins, directions: Directions, log: HttpLog)
       const secret = newSecret();
       const request = { networks: body.networks, digest: secretDigestOf(secret), id_key: newIdKey() };
       const { token, networks, served } = await joins.add(scopeOf(ctx), host, request);
-      warnOfLosses(ctx, log, lostByJoining(host, served, networks));
+
+      // Joining replaces the host's token.
+      const lost = served.filter((network) => !networks.includes(network)).map(({ cidrText }) => cidrText);
+      if (lost.length > 0) {
+        const problem = `If ${host} joins with this secret, it loses its access to ${abbreviateNames(lost)}, because the new list replaces the old one`;
+        addWarnings(ctx, `${problem}. To keep that access, ask for another secret that lists all networks`);
+      }
+
       const nodes = candidates.map((urls) => bestUrls(urls, networks));
       respondJson(ctx, 201, {
         host,

@@ -39,10 +39,10 @@ import type { Templates } from '../requests/templates.ts';
 import { Views } from '../views/view.ts';
 import { subtractSpans } from '../../../base/collections/span.ts';
 import type { Reservations } from '../../../core/allocations/reservations.ts';
+import type { NetworkSpec } from '../../../core/pool/decide/network.ts';
 import type { NetworkSettings } from '../../../core/pool/network/network-settings.ts';
-import type { HttpLog } from '../error-handler.ts';
-import { warnOfLosses } from '../loss-warnings.ts';
-import { excludedRangesOf, lostProtections } from '../losses.ts';
+import { parseStoredRanges } from '../../../core/pool/decide/exclusions.ts';
+import { warnOfFreed } from '../freed-addresses.ts';
 import { describeVmsInside } from '../vms-inside.ts';
 import { addWarnings } from '../warning.ts';
 
@@ -64,7 +64,6 @@ const MAX_RANGES = 10_000;
 export function networkHandlers(
   { networks, containers, carving, deleted, deletions, listing, realizations, reservations }: Services,
   templates: Templates,
-  log: HttpLog,
 ): Handlers<typeof NETWORK_OPERATIONS> {
   const view = new Views();
   const realization = (ctx: Context, block: Block) => realizationFor(realizations, scopeOf(ctx), block);
@@ -105,14 +104,14 @@ export function networkHandlers(
    */
   const warnOfLists = async (
     ctx: Context,
+    change: NetworkSpec,
     before: NetworkSettings,
     after: Network,
     stored: Network,
-    isDryRun: boolean,
   ) => {
-    warnOfLosses(ctx, log, lostProtections(before, after, stored), isDryRun);
+    warnOfFreed(ctx, change, before, after, stored);
 
-    const added = subtractSpans(excludedRangesOf(after.settings), excludedRangesOf(before));
+    const added = subtractSpans(parseStoredRanges(after.settings.excluded), parseStoredRanges(before.excluded));
     const spans = added.map(({ first, last }) => ({ first: first - stored.origin, last: last - stored.origin }));
     const inside = await reservations.vmsIn(scopeOf(ctx), stored, spans);
     if (inside) addWarnings(ctx, describeVmsInside(inside));
@@ -256,15 +255,17 @@ export function networkHandlers(
         const changed = realize
           ? await realizations.realize(scopeOf(ctx), choice, change, request, terms)
           : await realizations.letGo(scopeOf(ctx), choice, change, terms);
-        await warnOfLists(ctx, before, changed.networks.get(block.id) ?? block, block, changed.isDryRun);
+        await warnOfLists(ctx, change, before, changed.networks.get(block.id) ?? block, block);
         respondRealized(ctx, 200, changed);
         return;
       }
 
       const wasScattered = isScattered(block.cidr, before);
-      const mayFill = change.excluded !== undefined && !(await reservations.isFull(scopeOf(ctx), block.id));
+      const mayFill =
+        (change.excluded ?? change.excludedChanges) !== undefined &&
+        !(await reservations.isFull(scopeOf(ctx), block.id));
       const network = await networks[update](scopeOf(ctx), params.network, change, vrf, precondition);
-      await warnOfLists(ctx, before, network, block, isDryRun);
+      await warnOfLists(ctx, change, before, network, block);
       if (mayFill && (await reservations.isFull(scopeOf(ctx), block.id))) warnOfNoneLeft(ctx, network);
       if (wasScattered) warnOfClearedRanges(ctx, network);
       warnOfReservedPool(ctx, network, before.pools);

@@ -5,9 +5,6 @@ import { timeField } from '../../../api/validation/fields.ts';
 import type { TenantSet, Token, Tokens } from '../../../core/tokens.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
-import type { HttpLog } from '../error-handler.ts';
-import { warnOfLosses } from '../loss-warnings.ts';
-import { lostByTenant } from '../losses.ts';
 import { respondAll } from '../pagination.ts';
 import { respondEmpty, respondJson } from '../respond.ts';
 import { newIdKey, newSecret, secretDigestOf } from '../../../base/process/secret.ts';
@@ -17,7 +14,7 @@ interface Services {
 }
 
 /** The handlers of tokens and tenants. The use cases get only the hash of a token's secret. */
-export function tokenHandlers({ tokens }: Services, log: HttpLog): Handlers<typeof TOKEN_OPERATIONS> {
+export function tokenHandlers({ tokens }: Services): Handlers<typeof TOKEN_OPERATIONS> {
   return {
     'GET /api/v1/tokens': async (ctx) => {
       await respondAll(ctx, (await tokens.list(scopeOf(ctx))).map(viewToken));
@@ -47,17 +44,7 @@ export function tokenHandlers({ tokens }: Services, log: HttpLog): Handlers<type
     },
 
     'POST /api/v1/tenants': async (ctx, { body }) => {
-      const { name, vrfs, networks, addresses, prefixes, requests } = body;
-      const quota = {
-        addresses: addresses ?? undefined,
-        prefixes: prefixes ?? undefined,
-        requests: requests ?? undefined,
-      };
-      const spec = { name, vrfs: vrfs ?? [], networks: networks ?? [], id_key: newIdKey(), ...quota };
-      const before = await tokens.shareOf(scopeOf(ctx), name);
-      const tenant = viewTenant(await tokens.setTenant(scopeOf(ctx), spec));
-      warnOfLosses(ctx, log, lostByTenant(before, { ...tenant, ...quota }, body));
-      respondJson(ctx, 200, tenant);
+      respondJson(ctx, 200, viewTenant(await tokens.setTenant(scopeOf(ctx), { ...body, id_key: newIdKey() })));
     },
 
     'DELETE /api/v1/tenants/{tenant}': async (ctx, { params }) => {

@@ -9,10 +9,8 @@ import { keptMacWarnings, unmetPinWarnings } from '../../../features/hypervisors
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
 import type { HttpLog } from '../error-handler.ts';
-import { warnOfLosses } from '../loss-warnings.ts';
-import { lostByDeclaration, lostVmAliases } from '../vm-losses.ts';
 import { pageRequestOf, parseCursor, respondList } from '../pagination.ts';
-import { declarationOf } from '../requests/vm-body.ts';
+import { declarationOf, namesOf } from '../requests/vm-body.ts';
 import { respondJson } from '../respond.ts';
 import { SameMacs } from '../same-macs.ts';
 import { warnOfStrangers } from '../stranger-warning.ts';
@@ -84,9 +82,9 @@ export function vmHandlers(
     'PUT /api/v1/vms/{vm_id}': async (ctx, { params, query: { vrf, instance, dry_run = false }, body }) => {
       const scope = scopeOf(ctx);
       const declaration = { ...declarationOf({ vmId: params.vm_id, vrf }, body), instance };
-      const change = await vmChanges.declare(scope, declaration, { dryRun: dry_run });
-      const { vm, created, declared, released } = change;
-      warnOfLosses(ctx, log, lostByDeclaration(scope, declaration, change), dry_run);
+      const { vm, created, declared, released, kept } = await vmChanges.declare(scope, declaration, {
+        dryRun: dry_run,
+      });
       // The warning names the other VM, which a host's token may not see.
       if (!dry_run && scope.host === undefined) new SameMacs(log).add(declared).report(ctx);
       warnOfStrangers(ctx, strangers, declared);
@@ -96,16 +94,19 @@ export function vmHandlers(
         ...unmetPinWarnings(strangers.pins, vm),
         ...chains.warningsOf(scope, vm),
       );
-      const response: DeclaredVm = { ...view.vm(vm), released: released.map(view.released), dry_run };
+      const response: DeclaredVm = {
+        ...view.vm(vm),
+        released: released.map(view.released),
+        ...(kept && { kept: kept.map(({ network, allocation }) => network.ipAt(allocation.offset)) }),
+        dry_run,
+      };
       respondJson(ctx, created && !dry_run ? 201 : 200, response);
     },
 
     'PATCH /api/v1/vms/{vm_id}': async (ctx, { params, query: { vrf, dry_run = false }, body }) => {
-      const { aliases, ptr } = body;
       const hostname = body.hostname === '' ? null : body.hostname;
-      const request = { vmId: params.vm_id, vrf, hostname, names: { aliases, ptr } };
-      const { before, vm } = await vmNaming.update(scopeOf(ctx), request, { dryRun: dry_run });
-      if (aliases) warnOfLosses(ctx, log, lostVmAliases(before, vm), dry_run);
+      const request = { vmId: params.vm_id, vrf, hostname, names: namesOf(body) };
+      const vm = await vmNaming.update(scopeOf(ctx), request, { dryRun: dry_run });
       respondJson(ctx, 200, { ...view.vm(vm), released: [], dry_run } satisfies DeclaredVm);
     },
 

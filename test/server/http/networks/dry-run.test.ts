@@ -34,7 +34,7 @@ describe('a dry run of a network without realize', () => {
     });
   }
 
-  it('a dry run has the warnings of the real change, but nothing to undo', async () => {
+  it('a dry run has the warnings of the real change', async () => {
     const { send } = await start();
     await send('post', '/allocations', { network: 'vms', vm_id: 'web1', ip: '10.1.0.50' });
     await send('patch', '/networks/vms', { excluded: ['10.1.0.9'] });
@@ -44,10 +44,6 @@ describe('a dry run of a network without realize', () => {
     const real = await send('patch', '/networks/vms', change);
     assert.match(preview.headers.warning, /no longer excludes 10\.1\.0\.9,.*web1 at 10\.1\.0\.50.*as vms must use lab/);
     assert.equal(preview.headers.warning, real.headers.warning);
-    assert.equal(preview.headers['x-undo'], undefined);
-    assert.deepEqual(JSON.parse(real.headers['x-undo']), [
-      `ippool network update ${real.body.id} --exclude '10.1.0.9,10.1.0.50'`,
-    ]);
   });
 
   it('a dry run fails as the real change does, and carving still refuses one', async () => {

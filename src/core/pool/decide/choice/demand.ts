@@ -128,10 +128,9 @@ function exclusionAdvice({ id, origin, settings, assignable }: Network, offset: 
     return first <= origin + offset && origin + offset <= last;
   });
   if (range === undefined) return '';
-  const others = settings.excluded.filter((each) => each !== range);
   const commands = [
     `ippool reservation add ${range} --network ${id}`,
-    `ippool network update ${id} --exclude ${others.join(',') || 'none'}`,
+    `ippool network update ${id} --exclude ${range}-`,
   ];
   return `. To record devices there and still keep VMs out, replace the exclusion with a reservation: ${commands.join(' && ')}`;
 }

@@ -72,7 +72,12 @@ export class RealizationChange {
     const more = decideCreation(this.#options, batch, changed, request);
     const gateway = more.gateway ?? spec.gateway;
     const meta = { ...spec.meta, ...Object.fromEntries(Object.entries(more.meta ?? {}).filter(([, value]) => value)) };
-    return { events: this.#update({ ...spec, ...more, drain: undefined, gateway, meta }), also: withdrawn };
+    // `more.excluded` is a whole list, which already has the changes.
+    const excludedChanges = more.excluded ? undefined : spec.excludedChanges;
+    return {
+      events: this.#update({ ...spec, ...more, excludedChanges, drain: undefined, gateway, meta }),
+      also: withdrawn,
+    };
   }
 
   /** Stops managing the subnet, but keeps it and its link. @throws PoolError `network_realized` while the subnet is being changed */
