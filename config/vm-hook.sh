@@ -4,7 +4,7 @@
 #
 #   vm-hook.sh start VM_ID [HOSTNAME]   prints IP, GATEWAY, PREFIX_LENGTH, NETWORK, and any FIXED_MAC that the NIC must have, for eval:
 #                                       settings=$(vm-hook.sh start "$uuid") || exit 1; eval "$settings"
-#   vm-hook.sh stop VM_ID [IP]          keeps the address, unless IPPOOL_RELEASE is stop
+#   vm-hook.sh stop VM_ID [IP]          lets the VM start on another host. It keeps the address, unless IPPOOL_RELEASE is stop.
 #   vm-hook.sh destroy VM_ID [IP]       releases the VM's addresses, if any. With its IP, a late call cannot release a newer one.
 #   vm-hook.sh migrate-begin VM_ID      on the target of a live migration, before the VM starts: the source can then release nothing
 #   vm-hook.sh migrate-end VM_ID        on the target, if the source does not call `stop` or `destroy`
@@ -22,6 +22,7 @@
 # IPPOOL_NIC         name of the NIC, if the VM has several
 # IPPOOL_MAC         MAC address of the NIC; auto derives one from the address, which `start` prints as MAC
 # IPPOOL_HYPERVISOR  name of this hypervisor, default its host name. It must be unique.
+# IPPOOL_TAKE_OVER   1 starts a VM that another host has started and not stopped, as after that host has crashed
 # IPPOOL_RUN_DIR     folder for the saved responses; default /var/lib/ippool-vm-hook, or ~/.ippool-hook for other users than root
 #
 # Requires curl 7.71 or later. Exit codes: 0 success, 1 ippool refused or is unreachable, or `offer` failed, 2 invalid usage.
@@ -85,6 +86,7 @@ check_defaults() {
 #
 #   HOST/URL/VM_ID,IP,….json           the response for one address. The server chooses the name: see src/core/hook/file-name.ts.
 #   HOST/URL/VM_ID,IP,….json.pending   marks an allocation whose release ippool has not confirmed
+#   HOST/URL/VM_ID,….stop.pending      the same for a stop. Without an address in its name, it releases nothing.
 #   HOST/URL/note                      its first line lets ippool notice that it has lost data
 #   HOST/VM_ID,BOOT_ID,PID.release     exists while that process sends a release
 # HOST and URL are percent-encoded. The URL keeps the addresses of one service from being offered to another.
@@ -324,7 +326,7 @@ finish() {
 
 # Releases
 
-# Repeats the releases that earlier calls have left undone. The lock comes first, so that a start of the VM either has removed the marker,
+# Repeats the releases and stops that earlier calls have left undone. The lock comes first, so that a start of the VM either has removed the marker,
 # or waits for this request. After a loss, ippool may have a marker kept for later. A few of those are enough for one call.
 send_pending() {
   [ -z "$unusable" ] || return 0
@@ -366,8 +368,8 @@ cancel_releases() {
 
 # If the start fails, the release that follows needs a response to leave a new marker. An empty copy is enough: see src/core/hook/doubts.ts.
 revive_markers() {
-  for marker in "$key",*.json.pending; do
-    name=${marker%.json.pending}
+  for marker in "$key",*.json.*pending; do
+    name=${marker%.json.*}
     [ ! -e "$marker" ] || true 2>/dev/null >>"./${name%,copy},copy.json" || true
   done
 }
@@ -382,9 +384,10 @@ forget_responses() {
   [ -z "$adopted" ] || remove "$(printf '%s\n' "$adopted" | grep -F "/$key,")" # or the next call would copy them again
 }
 
-# release VM_ID IP
+# release VM_ID IP stop|destroy
 release() {
   open_vm "$1"
+  if [ "$3" = stop ]; then suffix=stop.pending; else suffix=pending; fi
   lock=${key:+../$key,$boot,$$.release}
   true 2>/dev/null >"$lock" || lock=''
 
@@ -392,14 +395,17 @@ release() {
   markers=''
   if has_responses "$2"; then
     for file in "$key",*,*.json; do
-      if [ -e "$file" ] && true 2>/dev/null >"./$file.pending"; then markers=$markers$lf$file.pending; fi
+      if [ -e "$file" ] && true 2>/dev/null >"./$file.$suffix"; then markers=$markers$lf$file.$suffix; fi
     done
     forget_responses
   fi
 
+  has_note=''
+  [ -n "$unusable" ] || [ ! -r note ] || has_note=true
   while :; do
     send_pending
-    send 5 release --get --request DELETE --data-urlencode "vm_id=$1" ${2:+--data-urlencode "ip=$2"}
+    send 5 release --get --request DELETE --data-urlencode "vm_id=$1" --data "command=$3" \
+      ${2:+--data-urlencode "ip=$2"} ${has_note:+--data-urlencode note@note}
     wait_to_retry || break
     if [ -n "$lock" ] && [ ! -e "$lock" ]; then
       warn "$1 is starting again, so it keeps its addresses"
@@ -413,8 +419,20 @@ release() {
     remove "$markers$lf$lock"
   elif [ -n "$markers" ]; then
     warn "this host's next call repeats the release of $1"
+    if [ "$verdict" = more ]; then warn "$failure" && return; fi
   fi
   finish
+}
+
+# report_stop VM_ID, after open_vm: makes one short attempt, and never fails, because the VM keeps its addresses either way.
+report_stop() {
+  send 2 release --get --request DELETE --data-urlencode "pending=$1,.stop.pending" 2>/dev/null
+  obey
+  if [ -n "$is_released" ] && has_responses; then forget_responses; fi # the VM has migrated
+  [ "$verdict" != ok ] || return 0
+
+  [ -z "$key" ] || true 2>/dev/null >"./$key,.stop.pending" || true
+  warn "$url has not recorded that $1 has stopped${failure:+ ($failure)}. Until this host's next call repeats that, another host may refuse to start it"
 }
 
 # Starts and offers
@@ -462,7 +480,7 @@ start() {
     all_networks=$all_networks$networks
   done
   [ -n "$all_networks" ] || return 0
-  set -- "$@" --data-urlencode "vm_id=$id" --data-urlencode "hostname=$hostname" --data-urlencode "nic=${IPPOOL_NIC:-}" --data "migrating=$migrating"
+  set -- "$@" --data-urlencode "vm_id=$id" --data-urlencode "hostname=$hostname" --data-urlencode "nic=${IPPOOL_NIC:-}" --data "migrating=$migrating&take_over=$take_over"
 
   open_vm "$id"
   cancel_releases
@@ -533,12 +551,17 @@ libvirt() {
   case $2 in
     prepare) start "$uuid" "$1" '' ${IPPOOL_MAC:-$macs} ;;
     migrate) start "$uuid" "$1" true ${IPPOOL_MAC:-$macs} ;;
-    release) release "$uuid" '' ;;
+    release) release "$uuid" '' stop ;;
   esac >/dev/null # libvirt would take any output for a new definition of the domain
 }
 
 case $seconds in '' | 0* | *[!0-9]*) fail "IPPOOL_SECONDS is $seconds: it must be a positive number of seconds" 2 ;; esac
 case $release_on in destroy | stop | never) ;; *) fail "IPPOOL_RELEASE is $IPPOOL_RELEASE: it must be destroy, stop, or never" 2 ;; esac
+case ${IPPOOL_TAKE_OVER:-0} in
+  1 | true) take_over=true ;;
+  0 | false) take_over='' ;;
+  *) fail "IPPOOL_TAKE_OVER is $IPPOOL_TAKE_OVER: it must be 1 or 0" 2 ;;
+esac
 [ $# -eq 1 ] || [ -n "${2:-}" ] || usage
 check_defaults
 umask 077
@@ -550,13 +573,14 @@ case $#:${1:-} in
   [23]:start) start "$2" "${3:-}" '' ;;
   [23]:migrate-begin) start "$2" "${3:-}" true ;;
   [23]:migrate-end) start "$2" "${3:-}" false ;;
-  [23]:stop) [ "$release_on" != stop ] || release "$2" "${3:-}" ;;
+  [23]:stop) if [ "$release_on" = stop ]; then release "$2" "${3:-}" stop; else open_vm "$2" && report_stop "$2"; fi ;;
   [23]:destroy)
     if [ "$release_on" != never ]; then
-      release "$2" "${3:-}"
+      release "$2" "${3:-}" destroy
     else
       open_vm "$2"
       ! has_responses "${3:-}" || forget_responses
+      report_stop "$2"
     fi
     ;;
   4:*) case $3 in begin | end) libvirt "$1" "$2" ;; *) usage ;; esac ;; # libvirt passes NAME OPERATION begin|end -

@@ -66,7 +66,6 @@ import type { Proposing } from '../features/clouds/service/realization/realizati
 import { RealizationGuard } from '../features/clouds/service/realization/guard.ts';
 import { HookAllocations } from '../core/hook/allocations.ts';
 import { Hooks } from '../core/hook/hooks.ts';
-import { LostMigrations } from '../core/hook/migrations.ts';
 import { HookReleases } from '../core/hook/releases.ts';
 import { HostLists } from '../core/host-lists/host-lists.ts';
 import { HostNotes } from '../core/host-lists/host-notes.ts';
@@ -237,7 +236,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
   const { observed = new Observed(), records = new DriftRecords() } = options;
   const { proposalTable = new ProposalTable(), providerAccess = {}, hasSignIn = true } = options;
   const { localDhcp, siteDns, warn, heapShare, onCommit, timeoutMs, atOnce, keepDeletedMs, defaultGateway } = options;
-  const { thresholds = THRESHOLDS, schedules } = options;
+  const { thresholds = THRESHOLDS, schedules, roster = new Roster() } = options;
 
   const { tenants } = tokens;
   const { renumberings } = plans;
@@ -247,6 +246,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     tokens,
     tenants,
     installation,
+    roster,
     store,
     history: store.history,
     feed,
@@ -291,7 +291,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
   const ownerChanges = new OwnerChanges(feed, observed);
   const sightingCases = sightingUseCases({ pool, changes, now, hosts, observed, records, ownerChanges });
   const { sightings } = sightingCases;
-  const { heapLimit = 2 ** 30, roster = new Roster(), waitFor = [], isVolatile = false, listLog } = options;
+  const { heapLimit = 2 ** 30, waitFor = [], isVolatile = false, listLog } = options;
   const hostWait = new HostWait(
     { ...state, changes },
     { roster, agents: hosts, awaitedAgents: awaitedAgentsOf(hosts), named: waitFor },
@@ -359,10 +359,9 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
   const realized = proposalTable.realizations.all;
   const healthChecks = new Checks(core, { occupancy, realized, hosts, settings: options.checks });
 
-  const vmOptions = { ...core, hosts, roster, finder, agents, forwarding, listing, counters };
+  const vmOptions = { ...core, hosts, finder, agents, forwarding, listing, counters };
   const vmCases = vmUseCases(vmOptions);
-  const lostMigrations = new LostMigrations(core, hostWait);
-  const hooks = new Hooks(core, hostLists, hosts, lostMigrations);
+  const hooks = new Hooks(core, hostLists, hosts);
   const { vmChanges, vmDirectory } = vmCases;
   const { lastHostOf } = sightings;
   const hostCases = hostUseCases({
@@ -408,7 +407,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     hooks,
     attachmentFolders: new AttachmentFolders(vmOptions, hooks, hostLists),
     hookAllocations: new HookAllocations(core, allocations),
-    hookReleases: new HookReleases(core, hostNotes, lostMigrations),
+    hookReleases: new HookReleases(core, hostNotes, hostWait),
     counters,
     guestWarnings,
     chains: new Chains({

@@ -1,7 +1,7 @@
 import * as Type from 'typebox';
 import { BULK_BODY_LIMIT } from '../values/limits.ts';
 import { ACTOR, CHANGE, type Operations } from './operation.ts';
-import { query, TEXT } from './parameter.ts';
+import { oneOf, query, TEXT } from './parameter.ts';
 
 const FILES = Type.String({ description: "a line of form fields, and then the hook's files" });
 const ORDERS = Type.String({ description: 'the verdict, and then one order on each line' });
@@ -43,14 +43,15 @@ export const HOOK_OPERATIONS = {
   '/api/v1/hook/release': {
     delete: {
       ...OF_HOOK,
-      summary: "Private to vm-hook.sh: release a VM's addresses",
+      summary: "Private to vm-hook.sh: release a VM's addresses, or record its stop",
       rateClass: 'read',
       parameters: [
         query('host', 'the host that has stopped the VM; required', TEXT),
         query('vm_id', 'the VM; required without pending', TEXT),
         query('ip', 'release nothing unless the VM has this address', TEXT),
-        query('pending', 'the name of the marker that a failed release has left', TEXT),
-        query('note', "with pending, the note in the marker's folder", TEXT),
+        query('command', 'stop spares the addresses that a user has declared', oneOf('stop', 'destroy')),
+        query('pending', 'the name of the marker of a stop, or of a release that has failed', TEXT),
+        query('note', "the note in the host's folder", TEXT),
         ACTOR,
       ],
       errors: [400, 409, ...CHANGE],

@@ -22,6 +22,7 @@ import { handOverError, namesakeNetworksOf, permittedReport, vmAllocationsOf } f
 import { withVmHost } from '../engine/scope/vm-host.ts';
 import { newAllocationOf } from './new-allocation.ts';
 import type { AllocationResult, RequestedAllocation, RequestPart } from './request-types.ts';
+import { admitStart } from './starts.ts';
 import { decideWishes } from './wishes.ts';
 import type { Core } from '../engine/core.ts';
 
@@ -65,16 +66,6 @@ function refuseOtherHost(core: Core, { network, request, scope }: RequestPart, a
   throw handOverError(scope.host, refused, all, namesakeNetworksOf(core, scope, refused));
 }
 
-/** @throws PoolError `host_mismatch` if the VM may be running on a host other than the one that the request reports */
-function refuseTakeOver({ network, request: { owner, report } }: RequestPart): void {
-  const { host, migrating_to } = network.byOwner(owner)?.attributes ?? {};
-  const other = migrating_to ?? host;
-  if (other === undefined || other === report?.host) return;
-  const state = migrating_to === undefined ? 'runs on' : 'is migrating to';
-  const text = `${owner.vm_id} ${state} host ${other}: use another ID, or take the VM over once it has stopped there`;
-  throw new PoolError('host_mismatch', text, { field: 'take_over', vm_id: owner.vm_id, host: other });
-}
-
 /** Returns the granted lease in seconds if it differs from the requested lease, and otherwise undefined. */
 export function limitedTtl(
   { ttl, expires_at }: Pick<AllocationSpec, 'ttl' | 'expires_at'>,
@@ -93,12 +84,12 @@ export function limitedTtl(
  */
 export function decidePart(
   core: Core,
-  part: RequestPart,
+  requested: RequestPart,
   mac: string | undefined,
   origin: Origin,
 ): Decision<AllocationResult> {
-  refuseOtherHost(core, part, origin.at);
-  if (part.request.takesOver === false) refuseTakeOver(part);
+  refuseOtherHost(core, requested, origin.at);
+  const part = admitStart(core, requested, origin.at);
   if (part.request.isRepair && (part.network.byOwner(part.request.owner) || claimedBy(part.network, part.request))) {
     throw new PoolError('address_mismatch', 'The NIC or the address already has an allocation');
   }

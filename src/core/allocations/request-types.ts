@@ -40,8 +40,13 @@ export interface RequestedAllocation extends AllocationSpec, NetworkReference {
   readonly claim?: boolean | undefined;
   /** The id of the allocation at `ip`, which identifies it if it has no owner. */
   readonly id?: string | undefined;
-  /** If false, the request is refused when the VM's allocation is on a different host than the one that the request reports. */
+  /**
+   * Whether the request may take a VM from another host than the one that it reports. By default it may, unless it is a start, and the VM
+   * runs there; see {@link ./starts.ts}.
+   */
   readonly takesOver?: boolean | undefined;
+  /** Set if the reported host starts the VM. `unmarked` does not record that. */
+  readonly start?: 'marked' | 'unmarked' | undefined;
   readonly wishes?: Wishes | undefined;
   /** The networks to try when `network` is full. An owner keeps the address that it has in any. Only `allocateAll` reads this. */
   readonly otherNetworks?: readonly string[] | undefined;

@@ -2,6 +2,7 @@ import type { AddressSpace } from '../pool/address-space.ts';
 import type { TokenTable } from '../access/token-table.ts';
 import type { TenantTable } from '../access/tenant-table.ts';
 import type { InstallationState } from '../installation/state.ts';
+import type { Roster } from '../roster/roster.ts';
 import type { ReadOnlyStore } from '../store/store.ts';
 import type { History } from '../store/history.ts';
 import type { Feed } from './feed.ts';
@@ -19,6 +20,7 @@ export interface CoreState {
   readonly tokens: TokenTable;
   readonly tenants: TenantTable;
   readonly installation: InstallationState;
+  readonly roster: Roster;
   readonly store: ReadOnlyStore;
   readonly history: History;
   readonly feed: Feed;

@@ -5,6 +5,7 @@
 import { PoolError } from '../../base/errors.ts';
 import type { Allocations } from '../allocations/allocations.ts';
 import type { AllocationResult, RequestedAllocation } from '../allocations/request-types.ts';
+import { evenIfFull } from '../allocations/starts.ts';
 import type { Core } from '../engine/core.ts';
 import type { Scope } from '../engine/scope/scope.ts';
 import { markOf } from '../own-labels.ts';
@@ -28,7 +29,7 @@ export class HookAllocations {
   async allocate(scope: Scope, requests: readonly RequestedAllocation[]): Promise<AllocationResult[]> {
     let results: AllocationResult[];
     try {
-      results = await this.#allocations.allocateAll(scope, requests, 'IPPOOL_VM_NETWORK');
+      results = await evenIfFull(requests, (each) => this.#allocations.allocateAll(scope, each, 'IPPOOL_VM_NETWORK'));
     } catch (error) {
       if (!(error instanceof PoolError) || error.code !== 'pool_exhausted') throw error;
       const request = requests[Number(error.details.index ?? 0)];

@@ -43,7 +43,7 @@ export interface FileToSave {
 export interface HookOrders {
   /** Whether the hook must repeat its request with the contents of its files. */
   readonly needsContents?: boolean;
-  /** Whether the hook must keep its marker, and send it again with a later call. */
+  /** Whether the hook must keep its markers, and send them again with a later call. */
   readonly isDeferred?: boolean;
   /** Whether the pool has looked at all saved addresses. */
   readonly isOffered?: boolean;
@@ -57,6 +57,6 @@ export interface HookOrders {
   readonly failure?: string | undefined;
   /** Why the request was refused. */
   readonly refusal?: PoolError | undefined;
-  /** Whether the VM's addresses have been released, so that all its files can go. */
+  /** Whether the VM's addresses have been released or have left this host, so that all its files can go. */
   readonly isReleased?: boolean;
 }

@@ -25,6 +25,8 @@ export interface SavedAddress {
 
 /** Ends the name of an empty file that stands for a release which the server has not confirmed. */
 export const PENDING = '.pending';
+/** Takes the place of {@link PENDING} if the VM has only stopped. A marker that names no address is for a stop that releases nothing. */
+export const PENDING_STOP = `.stop${PENDING}`;
 
 const NAME = /^([^,/]+),([\d.:a-f]+),(\d{1,15})(?:,vrf=([\w.-]+))?(?:,boot=(\w+))?(,copy)?\.json$/;
 

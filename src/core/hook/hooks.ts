@@ -6,8 +6,7 @@
  *     2.              The caller allocates.
  *     3. upkeep.ts    The answer says which files to save and to delete, and messages.ts what to print.
  *
- * Nothing is remembered between two requests, so restarts, old copies of the data, and load balancers need no rules of their own. The one
- * exception is migrations.ts.
+ * Nothing is remembered between two requests, so restarts, old copies of the data, and load balancers need no rules of their own.
  */
 import { type ErrorCode, PoolError } from '../../base/errors.ts';
 import { TimeSlicer } from '../../base/timing/time-slicer.ts';
@@ -24,7 +23,7 @@ import type { HookCall, HookOrders } from './call.ts';
 import { doubtfulFiles, readDoubtful } from './doubts.ts';
 import { HookFolder, type SavedFile } from './folder.ts';
 import { damagedText, NOT_OFFERED, obstacleOf, offerWarningsOf, otherUrlText, unusableText } from './messages.ts';
-import type { LostMigrations } from './migrations.ts';
+import { straysIn } from './migrations.ts';
 import { addressOf } from './records.ts';
 import { FolderUpkeep } from './upkeep.ts';
 
@@ -60,14 +59,12 @@ export class Hooks {
   readonly #core: Core;
   readonly #hostLists: HostLists;
   readonly #agents: GuardingHosts;
-  readonly #migrations: LostMigrations;
   readonly #vms: VmAddresses;
 
-  constructor(core: Core, hostLists: HostLists, agents: GuardingHosts, migrations: LostMigrations) {
+  constructor(core: Core, hostLists: HostLists, agents: GuardingHosts) {
     this.#core = core;
     this.#hostLists = hostLists;
     this.#agents = agents;
-    this.#migrations = migrations;
     this.#vms = new VmAddresses(core);
   }
 
@@ -151,6 +148,7 @@ export class Hooks {
     // Any folder can get copies, so only other files show that the starts use this one.
     const hasResponses = folder.files.some(({ address }) => !address?.isCopy);
     const visit = await this.#hostLists.visit(scope, { host, program, command, note, obstacle, hasResponses });
+    if (visit.isAwaited && program === 'hook') visit.strays = await straysIn(this.#core, scope, folder);
 
     let answer: OfferAnswer | undefined;
     const hasFiles = call.files !== 'none' && call.unusable === undefined;
@@ -172,7 +170,6 @@ export class Hooks {
     if (answer) await upkeep.settle(doubtful, answer, vmId);
 
     const isTrusted = obstacle === undefined && answer !== undefined && answer.not_heard === undefined;
-    if (isTrusted) await this.#migrations.note(scope, folder);
     return { upkeep, answer, unreadable, isTrusted, note: () => visit.note() };
   }
 

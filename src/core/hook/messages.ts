@@ -1,5 +1,5 @@
 // What a hook tells its user.
-import type { PoolError } from '../../base/errors.ts';
+import { PoolError } from '../../base/errors.ts';
 import { shellWord } from '../../base/shell-quote.ts';
 import type { OfferAnswer } from '../host-lists/offer.ts';
 import type { HookCall } from './call.ts';
@@ -62,6 +62,28 @@ export function offerWarningsOf({ messages }: OfferAnswer, started?: StartedVm):
   if (texts.length <= MAX_WARNINGS) return texts;
   const rest = texts.length - MAX_WARNINGS;
   return [...texts.slice(0, MAX_WARNINGS), `There are ${rest} more warnings, which appear once these are resolved`];
+}
+
+export function deferredText(vmId: string): string {
+  return `${vmId} keeps its addresses until the other hosts have reported, because ippool has lost data, and the VM may have moved to one of them`;
+}
+
+export function hasLeftText(vmId: string, host: string): string {
+  return (
+    `Nothing was released: ippool has lost data, and ${host} has started ${vmId} too, so its addresses are now recorded there. ` +
+    `If the VM no longer exists, run: ippool release --vm ${shellWord(vmId)}`
+  );
+}
+
+/** Words the refusal of a VM that runs on another host in the terms of the hook. */
+export function hookRefusalOf(refusal: PoolError | undefined): PoolError | undefined {
+  if (refusal?.details.field !== 'take_over') return refusal;
+  const { vm_id, host } = refusal.details;
+  const text =
+    `${String(vm_id)} runs on host ${String(host)}. If this is another VM, give it another ID, such as its UUID. ` +
+    'If it is the same VM, run "vm-hook.sh stop" there, or use migrate-begin for a live migration. ' +
+    'If that host is down, repeat this call with IPPOOL_TAKE_OVER=1';
+  return new PoolError(refusal.code, text, refusal.details);
 }
 
 /** Returns the warning for a release that was refused for a harmless reason, and undefined for other errors. */

@@ -1,60 +1,69 @@
 /*
- * Data that has gone back may record a VM on the host that it has left since. That host's pending release would then free the address of a
- * running guest. Only the folders of the other hosts can tell, so after a loss, this process remembers their files for VMs that are
- * recorded elsewhere. Until it has seen each folder, it assumes a migration: a leak is better than a shared address.
+ * Data that has gone back may record a VM on the host that it has left since. That host's release would then free the address of a guest
+ * that runs elsewhere. Only the folders of the other hosts can tell. So their first calls after a loss record their files for such VMs as
+ * disputes (../roster/events.ts), and a release waits for those calls. A file may also be left from an earlier move, but a leak is better
+ * than a shared address.
  */
 import { TimeSlicer } from '../../base/timing/time-slicer.ts';
 import type { Core } from '../engine/core.ts';
+import { realmOf } from '../engine/scope/caller-realm.ts';
 import type { Scope } from '../engine/scope/scope.ts';
-import { factKeyOf } from '../host-lists/facts.ts';
-import { type HostWait, realmOf } from '../host-lists/host-wait.ts';
+import type { HostWait } from '../host-lists/host-wait.ts';
 import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
 import { isOnHost } from '../pool/decide/host.ts';
-import { type HostReporter, SITE_REALM } from '../roster/events.ts';
+import { isSameVm } from '../pool/owner/normalize.ts';
+import { type HostReporter, type RosterDispute, SITE_REALM } from '../roster/events.ts';
 import { type HookFolder, NAME_COST, type SavedFile } from './folder.ts';
 import { recordOf } from './records.ts';
 
-export class LostMigrations {
-  readonly #core: Core;
-  readonly #wait: HostWait;
-  /** By realm and host: the last loss when the folder was seen, and the keys of its records on other hosts. */
-  readonly #folders = new Map<string, { readonly lostAt: number; readonly strays: ReadonlySet<string> }>();
+/** Where the guest of a host's record is. */
+export type Whereabouts = { readonly is: 'here' | 'unknown' } | { readonly is: 'elsewhere'; readonly host: string };
 
-  constructor(core: Core, wait: HostWait) {
-    this.#core = core;
-    this.#wait = wait;
-  }
+/** Returns the addresses with which a folder's host has started VMs that are recorded for another host. */
+export async function straysIn(core: Core, scope: Scope, folder: HookFolder): Promise<RosterDispute[]> {
+  const strays: RosterDispute[] = [];
+  const check = ({ address, isOutdated }: SavedFile): void => {
+    const record = address && !address.isCopy && !isOutdated && recordOf(core, scope, address);
+    if (!record) return;
 
-  /** Looks at a folder that has all addresses of its host. */
-  async note(scope: Scope, folder: HookFolder): Promise<void> {
-    const { roster } = this.#wait.site;
-    const { host, program } = folder.call;
-    const realm = realmOf(scope);
-    const lostAt = roster.lostAt(realm);
-    if (lostAt === undefined || program !== 'hook' || !roster.find({ name: host, program, realm })) return;
+    const { vm_id, attributes } = record.allocation;
+    const isElsewhere = attributes.host !== undefined && !isOnHost(attributes, folder.call.host);
+    if (isElsewhere && !attributes.floating) strays.push({ network: record.network.id, ip: address.ip, vm_id });
+  };
+  await new TimeSlicer().each(folder.files, check, NAME_COST);
+  return strays;
+}
 
-    const strays = new Set<string>();
-    const check = ({ address, isOutdated }: SavedFile): void => {
-      const record = address && !isOutdated && recordOf(this.#core, scope, address);
-      if (record && !isOnHost(record.allocation.attributes, host)) strays.add(factKeyOf(record));
-    };
-    await new TimeSlicer().each(folder.files, check, NAME_COST);
-    this.#folders.set(`${realm} ${host}`, { lostAt, strays });
-  }
+/** Tells whether the guest of a host's records has left in a migration that the data has lost. */
+export function whereaboutsOf(
+  wait: HostWait,
+  scope: Scope,
+  host: string,
+  records: readonly LocatedAllocation[],
+): Whereabouts {
+  const { roster } = wait.site;
+  const own = realmOf(scope);
+  const lostAt = roster.lostAt(own) ?? -Infinity;
+  const old = records.filter(
+    ({ allocation }) => allocation.allocated_at <= lostAt && allocation.attributes.host === host,
+  );
+  if (old.length === 0) return { is: 'here' };
 
-  /** Whether the guest may have left this host in a migration that the data has lost. */
-  mayHaveLeft(scope: Scope, host: string, record: LocatedAllocation): boolean {
-    const { roster } = this.#wait.site;
-    const own = realmOf(scope);
-    if (record.allocation.allocated_at > (roster.lostAt(own) ?? -Infinity)) return false;
+  const others = roster.reporters.filter(({ name, program, realm }) => {
+    const isRelated = realm === own || [realm, own].includes(SITE_REALM);
+    return name !== host && program === 'hook' && isRelated;
+  });
+  const target = others.find((reporter) => old.some((record) => hasGuestOf(reporter, record)));
+  if (target) return { is: 'elsewhere', host: target.name };
 
-    const mayHaveGuest = ({ name, program, realm, status }: HostReporter): boolean => {
-      const isRelated = realm === own || [realm, own].includes(SITE_REALM);
-      if (name === host || program !== 'hook' || !isRelated) return false;
+  const isUnknown =
+    wait.unheardNames.some((name) => name !== host) || others.some(({ status }) => status === 'awaited');
+  return { is: isUnknown ? 'unknown' : 'here' };
+}
 
-      const seen = this.#folders.get(`${realm} ${name}`);
-      return seen && seen.lostAt === roster.lostAt(realm) ? seen.strays.has(factKeyOf(record)) : status !== 'idle';
-    };
-    return this.#wait.unheardNames.some((name) => name !== host) || roster.reporters.some(mayHaveGuest);
-  }
+function hasGuestOf({ disputed = [] }: HostReporter, { network, allocation }: LocatedAllocation): boolean {
+  return disputed.some(
+    ({ network: id, ip, vm_id }) =>
+      id === network.id && isSameVm(vm_id, allocation.vm_id) && network.offsetOf(ip) === allocation.offset,
+  );
 }

@@ -1,68 +1,134 @@
 import { PoolError } from '../../base/errors.ts';
-import type { ReleaseConditions } from '../allocations/allocations.ts';
 import { VmAddresses } from '../allocations/vm-addresses.ts';
+import { ownerLockKey } from '../engine/commit/inflight.ts';
 import type { Core } from '../engine/core.ts';
 import type { Scope } from '../engine/scope/scope.ts';
 import type { HostNotes } from '../host-lists/host-notes.ts';
+import type { HostWait } from '../host-lists/host-wait.ts';
+import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
+import { decideHostStop, isOnHost } from '../pool/decide/host.ts';
+import { decideUpdate } from '../pool/decide/update.ts';
+import type { Origin, PoolEvent } from '../pool/events/events.ts';
 import { parseNote } from '../roster/note.ts';
 import type { HookOrders } from './call.ts';
-import { parseFileName, PENDING } from './file-name.ts';
-import { releaseWarningOf } from './messages.ts';
-import type { LostMigrations } from './migrations.ts';
+import { parseFileName, PENDING, PENDING_STOP, vmOfFile } from './file-name.ts';
+import { deferredText, hasLeftText, releaseWarningOf } from './messages.ts';
+import { whereaboutsOf } from './migrations.ts';
 import { addressOf, isSameAddress } from './records.ts';
-import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
 
-interface PendingRelease {
+interface HookCaller {
   readonly host: string;
-  readonly marker: string;
-  /** The note in the marker's folder. */
+  /** The note in the host's folder. */
   readonly note: string | undefined;
 }
 
-/** The use cases of a hook's releases. A VM that has no address, or has another one, or runs elsewhere, is no failure. */
+interface HookRelease extends HookCaller {
+  readonly vmId: string;
+  /** Nothing is released unless the VM has this address. */
+  readonly ip?: string | undefined;
+  /** Whether the VM has only stopped, and keeps the addresses that a user has declared. */
+  readonly isStop: boolean;
+  /** Leaves the VM's other allocations alone. */
+  readonly only?: (located: LocatedAllocation) => boolean;
+}
+
+/** The use cases of a hook's stops and releases. A VM that has no address, or has another one, or runs elsewhere, is no failure. */
 export class HookReleases {
+  readonly #core: Core;
   readonly #vms: VmAddresses;
   readonly #notes: HostNotes;
-  readonly #migrations: LostMigrations;
+  readonly #wait: HostWait;
 
-  constructor(core: Core, notes: HostNotes, migrations: LostMigrations) {
+  constructor(core: Core, notes: HostNotes, wait: HostWait) {
+    this.#core = core;
     this.#vms = new VmAddresses(core);
     this.#notes = notes;
-    this.#migrations = migrations;
+    this.#wait = wait;
   }
 
   /** Releases all addresses of a VM. @throws PoolError as {@link VmAddresses.release} */
-  release(scope: Scope, vmId: string, conditions: ReleaseConditions): Promise<HookOrders> {
-    return ordersAfter(this.#vms.release(scope, { ...conditions, vmId }));
+  async release(scope: Scope, { note, ...release }: HookRelease): Promise<HookOrders> {
+    const { vmId, host, only = () => true } = release;
+    // This may be the host's first request since a loss. Otherwise nothing is awaited here, so that the release keeps its turn.
+    const parsed = parseNote(note ?? '');
+    if (parsed && this.#notes.showsLoss(scope, parsed)) await this.#notes.judge(scope, host, [parsed]);
+
+    const whereabouts = whereaboutsOf(this.#wait, scope, host, this.#vms.releasable(scope, vmId).filter(only));
+    if (whereabouts.is === 'unknown') return { isDeferred: true, failure: deferredText(vmId) };
+    if (whereabouts.is === 'elsewhere') return this.#handOver(scope, release, whereabouts.host);
+
+    const orders = await ordersAfter(this.#vms.release(scope, release), { isReleased: true });
+    const keepsAddresses = release.isStop && orders.isReleased && this.#vms.of(scope, vmId).length > 0;
+    if (keepsAddresses) await this.#stop(scope, vmId, host);
+    return orders;
   }
 
   /**
-   * Repeats a release that has failed. It frees only the very allocation that the marker names, because a new VM with that ID may have the
-   * same address by now.
+   * Handles a marker. That of a release frees only the very allocation that it names, because a new VM with that ID may have the same
+   * address by now.
    */
-  async releasePending(scope: Scope, { host, marker, note }: PendingRelease): Promise<HookOrders> {
-    const address = marker.endsWith(PENDING) ? parseFileName(marker.slice(0, -PENDING.length)) : undefined;
-    if (!address) return {};
-
-    // A marker is the first request of its call, so nothing else may have shown a loss yet.
-    const parsed = parseNote(note ?? '');
-    if (parsed) await this.#notes.judge(scope, host, [parsed]);
+  async releasePending(scope: Scope, { marker, ...caller }: HookCaller & { marker: string }): Promise<HookOrders> {
+    if (!marker.endsWith(PENDING)) return {};
+    const isStop = marker.endsWith(PENDING_STOP);
+    const address = parseFileName(marker.slice(0, -(isStop ? PENDING_STOP : PENDING).length));
+    if (!address) return isStop ? this.#stop(scope, vmOfFile(marker), caller.host) : {};
 
     const { vmId, allocatedAt } = address;
     const only = (located: LocatedAllocation): boolean =>
       isSameAddress(address, addressOf(vmId, located)) && located.allocation.allocated_at === allocatedAt;
-    const record = this.#vms.releasable(scope, vmId).find(only);
-    const isLocal = record?.allocation.attributes.host === host;
-    if (isLocal && this.#migrations.mayHaveLeft(scope, host, record)) return { isDeferred: true };
+    return this.release(scope, { ...caller, vmId, isStop, only });
+  }
 
-    return ordersAfter(this.#vms.release(scope, { host, vmId, only }));
+  /** Records a VM for the host to which it has migrated, according to that host's files. */
+  async #handOver(scope: Scope, vm: Pick<HookRelease, 'vmId' | 'host'>, target: string): Promise<HookOrders> {
+    const change = { host: target, migrating_to: null };
+    await this.#change(scope, vm, ({ network, allocation }, origin) =>
+      decideUpdate(network, allocation, change, origin),
+    );
+    return { warnings: [hasLeftText(vm.vmId, target)] };
+  }
+
+  /** Records that a VM has stopped, and keeps its addresses. The source of a migration has no more use for its files. */
+  async #stop(scope: Scope, vmId: string, host: string): Promise<HookOrders> {
+    const hasLeft = this.#vms
+      .of(scope, vmId)
+      .some(({ allocation: { attributes } }) => attributes.host === host && attributes.migrating_to !== undefined);
+    const stop = this.#change(scope, { vmId, host }, ({ network, allocation }, origin) =>
+      decideHostStop(network, allocation, host, origin),
+    );
+    return ordersAfter(stop, { isReleased: hasLeft });
+  }
+
+  /** Changes the fixed addresses that a VM has on a host, in one commit. */
+  #change(
+    scope: Scope,
+    { vmId, host }: Pick<HookRelease, 'vmId' | 'host'>,
+    decide: (located: LocatedAllocation, origin: Origin) => PoolEvent[],
+  ): Promise<void> {
+    const affected = () => {
+      const found = this.#vms
+        .of(scope, vmId)
+        .filter(({ allocation: { attributes } }) => isOnHost(attributes, host) && !attributes.floating);
+      const owners = found.flatMap(({ network, allocation }) => ownerLockKey(network, allocation) ?? []);
+      return { networks: found.map(({ network }) => network), owners, found };
+    };
+
+    const { transactions } = this.#core;
+    return transactions.order.runRelease((turn) =>
+      transactions.commit(
+        scope,
+        affected,
+        (origin, _earmark, { found }) => ({ events: found.flatMap((each) => decide(each, origin)), result: undefined }),
+        turn,
+      ),
+    );
   }
 }
 
-async function ordersAfter(release: Promise<unknown>): Promise<HookOrders> {
+async function ordersAfter(change: Promise<unknown>, orders: HookOrders): Promise<HookOrders> {
   try {
-    await release;
-    return { isReleased: true };
+    await change;
+    return orders;
   } catch (error) {
     if (!(error instanceof PoolError)) throw error;
     if (error.code === 'allocation_not_found' || error.code === 'lifetime_mismatch') return {};

@@ -70,7 +70,13 @@ interface OfferRequest extends Pick<HostListRequest, 'hosts' | 'live' | 'isCompl
   readonly hasOtherResponse?: (foldedId: string) => boolean;
 }
 
-const HANDOVER: Visit = { programs: [], obstacle: undefined, isAwaited: false, note: () => undefined };
+const HANDOVER: Visit = {
+  programs: [],
+  obstacle: undefined,
+  isOfScript: true,
+  isAwaited: false,
+  note: () => undefined,
+};
 
 /** The result of a list, under the names of the API. Only a complete list has findings. */
 interface CleanUpResult extends Partial<ListFindings> {

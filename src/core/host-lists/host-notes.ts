@@ -2,8 +2,9 @@
 import { HOUR_MS } from '../../base/time-units.ts';
 import type { Core } from '../engine/core.ts';
 import { newId } from '../engine/id.ts';
+import { realmOf } from '../engine/scope/caller-realm.ts';
 import type { Scope } from '../engine/scope/scope.ts';
-import { type GuestProgram, type ReporterKey, type RosterOrigin, SITE_REALM } from '../roster/events.ts';
+import { type GuestProgram, type ReporterKey, reporterKeyOf, type RosterOrigin, SITE_REALM } from '../roster/events.ts';
 import { decideLoss, decideMoreAwaited, NO_ORIGIN } from '../roster/loss.ts';
 import {
   encodeReporters,
@@ -18,13 +19,13 @@ import { isRosterEvent } from '../roster/reducer.ts';
 import {
   holdsAddresses,
   type InferredReporter,
+  isToAwait,
   isUnknownReporter,
-  mayHaveAddresses,
   surveyAllocations,
 } from '../roster/survey.ts';
 import { supports } from '../store/formats.ts';
 import type { DomainEvent, Reducers } from '../store/reducers.ts';
-import { type HostWait, realmOf } from './host-wait.ts';
+import type { HostWait } from './host-wait.ts';
 import type { ListLog } from './list.ts';
 
 export interface HostNotesOptions {
@@ -87,6 +88,11 @@ export class HostNotes {
     return formatNote(this.#options.wait.site.roster, realm, programs, this.#reportersFor(realm, host));
   }
 
+  /** Whether a note proves a loss that is not fully recorded yet. */
+  showsLoss(scope: Scope, note: HostNote): boolean {
+    return this.#isOn && provesLoss(this.#options.wait.site.roster, note, realmOf(scope)) && this.#isNews(scope, note);
+  }
+
   /** Begins or extends a wait if the notes prove a loss. A healthy site's notes cost no I/O. @throws PoolError as the store */
   async judge(scope: Scope, host: string, notes: Iterable<HostNote>): Promise<void> {
     if (!this.#isOn) return;
@@ -109,8 +115,8 @@ export class HostNotes {
 
   /** Notes whether a reporter has just sent all of its addresses. */
   noteReport(reporter: ReporterKey, isWhole: boolean): void {
-    if (isWhole) this.#reported.add(keyOf(reporter));
-    else this.#reported.delete(keyOf(reporter));
+    if (isWhole) this.#reported.add(reporterKeyOf(reporter));
+    else this.#reported.delete(reporterKeyOf(reporter));
   }
 
   /** Saved responses keep their notes for as long as their VMs exist, so most notes that prove a loss have been dealt with. */
@@ -127,7 +133,7 @@ export class HostNotes {
     const { wait, reducers } = this.#options;
     const { site } = wait;
     const realm = realmOf(scope);
-    if (!provesLoss(site.roster, note, realm) || !this.#isNews(scope, note)) return [];
+    if (!this.showsLoss(scope, note)) return [];
 
     const noted = notedIn(scope, note);
     if (lossesSince(site.roster, note, realm) > 0) return decideMoreAwaited(site, noted, origin);
@@ -135,7 +141,7 @@ export class HostNotes {
     // If the loss is within the present run, this process has gone back too, as with a snapshot of a running machine.
     if (note.run === site.roster.currentRun?.run) this.#reported.clear();
 
-    const hasReported = (reporter: ReporterKey) => this.#reported.has(keyOf(reporter));
+    const hasReported = (reporter: ReporterKey) => this.#reported.has(reporterKeyOf(reporter));
     const generation = realm === SITE_REALM ? note.siteGeneration : note.realmGeneration;
     const own = decideLoss(site, { realm, generation, noted, hasReported }, origin);
     const others = realm === SITE_REALM ? reducers.afterRestore(origin.at) : [];
@@ -159,9 +165,7 @@ export class HostNotes {
     this.#inferred ??= surveyAllocations(site).inferred;
 
     const inferred = this.#inferred.filter((each) => holdsAddresses(site.pool, each) && isUnknownReporter(site, each));
-    const known = site.roster.reporters.filter(
-      (each) => each.status === 'awaited' || (!each.is_inferred && mayHaveAddresses(site, each)),
-    );
+    const known = site.roster.reporters.filter((each) => isToAwait(site, each));
     return [...inferred, ...known].filter((each) => realm === SITE_REALM || each.realm === realm);
   }
 }
@@ -173,10 +177,6 @@ function notedIn(scope: Scope, note: HostNote) {
 
   const networks = scope.networks && [...scope.networks];
   return reportersOfNote(note).flatMap((each) => (each.realm === realm ? { ...each, networks } : []));
-}
-
-function keyOf({ name, program, realm }: ReporterKey): string {
-  return `${realm} ${program} ${name}`;
 }
 
 function byNewest(a: HostNote, b: HostNote): number {

@@ -5,6 +5,7 @@
 import { type ErrorCode, PoolError } from '../../base/errors.ts';
 import { DAY_MS } from '../../base/time-units.ts';
 import type { Core } from '../engine/core.ts';
+import { realmOf } from '../engine/scope/caller-realm.ts';
 import type { Scope } from '../engine/scope/scope.ts';
 import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
 import { isSameVm } from '../pool/owner/normalize.ts';
@@ -23,7 +24,7 @@ import { supports } from '../store/formats.ts';
 import { staleAdvice } from './advice.ts';
 import type { ListFact } from './facts.ts';
 import type { HostNotes } from './host-notes.ts';
-import { type HostWait, realmOf } from './host-wait.ts';
+import type { HostWait } from './host-wait.ts';
 import type { ReceivedList } from './list.ts';
 
 /** What a script says about itself and its folder. */
@@ -41,7 +42,7 @@ export interface VisitRequest {
 
 /** A script's call while it is being handled. */
 export interface Visit extends Report {
-  /** Whether the call must send all saved responses, and pass them to `HostLists.offer`. */
+  /** Whether the call must make an offer even if no file is doubtful, because only an offer hears its host. */
   readonly isAwaited: boolean;
   /** Returns the note that the folder should have from now on, or undefined to leave it. Call it last, and only if the call is complete. */
   note(): string | undefined;
@@ -51,6 +52,12 @@ export interface Visit extends Report {
 interface Report {
   readonly programs: readonly GuestProgram[];
   readonly obstacle: string | undefined;
+  /** Whether one of our scripts calls, other than the hook of 1.2.0. */
+  readonly isOfScript: boolean;
+  /** The host's addresses that the data records for the same VM on another host. The script's use case sets them before the offer. */
+  strays?: readonly RosterDispute[];
+  /** Set once the offer has left an address unprotected. */
+  isIncomplete?: boolean;
 }
 
 const MAX_DISPUTED = 1000;
@@ -61,8 +68,6 @@ const UNUSED_FOLDER =
   'no VM was started with the folder of that offer. Repeat it with the user and the variables of the starts, or start a VM';
 const OLD_TIMER =
   'that offer was empty, and came from an older vm-hook.sh than its starts use. Let the timer run the new script, or start a VM';
-/** The report of a user's program, or of the hook of 1.2.0. */
-const OF_PROGRAM: Report = { programs: ['hook'], obstacle: undefined };
 
 /** The refusals of a repair that keep new VMs from the address too. */
 const UNAVAILABLE: ReadonlySet<ErrorCode> = new Set([
@@ -76,8 +81,6 @@ export class HostVisits {
   readonly #core: Core;
   readonly #wait: HostWait;
   readonly #notes: HostNotes;
-  /** The visits whose offer has left an address unprotected. */
-  readonly #incomplete = new WeakSet<Report>();
 
   constructor(core: Core, wait: HostWait, notes: HostNotes) {
     this.#core = core;
@@ -105,9 +108,10 @@ export class HostVisits {
     const visit: Visit = {
       programs,
       obstacle,
+      isOfScript: true,
       isAwaited: this.#mustHear(scope, host, programs.length > 0 ? programs : [program]),
       note: () => {
-        const isWhole = obstacle === undefined && !this.#incomplete.has(visit);
+        const isWhole = obstacle === undefined && !visit.isIncomplete;
         if (isWhole) this.#noteReport(scope, host, programs, true);
 
         // A note would make a folder that lacks responses look complete to the next call.
@@ -183,17 +187,20 @@ export class HostVisits {
    *
    * @param report absent if the sender is not one of our scripts
    */
-  async hear(list: ReceivedList, report: Report = OF_PROGRAM): Promise<string | undefined> {
+  async hear(
+    list: ReceivedList,
+    report: Report = { programs: ['hook'], obstacle: undefined, isOfScript: false },
+  ): Promise<string | undefined> {
     const { scope, entries } = list;
     const { host } = list.source;
     const { programs } = report;
-    const stated = report === OF_PROGRAM && this.#isLeftBehind(list) ? OLD_TIMER : report.obstacle;
+    const stated = !report.isOfScript && this.#isLeftBehind(list) ? OLD_TIMER : report.obstacle;
     const unprotected = entries.find(({ fact }) => mustComeBackFirst(fact));
-    if (unprotected && report !== OF_PROGRAM) this.#incomplete.add(report);
+    report.isIncomplete = unprotected !== undefined;
 
     const obstacle = stated ?? (unprotected && obstacleOf(unprotected.fact));
     if (stated === undefined) this.#noteReport(scope, host, programs, !unprotected);
-    if (obstacle === undefined) await this.#markHeard(list, programs);
+    if (obstacle === undefined) await this.#markHeard(list, report);
     if (!this.#wait.isOn) return undefined;
 
     // A tenant can send any host's name, and knows nothing of the other tenants' guests there. The answer reveals no awaited name.
@@ -244,11 +251,11 @@ export class HostVisits {
 
   async #markHeard(
     { scope, source: { host }, entries }: ReceivedList,
-    programs: readonly GuestProgram[],
+    { programs, strays = [] }: Report,
   ): Promise<void> {
     if (!this.#mustHear(scope, host, programs)) return;
 
-    const reported = entries.flatMap(({ fact }) => disputeOf(fact) ?? []).slice(0, MAX_DISPUTED);
+    const reported = [...entries.flatMap(({ fact }) => disputeOf(fact) ?? []), ...strays].slice(0, MAX_DISPUTED);
     const decide = (origin: RosterOrigin) =>
       this.#coveredBy(scope, host, programs).flatMap((reporter) => decideHeard(reporter, reported, origin) ?? []);
     if (decide(NO_ORIGIN).length > 0) await this.#core.changes.run(scope, decide);

@@ -12,6 +12,7 @@ import {
   waitRemedyOf,
 } from '../../base/wait-words.ts';
 import type { Core } from '../engine/core.ts';
+import { realmOf } from '../engine/scope/caller-realm.ts';
 import { type Scope, seesHosts } from '../engine/scope/scope.ts';
 import type { Network } from '../pool/network/network.ts';
 import {
@@ -60,7 +61,7 @@ export interface ReportingHost {
   readonly obstacle: string | undefined;
 }
 
-type WaitState = Pick<Core, 'pool' | 'tenants' | 'store' | 'changes' | 'visibility'>;
+type WaitState = Pick<Core, 'pool' | 'tenants' | 'store' | 'changes'>;
 
 export class HostWait {
   readonly site: RosterSite;
@@ -245,12 +246,6 @@ export class HostWait {
     const isTokenKnown = !is_inferred || (realm !== SITE_REALM && tenant === undefined);
     return !isTokenKnown && !agents.isServed(network.id) && tenants.nameOf(network) === tenant;
   }
-}
-
-/** Returns the realm in which a caller reports. */
-export function realmOf(scope: Scope): string {
-  if (scope.tenant !== undefined) return tenantRealm(scope.tenant);
-  return seesHosts(scope) ? SITE_REALM : tokenRealm(scope.actor);
 }
 
 /** The most hosts that an error lists in its details. */

@@ -18,7 +18,16 @@ import type { Strangers } from '../pool/network/strangers.ts';
 export type Stage = 'waiting' | 'both' | 'manual';
 
 /** The attributes that decide when, and by whom, an address is released. */
-const SHARED = ['host', 'migrating_to', 'epoch', 'linked_uuid', 'expires_at', 'ttl', 'lifetime'] as const;
+const SHARED = [
+  'host',
+  'migrating_to',
+  'running_since',
+  'epoch',
+  'linked_uuid',
+  'expires_at',
+  'ttl',
+  'lifetime',
+] as const;
 
 /**
  * Whether a renumbering can replace an address automatically. The old and the new address are paired only by their owner, so the owner must

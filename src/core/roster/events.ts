@@ -18,6 +18,10 @@ export interface ReporterKey {
   readonly realm: string;
 }
 
+export function reporterKeyOf({ name, program, realm }: ReporterKey): string {
+  return JSON.stringify([name, program, realm]);
+}
+
 /** An address that a guest has, according to its host. */
 export interface RosterDispute {
   /** The network's ID. */
@@ -35,7 +39,7 @@ export interface HostReporter extends ReporterKey {
   readonly is_inferred?: true | undefined;
   /** Set if it has started a guest with a note. Only a folder with such a note can speak for it then. */
   readonly has_started?: true | undefined;
-  /** What it has reported after a loss, but the data records otherwise. No other VM gets these addresses, even once they are free. */
+  /** What it has reported after a loss, but the data records for another VM or host. No other VM gets these addresses, even once they are free. */
   readonly disputed?: readonly RosterDispute[] | undefined;
   /** When it called last, to within a day; milliseconds since 1970. */
   readonly called_at?: number | undefined;

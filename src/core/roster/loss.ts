@@ -1,7 +1,14 @@
 // Decides whom to await after a loss.
-import { type HostReporter, type ReporterSet, type RosterEvent, type RosterOrigin, SITE_REALM } from './events.ts';
+import {
+  type HostReporter,
+  reporterKeyOf,
+  type ReporterSet,
+  type RosterEvent,
+  type RosterOrigin,
+  SITE_REALM,
+} from './events.ts';
 import type { NotedReporter } from './note.ts';
-import { mayHaveAddresses, type RosterSite, surveyAllocations } from './survey.ts';
+import { isToAwait, type RosterSite, surveyAllocations } from './survey.ts';
 
 /** For a decision that only asks whether there is anything to commit. */
 export const NO_ORIGIN: RosterOrigin = { at: 0, actor: '', request_id: '' };
@@ -25,12 +32,10 @@ export function decideLoss(site: RosterSite, loss: NoticedLoss, origin: RosterOr
   const isInRealm = (reporter: NotedReporter) => realm === SITE_REALM || reporter.realm === realm;
 
   // A later entry replaces an earlier one, so what the data knows about a reporter comes last.
-  const known = roster.reporters.filter(
-    (each) => each.status === 'awaited' || hasReported(each) || (!each.is_inferred && mayHaveAddresses(site, each)),
-  );
+  const known = roster.reporters.filter((each) => isToAwait(site, each) || hasReported(each));
   const reporters = new Map<string, Omit<HostReporter, 'status'>>();
   for (const each of [...withStored(site, noted), ...inferred, ...known].filter(isInRealm)) {
-    reporters.set(JSON.stringify([each.name, each.program, each.realm]), each);
+    reporters.set(reporterKeyOf(each), each);
   }
 
   return [

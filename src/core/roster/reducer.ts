@@ -3,7 +3,7 @@ import { TenantTable } from '../access/tenant-table.ts';
 import { NOTHING_CLAIMED, type Requirements } from '../claim.ts';
 import { AddressSpace } from '../pool/address-space.ts';
 import { attachedHostsOf } from '../pool/allocation/attachment-hosts.ts';
-import type { IpAdopted, IpAllocated, PoolEvent } from '../pool/events/events.ts';
+import type { IpAdopted, IpAllocated, IpUpdated, PoolEvent } from '../pool/events/events.ts';
 import type { DomainEvent } from '../store/reducers.ts';
 import { type RosterEvent, SITE_REALM } from './events.ts';
 import { decideSiteLoss } from './lost-events.ts';
@@ -20,6 +20,8 @@ const TYPES: readonly RosterEvent['type'][] = [
   'host_retired',
 ];
 const ASPECT = 'roster';
+
+type CountedEvent = IpAllocated | IpAdopted | IpUpdated;
 
 export function isRosterEvent(event: { readonly type: string }): event is RosterEvent {
   return (TYPES as readonly string[]).includes(event.type);
@@ -50,7 +52,7 @@ export class RosterReducer {
   }
 
   /**
-   * Counts the addresses that are given out in a run. Unlike a position in the store, that count survives a backup and a migration. A
+   * Counts the addresses that are given out or move to another host in a run. Unlike a position in the store, that count survives a backup and a migration. A
    * snapshot restores the pool before the roster, so its allocations are not counted again.
    */
   follow(other: DomainEvent): void {
@@ -58,14 +60,14 @@ export class RosterReducer {
     if (!roster.currentRun) return;
 
     const event = other as PoolEvent;
-    if (event.type === 'ip_allocated' || event.type === 'ip_adopted') this.#count(event);
+    if (isCounted(event)) this.#count(event);
     if ('host' in event && typeof event.host === 'string') roster.noteHeld(event.host, guestProgramOf(event), event.at);
     if (event.type !== 'ip_allocated' || !event.meta) return;
     for (const host of attachedHostsOf(event.meta)) roster.noteHeld(host, 'cni', event.at);
   }
 
   /** A realm has its own count, so that its notes reveal nothing about the others. */
-  #count({ network: id, vrf = DEFAULT_VRF, actor }: IpAllocated | IpAdopted): void {
+  #count({ network: id, vrf = DEFAULT_VRF, actor }: CountedEvent): void {
     const { roster, tenants } = this.#site;
     roster.advance(SITE_REALM);
     if (roster.realms.size === 0) return;
@@ -95,6 +97,11 @@ export class RosterReducer {
       afterRestore: (at: number, lost: readonly DomainEvent[]) => decideSiteLoss(this.#site, at, lost),
     };
   }
+}
+
+function isCounted(event: PoolEvent): event is CountedEvent {
+  if (event.type !== 'ip_updated') return event.type === 'ip_allocated' || event.type === 'ip_adopted';
+  return event.before?.host !== undefined || event.before?.migrating_to !== undefined;
 }
 
 function emptySite(): RosterSite {

@@ -6,7 +6,7 @@ import { attachedHostsOf } from '../pool/allocation/attachment-hosts.ts';
 import type { Attributes } from '../pool/allocation/attributes.ts';
 import { isStartedByScript } from '../pool/allocation/script-hosts.ts';
 import type { Network } from '../pool/network/network.ts';
-import { type GuestProgram, type HostReporter, type ReporterKey, SITE_REALM } from './events.ts';
+import { type GuestProgram, type HostReporter, type ReporterKey, reporterKeyOf, SITE_REALM } from './events.ts';
 import { isTokenRealm, tenantRealm } from './realm.ts';
 import type { Roster } from './roster.ts';
 
@@ -35,6 +35,11 @@ interface AllocationSurvey {
   readonly inferred: InferredReporter[];
   /** The IDs of the networks without an agent that have addresses which no host will bring back. */
   readonly unoffered: string[];
+}
+
+/** Whether a loss must await a stored reporter. */
+export function isToAwait(site: RosterSite, reporter: HostReporter): boolean {
+  return reporter.status === 'awaited' || (!reporter.is_inferred && mayHaveAddresses(site, reporter));
 }
 
 /** Whether a reporter has an address, or had one lately. The time is that of the data, so an old backup awaits its hosts too. */
@@ -76,7 +81,7 @@ export function surveyAllocations(site: RosterSite, within = SITE_REALM): Alloca
     if (lacksHost) unoffered.push(network.id);
     for (const [name, programs] of programsByHost) {
       for (const program of programs) {
-        const key = JSON.stringify([name, program, realm]);
+        const key = reporterKeyOf({ name, program, realm });
         const reporter = inferred.get(key) ?? { name, program, realm, networks: [], is_inferred: true };
         reporter.networks.push(network.id);
         inferred.set(key, reporter);

@@ -79,6 +79,7 @@ const ATTRIBUTES = fields('addresses', 'hostname mac description tags expires_at
   epoch: 'epochs',
   linked_uuid: 'links',
   lifetime: 'subnets',
+  running_since: 'roster',
   meta: fields('metadata', 'role purpose environment labels', fields('guests', 'primary aliases ptr')),
 });
 const OWNER = fields('addresses', 'vm_id nic key');

@@ -32,6 +32,7 @@ export class HealthyRun {
         if (step % 2 === 0) await this.#event();
         if (step % 6 === 0) assert.equal(await this.#command('status', '--check'), '');
       }
+      await this.#checkLeaks();
     } finally {
       this.#service.close();
       this.site.close();
@@ -46,9 +47,22 @@ export class HealthyRun {
 
     const vm = this.#random.pick(site.running);
     if (draw < 7) return site.start(this.#random.pick([vm, ...site.stopped]));
-    if (draw < 8) return site.destroy(vm);
+    const mayBeUnheard = !site.hasOldHooks && site.vms.indexOf(vm) % 2 === 0;
+    if (draw < 8) return mayBeUnheard ? site.endUnheard(vm, 'destroy') : site.destroy(vm);
     if (draw < 9) return site.offer(host);
+    if (draw < 10 && mayBeUnheard) return site.endUnheard(vm, 'stop');
     return draw < 10 || host === vm.host || site.hasTokens ? site.stop(vm) : site.migrate(vm, host);
+  }
+
+  /** Each host's next call repeats the releases that have failed. */
+  async #checkLeaks(): Promise<void> {
+    const { site } = this;
+    if (site.mode === 'never' || site.hasOldHooks) return;
+
+    for (const host of this.#hosts) await site.offer(host);
+    for await (const { vm_id, ip } of this.#service.client.allocations.list()) {
+      assert.notEqual(site.find(vm_id).state, 'gone', `${ip} of ${vm_id} has leaked`);
+    }
   }
 
   /** Something that happens to every site, and that could be mistaken for a loss. */

@@ -16,6 +16,8 @@ export class Service {
   url = '';
   adminToken: string | undefined;
   client: Client;
+  /** Whether a proxy answers in the server's place. */
+  isDown = false;
   #app: TestApp;
   readonly #network: AppOptions;
   readonly #random = seededRandom();
@@ -37,7 +39,10 @@ export class Service {
   }
 
   async takeNewUrl(): Promise<void> {
-    const listener = createServer((request, response) => this.#app.handler(request, withoutRetries(response)));
+    const listener = createServer((request, response) => {
+      if (this.isDown) response.writeHead(403).end();
+      else void this.#app.handler(request, withoutRetries(response));
+    });
     this.#listeners.push(listener);
     await once(listener.listen(0, '127.0.0.1'), 'listening');
     this.url = `http://127.0.0.1:${listener.address().port}`;

@@ -34,6 +34,8 @@ export interface Vm {
   isForgotten?: boolean;
   /** Whether it has come from another host. */
   hasMoved?: boolean;
+  /** The host that still defines the VM after a migration. */
+  formerHost?: string;
   /** What each host has printed for the VM, and when. A host is removed once it has had the chance to learn of the VM's end. */
   readonly printed: Map<string, { ip: string; at: number }>;
 }
@@ -136,13 +138,35 @@ export class Site {
     vm.printed.delete(vm.host);
   }
 
+  /** Stops or destroys a VM while the server is down, which leaves a marker. */
+  async endUnheard(vm: Vm, verb: 'stop' | 'destroy'): Promise<void> {
+    vm.state = verb === 'stop' ? 'stopped' : 'gone';
+    this.service.isDown = true;
+    await this.#run(vm.host, [verb, vm.id]);
+    this.service.isDown = false;
+    if (verb === 'destroy') vm.printed.delete(vm.host);
+  }
+
+  /** Deletes the definition that a migration has left on a VM's former host. That must free nothing. */
+  async destroyCopy(vm: Vm, host: string): Promise<void> {
+    assert.equal((await this.#run(host, ['destroy', vm.id])).code, 0);
+    vm.printed.delete(host);
+    const last = this.service.events.findLast((event) => this.find(event.vm_id) === vm && event.ip === vm.ip);
+    assert.notEqual(
+      last?.at === this.service.now && last.type,
+      'ip_released',
+      `${host} has freed ${vm.ip} of ${vm.id}`,
+    );
+    this.#count('a former host destroys its copy');
+  }
+
   async migrate(vm: Vm, target: string): Promise<void> {
     assert.equal(await this.#allocate(target, 'migrate-begin', vm), vm.ip, `${vm.id} has migrated to another address`);
     const { code, lines } = await this.#run(vm.host, ['stop', vm.id]);
     assert.equal(code, 0);
     if (this.isHealthy) for (const line of lines) assert.match(line, /normal after a migration/);
 
-    Object.assign(vm, { host: target, hasMoved: true });
+    Object.assign(vm, { host: target, hasMoved: true, formerHost: vm.host });
     if (this.mode !== 'stop') await this.#allocate(target, 'migrate-end', vm);
   }
 

@@ -45,6 +45,8 @@ export class UnattendedRun {
   readonly #unmoved = new Set<string>();
   /** The addresses that two guests share with an excuse. What happens to them later is not checked. */
   readonly #excused = new Set<string>();
+  /** Only one release fails, because its address stays in use until its host calls again. */
+  #hasMarker = false;
 
   constructor(seed: number, count: (name: string) => void, kind: SiteKind = {}) {
     this.#random = new Random(seed);
@@ -97,6 +99,10 @@ export class UnattendedRun {
     if (site.running.length + site.stopped.length < MAX_VMS && draw < 7) return this.#start(this.#newVm());
     if (vm.state === 'stopped') return this.#start(vm);
     if (draw < 4) return site.stop(vm);
+    if (draw < 7 && !this.#hasMarker && !site.hasOldHooks) {
+      this.#hasMarker = true;
+      return site.endUnheard(vm, 'destroy');
+    }
     if (draw < 7) return site.destroy(vm);
     if (draw < 9 && host !== vm.host && !site.hasTokens) return this.#migrate(vm, host);
     if (draw < 10 && !site.hasOldHooks) return site.reboot(host);
@@ -167,6 +173,13 @@ export class UnattendedRun {
   #startOrStop(): Promise<void> {
     const { site } = this;
     const draw = this.#random.below(5);
+    const moved = site.running.find((vm) => vm.formerHost && !this.#knowledge.excuseFor(vm.host));
+    if (draw === 1 && moved && !site.hasOldHooks && this.#loss !== 'restore under a new URL') {
+      const host = moved.formerHost;
+      delete moved.formerHost;
+      return site.destroyCopy(moved, host);
+    }
+
     const known = site.stopped.filter(({ ip }) => ip !== undefined);
     if (draw === 0 && site.running.length > 0) return site.stop(this.#random.pick(site.running));
     return this.#start(draw < 3 && known.length > 0 ? this.#random.pick(known) : this.#newVm());

@@ -142,35 +142,42 @@ describe('a VM whose recorded address may have gone to another VM since the back
   });
 });
 
-describe('a marker for an allocation from before a loss', () => {
+describe('a release of an allocation from before a loss', () => {
   /** The backup has web on hv1, where it has stopped since. */
-  async function stopAfterBackup({ hasMigrated }) {
-    const hosts = await makeSite(STOPS);
+  async function stopAfterBackup({ hasMigrated, hasHostTokens = false }) {
+    const hosts = await makeSite(STOPS, { hasHostTokens });
     await hosts.start('hv1', 'web');
     const backup = [...hosts.site.events];
-    if (hasMigrated) await hosts.start('hv2', 'web', { migrating: 'true' });
-    await hosts.start('hv1', 'later');
+    if (hasMigrated) {
+      await hosts.api('post', 'ip/allocate', 'hv1').send({ vm_id: 'web', host: 'hv2', migrating: true }).expect(200);
+      await hosts.start('hv2', 'web', { migrating: 'true' });
+    }
+    await hosts.call('hv1', 'offer');
     return { ...hosts, backup, marker: hosts.forget('hv1', 'web') };
   }
 
-  for (const loss of ['restore', 'startOn']) {
-    const name = loss === 'restore' ? 'a restore' : 'a start on an old copy';
-    it(`spares a guest that has migrated, until that has stopped too: after ${name}`, async () => {
-      const { site, backup, marker, call, forget, sendMarker, addressesOf } = await stopAfterBackup({
-        hasMigrated: true,
-      });
-      const send = async () => [(await sendMarker('hv1', marker)).text.split('\n')[0], ...addressesOf('web')];
+  for (const [loss, isMarker, hasHostTokens] of [
+    ['restore', true, false],
+    ['restore', false, true],
+    ['startOn', true, true],
+    ['startOn', false, false],
+  ] as const) {
+    const name = `${isMarker ? 'a marker' : 'a stop'} after ${loss === 'restore' ? 'a restore' : 'a start on an old copy'}`;
+    it(`spares a guest that has migrated, and records its new host: ${name}`, async () => {
+      const hosts = await stopAfterBackup({ hasMigrated: true, hasHostTokens });
+      const { site, backup, marker, call, release, addressesOf } = hosts;
+      const send = async (host: string) => {
+        const query = isMarker ? { pending: marker } : { vm_id: 'web' };
+        const { text } = await release(host, { ...query, note: site.notes.get(host) });
+        return [text.split('\n')[0], ...addressesOf('web')];
+      };
       await site[loss](backup);
-      assert.deepEqual(await send(), ['ippool more', '172.16.0.4']);
+      assert.deepEqual(await send('hv1'), ['ippool more', '172.16.0.4']);
 
       for (const host of ['hv1', 'hv2']) await call(host, 'offer');
-      assert.deepEqual(await send(), ['ippool more', '172.16.0.4']);
       await site.startOn();
-      assert.deepEqual(await send(), ['ippool more', '172.16.0.4']);
-
-      forget('hv2', 'web');
-      await call('hv2', 'offer');
-      assert.deepEqual(await send(), ['ippool ok']);
+      assert.deepEqual(await send('hv1'), ['ippool ok', '172.16.0.4']);
+      assert.deepEqual(await send('hv2'), ['ippool ok']);
     });
   }
 

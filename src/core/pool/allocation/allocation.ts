@@ -12,6 +12,7 @@ export const ATTRIBUTE_NAMES = [
   'missing_since',
   'host',
   'migrating_to',
+  'running_since',
   'epoch',
   'linked_uuid',
   'allocated_by',
@@ -72,7 +73,7 @@ export function attributesOf(source: Attributes): Attributes {
   const { hostname, mac, description, tags, expires_at, ttl, prefix_length, missing_since, host } = source;
   const rare = missing_since ?? host ?? source.epoch ?? source.allocated_by ?? source.floating ?? source.meta;
   const others = mac ?? description ?? tags ?? expires_at ?? ttl ?? prefix_length ?? rare ?? source.linked_uuid;
-  if ((others ?? source.lifetime ?? source.migrating_to) === undefined) {
+  if ((others ?? source.lifetime ?? source.migrating_to ?? source.running_since) === undefined) {
     return hostname === undefined ? NONE : { hostname }; // the common case
   }
   const picked: Record<string, unknown> = {};

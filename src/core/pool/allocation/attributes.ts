@@ -25,6 +25,8 @@ export interface Attributes {
   readonly host?: string;
   /** The target hypervisor, during a live migration. */
   readonly migrating_to?: string;
+  /** When the host reported a start that no stop has followed; milliseconds since 1970. See {@link ../../allocations/starts.ts}. */
+  readonly running_since?: number;
   /** Rises with each start and move of the VM, so that a late request of an agent can be recognized. Users never see or set it. */
   readonly epoch?: number;
   /** The lower-case UUID of the VM's domain, if a user has entered the VM under another ID; see {@link ../owner/link.ts}. */

@@ -67,8 +67,10 @@ export function decideAdopt(
   const undeclared = merge(allocation.attributes, {
     meta: { marks: UNDECLARED, ...leftBehind(allocation, owner, attributes) },
   });
-  // When the allocation moves to another VM, clear its CNI attachments, epoch, and linked UUID, because they describe the previous VM.
-  const detached = isSameVm(vm_id, owner.vm_id) ? {} : { epoch: null, linked_uuid: null, meta: { marks: DETACHED } };
+  // When the allocation moves to another VM, clear its CNI attachments, start, epoch, and linked UUID, because they describe the previous VM.
+  const detached = isSameVm(vm_id, owner.vm_id)
+    ? {}
+    : { running_since: null, epoch: null, linked_uuid: null, meta: { marks: DETACHED } };
   const place = { host: report?.host ?? attributes.host ?? null, migrating_to: attributes.migrating_to ?? null };
   const change = { ...attributes, ...VM_EXISTS, ...place, lifetime: null };
   const after = merge(merge(undeclared, detached), change);

@@ -50,6 +50,19 @@ export function hostChange({ host, migrating_to }: Attributes, report: VmHostRep
   return { host: report.host, migrating_to: null };
 }
 
+/** Records that a VM has stopped on a host, and keeps its address. During a migration, it then runs on the other host. */
+export function decideHostStop(network: Network, allocation: Allocation, host: string, origin: Origin): PoolEvent[] {
+  const { attributes } = allocation;
+  const isMigrating = attributes.migrating_to !== undefined;
+  const change = isMigrating ? migrationEnd(attributes, host) : { running_since: null };
+  return decideUpdate(network, allocation, change, origin);
+}
+
+/** Returns the change that ends a migration, because the VM has stopped on one of its two hosts. */
+function migrationEnd({ host, migrating_to }: Attributes, stoppedOn: string): AttributesSpec {
+  return { host: stoppedOn === host ? migrating_to : host, migrating_to: null };
+}
+
 /** The result of a host's release request. The events must be committed even if the release is refused. */
 export interface HostRelease {
   readonly events: PoolEvent[];
@@ -73,11 +86,10 @@ export function decideHostRelease(
   if (host === undefined || current === undefined || isLast) {
     return { events: decideRelease(network, allocation, 'released', origin) };
   }
-  const remaining = host === current ? migrating_to : current;
-  const hasEnded = host === current || host === migrating_to;
-  const change = hasEnded ? { host: remaining, migrating_to: null } : {};
+  const change = isOnHost(allocation.attributes, host) ? migrationEnd(allocation.attributes, host) : {};
+  const remaining = change.host ?? current;
   const { vm_id } = allocation;
-  const text = `Nothing was released: ${vm_id} runs on host ${String(remaining)}, not on ${host}`;
+  const text = `Nothing was released: ${vm_id} runs on host ${remaining}, not on ${host}`;
   const details = { vm_id, ip: network.ipAt(allocation.offset), host: remaining };
   return {
     events: decideUpdate(network, allocation, change, origin),

@@ -66,5 +66,8 @@ export function merge(before: Attributes, spec: AttributesSpec): Attributes {
     after.tags = tags?.length === 0 ? undefined : tags;
   }
   if (before.missing_since !== undefined && isSignOfLife(spec)) after.missing_since = undefined;
+  // A start counts only for its host, and for the target of a migration.
+  const hasLeft = after.host !== before.host && (after.host === undefined || after.host !== before.migrating_to);
+  if (hasLeft && spec.running_since === undefined) after.running_since = undefined;
   return attributesOf(after);
 }

@@ -168,8 +168,16 @@ function reservationRecord(event: ReservationAdded): object {
 
 function allocationRecord(event: IpAllocated, id: string): object {
   const { ip, end_ip, at } = event;
-  // Omit `allocated_by` and `epoch`, because they refer to tokens and hosts, which an export does not contain.
-  const { expires_at, missing_since, allocated_by: _, epoch: __, meta, ...attributes } = attributesOf(event);
+  // Omit `allocated_by`, `epoch`, and `running_since`, because they refer to tokens and hosts, which an export does not contain.
+  const {
+    expires_at,
+    missing_since,
+    allocated_by: _,
+    epoch: __,
+    running_since: ___,
+    meta,
+    ...attributes
+  } = attributesOf(event);
   return defined({
     id,
     ...placeOf(event),

@@ -26,6 +26,7 @@ const NUMBERS: readonly string[] = [
   'prefix_length',
   'missing_since',
   'epoch',
+  'running_since',
 ] satisfies RecordFact[];
 const JSONS: readonly string[] = ['tags', 'floating', 'meta'] satisfies RecordFact[];
 

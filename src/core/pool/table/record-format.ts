@@ -23,6 +23,7 @@ export const FACTS = [
   'epoch',
   'linked_uuid',
   'lifetime',
+  'running_since',
 ] as const;
 export type RecordFact = (typeof FACTS)[number];
 

@@ -197,6 +197,7 @@ function restoredAttributes(release: IpReleased, networks: readonly Network[]): 
   return merge(attributesOf(release), {
     host: holders.includes(migrating_to) && !holders.includes(host) ? migrating_to : undefined,
     migrating_to: null,
+    running_since: null,
     // Clear the epoch, so that no host can start the VM while another host may still be running it.
     epoch: null,
     // Keep the link only if the VM has a hold. Without a hold the domain may be gone, and if it still exists, it is linked again by its

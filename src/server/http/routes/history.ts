@@ -26,6 +26,7 @@ const TIMES: ReadonlySet<string> = new Set([
   'updated_at',
   'allocated_at',
   'started_at',
+  'running_since',
   'cooling_until',
   'sticky_until',
   'missing_since',

@@ -4,6 +4,7 @@ import { parseAddress } from '../../../../base/net/address.ts';
 import { type Allocations, invalidAddressError } from '../../../../core/allocations/allocations.ts';
 import type { HookAllocations } from '../../../../core/hook/allocations.ts';
 import type { Hooks } from '../../../../core/hook/hooks.ts';
+import { hookRefusalOf } from '../../../../core/hook/messages.ts';
 import type { HookReleases } from '../../../../core/hook/releases.ts';
 import type { SightingUseCases } from '../../../../features/hypervisors/sightings/use-cases.ts';
 import { scopeOf } from '../../access.ts';
@@ -47,7 +48,8 @@ export function hookHandlers(services: Services, log: HttpLog): Handlers<typeof 
         const variables = results.flatMap((result) => vmRunVariablesOf(view, call, form, result));
         respondOrders(ctx, view, { ...orders, warnings, refusal: vmRunRefusalOf(orders.refusal, vm.vmId) }, variables);
       } else {
-        respondOrders(ctx, view, orders, variablesOf(view, results, form.get('mac') === 'auto'));
+        const variables = variablesOf(view, results, form.get('mac') === 'auto');
+        respondOrders(ctx, view, { ...orders, refusal: hookRefusalOf(orders.refusal) }, variables);
       }
     },
 
@@ -57,13 +59,20 @@ export function hookHandlers(services: Services, log: HttpLog): Handlers<typeof 
     },
 
     'DELETE /api/v1/hook/release': async (ctx, { query }) => {
-      const { vm_id = '', ip, pending, note } = query;
+      const { vm_id = '', ip, pending } = query;
+      const note = query.note?.split('\n', 1)[0];
       const host = hookHostField(query.host ?? '');
       if (ip !== undefined && !parseAddress(ip)) throw invalidAddressError(ip);
 
       const orders = await (pending === undefined
-        ? hookReleases.release(scopeOf(ctx), vmIdField('VM_ID', vm_id), { host, ip })
-        : hookReleases.releasePending(scopeOf(ctx), { host, marker: pending, note: note?.split('\n', 1)[0] }));
+        ? hookReleases.release(scopeOf(ctx), {
+            vmId: vmIdField('VM_ID', vm_id),
+            host,
+            note,
+            ip,
+            isStop: query.command === 'stop',
+          })
+        : hookReleases.releasePending(scopeOf(ctx), { host, marker: pending, note }));
       respondOrders(ctx, view, orders);
     },
   };

@@ -31,6 +31,8 @@ export function vmStartOf(form: URLSearchParams, host: string): VmStart {
   const hostname = nearestHostname(form.get('hostname') ?? '');
   const vm = { vm_id, host, hostname, ...(migrating && { migrating: migrating === 'true' }) };
 
+  const takesOver = form.get('take_over') === 'true' || undefined;
+
   const macs = form.getAll('mac');
   const requests = form.getAll('networks').flatMap((list, index) => {
     const mac = macs[index] ?? '';
@@ -44,7 +46,7 @@ export function vmStartOf(form: URLSearchParams, host: string): VmStart {
       if (otherNetworks.includes('') || otherNetworks.length >= MAX_CHOICES) {
         throw invalid(variable, `+ must join 2 to ${MAX_CHOICES} networks, as in dmz+dmz2`);
       }
-      return { ...requestOf({ ...item, network }, variable), otherNetworks };
+      return { ...requestOf({ ...item, network }, variable), otherNetworks, start: 'marked' as const, takesOver };
     });
   });
 

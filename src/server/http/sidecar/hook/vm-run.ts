@@ -29,6 +29,7 @@ export function vmRunRequestOf(
   return {
     ...request,
     attributes: canStoreLifetimes ? { lifetime } : {},
+    start: undefined, // its lifetime says that the VM runs
     takesOver: choiceOf(form, 'take_over', ['true', 'false']) === 'true',
     wishes: { ip: undefined, mac },
   };
