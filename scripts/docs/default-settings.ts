@@ -7,7 +7,7 @@ const ABOUT =
 const DETAILS: Readonly<Partial<Record<SettingName, string>>> = {
   network: 'null: the network in the data folder, if it has one.',
   gateway: 'null: the gateway in the data folder, if it has one.',
-  host: 'Without a token, every client that can connect can allocate and release addresses.',
+  host: 'Other machines also need a token.',
   exclude:
     'Example: ["172.16.0.2-172.16.0.9", "172.16.0.128/25"]. null: the list in the data folder. []: none, except those added through the API.',
   strategy: 'null: the strategy in the data folder, if it has one.',

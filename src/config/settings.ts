@@ -168,12 +168,12 @@ const GROUPS = {
     'require-token': {
       parser: PARSERS.switch,
       field: 'requireToken',
-      help: 'Refuse to serve other machines while no token exists, even with existing data',
+      help: 'Refuse to start on another address than loopback while no token exists',
     },
     'insecure-no-auth': {
       parser: PARSERS.switch,
       field: 'insecureNoAuth',
-      help: 'Run without authentication: anyone who can connect can change everything',
+      help: 'While no token exists, serve other machines too: anyone who can connect can change everything',
     },
   },
   'Single sign-on': {

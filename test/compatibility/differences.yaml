@@ -10,3 +10,6 @@
 
 'An unknown field or query parameter, or a malformed value, is a 400 in every call':
   - GET /api/v1/health > (200|503) application/json\.ignored_names is gone
+
+'`csrf_token` is gone':
+  - routes > GET /login/session.* > fields > csrf_token null is gone
