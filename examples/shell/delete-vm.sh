@@ -16,7 +16,7 @@ while is_running "$vm" && kill "$pid"; do sleep 1; done
 rm -r "vms/$vm"
 
 # With host, ippool keeps the address if another host has taken the VM over.
-query=$(jq -rn --arg host "$host" '@uri "network=*&host=\($host)"')
+query=$(jq -rn --arg host "$host" '@uri "host=\($host)"')
 release() {
   # Between two attempts, a VM with this ID may have started.
   [ -d "vms/$vm" ] || request DELETE "ip/release/$vm?$query"

@@ -190,10 +190,7 @@ export const Released = Type.Object({
   message: Type.String(),
   vm_id: Type.String(),
   ip: Ip,
-  released: Type.Optional(Type.Array(AddressOfVm, { description: 'with network=*: all released addresses' })),
-  remaining: Type.Optional(
-    Type.Array(AddressOfVm, { description: 'the addresses that the VM still has; absent if there are none' }),
-  ),
+  released: Type.Optional(Type.Array(AddressOfVm, { description: 'all released addresses, if there are several' })),
 });
 export type Released = Static<typeof Released>;
 

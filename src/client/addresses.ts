@@ -2,14 +2,19 @@ import type { AllocateRequest, Allocation, Released, Stats } from '../api/schema
 import { type IfExists, ignoringNotFound, type MustExist } from './if-exists.ts';
 import type { Transport } from './transport.ts';
 
-/** Selects a network by id, name, or CIDR. The default is the network `default`, or for `releaseByIp`, the address's network. */
+/**
+ * Selects a network by id, name, or CIDR. The default is the network `default`, but for `get` and `release` the whole VM, and for
+ * `releaseByIp` the address's network.
+ */
 export interface InNetwork {
   readonly network?: string | undefined;
 }
 
 /** The address is released only if all of the given conditions are true. */
 interface ReleaseConditions {
-  /** The VM must still have this address. */
+  /** The address must be in this VRF. */
+  readonly vrf?: string | undefined;
+  /** The VM must still have this address. Its other addresses stay. */
   readonly ip?: string | undefined;
   /** The VM must not run on a host other than this one. */
   readonly host?: string | undefined;
@@ -34,7 +39,7 @@ export class Addresses {
     return this.#transport.json('GET /api/v1/ip/{vm_id}', { params: { vm_id: vmId }, query: { network } });
   }
 
-  /** Releases the VM's address. With `ifExists`, the result is undefined if the VM has no address left. */
+  /** Releases the VM's addresses. With `ifExists`, the result is undefined if the VM has no address left. */
   release(vmId: string, options?: InNetwork & ReleaseConditions & MustExist): Promise<Released>;
   release(vmId: string, options: InNetwork & ReleaseConditions & IfExists): Promise<Released | undefined>;
   // eslint-disable-next-line @typescript-eslint/unified-signatures -- see MustExist
@@ -43,10 +48,10 @@ export class Addresses {
     vmId: string,
     options: InNetwork & ReleaseConditions & (IfExists | MustExist) = {},
   ): Promise<Released | undefined> {
-    const { network, ip, host, if_lifetime, ifExists } = options;
+    const { network, vrf, ip, host, if_lifetime, ifExists } = options;
     const released = this.#transport.json('DELETE /api/v1/ip/release/{vm_id}', {
       params: { vm_id: vmId },
-      query: { network, ip, host, if_lifetime },
+      query: { network, vrf, ip, host, if_lifetime },
       isRepeatable: true,
     });
     return ifExists ? ignoringNotFound(released) : released;

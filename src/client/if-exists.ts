@@ -13,14 +13,12 @@ export interface MustExist {
   readonly ifExists?: undefined;
 }
 
-/** Turns "not found" into undefined, unless the VM still has addresses in other networks or on other NICs. */
+/** Turns "not found" into undefined. */
 export async function ignoringNotFound<T>(release: Promise<T>): Promise<T | undefined> {
   try {
     return await release;
   } catch (error) {
-    if (error instanceof ApiError && error.code === 'allocation_not_found' && error.details.remaining === undefined) {
-      return undefined;
-    }
+    if (error instanceof ApiError && error.code === 'allocation_not_found') return undefined;
     throw error;
   }
 }

@@ -400,7 +400,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     networkPicker: new NetworkPicker(core, forwarding, counters),
     waitQueue: new AllocationWaitQueue(core),
     reservations: new Reservations(core),
-    vms: new VmAddresses(core),
+    vms: new VmAddresses(core, forwarding),
     listing,
     hostLists,
     hostWait,

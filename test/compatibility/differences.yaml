@@ -13,3 +13,6 @@
 
 '`csrf_token` is gone':
   - routes > GET /login/session.* > fields > csrf_token null is gone
+
+'The fields `remaining` and `release_all` are gone':
+  - (DELETE /api/v1/(ip|hook)/|types > ).*\bremaining\b.* is gone

@@ -38,22 +38,22 @@ export const IP_OPERATIONS = {
   },
   '/api/v1/ip/release/{vm_id}': {
     delete: {
-      summary: 'Release the address of a VM',
+      summary: 'Release the addresses of a VM',
       permission: 'allocate',
       allowsHostTokens: true,
       rateClass: 'read',
       parameters: [
         vmId,
-        query('ip', 'release only if this is still the address of the VM', TEXT),
+        query('ip', 'release only this address, and only if the VM still has it', TEXT),
         HOST_QUERY,
         query(
           'if_lifetime',
-          'respond with 409 and release nothing unless the allocation has this lifetime',
+          'release only the addresses with this lifetime; 409 if there are none',
           oneOf('run', 'kept'),
         ),
         query(
           'network',
-          'the id, name, or CIDR of a network, or * for all addresses of the VM; default: the network named default',
+          'release only the address without a NIC name in the network with this id, name, or CIDR; default: the whole VM',
           NAME,
         ),
         VRF_QUERY,
@@ -116,7 +116,11 @@ export const IP_OPERATIONS = {
       permission: 'read',
       allowsHostTokens: true,
       rateClass: 'read',
-      parameters: [vmId, NETWORK_QUERY, VRF_QUERY],
+      parameters: [
+        vmId,
+        query('network', 'the id, name, or CIDR of a network; default: any, and first the network named default', NAME),
+        VRF_QUERY,
+      ],
       reserved: ROUTE_WORDS,
       responses: { 200: Allocation },
       errors: [400, 404, 409, 503],

@@ -158,7 +158,9 @@ export const ReconcileResponse = Type.Object({
     Type.Array(VmAtAddress, { description: 'the running guests that are now recorded for this host' }),
   ),
   spared: Type.Optional(
-    Type.Array(VmAtAddress, { description: 'the VMs that this list lacks, but another host lists' }),
+    Type.Array(VmAtAddress, {
+      description: 'the VMs that this list lacks, but another host lists or is recorded to have',
+    }),
   ),
   totals: Type.Optional(
     Type.Object(

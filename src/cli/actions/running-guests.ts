@@ -29,7 +29,7 @@ interface Guest {
   readonly released: NetworkAllocation[];
 }
 
-/** Releases allocations one by one, and collects those of running guests for a warning at the end. */
+/** Releases allocations, and collects those of running guests for a warning at the end. */
 export class GuestReleases {
   readonly #client: Client;
   /** By VRF and VM ID. The value is undefined if the guest does not run. */
@@ -43,6 +43,26 @@ export class GuestReleases {
     const guest = await this.#runningGuestOf(allocation);
     await this.#client.allocations.release(allocation.id, { requestId: guest?.requestId });
     guest?.released.push(allocation);
+  }
+
+  /** Releases a VM with one request, and returns which of these allocations that was. The others belong to its namesakes. */
+  async releaseVm(
+    vmId: string,
+    vrf: string | undefined,
+    all: readonly NetworkAllocation[],
+  ): Promise<NetworkAllocation[]> {
+    const guests = new Map<NetworkAllocation, Guest | undefined>();
+    for (const allocation of all) guests.set(allocation, await this.#runningGuestOf(allocation));
+
+    // A domain's UUID would spare the addresses that a user has entered under the VM's own ID.
+    const id = all.find(({ linked_uuid }) => linked_uuid)?.vm_id ?? vmId;
+    const { released = [] } = await this.#client.ip.release(id, { network: '*', vrf });
+
+    const freed = all.filter((one) =>
+      released.some(({ network_id, ip }) => network_id === one.network_id && ip === one.ip),
+    );
+    for (const allocation of freed) guests.get(allocation)?.released.push(allocation);
+    return freed;
   }
 
   async warn(context: Context): Promise<void> {

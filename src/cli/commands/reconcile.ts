@@ -153,7 +153,7 @@ function describeFindings(findings: Partial<ReconcileResponse>, isDryRun: boolea
     ...moved.map(
       ({ vm_id, ip }) => `${isDryRun ? 'With --apply, this moves' : 'Moved'} ${ip} of ${vm_id} to this host.`,
     ),
-    ...spared.map(({ vm_id, ip }) => `Kept ${ip} of ${vm_id}, which another host lists.`),
+    ...spared.map(({ vm_id, ip }) => `Kept ${ip} of ${vm_id}, which may be in use on another host.`),
     ...not_restored.map(({ vm_id, ip, reason }) => `Cannot bring back ${ip} for ${vm_id}: ${reason}`),
     ...conflicts.map(({ problem, remedy }) => `Address conflict: ${problem}. ${remedy}`),
     ...(omitted > 0 ? [`Not shown: ${omitted} more.`] : []),

@@ -61,8 +61,13 @@ export const release: Command = {
       name === one.id && isOnTerminal(context) ? removalOf(one) : { ...removalOf(one), name };
     const ofOperand = (name: string) => () =>
       findWhole(service, name, place).then((one) => [removalNamed(name, one)], byName(name));
+    const removalsOf = async (id: string, all: readonly NetworkAllocation[]) => {
+      if (nic !== undefined || place.network !== undefined) return all.map(removalOf);
+      const released = await releases.releaseVm(id, place.vrf, all);
+      return released.map((one) => ({ name: formatSpan(one), remove: () => Promise.resolve() }));
+    };
     const ofVm = (id: string) => () =>
-      allocationsOf(service, place, { vm_id: id, nic }).then((all) => all.map(removalOf), byName(id));
+      allocationsOf(service, place, { vm_id: id, nic }).then((all) => removalsOf(id, all), byName(id));
     const finders = vm_id === undefined ? operands.map(ofOperand) : [ofVm(vm_id)];
 
     const code = await removeEach(context, ['IP', 'released'], ...finders);

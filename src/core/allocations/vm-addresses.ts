@@ -1,20 +1,22 @@
-import type { TenantTable } from '../access/tenant-table.ts';
 import { PoolError } from '../../base/errors.ts';
+import { MINUTE_MS } from '../../base/time-units.ts';
 import { decideHostRelease, isOnHost } from '../pool/decide/host.ts';
-import type { AddressSpace } from '../pool/address-space.ts';
-import type { Origin } from '../pool/events/events.ts';
+import type { Origin, PoolEvent } from '../pool/events/events.ts';
 import type { Earmark } from '../engine/commit/decision.ts';
 import { requireLifetime } from '../pool/allocation/lifetime.ts';
 import { declaredPosition } from '../pool/allocation/declaration.ts';
+import { DEFAULT_NETWORK_ID, type Network } from '../pool/network/network.ts';
 import { outlivesDomain } from '../pool/owner/link.ts';
 import { isSameVm } from '../pool/owner/normalize.ts';
+import { isPoolEvent } from '../pool/reducer.ts';
 import { notFoundError, type ReleaseConditions } from './allocations.ts';
 import { ownerLockKey } from '../engine/commit/inflight.ts';
 import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
 import type { Scope } from '../engine/scope/scope.ts';
-import type { Transactions } from '../engine/commit/transactions.ts';
-import type { Visibility } from '../engine/scope/visibility.ts';
+import { addressesWithId, placeOfVm } from '../engine/scope/vm-identity.ts';
 import type { Core } from '../engine/core.ts';
+import type { Forwarding } from './forwarding.ts';
+import { chooseVm, hasIp } from './vm-choice.ts';
 
 interface VmRelease extends ReleaseConditions {
   readonly vmId: string;
@@ -23,33 +25,56 @@ interface VmRelease extends ReleaseConditions {
   readonly only?: (located: LocatedAllocation) => boolean;
   /** Whether the VM has only stopped. The addresses that a user has declared then stay, but a migration still ends for them. */
   readonly isStop?: boolean | undefined;
+  /** Whether `ip` and `lifetime` select the addresses to release. Otherwise, they are conditions for releasing the whole VM. */
+  readonly isSelective?: boolean | undefined;
 }
+
+/** The outcome of one commit of a release. */
+interface Outcome {
+  readonly freed: LocatedAllocation[];
+  readonly refusal?: PoolError | undefined;
+  /** Set if nothing was done, because the history must first show that the request is no retry. */
+  readonly doubt?: { readonly home: Network; readonly vm: readonly LocatedAllocation[] };
+}
+
+/** How long a release may be the retry of an earlier one. */
+const RETRY_MS = 5 * MINUTE_MS;
 
 /** The use cases for all addresses of a VM, in every network and for every NIC. */
 export class VmAddresses {
-  readonly #pool: AddressSpace;
-  readonly #transactions: Transactions;
-  readonly #visibility: Visibility;
-  readonly #tenants: TenantTable;
+  readonly #core: Core;
+  readonly #forwarding: Forwarding | undefined;
 
-  constructor({ pool, transactions, visibility, tenants }: Core) {
-    this.#tenants = tenants;
-    this.#pool = pool;
-    this.#transactions = transactions;
-    this.#visibility = visibility;
+  /** @param forwarding needed for the requests that may name nothing but an ID, and then prefer the VM in the network `default` */
+  constructor(core: Core, forwarding?: Forwarding) {
+    this.#core = core;
+    this.#forwarding = forwarding;
   }
 
-  /** The allocations of a VM that a scope may see. @param vrf undefined for all VRFs */
+  /** The allocations with an ID that a scope may see. They may be several VMs. @param vrf undefined for all VRFs */
   of(scope: Scope, vmId: string, vrf?: string): LocatedAllocation[] {
-    const visibility = this.#visibility;
-    return this.#pool.ofVm(vmId).filter(({ network, allocation }) => {
-      if ((vrf ?? network.vrf) !== network.vrf) return false;
-      return visibility.canSee(scope, network) && visibility.canSeeAllocation(scope, allocation.attributes);
+    const { visibility } = this.#core;
+    return addressesWithId(this.#core, scope, vmId, -Infinity).filter(({ network, allocation }) => {
+      return (vrf ?? network.vrf) === network.vrf && visibility.canSeeAllocation(scope, allocation.attributes);
     });
   }
 
+  /** Returns the main address of a VM. @throws PoolError `allocation_not_found`, `ambiguous_vrf`, `store_unavailable` */
+  async first(scope: Scope, vmId: string, vrf?: string): Promise<LocatedAllocation> {
+    const { transactions, realms, now } = this.#core;
+    await transactions.latest(scope);
+
+    const home = this.#homeOf(scope, vmId, vrf);
+    const all = this.of(scope, vmId, vrf).filter(
+      ({ allocation }) => (allocation.attributes.expires_at ?? Infinity) > now(),
+    );
+    const [first] = chooseVm(realms, all, { vmId, home });
+    if (!first) throw vmNotFound(vmId, home);
+    return first;
+  }
+
   /**
-   * Returns the allocations that {@link release} would release. If `vmId` is the UUID of a domain that is linked to a VM with another ID,
+   * Returns the allocations that {@link release} chooses from. If `vmId` is the UUID of a domain that is linked to a VM with another ID,
    * the addresses that a user has entered are left out, because a hook that reports the domain's deletion must not release them.
    */
   releasable(scope: Scope, vmId: string, vrf?: string): LocatedAllocation[] {
@@ -59,82 +84,153 @@ export class VmAddresses {
   }
 
   /**
-   * Releases all {@link releasable} allocations of a VM, or none.
+   * Releases the addresses of one VM in one commit, and returns them with the main address first.
    *
    * @throws PoolError `allocation_not_found`, `address_mismatch`, `host_mismatch`, `lifetime_mismatch`, `ambiguous_vrf`, `storage_full`,
    *   `store_unavailable`
    */
-  async release(scope: Scope, release: VmRelease): Promise<LocatedAllocation[]> {
-    const { vmId, vrf, ip, host = scope.host, lifetime, isStop, only = () => true } = release;
-    const affected = () => {
-      const found = this.#ofOneVm(this.releasable(scope, vmId, vrf).filter(only), { vmId, ip, host });
-      const owners = found.flatMap(({ network, allocation }) => ownerLockKey(network, allocation) ?? []);
-      return { networks: found.map(({ network }) => network), owners, found };
-    };
+  async release(scope: Scope, request: VmRelease): Promise<LocatedAllocation[]> {
+    const { transactions } = this.#core;
+    const release = { ...request, host: request.host ?? scope.host };
+    const affected = () => this.#affectedBy(scope, release);
+    let mayBeRetry = (release.vrf ?? release.ip ?? release.host) === undefined;
 
-    const decide = (origin: Origin, _earmark: Earmark, { found }: ReturnType<typeof affected>) => {
-      if (found.length === 0) throw notFoundError({ vm_id: vmId });
-      const has = found.map(({ network, allocation }) => network.ipAt(allocation.offset));
-      if (ip !== undefined && !hasAddress(found, ip)) {
-        const text = `Nothing was released: ${vmId} now has ${has.join(', ')}, not ${ip}`;
-        throw new PoolError('address_mismatch', text, { vm_id: vmId, ip: has[0] });
+    const decide = (origin: Origin, _earmark: Earmark, { vm, home }: ReturnType<typeof affected>) => {
+      if (vm.length === 0) throw vmNotFound(release.vmId, home);
+      if (mayBeRetry && home && this.#mayBeNamesake(vm, home)) {
+        return { events: [], result: { freed: [], doubt: { home, vm } } };
       }
-      for (const { allocation } of found) requireLifetime(allocation, lifetime);
-
-      const releases = found.map(({ network, allocation }) => decideHostRelease(network, allocation, host, origin));
-      const refused = releases.filter(({ refusal }) => refusal !== undefined);
-      const isFreed = found.map(({ allocation }) => !isStop || declaredPosition(allocation.attributes) === undefined);
-      const taken = refused.length > 0 ? refused : releases.filter((_, index) => isFreed[index]);
-      const freed = found.filter((_, index) => isFreed[index]);
-      return { events: taken.flatMap(({ events }) => events), result: { found: freed, refusal: refused[0]?.refusal } };
+      return this.#decide(scope, release, vm, origin);
     };
 
-    const transactions = this.#transactions;
-    const { found, refusal } = await transactions.order.runRelease((turn) =>
-      transactions.commit(scope, affected, decide, turn),
-    );
+    const { freed, refusal } = await transactions.order.runRelease(async (turn) => {
+      const commit = (): Promise<Outcome> => transactions.commit(scope, affected, decide, turn);
+      const outcome = await commit();
+      if (!outcome.doubt) return outcome;
+
+      await this.#refuseRetry(release.vmId, outcome.doubt.vm, outcome.doubt.home);
+      mayBeRetry = false;
+      return commit();
+    });
     if (refusal) throw refusal;
-    return found;
+    return freed;
+  }
+
+  #affectedBy(scope: Scope, { vmId, vrf, ip, host, only, isSelective }: VmRelease) {
+    const { realms } = this.#core;
+    const releasable = this.releasable(scope, vmId, vrf);
+    const all = only ? releasable.filter(only) : releasable;
+    const home = this.#homeOf(scope, vmId, vrf);
+    // A request for all networks is no more likely to mean the tenant of `default` than another.
+    const prefersHome = isSelective === true || new Set(all.map(({ network }) => realms.tenantOf(network))).size < 2;
+    const vm = chooseVm(realms, all, { vmId, ip, host, home: prefersHome ? home : undefined });
+
+    const networks = vm.map(({ network }) => network);
+    const owners = vm.map(({ network, allocation }) => ownerLockKey(network, allocation));
+    if (home) {
+      // Lock this owner even if it has no allocation yet, so that the release waits for an allocation that is still in flight.
+      networks.push(home);
+      owners.push(ownerLockKey(home, { vm_id: vmId, nic: '' }));
+    }
+    return { networks: [...new Set(networks)], owners: owners.filter((key) => key !== undefined), vm, home };
+  }
+
+  #decide(
+    scope: Scope,
+    release: VmRelease,
+    vm: readonly LocatedAllocation[],
+    origin: Origin,
+  ): { events: PoolEvent[]; result: Outcome } {
+    const { host, isStop, isSelective } = release;
+    const releases = matchingOf(vm, release).map((located) => ({
+      located,
+      ...decideHostRelease(located.network, located.allocation, host, origin),
+    }));
+
+    const refused = releases.filter(({ refusal }) => refusal !== undefined);
+    if (refused.length > 0) {
+      return { events: refused.flatMap(({ events }) => events), result: { freed: [], refusal: refused[0]?.refusal } };
+    }
+
+    const granted = releases.filter(
+      ({ located }) => !isStop || declaredPosition(located.allocation.attributes) === undefined,
+    );
+    const freed = granted.map(({ located }) => located);
+    const events = granted.flatMap((each) => each.events);
+    if (isSelective && freed.length < vm.length) events.push(...this.#decideTwins(scope, freed, origin));
+    return { events, result: { freed } };
+  }
+
+  /** Releases the new addresses that a renumbering has added to these. */
+  #decideTwins(scope: Scope, freed: readonly LocatedAllocation[], origin: Origin): PoolEvent[] {
+    const isFreed = (event: PoolEvent) =>
+      event.type === 'ip_released' && freed.some((each) => each.network.id === event.network && hasIp(each, event.ip));
+    return freed
+      .flatMap((old) => this.#forwarding?.decideReleaseNew(scope, old, origin) ?? [])
+      .filter((event) => !isFreed(event));
+  }
+
+  /** Returns the network that serves the VM's requests for `default`, if the scope sees exactly one with that name. */
+  #homeOf(scope: Scope, vm_id: string, vrf: string | undefined): Network | undefined {
+    const [named, another] = this.#core.visibility.named(scope, DEFAULT_NETWORK_ID, vrf);
+    if (!named || another) return undefined;
+    return this.#forwarding?.resolve(scope, { network: named.id, owner: { vm_id, nic: '' } }).network;
+  }
+
+  /** Whether a VM could exist beside another with its ID in the network `default`. */
+  #mayBeNamesake(vm: readonly LocatedAllocation[], home: Network): boolean {
+    const { realms } = this.#core;
+    if (vm.some(({ network }) => network === home)) return false;
+    return placeOfVm(vm) !== undefined || !realms.of(vm).includes(realms.keyOf(home));
   }
 
   /**
-   * Selects the allocations of the VM that a release refers to. Tenants choose IDs independently, so allocations with the same ID may
-   * belong to several VMs. The address and the host in the request identify the VM.
+   * A release by ID alone takes the VM in `default`. If its response is lost, the retry finds only that VM's namesake.
    *
-   * @throws PoolError `ambiguous_vrf` if the request still matches several VMs
+   * @throws PoolError `ambiguous_vrf` if such a release has just taken place
    */
-  #ofOneVm(all: LocatedAllocation[], { vmId, ip, host }: VmRelease): LocatedAllocation[] {
-    const tenantOf = ({ network }: LocatedAllocation) => this.#tenants.nameOf(network);
-    const tenants = [...new Set(all.map(tenantOf))];
-    // If no allocation has the requested address, the release fails with `address_mismatch` anyway, so no VM has to be chosen.
-    if (tenants.length < 2 || (ip !== undefined && !hasAddress(all, ip))) return all;
+  async #refuseRetry(vm_id: string, vm: readonly LocatedAllocation[], home: Network): Promise<void> {
+    const { history, realms, now } = this.#core;
+    const { host } = placeOfVm(vm) ?? {};
+    const isInRealm = realms.of(vm).includes(realms.keyOf(home));
+    const since = Math.max(now() - RETRY_MS, Math.min(...vm.map(({ allocation }) => allocation.allocated_at)));
 
-    const of = (tenant: string | undefined) => all.filter((located) => tenantOf(located) === tenant);
-    const addressed = tenants.filter((tenant) => ip === undefined || hasAddress(of(tenant), ip));
-    const local = tenants.filter((tenant) =>
-      of(tenant).some(({ allocation }) => host !== undefined && isOnHost(allocation.attributes, host)),
-    );
-    const matching = addressed.filter((tenant) => local.includes(tenant));
-    // A tenant's VM may also have a NIC in a network that belongs to no tenant.
-    if (matching.length > 0 && local.length === 2 && local.includes(undefined)) return local.flatMap(of);
+    for await (const { event } of history.search({ types: ['ip_released'], vm_id, since })) {
+      if (!isPoolEvent(event) || event.type !== 'ip_released' || event.network !== home.id) continue;
+      const wasSameVm = event.host === undefined ? isInRealm : event.host === host;
+      if (wasSameVm || event.reason !== undefined) continue;
 
-    const candidates = matching.length > 0 ? matching : addressed;
-    const found = candidates.flatMap(of);
-    // If no candidate is on the requested host and one is on another host, the release fails anyway, so no VM has to be chosen.
-    const isElsewhere =
-      host !== undefined &&
-      matching.length === 0 &&
-      found.some(({ allocation }) => allocation.attributes.host !== undefined);
-    if (candidates.length === 1 || isElsewhere) return found;
-
-    const networks = [...new Set(found.map(({ network }) => network.cidrText))];
-    const text =
-      `Nothing was released: ${vmId} may be several VMs, because the networks ${networks.join(', ')} do not belong to the same tenant. ` +
-      'Set ip to an address of the VM, name one network, or use a token that is limited to its tenant';
-    throw new PoolError('ambiguous_vrf', text, { field: 'vm_id', vm_id: vmId, networks });
+      const choice = isInRealm ? `host=${host ?? ''}` : `vrf=${vm[0]?.network.vrf ?? ''}`;
+      const text = `Nothing was released: ${event.ip} of ${vm_id} has just been released, and this may be a retry. To release the other VM with that ID, name its network or VRF (--network, --vrf), or add ${choice}`;
+      throw new PoolError('ambiguous_vrf', text, { field: isInRealm ? 'host' : 'vrf', vm_id });
+    }
   }
 }
 
-function hasAddress(all: readonly LocatedAllocation[], ip: string): boolean {
-  return all.some(({ network, allocation }) => network.offsetOf(ip) === allocation.offset);
+/** Returns the addresses of a VM that a release is about. @throws PoolError `address_mismatch`, `lifetime_mismatch` */
+function matchingOf(vm: readonly LocatedAllocation[], release: VmRelease): readonly LocatedAllocation[] {
+  const { vmId, ip, host, lifetime, isSelective } = release;
+  const addressed = vm.filter((located) => ip === undefined || hasIp(located, ip));
+  if (addressed.length === 0) {
+    const has = vm.map(({ network, allocation }) => network.ipAt(allocation.offset));
+    const text = `Nothing was released: ${vmId} now has ${has.join(', ')}, not ${ip ?? ''}`;
+    throw new PoolError('address_mismatch', text, { vm_id: vmId, ip: has[0] });
+  }
+
+  let matching = isSelective ? addressed : vm;
+  const living = matching.filter(({ allocation }) => allocation.attributes.lifetime === lifetime);
+  if (isSelective && lifetime !== undefined && living.length > 0) matching = living;
+
+  // A floating address that names another host stays, and does not keep the VM's own host from releasing the others.
+  const own = matching.filter(({ allocation: { attributes } }) => {
+    return host === undefined || !attributes.floating || attributes.host === undefined || isOnHost(attributes, host);
+  });
+  if (own.some(({ allocation }) => host !== undefined && isOnHost(allocation.attributes, host))) matching = own;
+
+  for (const { allocation } of matching) requireLifetime(allocation, lifetime);
+  return matching;
+}
+
+function vmNotFound(vm_id: string, home: Network | undefined): PoolError {
+  return notFoundError(home ? { network: home.id, vm_id } : { vm_id });
 }

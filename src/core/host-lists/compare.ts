@@ -1,6 +1,7 @@
 // Step 3: compares a list with the allocations that it covers. It changes nothing in the pool.
 import { TimeSlicer } from '../../base/timing/time-slicer.ts';
 import { foldVm } from '../../base/uuid.ts';
+import { addressesWithId, hostsOfVm } from '../engine/scope/vm-identity.ts';
 import type { Allocation } from '../pool/allocation/allocation.ts';
 import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
 import { guestIdOf, outlivesDomain } from '../pool/owner/link.ts';
@@ -15,7 +16,7 @@ const READ = 12;
 export class ListComparison {
   /** The allocations of the list's hosts whose VM is in no list. */
   missing: LocatedAllocation[] = [];
-  /** The allocations that a complete list lacks, but that another host lists. */
+  /** The allocations that a complete list lacks, but that another host lists, and those of VMs that are recorded on another host too. */
   readonly spared: LocatedAllocation[] = [];
   /** The allocations that are marked as missing, but whose VM is listed again. */
   readonly back: LocatedAllocation[] = [];
@@ -57,6 +58,7 @@ export class ListComparison {
 
     // An empty list is refused as a whole.
     if (!request.hosts && !request.force && list.ids.size > 0) await comparison.#spareUnlistedHosts(slicer);
+    await comparison.#spareVmsElsewhere(slicer);
     return comparison;
   }
 
@@ -79,6 +81,45 @@ export class ListComparison {
     this.checked -= this.missing.length - missing.length;
     this.missing = missing;
     this.unlistedHosts = [...unlisted].sort();
+  }
+
+  /**
+   * An address may have stayed behind when its VM moved: a floating one, one that the mover's token could not see, or one in the data of an
+   * earlier release. The list knows nothing about the hosts that it does not cover, so it must not release a part of a VM that is there.
+   */
+  async #spareVmsElsewhere(slicer: TimeSlicer): Promise<void> {
+    const { core, request, source } = this.#list;
+    const unlisted = new Set(this.unlistedHosts);
+    if (!request.hosts && unlisted.size === 0) return;
+
+    const isUncovered = (host: string) => (request.hosts ? !request.hosts.has(host) : unlisted.has(host));
+    // The guest uses its addresses whether or not the caller may see them.
+    const site = { actor: '', requestId: '' };
+    const verdicts = new Map<string, boolean>();
+    const livesElsewhere = ({ network, allocation }: LocatedAllocation): boolean => {
+      const realm = core.realms.keyOf(network);
+      const key = `${realm} ${allocation.vm_id}`;
+      const verdict =
+        verdicts.get(key) ??
+        addressesWithId(core, site, allocation.vm_id, source.at).some(
+          (other) => core.realms.keyOf(other.network) === realm && [...hostsOfVm([other])].some(isUncovered),
+        );
+      verdicts.set(key, verdict);
+      return verdict;
+    };
+
+    const missing: LocatedAllocation[] = [];
+    await slicer.each(
+      this.missing,
+      (located) => (livesElsewhere(located) ? this.#spare(located) : missing.push(located)),
+      READ,
+    );
+    this.missing = missing;
+  }
+
+  #spare(located: LocatedAllocation): void {
+    this.spared.push(located);
+    if (located.allocation.attributes.missing_since !== undefined) this.back.push(located);
   }
 
   #add(located: LocatedAllocation): void {
@@ -119,8 +160,7 @@ export class ListComparison {
     const { request, source, memory } = this.#list;
     const { attributes } = located.allocation;
     if (request.isComplete && memory.isListedElsewhere(located, source.host)) {
-      this.spared.push(located);
-      if (attributes.missing_since !== undefined) this.back.push(located);
+      this.#spare(located);
       return;
     }
 

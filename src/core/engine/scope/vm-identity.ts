@@ -74,7 +74,8 @@ function placesVm({ host, floating }: Attributes): boolean {
   return host !== undefined && !floating;
 }
 
-function hostsOfVm(vm: OneVm): Set<string> {
+/** Returns the hosts that have or receive a fixed address of a VM. */
+export function hostsOfVm(vm: OneVm): Set<string> {
   return new Set(vm.flatMap(({ allocation: { attributes } }) => (placesVm(attributes) ? placedOn(attributes) : [])));
 }
 
@@ -97,31 +98,18 @@ function haveSameHost(a: OneVm, b: OneVm): boolean {
   return [...hostsOfVm(b)].some((host) => hosts.has(host));
 }
 
-/**
- * Every declaration numbers its NICs from 0, so two declarations have a position in common. Within one declaration, only the addresses of
- * the same NIC do, and they have the same MAC or were allocated together.
- */
+/** Every declaration numbers its NICs from 0, so two declarations have a position in common, and the parts of one do not. */
 function haveSameDeclaration(a: OneVm, b: OneVm): boolean {
   if (hostsOfVm(a).size > 0 && hostsOfVm(b).size > 0) return false;
 
-  const [first, second] = [declaredNicsOf(a), declaredNicsOf(b)];
-  if (first.size === 0 || second.size === 0 || !(first.has(0) || second.has(0))) return false;
-
-  return [...first].every(([position, own]) => {
-    const others = second.get(position);
-    return !others || own.some((one) => others.some((other) => isSameNic(one, other)));
-  });
+  const first = declaredPositionsOf(a);
+  const second = declaredPositionsOf(b);
+  if (first.length === 0 || second.length === 0) return false;
+  return [...first, ...second].includes(0) && !first.some((position) => second.includes(position));
 }
 
-function declaredNicsOf(vm: OneVm): Map<number | undefined, LocatedAllocation[]> {
-  const nics = groupBy(vm, ({ allocation }) => declaredPosition(allocation.attributes));
-  nics.delete(undefined);
-  return nics;
-}
-
-function isSameNic({ allocation: a }: LocatedAllocation, { allocation: b }: LocatedAllocation): boolean {
-  const { mac } = a.attributes;
-  return a.nic === b.nic && mac === b.attributes.mac && (mac !== undefined || a.allocated_at === b.allocated_at);
+function declaredPositionsOf(vm: OneVm): number[] {
+  return vm.flatMap(({ allocation }) => declaredPosition(allocation.attributes) ?? []);
 }
 
 /** Groups the items that are joined directly, or through others. */

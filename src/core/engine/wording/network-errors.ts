@@ -33,7 +33,7 @@ export function networkNotFoundError(
 export function defaultNetworkRemedy({ networks, tenant }: Scope, existing: readonly Block[]): string {
   const ways = '?network=, -n, or IPPOOL_VM_NETWORK';
   if ((networks ?? tenant) !== undefined) {
-    return `this token is limited to certain networks, so specify one of them (${ways}). To release a VM in all of them, use ?network=*`;
+    return `this token is limited to certain networks, so specify one of them (${ways})`;
   }
 
   const [first, second] = existing;

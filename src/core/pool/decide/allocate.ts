@@ -74,6 +74,8 @@ export interface AllocationSpec {
   readonly inReservation?: boolean | undefined;
   /** Allows `ip` to be excluded. A VM keeps its address when that is excluded later, so it must be possible to record it again. */
   readonly inExclusion?: boolean | undefined;
+  /** The tag for DotMac's `tenant_id`, such as `tenant:acme`. The request does not get an allocation with another such tag. */
+  readonly tenantTag?: string | undefined;
   /** Whether the same commit first releases the owner's current allocation. */
   readonly isReplacement?: boolean;
   /** Whether the request brings back a lost allocation at `ip`. It is refused if it would change an existing one. */
@@ -104,6 +106,7 @@ export function decideAllocate(
   const current = network.byOwner(spec.owner);
   const lease = leaseOf(spec, current, origin.at);
   if (current && !spec.isReplacement) {
+    refuseOtherTenant(current, spec);
     refuseOther(network, current, spec, size);
     // The allocation is not new, so it does not get the pool's default lease.
     const limited = leaseWithin(network, current.offset, lease, origin.at, false);
@@ -297,6 +300,14 @@ function sizeOf(network: Network, { count, prefixLength }: AllocationSpec): bigi
     `prefix_length is invalid: it must be from /${cidr.prefixLength} to /${BITS[cidr.family]} in network ${network.cidrText}`,
     { field: 'prefix_length' },
   );
+}
+
+/** DotMac's tenants choose their IDs independently, but to ippool they are only tags, so both would be the same owner. */
+function refuseOtherTenant({ vm_id, attributes: { tags = [] } }: Allocation, { tenantTag }: AllocationSpec): void {
+  if (tenantTag === undefined || tags.includes(tenantTag) || !tags.some((tag) => tag.startsWith('tenant:'))) return;
+
+  const text = `${vm_id || 'This Idempotency-Key'} already has an address in this network for another tenant_id: use an ID that no other tenant uses, or give each tenant its own network`;
+  throw new PoolError('address_taken', text, { field: 'tenant_id', vm_id });
 }
 
 function refuseOther(

@@ -163,6 +163,7 @@ function requestOf(
     vrf: vrf ?? undefined,
     pool: pool ?? undefined,
     owner,
+    tenantTag: tenantTagOf(item),
     attributes: {
       hostname: hostname === '' ? undefined : (hostname ?? undefined),
       mac: parseMacField(item.mac ?? item.mac_address),
@@ -210,10 +211,15 @@ export function withItemChanges(
   return (labelChanges ?? aliasChanges) ? { ...meta, labelChanges, aliasChanges } : meta;
 }
 
+function tenantTagOf({ tenant_id }: BulkItem): string | undefined {
+  return tenant_id ? `tenant:${tenant_id}` : undefined;
+}
+
 function tagsOf(item: BulkItem): readonly string[] | undefined {
   const { tags } = tagsAndLabels(item.tags);
   const added: string[] = [];
-  if (item.tenant_id) added.push(`tenant:${item.tenant_id}`);
+  const tenantTag = tenantTagOf(item);
+  if (tenantTag !== undefined) added.push(tenantTag);
   if (item.allocation_type) added.push(`type:${item.allocation_type}`);
   if (item.assigned_resource_id) added.push(`resource:${item.assigned_resource_id}`);
   if (item.assigned_resource_type) added.push(`resource-type:${item.assigned_resource_type}`);

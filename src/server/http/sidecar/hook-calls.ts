@@ -10,6 +10,7 @@ import type { Wishes } from '../../../core/allocations/request-types.ts';
 import type { VmAddresses } from '../../../core/allocations/vm-addresses.ts';
 import type { Wait, AllocationWaitQueue } from '../../../core/allocations/wait-queue.ts';
 import type { HostLists } from '../../../core/host-lists/host-lists.ts';
+import { DEFAULT_NETWORK_ID } from '../../../core/pool/network/network.ts';
 import { hostReportOf } from '../requests/allocation-body.ts';
 import { withRecoveryNote } from '../views/recovery-note.ts';
 import { Views, type Serializable } from '../views/view.ts';
@@ -31,13 +32,14 @@ export interface Reply {
 }
 
 /** The value of `network` that stands for all networks. */
-export const ALL_NETWORKS = '*';
+const ALL_NETWORKS = '*';
 
-interface ReleaseOptions extends ReleaseConditions {
+interface InNetwork {
+  readonly network?: string | undefined;
   readonly vrf?: string | undefined;
 }
 
-/** Allocates, gets, and releases the address of one VM. These calls are independent of Koa: the routes and the hot path share them. */
+/** Allocates, gets, and releases the addresses of one VM. These calls are independent of Koa: the routes and the hot path share them. */
 export class SidecarCalls {
   readonly #services: HookServices;
   readonly #view = new Views().sidecar;
@@ -112,33 +114,38 @@ export class SidecarCalls {
     return warnings.size === 0 ? undefined : [...warnings];
   }
 
-  async get(scope: Scope, network: string, vm_id: string, vrf?: string): Promise<Reply> {
+  /** Looks up a VM's address in one network. Without a network, it returns the VM's main address, and prefers `default`. */
+  async get(scope: Scope, vm_id: string, { network, vrf }: InNetwork = {}): Promise<Reply> {
     const { listing, vms } = this.#services;
     const owner = { vm_id, nic: '' };
-    try {
-      return { status: 200, body: this.#view(await listing.get(scope, { network, vrf, owner })) };
-    } catch (error) {
-      throw isNotFound(error) ? withRemaining(error, vm_id, vms.releasable(scope, vm_id)) : error;
-    }
+    const found = await listing
+      .get(scope, { network: network ?? DEFAULT_NETWORK_ID, vrf, owner })
+      .catch((error: unknown) => {
+        if (network !== undefined || !isNotFound(error)) throw error;
+        return vms.first(scope, vm_id, vrf);
+      });
+    return { status: 200, body: this.#view(found) };
   }
 
-  async release(scope: Scope, network: string, vm_id: string, options: ReleaseOptions = {}): Promise<Reply> {
+  /** Releases a VM's address in one network, or else the whole VM. Without a network, `ip` and `lifetime` select some of its addresses. */
+  async release(
+    scope: Scope,
+    vmId: string,
+    { network, ...options }: InNetwork & ReleaseConditions = {},
+  ): Promise<Reply> {
     const { allocations, vms } = this.#services;
-    let released: ReleasedAllocation;
-    try {
-      released = await allocations.release(scope, { ...options, network, owner: { vm_id, nic: '' } });
-    } catch (error) {
-      throw isNotFound(error) ? withRemaining(error, vm_id, vms.releasable(scope, vm_id)) : error;
+    if (network !== undefined && network !== ALL_NETWORKS) {
+      const released = await allocations.release(scope, { ...options, network, owner: { vm_id: vmId, nic: '' } });
+      return { status: 200, body: viewReleased(released) };
     }
-    const remaining = vms.of(scope, vm_id).map(viewAddress);
-    return { status: 200, body: { ...viewReleased(released), ...(remaining.length > 0 ? { remaining } : {}) } };
-  }
 
-  /** Releases the addresses of a VM in all networks and for all NICs. */
-  async releaseAll(scope: Scope, vmId: string, options: ReleaseOptions): Promise<Reply> {
-    const released = await this.#services.vms.release(scope, { ...options, vmId });
-    const [first] = released;
-    return { status: 200, body: { ...(first && viewReleased(first)), released: released.map(viewAddress) } };
+    const all = await vms.release(scope, { ...options, vmId, isSelective: network === undefined });
+    const [first] = all;
+    const isListed = all.length > 1 || network === ALL_NETWORKS;
+    return {
+      status: 200,
+      body: { ...(first && viewReleased(first)), ...(isListed && { released: all.map(viewAddress) }) },
+    };
   }
 }
 
@@ -152,27 +159,8 @@ export function macWishOf(text: string): string | undefined {
   return text === 'auto' ? text : parseMac(text);
 }
 
-function isNotFound(error: unknown): error is PoolError {
-  return error instanceof PoolError && error.code === 'allocation_not_found';
-}
-
-/**
- * Adds to a not-found error the addresses that the VM has under a NIC's name or in other networks, because callers read "IP not found" as
- * "already released". These addresses are not released, because a retry must not free a second address.
- */
-function withRemaining(error: PoolError, vmId: string, remaining: readonly ReleasedAllocation[]): PoolError {
-  // If the requested address exists by now, the VM has started again, and needs all of its addresses.
-  const hasRestarted = remaining.some(
-    ({ network, allocation: { vm_id, nic } }) =>
-      network.id === error.details.network && vm_id === error.details.vm_id && nic === '',
-  );
-  if (remaining.length === 0 || hasRestarted) return error;
-
-  return new PoolError(error.code, error.message, {
-    ...error.details,
-    remaining: remaining.map(viewAddress),
-    release_all: `DELETE /api/v1/ip/release/${encodeURIComponent(vmId)}?network=${ALL_NETWORKS}`,
-  });
+function isNotFound(error: unknown): boolean {
+  return error instanceof PoolError && (error.code === 'allocation_not_found' || error.code === 'network_not_found');
 }
 
 export function viewReleased({ network, allocation }: ReleasedAllocation): Released {

@@ -58,10 +58,8 @@ export function hotPath(options: AppOptions, regular: Handler): Handler {
 
   const calls = new SidecarCalls(options.useCases);
   const allocate = allocateCall(options, calls);
-  const get = vmCall('GET /api/v1/ip/{vm_id}', PREFIX, (scope, vmId) => calls.get(scope, DEFAULT_NETWORK_ID, vmId));
-  const release = vmCall('DELETE /api/v1/ip/release/{vm_id}', RELEASE, (scope, vmId) =>
-    calls.release(scope, DEFAULT_NETWORK_ID, vmId),
-  );
+  const get = vmCall('GET /api/v1/ip/{vm_id}', PREFIX, (scope, vmId) => calls.get(scope, vmId));
+  const release = vmCall('DELETE /api/v1/ip/release/{vm_id}', RELEASE, (scope, vmId) => calls.release(scope, vmId));
 
   const callOf = ({ method, url = '', headers }: IncomingMessage): Call | undefined => {
     if (method === 'POST') return url === ALLOCATE && hasPlainBody(headers, BODY_LIMIT) ? allocate : undefined;

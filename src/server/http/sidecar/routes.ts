@@ -8,7 +8,7 @@ import { formatListPosition, parseListPosition } from '../../../core/allocations
 import { DEFAULT_NETWORK_ID } from '../../../core/pool/network/network.ts';
 import type { Networks } from '../../../features/ipam/networks/networks.ts';
 import { respondJson } from '../respond.ts';
-import { ALL_NETWORKS, type HookServices, SidecarCalls, viewReleased } from './hook-calls.ts';
+import { type HookServices, SidecarCalls, viewReleased } from './hook-calls.ts';
 import { parseCursor, respondList, pageRequestOf } from '../pagination.ts';
 import { scopeOf } from '../access.ts';
 import { Views } from '../views/view.ts';
@@ -22,7 +22,7 @@ interface Services extends HookServices {
 
 /**
  * The handlers of the sidecar API, which clients of the Rust ippool know. If a request names no network, they use the network
- * `default`, except that a release by address uses the network that contains the address.
+ * `default`. But a release or lookup by ID means the VM, and a release by address uses the network that contains the address.
  */
 export function ipHandlers(services: Services): Handlers<typeof IP_OPERATIONS> {
   const { allocations, listing, networks } = services;
@@ -39,12 +39,9 @@ export function ipHandlers(services: Services): Handlers<typeof IP_OPERATIONS> {
     },
 
     'DELETE /api/v1/ip/release/{vm_id}': async (ctx, { params, query }) => {
-      const { network = DEFAULT_NETWORK_ID, vrf, ip, host, if_lifetime: lifetime } = query;
+      const { network, vrf, ip, host, if_lifetime: lifetime } = query;
       if (ip !== undefined && !parseAddress(ip)) throw invalidAddressError(ip);
-      const scope = scopeOf(ctx);
-      const { status, body } = await (network === ALL_NETWORKS
-        ? calls.releaseAll(scope, params.vm_id, { ip, vrf, host, lifetime })
-        : calls.release(scope, network, params.vm_id, { ip, vrf, host, lifetime }));
+      const { status, body } = await calls.release(scopeOf(ctx), params.vm_id, { network, ip, vrf, host, lifetime });
       respondJson(ctx, status, body);
     },
 
@@ -86,8 +83,8 @@ export function ipHandlers(services: Services): Handlers<typeof IP_OPERATIONS> {
       } satisfies Stats);
     },
 
-    'GET /api/v1/ip/{vm_id}': async (ctx, { params, query: { network = DEFAULT_NETWORK_ID, vrf } }) => {
-      const { status, body } = await calls.get(scopeOf(ctx), network, params.vm_id, vrf);
+    'GET /api/v1/ip/{vm_id}': async (ctx, { params, query: { network, vrf } }) => {
+      const { status, body } = await calls.get(scopeOf(ctx), params.vm_id, { network, vrf });
       respondJson(ctx, status, body);
     },
   };

@@ -46,15 +46,14 @@ describe('the advice for a limited token', () => {
     return { ...site, create };
   }
 
-  it('a request without a network is told to name one, or to release with network=*, and both work', async () => {
+  it('an allocation without a network is told to name one, and a release needs none', async () => {
     const { send, vmsOf } = await startWithLab();
-    const advice = /limited to certain networks.*\?network=.*\?network=\*/;
+    const advice = /limited to certain networks.*\?network=/;
     assert.match((await send('lab', 'post', '/ip/allocate', { vm_id: 'web' })).body.error, advice);
 
-    for (const network of ['lab', '*']) {
+    for (const query of ['', '?network=lab', '?network=*']) {
       assert.equal((await send('lab', 'post', '/ip/allocate?network=lab', { vm_id: 'web' })).status, 201);
-      assert.match((await send('lab', 'delete', '/ip/release/web')).body.error, advice);
-      assert.equal((await send('lab', 'delete', `/ip/release/web?network=${network}`)).status, 200);
+      assert.equal((await send('lab', 'delete', `/ip/release/web${query}`)).status, 200);
       assert.deepEqual(await vmsOf('lab'), []);
     }
   });

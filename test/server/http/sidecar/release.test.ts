@@ -30,49 +30,6 @@ describe('DELETE /api/v1/ip/release/{vm_id}', () => {
     assert.equal((again.body as { error: string }).error, 'IP not found'); // clients of the Rust ippool read it
   });
 
-  it('a lookup of a VM that is only in another network answers 404, and lists the addresses that the VM does have', async () => {
-    const { api } = await start();
-    const lan = await api.post('/api/v1/networks').send({ name: 'lan', cidr: '10.0.0.0/24' }).expect(201);
-    await api.post('/api/v1/ip/allocate').send({ vm_id: 'web1', network: 'lan' }).expect(201);
-
-    // A query takes a request off the fast path.
-    for (const query of ['', '?network=default']) {
-      const response = await api.get(`/api/v1/ip/web1${query}`);
-      const { remaining } = assertError(response, 404, 'allocation_not_found');
-      assert.deepEqual(remaining, [{ network_id: (lan.body as { id: string }).id, nic: '', ip: '10.0.0.1' }]);
-      assert.equal((response.body as { error: string }).error, 'IP not found');
-    }
-  });
-
-  it('if a VM has no address on an unnamed NIC in the default network, /ip/release answers 404 and lists the addresses that the VM does have', async () => {
-    const { api } = await start();
-    const lan = await api.post('/api/v1/networks').send({ name: 'lan', cidr: '10.0.0.0/24' }).expect(201);
-    await api
-      .put('/api/v1/vms/m')
-      .send({ nics: [{ name: 'eth0', networks: ['default'] }] })
-      .expect(201);
-    await api.post('/api/v1/ip/allocate').send({ vm_id: 'n', network: 'lan' }).expect(201);
-    const addresses = {
-      m: { network_id: 'default', nic: 'eth0', ip: '172.16.0.3' },
-      n: { network_id: (lan.body as { id: string }).id, nic: '', ip: '10.0.0.1' },
-    };
-    for (const [vm_id, address] of Object.entries(addresses)) {
-      const path = `/api/v1/ip/release/${vm_id}`;
-      // A query takes a request off the fast path.
-      for (const response of [await api.delete(path), await api.delete(`${path}?network=default`)]) {
-        assert.deepEqual(assertError(response, 404, 'allocation_not_found'), {
-          network: 'default',
-          vm_id,
-          remaining: [address],
-          release_all: `DELETE ${path}?network=*`,
-        });
-        assert.equal((response.body as { error: string }).error, 'IP not found');
-      }
-      await api.delete(`${path}?network=*`).expect(200);
-      assert.deepEqual(assertError(await api.delete(path), 404, 'allocation_not_found'), { network: 'default', vm_id });
-    }
-  });
-
   it('/ip/allocate reuses a released address only after it has handed out all the other free addresses', async () => {
     const { api } = await start({ cidr: '10.0.0.0/29' }); // five addresses
     await api.delete('/api/v1/ip/release/vm-1').expect(200);

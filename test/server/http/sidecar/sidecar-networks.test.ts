@@ -22,9 +22,9 @@ describe('?network= on /api/v1/ip', () => {
       const stats = await ip<Stats>(`stats?network=${name}`);
       assert.deepEqual([stats.network, stats.total, stats.allocated], ['10.1.0.0/24', 254, 1]);
     }
-    assertError(await api.get('/api/v1/ip/a'), 404, 'allocation_not_found');
+    assertError(await api.get('/api/v1/ip/a?network=default'), 404, 'allocation_not_found');
     assert.deepEqual(await ip<Allocation[]>('allocations'), []);
-    assertError(await remove('/ip/release/a'), 404, 'allocation_not_found');
+    assertError(await remove('/ip/release/a?network=default'), 404, 'allocation_not_found');
     assertError(await remove('/ip/release-by-ip/10.1.0.1?network=default'), 400, 'invalid_address', 'ip');
     assert.equal((await remove('/ip/release/a?network=lab')).status, 200);
   });

@@ -74,7 +74,7 @@ describe('the address of a VM that migrates from host a to host b', () => {
 });
 
 describe('the release of a VM', () => {
-  it("the response of /ip/release lists the VM's remaining addresses, and ?network=* releases the VM's addresses in all networks", async () => {
+  it("a release in one network leaves the VM's other addresses, and ?network=* releases the VM's addresses in all networks", async () => {
     const { send } = await site();
     const six = await send.post('/api/v1/networks').send({ cidr: 'fd00::/64', name: 'six' });
     const network_id = (six.body as { id: string }).id;
@@ -83,8 +83,8 @@ describe('the release of a VM', () => {
     const message = 'IP released successfully';
     const v6 = { network_id, nic: '', ip: 'fd00::1' };
     const eth1 = { network_id: 'default', nic: 'eth1', ip: '172.16.0.3' };
-    const first = await send.delete('/api/v1/ip/release/vm');
-    assert.deepEqual(first.body, { message, vm_id: 'vm', ip: IP, remaining: [eth1, v6] });
+    const first = await send.delete('/api/v1/ip/release/vm?network=default');
+    assert.deepEqual(first.body, { message, vm_id: 'vm', ip: IP });
     assert.equal((await send.delete('/api/v1/ip/release/vm?network=*&ip=172.16.0.9')).status, 409);
     const rest = await send.delete('/api/v1/ip/release/vm?network=*');
     assert.deepEqual(rest.body, { message, vm_id: 'vm', ip: '172.16.0.3', released: [eth1, v6] });
