@@ -1,4 +1,5 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { Context } from 'koa';
 import { type OperationId, OPERATIONS_BY_ID } from '../../api/endpoints.ts';
 import type { CatchUp, Scope, Sender } from '../../core/engine/scope/scope.ts';
 import type { Identify } from './access.ts';
@@ -58,6 +59,15 @@ export class Caller {
     // A stream gets later writes anyway, but only from a node that still receives them.
     const isDeadStream = OPERATIONS_BY_ID[this.#operation].isStream === true && revisions.isCutOff;
     return mayWait || isDeadStream ? this.#caughtUp(admitted, revisions) : admitted;
+  }
+
+  /** As {@link admit}, for Koa. The context gets the scope even if the node cannot catch up, because the error's details depend on it. */
+  async admitTo(ctx: Context, mayWait: boolean): Promise<Scope> {
+    try {
+      return await this.admit((headers) => ctx.set(headers), mayWait);
+    } finally {
+      ctx.state.scope = this.scope;
+    }
   }
 
   /** Checks the caller's current rights. Call it after reading a body: a token may have been revoked meanwhile, or the first one created. */
