@@ -18,6 +18,10 @@ interface Marks {
   readonly position: number;
   /** The instance that declared the VM last, such as one resource in the state of Terraform. */
   readonly instance: string;
+  /** The position of the NIC among those that an import has named for its VM, from 0. */
+  readonly importedPosition: number;
+  /** The name by which the last request has called the NIC, if that is not its stored name. It may be empty. */
+  readonly calledAs: string;
   /** An agent added this address to a linked VM, which is a VM that a user entered under another ID than its UUID (pool/owner/link.ts). */
   readonly addedByAgent: true;
   /** A CNI attachment made this allocation. An allocation without this mark is kept when its last attachment is removed. */
@@ -46,6 +50,8 @@ interface Marks {
   readonly dedicatedDomain: string;
   /** The IDs of the networks in which hooks allocate instead when this one is full. Together, they must fit into one label. */
   readonly alternatives: readonly string[];
+  /** The CIDR that this network had before a split left VMs in its other parts. */
+  readonly splitFrom: string;
 }
 
 /** Changes to marks. An undefined value leaves a mark unchanged, and null removes it. */
@@ -94,6 +100,10 @@ function text(name: string): Codec<string> {
   return single(name, (value) => value);
 }
 
+function position(name: string): Codec<number> {
+  return single(name, (value) => (/^\d{1,3}$/.test(value) ? Number(value) : undefined));
+}
+
 function flag(name: string, value: string): Codec<true> {
   return {
     owns: (label) => label === name,
@@ -134,7 +144,13 @@ export const MAX_OVN_REFERENCES = REFERENCES.length;
 
 /** Stored data and other programs depend on these names and values, so they never change. */
 const CODECS: Readonly<{ [Name in keyof Marks]: Codec<Marks[Name]> }> = {
-  position: single('ippool/nic', (value) => (/^\d{1,3}$/.test(value) ? Number(value) : undefined)),
+  position: position('ippool/nic'),
+  importedPosition: position('ippool/imported-nic'),
+  // An empty value would remove the label, and no NIC's name is a hyphen.
+  calledAs: {
+    ...single('ippool/nic-alias', (value) => (value === '-' ? '' : value)),
+    write: (name) => [['ippool/nic-alias', name || '-']],
+  },
   instance: text('ippool/instance'),
   addedByAgent: flag('ippool/added-by', 'agent'),
   addedByCni: flag('ippool/cni', 'allocated'),
@@ -166,6 +182,7 @@ const CODECS: Readonly<{ [Name in keyof Marks]: Codec<Marks[Name]> }> = {
   netboxOwnGateway: text('ippool/netbox-gateway'),
   dotmacName: text('dotmac/name'),
   localTo: text('local-to'),
+  splitFrom: text('ippool/split-from'),
   dedicatedDomain: text('ippool/dedicated-domain'),
   alternatives: {
     owns: (label) => label === ALTERNATIVES,

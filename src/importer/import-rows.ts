@@ -12,6 +12,7 @@ import { rivalsOf } from './checks/rivals.ts';
 import { checkBatch } from './checks/row-check.ts';
 import { Totals } from './requests/totals.ts';
 import { deriveVmIds, nicNamer } from './checks/vm-ids.ts';
+import { markImportedNics } from './checks/imported-nics.ts';
 import { completeVms } from './checks/vm-rows.ts';
 
 export interface RowImportOptions {
@@ -84,6 +85,7 @@ export async function checkRows(rows: FileRows, options: RowImportOptions): Prom
 
 /** Imports the rows that {@link checkRows} has accepted. */
 export async function importRows(rows: FileRows, options: RowImportOptions): Promise<Totals> {
+  await markImportedNics(rows, options.client);
   const batches = batchesOf(rows, options.file);
   const progress = await options.progress(countOf(batches), 'importing');
   function* parts() {

@@ -109,9 +109,9 @@ describe("a VM's NICs", () => {
     ['adds-lower', '--network lower --mac auto', ['eth0', 'eth1']],
     ['adds-storage', '--nic storage,network=lower', ['eth0', 'storage']],
   ] as const) {
-    it(`after "vm set ${declared}" for a hook's VM, the advised declaration makes its address the first again`, async () => {
+    it(`after "vm set ${declared} --only" for a hook's VM, the advised declaration makes its address the first again`, async () => {
       const ip = await startByHook(vm);
-      await output(adviceIn(await stderrOf(`vm set ${vm} ${declared}`), 'vm set').replaceAll("'", ''));
+      await output(adviceIn(await stderrOf(`vm set ${vm} ${declared} --only`), 'vm set').replaceAll("'", ''));
 
       const nics = await nicsOf(vm);
       assert.deepEqual([nics.map(([name]) => name), nics[0][1]], [names, ip]);
@@ -121,7 +121,7 @@ describe("a VM's NICs", () => {
 
   it("a hook's VM that is declared in another network has only its new address after the advised release", async () => {
     await startByHook('moved');
-    await output(adviceIn(await stderrOf('vm set moved --network lower --ip 10.40.0.136'), 'release'));
+    await output(adviceIn(await stderrOf('vm set moved --network lower --ip 10.40.0.136 --only'), 'release'));
 
     assert.equal(await startByHook('moved', 'lower'), '10.40.0.136');
     assert.deepEqual(await nicsOf('moved'), [['eth0', '10.40.0.136']]);
@@ -150,14 +150,9 @@ describe("a VM's NICs", () => {
     });
   }
 
-  it('if only eth1 is declared, kernel-ip warns, and the advice for proxmox leads to ipconfig1', async () => {
+  it('if only eth1 is declared, kernel-ip warns, and proxmox gives it ipconfig1', async () => {
     await output('vm set app --nic eth1,network=default,network=six,ip=10.50.0.140,ip=fd00:5::140');
     assert.match(await stderrOf('vm config app --format kernel-ip --family 4'), /does not name NIC "eth1"/);
-
-    const warning = await stderrOf('vm config app --format proxmox');
-    const [, flag] = /^Warning: NIC "eth1" .*: (--nic \S+)\n/.exec(warning) ?? assert.fail(warning);
-    await output(`vm set app ${flag} --vrf default`);
-    assert.deepEqual(await nicsOf('app'), [['net1', '10.50.0.140', 'fd00:5::140']]);
     assert.match(await output('vm config app --format proxmox'), /^ipconfig1: /);
   });
 

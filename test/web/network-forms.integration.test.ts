@@ -193,14 +193,14 @@ describe('the warnings of a change to a network', () => {
     await select('10.144.1.0/24');
     await press('Split');
     await form.button('Split').press('Enter');
-    await form.says('gets a second address');
+    await form.says('must use used-1');
     await form.button('Split anyway').dispatchEvent('click', { detail: 2 });
     await form.enter();
     assert.equal(await form.dialog.locator(':focus').getAttribute('role'), 'alert');
     assert.ok(await form.button('Split anyway').isEnabled());
     assert.equal((await read()).cidr, '10.144.1.0/24');
 
-    await form.confirm('gets a second address');
+    await form.confirm('must use used-1');
     assert.equal((await read()).cidr, '10.144.1.0/25');
   });
 

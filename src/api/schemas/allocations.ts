@@ -188,6 +188,15 @@ export const AllocationChange = Type.Object(
     vm_id: Type.Optional(nullable(VmId, VM_ID_RULE)),
     nic: Type.Optional(nullable(Nic)),
     force: Type.Optional(nullable(Type.Boolean(), 'true or false; true moves an allocation from another VM')),
+    expires_at: Type.Optional(
+      nullable(
+        Type.String({ maxLength: 40 }),
+        'an RFC 3339 time with an offset, or a date; null makes a lease permanent',
+      ),
+    ),
+    ttl: Type.Optional(
+      nullable(Ttl, 'a whole number of seconds from 1 to 315360000, from now on (instead of expires_at)'),
+    ),
     ip: Unchanged('address'),
     network: Unchanged('network'),
     network_id: Unchanged('network ID'),

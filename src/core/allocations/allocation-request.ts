@@ -4,8 +4,8 @@ export type { VmHostReport };
 import { PoolError } from '../../base/errors.ts';
 import type { Allocation } from '../pool/allocation/allocation.ts';
 import { decideAdopt } from '../pool/decide/adopt.ts';
-import { linkedOwner, ownerForHook } from '../pool/owner/declared-owner.ts';
-import type { Origin, Owner, PoolEvent } from '../pool/events/events.ts';
+import type { RequestedNics } from '../pool/owner/nic-identity.ts';
+import type { Origin, PoolEvent } from '../pool/events/events.ts';
 import type { Network } from '../pool/network/network.ts';
 import { strategyIn } from '../pool/space/network-pools.ts';
 import type { AddressSpace } from '../pool/address-space.ts';
@@ -21,6 +21,7 @@ import { requireReservationAccess, type Scope } from '../engine/scope/scope.ts';
 import { handOverError, namesakeNetworksOf, permittedReport, vmAllocationsOf } from '../engine/scope/host-token.ts';
 import { withVmHost } from '../engine/scope/vm-host.ts';
 import { newAllocationOf } from './new-allocation.ts';
+import { allocationFor, withStoredNic } from './nic-requests.ts';
 import type { AllocationResult, RequestedAllocation, RequestPart } from './request-types.ts';
 import { admitStart } from './starts.ts';
 import { decideWishes } from './wishes.ts';
@@ -29,24 +30,23 @@ import type { Core } from '../engine/core.ts';
 /** The outcome of one request in a bulk allocation: its result, or its error. */
 export type AllocationOutcome = AllocationResult | { readonly error: PoolError };
 
-/** @throws PoolError `network_not_found`, `ambiguous_vrf`, `forbidden` */
-export function partOf(forwarding: Forwarding, scope: Scope, request: RequestedAllocation, index: number): RequestPart {
-  if (request.inReservation) requireReservationAccess(scope);
-  const { network, isForwarded } = forwarding.resolve(scope, request);
-  const owner = ownerIn(network, request);
-  const { host } = scope;
-  const isPlain = owner === request.owner && host === undefined;
-  const own = isPlain ? request : { ...request, owner, report: permittedReport(host, request.report) };
-  return { network, request: own, index, subject: ownerLockKey(network, owner), scope, isForwarded };
-}
-
 /**
- * Resolves the owner of a request. A request that names no address, count, or prefix length may come from a hypervisor's hook, so its owner
- * is looked up with {@link ownerForHook}, unless the address is floating.
+ * @param nics all NICs of the VM, if several requests are decided together
+ * @throws PoolError `network_not_found`, `ambiguous_vrf`, `forbidden`
  */
-function ownerIn(network: Network, { owner, attributes, ip, count, prefixLength }: RequestedAllocation): Owner {
-  if ((ip ?? count ?? prefixLength) !== undefined || attributes.floating) return linkedOwner(network, owner);
-  return ownerForHook(network, owner, attributes.mac === 'auto' ? undefined : (attributes.mac ?? undefined));
+export function partOf(
+  forwarding: Forwarding,
+  scope: Scope,
+  request: RequestedAllocation,
+  index: number,
+  nics?: RequestedNics,
+): RequestPart {
+  if (request.inReservation) requireReservationAccess(scope);
+  const { network, isForwarded } = forwarding.resolve(scope, request, (each) => allocationFor(each, request, nics));
+  const stored = withStoredNic(network, request, nics);
+  const { host } = scope;
+  const own = host === undefined ? stored : { ...stored, report: permittedReport(host, request.report) };
+  return { network, request: own, index, subject: ownerLockKey(network, own.owner), scope, isForwarded };
 }
 
 /** @throws PoolError `host_mismatch` if the caller is limited to a host, and the request is for an allocation that is not on that host */

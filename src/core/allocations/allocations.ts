@@ -17,7 +17,7 @@ import { macFor } from '../pool/decide/allocate.ts';
 import { fixedMacsFirst } from '../pool/decide/fixed-macs.ts';
 import { decideAdopt } from '../pool/decide/adopt.ts';
 import { decideHostRelease } from '../pool/decide/host.ts';
-import { decideRenew } from '../pool/decide/lease.ts';
+import { decideRenew, withLeaseChange } from '../pool/decide/lease.ts';
 import { type AttributesSpec, decideUpdate } from '../pool/decide/update.ts';
 import type { Lifetime } from '../pool/allocation/attributes.ts';
 import { requireLifetime } from '../pool/allocation/lifetime.ts';
@@ -258,7 +258,8 @@ export class Allocations {
     const owner = (found: LocatedAllocation) => adopterOf(found, request);
     const decide = (found: LocatedAllocation, origin: Origin) => {
       const { network, allocation } = required(found, request.precondition);
-      const spec = { ...request, owner: owner(found), attributes: this.#withMac(found, request.attributes) };
+      const attributes = withLeaseChange(found, this.#withMac(found, request.attributes), origin.at);
+      const spec = { ...request, owner: owner(found), attributes };
       if (spec.owner === allocation) return decideUpdate(network, allocation, spec.attributes, origin);
       // The new owner of a floating address inherits no host.
       const hosted = allocation.attributes.floating ? spec : withVmHost(this.#core, scope, network, spec, origin.at);
@@ -269,9 +270,10 @@ export class Allocations {
 
   /** Changes attributes of an allocation. @throws PoolError `allocation_not_found`, `storage_full`, `store_unavailable` */
   update(scope: Scope, id: string, spec: AttributesSpec): Promise<LocatedAllocation> {
-    return this.#change(scope, id, (found, origin) =>
-      decideUpdate(found.network, found.allocation, this.#withMac(found, spec), origin),
-    );
+    return this.#change(scope, id, (found, origin) => {
+      const change = withLeaseChange(found, this.#withMac(found, spec), origin.at);
+      return decideUpdate(found.network, found.allocation, change, origin);
+    });
   }
 
   /** Replaces the MAC `auto` with the allocation's current MAC, or with a new MAC if it has none. */

@@ -1,3 +1,6 @@
+import { contains, parseCidr } from '../../base/net/cidr.ts';
+import { markOf } from '../own-labels.ts';
+import type { Allocation } from '../pool/allocation/allocation.ts';
 import { findTwin } from '../renumbering/addresses.ts';
 import { isRenumberingUnderWay } from '../renumbering/events.ts';
 import type { RenumberingTable } from '../renumbering/table.ts';
@@ -17,8 +20,11 @@ interface OwnerRequest {
   readonly ip?: string | undefined;
 }
 
+/** Returns the allocation that a request has in a network. */
+type FindOwn = (network: Network) => Allocation | undefined;
+
 /**
- * Lets hooks keep using the name of a network that has been renumbered. A request that names the old network is forwarded to the network in
+ * Lets hooks keep using the name of a network that has been renumbered or split. A request that names the old network is forwarded to the network in
  * which the VM has or will get its address, provided that the caller may see that network.
  */
 export class Forwarding {
@@ -33,25 +39,43 @@ export class Forwarding {
   /**
    * Returns the network that serves an owner's request. A request for a specific address inside the named network is never forwarded.
    *
+   * @param findOwn defaults to the allocation with the owner's very NIC name
    * @throws PoolError `network_not_found`, `ambiguous_vrf`
    */
-  resolve(scope: Scope, { network: text, vrf, owner, ip }: OwnerRequest): { network: Network; isForwarded: boolean } {
+  resolve(scope: Scope, request: OwnerRequest, findOwn?: FindOwn): { network: Network; isForwarded: boolean } {
+    const { network: text, vrf, owner, ip } = request;
     const named = this.#visibility.resolveNetwork(scope, text, vrf);
-    const stays = !this.#renumberings.all.has(named.id) || (ip !== undefined && named.offsetOf(ip) !== undefined);
-    const network = stays ? named : this.#follow(scope, named, owner);
+    const splitFrom = text === named.cidrText ? undefined : markOf(named.settings.meta, 'splitFrom');
+    const isPlain = splitFrom === undefined && !this.#renumberings.all.has(named.id);
+    if (isPlain || (ip !== undefined && named.offsetOf(ip) !== undefined))
+      return { network: named, isForwarded: false };
+
+    const find = findOwn ?? byName(owner);
+    const chain = this.#chainFrom(scope, named);
+    const network =
+      this.#currentOf(chain, find) ??
+      this.#currentOf(this.#partsOf(scope, named, splitFrom, owner), find) ??
+      chain.find(({ settings }) => !settings.drain) ??
+      named;
     return { network, isForwarded: network !== named };
   }
 
-  /**
-   * Searches the named network and the networks into which it is renumbered. Returns the network in which the owner has an address, or else
-   * the first network that is not draining.
-   */
-  #follow(scope: Scope, named: Network, owner: Owner): Network {
+  /** Returns a network, and those into which it is renumbered. */
+  #chainFrom(scope: Scope, named: Network): Network[] {
     const chain = [named];
     for (let next = this.#targetOf(scope, named); next && !chain.includes(next); next = this.#targetOf(scope, next)) {
       chain.push(next);
     }
-    return this.findCurrent(chain, owner) ?? chain.find(({ settings }) => !settings.drain) ?? named;
+    return chain;
+  }
+
+  /** Returns the parts of a split network in which a VM may have an address. @param splitFrom the CIDR before the split */
+  #partsOf(scope: Scope, { vrf }: Network, splitFrom: string | undefined, { vm_id }: Owner): Network[] {
+    const whole = splitFrom === undefined || vm_id === '' ? undefined : parseCidr(splitFrom);
+    if (!whole) return [];
+    return this.#visibility
+      .candidatesFor(scope, { vmId: vm_id }, vrf)
+      .filter(({ cidr }) => contains(whole, { family: cidr.family, value: cidr.base }));
   }
 
   /**
@@ -59,7 +83,11 @@ export class Forwarding {
    * precedence over the new one.
    */
   findCurrent(networks: readonly Network[], owner: Owner): Network | undefined {
-    const own = networks.filter((network) => network.byOwner(linkedOwner(network, owner)));
+    return this.#currentOf(networks, byName(owner));
+  }
+
+  #currentOf(networks: readonly Network[], findOwn: FindOwn): Network | undefined {
+    const own = networks.filter((network) => findOwn(network));
     const old = own.find(({ id }) => {
       const renumbering = this.#renumberings.all.get(id);
       return renumbering && isRenumberingUnderWay(renumbering) && renumbering.target === own[0]?.id;
@@ -89,4 +117,8 @@ export class Forwarding {
     const target = renumbering && this.#visibility.find(scope, renumbering.target);
     return target?.vrf === vrf ? target : undefined;
   }
+}
+
+function byName(owner: Owner): FindOwn {
+  return (network) => network.byOwner(linkedOwner(network, owner));
 }

@@ -17,7 +17,7 @@ import { commonTextOf, findsAllocation, searchedSpans } from '../engine/queries/
 import { mentions } from '../engine/queries/mentions.ts';
 import type { Forwarding } from './forwarding.ts';
 import { listedWithoutOwner } from './hidden-owners.ts';
-import { ownerForHook } from '../pool/owner/declared-owner.ts';
+import { allocationFor } from './nic-requests.ts';
 import { isOfGuest } from '../pool/owner/link.ts';
 import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
 import { type ListPosition, listPositionOf, parseListPosition } from './list-position.ts';
@@ -80,8 +80,9 @@ export class AllocationListing {
     { network: text, vrf, owner }: NetworkReference & { owner: Owner },
   ): Promise<LocatedAllocation> {
     await this.#transactions.latest(scope);
-    const { network } = this.#forwarding.resolve(scope, { network: text, vrf, owner });
-    const allocation = this.#visibility.ofOwner(scope, network, ownerForHook(network, owner));
+    const request = { network: text, vrf, owner, attributes: {} };
+    const { network } = this.#forwarding.resolve(scope, request, (each) => allocationFor(each, request));
+    const allocation = this.#visibility.visible(scope, allocationFor(network, request));
     if (!allocation || this.#isOver(allocation)) throw notFoundError({ network: network.id, vm_id: owner.vm_id });
     return { network, allocation };
   }

@@ -1,8 +1,10 @@
 import { PoolError } from '../../base/errors.ts';
 import { refuseTooMany } from '../pool/decide/allocate.ts';
 import type { Network } from '../pool/network/network.ts';
+import type { RequestedNics } from '../pool/owner/nic-identity.ts';
 import { isSameVm } from '../pool/owner/normalize.ts';
 import { claimedBy, partOf } from './allocation-request.ts';
+import { nicsOfRequests, withOneNamePerNic } from './nic-requests.ts';
 import type { RequestedAllocation, RequestPart } from './request-types.ts';
 import type { Forwarding } from './forwarding.ts';
 import { ownerLockKey, type LockKey } from '../engine/commit/inflight.ts';
@@ -22,14 +24,18 @@ export function requestPartsOf(
   requests: readonly RequestedAllocation[],
   field: string,
 ): RequestPart[] {
-  const parts = requests.map((request, index) => {
+  const nicsOf = nicsOfRequests(requests);
+  const separate = requests.map((request, index) => {
     try {
-      return withOthers(forwarding, scope, partOf(forwarding, scope, request, index), request);
+      const nics = nicsOf(request);
+      return withOthers(forwarding, scope, partOf(forwarding, scope, request, index, nics), request, nics);
     } catch (error) {
       throw requests.length === 1 ? error : withIndex(error, index);
     }
   });
-  if (parts.length === 1) return parts;
+  if (separate.length === 1) return separate;
+
+  const parts = withOneNamePerNic(separate, requests);
   refuseImpossible(parts, field);
   if (!parts.some(({ isForwarded }) => isForwarded)) return parts;
   const shared = new Map(parts.filter((part) => !part.isForwarded && part.subject).map((part) => [part.subject, part]));
@@ -46,13 +52,14 @@ function withOthers(
   scope: Scope,
   part: RequestPart,
   request: RequestedAllocation,
+  nics: RequestedNics | undefined,
 ): RequestPart {
   if (!request.otherNetworks?.length) return part;
 
   // A renumbering may forward several names to one network.
   const others = new Map<Network, RequestPart>();
   for (const network of request.otherNetworks) {
-    const other = partOf(forwarding, scope, { ...request, network }, part.index);
+    const other = partOf(forwarding, scope, { ...request, network }, part.index, nics);
     if (other.network !== part.network) others.set(other.network, other);
   }
   return { ...part, others: [...others.values()] };

@@ -24,6 +24,7 @@ import { doubtfulFiles, readDoubtful } from './doubts.ts';
 import { HookFolder, type SavedFile } from './folder.ts';
 import { damagedText, NOT_OFFERED, obstacleOf, offerWarningsOf, otherUrlText, unusableText } from './messages.ts';
 import { straysIn } from './migrations.ts';
+import { takeHooksNames } from './nic-names.ts';
 import { addressOf } from './records.ts';
 import { FolderUpkeep } from './upkeep.ts';
 
@@ -173,7 +174,7 @@ export class Hooks {
     return { upkeep, answer, unreadable, isTrusted, note: () => visit.note() };
   }
 
-  async #allocate<T>(
+  async #allocate<T extends LocatedAllocation>(
     scope: Scope,
     folder: HookFolder,
     start: HookStart<T>,
@@ -181,7 +182,8 @@ export class Hooks {
   ): Promise<{ results?: readonly T[]; refusal?: PoolError }> {
     try {
       if (!start.isMigrating) await this.#checkRecords(scope, folder, start.vmId, answer);
-      return { results: await start.allocate() };
+      const results = await start.allocate();
+      return { results: folder.call.releasesOnStop ? await takeHooksNames(this.#core, scope, results) : results };
     } catch (error) {
       if (error instanceof PoolError) return { refusal: error };
       throw error;

@@ -6,6 +6,7 @@ import { VM_EXISTS } from '../allocation/leak-mark.ts';
 import type { Attributes, IpAdopted, Origin, Owner, PoolEvent } from '../events/events.ts';
 import type { MetadataChange } from '../network/metadata.ts';
 import type { Network } from '../network/network.ts';
+import { UNCALLED } from '../owner/nic-identity.ts';
 import { isSameVm } from '../owner/normalize.ts';
 import { withFixedMac } from './fixed-macs.ts';
 import { type VmHostReport, hostChange } from './host.ts';
@@ -65,7 +66,7 @@ export function decideAdopt(
 
   // The declaration marks belong to the previous owner. Remove them, so that a declaration of the new owner does not release the address.
   const undeclared = merge(allocation.attributes, {
-    meta: { marks: UNDECLARED, ...leftBehind(allocation, owner, attributes) },
+    meta: { marks: { ...UNDECLARED, ...UNCALLED }, ...leftBehind(allocation, owner, attributes) },
   });
   // When the allocation moves to another VM, clear its CNI attachments, start, epoch, and linked UUID, because they describe the previous VM.
   const detached = isSameVm(vm_id, owner.vm_id)
@@ -121,7 +122,8 @@ export function decideAssign(
   change: AttributesSpec,
   origin: Origin,
 ): PoolEvent[] {
-  return [adoptionOf(network, allocation, owner, merge(allocation.attributes, change), origin)];
+  const uncalled = merge(allocation.attributes, { meta: { marks: UNCALLED } });
+  return [adoptionOf(network, allocation, owner, merge(uncalled, change), origin)];
 }
 
 function adoptionOf(

@@ -1,6 +1,6 @@
 import { PoolError } from '../../../base/errors.ts';
-import { changeLabels, isMarkLabel, userLabelsOf } from '../../own-labels.ts';
-import { type Cidr, formatCidr, lastAddress, sizeOf } from '../../../base/net/cidr.ts';
+import { changeLabels, isMarkLabel, markOf, userLabelsOf } from '../../own-labels.ts';
+import { type Cidr, formatCidr, lastAddress, parseCidr, sizeOf } from '../../../base/net/cidr.ts';
 import { formatAddress } from '../../../base/net/address.ts';
 import { formatRange, normalizeRanges, parseRange } from '../../../base/net/range.ts';
 import { blockAt } from '../tree/blocks.ts';
@@ -83,15 +83,18 @@ export function draftMerge(pool: AddressSpace, network: Network, spec: MergeSpec
     if (misplaced.length > 0) throw inUseError(each, misplaced, `${what}: release them, or choose another gateway`);
   }
 
-  const meta = mergedMetadata(network, others);
+  const splitFrom = parseCidr(markOf(settings.meta, 'splitFrom') ?? '');
+  const isWhole = splitFrom !== undefined && block.prefixLength <= splitFrom.prefixLength;
+  const meta = changeMetadata(mergedMetadata(network, others), { marks: isWhole ? { splitFrom: null } : {} });
   refuseInvalidFixedMacs(block, meta);
   refuseUnusable(block, meta, { cidr, meta: settings.meta });
 
+  const { meta: _, ...plainSettings } = settings;
   const part = {
     network: id,
     cidr: formatCidr(block),
     ...(gateway === undefined ? {} : { gateway: formatAddress(block.family, gateway) }),
-    ...settings,
+    ...plainSettings,
     ...(meta && { meta }),
     ...placesIn(block, networks, gateway),
     moved: Number(others.reduce((sum, { allocated }) => sum + allocated, 0n)),
@@ -133,8 +136,8 @@ function refuseDifference(network: Network, other: Network): void {
   const { id, cidrText } = other;
   const [a, b] = [network, other].map(({ settings: { meta, ...rest } }): Readonly<Record<string, unknown>> => {
     const isShared = ({ via }: NetworkRoute) => !isInside(network.cidr, via) && !isInside(other.cidr, via);
-    // Ignore the mark that holds the network's name in the DotMac API. Like `name`, it may differ between the networks.
-    const stored = Object.entries(changeLabels(meta, { marks: { dotmacName: null } }));
+    // Like `name`, the marks that say what programs call a network may differ.
+    const stored = Object.entries(changeLabels(meta, { marks: { dotmacName: null, splitFrom: null } }));
     const marks = Object.fromEntries(stored.filter(([label]) => isMarkLabel(label)));
     return { ...rest, ...meta, ...marks, labels: userLabelsOf(meta), routes: meta?.routes?.filter(isShared) ?? [] };
   });

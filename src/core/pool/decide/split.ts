@@ -2,6 +2,7 @@ import { PoolError } from '../../../base/errors.ts';
 import { type Address, formatAddress } from '../../../base/net/address.ts';
 import { type Cidr, contains, firstHost, formatCidr, lastAddress, lastHost, sizeOf } from '../../../base/net/cidr.ts';
 import { formatRange, parseRange } from '../../../base/net/range.ts';
+import { markOf } from '../../own-labels.ts';
 import { blockAt } from '../tree/blocks.ts';
 import type { NetworkPart, NetworksReshaped, Origin } from '../events/events.ts';
 import { changeMetadata } from '../network/metadata.ts';
@@ -72,12 +73,24 @@ export function decideSplit(network: Network, spec: SplitSpec, idOf: () => strin
     cidr: formatCidr(cidr),
     ...(gateway === undefined ? {} : { gateway: formatAddress(family, gateway) }),
     ...settingsIn(index === 0 ? settings : shared, cidr),
-    ...metadataIn(network, { cidr, gateway }),
+    ...metadataIn(network, { cidr, gateway }, index === 0 ? splitFromOf(network, cidr) : null),
     ...movedOf(
       Number(network.contentsOf(offsetSpanOf(network, cidr)).addresses) - (index === 0 ? Number(network.allocated) : 0),
     ),
   });
   return [{ type: 'networks_reshaped', network: id, ...vrfField, cidr: cidrText, parts: parts.map(partOf), ...origin }];
+}
+
+/**
+ * Hooks go on naming the first part. If VMs are in other parts, it gets a mark that leads their requests there; see
+ * ../../allocations/forwarding.ts. The mark of an earlier split already covers all parts.
+ */
+function splitFromOf(network: Network, first: Cidr): string | undefined {
+  if (markOf(network.settings.meta, 'splitFrom') !== undefined) return undefined;
+  for (const { vm_id } of network.allocations(offsetSpanOf(network, first).last + 1n)) {
+    if (vm_id !== '') return network.cidrText;
+  }
+  return undefined;
 }
 
 const movedOf = (moved: number) => (moved === 0 ? {} : { moved });
@@ -166,6 +179,7 @@ function settingsIn(
 function metadataIn(
   { cidr, gatewayText, settings: { meta } }: Network,
   part: ReshapePart,
+  splitFrom: string | null | undefined,
 ): Pick<NetworkSettings, 'meta'> {
   const routes = meta?.routes?.flatMap((route) => {
     if (isInside(part.cidr, route.via) || !isInside(cidr, route.via)) return route;
@@ -173,7 +187,7 @@ function metadataIn(
     return part.gateway === undefined ? [] : { ...route, via: formatAddress(cidr.family, part.gateway) };
   });
   const fixed = Object.entries(meta?.fixed_macs ?? {}).filter(([ip]) => isInside(part.cidr, ip));
-  const own = changeMetadata(meta, { routes, fixed_macs: Object.fromEntries(fixed) });
+  const own = changeMetadata(meta, { routes, fixed_macs: Object.fromEntries(fixed), marks: { splitFrom } });
   refuseInvalidFixedMacs(part.cidr, own);
   return own ? { meta: own } : {};
 }

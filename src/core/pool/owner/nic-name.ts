@@ -21,3 +21,20 @@ export function additionalNicName(taken: readonly string[]): string {
   while (taken.includes(`${base}#${number}`)) number++;
   return `${base}#${number}`;
 }
+
+/** Whether a name is that of a guest's first NIC: no name, or the one that Linux gives it on the usual hypervisors. */
+export function isFirstNicName(name: string): boolean {
+  return /^(?:|eth0|net0|ens3|ens18|ens160|ens192|enp0s3|enp1s0|enp6s18)$/.test(name);
+}
+
+/** Returns the N of Proxmox's device `netN` for `netN`, `ethN`, and the names `ens18` to `ens23` that its guests use. */
+export function deviceNumberIn(name: string): number | undefined {
+  const [, own, slot] = /^(?:(?:eth|net)(0|[1-9]\d?)|(?:ens|enp6s)(1[89]|2[0-3]))$/.exec(name) ?? [];
+  if (own !== undefined) return Number(own);
+  return slot === undefined ? undefined : Number(slot) - 18;
+}
+
+/** Whether a request without a NIC name may mean the NIC with this name. It never means a later device, such as `eth1`. */
+export function mayBeFirstNic(name: string): boolean {
+  return name !== '' && !name.includes('#') && (deviceNumberIn(name) ?? 0) === 0;
+}

@@ -1,4 +1,5 @@
 import { isHostName } from '../../../base/net/host-name.ts';
+import { deviceNumberIn } from '../../../core/pool/owner/nic-name.ts';
 import {
   describeNic,
   formatError,
@@ -38,7 +39,8 @@ export function interfaceNameOf({ nicNames, nicCount }: GuestNetworking, nic: Gu
 }
 
 /**
- * The number of a NIC's device, for formats that have no names. It warns if the number is a guess, or contradicts the name.
+ * The number of a NIC's device, for formats that have no names. If the names of all NICs tell their devices, they decide for a declared
+ * NIC, because the other devices keep their numbers when one is removed. It warns if the number is a guess, or contradicts the name.
  *
  * @param alternative a second remedy for that warning, which begins with a comma
  */
@@ -49,6 +51,10 @@ export function deviceNumberOf(
   alternative = '',
 ): number {
   const { name, position, isDeclared } = nic;
+  const numbers = nicNames.map((each) => (each === '' ? 0 : deviceNumberIn(each)));
+  const namesDecide = isDeclared && !numbers.includes(undefined) && new Set(numbers).size === numbers.length;
+  if (namesDecide) return deviceNumberIn(name) ?? 0;
+
   const isCertain =
     isDeclared || name === ''
       ? (interfaceNumberIn(name) ?? position) === position

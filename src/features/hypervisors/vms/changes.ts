@@ -18,7 +18,7 @@ import { DeclarationDraft } from './draft.ts';
 import { isStranded, placementOf, refuseReleaseInMigration, refuseReplacementInMigration } from './placement.ts';
 import { severalRealmsError } from '../../../core/engine/scope/realms.ts';
 import type { GivenUpAddress, ReplacementAddress, Replacer } from './replacer.ts';
-import { type Slot, SlotMatcher, withPredecessors } from './slots.ts';
+import { type Slot, SlotMatcher, withPredecessors, withRenamedNics } from './slots.ts';
 import { isSameAllocation, macsOf, type Vm, vmNotFoundError, type VmReference } from './vm.ts';
 import type { VmOptions } from './options.ts';
 
@@ -208,7 +208,9 @@ export class VmChanges {
     const releasable = existing.filter(
       (located) => mayGo(located) && !located.allocation.attributes.floating && !finder.isBeingRenumbered(located),
     );
-    const filled = declaration.replace ? withPredecessors(slots, releasable) : slots;
+    // A NIC that an amendment removes by name is not a renamed one.
+    const renamed = dropped ? slots : withRenamedNics(slots, existing, releasable);
+    const filled = declaration.replace ? withPredecessors(renamed, releasable) : renamed;
     return { ...affectedOf(vmId, existing, slots), slots: filled, existing, releasable };
   }
 

@@ -1,7 +1,10 @@
 import { invalid, PoolError } from '../../../base/errors.ts';
 import { lengthAdvice } from '../../../base/net/cidr.ts';
 import type { Allocation } from '../../../core/pool/allocation/allocation.ts';
+import { attachmentKeysOf } from '../../../core/pool/allocation/attachment.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
+import { firstImportedOf, isNicAddress } from '../../../core/pool/owner/nic-identity.ts';
+import { isFirstNicName } from '../../../core/pool/owner/nic-name.ts';
 import type { Forwarding } from '../../../core/allocations/forwarding.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
@@ -43,6 +46,7 @@ export class SlotMatcher {
   /**
    * Returns a slot for each network of each declared NIC, with the existing allocation that it keeps. That is the allocation with the NIC's
    * MAC or requested IP, or else the allocation with the NIC's name, or else the VM's allocation without a NIC name, which a hook has made.
+   * A NIC with the name of a first NIC, such as `eth0`, also takes over the first imported NIC.
    *
    * @param existing the allocations of the VM that the scope may see
    * @throws PoolError `network_not_found`, `ambiguous_vrf`, `invalid_request`, `invalid_address`, `address_mismatch`,
@@ -51,8 +55,11 @@ export class SlotMatcher {
   match(scope: Scope, declaration: Declaration, existing: readonly LocatedAllocation[]): Slot[] {
     const wishes = declaration.nics.flatMap((nic, position) => this.#wishesOf(scope, declaration, nic, position));
     const names = [...new Set(existing.map(({ allocation }) => allocation.nic))];
-    const networkOf = ({ network, ip }: Wish, nic: string) =>
-      this.#forwarding.resolve(scope, { network: network.id, owner: { vm_id: declaration.vmId, nic }, ip }).network;
+    const networkOf = ({ network: { id, cidrText, vrf }, ip, nic: { networks } }: Wish, nic: string) => {
+      // After a split, the CIDR means only the first part.
+      const network = networks.includes(cidrText) ? cidrText : id;
+      return this.#forwarding.resolve(scope, { network, vrf, owner: { vm_id: declaration.vmId, nic }, ip }).network;
+    };
     const matched = wishes.map((wish) => {
       const candidates = names.flatMap((name) => {
         const network = networkOf(wish, name);
@@ -61,7 +68,10 @@ export class SlotMatcher {
       return { wish, candidates, current: identified(wish, candidates) };
     });
     for (const each of matched) {
-      const unnamed = each.candidates.find((candidate) => isUnnamedFor(each.wish, candidate, declaration));
+      const unnamed = [
+        each.candidates.find(({ allocation }) => allocation.nic === ''),
+        importedFor(each.wish, each.candidates),
+      ].find((candidate) => candidate && suits(each.wish, candidate, declaration));
       const isTaken = matched.some(({ wish, current }) => current === unnamed && wish.nic !== each.wish.nic);
       if (!isTaken) each.current ??= unnamed;
     }
@@ -133,6 +143,46 @@ export class SlotMatcher {
 }
 
 /**
+ * Handles a NIC of which only the name changes. If a declaration omits a NIC, and lists a new name in the same network without another MAC
+ * or address, the new name keeps the address, because the guest still has it.
+ *
+ * @throws PoolError `address_mismatch` if several NICs could be meant
+ */
+export function withRenamedNics(
+  slots: readonly Slot[],
+  existing: readonly LocatedAllocation[],
+  releasable: readonly LocatedAllocation[],
+): Slot[] {
+  const keeperOf = (located: LocatedAllocation) =>
+    slots.find(({ nic, current }) => isOfNic(nic, located) || current?.allocation.nic === located.allocation.nic)?.nic;
+  const isNew = ({ nic }: Slot) =>
+    !existing.some((each) => isOfNic(nic, each)) && !slots.some((slot) => slot.nic === nic && slot.current);
+  const formerOf = (slot: Slot) =>
+    releasable.filter((each) => {
+      if (slot.current || each.network !== slot.network || !suits(slot, each, {})) return false;
+      // A container goes on using its address, although the declaration omits it.
+      if (attachmentKeysOf(each.allocation.attributes).length > 0) return false;
+
+      const keeper = keeperOf(each);
+      return keeper ? keeper === slot.nic : isNew(slot);
+    });
+
+  const formers = slots.map(formerOf);
+  return slots.map((slot, index) => {
+    const [current, second] = formers[index] ?? [];
+    if (!current) return slot;
+    if (!second && !formers.some((others, at) => at !== index && others.includes(current))) return { ...slot, current };
+
+    const { network, allocation } = current;
+    const ip = network.ipAt(allocation.offset);
+    const text =
+      `It is unclear whether ${slot.nic.name} is the new name of ${allocation.nic}, which has ${ip}. ` +
+      'Give each renamed NIC its MAC or its address, or rename one NIC at a time';
+    throw new PoolError('address_mismatch', text, { field: `nics[${slot.position}]`, network: network.id, ip });
+  });
+}
+
+/**
  * Handles a NIC that changes its network or its name in a declaration with `replace`. Each slot that needs a new address is paired with an
  * address of the same family and VRF that the declaration gives up, so that the change is treated as a replacement.
  *
@@ -175,28 +225,25 @@ function identified(wish: Wish, candidates: readonly LocatedAllocation[]): Locat
   const hasMac = ({ allocation }: LocatedAllocation) => nic.mac !== undefined && allocation.attributes.mac === nic.mac;
   const own = candidates.find(({ allocation }) => allocation.nic === nic.name);
   if (own && hasMac(own)) return own;
-  const others = candidates.filter((each) => each !== own && isRenamable(each));
+  const others = candidates.filter((each) => each !== own && isNicAddress(each.allocation));
   const other = others.find(hasIp) ?? others.find(hasMac);
   if (own && other) throw renameError(wish, other);
   return own ?? other;
 }
 
-function isUnnamedFor(
-  { nic: { mac = 'auto' }, ip }: Wish,
-  located: LocatedAllocation,
-  { replace }: Declaration,
-): boolean {
-  const { nic, attributes } = located.allocation;
-  const isOtherMac = mac !== 'auto' && attributes.mac !== undefined;
-  return nic === '' && (ip === undefined || replace === true) && !isOtherMac && isRenamable(located);
+function importedFor({ nic }: Wish, candidates: readonly LocatedAllocation[]): LocatedAllocation | undefined {
+  const first = isFirstNicName(nic.name) ? firstImportedOf(candidates.map(({ allocation }) => allocation)) : undefined;
+  return candidates.find(({ allocation }) => allocation === first);
 }
 
-/**
- * Whether an allocation may get another NIC name. Floating addresses and address lists (`eth0#1`) may not, because they are found by that
- * name. A range or a prefix is not the address of a NIC.
- */
-function isRenamable({ allocation: { nic, size, attributes } }: LocatedAllocation): boolean {
-  return size === 1n && attributes.prefix_length === undefined && !attributes.floating && !nic.includes('#');
+/** Whether a NIC may keep an address that it names in no way. */
+function suits(
+  { nic: { mac = 'auto' }, ip }: Wish,
+  { allocation }: LocatedAllocation,
+  { replace }: Pick<Declaration, 'replace'>,
+): boolean {
+  const isOtherMac = mac !== 'auto' && allocation.attributes.mac !== undefined;
+  return (ip === undefined || replace === true) && !isOtherMac && isNicAddress(allocation);
 }
 
 /** Removes duplicate slots, which arise when a renumbering forwards two networks of a NIC to the same network. */

@@ -91,7 +91,7 @@ class WordCheck {
   }
 
   #ofReshaped({ network: id, vrf = DEFAULT_VRF, to_vrf, merged = [], parts }: NetworksReshaped): string[] {
-    const [first, ...others] = parts;
+    const [first] = parts;
     const network = this.#find(id);
     if (!first || !network) return [];
 
@@ -100,10 +100,7 @@ class WordCheck {
       return network.count > 0 ? [text] : [];
     }
 
-    const used = others.find(({ moved }) => moved !== undefined);
-    if (!used) return [id, ...merged].flatMap((each) => this.#ofLost(each, first));
-    const advice = mustUse(this.#wordsOf(network), `the CIDR or ID of each VM's part, such as ${used.cidr}`);
-    return [`${advice}. Otherwise, a VM outside ${first.cidr} gets a second address, or does not start`];
+    return [id, ...merged].flatMap((each) => this.#ofLost(each, first));
   }
 
   /** Warns if a network takes a name or CIDR that so far leads to a network of another VRF, because the word becomes ambiguous. */

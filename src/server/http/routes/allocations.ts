@@ -1,4 +1,4 @@
-import { invalid } from '../../../api/validation/fields.ts';
+import { invalid, timeField } from '../../../api/validation/fields.ts';
 import type { AllocationChange, NetworkAllocation } from '../../../api/schemas/allocations.ts';
 import type { InputOf } from '../../../api/endpoints.ts';
 import type { ALLOCATION_OPERATIONS } from '../../../api/operations/allocations.ts';
@@ -227,6 +227,8 @@ export function allocationHandlers(
         hostname: hostname === '' ? null : hostname,
         description: description === '' ? null : description,
         mac: mac === undefined ? undefined : mac === null || mac === '' ? null : parseMacField(mac),
+        expires_at: typeof body.expires_at === 'string' ? timeField('expires_at', body.expires_at) : body.expires_at,
+        ttl: body.ttl,
       };
 
       const isAdopted = vm_id !== undefined || (nic !== undefined && nic !== null);

@@ -171,7 +171,13 @@ export function unreserve(model: Model, matches: (reservation: Reservation) => b
 const takeFromCni: (allocation: Allocation, isNew: boolean) => unknown = (each) => (each.cni &&= 'borrowed');
 
 /** Gives addresses to the NICs of a declaration, a start, or a container. Each part is one NIC in one network. */
-function placeNics(model: Model, vm: string, parts: readonly Request[], onPlaced = takeFromCni): string[] {
+function placeNics(
+  model: Model,
+  vm: string,
+  parts: readonly Request[],
+  onPlaced = takeFromCni,
+  matchMore?: typeof rename,
+): string[] {
   const matches = new Map<Request, Allocation>();
   const isMatched = (allocation: Allocation) => [...matches.values()].includes(allocation);
   const candidatesOf = ({ network }: Request) =>
@@ -189,6 +195,7 @@ function placeNics(model: Model, vm: string, parts: readonly Request[], onPlaced
     const unnamed = candidatesOf(part).find(({ nic, mac }) => nic === '' && !(mac && part.mac));
     if (unnamed && !isMatched(unnamed)) matches.set(part, unnamed);
   }
+  matchMore?.(model, vm, parts, matches);
   for (const [{ nic, mac }, allocation] of matches) Object.assign(allocation, { nic, mac: mac ?? allocation.mac });
   const leftOut = parts.flatMap(({ ip }) => ip ?? []);
   return forAll(model, parts, (part) => {
@@ -198,11 +205,31 @@ function placeNics(model: Model, vm: string, parts: readonly Request[], onPlaced
   });
 }
 
+/** A new NIC name takes the place of an omitted NIC in the same network. With two names, the declaration is never unclear. */
+function rename(model: Model, vm: string, parts: readonly Request[], matches: Map<Request, Allocation>): void {
+  const all = allocationsOf(model, vm);
+  const isOf = ({ nic, mac }: Request, each: Allocation) => each.nic === nic || (mac && each.mac === mac);
+  const renamed = parts.flatMap((part) => {
+    const isNew =
+      !all.some((each) => isOf(part, each)) && !parts.some((other) => other.nic === part.nic && matches.has(other));
+    const former = networkOf(model, part.network).allocations.find((each) => {
+      if (!all.includes(each) || each.position === undefined || each.floating || each.cni || (part.mac && each.mac))
+        return false;
+      const keeper = parts.find((other) => isOf(other, each) || matches.get(other)?.nic === each.nic);
+      return keeper ? keeper.nic === part.nic : isNew;
+    });
+    return former && !part.ip && !matches.has(part) ? [[part, former] as const] : [];
+  });
+  for (const [part, former] of renamed) matches.set(part, former);
+}
+
 export function declare(model: Model, vm: string, parts: readonly Request[]): void {
   const ips = placeNics(
     model,
     vm,
     parts.map((part) => ({ ...part, outside_ranges: true })),
+    takeFromCni,
+    rename,
   );
   release(
     model,

@@ -145,9 +145,29 @@ describe('a guest configuration', () => {
       assert.match(textOf(vm, 'firecracker'), /"device-number": "1"/);
       assert.equal(textOf(vm, 'kernel-ip').split(':')[5], nics.at(-1)!.name);
     }
-    const { warnings } = renderConfig({ ...FULL_VM, nics: [{ ...declared, name: 'eth1' }] }, 'proxmox');
-    assert.match(warnings.join(), /"eth1" has the number 0/);
+    const nics = [
+      { ...declared, name: 'eth1' },
+      { ...declared, mac: MACS[0] },
+    ];
+    assert.match(renderConfig({ ...FULL_VM, nics }, 'proxmox').warnings.join(), /"eth1" has the number 0/);
   });
+
+  for (const names of [
+    ['eth0', 'eth2'],
+    ['net0', 'net2'],
+    ['ens18', 'ens20'],
+    ['', 'eth2'],
+  ]) {
+    it(`the declared NIC ${names[1]} stays device 2 when the NIC between it and "${names[0]}" is removed`, () => {
+      const nics = names.map((name, index) => ({
+        name,
+        mac: MACS[index],
+        addresses: [address(`10.${index + 1}.0.2`, 24, { declared: true })],
+      }));
+      assert.match(textOf({ ...FULL_VM, nics }, 'proxmox'), /^ipconfig0: ip=10\.1.*\nipconfig2: ip=10\.2/);
+      assert.match(textOf({ ...FULL_VM, nics }, 'firecracker'), /"device-number": "2"/);
+    });
+  }
 
   it('the generated kernel ip= parameter leaves the device field empty if the VM has one NIC and no index is recorded for that NIC', () => {
     for (const name of ['net1', 'eth1']) {

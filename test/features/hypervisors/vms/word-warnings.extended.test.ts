@@ -35,7 +35,7 @@ describe('a change of the words by which hooks name a network', () => {
     ['network update lab --cidr 10.5.1.128/25 --gateway first', '10.5.1.0/24'],
     ['network merge low --length 23', 'lab or ID or 10.5.1.0/24'],
     ['network merge lab --length 23', '10.5.1.0/24'],
-    ['network split lab --length 25 --gateway first', 'lab or ID or 10.5.1.0/24'],
+    ['network split lab --length 25 --gateway first', '10.5.1.0/24'],
     ['network add 10.5.1.0/24 --vrf blue', '10.5.1.0/24'],
     ['network add 10.9.0.0/24 --vrf blue --name lab', 'lab'],
   ] as const) {
@@ -43,7 +43,7 @@ describe('a change of the words by which hooks name a network', () => {
       const { id, warningsOf, start } = await startSite(t);
       const [warning = '', ...others] = await warningsOf(line);
 
-      const [, words, advised = ''] = / as (.*) must use (?:its ID, |.*such as )?([\w./-]+\w)/.exec(warning) ?? [];
+      const [, words, advised = ''] = / as (.*) must use (?:its ID, )?([\w./-]+\w)/.exec(warning) ?? [];
       assert.deepEqual([words, others], [lost.replace('ID', id), []], warning);
       assert.equal(await start(advised), '10.5.1.200');
     });
@@ -66,7 +66,7 @@ describe('a change of the words by which hooks name a network', () => {
 
   it('a dry run warns too', async (t) => {
     const { warningsOf } = await startSite(t);
-    assert.match(String(await warningsOf('network split lab --length 25 --gateway first --dry-run')), /second address/);
+    assert.match(String(await warningsOf('network split lab --length 25 --gateway first --dry-run')), /must use lab$/);
   });
 
   it('a split that leaves all VMs in the first part warns only of the CIDR', async (t) => {
