@@ -117,7 +117,10 @@ export const AllocateRequest = Type.Object(
       ),
     ),
     take_over: Type.Optional(
-      nullable(Type.Boolean(), 'true or false; false refuses a VM whose allocation names another host; default true'),
+      nullable(
+        Type.Boolean(),
+        'true or false; true takes the VM from another host, and false never does; by default, only a VM that has started there is refused',
+      ),
     ),
     lifetime: Type.Optional(nullable(Lifetime)),
     pool: PoolOfRequest,

@@ -7,6 +7,7 @@ import type { Scope } from '../../../core/engine/scope/scope.ts';
 import type { AllocationResult, Allocations, ReleaseConditions } from '../../../core/allocations/allocations.ts';
 import type { AllocationListing } from '../../../core/allocations/listing.ts';
 import type { Wishes } from '../../../core/allocations/request-types.ts';
+import { evenIfFull } from '../../../core/allocations/starts.ts';
 import type { VmAddresses } from '../../../core/allocations/vm-addresses.ts';
 import type { Wait, AllocationWaitQueue } from '../../../core/allocations/wait-queue.ts';
 import type { HostLists } from '../../../core/host-lists/host-lists.ts';
@@ -68,6 +69,7 @@ export class SidecarCalls {
       report: hostReportOf(body),
       pool: body.pool ?? undefined,
       takesOver: body.take_over ?? undefined,
+      start: body.host ? ('marked' as const) : undefined,
       wishes: wishesOf(body),
     };
 
@@ -75,7 +77,7 @@ export class SidecarCalls {
     const mayWarn = request.wishes ?? body.lifetime;
     if (!networks) {
       const result = await waitQueue.allocate(scope, [request], undefined, wait, () =>
-        allocations.allocate(scope, request),
+        evenIfFull([request], ([each = request]) => allocations.allocate(scope, each)),
       );
       const warnings = mayWarn ? this.#warningsOf(body, [result]) : result.warnings;
       return { status: result.created ? 201 : 200, body: view(result), warnings };
@@ -83,7 +85,7 @@ export class SidecarCalls {
 
     const requests = networks.map((each) => ({ ...request, network: each }));
     const results = await waitQueue.allocate(scope, requests, undefined, wait, () =>
-      allocations.allocateAll(scope, requests),
+      evenIfFull(requests, (each) => allocations.allocateAll(scope, each)),
     );
 
     const addresses = results.map(view);
