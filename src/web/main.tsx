@@ -5,7 +5,12 @@ import { finishSingleSignOn } from './session.ts';
 import { preloadPage } from './shown-page.tsx';
 import { ConsoleStore } from './store.ts';
 
-const signedOn = finishSingleSignOn();
-const { identify } = new ConsoleStore((store) => render(<App store={store} />, document.body));
-void signedOn.finally(identify);
+function startConsole(): void {
+  // This comes first, because the store reads its route from the URL's fragment.
+  const signedOn = finishSingleSignOn();
+  const store = new ConsoleStore(() => render(<App store={store} />, document.body));
+  void signedOn.finally(store.identify);
+}
+
+startConsole();
 preloadPage(routeOf(location.hash));

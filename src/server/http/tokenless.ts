@@ -31,8 +31,9 @@ export function tokenless({ machine, servesEveryone, isRecovering, log }: Tokenl
 
     // Tokens are lost with the data. Some clients insist on a placeholder, so only a secret that ippool has made suggests a loss.
     if (bearerOf(request)?.startsWith(SECRET_PREFIX)) {
-      if (!hasWarned)
+      if (!hasWarned) {
         log.warn({ operation }, `a request has a token, but no token exists. If they were lost, ${RESTORE_TOKENS}`);
+      }
       hasWarned = true;
       if (place === 'elsewhere' && isOfHost(operation) && (!isWelcome || isRecovering())) throw lostTokenError();
     }

@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
-import { chmodSync, cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import request from 'supertest';
 import { runCli } from '../../support/cli.ts';
+import { makeCertificates } from '../../support/programs/certificates.ts';
 import { startServer } from '../../support/server.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'ippool-callers-'));
@@ -35,6 +37,19 @@ describe('a service without a token that others can reach', () => {
       const server = await startServer({ args: ['--memory', ...ALL, ...flags] });
       t.after(() => server.kill('SIGKILL'));
       assert.match(server.stdout(), logged);
+    }
+  });
+
+  it("without a token, another machine's certificate lets it in only if the server has --tls-client-ca", async (t) => {
+    const { ca, cert, key } = makeCertificates(join(dir, 'tls'));
+    for (const [flags, status] of [
+      [['--tls-client-ca', ca], 200],
+      [[], 401],
+    ] as const) {
+      const server = await startServer({ args: ['--memory', '--tls-cert', cert, '--tls-key', key, ...flags] });
+      t.after(() => server.kill('SIGKILL'));
+      const call = request(server.url).get('/api/v1/networks').set('X-Forwarded-For', '192.0.2.7');
+      await call.ca(readFileSync(ca)).cert(readFileSync(cert)).key(readFileSync(key)).expect(status);
     }
   });
 

@@ -52,8 +52,9 @@ describe('a server without tokens on a LAN', { skip: missingMachine() || missing
   }
 
   it('its own machine is served at every address, and another machine gets only the probes', async () => {
-    for (const address of ['localhost', ...ADDRESSES])
+    for (const address of ['localhost', ...ADDRESSES]) {
       assert.equal(await status('', `${address}:8080${NETWORKS}`), 200);
+    }
     assert.equal(await status('', `localhost:8080${NETWORKS}`, '-4 --interface 10.7.0.2'), 200);
 
     for (const address of ADDRESSES) {
