@@ -15,7 +15,7 @@ const PODMAN_MACHINE = '192.168.127.1';
  * Where a request comes from. `container_host` is less certain than `own_machine`: a container engine may present other machines like
  * its host, and then only the `Host` header tells them apart.
  */
-export type Whereabouts = 'own_machine' | 'container_host' | 'elsewhere';
+export type CallerPlace = 'own_machine' | 'container_host' | 'elsewhere';
 
 export interface Surroundings {
   /** The machine's addresses, apart from loopback. */
@@ -40,7 +40,7 @@ export class OwnMachine {
     this.#options = options;
   }
 
-  locate({ socket: { remoteAddress = '' }, headers }: IncomingMessage): Whereabouts {
+  locate({ socket: { remoteAddress = '' }, headers }: IncomingMessage): CallerPlace {
     if (!isForwarded(headers)) {
       return this.#options.isOnSocket ? 'own_machine' : this.#locateAddress(remoteAddress, headers);
     }
@@ -58,7 +58,7 @@ export class OwnMachine {
   }
 
   /** @param proxy the address of the trusted proxy that has named this address */
-  #locateAddress(text: string, { host = '' }: IncomingHttpHeaders, proxy = ''): Whereabouts {
+  #locateAddress(text: string, { host = '' }: IncomingHttpHeaders, proxy = ''): CallerPlace {
     if (LOOPBACK.test(text)) return 'own_machine';
     const ip = normalized(text);
     if (ip === undefined) return 'elsewhere';

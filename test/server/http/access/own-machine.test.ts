@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import type { IncomingMessage } from 'node:http';
 import { describe, it } from 'node:test';
 import { parseAddress } from '../../../../src/base/net/address.ts';
-import { OwnMachine, type Surroundings, type Whereabouts } from '../../../../src/server/http/own-machine.ts';
+import { OwnMachine, type Surroundings, type CallerPlace } from '../../../../src/server/http/own-machine.ts';
 
-type Row = readonly [what: string, peer: string | undefined, headers: object, expected: Whereabouts];
+type Row = readonly [what: string, peer: string | undefined, headers: object, expected: CallerPlace];
 
 const SERVER: Surroundings = { addresses: ['10.1.0.5', '2001:db8::5'], container: undefined };
 const container = (hidesSources: boolean): Surroundings => ({
@@ -39,7 +39,7 @@ describe('a server on a machine', () => {
 });
 
 describe('a server behind a proxy', () => {
-  const via = (what: string, headers: object, expected: Whereabouts): Row => [what, '127.0.0.1', headers, expected];
+  const via = (what: string, headers: object, expected: CallerPlace): Row => [what, '127.0.0.1', headers, expected];
   check(SERVER, [
     via('a local client in X-Forwarded-For', { 'x-forwarded-for': '10.1.0.5, 127.0.0.1' }, 'own_machine'),
     via('a local client in X-Real-IP', { 'x-real-ip': '::1' }, 'own_machine'),
