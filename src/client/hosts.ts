@@ -26,6 +26,11 @@ export interface AgentIdentity {
 }
 
 /** Lets the service order a change of a VM relative to the VM's starts and moves. */
+interface Transient {
+  /** Whether the VM ran without a definition. If another host defines it, that host gets the VM with its addresses. */
+  readonly isTransient?: boolean | undefined;
+}
+
 interface Ordered {
   /** The epoch that the caller has seen last. The service refuses the change if the VM has started or moved since. */
   readonly epoch?: number | undefined;
@@ -233,11 +238,11 @@ export class HostsClient {
   }
 
   /** Call it only when the host has stopped serving the addresses. @param mac only those of this NIC */
-  releaseVm(host: string, vmId: string, mac?: string, order?: Ordered): Promise<HostVm> {
+  releaseVm(host: string, vmId: string, mac?: string, order?: Ordered & Transient): Promise<HostVm> {
     const response = this.#transport.json('DELETE /api/v1/hosts/{host}/vms/{vm_id}', {
       params: { host, vm_id: vmId },
       query: { mac },
-      headers: this.#headersOf(order),
+      headers: { ...this.#headersOf(order), ...(order?.isTransient && { 'X-Transient': 'true' }) },
     });
     return this.#checked('vm', response);
   }

@@ -204,6 +204,7 @@ export const HOST_OPERATIONS = {
         query('mac', 'only the addresses of the NIC with this MAC', NAME),
         ...AGENT,
         EPOCH,
+        header('X-Transient', 'true if the VM had no definition on this host; it then goes to a host that defines it'),
         ACTOR,
       ],
       responses: { 200: HostVm },

@@ -209,6 +209,12 @@ export const HostReport = Type.Object(
         description: `a list of at most ${MAX_KEPT} VMs that the hypervisor lacks although nobody was seen deleting them`,
       }),
     ),
+    defined: Type.Optional(
+      Type.Array(MissingVm.properties.vm_id, {
+        maxItems: MAX_KEPT,
+        description: `a list of at most ${MAX_KEPT} stopped VMs that the hypervisor defines, although they may belong to another host; if omitted, the previous list is kept`,
+      }),
+    ),
     unserved: Type.Optional(
       Type.Array(UnservedNic, {
         maxItems: MAX_KEPT,

@@ -119,6 +119,7 @@ const HOSTS: Table<HostEvent | FencedGroupEvent | GuestsReported | StartForced |
   host_reported: event('hosts', 'name networks named_by_cidr addresses problems restored_at version machine seen_at', {
     reports_guests: 'hosts',
     peers: 'kinds',
+    defined: 'roster',
     connection: fields('subnets', 'from to'),
     settings: fields('subnets', 'network filter keep_dhcp all_guests'),
     filter: fields('kinds', 'vm_id kind vrf mac ip blocked', { past: 'subnets' }),

@@ -7,7 +7,7 @@ import { withEntries } from './entries.ts';
 import type { FeedFollower } from './follower.ts';
 import { withImages, withRun } from './memory.ts';
 import type { ServiceReconciler } from './reconciler.ts';
-import { type Image, type ImageName, isLive, type VmRecord, type VmState } from './record.ts';
+import { hasStartedBefore, type Image, type ImageName, isLive, type VmRecord, type VmState } from './record.ts';
 import type { Records } from './records.ts';
 import type { RunningGuests } from './running-guests.ts';
 import type { LocalNic } from './local-vm.ts';
@@ -44,6 +44,8 @@ export interface KnownVm {
   readonly wasForgotten: boolean;
   /** See {@link VmRecord.transientInBoot}. */
   readonly transientInBoot: string | undefined;
+  /** Whether any agent has started the VM with its addresses. */
+  readonly hasRun: boolean;
   /** Whether the pool has released all the VM's addresses, and now only holds them. */
   readonly isReleased: boolean;
 }
@@ -238,6 +240,7 @@ export class KnownVms {
       isMissing: isMissing ?? false,
       wasForgotten: wasForgotten ?? false,
       transientInBoot: record.transientInBoot,
+      hasRun: hasStartedBefore(view),
       isReleased: view.vm.nics.length === 0 && view.held.length > 0,
     };
   }

@@ -286,7 +286,8 @@ export class ServiceReconciler {
       }
       if (!records.mayGiveUp(id)) return withNewsTold(record, removedMacs);
       await this.withdraw();
-      record = withView(record, await hosts.releaseVm(host, id, mac, { epoch: record.view.epoch }));
+      const terms = { epoch: record.view.epoch, isTransient: record.transientInBoot !== undefined };
+      record = withView(record, await hosts.releaseVm(host, id, mac, terms));
     }
     return withNewsTold(record);
   }

@@ -78,6 +78,8 @@ export class Reporter {
   #reportedPins = '[]';
   #inventory: ConfiguredGuest[] | undefined;
   #reportedInventory: ConfiguredGuest[] | undefined;
+  /** Undefined until the hypervisor has been asked. */
+  #defined: string[] | undefined;
 
   constructor(options: ReporterOptions) {
     this.#options = options;
@@ -99,6 +101,13 @@ export class Reporter {
   /** Sets the inventory, the list of guests in the hypervisor's configuration files, which all following reports include. */
   setInventory(guests: ConfiguredGuest[]): void {
     if (JSON.stringify(guests) !== JSON.stringify(this.#inventory)) this.#inventory = guests;
+  }
+
+  /** Sets the stopped VMs that are defined here but may belong to other hosts, and returns whether they have changed. */
+  setDefined(ids: readonly string[]): boolean {
+    const before = new Set(this.#defined);
+    this.#defined = ids.toSorted().slice(0, MAX_KEPT);
+    return this.#defined.length !== before.size || this.#defined.some((id) => !before.has(id));
   }
 
   /** Sends a report. Calls that arrive while one is in flight share the next report. @throws ApiError, Unreachable */
@@ -190,8 +199,10 @@ export class Reporter {
     };
 
     const pins = this.#pins();
+    const withPins = { ...withSettings, ...(pins.length > 0 && { pins }) };
     const versions = [
-      { ...withSettings, ...(pins.length > 0 && { pins }) },
+      { ...withPins, ...(this.#defined && { defined: this.#defined }) },
+      withPins,
       withSettings,
       withInventory,
       withPeers,

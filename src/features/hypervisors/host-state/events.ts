@@ -96,6 +96,8 @@ export interface HostReported extends InstallationOrigin {
   readonly kept?: readonly StoredKeptHold[];
   readonly missing?: readonly StoredMissingVm[];
   readonly unserved?: readonly StoredUnservedNic[];
+  /** The IDs of other hosts' VMs for which this host has a definition, as after a migration. */
+  readonly defined?: readonly string[];
   /** The hosts of its Proxmox cluster, including itself. They can start its VMs without the service. */
   readonly peers?: readonly string[];
   /**

@@ -48,6 +48,8 @@ interface LocalChange extends Subject {
 interface LocalRelease extends Subject {
   /** If set, only the addresses of the NIC with this MAC are released. */
   readonly mac: string | undefined;
+  /** Whether the VM ran without a definition, so that its disappearance from this host only means that it has stopped. */
+  readonly isTransient?: boolean | undefined;
 }
 
 /** The use cases with which an agent reports the VMs of its host. All methods throw the errors of {@link requireRegistered}. */
@@ -123,7 +125,8 @@ export class HostVms {
   /**
    * Releases the addresses that a VM has on a host. Addresses on other hosts stay. If the VM is migrating away, the target gets it
    * instead, and nothing is released. An address that a user has entered for a linked VM is only unlinked, and becomes a leak suspect.
-   * Unless the request names a NIC, a VM of a fenced group keeps its addresses, and only loses its host.
+   * Unless the request names a NIC, a VM of a fenced group keeps its addresses, and only loses its host. A transient VM goes
+   * with its addresses to a host that still defines it, as the source of a plain `virsh migrate` does.
    *
    * If the request has an epoch, the released addresses are held until the agent confirms them. So the request frees nothing even if it
    * arrives after the VM has started again from the agent's cache. A request without an epoch creates no holds for this host: its sender
@@ -232,7 +235,7 @@ function decideRemoval(
   { hosts }: HostOptions,
   host: string,
   all: readonly LocatedAllocation[],
-  { vmId, mac }: LocalRelease,
+  { vmId, mac, isTransient }: LocalRelease,
   origin: Origin,
 ): PoolEvent[] {
   const moving = all.filter(({ allocation }) => allocation.attributes.migrating_to !== undefined);
@@ -243,6 +246,7 @@ function decideRemoval(
   if (moving.length > 0) {
     return moving.flatMap(({ network, allocation }) => decideHostRelease(network, allocation, host, origin).events);
   }
+  const heir = isTransient && mac === undefined ? definingHostOf(hosts, vmId, host, all) : undefined;
   return all.flatMap(({ network, allocation }) => {
     const { attributes } = allocation;
     const isReleased = mac === undefined || (attributes.mac === mac && !attributes.floating);
@@ -251,10 +255,25 @@ function decideRemoval(
     // remove the host from them.
     const isFenced = hosts.groups.hostsFor(host, [vmId, allocation.vm_id].map(foldVm)).length > 0;
     if (isFenced && mac === undefined) return decideUpdate(network, allocation, { host: null }, origin);
+    if (heir) return attributes.host === undefined ? [] : decideUpdate(network, allocation, { host: heir }, origin);
     if (!outlivesDomain(attributes)) return decideRelease(network, allocation, 'released', origin);
     const unlinked = { linked_uuid: null, host: null, epoch: null, missing_since: origin.at };
     return decideUpdate(network, allocation, unlinked, origin);
   });
+}
+
+/** Returns a living host other than `host` that has a definition of a VM, and serves one of its networks. */
+function definingHostOf(
+  hosts: HostOptions['hosts'],
+  vmId: string,
+  host: string,
+  all: readonly LocatedAllocation[],
+): string | undefined {
+  for (const [name, { report }] of hosts.all) {
+    if (name === host || hosts.isDead(name) || !report.defined?.includes(vmId)) continue;
+    if (all.some(({ network }) => hosts.serves(name, network.id))) return name;
+  }
+  return undefined;
 }
 
 /** Renews a lease only if it is due. Otherwise, an agent whose clock is ahead would renew it again after each renewal. */

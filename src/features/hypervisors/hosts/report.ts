@@ -17,6 +17,8 @@ import type { BindingRequest, ResolvedBinding } from './bindings.ts';
 import { decideTriggers, isCredible } from './filter/findings.ts';
 import { type CallingAgent, refusedMachineOf } from './identity.ts';
 import { STORE_MS } from './status.ts';
+import { placedOn } from '../../../core/pool/decide/host.ts';
+import { supports } from '../../../core/store/formats.ts';
 import type { HostOptions } from './options.ts';
 
 /** What an agent says about its host, every 30 s and after each change. */
@@ -34,6 +36,8 @@ export interface AgentReport {
   readonly listHolds?: boolean;
   readonly kept: readonly StoredKeptHold[];
   readonly missing: readonly StoredMissingVm[];
+  /** The stopped VMs that the hypervisor defines, and that may be on other hosts. If undefined, the stored list stays unchanged. */
+  readonly defined?: readonly string[] | undefined;
   /** The NICs that the host does not serve, each with the index of its binding. If undefined, the stored list stays unchanged. */
   readonly unserved?: readonly { readonly vm_id: string; readonly mac: string; readonly binding: number }[] | undefined;
   /**
@@ -126,6 +130,12 @@ export function decideReport(
     return { network, filter, keep_dhcp, ...(all_guests !== undefined && { all_guests }) };
   });
 
+  const isElsewhere = (vmId: string) =>
+    pool.ofGuest(vmId).some(({ allocation }) => placedOn(allocation.attributes).some((host) => host !== name));
+  const defined = supports(options.store, 'roster')
+    ? (report.defined ?? before?.defined ?? []).filter(isElsewhere)
+    : [];
+
   const peers = report.peers?.length === 0 ? known?.report.peers : report.peers;
   const guests = options.agents.storesReportDetails
     ? report.inventory
@@ -152,6 +162,7 @@ export function decideReport(
     ...(kept.length > 0 && { kept }),
     ...(missing.length > 0 && { missing }),
     ...(unserved.length > 0 && { unserved }),
+    ...(defined.length > 0 && { defined }),
     ...(peers && { peers }),
     ...(inventory && { inventory }),
     ...(filter && options.agents.guardsUnserved && { filter }),
@@ -226,6 +237,7 @@ function contentOf(report: HostReported): string {
     report.former_networks,
     report.disputed,
     report.unserved,
+    report.defined,
     report.reports_guests,
     report.peers,
     report.filter,

@@ -77,6 +77,7 @@ export function hostHandlers(
         bindings: body.bindings,
         subnets: body.subnets,
         peers: body.peers,
+        defined: body.defined,
         settings: body.settings,
         filter: body.filter?.map(({ vm_id, kind, vrf, mac, ip, blocked, past }, index) => ({
           vm_id,
@@ -217,7 +218,8 @@ export function hostHandlers(
 
     'DELETE /api/v1/hosts/{host}/vms/{vm_id}': async (ctx, { params, query }) => {
       const mac = query.mac === undefined ? undefined : macField('mac', query.mac);
-      const release = { vmId: params.vm_id, epoch: requestEpochOf(ctx), mac };
+      const isTransient = ctx.get('X-Transient') === 'true';
+      const release = { vmId: params.vm_id, epoch: requestEpochOf(ctx), mac, isTransient };
       respondJson(ctx, 200, view.vm(await hostVms.release(scopeOf(ctx), agentOf(ctx, params.host), release)));
     },
   };

@@ -1,6 +1,8 @@
 import type { DomainDefinition } from '../../../../base/linux/libvirt/definition.ts';
+import { MINUTE_MS } from '../../../../base/time-units.ts';
 import { isUuid } from '../../../../base/uuid.ts';
 import type { Agent, KnownVm, LocalNic, VmInspection } from '../agent.ts';
+import { Expiring } from '../hooks/expiring.ts';
 import { linkable, unlinkedMacs } from '../hooks/links.ts';
 import { hasNic } from '../hooks/nics.ts';
 import type { ImageName } from '../record.ts';
@@ -51,6 +53,8 @@ export class LibvirtReconciler {
   #active: ReadonlySet<string> = new Set();
   /** The UUIDs of the domains that have got a device since the current pass began. */
   readonly #withNewDevice = new Set<string>();
+  /** The domains that were reported as defined. The service may hand one to this host before it learns that it has been undefined. */
+  readonly #reported = new Expiring<true>(10 * MINUTE_MS);
 
   constructor(
     agent: Agent,
@@ -140,9 +144,23 @@ export class LibvirtReconciler {
     const { due, kept } = this.#missing.judge(missing, known.length);
     for (const uuid of due) await take(uuid, [() => agent.vms.release(uuid)]);
 
+    this.#reportDefinitions(observed);
     useUpEvidence(skipped);
     inspection.complete(kept);
     return { skipped: [...skipped].map((uuid) => observed.get(uuid)?.listed.name), problems };
+  }
+
+  /** Tells the service which stopped domains are not at home here, so that their addresses outlast a transient guest on another host. */
+  #reportDefinitions(observed: ReadonlyMap<string, Observed>): void {
+    const { vms, reporter, settings } = this.#agent;
+    const spare = [...observed].flatMap(([uuid, { listed }]) => {
+      const vm = vms.get(uuid)?.vm;
+      return listed.isActive || (vm?.host === settings.host && vm.migrating_to === null) ? [] : uuid;
+    });
+
+    for (const uuid of spare) this.#reported.set(uuid, true);
+    // After a failure, the next periodic report has them.
+    if (reporter.setDefined(spare)) reporter.report().catch(() => undefined);
   }
 
   /** Tells the port filter the ports of active domains. @param touched domains to skip, because a hook has since reported newer ports */
@@ -215,7 +233,8 @@ export class LibvirtReconciler {
     const known = agent.vms.get(id);
     if (!known || known.state === 'deleted' || this.#hooks.isExpected(id)) return;
     // A VM that libvirt has never had may be waiting for its definition, or belong to another hypervisor program.
-    const isStranger = known.state === 'unknown' && !(known.wasForgotten && isUuid(id));
+    const wasHere = (known.wasForgotten && isUuid(id)) || (known.hasRun && this.#reported.get(id) === true);
+    const isStranger = known.state === 'unknown' && !wasHere;
     if (isStranger && known.vm.migrating_to !== agent.settings.host) {
       if (known.needsCheck) yield () => inspection.images(id, []);
       return;

@@ -148,7 +148,11 @@ export class LibvirtHost {
   }
 
   /** @param state `undefined` for a transient domain, which is gone afterwards */
-  async stop(number: number, detail: 'Destroyed' | 'Saved', state: DomainEnding | undefined): Promise<void> {
+  async stop(
+    number: number,
+    detail: 'Destroyed' | 'Saved' | 'Migrated',
+    state: DomainEnding | undefined,
+  ): Promise<void> {
     await this.hook('release', this.domain(number).xml);
     if (state) this.domain(number).state = state;
     else this.domains.delete(number);
