@@ -514,7 +514,7 @@ export const FULL: readonly Call[] = [
   [`post ${WEBHOOKS}`, 507, '', { url: 'https://hooks.example/' }],
   [`post ${WEBHOOK}/resend`, 507],
   [`delete ${WEBHOOK}`, 507],
-  [`post ${TENANTS}`, 507, '', { name: 'acme' }],
+  [`post ${TENANTS}`, 507, '', { name: 'acme', vrfs: [] }],
   [`delete ${TENANTS}/{tenant}`, 507],
   [`post ${TOKENS}`, 507, '', { name: 'hv-8', role: 'allocator' }],
   [`delete ${TOKENS}/{token}`, 507],

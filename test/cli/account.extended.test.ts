@@ -20,7 +20,7 @@ describe('the labels of an account', () => {
   });
 
   it("account import warns and keeps an account's labels if the labels column is not in key=value form", async () => {
-    await output('account', 'set', 'aws:1', '--labels', 'team=web');
+    await output('account', 'set', 'aws:1', '--labels', 'team=web', '--only');
     writeFileSync(join(dir, 'other.csv'), 'key,name,labels\naws:1,shop,production\n');
     assert.match((await run('account', 'import', 'other.csv')).stderr, /Ignored the labels in line 2/);
     const [account] = await json<Account[]>('account', 'list');

@@ -165,7 +165,7 @@ describe('a reservation that does not take effect by itself', () => {
 
   it('if a VM already has an address in network A, reserving one for it in network B suggests no command that would release the address in A', async (t) => {
     const { run } = await start(t, [RANGE, 'network add 10.0.2.0/24 --name wan', 'vm set alder -n wan']);
-    assert.match((await run('reservation add 10.0.1.50 --vm alder')).stderr, /declare all its NICs/);
+    assert.match((await run('reservation add 10.0.1.50 --vm alder')).stderr, /add the network to a NIC/);
   });
 
   it("reservation add warns that a VM cannot get the gateway's address", async (t) => {

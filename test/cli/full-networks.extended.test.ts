@@ -108,7 +108,7 @@ const CAUSES: Record<string, Cause> = {
   "its tenant's quota": {
     fill: ({ must }) => must('tenant set acme --network vms --quota 2 --requests 600', 'allocate -n vms -k 2'),
     says: /quota of the tenant acme/,
-    advises: /tenant set acme --network \S+ --quota COUNT --requests 600$/,
+    advises: /tenant set acme --quota COUNT$/,
     cure: { COUNT: '9' },
   },
 };

@@ -22,6 +22,8 @@ describe('ippool provider', () => {
     assert.match(await output('provider types'), /^fake\n {2}accounts +how many/m);
     assert.match(await output('provider add lab --type fake --set subnets=1,2', 2), /settings\.subnets is "1,2"/);
     assert.match(await output('provider add lab --type fake --set subnets=2 --set regions=2 --every 0'), /on request/);
+    assert.match(await output('provider set lab --set accounts=1'), /on request\n.*subnets=2, regions=2/);
+    assert.doesNotMatch(await output('provider set lab --set accounts- --json'), /"accounts": ?"1"/);
     assert.match(await output('provider test lab'), /a reader of a fake site/);
     assert.match(await output('provider sync lab'), /^Sync 1 of lab \(succeeded\):\n.* 4 of 4\n.* 6 new\n$/);
     assert.match(await output('provider list'), /lab +fake +1 +6 +succeeded/);

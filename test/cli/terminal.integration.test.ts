@@ -84,12 +84,12 @@ describe('ippool at a terminal', { skip: missingTools({ script: 'bsdutils' }) },
       });
     }
 
-    it('given a name in a terminal, "ippool vm set --replace" asks before it releases the address of an omitted NIC', async () => {
+    it('given a name in a terminal, "ippool vm set --replace --only" asks before it releases the address of an omitted NIC', async () => {
       await piped(
         'vm set id-db --hostname db --nic eth0,network=acme,ip=10.73.0.80 --nic eth1,network=acme,ip=10.73.0.81',
       );
-      const line = 'vm set db --network acme --ip 10.73.0.82 --replace';
-      assert.match(await typed(line), /omits 10\.73\.0\.81.*y\/N.*Nothing was changed.*exit 2/s);
+      const line = 'vm set db --network acme --ip 10.73.0.82 --replace --only';
+      assert.match(await typed(line), /would release 10\.73\.0\.81.*y\/N.*Nothing was changed.*exit 2/s);
       assert.match(await typed(line, 'y'), /Released:.*10\.73\.0\.81.*exit 0/s);
       await piped('vm delete id-db');
     });

@@ -121,10 +121,8 @@ describe('one dialog of the console', () => {
     await form.says('10.182.3.1 will be released');
     await press('Add a NIC');
     await form.dialog.getByRole('combobox', { name: 'Network' }).selectOption(network);
-    await form.enter({ Description: 'rewired' });
-    await form.says('10.182.3.1 (eth0) away from VM raced');
     assert.deepEqual(ipsOf(await client.vms.get('raced')), ['10.182.3.1', '10.182.3.2']);
-    await form.confirm('10.182.3.1 (eth0)');
+    await form.submit('Save', { Description: 'rewired' });
     assert.deepEqual(
       (await client.vms.get('raced')).nics.map(({ name }) => name),
       ['eth1', 'eth2'],
@@ -152,11 +150,7 @@ describe('one dialog of the console', () => {
       [['smtp', 'imap'], undefined, [true, undefined]],
     );
 
-    await press('Edit');
-    await form.enter({ Aliases: 'pop' });
-    await form.says('loses the DNS names smtp, imap');
-    assert.deepEqual((await client.vms.get('relay')).aliases, ['smtp', 'imap']);
-    await form.confirm('loses');
+    await act('Edit', 'Save', { Aliases: 'pop' });
     assert.deepEqual((await client.vms.get('relay')).aliases, ['pop']);
   });
 

@@ -16,7 +16,7 @@ export function canonicalValue(name: string, value: unknown): unknown {
   if (name === 'ntp_servers') return (value as string[]).map((text) => serverText(name, text));
   if (name === 'boot_server') return serverText(name, value as string);
   if (name === 'routes') return (value as Route[]).map(routeOf);
-  if (name === 'fixed_macs') return fixedMacsOf(value as Record<string, string>);
+  if (name === 'fixed_macs') return canonicalFixedMacs(value as Record<string, string>);
   return value;
 }
 
@@ -30,7 +30,7 @@ export function canonicalRouteChanges(changes: EntryChanges): EntryChanges {
 }
 
 /** Checks and normalizes the addresses and MACs in `fixed_macs` or `fixed_mac_changes`. @throws PoolError `invalid_request` */
-export function fixedMacsOf(requested: EntryChanges): EntryChanges {
+export function canonicalFixedMacs(requested: EntryChanges): EntryChanges {
   const macs: Record<string, string | null> = {};
   for (const [text, mac] of Object.entries(requested)) {
     const ip = addressText('fixed_macs', text);

@@ -123,19 +123,11 @@ async function declare(context: Context): Promise<DeclaredVm> {
   }
 
   const vm = await service.vms.set(id, { ...request, ...nics }, options).catch((error: unknown) => {
-    // A service of 1.2.0 does not know the field.
-    if (
-      !(error instanceof ApiError) ||
-      !['nics', 'nic_changes'].includes(String(error.details.field)) ||
-      !/unknown|required|missing/i.test(error.message)
-    )
-      throw error;
-    throw new PoolError(
-      'usage',
-      'The service is too old to add to a VM: upgrade it, or list all NICs of the VM with --only',
-      {},
-      error,
-    );
+    // Only a service of 1.2.0 finds fault with these fields as a whole.
+    const field = error instanceof ApiError && error.code === 'invalid_request' ? error.details.field : undefined;
+    if ('nics' in nics || (field !== 'nics' && field !== 'nic_changes')) throw error;
+    const text = 'The service is too old to add to a VM: upgrade it, or list all NICs of the VM with --only';
+    throw new PoolError('usage', text, {}, error);
   });
   if (vm.dry_run) return vm;
 

@@ -5,6 +5,7 @@ import { abbreviateNames } from '../../base/abbreviate.ts';
 import { clipSpans } from '../../base/collections/span.ts';
 import { lastAddress } from '../../base/net/cidr.ts';
 import { formatRange, type Range } from '../../base/net/range.ts';
+import { command } from '../../core/engine/wording/remedy.ts';
 import { parseStoredRanges, subtractRanges } from '../../core/pool/decide/exclusions.ts';
 import type { NetworkSpec } from '../../core/pool/decide/network.ts';
 import { announcedBy } from '../../core/pool/network/metadata.ts';
@@ -12,6 +13,9 @@ import type { NetworkSettings } from '../../core/pool/network/network-settings.t
 import type { Network } from '../../core/pool/network/network.ts';
 import type { ReplacedNetwork } from '../../features/ipam/transfer/restore-networks.ts';
 import { addWarnings } from './warning.ts';
+
+/** The headers of a response may take only a few KiB. */
+const MAX_ADVISED_RANGES = 6;
 
 const REPLACES = 'because the new list replaces the old one';
 
@@ -32,8 +36,9 @@ export function warnOfFreed(
   stored: Network,
 ): void {
   if (change.excluded?.length) {
-    const freed = namesOf(after, parseStoredRanges(before.excluded), parseStoredRanges(after.settings.excluded));
-    if (freed) addWarnings(ctx, `${after.cidrText} no longer excludes ${freed}, ${REPLACES}`);
+    const freed = freedIn(after, parseStoredRanges(before.excluded), parseStoredRanges(after.settings.excluded));
+    if (freed.length > 0)
+      addWarnings(ctx, `${after.cidrText} no longer excludes ${abbreviateNames(freed)}, ${REPLACES}`);
   }
 
   const isFree = (ip: string) => {
@@ -54,10 +59,12 @@ export function warnOfFreed(
 export function warnOfReplacedNetworks(ctx: Context, replaced: readonly ReplacedNetwork[]): void {
   const texts = replaced.flatMap(({ former, successor, wasGranted }) => {
     const cause = `The import replaces the unused network ${former.cidrText}`;
-    const freed = namesOf(successor, withheldIn(former), withheldIn(successor));
+    const freed = freedIn(successor, withheldIn(former), withheldIn(successor));
     const remedy = 'create the tokens again, or repeat ippool tenant set with --network';
     return [
-      ...(freed ? [`${cause}, so any VM can get ${freed}. To prevent that, exclude them again`] : []),
+      ...(freed.length > 0
+        ? [`${cause}, so any VM can get ${abbreviateNames(freed)}. ${exclusionRemedy(successor, freed)}`]
+        : []),
       ...(wasGranted && successor.id !== former.id
         ? [`${cause}, so the tokens or tenants that are limited to it lose it: ${remedy}`]
         : []),
@@ -67,6 +74,11 @@ export function warnOfReplacedNetworks(ctx: Context, replaced: readonly Replaced
   addWarnings(ctx, ...limitWarnings(texts, WARNING_LIMITS.losses, describeRest));
 }
 
+function exclusionRemedy({ id }: Network, ranges: readonly string[]): string {
+  const list = ranges.length <= MAX_ADVISED_RANGES ? ranges.join() : 'RANGES';
+  return `To keep them from VMs after the import, run: ${command('network update', id, '--exclude', list)}`;
+}
+
 /** Returns the addresses that are excluded, or outside the network's ranges. */
 function withheldIn({ cidr, settings }: Network): Range[] {
   const whole = { family: cidr.family, first: cidr.base, last: lastAddress(cidr) };
@@ -74,8 +86,8 @@ function withheldIn({ cidr, settings }: Network): Range[] {
   return [...outside, ...parseStoredRanges(settings.excluded)];
 }
 
-/** Names the addresses of a network that are in `before` but not in `after`. Returns an empty text if there are none. */
-function namesOf({ cidr }: Network, before: readonly Range[], after: readonly Range[]): string {
+/** Returns the ranges of a network that are in `before` but not in `after`. */
+function freedIn({ cidr }: Network, before: readonly Range[], after: readonly Range[]): string[] {
   const freed = [...clipSpans(subtractRanges(before, after), cidr.base, lastAddress(cidr))];
-  return freed.length === 0 ? '' : abbreviateNames(freed.map((span) => formatRange({ ...span, family: cidr.family })));
+  return freed.map((span) => formatRange({ ...span, family: cidr.family }));
 }

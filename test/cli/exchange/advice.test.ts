@@ -457,11 +457,10 @@ describe('an export that replaces an unused network', () => {
 
     const dry = await site.import(file, '--dry-run');
     assert.match(dry, /any VM can get .*10\.7\.0\.6-10\.7\.0\.12/);
-    assert.doesNotMatch(dry, /network update/);
 
     const output = await site.import(file);
     const [, line] = /run: ippool (network update .*)/.exec(output) ?? assert.fail(output);
-    assert.equal((await ippool(line.replaceAll("'", '').split(' '))).code, 0);
+    assert.equal((await site.run(...line.replaceAll("'", '').split(' '))).code, 0);
     assert.deepEqual(await exhaust(site), [4, 5, 13]);
   });
 

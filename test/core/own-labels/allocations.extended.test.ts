@@ -139,7 +139,7 @@ describe('the marks of an allocation', () => {
       await other.import((await site.run('export', '--format', format)).stdout);
       assert.deepEqual(await labelsIn(other), { ...mark, ...FULL }, format);
     }
-    await site.run('allocation', 'edit', '10.6.0.2', '--labels', 'team=web,ippool/nic=');
+    await site.run('allocation', 'edit', '10.6.0.2', '--labels', 'team=web,ippool/nic=', '--only');
     assert.deepEqual(await labelsIn(site), TEAM);
   });
 });

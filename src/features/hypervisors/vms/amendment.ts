@@ -86,7 +86,7 @@ export function amend(options: VmOptions, scope: Scope, amendment: Amendment): A
   const nics = withPositions(entries)
     .sort((a, b) => indexOf(a) - indexOf(b))
     .flatMap((entry) => declaredNicOf(entry, before, dropped) ?? []);
-  return { declaration: { ...rest, nics: withinLimit(nics, MAX_NICS, 'nics') }, dropped, kept };
+  return { declaration: { ...rest, nics: withinLimit(nics, MAX_NICS, 'nic_changes.set') }, dropped, kept };
 }
 
 /** Returns the allocations of the VM that is meant: those in the realms of the named networks, and those that were declared with them. */

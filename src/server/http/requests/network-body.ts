@@ -1,5 +1,5 @@
 import { addressField, cidrField, rangeField, rangesField, timeField } from '../../../api/validation/fields.ts';
-import { canonicalRouteChanges, fixedMacsOf } from '../../../api/metadata/metadata-values.ts';
+import { canonicalFixedMacs, canonicalRouteChanges } from '../../../api/metadata/metadata-values.ts';
 import type { NetworkChange, NetworkRequest } from '../../../api/schemas/networks.ts';
 import type { PoolRequests } from '../../../api/schemas/pools.ts';
 import { PoolError } from '../../../base/errors.ts';
@@ -43,7 +43,7 @@ export function specOf({
   }
 
   const routeChanges = route_changes && canonicalRouteChanges(route_changes);
-  const fixedMacChanges = fixed_mac_changes && fixedMacsOf(fixed_mac_changes);
+  const fixedMacChanges = fixed_mac_changes && canonicalFixedMacs(fixed_mac_changes);
   const hasChanges = (marks ?? labelChanges ?? routeChanges ?? fixedMacChanges) !== undefined;
   return {
     ...rest,

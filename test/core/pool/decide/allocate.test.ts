@@ -307,8 +307,8 @@ describe('decideAllocate, the terms of a request', () => {
       assert.throws(() => setting.decide(network, 'a', { ip: '10.0.0.5' }), { message: expected });
     };
 
-    adviceWith(['10.0.0.5'], /reservation add 10\.0\.0\.5 .* --exclude none$/);
-    adviceWith(['10.0.0.2', '10.0.0.5'], /reservation add 10\.0\.0\.5 .* --exclude 10\.0\.0\.2$/);
+    adviceWith(['10.0.0.5'], /reservation add 10\.0\.0\.5 .* --exclude 10\.0\.0\.5-$/);
+    adviceWith(['10.0.0.2', '10.0.0.5'], /reservation add 10\.0\.0\.5 .* --exclude 10\.0\.0\.5-$/);
   });
 });
 

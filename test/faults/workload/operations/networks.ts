@@ -21,6 +21,7 @@ function settings(draw: Draw, cidr: string) {
       keep_allocations: draw.chance(0.7),
     },
     { excluded: draw.maybe(0.5, [draw.ip({ cidr })]) ?? [] },
+    { excluded_changes: { [draw.pick(['add', 'remove'])]: [draw.ip({ cidr })] } },
     { pools: draw.maybe(0.6, [{ name: 'small', range: draw.range({ cidr }), ttl: draw.ttl() }]) ?? null },
   ]);
 }

@@ -60,6 +60,24 @@ export const VMS: readonly Operation[] = [
       released: releasedOf(vm),
     };
   }),
+  api('PUT /vms/{vm_id}', 2, (draw) => {
+    const vm = draw.vm();
+    const network = draw.name();
+    const nic_changes = draw.pick<object>([
+      { set: nics(draw, vm).slice(-1) },
+      { set: [{ networks: [network] }] },
+      { set: [{ remove_networks: [network] }] },
+      { remove: [draw.pick(['eth0', 'eth1'])] },
+    ]);
+    return {
+      path: [vm],
+      body: { nic_changes, replace: draw.maybe(0.2, true) },
+      token: limitedToken(draw),
+      onlyOf: vm,
+      granted: addressesOf,
+      released: releasedOf(vm),
+    };
+  }),
   // A VM with a description moves from one network to another.
   api('PUT /vms/{vm_id}', 3, async (draw) => {
     const description = (await draw.read('/api/v1/vms/mover'))?.nics ? undefined : 'Shop';

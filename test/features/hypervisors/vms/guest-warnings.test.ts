@@ -106,7 +106,7 @@ describe('the response that accepts a setting', () => {
     for (const [send, warning] of [
       [declare(['lan']), /^$/],
       [declare(['lan', 'lan6']), /turns IPv6 off/],
-      [declare(['lan', 'wan']), /^299 - "This declaration takes fd00:1::2 [^"]*"$/],
+      [declare(['lan', 'wan']), /^$/],
       [(dry: boolean) => post(`/import?dry_run=${dry}`, rows), /in dns_servers.*turns IPv6 off/],
       [(dry_run: boolean) => post('/networks/six/resize', { cidr: 'fd07::/56', dry_run }), /needs a \/64/],
       [(dry_run: boolean) => post('/networks/six/split', { prefix_length: 57, dry_run }), /\/57: Guests get no/],

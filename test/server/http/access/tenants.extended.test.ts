@@ -183,7 +183,7 @@ describe('a tenant', () => {
     await send('blue', 'post', '/networks', { cidr: '10.1.0.0/24', vrf: 'b', name: 'secret' });
     pass(1000);
     assert.equal((await send('root', 'post', '/tenants', { name: 'red', vrfs: ['r', 'b'] })).status, 409);
-    await send('root', 'post', '/tenants', { name: 'blue' });
+    await send('root', 'post', '/tenants', { name: 'blue', vrfs: [] });
     await send('root', 'post', '/tenants', { name: 'red', vrfs: ['r', 'b'] });
     assert.equal((await send('red', 'get', '/audit')).text, '[]');
     assert.equal((await send('blue', 'get', '/networks')).text, '[]');

@@ -93,7 +93,7 @@ export const SHORT_SITES: Record<string, Example & { readonly advises: RegExp }>
     build: after('tenant set acme --network lan --quota 50', 'allocate -k 47'),
     fits: 3,
     limit: 'tenant_quota',
-    advises: /tenant set acme --network default --quota/,
+    advises: /tenant set acme --quota/,
   },
   'a cool-down': {
     build: after('network update lan --cooldown 1h', 'allocate -k 100', 'allocate -k 150 --vm a', 'release --vm a'),
