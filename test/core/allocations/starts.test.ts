@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import request from 'supertest';
-import { PoolError } from '../../../src/base/errors.ts';
 import { RosterSite } from '../roster/site.ts';
 
 async function makeSite() {
@@ -78,7 +77,7 @@ describe('a start of a stopped VM', () => {
     const { body } = await start('hv1').expect(201);
     await api('delete', 'hook/release').query({ host: 'hv1', pending: '100,.stop.pending' }).expect(200);
 
-    site.app.store.commit = () => Promise.reject(new PoolError('storage_full', 'no room'));
+    site.isFull = true;
     assert.equal((await start('hv1').expect(200)).body.ip, body.ip);
   });
 });

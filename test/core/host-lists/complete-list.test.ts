@@ -187,7 +187,8 @@ describe('a complete list of VMs', () => {
   it('a complete list clears the mark of a listed VM that it would otherwise skip', async (t) => {
     const { admin, cleanUp, owners } = await start(t);
     await cleanUp(['a', 'b']);
-    await admin.allocations.create({ network: 'lan', vm_id: 'c', nic: 'eth1', host: 'hv1', lifetime: 'run' });
+    await admin.networks.add({ name: 'other', cidr: '10.77.0.0/24' });
+    await admin.ip.allocate({ network: 'other', vm_id: 'c', host: 'hv1', lifetime: 'run' });
     assert.deepEqual(await owners({ missing: true }), ['c']);
     await cleanUp(['a', 'b', 'c']);
     assert.deepEqual(await owners({ missing: true }), []);

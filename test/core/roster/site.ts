@@ -1,3 +1,4 @@
+import { PoolError } from '../../../src/base/errors.ts';
 import type { Scope } from '../../../src/core/engine/scope/scope.ts';
 import { MemoryStore } from '../../../src/core/store/memory.ts';
 import { type AppOptions, createTestApp, NOW, type TestApp } from '../../support/app.ts';
@@ -9,6 +10,7 @@ export const ADMIN: Scope = { actor: 'admin', requestId: 'test' };
 export class RosterSite {
   app: TestApp;
   events = [];
+  isFull = false;
   /** By the name of a folder, which is that of its host unless a test says otherwise. */
   readonly notes = new Map<string, string>();
   readonly #options: AppOptions;
@@ -31,6 +33,7 @@ export class RosterSite {
     const commit = store.commit.bind(store);
     const stored = [];
     store.commit = (batch) => {
+      if (this.isFull) return Promise.reject(new PoolError('storage_full', 'no room'));
       stored.push(...batch);
       return commit(batch);
     };
