@@ -43,7 +43,10 @@ describe('the overview of a cluster', () => {
     assert.deepEqual([...paths].sort(), ['/audit', '/networks', '/summary', '/summary/forecast']);
 
     await cluster.kill(2);
-    await problem('Node 1 reaches only 1 of 3 nodes').getByText('Start node 2 or node 3, or repair').waitFor();
+    const lostQuorum = problem('Node 1 reaches only 1 of 3 nodes').getByText('Start node 2 or node 3, or repair');
+    await lostQuorum.waitFor();
+    await page.reload(); // the node now refuses every list
+    await lostQuorum.waitFor();
     await cluster.kill(1);
     await cluster.boot(1);
     await until('the node knows that it is alone', () => cluster.node(1).stdout().includes('reaches only'));

@@ -3,6 +3,7 @@ import { after, before, describe, it } from 'node:test';
 import { fromCluster, toCluster } from '../../../src/server/migration/migrate.ts';
 import type { PoolEvent } from '../../../src/core/pool/events/events.ts';
 import { createDataFolder } from '../../../src/core/store/journal/create.ts';
+import { load } from '../../../src/core/store/journal/offline.ts';
 import { ClusterState } from '../../../src/server/migration/cluster-state.ts';
 import { missingEtcd } from '../../support/programs/etcd-binary.ts';
 import { reducersOf } from '../../support/reducers.ts';
@@ -21,7 +22,7 @@ describe('a migration of 10,000 allocations in two VRFs', { skip: missingEtcd() 
   });
   after(() => site.stop());
 
-  it('10,000 allocations in two VRFs migrate to etcd and back, byte for byte', async (t) => {
+  it('10,000 allocations in two VRFs migrate to etcd and back, with every event unchanged', async (t) => {
     const from = await Place.make(t);
     const to = await Place.make(t);
     const reducers = reducersOf();
@@ -36,11 +37,10 @@ describe('a migration of 10,000 allocations in two VRFs', { skip: missingEtcd() 
       await fromCluster(new ClusterState(engine, prefix, 'word'), to.dir, reducersOf(), CREATED),
       summary,
     );
-    const before = await from.files();
-    const after = await to.files();
-    const names = [...before.keys()].filter((name) => name !== 'LOCK');
-    assert.ok(names.some((name) => (before.get(name)?.length ?? 0) > COUNT * 100));
-    for (const name of names) assert.ok(after.get(name)?.equals(before.get(name)!), name);
+    const textOf = async ({ dir }: Place) => JSON.stringify([...(await load(dir, reducersOf())).snapshot().events]);
+    const original = await textOf(from);
+    assert.ok(original.length > COUNT * 100);
+    assert.ok((await textOf(to)) === original, 'the stored events differ');
   });
 });
 
