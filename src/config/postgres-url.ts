@@ -21,7 +21,7 @@ const VARIABLES = {
   sslcert: 'PGSSLCERT',
   sslkey: 'PGSSLKEY',
 } as const;
-const MODES: readonly string[] = ['disable', 'require', 'verify-ca', 'verify-full'];
+const MODES: readonly string[] = ['disable', 'allow', 'prefer', 'require', 'verify-ca', 'verify-full'];
 
 /**
  * Adds the TLS parameters from the environment to a URL, and makes them mean the same as in libpq.

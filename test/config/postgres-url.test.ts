@@ -42,7 +42,7 @@ describe('--postgres', () => {
     const given = new URL(urlOf('postgresql://db', { PGSSLMODE: 'verify-ca', PGSSLROOTCERT: ca })!).searchParams;
     assert.equal(given.get('sslrootcert'), ca);
     assert.equal(urlOf('postgresql://db?sslmode=disable', { PGSSLMODE: 'require' }), 'postgresql://db?sslmode=disable');
-    for (const query of ['sslmode=prefer', 'sslmode=verify-ca', 'sslrootcert=/none.pem']) {
+    for (const query of ['sslmode=maybe', 'sslmode=verify-ca', 'sslrootcert=/none.pem']) {
       assert.equal(refusal({ postgres: `postgresql://db?${query}` }).details.field, 'postgres', query);
     }
   });

@@ -12,12 +12,13 @@ import { NOBODY, Postgres } from '../../support/programs/postgres.ts';
 import { startServer } from '../../support/server.ts';
 import { copyProgram } from '../../install/copy-program.ts';
 
-/** The superuser of the tests may always log in; everybody else needs a password, and the role `secure` TLS, too. */
+/** The superuser of the tests may always log in; everybody else needs a password, the role `secure` TLS too, and `plain` no TLS. */
 const ACCESS = [
   'local all all trust',
   'host all,replication postgres all trust',
   'hostssl all secure all scram-sha-256',
   'hostnossl all secure all reject',
+  'hostssl all plain all reject',
   'host all all all scram-sha-256',
 ];
 
@@ -32,7 +33,7 @@ describe('the connection to PostgreSQL', { skip: missingPostgres() }, () => {
     chmodSync(files.key, 0o600);
     const tls = ['ssl=on', `ssl_cert_file=${files.cert}`, `ssl_key_file=${files.key}`];
     postgres = await Postgres.start({ access: ACCESS, settings: [...tls, 'listen_addresses=127.0.0.1,::1'] });
-    for (const role of ['app', 'secure']) {
+    for (const role of ['app', 'secure', 'plain']) {
       await postgres.sql(`SET password_encryption = 'scram-sha-256'; CREATE ROLE ${role} LOGIN PASSWORD 'se:cret'`);
     }
   });
@@ -85,7 +86,28 @@ describe('the connection to PostgreSQL', { skip: missingPostgres() }, () => {
     const other = url.replace('localhost', '127.0.0.1');
     await refuses(`${other}?${full}`, /host name from the server's certificate/);
     await accepts(`${other}?${full.replace('full', 'ca')}`);
-    await refuses(url, /no encryption/);
+    await refuses(`${url}?sslmode=disable`, /no encryption/);
+  });
+
+  it('without sslmode, ippool uses TLS if PostgreSQL has it, as psql does', async (t) => {
+    const server = await startServer({ args: ['--postgres', postgres.url, '--postgres-schema', 'tls'] });
+    t.after(() => server.kill('SIGKILL'));
+    const sessions = "pg_stat_ssl JOIN pg_stat_activity USING (pid) WHERE application_name LIKE 'ippool%'";
+    assert.deepEqual(await postgres.sql(`SELECT DISTINCT ssl FROM ${sessions}`), [{ ssl: true }]);
+    await server.stop();
+  });
+
+  it('the modes prefer and allow try the other kind of connection if PostgreSQL refuses the first', async () => {
+    const urlOf = (role: string) => `postgresql://${role}:se%3Acret@127.0.0.1:PORT/postgres`;
+    await accepts(urlOf('plain'));
+    await accepts(urlOf('secure'), { PGSSLMODE: 'prefer' });
+    await accepts(`${urlOf('secure')}?sslmode=allow`);
+    await refuses(`${urlOf('plain')}?sslmode=require`, /pg_hba/);
+    await refuses(urlOf('secure').replace('se%3Acret', 'wrong'), /PGPASSWORD/);
+    await refuses(
+      `postgresql://postgres@/postgres?port=PORT&host=${postgres.folder}&sslmode=require`,
+      /not support SSL/,
+    );
   });
 
   it('the server exits if it cannot log in to PostgreSQL', async () => {

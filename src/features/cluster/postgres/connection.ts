@@ -3,6 +3,7 @@ import { Client, type QueryResult } from 'pg';
 import type { PoolError } from '../../../base/errors.ts';
 import { EngineError } from '../log/engine.ts';
 import { postgresFailureOf } from './failure.ts';
+import { openInTlsMode } from './tls-modes.ts';
 
 /**
  * The name of the PostgreSQL routine that warns when a commit stops waiting for its standby and succeeds anyway. The warning is recognized
@@ -30,22 +31,30 @@ export class Servers {
   async connect(timeoutMs: number): Promise<PostgresSession> {
     let failure: unknown;
     for (let left = this.#urls.length; left > 0; left--) {
-      const session = new PostgresSession(this.#urls[this.#current] ?? '');
       try {
-        await session.open(timeoutMs);
-        const [found] = await session.query('SHOW transaction_read_only', timeoutMs);
-        if (this.#readsOnly || found?.rows[0]?.[0] === 'off') return session;
-        throw postgresFailureOf(
-          { message: 'the server is read-only: it is a standby, or default_transaction_read_only is on' },
-          session.name,
-        );
+        return await openInTlsMode(this.#urls[this.#current] ?? '', (url) => this.#open(url, timeoutMs));
       } catch (error) {
         failure = error;
-        session.destroy();
         this.#current = (this.#current + 1) % this.#urls.length;
       }
     }
     throw failure;
+  }
+
+  async #open(url: string, timeoutMs: number): Promise<PostgresSession> {
+    const session = new PostgresSession(url);
+    try {
+      await session.open(timeoutMs);
+      const [found] = await session.query('SHOW transaction_read_only', timeoutMs);
+      if (this.#readsOnly || found?.rows[0]?.[0] === 'off') return session;
+      throw postgresFailureOf(
+        { message: 'the server is read-only: it is a standby, or default_transaction_read_only is on' },
+        session.name,
+      );
+    } catch (error) {
+      session.destroy();
+      throw error;
+    }
   }
 }
 
@@ -82,7 +91,8 @@ export class PostgresSession {
     const connected = this.#client.connect().catch((error: unknown) => {
       // A missing password fails in the driver, without an error code, before the server can reject it.
       const hasPassword = typeof (this.#client as { readonly password?: unknown }).password === 'string';
-      throw hasPassword || (error as { code?: unknown }).code
+      const { code, message } = error as NodeJS.ErrnoException;
+      throw hasPassword || code || message.includes('SSL')
         ? error
         : { message: 'a password is required', code: '28P01' };
     });
