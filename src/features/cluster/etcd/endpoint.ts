@@ -1,3 +1,5 @@
+import { isIP } from 'node:net';
+import { checkServerIdentity } from 'node:tls';
 import { type ChannelCredentials, Client, type ClientDuplexStream, credentials, Metadata } from '@grpc/grpc-js';
 import type { MethodDefinition, ServiceDefinition } from '@grpc/proto-loader';
 import { etcdFailureOf } from './failure.ts';
@@ -51,9 +53,15 @@ export class EtcdEndpoint {
   constructor(url: string, tls: EtcdTls | undefined, now: () => number, pingMs: number) {
     this.url = url;
     this.#now = now;
-    const { protocol, host } = new URL(url.includes('://') ? url : `http://${url}`);
-    const options = { ...OPTIONS, 'grpc.keepalive_timeout_ms': pingMs };
-    this.#client = new Client(host, credentialsFor(protocol === 'https:', tls), options);
+    const { protocol, host, hostname } = new URL(url.includes('://') ? url : `http://${url}`);
+    const name = hostname.replaceAll(/[[\]]/g, '');
+    const isSecure = protocol === 'https:' || tls !== undefined;
+    this.#client = new Client(host, isSecure ? credentialsFor(name, tls) : credentials.createInsecure(), {
+      ...OPTIONS,
+      'grpc.keepalive_timeout_ms': pingMs,
+      // gRPC would send an IP address as the TLS server name, which Node.js 26 refuses.
+      ...(isSecure && isIP(name) !== 0 && { 'grpc.ssl_target_name_override': 'etcd.invalid' }),
+    });
   }
 
   /** Makes a call without retries. @param timeoutMs the deadline, after which it is unknown whether the call took effect */
@@ -101,7 +109,9 @@ function methodOf(service: string, method: string): MethodDefinition<object, obj
   return found;
 }
 
-function credentialsFor(isSecure: boolean, tls: EtcdTls | undefined): ChannelCredentials {
-  if (!isSecure && !tls) return credentials.createInsecure();
-  return credentials.createSsl(tls?.ca ?? null, tls?.key ?? null, tls?.cert ?? null);
+/** @param name the host name or IP address that etcd's certificate must have, whichever server name is sent */
+function credentialsFor(name: string, tls: EtcdTls | undefined): ChannelCredentials {
+  return credentials.createSsl(tls?.ca ?? null, tls?.key ?? null, tls?.cert ?? null, {
+    checkServerIdentity: (_, certificate) => checkServerIdentity(name, certificate),
+  });
 }
