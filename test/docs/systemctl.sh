@@ -23,6 +23,12 @@ is_active() {
   [ -e "$pidfile.exited" ] || { [ -e "$pidfile" ] && kill -0 "$(<"$pidfile")" 2>/dev/null; }
 }
 
+# Runs the command of a key, if the unit has one. With a leading -, it may fail.
+run_key() {
+  local line=${values[$1]-}
+  [ -z "$line" ] || env "PATH=/usr/sbin:/usr/bin" sh -c "${line#-}" >>"$home/$unit.log" 2>&1 || [[ $line == -* ]]
+}
+
 stop() {
   if [ -e "$pidfile.exited" ]; then
     rm "$pidfile.exited"
@@ -30,8 +36,11 @@ stop() {
     local line=${values[ExecStop]-}
     sh -c "${line#-}"
   fi
-  ! is_active || kill "$(<"$pidfile")"
+  is_active || return 0
+  kill "$(<"$pidfile")"
   while is_active; do sleep 0.1; done
+  [ ! -e "$file" ] || read_unit
+  run_key ExecStopPost
 }
 
 as_dynamic_user() {
@@ -77,6 +86,7 @@ start() {
   [[ $unit == *.service ]] || { touch "$pidfile.exited" && return; }
 
   if [ "${values[DynamicUser]-}" = yes ]; then as_dynamic_user; else as_root; fi
+  run_key ExecStartPre
   # A systemd-notify that writes to a file, and this systemctl.
   notify=$(mktemp -d /var/lib/notify.XXXXXX)
   : >"$notify/states"
@@ -137,6 +147,7 @@ case $verb in
   start) start ;;
   stop) stop ;;
   restart) stop && start ;;
+  reload) read_unit && run_key ExecReload ;;
   is-active) if is_active; then echo active; else echo inactive && exit 3; fi ;;
   is-enabled) [ -L "$link" ] ;;
   *) echo "systemctl $verb is not supported here" >&2 && exit 1 ;;

@@ -22,7 +22,7 @@ const ORIGINS = [
     version: '1.2.0',
     folder: () => folderOf('previous'),
     keepsAgentsRunning: true,
-    complaints: /^Agent: it still runs another release.*$/,
+    complaints: /^Agent: it still runs another release.*\nsystemd: .*ippool-dnsmasq@.service is outdated$/,
   },
   // Only the files of this release meet the current code, because its agents are stopped first.
   {
@@ -97,6 +97,19 @@ for (const { version, folder, keepsAgentsRunning, complaints } of sized(ORIGINS.
       await compared(hv1, `vm${STOPPED}`);
       await hv1.run(`virsh start --paused vm${STOPPED}`);
       assert.equal(await hv1.lease('br0', macOf(STOPPED)), ips[STOPPED]);
+    });
+
+    if (!keepsAgentsRunning) return;
+
+    it('setup upgrade limits who may query dnsmasq, without restarting it, and setup libvirt has done so too', async () => {
+      const [, hv2] = site.hosts;
+      const pid = () => hv2.run('cat /var/lib/ippool-dnsmasq/bridge-br0/pid');
+      const earlier = await pid();
+      await hv2.install();
+      await hv2.run('ippool setup upgrade');
+      assert.equal(await pid(), earlier);
+      for (const host of [hv1, hv2])
+        assert.match(await host.run('nft list table inet ippool-dns-br0'), /10\.50\.0\.0\/24 accept/);
     });
   });
 }

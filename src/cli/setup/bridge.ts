@@ -8,6 +8,7 @@ import { rangesOf } from '../../core/pool/network/ranges.ts';
 import { defined, flagError, type Input } from '../parse/input.ts';
 import type { HostInterface, HostRoute } from '../../base/linux/links.ts';
 import { findNetwork, type NewSegment } from './networks.ts';
+import type { Programs } from './programs.ts';
 import { bindingLabelOf, readRecord, type SetupSegment } from './record.ts';
 import { setupRefusal } from './steps.ts';
 
@@ -112,12 +113,13 @@ function routedThrough({ addresses }: HostInterface, networks: readonly Network[
 }
 
 /** Returns the notes for the user about a bridge, unless it is already set up. @param more the hypervisor's own notes */
-export function bridgeNotes(segment: SetupSegment, ...more: readonly string[]): string[] {
+export function bridgeNotes(segment: SetupSegment, programs: Programs, ...more: readonly string[]): string[] {
   const { bridge } = segment;
   if (readRecord().segments.some((each) => bindingLabelOf(each) === bindingLabelOf(segment))) return [];
+  const openResolver = `If ${bridge} has a public address, install nftables and run ippool setup upgrade, or dnsmasq resolves names for anyone.`;
   return [
     `ippool's range must lie outside the pool of any other DHCP server on ${bridge}, or two devices may get one address.`,
-    `dnsmasq resolves names for anyone who can reach ${bridge}. If its address is public, let only the VMs' subnet reach port 53.`,
+    ...(programs.find('nft') === undefined ? [openResolver] : []),
     ...more,
   ];
 }

@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import type { Binding } from '../../features/hypervisors/agent/settings.ts';
+import { DNS_RULES_FILE, DNS_TABLE_PREFIX } from '../../features/hypervisors/dnsmasq/dns-rules.ts';
 import { defaultPidFile, findDnsmasq } from '../../features/hypervisors/dnsmasq/process.ts';
 import { configUpgradeSteps, hasDedicatedDomain } from './dnsmasq-config.ts';
 import { changedAt } from './files.ts';
@@ -31,7 +32,33 @@ export async function dnsmasqSteps(segment: SetupSegment, programs: Programs): P
     return isOutdated ? [...upgrades, { text: `Restart the dnsmasq on ${segment.bridge}` }] : [];
   }
   const flags = `--conf-file=${folder}/ippool.conf --interface=${segment.bridge} --except-interface=lo --bind-dynamic`;
-  return [{ text: `Have your service manager run this as root, at every boot and before VMs start: dnsmasq ${flags}` }];
+  const first = `Have your service manager run nft --file ${folder}/${DNS_RULES_FILE}`;
+  return [{ text: `${first}, and then this, as root, at every boot and before VMs start: dnsmasq ${flags}` }];
+}
+
+/** Loads the rules for DNS queries where dnsmasq has started without them, as under an earlier release. The agent must run by then. */
+export async function dnsRuleSteps(segments: readonly SetupSegment[], programs: Programs): Promise<SetupStep[]> {
+  if (programs.find('nft') === undefined) return [];
+
+  const steps: SetupStep[] = [];
+  for (const segment of segments.filter(({ libvirt_network }) => libvirt_network === undefined)) {
+    const { bridge } = segment;
+    const unit = dnsmasqUnit(bridge, programs);
+    const loadsRules =
+      unit
+        .text('planned')
+        .match(/^ExecStartPre=.*/gm)
+        ?.at(-1)
+        ?.endsWith(DNS_RULES_FILE) === true;
+    if (!loadsRules || !(await unit.isActive())) continue;
+    if ((await programs.attempt('nft', 'list', 'table', 'inet', DNS_TABLE_PREFIX + bridge)).isSuccess) continue;
+
+    const run = async () => {
+      await programs.attempt('systemctl', 'reload', unit.name);
+    };
+    steps.push({ text: `Let only the served and the private subnets query dnsmasq on ${bridge}`, run });
+  }
+  return steps;
 }
 
 export async function dnsmasqRemovalSteps(segment: SetupSegment, programs: Programs): Promise<SetupStep[]> {

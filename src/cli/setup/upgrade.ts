@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { DEFAULT_SETTINGS_FILE, readSettings } from '../../features/hypervisors/agent/settings.ts';
 import { agentUnit } from './agent.ts';
 import { checksumMoveSteps, checksumSteps, checksumUnit } from './checksums.ts';
-import { dnsmasqUnit } from './dnsmasq.ts';
+import { dnsmasqUnit, dnsRuleSteps } from './dnsmasq.ts';
 import { repointingSteps, shadowingProgram } from './installation.ts';
 import { allHooks, planHooks } from './libvirt/hooks.ts';
 import { isOurService, planServiceUpgrade } from './local-service.ts';
@@ -44,6 +44,7 @@ export async function planUpgrade(programs: Programs): Promise<StepPlan> {
     isBound && existsSync(DEFAULT_SETTINGS_FILE) ? await planExactNames() : planOf([]),
     planOf(await agentUpgradeSteps(programs)),
     planOf(others.flatMap((unit) => unit.updateSteps())),
+    planOf(await dnsRuleSteps(record.segments, programs)),
     planOf(allHooks().flatMap(repointingSteps)),
     isBound && existsSync(DEFAULT_SETTINGS_FILE) ? await planHookUpgrade(programs) : planOf([]),
     node,

@@ -1,4 +1,5 @@
 // Reads the IPv4 firewall of this host, in a form that iptables, nft, and ipset can load again.
+import { DNS_TABLE_PREFIX } from '../../../features/hypervisors/dnsmasq/dns-rules.ts';
 import { readTextIfExists } from '../../setup/files.ts';
 import type { Programs } from '../../setup/programs.ts';
 
@@ -46,6 +47,8 @@ async function readNftables(programs: Programs): Promise<Dump[]> {
   const dumps: Dump[] = [];
   const tables = (await programs.run('nft', 'list', 'tables')).matchAll(/^table (ip|inet) (\S+)$/gm);
   for (const [, family = '', name = ''] of tables) {
+    // Our own table drops nothing that guests send, and must not pass for a firewall.
+    if (name.startsWith(DNS_TABLE_PREFIX)) continue;
     const { isSuccess, stdout, stderr } = await programs.attempt('nft', 'list', 'table', family, name);
     if (!isSuccess) throw new Error(`nft cannot list the table ${name}: ${stderr.trim()}`);
     const section = saved.split(/^(?=\*)/m).find((each) => family === 'ip' && each.startsWith(`*${name}\n`));

@@ -104,7 +104,7 @@ export class LibvirtSetup implements SetupHypervisor {
 
   async planSegment(segment: SetupSegment, domain?: string): ReturnType<SetupHypervisor['planSegment']> {
     const { libvirt_network: name, bridge, former_dhcp } = segment;
-    if (name === undefined) return { steps: [], used: [], notes: bridgeNotes(segment) };
+    if (name === undefined) return { steps: [], used: [], notes: bridgeNotes(segment, this.#programs) };
 
     const network = await this.#find(name);
     const start = this.#startStep(name);

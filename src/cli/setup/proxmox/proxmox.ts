@@ -96,7 +96,7 @@ export class Proxmox implements SetupHypervisor {
     const note = this.#servesAll
       ? `Every VM and container on ${segment.bridge} gets an address. To leave one out, give it the tag ${IGNORE_TAG}.`
       : `Only guests with the hookscript get addresses. Add --all-guests, or set it on each VM or template: qm set VMID --hookscript ${HOOKSCRIPT}`;
-    return Promise.resolve({ steps: [], used: [], notes: bridgeNotes(segment, note) });
+    return Promise.resolve({ steps: [], used: [], notes: bridgeNotes(segment, this.#programs, note) });
   }
 
   existingVms(segment: SetupSegment): ReturnType<SetupHypervisor['existingVms']> {

@@ -262,5 +262,6 @@ function openDnsmasq(binding: Binding): Promise<SegmentDnsmasq> {
   // systemd-resolved also sends a libvirt network's reverse queries to its dnsmasq, which must not send them back.
   const hasLocalReverse = dedicated_domain !== undefined && libvirt_network !== undefined;
   const own = { pidFile: pid_file, leasesFile: leases_file, localDomain: dedicated_domain, hasLocalReverse };
-  return Dnsmasq.open(dnsmasq, own, restartDnsmasqCommand(binding));
+  const bridge = libvirt_network === undefined ? binding.bridge : undefined;
+  return Dnsmasq.open(dnsmasq, { ...own, bridge }, restartDnsmasqCommand(binding));
 }

@@ -11,6 +11,8 @@ export interface OwnSettings {
   readonly localDomain?: string | undefined;
   /** Whether reverse queries for the subnets are never forwarded. */
   readonly hasLocalReverse?: boolean | undefined;
+  /** The plain bridge on which dnsmasq listens, if that is known. */
+  readonly bridge?: string | undefined;
 }
 
 /** A subnet, and the settings that its guests get. Addresses of the other family are ignored. */

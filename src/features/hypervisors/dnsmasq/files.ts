@@ -6,6 +6,7 @@ import { parseAddress } from '../../../base/net/address.ts';
 import { type Cidr, contains, formatCidr, overlaps, parseCidr } from '../../../base/net/cidr.ts';
 import { DnsDomains } from '../../../base/net/host-name.ts';
 import { filesPerBatch, isReloadCheaper } from './cost.ts';
+import { DNS_RULES_FILE, dnsRulesText } from './dns-rules.ts';
 import type { DnsmasqEntry, DnsmasqSubnet, OwnSettings } from './entry.ts';
 import {
   createDnsmasqFolder,
@@ -71,6 +72,7 @@ interface Edit {
  *
  *     DIR/ippool.conf    the subnets, and the paths below
  *     DIR/tags.conf      the tags of MACs and firmware; only an upgrade of ippool changes it
+ *     DIR/dns.nft        who may send DNS queries; see dns-rules.ts
  *     DIR/local-names    the names that dnsmasq does not forward; see local-names.ts
  *     DIR/options/       a file for each subnet, and for each address whose NIC has options of its own
  *     DIR/dhcp/          a file for each address that DHCP offers
@@ -357,10 +359,19 @@ export class Files {
    * so that an upgrade needs no restart of dnsmasq.
    */
   #updateConfig(): void {
+    this.#updateDnsRules();
     const current = readIfExists(this.configPath);
     if (current === configText(this.#dir, this.#subnets, this.#own) && !this.needsTags) return;
     const text = this.#configAfter(current);
     if (text !== current) writeNoticed(this.configPath, text);
+  }
+
+  #updateDnsRules(): void {
+    const { bridge } = this.#own;
+    if (bridge === undefined) return;
+    const path = join(this.#dir, DNS_RULES_FILE);
+    const text = dnsRulesText(bridge, this.#subnets);
+    if (text !== readIfExists(path)) writeNoticed(path, text);
   }
 
   #writeSubnets(onChange: (change: DnsmasqChange) => void): void {
