@@ -1,7 +1,7 @@
 # Three nodes, and three members of etcd.
 # docs/operate/kubernetes.md says how to use it. `npm run manifests` writes it, from the chart.
 ---
-# etcd has no passwords here: only ippool and the other members may connect.
+# Only ippool and the other members may connect.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -149,11 +149,13 @@ spec:
     matchLabels:
       app.kubernetes.io/name: ippool-etcd
       app.kubernetes.io/instance: ippool
+      ippool/etcd: tls
   template:
     metadata:
       labels:
         app.kubernetes.io/name: ippool-etcd
         app.kubernetes.io/instance: ippool
+        ippool/etcd: tls
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
@@ -181,11 +183,11 @@ spec:
           args:
             - --name=$(POD_NAME)
             - --data-dir=/var/lib/etcd/data
-            - --listen-client-urls=http://0.0.0.0:2379
-            - --advertise-client-urls=http://$(POD_NAME).ippool-etcd:2379
-            - --listen-peer-urls=http://0.0.0.0:2380
-            - --initial-advertise-peer-urls=http://$(POD_NAME).ippool-etcd:2380
-            - --initial-cluster=ippool-etcd-0=http://ippool-etcd-0.ippool-etcd:2380,ippool-etcd-1=http://ippool-etcd-1.ippool-etcd:2380,ippool-etcd-2=http://ippool-etcd-2.ippool-etcd:2380
+            - --listen-client-urls=https://0.0.0.0:2379
+            - --advertise-client-urls=https://$(POD_NAME).ippool-etcd:2379
+            - --listen-peer-urls=https://0.0.0.0:2380
+            - --initial-advertise-peer-urls=https://$(POD_NAME).ippool-etcd:2380
+            - --initial-cluster=ippool-etcd-0=https://ippool-etcd-0.ippool-etcd:2380,ippool-etcd-1=https://ippool-etcd-1.ippool-etcd:2380,ippool-etcd-2=https://ippool-etcd-2.ippool-etcd:2380
             - --initial-cluster-state=$(INITIAL_STATE)
             - --initial-cluster-token=ippool
             - --listen-metrics-urls=http://0.0.0.0:2381
@@ -193,11 +195,26 @@ spec:
             - --auto-compaction-retention=5m
             - --quota-backend-bytes=4294967296
             - --log-level=warn
+            - --cert-file=/run/secrets/etcd/tls.crt
+            - --key-file=/run/secrets/etcd/tls.key
+            - --trusted-ca-file=/run/secrets/etcd/ca.crt
+            - --client-cert-auth
+            - --peer-cert-file=/run/secrets/etcd/tls.crt
+            - --peer-key-file=/run/secrets/etcd/tls.key
+            - --peer-trusted-ca-file=/run/secrets/etcd/ca.crt
+            - --peer-client-cert-auth
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - name: INITIAL_STATE
               valueFrom: { configMapKeyRef: { name: ippool-etcd, key: initialState } }
+            # The certificate suffices. Otherwise, a member would refuse a new pod until DNS has its address. etcd 3.6 renames the setting.
+            - { name: ETCD_EXPERIMENTAL_PEER_SKIP_CLIENT_SAN_VERIFICATION, value: 'true' }
+            # For etcdctl in `kubectl exec`.
+            - { name: ETCDCTL_ENDPOINTS, value: 'https://localhost:2379' }
+            - { name: ETCDCTL_CACERT, value: /run/secrets/etcd/ca.crt }
+            - { name: ETCDCTL_CERT, value: /run/secrets/etcd/tls.crt }
+            - { name: ETCDCTL_KEY, value: /run/secrets/etcd/tls.key }
           ports:
             - name: client
               containerPort: 2379
@@ -239,6 +256,12 @@ spec:
           volumeMounts:
             - name: data
               mountPath: /var/lib/etcd
+            - name: etcd-tls
+              mountPath: /run/secrets/etcd
+              readOnly: true
+      volumes:
+        - name: etcd-tls
+          secret: { secretName: ippool-etcd-tls, defaultMode: 288 }
   volumeClaimTemplates:
     - metadata:
         name: data
@@ -263,11 +286,13 @@ spec:
     matchLabels:
       app.kubernetes.io/name: ippool
       app.kubernetes.io/instance: ippool
+      ippool/etcd: tls
   template:
     metadata:
       labels:
         app.kubernetes.io/name: ippool
         app.kubernetes.io/instance: ippool
+        ippool/etcd: tls
     spec:
       serviceAccountName: ippool
       # ippool does not call Kubernetes. Clouds add the tokens of their own to the pod.
@@ -298,7 +323,10 @@ spec:
           args:
             - serve
             - --admin-token-file=/run/secrets/ippool/token
-            - '--etcd=http://ippool-etcd-0.ippool-etcd:2379,http://ippool-etcd-1.ippool-etcd:2379,http://ippool-etcd-2.ippool-etcd:2379'
+            - '--etcd=https://ippool-etcd-0.ippool-etcd:2379,https://ippool-etcd-1.ippool-etcd:2379,https://ippool-etcd-2.ippool-etcd:2379'
+            - '--etcd-ca=/run/secrets/etcd/ca.crt'
+            - '--etcd-cert=/run/secrets/etcd/tls.crt'
+            - '--etcd-key=/run/secrets/etcd/tls.key'
             - --node-id=$(POD_NAME)
             - --advertise-url=http://$(POD_NAME).ippool-nodes.$(NAMESPACE).svc:8080
           # It listens before it has read its data, and is alive from then on. An exhausted network changes neither probe.
@@ -338,7 +366,13 @@ spec:
               valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
             # For commands in `kubectl exec`.
             - name: IPPOOL_ETCD
-              value: 'http://ippool-etcd-0.ippool-etcd:2379,http://ippool-etcd-1.ippool-etcd:2379,http://ippool-etcd-2.ippool-etcd:2379'
+              value: 'https://ippool-etcd-0.ippool-etcd:2379,https://ippool-etcd-1.ippool-etcd:2379,https://ippool-etcd-2.ippool-etcd:2379'
+            - name: IPPOOL_ETCD_CA
+              value: '/run/secrets/etcd/ca.crt'
+            - name: IPPOOL_ETCD_CERT
+              value: '/run/secrets/etcd/tls.crt'
+            - name: IPPOOL_ETCD_KEY
+              value: '/run/secrets/etcd/tls.key'
           ports:
             - name: http
               containerPort: 8080
@@ -357,8 +391,15 @@ spec:
             - name: admin-token
               mountPath: /run/secrets/ippool
               readOnly: true
+            - name: etcd-tls
+              mountPath: /run/secrets/etcd
+              readOnly: true
       volumes:
         - name: admin-token
           secret:
             defaultMode: 288
             secretName: ippool-admin
+        - name: etcd-tls
+          secret:
+            defaultMode: 288
+            secretName: ippool-etcd-tls

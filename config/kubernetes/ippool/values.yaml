@@ -28,7 +28,9 @@ tls: # a Secret of type kubernetes.io/tls; the port then accepts https only
 etcd:
   included: false # three members beside the nodes
   endpoints: [] # or an etcd that you run
-  tls: '' # Secret with ca.crt, tls.crt, and tls.key for these endpoints
+  tls: '' # Secret with ca.crt, tls.crt, and tls.key; for the included members, the chart creates one unless you name yours
+  # If true, the included members have no TLS, and admit every pod that reaches them.
+  # insecure: false
   image: quay.io/coreos/etcd:v3.5.33
   initialState: new # `existing` while a member is replaced
   volume:

@@ -27,7 +27,9 @@ export async function render(values: readonly string[]): Promise<string> {
 export async function manifestText(name: (typeof MANIFESTS)[number]): Promise<string> {
   const values = `${FOLDER}values/${name}.yaml`;
   const [about = ''] = readFileSync(values, 'utf8').split('\n');
-  const objects = (await render(['--values', values])).replaceAll(/^# Source: .*\n/gm, '');
+  // A manifest must not contain a key, so it names a Secret that the user creates.
+  const secret = name === 'cluster' ? ['--set', 'etcd.tls=ippool-etcd-tls'] : [];
+  const objects = (await render(['--values', values, ...secret])).replaceAll(/^# Source: .*\n/gm, '');
   const text = `${about}\n# docs/operate/kubernetes.md says how to use it. \`npm run manifests\` writes it, from the chart.\n${objects}`;
   const filepath = `${FOLDER}${name}.yaml`;
   return format(text, { ...(await resolveConfig(filepath)), filepath });

@@ -64,7 +64,7 @@ describe('config/kubernetes', { skip: missingHelm() }, () => {
     assert.deepEqual(faultsOfFields(rendered), []);
   });
 
-  it('the Helm chart can give its pods an AWS or Azure workload identity, and creates no Kubernetes Secret', async () => {
+  it('the Helm chart can give its pods an AWS or Azure workload identity, and no manifest contains a Secret', async () => {
     const objects = objectsIn(await render(['--values', FULL]));
     const { metadata } = objects.find(({ kind }) => kind === 'ServiceAccount') ?? assert.fail();
     assert.match(metadata.annotations?.['eks.amazonaws.com/role-arn'] ?? '', /^arn:/);
@@ -109,10 +109,24 @@ describe('config/kubernetes', { skip: missingHelm() }, () => {
 
   it('a change of etcd.initialState reaches a ConfigMap, and restarts no pod', async () => {
     const before = manifests.find(({ name }) => name === 'cluster')!.objects;
-    const after = await objectsOf('cluster', 'etcd.initialState=existing');
+    const after = await objectsOf('cluster', 'etcd.initialState=existing,etcd.tls=ippool-etcd-tls');
     assert.deepEqual(statefulSets(after), statefulSets(before));
     assert.deepEqual(after.find(({ kind }) => kind === 'ConfigMap')?.data, { initialState: 'existing' });
   });
+
+  it(
+    'with etcd.insecure, the members are those of the previous release, so that an upgrade restarts none',
+    { skip: missingProgram(previousRelease) },
+    async () => {
+      const values = ['--values', `${FOLDER}values/cluster.yaml`, '--set', 'etcd.image=etcd'];
+      const membersIn = (text: string) =>
+        statefulSets(objectsIn(text)).find(({ metadata }) => metadata?.name === 'ippool-etcd');
+      assert.deepEqual(
+        membersIn(await render([...values, '--set', 'etcd.insecure=true'])),
+        membersIn(await helm(['template', 'ippool', previousRelease('config/kubernetes/ippool'), ...values])),
+      );
+    },
+  );
 
   it('a value sets how long a pod may take to stop, and the sample sidecar has time to stop its VMs', () => {
     const seconds = manifests.map(({ objects }) => podOf(objects).terminationGracePeriodSeconds);
@@ -184,8 +198,8 @@ describe('config/kubernetes', { skip: missingHelm() }, () => {
       cpSync(CHART, chart, { recursive: true });
       cpSync(previousRelease('config/kubernetes/ippool/values.yaml'), join(chart, 'values.yaml'));
 
-      // A release may update etcd.
-      const sameEtcd = ['--set', 'etcd.image=etcd'];
+      // A release may update etcd, and a new certificate would differ each time.
+      const sameEtcd = ['--set', 'etcd.image=etcd,etcd.tls=certificate'];
       for (const file of [FULL, ...MANIFESTS.map((name) => `${FOLDER}values/${name}.yaml`)]) {
         const values = ['--values', file, ...sameEtcd];
         assert.equal(await helm(['template', 'ippool', chart, ...values]), await render(values));

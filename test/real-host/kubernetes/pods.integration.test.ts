@@ -9,6 +9,8 @@ import { type Form, Installation, PAGE } from './installation.ts';
 
 const [, [INSTALL], [APPLY]] = shellBlocks(PAGE, '## Start');
 const [UPGRADE] = shellBlocks(PAGE, '## Upgrade');
+const [CREATE_ETCD_CERTIFICATE] = shellBlocks(PAGE, '## The certificate of etcd');
+const [SWITCH_TO_TLS] = shellBlocks(PAGE, '## Give etcd certificates');
 const [BACK_UP, RESTORE_VOLUME, RESTORE_ETCD, START] = shellBlocks(PAGE, '## Back up and restore');
 const [[NAME_MEMBERS, REPLACE_MEMBER]] = shellBlocks(PAGE, '## Replace an etcd member');
 const FORMS = ['single', 'cluster', 'sidecar'] as const;
@@ -26,6 +28,11 @@ async function installReleased(cluster: Cluster, form: Form, namespace: string):
   site.hasReleasedHook = true;
   return site;
 }
+
+const applyOnOneMachine = APPLY.replace('sed ', "sed -e 's,kubernetes.io/hostname,absent,' -e ");
+/** Adapts a line of the manual to an etcd that stays without TLS. */
+const withoutTls = (line: string) =>
+  line.replaceAll('--reuse-values', '$& --set etcd.insecure=true').replaceAll('https://', 'http://');
 
 if (IS_FULL_SIZE) describe('ippool in Kubernetes', { skip: missingCluster() }, testInPods);
 
@@ -66,8 +73,9 @@ function testInPods(): void {
       site = await installReleased(cluster, form, `released-${form}`);
       await site.startVm();
 
+      if (form === 'cluster') await assertUpgradeStops();
       const upgrade = async () => {
-        await site.run(...UPGRADE);
+        await site.run(...UPGRADE.map((line) => (form === 'cluster' ? withoutTls(line) : line)));
         await site.untilRolledOut();
       };
       await (form === 'cluster' ? site.whileVmsStart(upgrade) : upgrade());
@@ -79,13 +87,37 @@ function testInPods(): void {
     });
   }
 
+  it("the manual's steps give certificates to the etcd of the previous release, and keep every address", async () => {
+    site = await installReleased(cluster, 'cluster', 'released-tls');
+    await site.startVm();
+    assert.match(await keysForStranger(), /ippool/);
+
+    await site.run(...SWITCH_TO_TLS);
+    await site.untilRolledOut();
+    await site.startVm();
+    await assertThreeMembers();
+    assert.equal(await keysForStranger(), '');
+    await assert.rejects(site.run(withoutTls(UPGRADE[0])), /remove the value etcd.insecure/);
+  });
+
+  it("the cluster's manifest starts with the manual's certificate", async () => {
+    site = await Installation.make(
+      cluster,
+      'cluster',
+      'own-certificate',
+      [...CREATE_ETCD_CERTIFICATE, applyOnOneMachine].join(' && '),
+    );
+    await site.startVm();
+    await assertThreeMembers();
+  });
+
   it('a dead etcd member of the chart of the previous release is replaced while VMs start', async () => {
     site = await installReleased(cluster, 'cluster', 'released-member');
     await site.startVm();
     await loseMember();
 
     await site.whileVmsStart(async () => {
-      await site.run(NAME_MEMBERS, REPLACE_MEMBER);
+      await site.run(NAME_MEMBERS, withoutTls(REPLACE_MEMBER));
       await site.untilRolledOut();
     });
     await assertThreeMembers();
@@ -108,6 +140,28 @@ function testInPods(): void {
       await site.assertHealthy();
       await site.run(...BACK_UP);
     });
+  }
+
+  /** Asserts that neither Helm nor the manifest changes the pods of an etcd without TLS. */
+  async function assertUpgradeStops(): Promise<void> {
+    const generations = `kubectl get statefulset -o 'jsonpath={..generation}'`;
+    const state = () => site.run(generations, 'helm history ippool', 'kubectl get secret --output name');
+    const earlier = await state();
+    await assert.rejects(site.run(...UPGRADE), /Nothing was changed.*Give etcd certificates/);
+    await assert.rejects(
+      site.run(`${APPLY} --dry-run=server`),
+      /"ippool".*Forbidden[^]*"ippool-etcd".*Forbidden|"ippool-etcd".*Forbidden[^]*"ippool".*Forbidden/,
+    );
+    assert.equal(await state(), earlier);
+  }
+
+  /** Returns what etcdctl reads without a certificate, at either port and with either scheme. */
+  function keysForStranger(): Promise<string> {
+    const get = `/srv/etcd/usr/bin/etcdctl --insecure-skip-tls-verify --command-timeout 2s get --prefix --keys-only ''`;
+    return site.run(
+      `ip=$(kubectl get pod ippool-etcd-0 -o 'jsonpath={.status.podIP}')`,
+      `for url in http{,s}://$ip:{2379,2380}; do ${get} --endpoints $url 2>/dev/null || true; done`,
+    );
   }
 
   async function loseMember(): Promise<void> {

@@ -36,13 +36,13 @@ tls-key: /run/secrets/tls/tls.key
 {{- if .Values.etcd.included }}
 {{- $members := list }}
 {{- range until 3 }}
-{{- $members = append $members (printf "http://%s:2379" (include "ippool.etcd.member" (merge (dict "number" .) $))) }}
+{{- $members = append $members (printf "%s://%s:2379" (include "ippool.etcd.scheme" $) (include "ippool.etcd.member" (merge (dict "number" .) $))) }}
 {{- end }}
 etcd: {{ join "," $members }}
 {{- else if .Values.etcd.endpoints }}
 etcd: {{ join "," .Values.etcd.endpoints | quote }}
 {{- end }}
-{{- if .Values.etcd.tls }}
+{{- if include "ippool.etcd.secret" . }}
 etcd-ca: /run/secrets/etcd/ca.crt
 etcd-cert: /run/secrets/etcd/tls.crt
 etcd-key: /run/secrets/etcd/tls.key
@@ -173,7 +173,7 @@ volumeMounts:
     mountPath: /run/secrets/tls
     readOnly: true
   {{- end }}
-  {{- if .Values.etcd.tls }}
+  {{- if include "ippool.etcd.secret" . }}
   - name: etcd-tls
     mountPath: /run/secrets/etcd
     readOnly: true

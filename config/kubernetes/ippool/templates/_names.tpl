@@ -12,6 +12,32 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{ .Release.Name }}-etcd-{{ .number }}.{{ .Release.Name }}-etcd
 {{- end }}
 
+{{- /* Not empty if the chart's own etcd requires certificates. */ -}}
+{{- define "ippool.etcd.hasTls" -}}
+{{- if and .Values.etcd.included (not .Values.etcd.insecure) }}true{{ end }}
+{{- end }}
+
+{{- define "ippool.etcd.scheme" -}}
+http{{ if include "ippool.etcd.hasTls" . }}s{{ end }}
+{{- end }}
+
+{{- /* The name of the Secret with the certificates for etcd, if there is one. */ -}}
+{{- define "ippool.etcd.secret" -}}
+{{- if include "ippool.etcd.hasTls" . }}{{ .Values.etcd.tls | default (printf "%s-etcd-tls" .Release.Name) }}
+{{- else if not .Values.etcd.included }}{{ .Values.etcd.tls }}
+{{- end }}
+{{- end }}
+
+{{- /*
+A label for the selectors of both StatefulSets. Kubernetes refuses to change a selector, so even `kubectl apply` cannot turn TLS on or off
+under running pods.
+*/ -}}
+{{- define "ippool.etcd.tlsLabel" -}}
+{{- if include "ippool.etcd.hasTls" . }}
+ippool/etcd: tls
+{{- end }}
+{{- end }}
+
 {{- /* Where the data are: in a volume, in etcd, or in postgres. */ -}}
 {{- define "ippool.store" -}}
 {{- $places := list -}}

@@ -1,10 +1,13 @@
 {{- if .Values.etcd.included }}
 {{- $name := printf "%s-etcd" .Release.Name }}
 {{- $labels := include "ippool.etcd.labels" . }}
+{{- $podLabels := print $labels (include "ippool.etcd.tlsLabel" .) }}
+{{- $secret := include "ippool.etcd.secret" . }}
+{{- $scheme := include "ippool.etcd.scheme" . }}
 {{- $members := list }}
 {{- range until 3 }}
 {{- $host := include "ippool.etcd.member" (merge (dict "number" .) $) }}
-{{- $members = append $members (printf "%s-%d=http://%s:2380" $name . $host) }}
+{{- $members = append $members (printf "%s-%d=%s://%s:2380" $name . $scheme $host) }}
 {{- end }}
 # A member reads this when it starts with an empty volume. In the pod template, a change would restart the healthy members too.
 apiVersion: v1
@@ -29,11 +32,11 @@ spec:
   podManagementPolicy: Parallel
   selector:
     matchLabels:
-      {{- $labels | nindent 6 }}
+      {{- $podLabels | nindent 6 }}
   template:
     metadata:
       labels:
-        {{- $labels | nindent 8 }}
+        {{- $podLabels | nindent 8 }}
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
@@ -57,10 +60,10 @@ spec:
           args:
             - --name=$(POD_NAME)
             - --data-dir=/var/lib/etcd/data
-            - --listen-client-urls=http://0.0.0.0:2379
-            - --advertise-client-urls=http://$(POD_NAME).{{ $name }}:2379
-            - --listen-peer-urls=http://0.0.0.0:2380
-            - --initial-advertise-peer-urls=http://$(POD_NAME).{{ $name }}:2380
+            - --listen-client-urls={{ $scheme }}://0.0.0.0:2379
+            - --advertise-client-urls={{ $scheme }}://$(POD_NAME).{{ $name }}:2379
+            - --listen-peer-urls={{ $scheme }}://0.0.0.0:2380
+            - --initial-advertise-peer-urls={{ $scheme }}://$(POD_NAME).{{ $name }}:2380
             - --initial-cluster={{ join "," $members }}
             - --initial-cluster-state=$(INITIAL_STATE)
             - --initial-cluster-token={{ .Release.Name }}
@@ -69,11 +72,28 @@ spec:
             - --auto-compaction-retention=5m
             - --quota-backend-bytes=4294967296
             - --log-level=warn
+            {{- if $secret }}
+            {{- range list "" "peer-" }}
+            - --{{ . }}cert-file=/run/secrets/etcd/tls.crt
+            - --{{ . }}key-file=/run/secrets/etcd/tls.key
+            - --{{ . }}trusted-ca-file=/run/secrets/etcd/ca.crt
+            - --{{ . }}client-cert-auth
+            {{- end }}
+            {{- end }}
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - name: INITIAL_STATE
               valueFrom: { configMapKeyRef: { name: {{ $name }}, key: initialState } }
+            {{- if $secret }}
+            # The certificate suffices. Otherwise, a member would refuse a new pod until DNS has its address. etcd 3.6 renames the setting.
+            - { name: ETCD_EXPERIMENTAL_PEER_SKIP_CLIENT_SAN_VERIFICATION, value: 'true' }
+            # For etcdctl in `kubectl exec`.
+            - { name: ETCDCTL_ENDPOINTS, value: 'https://localhost:2379' }
+            - { name: ETCDCTL_CACERT, value: /run/secrets/etcd/ca.crt }
+            - { name: ETCDCTL_CERT, value: /run/secrets/etcd/tls.crt }
+            - { name: ETCDCTL_KEY, value: /run/secrets/etcd/tls.key }
+            {{- end }}
           ports:
             - name: client
               containerPort: 2379
@@ -108,6 +128,14 @@ spec:
           volumeMounts:
             - name: data
               mountPath: /var/lib/etcd
+      {{- if $secret }}
+            - name: etcd-tls
+              mountPath: /run/secrets/etcd
+              readOnly: true
+      volumes:
+        - name: etcd-tls
+          secret: { secretName: {{ $secret }}, defaultMode: 288 }
+      {{- end }}
   volumeClaimTemplates:
     - {{ include "ippool.claim" .Values.etcd.volume | nindent 6 | trim }}
 ---
@@ -141,7 +169,7 @@ spec:
     matchLabels:
       {{- $labels | nindent 6 }}
 ---
-# etcd has no passwords here: only ippool and the other members may connect.
+# Only ippool and the other members may connect.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -1,6 +1,7 @@
 {{- $store := include "ippool.store" . }}
 {{- $isCluster := include "ippool.isCluster" . }}
 {{- $labels := include "ippool.labels" . }}
+{{- $podLabels := print $labels (include "ippool.etcd.tlsLabel" .) }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -13,11 +14,11 @@ spec:
   podManagementPolicy: Parallel
   selector:
     matchLabels:
-      {{- $labels | nindent 6 }}
+      {{- $podLabels | nindent 6 }}
   template:
     metadata:
       labels:
-        {{- $labels | nindent 8 }}
+        {{- $podLabels | nindent 8 }}
         {{- with .Values.podLabels }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
@@ -62,7 +63,7 @@ spec:
       containers:
         - {{ include "ippool.container" . | nindent 10 | trim }}
       {{- end }}
-      {{- $secrets := dict "tls" .Values.tls.secret "etcd-tls" .Values.etcd.tls }}
+      {{- $secrets := dict "tls" .Values.tls.secret "etcd-tls" (include "ippool.etcd.secret" .) }}
       {{- if not .Values.hypervisor.containers }}{{ $_ := set $secrets "admin-token" .Values.adminToken.secret }}{{ end }}
       {{- $volumes := .Values.hypervisor.volumes }}
       {{- range $name, $secret := $secrets }}
