@@ -50,7 +50,7 @@ export interface HistoryQuery extends PlacementQuery {
   readonly limit?: number | undefined;
 }
 
-export interface ImportRequest extends Readonly<Pick<ImportBody, 'outside_ranges' | 'in_reservation'>> {
+export interface ImportRequest extends Readonly<Pick<ImportBody, 'outside_ranges' | 'in_reservation' | 'in_use'>> {
   readonly networks?: readonly NetworkRequest[];
   readonly allocations?: readonly BulkItem[];
   readonly accounts?: ImportBody['accounts'];

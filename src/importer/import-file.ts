@@ -8,7 +8,8 @@
  *              layout.ts combines the choices into a `TableLayout`, and safeguards.ts limits the harm of a wrong one.
  * - rows/      converts tables (table-rows.ts), static hosts, and JSON into `FileRows`.
  * - checks/    compares the rows with each other and with the service: its networks (known-networks.ts), its refusals (row-check.ts), and
- *              the devices that the import would replace (stored-devices.ts). unused-addresses.ts then names every other address.
+ *              the devices that the import would replace (stored-devices.ts). unused-addresses.ts then finds every other address,
+ *              and reservations.ts keeps those from VMs.
  * - requests/  divides rows or an export into requests, sends them, and adds up the outcome.
  */
 

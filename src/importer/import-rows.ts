@@ -8,6 +8,8 @@ import { type ImportClient, runImport } from './requests/import-run.ts';
 import { describeStop } from './requests/outcome.ts';
 import { matchHosts } from './checks/known-hosts.ts';
 import { KnownNetworks } from './checks/known-networks.ts';
+import { RepeatedRows } from './checks/repeated-rows.ts';
+import { planReservations } from './checks/reservations.ts';
 import { rivalsOf } from './checks/rivals.ts';
 import { checkBatch } from './checks/row-check.ts';
 import { Totals } from './requests/totals.ts';
@@ -19,6 +21,7 @@ export interface RowImportOptions {
   readonly client: ImportClient;
   readonly file: string;
   readonly isStrict: ReadChoices['isStrict'];
+  readonly reserve?: ReadChoices['reserve'];
   readonly warn: Warn;
   /** Starts to show the progress of a step. */
   readonly progress: (rows: number, what: string) => Promise<Progress>;
@@ -45,6 +48,7 @@ export async function checkRows(rows: FileRows, options: RowImportOptions): Prom
     isLenient: !(isStrict ?? rows.hasOwnFormat),
     isStrict,
     expendable,
+    repeated: new RepeatedRows(rows),
     nicOf: nicNamer(rows),
   };
   const totals = new Totals();
@@ -78,8 +82,10 @@ export async function checkRows(rows: FileRows, options: RowImportOptions): Prom
 
   await networks.checkGateways(totals, warn);
   await networks.suggestMissing();
-  if (totals.refused.length === 0) await compareWithStored(rows, client, networks);
-  await networks.listUnusedAddresses(totals);
+  if (totals.refused.length > 0) return totals;
+
+  await compareWithStored(rows, client, networks);
+  await planReservations(rows, totals, await networks.findUnusedAddresses(), options);
   return totals;
 }
 
@@ -108,7 +114,8 @@ export async function importRows(rows: FileRows, options: RowImportOptions): Pro
 
 function countOf(batches: readonly ImportBatch[]): number {
   return batches.reduce(
-    (sum, each) => sum + each.allocations.length + (each.isRepeating ? 0 : each.networks.length),
+    (sum, each) =>
+      sum + each.allocations.length + (each.reservations?.length ?? 0) + (each.isRepeating ? 0 : each.networks.length),
     0,
   );
 }

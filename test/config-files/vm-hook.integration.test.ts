@@ -113,7 +113,7 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
     const { stdout, stderr } = await hookWith(env, 'start', 'vm-dual');
     assert.match(
       stdout,
-      /^IP='10\.9\.8\.\d'\nGATEWAY='10\.9\.8\.1'\nPREFIX_LENGTH=29\nNETWORK='10\.9\.8\.0\/29'\nIP_2='fd00:9::1'\nGATEWAY_2=''\nPREFIX_LENGTH_2=64\nNETWORK_2='fd00:9::\/64'\n$/,
+      /^IP='10\.9\.8\.\d'\nGATEWAY='10\.9\.8\.1'\nPREFIX_LENGTH=29\nNETWORK='10\.9\.8\.0\/29'\nIP_2='fd00:9::2'\nGATEWAY_2=''\nPREFIX_LENGTH_2=64\nNETWORK_2='fd00:9::\/64'\n$/,
       stderr,
     );
     const list = async () => (await fetch(`${server.url}/api/v1/allocations?vm_id=vm-dual`)).json();
@@ -217,7 +217,7 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
     await client.networks.add({
       name: 'rented',
       cidr: '10.7.0.0/29',
-      fixed_macs: { '10.7.0.1': '00:50:56:00:00:01' },
+      fixed_macs: { '10.7.0.2': '00:50:56:00:00:01' },
     });
     await client.allocations.create({ network: 'default', vm_id: 'labeled', labels: { fixed_mac: 'aa' } });
     const start = async (vm: string, IPPOOL_NETWORK: string) =>

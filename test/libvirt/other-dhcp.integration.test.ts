@@ -28,9 +28,16 @@ describe('a bridge with another DHCP server', { skip: missingHypervisor() }, () 
       .map(({ level, what, remedy = '' }) => `${level}: ${what} → ${remedy}`)
       .join('\n');
 
-  it('setup libvirt --dry-run warns if another DHCP server offers an address inside the range that ippool would allocate from', async () => {
-    const output = await ippool(`${SETUP} --range 10.1.0.20-10.1.0.199 --keep-dhcp --dry-run`);
-    assert.match(output, /Warning: The DHCP server 10\.1\.0\.1 offers 10\.1\.0\.\d\d, which is inside ippool's range/);
+  it('setup libvirt --keep-dhcp refuses before its first step if the other DHCP server offers an address inside the range', async () => {
+    for (const flag of ['--dry-run', '']) {
+      const line = `ippool ${SETUP} --range 10.1.0.20-10.1.0.199 --keep-dhcp ${flag}`;
+      const { code, stdout, stderr } = await host.machine.run(line);
+      assert.deepEqual([code, stdout], [1, '']);
+      assert.match(
+        stderr.replaceAll(/\s+/g, ' '),
+        /10\.1\.0\.1 offers 10\.1\.0\.\d\d, which is inside .* another --range/,
+      );
+    }
   });
 
   it('setup warns of another DHCP server on the bridge, and advises using --keep-dhcp or switching that server off', async () => {

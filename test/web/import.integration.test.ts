@@ -34,7 +34,10 @@ describe('the import page', () => {
     await choose('hosts.csv', 'IP,iLO\n10.6.0.5,10.6.0.105');
     await shows('If they are in use, set "iLO" to "Second address"');
     await choose('lab.csv', 'DNS,10.6.0.2\nIP,Name\n10.6.0.5,fir');
-    await shows('10.6.0.2 is only mentioned: if it is in use and not yet recorded, use "Reserve a range"');
+    await shows('10.6.0.2 is only mentioned');
+    await shows('Would import 0 networks, 1 reservation and 1 allocation');
+    await choose('dnsmasq.conf', 'dhcp-range=10.6.0.2,10.6.0.254,255.255.255.0');
+    await shows('set "Reserve other used addresses" in the options to "Only single addresses"');
     await choose('far.csv', 'IP Address\n192.0.2.9');
     await page.getByRole('alert').getByText('no row was understood').waitFor();
     assert.equal(await importButton.isDisabled(), true);
@@ -62,7 +65,7 @@ describe('the import page', () => {
     await shows('turn on "Skip what is invalid" in the options');
     await page.getByText('reservations, strictness').click();
     await page.getByLabel('Skip what is invalid').check();
-    await shows('Would import 0 networks and 1 allocation');
+    await shows('Would import 0 networks, 1 reservation and 1 allocation');
     await shows('10.6.0.2 is only mentioned');
   });
 

@@ -5,6 +5,7 @@ import { BulkItem } from './allocations.ts';
 import { EXPORT_VERSION } from './exports.ts';
 import { ALLOCATION_METADATA } from './metadata.ts';
 import { PlainNetworkRequest } from './networks.ts';
+import { ReservationRequest } from './reservations.ts';
 
 // Imports of networks and allocations. An import succeeds or fails as a whole.
 
@@ -17,6 +18,17 @@ const Rows = (name: string) =>
   Type.Optional(
     Type.Array(Type.Unknown(), { maxItems: IMPORT_LIMIT, description: `a list of at most ${IMPORT_LIMIT} ${name}` }),
   );
+
+const InUseRow = Type.Object({
+  range: Type.String({ maxLength: 96, description: 'an address, a range a-b, or a CIDR' }),
+  network: BulkItem.properties.network,
+  vrf: BulkItem.properties.vrf,
+  reason: ReservationRequest.properties.reason,
+  may_fill: Type.Optional(
+    Type.Boolean({ description: 'true or false; true accepts a range that leaves its network no address for a VM' }),
+  ),
+});
+export type InUseRow = Static<typeof InUseRow>;
 
 /** Rows are validated one by one, so that the response can list every invalid row. */
 export const ImportBody = Type.Object(
@@ -44,6 +56,12 @@ export const ImportBody = Type.Object(
     ),
     in_reservation: Type.Optional(
       Type.Boolean({ description: 'true or false; true accepts addresses in reservations that name no VM' }),
+    ),
+    in_use: Type.Optional(
+      Type.Array(InUseRow, {
+        maxItems: IMPORT_LIMIT,
+        description: `a list of at most ${IMPORT_LIMIT} ranges to reserve where a VM could get them; the response calls them reservations`,
+      }),
     ),
     reservations: Rows('reservations'),
     allocations: Rows('allocations'),

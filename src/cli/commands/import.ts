@@ -1,7 +1,7 @@
 import { setImmediate } from 'node:timers/promises';
 import type { Client } from '../../client/client.ts';
 import type { Command, Context } from '../command.ts';
-import { IMPORT_FORMATS, type ReadChoices } from '../../importer/columns/choices.ts';
+import { IMPORT_FORMATS, type ReadChoices, RESERVE_CHOICES } from '../../importer/columns/choices.ts';
 import type { ExportFile } from '../../importer/import-file.ts';
 import type { ImportClient, ImportStop } from '../../importer/requests/import-run.ts';
 import { choicesOf, DATE_FLAGS, MAP_FLAG, RENAME_VRF_FLAG } from '../exchange/read-flags.ts';
@@ -30,6 +30,12 @@ export const importing: Command = {
     RENAME_VRF_FLAG,
     { name: 'add-network', kind: 'list', help: 'CIDRs of missing networks to add for the addresses of the file' },
     { name: 'skip-unnamed', kind: 'switch', help: 'Leave out rows that have only an address' },
+    {
+      name: 'reserve',
+      kind: 'text',
+      choices: RESERVE_CHOICES,
+      help: 'What to reserve of the used addresses that no row imports: all, addresses (no ranges), or none (default: all, but ask before filling a network)',
+    },
     { name: 'set-aside', kind: 'switch', help: 'Also record addresses in reservations that name no VM' },
     {
       name: 'strict',
@@ -92,7 +98,7 @@ async function importFile(context: Context, choices: ReadChoices, warned: readon
 
   const plain = importClientOf(await client());
   const service = input.on('set-aside') ? run.withReservationsOpen(plain) : plain;
-  const options = { client: service, file, isStrict: choices.isStrict, warn, progress };
+  const options = { client: service, file, isStrict: choices.isStrict, reserve: choices.reserve, warn, progress };
   const checked = await checkRows(source, options);
   if (!isDry && !choices.networks && (await acceptsNetworks(out, file, source))) {
     return importFile(context, { ...choices, networks: source.suggestedNetworks }, warnings);

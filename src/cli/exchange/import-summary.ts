@@ -11,6 +11,7 @@ import { describeMissing, withoutRepeats } from '../../importer/checks/missing-n
 import {
   condenseNotes,
   describeNothing,
+  hasInvalid,
   importOutcomeOf,
   importSentenceOf,
   type ListOutcome,
@@ -55,12 +56,17 @@ export async function acceptsNetworks(out: Output, file: string, rows: FileRows)
 export async function reportImport(out: Output, summary: PrintedImport): Promise<number> {
   const { file, totals, rows: source, isDry } = summary;
   const { counts, updated, unchanged } = totals;
-  const { refused, leftOut, allLeftOut, changed, lists } = importOutcomeOf(totals, source);
+  const { refused, leftOut, allLeftOut, changed, reserved, lists } = importOutcomeOf(totals, source);
   const placed = <T extends RowNote>(note: T) => ({ ...note, ...source?.placeOf(note.line) });
   const describe = (note: RowNote) => oneLine(`${describePlace(placed(note))}: ${note.reason}`);
 
   if (out.isJson) {
-    const notes = { changed: changed.map(placed), left_out: allLeftOut.map(placed), refused: refused.map(placed) };
+    const notes = {
+      changed: changed.map(placed),
+      reserved: reserved.map(placed),
+      left_out: allLeftOut.map(placed),
+      refused: refused.map(placed),
+    };
     await out.json({
       dry_run: isDry,
       ...counts,
@@ -77,6 +83,7 @@ export async function reportImport(out: Output, summary: PrintedImport): Promise
     const shown = (notes: readonly RowNote[]) => (out.isForPeople ? condenseNotes(notes) : notes);
     for (const note of shown(changed)) await out.line(`Changed ${describe(note)}`);
     for (const note of shown(withoutRepeats(leftOut, source))) await out.line(`Left out ${describe(note)}`);
+    for (const note of reserved) await out.line(`Reserved ${describe(note)}`);
   }
   const missing = source && describeMissing(source);
   if (missing !== undefined) {
@@ -88,7 +95,7 @@ export async function reportImport(out: Output, summary: PrintedImport): Promise
     const rows = `${plural(refused.length, 'row')} refused`;
     const text =
       totals.imported === 0
-        ? `Nothing was imported: ${rows}${source ? `. ${NO_STRICT_REMEDY}` : ''}`
+        ? `Nothing was imported: ${rows}${source && hasInvalid(refused) ? `. ${NO_STRICT_REMEDY}` : ''}`
         : `The import stopped partway: ${rows}. Correct the file and import it again; rows that are already imported are skipped`;
     out.note(`ippool: ${text}`);
     return EXIT_REFUSED;

@@ -1,4 +1,4 @@
-import { IMPORT_FORMATS, type ReadChoices, validated } from '../../importer/columns/choices.ts';
+import { IMPORT_FORMATS, type ReadChoices, RESERVE_CHOICES, validated } from '../../importer/columns/choices.ts';
 import { DATE_ORDERS } from '../../importer/formats/date.ts';
 import type { Flag } from '../parse/flag.ts';
 import { flagError, type Input } from '../parse/input.ts';
@@ -41,6 +41,7 @@ export function choicesOf(input: Input): ReadChoices {
     vrfs: new Map(pairsOf(input, 'rename-vrf', 'OLD=NEW')),
     skipsUnnamed: input.on('skip-unnamed'),
     isStrict: input.switch('strict'),
+    reserve: input.oneOf('reserve', RESERVE_CHOICES),
     networks: input.list('add-network'),
   });
 }

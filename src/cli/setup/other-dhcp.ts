@@ -8,6 +8,7 @@ import { DEFAULT_VRF } from '../../base/net/vrf.ts';
 import { rangesOf } from '../../core/pool/network/ranges.ts';
 import { currentCidrOf, findNetwork, mayAllocate } from './networks.ts';
 import { bindingOf, type SetupSegment } from './record.ts';
+import { setupRefusal } from './steps.ts';
 
 export interface Advice {
   readonly what: string;
@@ -43,7 +44,7 @@ export function competition({ server }: DhcpOffer, bridge: string, hypervisor: H
 /**
  * What to do if a server offers an address that ippool could give to a VM.
  *
- * @param planned the networks that setup would create, for a dry run
+ * @param planned the networks that setup would create
  */
 export async function overlap(
   { server, offered }: DhcpOffer,
@@ -57,14 +58,34 @@ export async function overlap(
   const stored = findNetwork(existing, cidr, vrf);
   const network = stored ?? planned.find((each) => each.cidr === cidr);
   if (!network) return undefined;
-  const ranges = stored ? rangesOf(stored) : (network.ranges ?? []);
+  // Setup gives its --range to a stored network that has none.
+  const wanted = planned.find((each) => each.cidr === cidr)?.ranges ?? [];
+  const ranges = stored && rangesOf(stored).length > 0 ? rangesOf(stored) : wanted;
+  const remedy = stored ? `ippool network update ${stored.id} --range FIRST-LAST` : 'choose another --range';
   const reserved = (stored && (await ifAnswered(client.networks.reservations(stored.id)))) ?? [];
   const excluded = [...(network.excluded ?? []), ...reserved.map(({ range }) => range)];
   if (!mayAllocate({ ranges, excluded }, offered)) return undefined;
   return {
     what: `DHCP server ${server} offers ${offered}, which is inside ippool's range ${ranges.join() || cidr}, so two devices may get one address`,
-    remedy: `shrink that server's pool, switch it off, or move the range: ippool network update ${stored?.id ?? cidr} --range FIRST-LAST`,
+    remedy: `shrink that server's pool, switch it off, or move the range: ${remedy}`,
   };
+}
+
+/** @throws PoolError if a server that is to be kept offers an address that ippool could give to a VM */
+export async function refuseOverlap(
+  segment: SetupSegment,
+  offers: readonly DhcpOffer[],
+  client: Client,
+): Promise<void> {
+  for (const offer of offers) {
+    const advice = await overlap(offer, bindingOf(segment), client, segment.networks);
+    if (advice)
+      throw setupRefusal(`${sentences(advice)}. If ippool is to replace that server, add --leases with its lease file`);
+  }
+}
+
+function sentences({ what, remedy }: Advice): string {
+  return `The ${what}. To fix that, ${remedy}`;
 }
 
 /** Returns a function that searches each segment only once, because a search can take seconds. */
@@ -86,7 +107,6 @@ export function watchForOtherServers(
   client: Client,
 ): () => Promise<{ notes: string[]; warnings: string[] }> {
   const binding = bindingOf(segment);
-  const sentences = ({ what, remedy }: Advice) => `The ${what}. To fix that, ${remedy}`;
   return async () => {
     const offers = await search;
     const overlaps = await Promise.all(offers.map((offer) => overlap(offer, binding, client, segment.networks)));

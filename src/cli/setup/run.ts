@@ -23,7 +23,7 @@ import { inheritsAllGuests } from './join/inherit.ts';
 import { resolvedNotes } from './libvirt/resolved.ts';
 import { planWrapperUpdate } from './libvirt/wrapper.ts';
 import { movedLoginSteps } from './moved-login.ts';
-import { offerFinder, watchForOtherServers } from './other-dhcp.ts';
+import { offerFinder, refuseOverlap, watchForOtherServers } from './other-dhcp.ts';
 import { planSetup, type Setup } from './plan.ts';
 import { Programs } from './programs.ts';
 import { SetupProgress } from './progress.ts';
@@ -108,6 +108,15 @@ async function carryOut(setup: Setup, context: Context): Promise<number> {
     out.warn(
       `The service does not accept root's login, so setup uses the agent's token. To log in again, run: ippool login ${setup.service.client.server}`,
     );
+  }
+
+  // A bridge that is served already only gets a warning, because refusing to repair it, or to keep the router off its VMs, protects nobody.
+  // So does a server that ippool is taking over: setup reserves its leases, and its pool is meant to become the range.
+  const served = readRecord().segments.map(bindingLabelOf);
+  const isTakeover = input.flags.leases !== undefined;
+  for (const segment of plan.segments) {
+    if (!segment.keep_dhcp || isTakeover || served.includes(bindingLabelOf(segment))) continue;
+    await refuseOverlap(segment, await setup.findOffers(segment), setup.service.client);
   }
 
   // If nothing needs to change, skip even the notes of `plan.first`: scripts recognize that case by the first line of the output.

@@ -15,7 +15,7 @@ import type { ImportClient } from '../requests/import-run.ts';
 import { suggestNetworks } from './missing-networks.ts';
 import { requestedRangeOf } from './overlapping-rows.ts';
 import type { Totals } from '../requests/totals.ts';
-import { listUnusedAddresses } from './unused-addresses.ts';
+import { findUnusedAddresses, type UnusedAddress } from './unused-addresses.ts';
 import { assignVlans } from '../rows/vlans.ts';
 
 /** The networks in the service and in a file. The service is queried at most once, and only if the file needs it. */
@@ -153,11 +153,10 @@ export class KnownNetworks {
     this.#gaps.push({ cidr, vrf: vrf === DEFAULT_VRF ? undefined : String(vrf), gateway });
   }
 
-  /** Lists the addresses that the file only mentions. Call it last, because it skips what other notes and warnings name. */
-  async listUnusedAddresses(checked: Totals): Promise<void> {
-    if (!this.#rows.wholeText && this.#rows.mentions.length === 0) return;
-    const gateways = this.#gaps.flatMap(({ gateway }) => gateway ?? []);
-    await listUnusedAddresses(this.#rows, checked, { client: this.#client, known: await this.#all(), gateways });
+  /** Finds the addresses that the file shows, but that no row imports. Call it after the rows have been checked. */
+  async findUnusedAddresses(): Promise<UnusedAddress[]> {
+    if (!this.#rows.wholeText && this.#rows.mentions.length + this.#rows.inUse.length === 0) return [];
+    return findUnusedAddresses(this.#rows, await this.#all());
   }
 
   /**

@@ -11,6 +11,8 @@ import { type ImportBatch, partOfBatch, remainingOf } from '../requests/batches.
 import type { FileRows, RowListName } from '../rows/file-rows.ts';
 import { type ImportClient, send } from '../requests/import-run.ts';
 import type { KnownNetworks } from './known-networks.ts';
+import { requestedRangeOf } from './overlapping-rows.ts';
+import type { RepeatedRows } from './repeated-rows.ts';
 import type { ImportPart } from '../requests/parts.ts';
 
 type Refusal = ImportResult['refused'][number];
@@ -55,6 +57,7 @@ export interface RowCheckOptions {
   readonly isStrict: boolean | undefined;
   /** The fields that may be dropped from a refused row even without `isLenient`. */
   readonly expendable: ReadonlySet<string>;
+  readonly repeated: RepeatedRows;
   /** Returns a name for the VM's NIC with this MAC, or undefined for the VM's first NIC. */
   readonly nicOf: (vm: unknown, mac: unknown) => string | undefined;
 }
@@ -89,6 +92,9 @@ async function repair(
   { field, code, error }: Refusal,
 ): Promise<boolean> {
   const { rows, networks, expendable } = options;
+  const mayRepeat = list === 'allocations' && (code === 'address_taken' || field === 'vm_id');
+  if (mayRepeat && options.repeated.merge(index)) return true;
+
   const isSecond = list === 'allocations' && rows.seconds.has(index);
   const isConflict = code === 'address_taken' && !isSecond && rows.conflicting.has(rows[list].lineOf(index));
   if (isConflict && options.isStrict !== false) return false;
@@ -107,6 +113,10 @@ async function repair(
     if (isSecond) rows.changed.push({ ...note, reason: `without its second address ${String(row.ip)}: ${reason}` });
     else rows.leftOut.push({ ...note, reason });
     rows[list].remove(index);
+
+    // Its ends may be in two cells, where the search of the whole text would find only those.
+    const range = list === 'allocations' ? requestedRangeOf(row) : undefined;
+    if (range) rows.noteInUse(note.line, range);
   };
   const change = (reason: string, fields: object) => {
     rows.changed.push({ ...note, reason: `${reason}: ${error}` });

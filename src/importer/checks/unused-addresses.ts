@@ -1,4 +1,5 @@
-import { networkWordsOf } from '../../base/remedy.ts';
+// Finds the addresses that a file shows, but that no imported row has. reservations.ts keeps them from VMs.
+
 import { clipSpans, joinSpans, type Span } from '../../base/collections/span.ts';
 import { isObject } from '../../base/input/json.ts';
 import { type Mention, mentionsIn } from '../formats/mentions.ts';
@@ -9,91 +10,80 @@ import { DEFAULT_VRF } from '../../base/net/vrf.ts';
 import { saysInUse } from '../columns/cells.ts';
 import { type PossibleRange, rangesInCells, rangesInText } from '../columns/range-ends.ts';
 import type { FileRows, NetworkOfImport } from '../rows/file-rows.ts';
-import type { ImportClient } from '../requests/import-run.ts';
-import { importOutcomeOf } from '../requests/outcome.ts';
-import type { Totals } from '../requests/totals.ts';
-import { withoutRepeats } from './missing-networks.ts';
 import { requestedRangeOf } from './overlapping-rows.ts';
 
-/** An example in an error message, whose addresses are not those of the file. */
-const EXAMPLE: Readonly<RegExp> = /such as \S+/g;
 /** The end of a word that would pass for the first group of the IPv6 address after it, as in `card:fd00::5`. */
 const LABEL_END: Readonly<RegExp> = /[g-z][\da-f]{0,8}:(?!:)/gi;
 
-interface SearchOptions {
-  readonly client: ImportClient;
-  readonly known: readonly NetworkOfImport[];
-  /** The gateways that get a warning of their own. */
-  readonly gateways: readonly string[];
-}
-
-interface UnusedAddress {
-  readonly line: number;
-  /** Set if the service has the network. */
-  readonly networkId?: string | undefined;
-  remedy: string;
+export interface UnusedAddress {
+  readonly mention: Mention;
+  /** The address, range, or prefix. */
+  readonly text: string;
+  /** It is undefined for the network of a title, which is not added. */
+  readonly network: NetworkOfImport | undefined;
 }
 
 /**
- * Lists each address and range of a file that is in a known network, but is neither imported nor named in another note, and each network
- * of a title that is not added. This one search serves all formats. It only reports.
+ * Finds each address and range of a file that is in a known network but is not imported, and each network of a title that is not added.
+ * This one search serves all formats.
  */
-export async function listUnusedAddresses(
-  rows: FileRows,
-  checked: Totals,
-  { client, known, gateways }: SearchOptions,
-): Promise<void> {
-  const imported = importedSpansOf(rows);
-  const seen = new Set([...gateways, ...[...rows.implied, ...known].map(({ cidr }) => formatCidr(cidr))]);
-  const found = new Map<string, UnusedAddress>();
-  const examine = (mention: Mention) => {
+export function findUnusedAddresses(rows: FileRows, known: readonly NetworkOfImport[]): UnusedAddress[] {
+  const { imported, vrfs } = surveyOf(rows);
+  const seen = new Set([...rows.implied, ...known].map(({ cidr }) => formatCidr(cidr)));
+  const found: UnusedAddress[] = [];
+
+  /** Returns whether the mention is listed. @param isCertain whether its addresses are in use even if they are the whole network */
+  const examine = (mention: Mention, isCertain = false) => {
     const { family, first, last } = mention.range;
     const [taken] = clipSpans(imported[family], first, last);
-    if (taken?.first === first && taken.last === last) return;
-
     const text = textOf(mention);
-    if (seen.has(text)) return;
+    if ((taken?.first === first && taken.last === last) || seen.has(text)) return false;
     seen.add(text);
 
-    const network = known.find(({ cidr }) => cidr.family === family && cidr.base <= last && first <= lastAddress(cidr));
-    if (network && !describesNetwork(mention, network)) {
-      found.set(text, {
-        line: mention.line,
-        networkId: network.id,
-        remedy: remedyOf(mention, network, taken !== undefined),
-      });
-    } else if (!network && rows.titledNetworks.has(text)) {
-      found.set(text, { line: mention.line, remedy: `if you need this network, run ippool network add ${text}` });
-    }
+    const around = networksAround(mention.range, known, vrfs);
+    const networks = around.filter((network) => (isCertain && first !== last) || !describesNetwork(mention, network));
+    const listed = around.length === 0 && rows.titledNetworks.has(text) ? [undefined] : networks;
+    for (const network of listed) found.push({ mention, text, network });
+    return listed.length > 0;
   };
 
-  // A note on each end of a range would leave the addresses between them unprotected.
+  for (const mention of rows.inUse) {
+    if (examine(mention, true)) for (const end of spellingsOf(mention)) seen.add(end);
+  }
+
+  // A reservation of each end of a range would leave the addresses between them unprotected.
   for (const possible of [...rangesInText(rows.mentions), ...rangesInCells(rows.unreadSettings)]) {
-    if (isInOneNetwork(possible, known)) examine(possible);
-    if (!found.has(textOf(possible))) continue;
+    if (!isInOneNetwork(possible, known) || !examine(possible)) continue;
     for (const end of possible.ends) seen.add(textOf(end));
   }
 
   // The readers' mentions come before the whole text, because they complete abbreviations such as `.100`.
   for (const mention of rows.mentions.toSorted((a, b) => a.line - b.line)) examine(mention);
+  for (const mention of unappliedSettingsOf(rows, known)) examine(mention);
+  for (const mention of unaccountedIn(rows)) examine(mention);
+  return found;
+}
 
-  // A refused file loses nothing, and its invalid rows would be listed twice.
-  if (checked.refused.length === 0) {
-    for (const mention of unaccountedIn(rows, checked)) examine(mention);
-  }
-  if (found.size === 0) return;
-
-  await nameOwners(found, client);
-
-  const kept = new Set(
-    [rows.networks, rows.allocations].flatMap((list) => list.indexes().map((at) => list.lineOf(at))),
+/** Returns the networks that a range overlaps. If they are in several VRFs, those that the file uses are meant. */
+function networksAround(
+  { family, first, last }: Range,
+  known: readonly NetworkOfImport[],
+  vrfs: ReadonlySet<unknown>,
+): NetworkOfImport[] {
+  const overlapping = known.filter(({ cidr, ranges = [] }) => {
+    const spans = ranges.length > 0 ? ranges : [{ first: cidr.base, last: lastAddress(cidr) }];
+    return cidr.family === family && spans.some((span) => span.first <= last && first <= span.last);
+  });
+  // A network that both the service and the file have is known twice, and the stored one comes first.
+  const distinct = overlapping.filter(
+    (network, index) => overlapping.findIndex((each) => isSameNetwork(each, network)) === index,
   );
-  for (const { line } of checked.leftOut) kept.delete(line);
-  for (const [text, { line, remedy }] of found) {
-    const isInKeptRow = kept.has(line);
-    const reason = `${text} is only mentioned${isInKeptRow ? ' (the row itself is kept)' : ''}: ${remedy}`;
-    rows.unused.set({ list: 'allocations', line, reason }, { isInKeptRow });
-  }
+  const meant = distinct.filter(({ vrf }) => vrfs.has(vrf));
+  return meant.length > 0 ? meant : distinct;
+}
+
+function isSameNetwork(a: NetworkOfImport, b: NetworkOfImport): boolean {
+  return a.vrf === b.vrf && formatCidr(a.cidr) === formatCidr(b.cidr);
 }
 
 function isInOneNetwork({ ends }: PossibleRange, known: readonly NetworkOfImport[]): boolean {
@@ -102,43 +92,48 @@ function isInOneNetwork({ ends }: PossibleRange, known: readonly NetworkOfImport
   );
 }
 
-/** An allocated address cannot be reserved. It is still listed, with its owner, because the file may mean another device. */
-async function nameOwners(found: ReadonlyMap<string, UnusedAddress>, client: ImportClient): Promise<void> {
-  if (![...found.values()].some(({ networkId }) => networkId !== undefined)) return;
+/** An import does not change an existing network, so a gateway or an exclusion that the file gives it would protect nothing. */
+function* unappliedSettingsOf(
+  { networks, wholeText }: FileRows,
+  known: readonly NetworkOfImport[],
+): Generator<Mention> {
+  if (!wholeText) return;
+  const keyOf = ({ vrf, cidr }: NetworkOfImport) => `${String(vrf)} ${formatCidr(cidr)}`;
+  const stored = new Set(known.filter(({ id }) => id !== undefined).map(keyOf));
 
-  for await (const { ip, network_id, vm_id, hostname } of client.allocations.list({})) {
-    const unused = found.get(ip);
-    if (unused?.networkId !== network_id) continue;
-    const owner = vm_id ?? hostname;
-    unused.remedy = `it is already allocated${owner && ` to ${owner}`}, so check that the file means the same device`;
+  for (const network of known) {
+    const { index } = network;
+    const row = index !== undefined && stored.has(keyOf(network)) ? networks.at(index) : undefined;
+    if (isObject(row)) yield* mentionsIn(networks.lineOf(index ?? 0), JSON.stringify([row.gateway, row.excluded]));
   }
 }
 
-/** Searches the whole text, apart from free rows, the networks' own ranges, and the addresses that a printed note names. */
-function* unaccountedIn(rows: FileRows, checked: Totals): Generator<Mention> {
-  const { changed, leftOut } = importOutcomeOf(checked, rows);
-  const notes = [...changed, ...withoutRepeats(leftOut, rows)];
-  const named = new Set(
-    notes.flatMap(({ line, reason }) => mentionsIn(line, reason.replaceAll(EXAMPLE, '')).flatMap(spellingsOf)),
-  );
-
+/** Searches the whole text, apart from free rows, and from what only describes a network. */
+function* unaccountedIn(rows: FileRows): Generator<Mention> {
   const settings = rows.networks.indexes().flatMap((index) => {
     const row = rows.networks.at(index);
-    const text = isObject(row) ? JSON.stringify([row.gateway, row.ranges, row.excluded, row.pools]) : '';
+    const text = isObject(row) ? JSON.stringify([row.cidr, row.gateway, row.ranges, row.excluded, row.pools]) : '';
     return mentionsIn(rows.networks.lineOf(index), text);
   });
-  for (const setting of settings) named.add(textOf(setting));
+  const named = new Set(settings.map(({ range }) => formatRange(range)));
 
   // A range may have its ends in two cells. In any other line, the same address may be that of a device.
+  const wholeNetworks = rows.leftOut
+    .filter(({ line }) => rows.bareRanges.has(line))
+    .flatMap(({ line, reason }) => mentionsIn(line, reason));
   const ends = new Set(
-    [...rows.mentions, ...settings].flatMap((each) => spellingsOf(each).map((text) => `${each.line} ${text}`)),
+    [...rows.mentions, ...settings, ...wholeNetworks].flatMap((each) =>
+      spellingsOf(each).map((text) => `${each.line} ${text}`),
+    ),
   );
+  const refusedNetworks = new Set(rows.leftOut.filter(({ list }) => list === 'networks').map(({ line }) => line));
 
   for (const { line, text } of rows.wholeText ?? []) {
     if (rows.skipped.get(line) === 'free') continue;
     for (const mention of mentionsIn(line, text.replaceAll(LABEL_END, '$& '))) {
       const spelling = textOf(mention);
-      if (!named.has(spelling) && !ends.has(`${line} ${spelling}`)) yield mention;
+      if (mention.cidr && refusedNetworks.has(line)) continue;
+      if (!named.has(formatRange(mention.range)) && !ends.has(`${line} ${spelling}`)) yield mention;
     }
   }
 }
@@ -153,34 +148,34 @@ function textOf({ range, cidr }: Mention): string {
   return cidr && range.first !== range.last ? formatCidr(cidr) : formatRange(range);
 }
 
-function remedyOf(mention: Mention, { cidr, vrf, gateway }: NetworkOfImport, isPartlyImported: boolean): string {
-  const text = textOf(mention);
-  const where = networkWordsOf(formatCidr(cidr), vrf === DEFAULT_VRF ? undefined : String(vrf));
-  if (mention.gateway && !gateway) {
-    return `if it is the gateway, set it with ippool network update ${where} --gateway ${text}`;
-  }
-
-  const reserve = `run ippool reservation add ${text} --network ${where}`;
-  if ('ends' in mention) return `if only its ends are in use, reserve those; if the whole range is, ${reserve}`;
-  return `${isPartlyImported ? 'if VMs must not get its other addresses' : 'if it is in use and not yet recorded'}, ${reserve}`;
-}
-
 /** Whether a mention is the network itself, its usable range, or an address that it never allocates. */
 function describesNetwork({ range, cidr: prefix, text }: Mention, { cidr, gateway }: NetworkOfImport): boolean {
   const { family, first, last } = range;
   const base = cidr.base;
   const end = lastAddress(cidr);
-  if (first === last) return first === base || first === end || formatAddress(family, first) === gateway;
+  if (first === last) {
+    const isEnd = end - base > 1n && (first === base || (family === 4 && first === end));
+    return isEnd || formatAddress(family, first) === gateway;
+  }
   if (prefix) return prefix.prefixLength <= cidr.prefixLength;
   // A usable range omits the network address and the broadcast address, and may omit the gateway.
   return first <= base + 2n && last >= end - 2n && !saysInUse([text]);
 }
 
-function importedSpansOf({ allocations }: FileRows): Record<Range['family'], Span[]> {
+/** Returns the addresses that the rows allocate, and the VRFs of the rows and of the file's networks. */
+function surveyOf({ allocations, networks }: FileRows) {
   const spans: Record<Range['family'], { first: bigint; last: bigint }[]> = { 4: [], 6: [] };
+  const vrfs = new Set<unknown>();
+  for (const index of networks.indexes()) {
+    const row = networks.at(index);
+    if (isObject(row)) vrfs.add(row.vrf ?? DEFAULT_VRF);
+  }
+
   for (const index of allocations.indexes()) {
     const row = allocations.at(index);
-    const range = requestedRangeOf(row) ?? (isObject(row) ? parseRange(String(row.ip ?? row.ip_address)) : undefined);
+    if (!isObject(row)) continue;
+    vrfs.add(row.vrf ?? DEFAULT_VRF);
+    const range = requestedRangeOf(row) ?? parseRange(String(row.ip ?? row.ip_address));
     if (!range) continue;
 
     // Join neighbors at once, so that a large file in the order of its addresses takes little memory.
@@ -188,5 +183,7 @@ function importedSpansOf({ allocations }: FileRows): Record<Range['family'], Spa
     if (previous?.last === range.first - 1n) previous.last = range.last;
     else spans[range.family].push({ first: range.first, last: range.last });
   }
-  return { 4: joinSpans(spans[4]), 6: joinSpans(spans[6]) };
+
+  const imported: Record<Range['family'], Span[]> = { 4: joinSpans(spans[4]), 6: joinSpans(spans[6]) };
+  return { imported, vrfs: vrfs.size > 0 ? vrfs : new Set([DEFAULT_VRF]) };
 }

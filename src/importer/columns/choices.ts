@@ -9,6 +9,9 @@ import { shellQuoted } from '../../base/shell-quote.ts';
 
 export const IMPORT_FORMATS = ['csv', 'json'] as const;
 
+/** What an import reserves: even a range that fills its network, only single addresses, or nothing. */
+export const RESERVE_CHOICES = ['all', 'addresses', 'none'] as const;
+
 /** The remedy that ends a refusal over a cell, a row, or a table. */
 export const NO_STRICT_REMEDY = 'To leave out what is invalid, run ippool import FILE --no-strict';
 
@@ -25,6 +28,8 @@ export interface ReadChoices {
   readonly skipsUnnamed: boolean;
   /** Whether something invalid stops the import. If undefined, that depends on the file and on what is invalid. */
   readonly isStrict?: boolean | undefined;
+  /** If undefined, a range that would fill its network stops the import, and all else is reserved. */
+  readonly reserve?: (typeof RESERVE_CHOICES)[number] | undefined;
   /** The CIDRs of networks to add, which the file does not describe. */
   readonly networks?: readonly string[] | undefined;
 }

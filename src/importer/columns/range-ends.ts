@@ -1,4 +1,4 @@
-// Finds ranges whose ends are in two cells or two lines. They are only offered in a note, and never imported.
+// Finds ranges whose ends are in two cells or two lines. They are reserved, and never imported.
 
 import type { Mention } from '../formats/mentions.ts';
 import { headingWordsOf } from './column-evidence.ts';

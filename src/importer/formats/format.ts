@@ -100,6 +100,9 @@ function shapeOf(value: string): string {
   return /^[a-z\d][\w.-]*$/i.test(value) ? 'n' : '?';
 }
 
+/** Matches a range of addresses in an inventory, such as `10.0.1.[2:6]` or `fd00::[a:f]`, with or without a port. */
+const ADDRESS_PATTERN = /^\[?[\da-f]{1,4}[.:][\da-f.:]*\[\w+:[\w:]+\][\da-f.:[\]]*$/i;
+
 /** Whether the lines are an inventory of Ansible in the INI format: hosts with variables, in groups. */
 function isInventory(all: readonly string[]): boolean {
   const lines = all.filter((line) => !line.startsWith(';')).map((line) => line.replace(/\s#.*/, '').trimEnd());
@@ -110,10 +113,11 @@ function isInventory(all: readonly string[]): boolean {
     (HOSTS_LINE.test(line) && /^\S+\s+\w+=/.test(line));
   if (lines.some(hasVariables)) return true;
   // Without variables, only the host lines distinguish an inventory from a table with a title in brackets and the heading "ip".
-  const isHost = (line: string) => GROUP.test(line) || /^[\w:-]*[\d.][\w.:[\]-]*$/.test(line);
+  const isHost = (line: string) =>
+    GROUP.test(line) || ADDRESS_PATTERN.test(line) || /^[\w:-]*[\d.][\w.:[\]-]*$/.test(line);
   return (
     GROUP.test(first) &&
-    lines.some((line) => HOSTS_LINE.test(line)) &&
+    lines.some((line) => HOSTS_LINE.test(line) || ADDRESS_PATTERN.test(line)) &&
     lines.every(isHost) &&
     !/^ipv?[46]$/i.test(lines[1] ?? '')
   );

@@ -17,7 +17,7 @@ export interface Mention {
 const ADDRESS = String.raw`(?:\d{1,3}\.){3}\d{1,3}(?!\.?\d)|[\da-f]{1,4}:[\da-f]{0,4}:[\da-f:]{0,32}(?:[\da-f]|(?<=::))`;
 /** The end of a range may be abbreviated: `20`, `.20`, `1.20`, `2f`, or `::2f`. */
 const END = String.raw`${ADDRESS}|(?:\.?\d{1,3}(?:\.\d{1,3})?|::?[\da-f]{1,4}|\d[\da-f]{0,3})(?!\w|\.\d)`;
-const DASH = String.raw` ?(?:->|--|[-\u2010-\u2015\u2212~\u2026\u2192]|\.{2,3}) ?| (?:to|through|bis) `;
+const DASH = String.raw` ?(?:<?[-=]{1,2}>|--|[-\u2010-\u2015\u2212~\u2026\u2192\u2194\u21d2\u27f7]|\.{2,3}) ?| (?:to|through|thru|until|till|bis|\u00e0) `;
 /** After a word such as `pool`, the ends of a range may also be in two cells, or be joined by `and`. */
 const AFTER_WORD = String.raw`(?<=\b(?:range|pool|scope|between)\b[^\d]{1,20}[\d.:a-f]{1,39})(?: | and )(?=${ADDRESS})`;
 const MENTION = String.raw`(?<!\d|\d\.)(${ADDRESS})( ?/ ?\d{1,3}(?!\.?\d))?(?:(?:${DASH}|${AFTER_WORD})(${END}))?`;

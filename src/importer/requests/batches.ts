@@ -2,11 +2,14 @@ import { BULK_BODY_LIMIT } from '../../api/values/limits.ts';
 import type { ImportRequest } from '../../client/client.ts';
 import { fileError } from '../../base/input/file-error.ts';
 import { isObject } from '../../base/input/json.ts';
+import { formatCidr, parseCidr } from '../../base/net/cidr.ts';
 import { describePlace, type FileRows, type RowListName } from '../rows/file-rows.ts';
+import type { RowList } from '../rows/row-list.ts';
 import type { ImportPart } from './parts.ts';
 
 /** The rows of one request, by their indexes. */
 export interface ImportBatch extends Readonly<Record<RowListName, readonly number[]>> {
+  readonly reservations?: readonly number[];
   /** Whether an earlier batch has the same networks. A dry run needs them again, because it adds none. */
   readonly isRepeating: boolean;
 }
@@ -14,7 +17,7 @@ export interface ImportBatch extends Readonly<Record<RowListName, readonly numbe
 /** The limits in api/schemas/imports.ts, repeated here because importing that file would load the schema library. */
 const MAX_ALLOCATIONS = 50_000;
 export const MAX_NETWORKS = 1000;
-const MAX_BYTES = BULK_BODY_LIMIT - JSON.stringify({ networks: [], allocations: [] }).length;
+const MAX_BYTES = BULK_BODY_LIMIT - JSON.stringify({ networks: [], allocations: [], in_use: [] }).length;
 /** The batch size for a file that needs several requests anyway. It is small so that a busy service answers before the timeout. */
 const PART_ALLOCATIONS = 10_000;
 
@@ -25,6 +28,66 @@ const PART_ALLOCATIONS = 10_000;
  *   requests and a second run could not safely finish an interrupted import
  */
 export function batchesOf(rows: FileRows, file: string): ImportBatch[] {
+  const batches = rowBatchesOf(rows, file);
+  const reservations = rows.reservations.indexes();
+  const [only, second] = batches;
+  if (reservations.length === 0 || !only) return batches;
+  if (!second && fitsReservations(rows, only, reservations)) return [{ ...only, reservations }];
+
+  // The reservations come before any row for which the service picks an address.
+  const isPicking = ({ allocations }: ImportBatch) =>
+    allocations.some((index) => picksAddress(rows.allocations.at(index)));
+  const own = reservationBatchesOf(rows);
+  const position = batches.findIndex(isPicking);
+  if (position === -1) return [...batches, ...own];
+  return batches.toSpliced(position, 0, ...own).map((batch, index) => ({ ...batch, isRepeating: index > 0 }));
+}
+
+/** Divides the reservations into requests, each of which repeats the file's networks that it needs. */
+export function reservationBatchesOf(rows: FileRows): ImportBatch[] {
+  const networks = rows.networks.indexes();
+  const areMany = networks.length > MAX_NETWORKS;
+  const bytes = areMany ? MAX_BYTES / 2 : MAX_BYTES - bytesOf(rows.networks, networks);
+  const sizeOf = (index: number) => rows.reservations.sizeOf(index);
+  const runs = fill(singly(rows.reservations.indexes()), areMany ? MAX_NETWORKS / 2 : PART_ALLOCATIONS, bytes, sizeOf);
+
+  return runs
+    .filter((reservations) => reservations.length > 0)
+    .map((reservations) => ({
+      networks: areMany ? networksFor(rows, reservations) : networks,
+      allocations: [],
+      reservations,
+      isRepeating: true,
+    }));
+}
+
+function networksFor({ networks, reservations }: FileRows, some: readonly number[]): number[] {
+  const needed = new Set(some.map((index) => (reservations.at(index) as { network: string }).network));
+  return networks.indexes().filter((index) => {
+    const row = networks.at(index);
+    const cidr = isObject(row) ? parseCidr(String(row.cidr)) : undefined;
+    return cidr !== undefined && needed.has(formatCidr(cidr));
+  });
+}
+
+function fitsReservations(
+  rows: FileRows,
+  { networks, allocations }: ImportBatch,
+  reservations: readonly number[],
+): boolean {
+  const others = bytesOf(rows.networks, networks) + bytesOf(rows.allocations, allocations);
+  return reservations.length <= MAX_ALLOCATIONS && others + bytesOf(rows.reservations, reservations) <= MAX_BYTES;
+}
+
+function bytesOf(list: RowList, indexes: readonly number[]): number {
+  return indexes.reduce((sum, index) => sum + list.sizeOf(index) + 1, 0);
+}
+
+function picksAddress(row: unknown): row is Readonly<Record<string, unknown>> {
+  return isObject(row) && !row.ip && !row.prefix;
+}
+
+function rowBatchesOf(rows: FileRows, file: string): ImportBatch[] {
   const networks = rows.networks.indexes();
   const allocations = rows.allocations.indexes();
   if (allocations.length === 0) {
@@ -50,7 +113,7 @@ function byAddress(rows: FileRows, file: string): [fixed: number[], picked: numb
   const picked: number[] = [];
   for (const index of rows.allocations.indexes()) {
     const row = rows.allocations.at(index);
-    const isPicked = isObject(row) && !row.ip && !row.prefix;
+    const isPicked = picksAddress(row);
     if (isPicked && !row.vm_id && (row.network ?? row.network_id ?? row.cidr)) {
       const place = describePlace(rows.placeOf(rows.allocations.lineOf(index)));
       const problem = `${place} has neither an address nor a VM, so a second run would allocate it again`;
@@ -68,7 +131,7 @@ export function batchesOfGroups(
   count = PART_ALLOCATIONS,
 ): ImportBatch[] {
   const networks = rows.networks.indexes();
-  const bytes = networks.reduce((left, index) => left - rows.networks.sizeOf(index) - 1, MAX_BYTES);
+  const bytes = MAX_BYTES - bytesOf(rows.networks, networks);
   const runs = fill(groups, count, bytes, (index) => rows.allocations.sizeOf(index));
   return runs.map((allocations, index) => ({ networks, allocations, isRepeating: index > 0 }));
 }
@@ -80,11 +143,16 @@ export function remainingOf(rows: FileRows, batch: ImportBatch): ImportBatch {
 }
 
 export function partOfBatch(rows: FileRows, batch: ImportBatch): ImportPart {
-  const valuesOf = (list: RowListName) => batch[list].map((index) => rows[list].at(index));
-  const linesOf = (list: RowListName) => batch[list].map((index) => rows[list].lineOf(index));
+  const valuesOf = (list: RowListName | 'reservations') => batch[list]?.map((index) => rows[list].at(index)) ?? [];
+  const linesOf = (list: RowListName | 'reservations') => batch[list]?.map((index) => rows[list].lineOf(index)) ?? [];
+  const inUse = batch.reservations && { in_use: valuesOf('reservations') };
   return {
-    request: { networks: valuesOf('networks'), allocations: valuesOf('allocations') } as ImportRequest,
-    lines: { networks: linesOf('networks'), allocations: linesOf('allocations') },
+    request: { networks: valuesOf('networks'), allocations: valuesOf('allocations'), ...inUse } as ImportRequest,
+    lines: {
+      networks: linesOf('networks'),
+      allocations: linesOf('allocations'),
+      reservations: linesOf('reservations'),
+    },
     repeated: batch.isRepeating ? batch.networks.length : 0,
   };
 }

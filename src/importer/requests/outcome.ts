@@ -23,6 +23,8 @@ export interface ImportOutcome {
   readonly lists: readonly ListOutcome[];
   readonly changed: readonly RowNote[];
   readonly leftOut: readonly RowNote[];
+  /** The addresses that are in use but not imported, and that are therefore reserved. */
+  readonly reserved: readonly RowNote[];
   /** For programs: `leftOut`, and the rows without data, such as totals. */
   readonly allLeftOut: readonly RowNote[];
   readonly refused: readonly RefusedRow[];
@@ -40,7 +42,13 @@ export function importOutcomeOf(totals: Totals, source: FileRows | undefined): I
   // A note on a total or a repeated header would tell the user nothing.
   const leftOut = allLeftOut.filter((note) => source?.skipped.get(note.line) !== 'layout' || source.unused.has(note));
   const wholeLines = leftOut.filter((note) => !source?.unused.get(note)?.isInKeptRow);
-  return { lists: linesOf(totals, added, wholeLines, refused), changed, leftOut, allLeftOut, refused };
+  const reserved = source?.reserved.toSorted(byLine) ?? [];
+  return { lists: linesOf(totals, added, wholeLines, refused), changed, leftOut, reserved, allLeftOut, refused };
+}
+
+/** Whether leaving out invalid rows would help. A reservation is refused only because it needs a decision. */
+export function hasInvalid(refused: readonly RefusedRow[]): boolean {
+  return refused.some(({ list }) => list !== 'reservations');
 }
 
 /** Keeps only the first of many notes that are equal, apart from a NIC's name. `more` counts the others. */

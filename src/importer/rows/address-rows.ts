@@ -3,8 +3,17 @@ import { macsIn } from '../formats/address-list.ts';
 import { type Fields, headingKeyOf, IGNORE } from '../formats/columns.ts';
 import { dateIn } from '../formats/date.ts';
 import { lineError, quotedExcerpt } from '../../base/input/file-error.ts';
-import { addressIn, completed, endsIn, networkIn, prefixLengthIn, withoutPadding } from '../formats/spelling.ts';
+import {
+  addressesWithin,
+  addressIn,
+  completed,
+  endsIn,
+  networkIn,
+  prefixLengthIn,
+  withoutPadding,
+} from '../formats/spelling.ts';
 import type { InputRow } from '../formats/table.ts';
+import { rangesInUnreadCell } from '../formats/unread-cell.ts';
 import { BITS, parseAddress } from '../../base/net/address.ts';
 import { type Cidr, contains, parseCidr } from '../../base/net/cidr.ts';
 import type { Warn } from '../../base/input/decode.ts';
@@ -87,6 +96,7 @@ export class AddressRows {
     }
 
     const block = this.#blockOf(values, line);
+    if ('invalid' in block && FREE.test(status)) return { skipped: `it is ${status.toLowerCase()}`, kind: 'free' };
     if ('skipped' in block || 'invalid' in block) return block;
 
     const changes: string[] = [];
@@ -215,6 +225,7 @@ export class AddressRows {
       return {
         invalid: `${quotedExcerpt(cell)} is not an IP address, or a range such as 10.0.1.10-10.0.1.20`,
         field: 'ip',
+        used: rangesInUnreadCell(end_ip === undefined ? cell : [cell, end_ip].flatMap(addressesWithin).join('-')),
       };
     }
     if (ip !== text) this.#note(line, `leading zeros in an address are read as decimal`);

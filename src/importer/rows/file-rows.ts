@@ -16,7 +16,12 @@ type SkippedKind = 'free' | 'layout';
 export type Converted =
   | { readonly item: Readonly<Record<string, unknown>>; readonly changes: readonly string[] }
   | { readonly skipped: string; readonly kind?: SkippedKind }
-  | { readonly invalid: string; readonly field: string };
+  | {
+      readonly invalid: string;
+      readonly field: string;
+      /** The addresses that the row has all the same, as far as they can be made out. */
+      readonly used?: readonly Range[];
+    };
 
 /** A network that a file mentions beside its addresses, in a title, a netmask, or a subnet. */
 export interface ImpliedNetwork {
@@ -64,6 +69,9 @@ export interface RowPosition {
 export class FileRows {
   readonly networks = new RowList();
   readonly allocations = new RowList();
+  /** The ranges to reserve; see checks/reservations.ts. */
+  readonly reservations = new RowList();
+  readonly reserved: RowNote[] = [];
   readonly leftOut: RowNote[] = [];
   /** The rows that are imported with changes. */
   readonly changed: RowNote[] = [];
@@ -97,13 +105,17 @@ export class FileRows {
   readonly vlans = new RowList();
   /** The addresses in titles, skipped tables, and options. Unlike the rest of the text, they may give a network its gateway. */
   readonly mentions: Mention[] = [];
+  /** The addresses of DHCP servers, and of rows that may be left out. They are in use, however many they are. */
+  readonly inUse: Mention[] = [];
+  /** Those that are the ranges of DHCP servers, each with the note that applies unless it is reserved. */
+  readonly dynamicRanges = new Map<Mention, RowNote>();
   /** The addresses that unread-settings.ts has found in columns. The text of each is its heading. */
   readonly unreadSettings: (Mention & { readonly column: InputColumn })[] = [];
   /** Those of the columns that the user could map to the gateway. */
   readonly possibleGatewayColumns = new Set<InputColumn>();
   /** The text for unused-addresses.ts, which can be iterated once; undefined for an export of ippool. */
   wholeText: Iterable<Passage> | undefined;
-  /** The notes on addresses that are only mentioned. */
+  /** The notes on addresses that are only mentioned, and are not reserved. */
   readonly unused = new Map<RowNote, { readonly isInKeptRow: boolean }>();
   /** The kinds of the skipped rows, by their lines. */
   readonly skipped = new Map<number, SkippedKind>();
@@ -149,10 +161,23 @@ export class FileRows {
       if (row.kind) this.skipped.set(line, row.kind);
     } else if ('invalid' in row) {
       this.invalid.push({ list, line, reason: row.invalid, field: row.field, code: 'invalid_request' });
+      for (const range of row.used ?? []) this.noteInUse(line, range);
     } else {
       this[list].add(line, row.item);
       for (const reason of row.changes) this.changed.push({ list, line, reason });
     }
+  }
+
+  noteInUse(line: number, range: Range): Mention {
+    const mention = { line, range, text: '' };
+    this.inUse.push(mention);
+    return mention;
+  }
+
+  addDynamicRange(line: number, range: Range, reason: string): void {
+    const note = { list: 'allocations', line, reason } as const;
+    this.leftOut.push(note);
+    this.dynamicRanges.set(this.noteInUse(line, range), note);
   }
 
   refuse(line: number, field: string, reason: string): void {
@@ -174,6 +199,7 @@ export class FileRows {
       this.#waitingSeconds.add(line, row.item);
     } else if ('invalid' in row) {
       this.changed.push({ list: 'allocations', line, reason: `without its second address: ${row.invalid}` });
+      for (const range of row.used ?? []) this.noteInUse(line, range);
     }
   }
 

@@ -3,6 +3,7 @@ import { fileError, quotedExcerpt } from '../../base/input/file-error.ts';
 import type { StaticHost, StaticHosts } from '../formats/hosts/static-hosts.ts';
 import type { Mention } from '../formats/mentions.ts';
 import { addressIn, parseLooseMac, withoutPadding } from '../formats/spelling.ts';
+import { rangesInUnreadCell } from '../formats/unread-cell.ts';
 import { parseCidr } from '../../base/net/cidr.ts';
 import { choiceError } from '../columns/choices.ts';
 import { type Converted, FileRows } from './file-rows.ts';
@@ -29,7 +30,10 @@ export function rowsOfHosts(
   const rows = new FileRows();
   rows.mention(gateways);
   for (const network of networks) rows.imply({ ...network, gateway: addressIn(network.gateway ?? '') });
-  for (const { line, reason } of skipped) rows.add('allocations', line, { skipped: reason });
+  for (const { line, reason, leased } of skipped) {
+    if (leased) rows.addDynamicRange(line, leased, reason);
+    else rows.add('allocations', line, { skipped: reason });
+  }
   for (const host of hosts) rows.add('allocations', host.line, requestOf(host, isOwner ? host.name : undefined));
   if (choices.columns.length === 0 && hosts.some(({ name }) => name !== undefined)) {
     warn('These addresses belong to no VM. If the names of the hosts are the IDs of your VMs, add --map name=vm_id');
@@ -44,7 +48,7 @@ function requestOf(
   const ip = addressIn(text.split('/')[0] ?? '');
   const prefix = text.includes('/') ? text : undefined;
   if (ip === undefined || (prefix !== undefined && !parseCidr(prefix))) {
-    return { invalid: `${quotedExcerpt(text)} is not an IP address`, field: 'ip' };
+    return { invalid: `${quotedExcerpt(text)} is not an IP address`, field: 'ip', used: rangesInUnreadCell(text) };
   }
   const changes = [
     ...(withoutPadding(text) === text ? [] : [`${text} is read as decimal`]),

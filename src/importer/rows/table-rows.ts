@@ -433,7 +433,7 @@ function adviceBesideNetworks(
   const alternative = hasSingles
     ? RANGE_ENDS_REMEDY
     : `if ippool may allocate only these, add ${mapFlag(column, 'ranges')}`;
-  return `If VMs must not get them, run ippool reservation add RANGE for each; ${alternative}`;
+  return `They count as in use; ${alternative}`;
 }
 
 function readAsPlan({ columns }: TableLayout): string {

@@ -1,4 +1,4 @@
-// Collects the columns that are not imported, but may describe a network. They improve the advice, and never change what is imported.
+// Collects the columns that are not imported, but may describe a network. They improve the reservations and the advice, and change no row.
 
 import type { Cidr } from '../../base/net/cidr.ts';
 import { parseRange, type Range } from '../../base/net/range.ts';

@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks';
+import { RESERVE_CHOICES } from '../../importer/columns/choices.ts';
 import { chosenSheets } from '../../importer/rows/tables.ts';
 import { isChoiceOf } from '../../importer/formats/columns.ts';
 import { DATE_ORDERS } from '../../importer/formats/date.ts';
@@ -9,6 +10,13 @@ import { Folded } from '../settings/setting-field.tsx';
 import type { ImportChoices } from './preview.ts';
 
 const ORDERS = { '': 'Automatic', dmy: 'Day, month, year', mdy: 'Month, day, year', ymd: 'Year, month, day' } as const;
+
+const RESERVED = {
+  '': 'All, unless a network gets full',
+  all: 'All',
+  addresses: 'Only single addresses',
+  none: 'None',
+} as const;
 
 interface OptionsProps {
   readonly choices: ImportChoices;
@@ -84,6 +92,12 @@ export function ImportOptionsForm({ choices, tables, onChange }: OptionsProps) {
             onInput={({ currentTarget }) => rename(currentTarget.value)}
           />
         </label>
+        <Dropdown<string>
+          label="Reserve other used addresses"
+          value={choices.reserve ?? ''}
+          options={RESERVED}
+          onChange={(value) => onChange({ reserve: RESERVE_CHOICES.find((each) => each === value) })}
+        />
         <Check
           label="Leave out unnamed addresses"
           hint="A row that has only an address is free."
@@ -116,7 +130,7 @@ export function ImportOptionsForm({ choices, tables, onChange }: OptionsProps) {
 /** Returns the `ippool import` command that performs the same import. */
 export function commandOf(
   file: string,
-  { columns, sheets, dates, vrfs, networks = [], skipsUnnamed, isStrict, opensReservations }: ImportChoices,
+  { columns, sheets, dates, vrfs, networks = [], skipsUnnamed, isStrict, reserve, opensReservations }: ImportChoices,
   server: string,
 ): string {
   const words = [
@@ -130,6 +144,7 @@ export function commandOf(
     ...(dates.order === undefined ? [] : [`--date-order=${dates.order}`]),
     ...(dates.offset === undefined ? [] : [`--utc-offset=${dates.offset}`]),
     ...(skipsUnnamed ? ['--skip-unnamed'] : []),
+    ...(reserve === undefined ? [] : [`--reserve=${reserve}`]),
     ...(opensReservations ? ['--set-aside'] : []),
     ...(isStrict === undefined ? [] : [isStrict ? '--strict' : '--no-strict']),
     '--server',

@@ -19,6 +19,7 @@ export function Notes({ outcome, rows }: { readonly outcome: ImportOutcome; read
   const kinds: readonly (readonly [string, readonly RowNote[]])[] = [
     ['Refused', outcome.refused],
     ['Left out', outcome.leftOut],
+    ['Reserved', outcome.reserved],
     ['Changed', outcome.changed],
   ];
   return (

@@ -93,7 +93,8 @@ async function check(client: ImportClient, file: File, preview: ImportPreview): 
   }
 
   const service = choices.opensReservations ? withReservationsOpen(client) : client;
-  const options = { client: service, file: file.name, isStrict: choices.isStrict, warn, progress: noProgress };
+  const { isStrict, reserve } = choices;
+  const options = { client: service, file: file.name, isStrict, reserve, warn, progress: noProgress };
   return {
     totals: await checkRows(source, options),
     rows: source,

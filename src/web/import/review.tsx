@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'preact/hooks';
 import type { Client } from '../../client/client.ts';
-import { describeNothing, importOutcomeOf, importSentenceOf } from '../../importer/requests/outcome.ts';
+import { describeNothing, hasInvalid, importOutcomeOf, importSentenceOf } from '../../importer/requests/outcome.ts';
 import { NO_STRICT_REMEDY } from '../../importer/columns/choices.ts';
 import { chosenSheets } from '../../importer/rows/tables.ts';
 import type { Totals } from '../../importer/requests/totals.ts';
@@ -231,8 +231,8 @@ function Verdict({ totals, checked, isDry }: VerdictProps) {
         refused.
       </strong>{' '}
       {isDry && records > 0 && `The other rows would add or change ${counted(records, 'record')}. `}
-      Correct the meaning of the columns, or correct the file and choose it again.
-      {checked?.rows && ` ${reworded(NO_STRICT_REMEDY)}.`}
+      {hasInvalid(refused) && 'Correct the meaning of the columns, or correct the file and choose it again.'}
+      {checked?.rows && hasInvalid(refused) && ` ${reworded(NO_STRICT_REMEDY)}.`}
     </p>
   );
 }

@@ -50,6 +50,8 @@ const REMEDIES: readonly (readonly [RegExp, (...found: string[]) => string])[] =
   [/ippool import --skip-unnamed leaves it out/, () => 'the option "Leave out unnamed addresses" skips it'],
   [/ippool import --set-aside records it/, () => 'the option "Record addresses in reservations" imports it'],
   [/run ippool import FILE --no-strict/, () => 'turn on "Skip what is invalid" in the options'],
+  [/add --reserve addresses/, () => 'set "Reserve other used addresses" in the options to "Only single addresses"'],
+  [/add --reserve all/, () => 'set it to "All"'],
   [/^--utc-offset/, () => '"Time zone offset"'],
   [/^--add-network/, () => 'Each of the "Networks to add"'],
   [/^--rename-vrf/, () => '"New VRF names"'],

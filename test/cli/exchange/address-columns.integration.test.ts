@@ -176,7 +176,7 @@ describe('ippool import of several columns of addresses', () => {
   it('importing a list of networks warns if an unrecognized column contains an address range', async (t) => {
     const site = await startSite(t);
     const text = 'Subnet,DHCP\n10.7.0.0/24,10.7.0.100 to 200';
-    assert.match(await site.import(text, '--dry-run'), /contains addresses.*ippool reservation add/);
+    assert.match(await site.import(text, '--dry-run'), /contains addresses.*count as in use[^]*Reserved line 2/);
     await site.import(text, '--map', 'DHCP=excluded');
     assert.deepEqual(await site.added('excluded'), ['10.7.0.0/24 10.7.0.100-10.7.0.200']);
   });

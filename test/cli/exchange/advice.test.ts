@@ -10,15 +10,7 @@ type Site = Awaited<ReturnType<typeof startSite>>;
 const markdown = (header: string, ...rows: string[]) =>
   [header, '-|-', ...rows].map((row) => `|${row}|\n`).join('') + '\n';
 
-/** Runs each advised command that has no placeholder, and returns the commands. */
-async function follow(site: Site, output: string, words: string): Promise<string[]> {
-  const commands = output.match(new RegExp(`(?<=ippool )${words} [\\da-f]+[.:].*`, 'g')) ?? [];
-  for (const command of commands) {
-    const { code, stderr } = await site.run(...command.split(' '));
-    assert.equal(code, 0, stderr);
-  }
-  return commands;
-}
+const reservedIn = (output: string) => Array.from(output.matchAll(/^Reserved [^:]*: (\S+)/gm), ([, range]) => range);
 
 /** Returns the first --map that the output advises for a named column. */
 function advisedFlag(output: string): string[] {
@@ -36,11 +28,11 @@ async function exhaust(site: Site): Promise<number[]> {
   return allocated.map((each) => Number.parseInt(each.slice('10.7.0.'.length))).sort((a, b) => a - b);
 }
 
-/** Imports a file of 10.7.0.0/28, follows the advice, and checks that VMs get everything but .4 to .12 and the gateway .1. */
+/** Imports a file of 10.7.0.0/28, and checks that VMs get everything but .4 to .12 and the gateway .1. */
 async function assertProtected(site: Site, file: string | Buffer): Promise<void> {
   const output = await site.import(file);
   assert.doesNotMatch(output, /=ranges/);
-  assert.equal((await follow(site, output, 'reservation add')).length, 1, output);
+  assert.equal(reservedIn(output).length, 1, output);
   const held = (await site.held()).map((ip) => Number(ip.slice('10.7.0.'.length)));
   const expected = [2, 3, 13, 14].filter((last) => !held.includes(last));
   assert.deepEqual(await exhaust(site), expected);
@@ -49,7 +41,7 @@ async function assertProtected(site: Site, file: string | Buffer): Promise<void>
 const NETWORK = '10.7.0.0/28,10.7.0.1';
 const TITLE = 'Subnet: 10.7.0.0/28\nGateway: 10.7.0.1\n\n';
 
-describe('the advice for a range with its ends in two cells protects the whole range', () => {
+describe('a range with its ends in two cells', () => {
   const files = {
     'a list of networks': `Subnet,Gateway,Pool Start,Pool End\n${NETWORK},10.7.0.4,10.7.0.12`,
     'columns in reverse order': `Subnet,Gateway,Pool End,Pool Start\n${NETWORK},10.7.0.12,10.7.0.4`,
@@ -84,15 +76,15 @@ describe('two addresses in a row', () => {
         'fd07::/64,fd07::1,,,,,fd07::100,fd07::1ff',
       ].join('\n'),
     );
-    const reserved = (await follow(site, output, 'reservation add')).map((command) => command.split(' ')[2]);
-    const expected = ['10.7.0.10-10.7.0.19', '10.7.0.50-10.7.0.254', '10.7.0.2', '10.7.0.9', 'fd07::100-fd07::1ff'];
+    const reserved = reservedIn(output);
+    const expected = ['10.7.0.50-10.7.0.254', '10.7.0.10-10.7.0.19', '10.7.0.2', '10.7.0.9', 'fd07::100-fd07::1ff'];
     assert.deepEqual(reserved, expected);
   });
 
   it('lists addresses singly unless their headings call them a start and an end', async (t) => {
     const site = await startSite(t);
     const output = await site.import('Subnet,Gateway,Switch,Printer\n10.7.0.0/24,10.7.0.1,10.7.0.2,10.7.0.250');
-    const reserved = (await follow(site, output, 'reservation add')).map((command) => command.split(' ')[2]);
+    const reserved = reservedIn(output);
     assert.deepEqual(reserved, ['10.7.0.2', '10.7.0.250']);
   });
 
@@ -124,7 +116,7 @@ describe('two addresses in a row', () => {
   });
 });
 
-describe('an abbreviated range in a row is listed with its command', () => {
+describe('an abbreviated range in a row', () => {
   const files = {
     'with dots': markdown('Subnet|Gateway|Leases', '10.7.0.0/28|10.7.0.1|.4-.12'),
     'without dots': `Subnet,Gateway,DHCP\n${NETWORK},4 - 12`,
@@ -152,7 +144,7 @@ describe('an abbreviated range in a row is listed with its command', () => {
         '10.6.0.0/24,none,free,.10-.19,',
       ].join('\n'),
     );
-    const reserved = (await follow(site, output, 'reservation add')).map((command) => command.split(' ')[2]);
+    const reserved = reservedIn(output);
     assert.deepEqual(reserved, ['10.7.0.10-10.7.0.19', '10.8.1.10-10.8.2.19', 'fd07::10-fd07::1f']);
   });
 });

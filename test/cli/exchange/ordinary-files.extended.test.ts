@@ -142,9 +142,10 @@ describe("a router's dynamic range", () => {
     'descending order': 'dhcp-range=10.6.0.99,10.6.0.2\ndhcp-host=02:00:00:00:06:01,fir,10.6.0.20',
     dnsmasq: 'dhcp-range=10.6.0.2,10.6.0.99\ndhcp-host=02:00:00:00:06:01,fir,10.6.0.20',
   })) {
-    it(`the reservation that import advises for a range in ${format} keeps VMs out, and admits static leases`, async (t) => {
+    it(`the reservation that import --reserve none advises for a range in ${format} keeps VMs out, and admits static leases`, async (t) => {
       const site = await startSite(t);
-      const command = /run ippool (reservation add .*)/.exec(await site.import(file))?.[1] ?? assert.fail();
+      const command =
+        /run ippool (reservation add .*)/.exec(await site.import(file, '--reserve', 'none'))?.[1] ?? assert.fail();
       assert.match((await site.run('reservation', 'add', '10.6.0.20')).stderr, /reserve a wider range/);
       assert.equal((await site.run(...command.split(' '))).code, 0);
       assert.match((await site.run('reservation', 'add', '10.6.0.30-10.6.0.39')).stderr, /already keeps VMs out/);

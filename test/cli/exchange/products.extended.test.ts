@@ -76,12 +76,13 @@ describe('ippool import of static hosts', () => {
       const site = await startSite(t);
       const output = await site.import(text);
       const lineOf = (part: string) => text.slice(0, text.indexOf(part)).split('\n').length;
-      assert.match(output, new RegExp(`Left out line ${lineOf('10.7.0.100')}: .*dynamic range`));
+      assert.match(output, new RegExp(`Reserved line ${lineOf('10.7.0.100')}: .*dynamic range`));
       assert.match(output, new RegExp(`Left out line ${lineOf('07:0c')}: the host ash has no fixed address`));
       assert.deepEqual(await site.added('gateway'), ['10.7.0.0/24 10.7.0.1']);
       const held = ['10.7.0.10 fir 52:54:00:00:07:0a', '10.7.0.11 oak 52:54:00:00:07:0b'];
       assert.deepEqual(await site.held('vm_id', 'hostname', 'mac'), held);
-      for (const save of Object.values(SAVED)) assert.match(await site.import(save(text)), /\(2 already there/);
+      for (const save of Object.values(SAVED))
+        assert.match(await site.import(save(text)), / 0 allocations \([34] already there/);
       await site.import(text, '--map', 'name=vm_id');
       assert.equal((await site.run('allocate', '--vm', 'oak', '-c', '10.7.0.0/24', '-q')).stdout, '10.7.0.11\n');
     });
@@ -152,7 +153,7 @@ describe('ippool import of its own exports', () => {
     const output = await site.import((await source.run('export', '--format', 'csv')).stdout);
     assert.equal(output, 'Imported 0 networks and 2 allocations\n');
     const fields = ['vm_id', 'nic', 'floating', 'host', 'description'];
-    assert.deepEqual(await site.held(...fields), ['10.7.0.1 oak kvm7 -', '10.7.0.9 fir vip true']);
+    assert.deepEqual(await site.held(...fields), ['10.7.0.2 oak kvm7 -', '10.7.0.9 fir vip true']);
     for await (const { labels } of site.client.allocations.list({ vm_id: 'oak' })) {
       assert.deepEqual(labels, { a: 'b ' });
     }

@@ -9,7 +9,10 @@ const table = (...rows: string[]) =>
 const FIR = table('Hostname|IP', 'fir|10.7.0.20');
 const OAK = table('Hostname|IP', 'oak|10.8.0.20');
 const namedIn = (output: string) =>
-  Array.from(output.matchAll(/line (\d+)[^:\n]*: (\S+) is only mentioned/g), ([, line, range]) => `${line} ${range}`);
+  Array.from(
+    output.matchAll(/line (\d+)[^:\n]*: (\S+) is (?:only mentioned|in a line that is left out)/g),
+    ([, line, range]) => `${line} ${range}`,
+  );
 
 describe('ippool import of the addresses around a table', () => {
   const rows = [
@@ -52,7 +55,7 @@ describe('ippool import of the addresses around a table', () => {
     ] as [string, ...string[]][]) {
       const page = `# 10.6.0.0/24 fd00:6::/64\n${text}${table('Hostname|IP', 'fir|10.6.0.20', 'oak|fd00:6::20')}`;
       assert.deepEqual(
-        namedIn(await site.import(page, '--dry-run')),
+        namedIn(await site.import(page, '--dry-run', '--reserve', 'all')),
         named.map((each) => `2 ${each}`),
         text,
       );
@@ -90,7 +93,7 @@ describe('ippool import of the addresses around a table', () => {
 
   it('the advised commands keep mentioned addresses from VMs, and the console names its own controls', async (t) => {
     const site = await startSite(t);
-    const output = await site.import('DNS,10.6.0.2\nDHCP,10.6.0.3-99\nHostname,IP\nfir,10.6.0.20');
+    const output = await site.import('DNS,10.6.0.2\nDHCP,10.6.0.3-99\nHostname,IP\nfir,10.6.0.20', '--reserve', 'none');
     const notes = output.split('\n').filter((line) => line.includes('only mentioned'));
     for (const note of notes) {
       const command = note.replace(/.* ippool /, '');

@@ -9,7 +9,8 @@ import { startSite } from './site.ts';
 
 const table = (header: string, ...rows: string[]) =>
   `|${header}|\n|-|-|\n${rows.map((row) => `|${row}|\n`).join('')}\n`;
-const mentionedIn = (output: string) => Array.from(output.match(/\S+(?= is only mentioned)/g) ?? []);
+const mentionedIn = (output: string) =>
+  Array.from(output.match(/\S+(?= is only mentioned| is in a line that is left out)/g) ?? []).sort();
 const MACHINES = table('Name|IP Address', 'fir|10.6.0.10', 'oak|10.6.0.11');
 
 describe('ippool import accounts for the whole file', () => {
@@ -18,7 +19,7 @@ describe('ippool import accounts for the whole file', () => {
     const file =
       'Name,IP Address,Notes\nfir,10.6.0.10,"its card has 10.6.0.2\nsince May"\noak,10.6.0.11,leases 10.6.0.100-199';
     const output = await site.import(file, '--strict');
-    assert.deepEqual(mentionedIn(output), ['10.6.0.2', '10.6.0.100-10.6.0.199']);
+    assert.deepEqual(mentionedIn(output), ['10.6.0.100-10.6.0.199', '10.6.0.2']);
     assert.match(output, /Changed line 2: the lines .* are joined\n.* \(the row itself is kept\)/);
     assert.deepEqual(await site.held('hostname'), ['10.6.0.10 fir', '10.6.0.11 oak']);
   });
@@ -95,7 +96,7 @@ describe('ippool import accounts for the whole file', () => {
     await site.client.networks.add({ cidr: 'fd00:6::/64' });
     const notes = String.raw`peers:\nfd00:6::5 10.6.0.64\/28 10.6.0.100\u2013110 \u201910.6.0.7`;
     const json = await site.import(`[{"ip":"10.6.0.10","notes":"${notes}"}]`);
-    assert.deepEqual(mentionedIn(json), ['fd00:6::5', '10.6.0.64/28', '10.6.0.100-10.6.0.110', '10.6.0.7']);
+    assert.deepEqual(mentionedIn(json), ['10.6.0.100-10.6.0.110', '10.6.0.64/28', '10.6.0.7', 'fd00:6::5']);
 
     const page = await site.import(table('IP|Notes', String.raw`10.6.0.11|10\.6.0.21, 10.6.0.30 \- 40`));
     assert.deepEqual(mentionedIn(page), ['10.6.0.21', '10.6.0.30-10.6.0.40']);
@@ -106,7 +107,7 @@ describe('ippool import accounts for the whole file', () => {
     await site.run('allocate', '--ip', '10.6.0.53', '--vm', 'dns');
     const output = await site.import('IP,Notes\n10.6.0.10,asks 10.6.0.53 and 10.6.0.54');
     assert.match(output, /10.6.0.53 is only mentioned.*already allocated to dns/);
-    assert.deepEqual(output.match(/reservation add \S+/g), ['reservation add 10.6.0.54']);
+    assert.deepEqual(output.match(/(?<=Reserved line 2: )\S+/g), ['10.6.0.54']);
   });
 
   it('import accepts a list of networks with the container ::/0', async (t) => {
@@ -229,7 +230,7 @@ describe('an address that is planted anywhere in a file', () => {
     workbookOf(Object.fromEntries(text.split('@').map((sheet, at) => [`Sheet${at}`, cellsOf(sheet)])));
 
   for (const [format, text] of Object.entries(FILES)) {
-    it(`import allocates or names an address anywhere in ${format}`, async (t) => {
+    it(`import allocates, reserves, or names an address anywhere in ${format}`, async (t) => {
       const site = await startSite(t);
       const random = new Random(SEED);
       const places = Array.from(text.matchAll(/(?<=^|[\s,|"'=;(])|(?=[\s,|"';)]|$)/g), ({ index }) => index);

@@ -122,6 +122,16 @@ describe('adoption on a bridge', () => {
     assert.deepEqual(await site.client.networks.reservations('default'), []);
   });
 
+  it("setup adopts VMs whose addresses an import has reserved, and keeps the old server's range reserved", async (t) => {
+    const site = await start(t);
+    await site.import(`dhcp-range=${ip(20)},${ip(29)},255.255.255.0\ndhcp-host=${mac(2)},${ip(12)}:22`);
+    await site.adopt([vm(1), vm(2)], [seen(1, 21), seen(2, 12)]);
+
+    assert.deepEqual(await site.held('vm_id'), [`${ip(12)} uuid-2`, `${ip(21)} uuid-1`]);
+    const reserved = (await site.client.networks.reservations('default')).map(({ range }) => range);
+    assert.deepEqual(reserved, [`${ip(20)}-${ip(29)}`]);
+  });
+
   it('an address that setup has seen another device use is not allocated to a VM afterward', async (t) => {
     const site = await start(t);
     await site.adopt([vm(1)], [seen(8, 100), seen(9, 101)], { leases: site.write(lease(9, 101)) });

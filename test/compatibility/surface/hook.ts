@@ -38,7 +38,8 @@ export function hookCallsOf(root: string, serverRoot = root) {
     await fetch(`${url}/api/v1/networks`, {
       method: 'POST',
       headers: { 'Content-Type': 'application/json' },
-      body: JSON.stringify({ name: 'second', cidr: '10.9.0.0/24' }),
+      // With a range, VMs get the first address first, as they did when the calls were recorded.
+      body: JSON.stringify({ name: 'second', cidr: '10.9.0.0/24', ranges: ['10.9.0.1-10.9.0.254'] }),
     });
     const results: Record<string, object> = {};
     const settings = { IPPOOL_URL: url, IPPOOL_RUN_DIR: mkdtempSync(join(tmpdir(), 'ippool-hook-')) };

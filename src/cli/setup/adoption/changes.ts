@@ -5,7 +5,7 @@ import type { SetupStep } from '../steps.ts';
 import { adoptedVmIdOf } from './conflicts.ts';
 import type { Clue } from './evidence.ts';
 import type { NicFinding } from './findings.ts';
-import { setupRequestFor } from '../../../core/pool/reservation/reservation-kind.ts';
+import { isFromImport, setupRequestFor } from '../../../core/pool/reservation/reservation-kind.ts';
 import type { AdoptionSite, AdoptionSubnet } from './subnet.ts';
 
 /** Applies `--range` to a network that has no ranges yet. */
@@ -42,9 +42,15 @@ export function allocationSteps(
   const isHere = vm.isRunning || !sources.includes('neighbor');
   const run = async () => {
     const nic = reservation?.vm_id ? reservation.nic : await nicName(client, vm_id, mac);
-    if (reservation?.vm_id === null) await client.networks.unreserve(network, reservation.id, { vrf });
+    // An import's range still protects the leases of other clients.
+    const isInRange = reservation !== undefined && isFromImport(reservation.id) && reservation.range !== ip;
+    if (reservation?.vm_id === null && !isInRange) await client.networks.unreserve(network, reservation.id, { vrf });
     const request = { network, vrf, ip, vm_id, mac, hostname, ...(nic !== '' && { nic }), ...(isHere && { host }) };
-    await recordAddress(client, { ...request, ...(holder && { claim: true }) });
+    await recordAddress(client, {
+      ...request,
+      ...(holder && { claim: true }),
+      ...(isInRange && { in_reservation: true }),
+    });
   };
   return [{ text: `Allocate ${ip} to ${vm.name}, which has it`, run }];
 }

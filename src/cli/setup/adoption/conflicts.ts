@@ -3,7 +3,7 @@ import { firstHost, lastHost, parseCidr } from '../../../base/net/cidr.ts';
 import { isInRanges } from '../../../base/net/range.ts';
 import type { Clue } from './evidence.ts';
 import { isNamedAfter, type NicFinding } from './findings.ts';
-import { reservationKindOf } from '../../../core/pool/reservation/reservation-kind.ts';
+import { isFromImport, reservationKindOf } from '../../../core/pool/reservation/reservation-kind.ts';
 
 type Found = NicFinding & { readonly ip: string };
 
@@ -88,6 +88,8 @@ function inNetwork(found: Found, all: readonly Found[]): string | undefined {
   if (ip === subnet.gateway) return 'it is the gateway';
   if (isInRanges(subnet.excluded, ip) || !isForHosts(subnet.cidr, ip)) return 'the network excludes this address';
   const reservation = subnet.reservationAt(ip);
+  // An import has reserved the address for whoever uses it, as in the range of the DHCP server that setup takes over.
+  if (reservation && isFromImport(reservation.id)) return undefined;
   // A `preexisting` reservation is no conflict. `reservationKindOf` also handles an older service, which sends no kind.
   if (!reservation || reservationKindOf({ ...reservation, reservation: reservation.id }) === 'preexisting') {
     return undefined;

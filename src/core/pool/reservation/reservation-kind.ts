@@ -30,6 +30,14 @@ export const REASONS = {
 /** The ID of a dispute begins with this text; see {@link ./disputes.ts}. */
 export const DISPUTE_PREFIX = 'dispute-';
 
+/** What the ID of an import's reservation begins with, before a hyphen. In all else, it is a user's reservation for nobody. */
+export const IMPORT_ID_KIND = 'import';
+
+/** Whether an import has made the reservation with this ID, because a file showed the addresses as used, but not by whom. */
+export function isFromImport(id: string): boolean {
+  return id.startsWith(`${IMPORT_ID_KIND}-`);
+}
+
 export type ReservationKind = keyof typeof REASONS | 'dispute' | 'user';
 
 interface StoredReservation {

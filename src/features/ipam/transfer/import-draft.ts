@@ -1,4 +1,5 @@
 import { type Cidr, formatCidr } from '../../../base/net/cidr.ts';
+import { formatAddress } from '../../../base/net/address.ts';
 import { DEFAULT_VRF } from '../../../base/net/vrf.ts';
 import { type Allocation, ownerKey } from '../../../core/pool/allocation/allocation.ts';
 import { decideAdopt } from '../../../core/pool/decide/adopt.ts';
@@ -24,6 +25,7 @@ import type { Earmark } from '../../../core/engine/commit/decision.ts';
 import { newId } from '../../../core/engine/id.ts';
 import { importContainer } from './import-container.ts';
 import { ImportReport, type ImportSummary, type RowOrError, type RowOutcome } from './import-report.ts';
+import { ImportReservations, isReservedByImport, type RangeInUse } from './import-reservations.ts';
 import { Rehearsal } from './rehearsal.ts';
 import { ownerLockKey, type LockKey } from '../../../core/engine/commit/inflight.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
@@ -51,7 +53,8 @@ export interface ImportedAllocation extends AllocationSpec {
 /** A row of an import, with its list and its index in that list. */
 export type ImportRow =
   | { readonly list: 'networks'; readonly index: number; readonly row: RowOrError<ImportedNetwork> }
-  | { readonly list: 'allocations'; readonly index: number; readonly row: RowOrError<ImportedAllocation> };
+  | { readonly list: 'allocations'; readonly index: number; readonly row: RowOrError<ImportedAllocation> }
+  | { readonly list: 'reservations'; readonly index: number; readonly row: RowOrError<RangeInUse> };
 
 export interface ImportDraftOptions extends Core {
   readonly scope: Scope;
@@ -77,10 +80,15 @@ export class ImportDraft {
   readonly #subjects = new Set<LockKey>();
   readonly #report = new ImportReport();
   readonly #rehearsal = new Rehearsal();
+  readonly #reservations: ImportReservations;
+  /** In a new network, nobody has seen a device yet, but the server may have an address there. */
+  readonly #freshStrangers: Strangers;
 
   constructor(options: ImportDraftOptions) {
     this.#options = options;
     this.#freshScope = { ...options.scope, networks: undefined, tenant: undefined };
+    this.#reservations = new ImportReservations(options.origin, options.random);
+    this.#freshStrangers = { ...options.strangers, isEmpty: true };
   }
 
   get summary(): ImportSummary {
@@ -93,7 +101,18 @@ export class ImportDraft {
 
   add(row: ImportRow): void {
     if (row.list === 'networks') this.#report.row(row, this.#options, (spec) => this.#addNetwork(spec));
+    else if (row.list === 'reservations') this.#report.row(row, this.#options, (spec) => this.#reserve(spec));
     else this.#report.row(row, this.#options, (spec) => this.#allocate(spec));
+  }
+
+  #reserve(row: RangeInUse): RowOutcome {
+    const { pool, network } = this.#networkOf({ ...row, ip: formatAddress(row.range.family, row.range.first) });
+    const events = this.#reservations.reserve(network, row);
+    if ('leftOut' in events) return events;
+
+    if (pool === this.#fresh) for (const event of events) pool.apply(event);
+    this.events.push(...events);
+    return events.length === 0 ? 'unchanged' : 'new';
   }
 
   #addNetwork(spec: ImportedNetwork): RowOutcome {
@@ -121,7 +140,8 @@ export class ImportDraft {
     if (row.expires_at !== undefined && row.expires_at <= origin.at) return { leftOut: 'its lease has expired' };
 
     const { pool, network } = this.#networkOf(row);
-    const strangers = pool === this.#fresh ? undefined : this.#options.strangers;
+    const strangers =
+      pool === this.#fresh ? this.#freshStrangers : this.#reservations.avoidedIn(network, this.#options.strangers);
     const owner = row.keepsSpelling ? row.owner : (claimantOf(network, row) ?? storedOwner(network, row.owner));
     const current = network.byOwner(owner);
     const isNew = current === undefined;
@@ -139,7 +159,8 @@ export class ImportDraft {
     // A linked VM may have migrated since the file was written, and its agents report where it runs.
     const report = this.#isLinked(network, owner) ? undefined : row.report;
     const { outsideRanges = true } = row;
-    const terms = { owner, isInUse, outsideRanges, inExclusion: outsideRanges, report, ...lease };
+    const inReservation = row.inReservation === true || isReservedByImport(network, row);
+    const terms = { owner, isInUse, outsideRanges, inReservation, inExclusion: outsideRanges, report, ...lease };
     const entered = withoutOwnLength(network, { ...asEntered(row, current), ...terms });
     const spec = withVmHost(this.#options, this.#options.scope, network, entered, origin.at);
 
@@ -168,7 +189,7 @@ export class ImportDraft {
 
     if (pool === this.#fresh) for (const event of events) pool.apply(event);
     else earmark?.(events);
-    this.events.push(...events);
+    this.events.push(...events, ...(pool === this.#fresh ? [] : this.#reservations.replacedBy(network, events)));
     if (events.length === 0) return 'unchanged';
     return events.some(({ type }) => type === 'ip_allocated') ? 'new' : 'changed';
   }
@@ -202,7 +223,10 @@ export class ImportDraft {
     }
   }
 
-  #networkOf({ network: text, vrf, ip = '' }: ImportedAllocation): { pool: AddressSpace; network: Network } {
+  #networkOf({ network: text, vrf, ip = '' }: Pick<ImportedAllocation, 'network' | 'vrf' | 'ip'>): {
+    pool: AddressSpace;
+    network: Network;
+  } {
     const { pool, visibility, scope } = this.#options;
     const find = (all: Visibility, by: Scope) =>
       text === undefined ? all.containing(by, ip, vrf) : all.named(by, text, vrf);
@@ -226,7 +250,7 @@ export class ImportDraft {
 export function waitsForDemands(): (row: ImportRow) => boolean {
   const waiting = new Set<string | undefined>();
   return ({ list, row }) => {
-    if (list === 'networks' || row instanceof PoolError) return false;
+    if (list !== 'allocations' || row instanceof PoolError) return false;
     const owner = ownerKey(row.owner);
     if (row.ip === undefined && owner !== undefined) waiting.add(owner);
     return row.ip === undefined || waiting.has(owner);

@@ -1,5 +1,5 @@
 import type { Cidr } from '../../../base/net/cidr.ts';
-import { parseRange } from '../../../base/net/range.ts';
+import { parseRange, type Range } from '../../../base/net/range.ts';
 import { shellWord } from '../../../base/shell-quote.ts';
 import { networkIn } from '../spelling.ts';
 
@@ -29,6 +29,8 @@ export interface SkippedEntry {
   readonly reason: string;
   /** Whether it refers to hosts that are defined elsewhere, so that the list is incomplete. */
   readonly hidesHosts?: true;
+  /** The addresses from which the server gives out leases. */
+  readonly leased?: Range | undefined;
 }
 
 /** What a configuration of a DHCP server, or a hosts file, says about addresses. */
@@ -56,7 +58,8 @@ export function dynamicRange(line: number, range: string): SkippedEntry {
   // dhcpd and dnsmasq accept the ends of a range in either order.
   const ordered = [text, text.split('-').toReversed().join('-')].find((each) => parseRange(each));
   const command = `ippool reservation add ${shellWord(ordered ?? text)}`;
-  return { line, reason: `${range} is a dynamic range: if the DHCP server keeps leasing it, run ${command}` };
+  const reason = `${range} is a dynamic range: if the DHCP server keeps leasing it, run ${command}`;
+  return { line, reason, leased: parseRange(ordered ?? '') };
 }
 
 export function otherFile(line: number, path: string): SkippedEntry {

@@ -2,7 +2,13 @@ import type { SERVICE_OPERATIONS } from '../../../api/operations/service.ts';
 import { plural } from '../../../base/plural.ts';
 import { describeFields, describeSetAside, setAsideOf } from '../../../base/set-aside.ts';
 import type { Handlers } from '../endpoints.ts';
-import { AllocationRow, type ImportBody, type ImportResponse, NetworkRow } from '../../../api/schemas/imports.ts';
+import {
+  AllocationRow,
+  type ImportBody,
+  type ImportResponse,
+  type InUseRow,
+  NetworkRow,
+} from '../../../api/schemas/imports.ts';
 import { NetworkAllocation } from '../../../api/schemas/allocations.ts';
 import type { Ignored } from '../../../api/unknown-names/members.ts';
 import { rowChecker } from '../../../api/unknown-names/rows.ts';
@@ -11,7 +17,9 @@ import { Network } from '../../../api/schemas/networks.ts';
 import type { Steps } from '../../../base/collections/steps.ts';
 import { PoolError } from '../../../base/errors.ts';
 import { type Cidr, parseCidr } from '../../../base/net/cidr.ts';
-import type { ImportRow, ImportSummary, Imports } from '../../../features/ipam/transfer/imports.ts';
+import { parseRange, RANGE_RULE } from '../../../base/net/range.ts';
+import type { RangeInUse } from '../../../features/ipam/transfer/import-reservations.ts';
+import type { ImportRow, RowOrError, ImportSummary, Imports } from '../../../features/ipam/transfer/imports.ts';
 import type { Exports } from '../../../features/ipam/transfer/exports.ts';
 import type { Accounts } from '../../../features/clouds/service/accounts.ts';
 import { TimeSlicer } from '../../../base/timing/time-slicer.ts';
@@ -95,7 +103,12 @@ export function importHandlers(
 }
 
 /** Whether a body is a versioned export. @throws PoolError `invalid_request` if it has fields of an export but no `format` or `version` */
-function isExport({ format, version, reservations, released }: ImportBody): boolean {
+function isExport({ format, version, reservations, released, in_use }: ImportBody): boolean {
+  if (format !== undefined && in_use) {
+    throw new PoolError('invalid_request', 'in_use cannot be part of an export: send it separately', {
+      field: 'in_use',
+    });
+  }
   if (format !== undefined && version !== undefined) return true;
   const isPart = [format, version, reservations, released].some((member) => member !== undefined);
   if (!isPart) return false;
@@ -105,14 +118,14 @@ function isExport({ format, version, reservations, released }: ImportBody): bool
 }
 
 /** @throws PoolError `invalid_request` for a body without any list, which would import nothing and call that a success */
-function requireList({ networks, reservations, allocations, released, accounts }: ImportBody): void {
-  if (networks ?? reservations ?? allocations ?? released ?? accounts) return;
+function requireList({ networks, reservations, allocations, released, accounts, in_use }: ImportBody): void {
+  if (networks ?? reservations ?? allocations ?? released ?? accounts ?? in_use) return;
   throw new PoolError('invalid_request', 'The body has no list of networks or allocations', { field: 'networks' });
 }
 
 /** @param ignored receives the unknown names in the rows, such as columns of another product */
 function* importRowsOf(
-  { networks = [], allocations = [], outside_ranges = true, in_reservation = false }: ImportBody,
+  { networks = [], allocations = [], in_use = [], outside_ranges = true, in_reservation = false }: ImportBody,
   ignored: Map<string, Ignored>,
 ): Steps<ImportRow[]> {
   const rows: ImportRow[] = [];
@@ -134,7 +147,20 @@ function* importRowsOf(
   for (const index of allocations.keys()) {
     if (!twins.has(index)) rows.push({ list: 'allocations', index, row: yield* read(index) });
   }
+  for (const [index, row] of in_use.entries()) rows.push({ list: 'reservations', index, row: rangeInUseOf(row) });
   return rows;
+}
+
+function rangeInUseOf({ range: text, network, vrf, reason, may_fill }: InUseRow): RowOrError<RangeInUse> {
+  const range = parseRange(text);
+  if (!range) return new PoolError('invalid_request', `range is invalid: expected ${RANGE_RULE}`, { field: 'range' });
+  return {
+    range,
+    network: network ?? undefined,
+    vrf: vrf ?? undefined,
+    reason: reason ?? '',
+    mayFill: may_fill === true,
+  };
 }
 
 /** Returns the CIDRs of an import's networks, to warn of special-use ranges. */
