@@ -46,8 +46,9 @@ export class NetworkPicker {
     const { transactions } = this.#core;
     const affected = () => {
       const matching = this.#matching(scope, selector, request);
-      const parts = matching.map(({ id }, index) =>
-        partOf(this.#forwarding, scope, { ...request, network: id }, index),
+      // After a split, an ID would also lead to the other parts, which need not match.
+      const parts = matching.map(({ cidrText, vrf }, index) =>
+        partOf(this.#forwarding, scope, { ...request, network: cidrText, vrf }, index),
       );
       const networks = [...new Set(parts.map(({ network }) => network))]; // several requests may be forwarded to one network
       return { networks, owners: [...new Set(parts.flatMap((part) => lockKeysOf([part])))], parts };

@@ -265,6 +265,12 @@ describe('a network that has been split', () => {
     assert.deepEqual(await ips('?vm_id=db'), ['10.1.0.2']);
   });
 
+  it('a selection gives no address of a part that it does not match', async () => {
+    const { patch, ask } = await startSplit();
+    await patch('/networks/lan', { site: 'east' });
+    assert.equal(await ask({ network: null, select: { site: 'east' } }), 2);
+  });
+
   it('the parts can be merged again, which leaves no mark', async () => {
     const { api, get } = await startSplit();
     await api.post(`${V1}/networks/lan/merge`).send({ prefix_length: 24 }).expect(200);

@@ -84,7 +84,7 @@ describe('serve --dnsmasq', () => {
     await allocate({ vm_id: 'a', nic: 'vip', mac: A, floating: true, ip: '10.0.0.2' }).expect(201);
     assert.deepEqual(dhcp(), [`${A} 10.0.0.2,2m`]);
     await allocate({ vm_id: 'a', mac: A }).expect(201);
-    await allocate({ vm_id: 'a', nic: 'alias', mac: A }).expect(201);
+    await allocate({ vm_id: 'a', nic: '#1', mac: A }).expect(201);
     assert.deepEqual(dhcp(), [`${A} 10.0.0.3`]);
     await allocate({ vm_id: 'b', mac: A }).expect(409, /mac_taken/);
     await allocate({ vm_id: 'a', mac: B }).expect(200);

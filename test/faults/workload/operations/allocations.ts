@@ -101,7 +101,14 @@ export const ALLOCATIONS: readonly Operation[] = [
     path: [draw.allocation()],
     body: draw.chance(0.75)
       ? { vm_id: draw.vm(), nic: draw.maybe('nic', 'eth1'), force: draw.chance(0.5) }
-      : draw.pick([{ hostname: 'gamma' }, { mac: draw.mac() }, { mac: null }, { tags: ['blue'] }]),
+      : draw.pick([
+          { hostname: 'gamma' },
+          { mac: draw.mac() },
+          { mac: null },
+          { tags: ['blue'] },
+          { expires_at: null },
+          { ttl: draw.ttl() },
+        ]),
     token: limitedToken(draw),
     granted: (body) => [body],
   })),

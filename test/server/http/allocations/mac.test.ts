@@ -62,7 +62,7 @@ describe('a MAC that another VM of the network has', () => {
     await add('10.2.0.0/24', { name: 'other' });
     await ask('a');
     for (const response of [
-      await ask('a', { nic: 'eth1' }),
+      await ask('a', { nic: '#1' }),
       await ask(undefined),
       await ask('b', { network: 'other' }),
       await ask('b', { mac: 'auto' }),
@@ -99,7 +99,7 @@ describe('a network with unique_mac', () => {
     assertError(await ask('b'), 409, 'mac_taken', 'mac');
     const loose = (await ask(undefined)).body;
     assertError(await patch(`/allocations/${loose.id}`, { vm_id: 'c' }), 409, 'mac_taken', 'mac');
-    assert.equal((await ask('a', { nic: 'eth1' })).status, 201);
+    assert.equal((await ask('a', { nic: '#1' })).status, 201);
     assert.equal((await ips('?network=vms')).length, 4);
   });
 

@@ -58,7 +58,7 @@ describe('an address outside the range', () => {
   it("the agent's dnsmasq offers no address to a MAC that has both an address from ippool and an address from the router's DHCP pool", async (t) => {
     const { admin, addHost } = await startOffice(t);
     const hv = await addHost('hv1', { keep_dhcp: true });
-    await admin.allocations.create({ network: 'office', vm_id: 'vm1', nic: 'second', host: 'hv1', mac: macOf(1) });
+    await admin.allocations.create({ network: 'office', vm_id: 'vm1', nic: 'eth0#1', host: 'hv1', mac: macOf(1) });
     await hv.boot(1);
     await hv.caughtUp();
     assert.match(hv.lines('hosts').join(), /10\.1\.0\.37 web1\.vm\.test/);

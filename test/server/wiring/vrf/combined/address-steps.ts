@@ -72,7 +72,8 @@ const allocateAny: Step = async (sequence) => {
   const existing = model.holdingOf(network, owner);
   const ttl = !existing && dice.chance(0.2) ? dice.pick([2, 6]) : undefined;
   const { permitted, expected } = choicesOf(sequence, network, owner, pool, count ?? 1);
-  const body = { network: network.id, vm_id, count, pool, ttl };
+  // After a split, the ID would also find the VM's address in another part.
+  const body = { network: model.space.cidr(network), vrf: network.vrf, vm_id, count, pool, ttl };
   const done = await allocate(sequence, body, existing ? true : expected);
   if (done && existing) assert.equal(new AllocationIds().of(done.result), existing.id);
   else if (done) hold(sequence, done.result, permitted, ttl);
