@@ -70,7 +70,7 @@ describe('releasing the addresses of a running guest', () => {
   }
 
   for (const line of [`release --vm ${UUID}`, `release 10.9.0.5 ${IPS[0]}`]) {
-    it(`after "${line}", vm restore also brings back an address that has no host`, async (t) => {
+    it(`after "${line}", vm restore also brings back an address that a user has added`, async (t) => {
       const { run, undo, spans } = await start(t);
       assert.equal((await run(`allocate --vm ${UUID} --nic extra --ip 10.9.0.5`)).code, 0);
       const before = await spans();
@@ -127,5 +127,19 @@ describe('releasing the addresses of a running guest', () => {
     const [first, second] = (await admin.allocations.page({ vm_id: UUID }, { limit: 2 })).rows;
     assert.equal((await run(`release ${first.id}`, { columns: 80 })).stdout, `IP ${first.ip} released successfully.\n`);
     assert.equal((await run(`release ${second.id}`)).stdout, `IP ${second.id} released successfully.\n`);
+  });
+});
+
+describe('ippool release --vm', () => {
+  it('"release --vm" frees all addresses of a VM, but not those of its namesake in another VRF', async (t) => {
+    const { run } = await start(t);
+    await run('network add 10.8.0.0/24 --name blue --vrf blue');
+    for (const flags of ['--ip 10.9.0.5', '--ip 10.9.0.6 --nic eth1', '--ip 10.8.0.5 --network blue']) {
+      assert.equal((await run(`allocate --vm web ${flags}`)).stderr, '');
+    }
+
+    const { stdout } = await run('release --vm web');
+    assert.equal(stdout, 'IP 10.9.0.5 released successfully.\nIP 10.9.0.6 released successfully.\n');
+    assert.equal((await run('release --vm web --vrf blue')).stdout, 'IP 10.8.0.5 released successfully.\n');
   });
 });

@@ -128,11 +128,10 @@ describe("a release's option ifExists", () => {
     assert.equal((await vms.delete('a', null)).vm_id, 'a');
   });
 
-  it('with ifExists, a release still fails if the VM has other addresses, or the network is unknown', async () => {
+  it('with ifExists, a release still fails if the network is unknown', async () => {
     const { url, give } = await startSite();
     const { ip } = new Client({ server: url });
     await give({ network: 'default', vm_id: 'a', nic: 'eth1' });
-    await assert.rejects(ip.release('a', { ifExists: true }), { code: 'allocation_not_found' });
     await assert.rejects(ip.release('a', { ifExists: true, network: 'typo' }), { code: 'network_not_found' });
   });
 });

@@ -106,7 +106,7 @@ describe('vm-hook.sh with the token of a host', { skip: missingTools({ curl: 'cu
   });
 
   it("the advice leads to the addresses of a VM that is also in a tenant's network", async (t) => {
-    const { attempt, run, hook, follow, start } = await makeSite(t);
+    const { run, hook, follow, start } = await makeSite(t);
     const storage = { IPPOOL_VM_NETWORK: 'storage' };
     await run('tenant set acme --network storage');
     await run('allocate mail --ip 10.20.0.150');
@@ -117,10 +117,8 @@ describe('vm-hook.sh with the token of a host', { skip: missingTools({ curl: 'cu
     assert.equal(await start('hv1', 'mail'), '10.20.0.150');
     assert.equal(await start('hv1', 'mail', storage), '10.30.0.150');
 
-    // The first advice may not name the current host, so the admin's command asks for it.
-    const move = adviceIn((await hook('hv2', 'start mail')).stderr, 'vm move');
-    assert.match((await attempt(move)).stderr, /name its current host in from \(--from\)/);
-    await run(`${move} --from hv1`);
+    // The same host has joined both addresses.
+    await run(adviceIn((await hook('hv2', 'start mail')).stderr, 'vm move'));
     assert.equal(await start('hv2', 'mail'), '10.20.0.150');
     assert.equal(await start('hv2', 'mail', storage), '10.30.0.150');
   });
@@ -146,13 +144,12 @@ describe('vm-hook.sh with the token of a host', { skip: missingTools({ curl: 'cu
     }
   });
 
-  it('a fixed address that the admin adds to a VM on this host reaches it after the advised command', async (t) => {
-    const { run, hook, follow, start } = await makeSite(t);
+  it('a fixed address that the admin adds to a VM on this host reaches it at its next start', async (t) => {
+    const { run, start } = await makeSite(t);
     const second = { IPPOOL_VM_NETWORK: 'storage', IPPOOL_NIC: 'eth1' };
     const first = await start('hv1', 'mail1');
     await run('allocate mail1 --nic eth1 --ip 10.30.0.150');
 
-    await follow((await hook('hv1', 'start mail1', second)).stderr);
     assert.equal(await start('hv1', 'mail1', second), '10.30.0.150');
     assert.equal(await start('hv1', 'mail1'), first);
   });

@@ -206,10 +206,10 @@ describe('the order of releases and allocations', () => {
     await rejects(runLate(service, declare([]), declare([NIC])), 'address_mismatch');
   });
 
-  it("an overtaken release does not advise releasing the restarted VM's address", async () => {
+  it("an overtaken release by ID alone does not find the restarted VM's address", async () => {
     const service = await startService(TINY);
     const resume = delayBarrier(service);
-    const released = new SidecarCalls(service).release(SCOPE, 'default', 'a');
+    const released = new SidecarCalls(service).release(SCOPE, 'a');
     await settled();
     await service.hold('a');
     resume();

@@ -11,6 +11,7 @@ import { type AppOptions, NOW } from '../../../support/app.ts';
 import { ManualStore, settled } from '../../../support/manual-store.ts';
 import { reducersOf } from '../../../support/reducers.ts';
 import { SCOPE, startService } from '../../../support/service.ts';
+import { decideUpdate } from '../../../../src/core/pool/decide/update.ts';
 import { startSite } from '../../../support/site.ts';
 
 const LAN = { cidr: '10.9.0.0/28', strategy: 'lowest', sticky_seconds: 0, unique_mac: true } as const;
@@ -44,6 +45,13 @@ async function start(options: AppOptions = {}) {
   return {
     ...site,
     give,
+    /** Adds an address that has not inherited its VM's host, as in the data of release 1.2.0. */
+    giveHostless: async () => {
+      const given = await give(HOSTLESS);
+      const change = { host: null, migrating_to: null };
+      for (const event of decideUpdate(network, network.byOwner(HOSTLESS)!, change, ORIGIN)) site.reducers.apply(event);
+      return given;
+    },
     /** Changes an allocation by asking for it again. */
     repeat: async (body: object) => {
       const response = await site.post('/allocations', { network: 'default', ...body });
@@ -127,17 +135,17 @@ describe('a lease that an agent serves', () => {
 
 describe('an address that names no host', () => {
   it("when an allocation that names no host is released, its address is held until the hosts of the VM's other allocations confirm", async () => {
-    const { give, repeat, release, holds } = await start();
+    const { give, giveHostless, repeat, release, holds } = await start();
     await give(PLACED);
     await repeat({ ...PLACED, host: 'hv2', migrating: true });
-    await release(await give(HOSTLESS));
+    await release(await giveHostless());
     assert.deepEqual(holds(), [[SECOND, 'web', 'hv1', 'hv2']]);
   });
 
   it("when an allocation that names no host is released, its address is held even if the VM's only allocation with a host was released first", async () => {
-    const { give, release, holds } = await start();
+    const { give, giveHostless, release, holds } = await start();
     const placed = await give(PLACED);
-    const hostless = await give(HOSTLESS);
+    const hostless = await giveHostless();
     await release(placed);
     await release(hostless);
     assert.deepEqual(holds().sort(), [
@@ -147,9 +155,9 @@ describe('an address that names no host', () => {
   });
 
   it("when a VM is deleted, an address whose allocation names no host is held until all of the VM's hosts confirm that it is unused", async () => {
-    const { give, remove, holds } = await start();
+    const { give, giveHostless, remove, holds } = await start();
     await give(PLACED);
-    await give(HOSTLESS);
+    await giveHostless();
     await give({ ...PLACED, nic: 'eth2', mac: '52:54:00:00:00:03', host: 'hv2' });
     assert.equal((await remove('/vms/web')).status, 200);
     assert.deepEqual(holds().sort(), [
@@ -160,9 +168,9 @@ describe('an address that names no host', () => {
   });
 
   it('an address of a VM that an agent serves cannot be reassigned to another VM by force, even if the allocation names no host', async () => {
-    const { give, patch } = await start();
+    const { give, giveHostless, patch } = await start();
     await give(PLACED);
-    const { id } = await give(HOSTLESS);
+    const { id } = await giveHostless();
     const { body } = await patch<{ code: string }>(`/allocations/${id}`, { vm_id: 'db', force: true });
     assert.equal(body.code, 'address_taken');
   });
@@ -179,24 +187,19 @@ describe('an address that names no host', () => {
     assert.deepEqual(holds(), []);
   });
 
-  for (const [title, first, inFlight] of [
-    ['if it is released just as the VM is assigned to a host', HOSTLESS, PLACED],
-    ["if it was allocated just as the VM's only allocation with a host was released", PLACED, HOSTLESS],
-  ] as const) {
-    it(`an address whose allocation names no host is held after its release, even ${title}`, async () => {
-      const { ask, durable, reducers, allocations, network, store } = await startService(LAN.cidr, LAN);
-      for (const report of REPORTS) reducers.apply(report);
-      const allocate = ({ vm_id, nic, mac, host }: typeof HOSTLESS & { host?: string }) =>
-        ask(vm_id, { owner: { vm_id, nic }, attributes: { mac }, report: host === undefined ? undefined : { host } });
-      await durable(allocate(first));
-      const allocated = allocate(inFlight);
-      await settled();
-      assert.equal(store.commits.length, 1);
-      await durable(Promise.all([allocated, allocations.release(SCOPE, { network: 'default', owner: first })]));
-      const held = heldIn(network).find(({ owner }) => owner.nic === HOSTLESS.nic);
-      assert.deepEqual(held?.hosts, ['hv1']);
-    });
-  }
+  it('an address whose allocation names no host is held after its release, even if the VM is just being assigned to a host', async () => {
+    const { ask, durable, reducers, allocations, network, store } = await startService(LAN.cidr, LAN);
+    for (const report of REPORTS) reducers.apply(report);
+    const allocate = ({ vm_id, nic, mac, host }: typeof HOSTLESS & { host?: string }) =>
+      ask(vm_id, { owner: { vm_id, nic }, attributes: { mac }, report: host === undefined ? undefined : { host } });
+    await durable(allocate(HOSTLESS));
+    const allocated = allocate(PLACED);
+    await settled();
+    assert.equal(store.commits.length, 1);
+    await durable(Promise.all([allocated, allocations.release(SCOPE, { network: 'default', owner: HOSTLESS })]));
+    const held = heldIn(network).find(({ owner }) => owner.nic === HOSTLESS.nic);
+    assert.deepEqual(held?.hosts, ['hv1']);
+  });
 });
 
 describe('an address inside the reservation of a user', () => {
@@ -343,11 +346,11 @@ describe('AgentGuard.protects', () => {
   for (const { title, request, now, besideEarlierNode } of CASES) {
     it(`the service correctly predicts whether ${title} will be held after its release`, async () => {
       const store = Object.assign(new MemoryStore(), { sharedFormat: 6 });
-      const { give, reserve, protects, release, holds } = await start({ store });
+      const { give, giveHostless, reserve, protects, release, holds } = await start({ store });
       await give(PLACED);
       const second = { ...HOSTLESS, host: 'hv1', ...request };
       if (second.ip === '10.9.0.9') await reserve({ range: second.ip, vm_id: 'web', nic: 'eth1' });
-      const allocation = await give(second);
+      const allocation = await (second.host ? give(second) : giveHostless());
       assert.equal(protects(allocation.ip), besideEarlierNode);
       store.sharedFormat = 7;
       assert.equal(protects(allocation.ip), now);

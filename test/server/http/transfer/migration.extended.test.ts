@@ -58,7 +58,7 @@ describe('the address of a VM that migrates from host a to host b', () => {
   it("after a VM is restarted on another host, the former host can no longer release the VM's address", async () => {
     const { send, report, stopped, runsOn } = await site();
     await report({ host: 'a' });
-    await report({ host: 'c' });
+    await report({ host: 'c', take_over: true });
     assert.equal((await stopped('a'))[0], 409);
     assert.deepEqual(await runsOn(), ['c', undefined]);
     assert.equal((await send.delete('/api/v1/ip/release/vm')).status, 200, 'a release without a host works as before');
