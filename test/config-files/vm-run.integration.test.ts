@@ -440,7 +440,9 @@ describe('config/vm-run.sh', { skip }, () => {
   });
 
   it("vm-run.sh refuses a VM subnet that contains the host's own address or next hop, and warns of other overlaps", async (t) => {
-    await api('POST', 'networks', { name: 'lan', cidr: '172.16.0.0/24', subnet_length: 30, strategy: 'lowest' });
+    // The service runs on this host too, and would skip the host's addresses in the default VRF.
+    const vrf = 'lab';
+    await api('POST', 'networks', { name: 'lan', vrf, cidr: '172.16.0.0/24', subnet_length: 30, strategy: 'lowest' });
     await run('ip link add lan0 up type bridge');
     t.after(() => run('ip link delete lan0'));
     const line = 'IPPOOL_NETWORK=lan vm-run.sh run a -- false';
@@ -462,7 +464,7 @@ describe('config/vm-run.sh', { skip }, () => {
     await assertRefused(line, 1, /^ippool: warning: 172\.16\.0\.4\/30 overlaps 172\.16\.5\.10\/16 on lan0.*\n$/);
     await assertRefused('vm-run.sh run a -- false', 1, /^$/);
 
-    await api('POST', 'networks', { name: 'bridged', cidr: '172.16.5.8/29', gateway: '172.16.5.9' });
+    await api('POST', 'networks', { name: 'bridged', vrf, cidr: '172.16.5.8/29', gateway: '172.16.5.9' });
     await assertRefused(
       'IPPOOL_NETWORK=bridged vm-run.sh run a --bridge lan0 -- true',
       125,

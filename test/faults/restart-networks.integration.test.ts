@@ -119,9 +119,9 @@ async function assertLivesOn(url: string): Promise<void> {
   assert.equal(await status({ network: 'ten', vm_id: 'other', ip: '10.1.0.65' }), 409);
   assert.equal(await status({ network: 'ten', vm_id: 'other', ip: '10.1.0.42' }), 409);
   assert.equal((await give({ network: 'ten', vm_id: 'back' })).ip, '10.1.0.20', 'cooling for it');
-  assert.equal((await give({ network: 'odd', vm_id: 'b1' })).ip, '10.2.4.1', 'sticky for it');
+  assert.equal((await give({ network: 'odd', vm_id: 'b1' })).ip, '10.2.4.2', 'sticky for it');
   assert.equal((await give({ network: 'six', vm_id: 'db', nic: 'e1' })).ip, 'fd00:1:0:f::99', 'reserved for it');
-  assert.equal((await give({ network: 'odd', vm_id: 'next' })).ip, '10.2.4.3', 'round robin continues');
+  assert.equal((await give({ network: 'odd', vm_id: 'next' })).ip, '10.2.4.4', 'round robin continues');
   for (const [network, vm_id, nic] of [
     ['ten', 'back', ''],
     ['odd', 'b1', ''],

@@ -28,10 +28,10 @@ describe('the allocations in the console', () => {
     await press('Allocate');
     await form.fill({ Network: 'hosts', VM: 'vm-1\nvm-2' });
     await shows('2 new addresses');
-    assert.deepEqual((await site.client.search('10.7.0.1')).allocations, []);
+    assert.deepEqual((await site.client.search('10.7.0.2')).allocations, []);
     await assertAccessible(page);
     await form.submit('Allocate', { 'Lease in hours': '2' });
-    for (const each of [page, other.page]) await each.getByRole('link', { name: '10.7.0.2' }).waitFor();
+    for (const each of [page, other.page]) await each.getByRole('link', { name: '10.7.0.3' }).waitFor();
     assert.deepEqual(problems, []);
   });
 

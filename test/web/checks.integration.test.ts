@@ -7,7 +7,7 @@ describe('the checks in Reports', () => {
   it('the tab Checks finds a new problem on request, shows HTML as plain text, and links to the affected allocation', async () => {
     const { client, open } = await consoleSite();
     const { id: network } = await client.networks.add({ cidr: '10.72.0.0/28' });
-    const { page, problems } = await open('#/health?text=10.72.0.2');
+    const { page, problems } = await open('#/health?text=10.72.0.3');
     const { heading, shows, countImages, row, checkAgain } = checksPage(page);
     await shows('Nothing matches these filters');
     for (const vm_id of ['twin-1', 'twin-2']) {
@@ -17,7 +17,7 @@ describe('the checks in Reports', () => {
     const finding = row(MARKUP);
     await finding.waitFor();
     assert.equal(await countImages(), 0);
-    await finding.getByRole('link', { name: '10.72.0.2' }).click();
+    await finding.getByRole('link', { name: '10.72.0.3' }).click();
     await heading('What twin-2 had').waitFor();
     assert.deepEqual(problems, []);
   });

@@ -223,7 +223,7 @@ describe('one dialog of the console', () => {
     await visit('#/');
     await shows('All is well');
     const { rows } = await client.vms.page({ host: 'hv2' }, { limit: 10 });
-    assert.deepEqual(rows.flatMap(ipsOf), ['10.1.0.1', '10.1.0.2', '10.1.0.3', '10.1.0.4']);
+    assert.deepEqual(rows.flatMap(ipsOf), ['10.1.0.2', '10.1.0.3', '10.1.0.4', '10.1.0.5']);
     assert.deepEqual(problems, []);
   });
 
