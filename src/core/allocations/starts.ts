@@ -1,6 +1,6 @@
 /*
  * Two hosts may each have a VM with the ID 100. A start therefore marks its allocation with `running_since`, and until that host reports
- * the stop, a start on another host is refused. A UUID needs no mark, because two VMs never share one by accident.
+ * the stop, a start on another host is refused. A VM that has a UUID needs no mark, because two VMs never share one by accident.
  */
 import { PoolError } from '../../base/errors.ts';
 import { isUuid } from '../../base/uuid.ts';
@@ -27,7 +27,8 @@ export function admitStart(core: CoreState, part: RequestPart, at: number): Requ
   const stored = network.byOwner(owner)?.attributes ?? {};
   const other = stored.migrating_to ?? stored.host;
   if (takesOver === false && other !== undefined && other !== report?.host) throw otherHostError(owner.vm_id, stored);
-  if (start === undefined || !scope || !report || stored.floating || isUuid(owner.vm_id)) return part;
+  if (start === undefined || !scope || !report) return part;
+  if (stored.floating || stored.linked_uuid !== undefined || isUuid(owner.vm_id)) return part;
 
   const isElsewhere = stored.host !== undefined && !isOnHost(stored, report.host);
   const isMeantToMove = takesOver === true || report.migrating !== undefined;

@@ -150,7 +150,7 @@ function rivalOf({ core, memory }: ListContext, scope: Scope, fact: ListFact, lo
   const other = owner === '' ? (hostname ?? 'another owner') : `VM ${owner}`;
   const place = host === undefined ? '' : ` on ${host}`;
 
-  const restart = `${fact.vm_id}, and start it with a new allocation`;
+  const restart = `${fact.vm_id}, and start it again, so that it gets another address`;
   let remedy = `If ${other} no longer uses the address, ${releaseAdvice(core, scope, located, fact)}`;
   if (visible && memory.runsOf(located).length > 0) {
     remedy =

@@ -4,6 +4,7 @@ export const TESTED_ELSEWHERE: Readonly<Record<string, readonly string[]>> = {
     'features/hypervisors/agent/proxmox/takeovers.ts: host declare-dead',
   ],
   'test/cli/resume.test.ts': ['base/wait-words.ts: host declare-dead'],
+  'test/server/http/hook-recovery.test.ts': ['core/hook/messages.ts: release'],
   'test/cli/first-guesses.test.ts': [
     'cli/advice/router-address.ts: release',
     'cli/commands/release.ts: release',

@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
 import { describe, it } from 'node:test';
 import request from 'supertest';
+import { ippool } from '../../cli/in-process.ts';
 import { RosterSite } from '../../core/roster/site.ts';
 import { hookBody } from '../../support/hook-body.ts';
 
@@ -180,6 +183,23 @@ describe('a release of an allocation from before a loss', () => {
       assert.deepEqual(await send('hv2'), ['ippool ok']);
     });
   }
+
+  it('advises a release that ends the leak if the file on the other host is left from an earlier move', async (t) => {
+    const { site, start, call, release, addressesOf } = await makeSite({});
+    await start('hv2', 'web');
+    await start('hv1', 'web', { take_over: 'true' });
+    await site.restore(site.events);
+    for (const host of ['hv1', 'hv2']) await call(host, 'offer');
+    const [, advice] = /run: ippool (.*)/.exec((await release('hv1', { vm_id: 'web' })).text);
+    assert.deepEqual(addressesOf('web'), ['172.16.0.4']);
+
+    const server = createServer(site.app.handler).listen(0, '127.0.0.1');
+    t.after(() => server.close().closeAllConnections());
+    await once(server, 'listening');
+    const env = { IPPOOL_SERVER: `http://127.0.0.1:${server.address().port}` };
+    const { code, stderr } = await ippool(advice.split(' '), { env });
+    assert.deepEqual([code, addressesOf('web')], [0, []], stderr);
+  });
 
   it('frees the address once the other hosts have reported without it', async () => {
     const { site, backup, marker, call, sendMarker, addressesOf } = await stopAfterBackup({ hasMigrated: false });
