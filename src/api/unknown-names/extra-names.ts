@@ -3,7 +3,7 @@ import type { OperationId } from '../endpoints.ts';
 // The names that an operation accepts, although neither its request nor its response declares them.
 
 interface ExtraNames {
-  /** Fields that DotMac or CloudPAM documents, and that mean nothing to ippool. They cause a warning. */
+  /** Fields that mean nothing to the operation, most of which DotMac or CloudPAM documents. They cause a warning. */
   readonly withoutEffect: readonly string[];
   /** Fields that the resource has in a list, or with `?names=dotmac`. A client may send such a response back too. */
   readonly returned: readonly string[];
@@ -37,7 +37,8 @@ const BY_OPERATION: Readonly<Partial<Record<OperationId, Partial<ExtraNames>>>> 
     returned: RESERVATION,
   },
   'POST /api/v1/allocations': { withoutEffect: ['account_id'], returned: ALLOCATION },
-  'POST /api/v1/allocations/bulk': { returned: ALLOCATION },
+  // `ippool allocate --from` passes on the column `primary`, which only an import can apply.
+  'POST /api/v1/allocations/bulk': { withoutEffect: ['primary'], returned: ALLOCATION },
   'PATCH /api/v1/allocations/{id}': { returned: ALLOCATION },
   'POST /api/v1/allocations/{id}/renew': { returned: ALLOCATION },
 };
