@@ -23,6 +23,15 @@ describe('a NIC that an import has named', () => {
     assert.deepEqual(await site.held('nic', 'mac'), before);
   });
 
+  it('a later import that calls the NICs something else finds them by their MACs, with or without an address', async (t) => {
+    const site = await startSite(t);
+    await site.import(SHEET);
+    const before = await site.held('nic', 'mac');
+    await site.import(SHEET.replace('LAN', 'eth0').replace('ens18', 'net0'));
+    await site.import('network,vm_id,nic,mac\ndefault,mail,ens19,52:54:00:00:01:52');
+    assert.deepEqual(await site.held('nic', 'mac'), before);
+  });
+
   it('"vm set --network default --mac auto" leaves an imported VM its address and its MAC', async (t) => {
     const site = await startSite(t);
     await site.import(SHEET);

@@ -44,6 +44,20 @@ async function startSite() {
   };
 }
 
+describe('a NIC that is added beside the unnamed one', () => {
+  it('eth1 gets an address of its own in the same network, and comes second', async () => {
+    const { api, start, all } = await startSite();
+    await start();
+    const nic_changes = { set: [{ name: 'eth1', networks: ['lan'], mac: B }] };
+    const { body } = await api.put(`${V1}/vms/web`).send({ nic_changes }).expect(200);
+    assert.deepEqual(
+      body.nics.map(({ name }) => name),
+      ['', 'eth1'],
+    );
+    assert.deepEqual([await start(), await start('eth1', B), await all()], [2, 3, [2, 3]]);
+  });
+});
+
 describe('a NIC that is requested under another name', () => {
   for (const [stored, asked] of [
     ['eth0', ''],

@@ -6,7 +6,7 @@ import { attachmentKeysOf } from '../../../core/pool/allocation/attachment.ts';
 import { declaredPosition } from '../../../core/pool/allocation/declaration.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
-import { newNicName } from '../../../core/pool/owner/nic-name.ts';
+import { mayBeFirstNic, newNicName } from '../../../core/pool/owner/nic-name.ts';
 import { byPosition } from '../../../core/pool/tree/network-order.ts';
 import type { Declaration, DeclaredNic } from './declaration.ts';
 import type { VmOptions } from './options.ts';
@@ -192,7 +192,10 @@ function withPositions(entries: readonly Entry[]): (Entry & { readonly position:
     const mayBeTaken =
       entry.before?.name === '' &&
       !entry.change &&
-      entries.some(({ before, change }) => !before && change && isInAny(entry.before, change.added));
+      entries.some(
+        ({ before, change }) =>
+          !before && change && isInAny(entry.before, change.added) && !isAdditional(change, entry.before),
+      );
     if (!mayBeTaken) next = position + 1;
     return { ...entry, position };
   });
@@ -234,7 +237,18 @@ function declaredNicOf(
     .filter(({ network }) => isRenamed && !ips.some((ip) => network.offsetOf(ip) !== undefined))
     .map(({ network, allocation }) => network.ipAt(allocation.offset));
   const gateways = routers.length > 0 && { primary: true, primaryNetworks: routers.map(({ id }) => id) };
-  return { ...change.nic, ...listed, ips: [...ips, ...pinned], ...gateways };
+  const unnamed = all.find((nic) => nic.name === '');
+  const additional = !before && unnamed && isAdditional(change, unnamed) && { isAdditional: true };
+  return { ...change.nic, ...listed, ips: [...ips, ...pinned], ...gateways, ...additional };
+}
+
+/**
+ * Whether a new NIC cannot be a name for the addresses that a hook has left unnamed. If those are at most one in each family, they belong to
+ * the first NIC, and a later device such as `eth1` needs its own.
+ */
+function isAdditional({ nic: { name = 'eth0' } }: Change, unnamed: VmNic | undefined): boolean {
+  const families = fixedAddressesOf(unnamed).map(({ network }) => network.cidr.family);
+  return !mayBeFirstNic(name) && new Set(families).size === families.length;
 }
 
 /**

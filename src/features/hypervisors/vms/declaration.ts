@@ -81,4 +81,6 @@ export interface DeclaredNic {
   readonly primary?: boolean | undefined;
   /** Which of the NIC's networks provide the gateway. An empty list allows all of them, and undefined leaves the choice unchanged. */
   readonly primaryNetworks?: readonly string[] | undefined;
+  /** Set if the NIC is added beside the VM's unnamed NIC, whose address it must not take over. */
+  readonly isAdditional?: boolean;
 }

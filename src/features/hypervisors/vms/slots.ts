@@ -73,7 +73,7 @@ export class SlotMatcher {
         importedFor(each.wish, each.candidates),
       ].find((candidate) => candidate && suits(each.wish, candidate, declaration));
       const isTaken = matched.some(({ wish, current }) => current === unnamed && wish.nic !== each.wish.nic);
-      if (!isTaken) each.current ??= unnamed;
+      if (!isTaken && !each.wish.nic.isAdditional) each.current ??= unnamed;
     }
     const slots = matched.map(({ wish, current }) => {
       return { ...wish, network: current?.network ?? networkOf(wish, wish.nic.name), current };

@@ -17,6 +17,7 @@ import { markOf } from '../../../core/own-labels.ts';
 import type { NetworkAdded, Origin, Owner, PoolEvent } from '../../../core/pool/events/events.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
 import { AddressSpace } from '../../../core/pool/address-space.ts';
+import { findByMac } from '../../../core/pool/owner/nic-identity.ts';
 import { storedOwner } from '../../../core/pool/owner/normalize.ts';
 import { withoutMereCovers } from '../../../core/pool/network/scattered.ts';
 import { strategyIn } from '../../../core/pool/space/network-pools.ts';
@@ -142,7 +143,7 @@ export class ImportDraft {
     const { pool, network } = this.#networkOf(row);
     const strangers =
       pool === this.#fresh ? this.#freshStrangers : this.#reservations.avoidedIn(network, this.#options.strangers);
-    const owner = row.keepsSpelling ? row.owner : (claimantOf(network, row) ?? storedOwner(network, row.owner));
+    const owner = row.keepsSpelling ? row.owner : (claimantOf(network, row) ?? nicOf(network, row));
     const current = network.byOwner(owner);
     const isNew = current === undefined;
     const host = isNew ? hypervisorListedBy(row, strangers, network) : undefined;
@@ -293,6 +294,18 @@ function claimantOf(network: Network, { owner, ip, attributes: { mac } }: Import
   if (ownerKey(owner) !== undefined || ip === undefined || !mac) return undefined;
   const found = network.byMac(mac).find(({ vm_id, offset }) => vm_id !== '' && offset === network.offsetOf(ip));
   return found && { vm_id: found.vm_id, nic: found.nic };
+}
+
+/** Returns the owner of a row as it is stored. A NIC that the row calls something else is found by its MAC, and keeps its stored name. */
+function nicOf(network: Network, row: ImportedAllocation): Owner {
+  const { ip, count = 1, prefixLength, attributes } = row;
+  const owner = storedOwner(network, row.owner);
+  const isPlain = count === 1 && prefixLength === undefined && !attributes.floating && !owner.nic.includes('#');
+  if (owner.vm_id === '' || !isPlain || network.byOwner(owner)) return owner;
+
+  const found = findByMac(network, { owner, mac: macIn(row) ?? undefined });
+  const isMeant = found && (ip === undefined || found.offset === network.offsetOf(ip));
+  return isMeant ? { vm_id: found.vm_id, nic: found.nic } : owner;
 }
 
 /** Returns the MAC to set for a row. For `auto` it returns undefined, which leaves the existing MAC unchanged. */
