@@ -12,6 +12,7 @@ import { ownerLockKey } from '../../../core/engine/commit/inflight.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { amend, type Amendment } from './amendment.ts';
+import { isVmOnHost, type OneVm, placeOfVm, vmsAmong } from '../../../core/engine/scope/vm-identity.ts';
 import { type ChangeOptions, commitOnLatest } from './commit.ts';
 import type { Declaration, DeclaredNic } from './declaration.ts';
 import { DeclarationDraft } from './draft.ts';
@@ -160,12 +161,13 @@ export class VmChanges {
     const decide = (origin: Origin, _earmark: Earmark, { all }: ReturnType<typeof affected>) => {
       if (all.length === 0) throw vmNotFoundError(vmId);
       const kept = realms.of(all.filter((located) => isOfOtherInstance(located, removal.instance)));
-      const existing = all.filter(({ network }) => !kept.includes(realms.keyOf(network)));
-      if (!removal.allVrfs && realms.of(existing).length > 1) {
-        throw severalRealmsError(vmId, existing, 'set all_vrfs to release all of them');
+      const named = all.filter(({ network }) => !kept.includes(realms.keyOf(network)));
+      if (!removal.allVrfs && realms.of(named).length > 1) {
+        throw severalRealmsError(vmId, named, 'set all_vrfs to release all of them');
       }
 
       const host = scope.host ?? removal.host;
+      const existing = host === undefined ? named : withoutNamesakes(vmsAmong(realms, named), host);
       const releases = existing.map(({ network, allocation }) => decideHostRelease(network, allocation, host, origin));
       const refused = releases.filter(({ refusal }) => refusal !== undefined);
       const events = (refused.length > 0 ? refused : releases).flatMap((release) => release.events);
@@ -327,6 +329,12 @@ export function affectedOf(
     networks: [...new Set([...existing, ...slots].map(({ network }) => network))],
     owners: [...new Set(owners)],
   };
+}
+
+/** If one of these VMs is on a host, leaves out those on other hosts. */
+function withoutNamesakes(vms: readonly OneVm[], host: string): LocatedAllocation[] {
+  const isHere = (vm: OneVm) => isVmOnHost(vm, host);
+  return (vms.some(isHere) ? vms.filter((vm) => isHere(vm) || !placeOfVm(vm)) : vms).flat();
 }
 
 function isOfOtherInstance({ allocation }: LocatedAllocation, instance: string | undefined): boolean {

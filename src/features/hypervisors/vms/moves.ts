@@ -10,7 +10,7 @@ import { affectedOf } from './changes.ts';
 import { type ChangeOptions, commitOnLatest } from './commit.ts';
 import { isOff, livingRivalOf } from './placement.ts';
 import { severalRealmsError } from '../../../core/engine/scope/realms.ts';
-import { vmsAmong } from '../../../core/engine/scope/vm-identity.ts';
+import { placeOfVm, vmsAmong } from '../../../core/engine/scope/vm-identity.ts';
 import { type Vm, vmHostFieldsOf, vmNotFoundError, type VmReference } from './vm.ts';
 import type { VmOptions } from './options.ts';
 
@@ -26,6 +26,8 @@ interface Moved {
   readonly vm: Vm;
   /** The host that had the VM before the request. */
   readonly from: string | undefined;
+  /** Lists the addresses with their former hosts, if they may have been several VMs. */
+  readonly warnings: readonly string[];
 }
 
 /**
@@ -69,7 +71,11 @@ export class VmMoves {
       return { events, network, allocation: allocationAfter(allocation, events[0]) };
     });
     const vm = this.#options.finder.assemble(vmId, updates);
-    return { events: updates.flatMap(({ events }) => events), movesPartOfVm: true, result: { vm, from } };
+    return {
+      events: updates.flatMap(({ events }) => events),
+      movesPartOfVm: true,
+      result: { vm, from, warnings: this.#joinWarningsOf(move, moving) },
+    };
   }
 
   /**
@@ -92,6 +98,16 @@ export class VmMoves {
     const current = vmHostFieldsOf(all).host;
     const text = `Nothing was moved: ${vmId} is on ${current ?? 'no host'}, not on ${from}`;
     throw new PoolError('host_mismatch', text, { field: 'from', vm_id: vmId, host: current });
+  }
+
+  #joinWarningsOf({ vmId }: Move, moving: readonly LocatedAllocation[]): string[] {
+    const vms = vmsAmong(this.#options.realms, moving);
+    if (new Set(vms.flatMap((vm) => placeOfVm(vm)?.host ?? [])).size < 2) return [];
+
+    const addresses = moving.map(
+      ({ network, allocation }) => `${network.ipAt(allocation.offset)} (${allocation.attributes.host ?? 'no host'})`,
+    );
+    return [`This move joins addresses of ${vmId} from different hosts into one VM: ${addresses.join(', ')}`];
   }
 
   #checkTarget({ host, force }: Move, from: string | undefined): void {

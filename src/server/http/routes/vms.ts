@@ -133,8 +133,8 @@ export function vmHandlers(
         force: body.force ?? false,
       };
       const scope = scopeOf(ctx);
-      const { vm, from } = await vmMoves.move(scope, move, { dryRun: dry_run });
-      addWarnings(ctx, ...chains.warningsOf(scope, vm));
+      const { vm, from, warnings } = await vmMoves.move(scope, move, { dryRun: dry_run });
+      addWarnings(ctx, ...warnings, ...chains.warningsOf(scope, vm));
       respondJson(ctx, 200, { ...view.vm(vm), moved_from: from ?? null, dry_run } satisfies MovedVm);
     },
 

@@ -109,6 +109,12 @@ describe('namesakes', () => {
     assert.deepEqual(await release('?host=hv2'), [200, HOME.ip]);
   });
 
+  it("if the addresses of an ID name two hosts, the deletion of the VM with host frees only that host's", async () => {
+    const { remove, left } = await start({ ...HOME, host: 'hv1' }, { ...STORAGE, host: 'hv2' });
+    await remove('/vms/web?host=hv2').expect(200);
+    assert.deepEqual(await left(), [HOME.ip]);
+  });
+
   it('the retry of a release by ID alone does not free the namesake on another host', async () => {
     const { release } = await start({ ...HOME, host: 'hv1' }, { ...STORAGE, host: 'hv2' });
     assert.deepEqual(await release(), [200, STORAGE.ip]);

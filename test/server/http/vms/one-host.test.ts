@@ -119,7 +119,8 @@ describe('the host of a VM', () => {
 
     await move('', { from: 'hv2', host: 'hv3' });
     assert.deepEqual(await places(), { eth0: 'hv1', eth1: 'hv3', blue: 'hv1' });
-    await move('?vrf=default', { host: 'hv4' });
+    const joined = await move('?vrf=default', { host: 'hv4' });
+    assert.match(String(joined.headers.warning), /10\.1\.0\.\d+ \(hv1\), 10\.2\.0\.\d+ \(hv3\)/);
     assert.deepEqual(await places(), { eth0: 'hv4', eth1: 'hv4', blue: 'hv1' });
   });
 });
