@@ -15,6 +15,8 @@ export interface OwnAddress extends Address {
   readonly devices: readonly string[];
   /** The prefix length of the largest subnet on those interfaces that contains the address. */
   readonly prefixLength: number;
+  /** Set for an IPv6 address that is still being checked for a duplicate, or has one. Another machine may be using it. */
+  readonly isTentative?: true;
 }
 
 /** The addresses of all interfaces, in ascending order, except loopback addresses and link-local IPv6 addresses. */
@@ -83,9 +85,10 @@ function activeIpv4Addresses(): OwnAddress[] {
 function ipv6Addresses(table = ''): OwnAddress[] {
   const HOST = '10';
   const LINK = '20';
+  const TENTATIVE = 0x40;
   // ADDRESS INDEX PREFIX-LENGTH SCOPE FLAGS INTERFACE, with hexadecimal numbers.
-  return [...table.matchAll(/^(\w{32}) \w+ (\w+) (\w+) \w+ +(\S+)/gm)].flatMap(
-    ([, hex = '', length = '', scope, device = '']) => {
+  return [...table.matchAll(/^(\w{32}) \w+ (\w+) (\w+) (\w+) +(\S+)/gm)].flatMap(
+    ([, hex = '', length = '', scope, flags = '', device = '']) => {
       const value = BigInt(`0x${hex}`);
       return scope === HOST || scope === LINK
         ? []
@@ -96,6 +99,7 @@ function ipv6Addresses(table = ''): OwnAddress[] {
               ip: formatAddress(6, value),
               devices: [device],
               prefixLength: Number.parseInt(length, 16),
+              ...((Number.parseInt(flags, 16) & TENTATIVE) !== 0 && { isTentative: true }),
             },
           ];
     },

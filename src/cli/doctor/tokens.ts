@@ -21,7 +21,9 @@ interface Expiry {
 export async function checkTokens(client: Client, now: number): Promise<Diagnosis[]> {
   try {
     const tokens = await client.tokens.list();
-    if (tokens.length === 0) return [ok(ABOUT, 'none exist, so anyone who can reach the service has full access')];
+    if (tokens.length === 0) {
+      return [ok(ABOUT, "none exist, so only the service's own machine is served, unless it has --insecure-no-auth")];
+    }
 
     const due = tokens.filter((token) => isInLastTenth(token, now) && isVital(token, tokens));
     const networks = due.some((token) => token.networks) ? await client.networks.list() : [];

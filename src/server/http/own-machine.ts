@@ -40,16 +40,30 @@ export class OwnMachine {
     this.#options = options;
   }
 
-  locate({ socket: { remoteAddress = '' }, headers }: IncomingMessage): CallerPlace {
-    if (!isForwarded(headers)) {
-      return this.#options.isOnSocket ? 'own_machine' : this.#locateAddress(remoteAddress, headers);
-    }
-    if (!this.#isTrustedProxy(remoteAddress)) return 'elsewhere';
+  locate(request: IncomingMessage): CallerPlace {
+    const { socket, headers } = request;
+    if (!isForwarded(headers)) return this.#locatePeer(request);
+    const proxy = socket.remoteAddress ?? '';
+    if (!this.#isTrustedProxy(proxy)) return 'elsewhere';
 
     // A proxy sets one of the headers, and passes on the others as its client has written them. So all of them must agree.
-    const places = forwardedClients(headers).map((client) => this.#locateAddress(client, headers, remoteAddress));
-    if (places.includes('elsewhere')) return 'elsewhere';
-    return this.#surroundings().container ? 'container_host' : 'own_machine';
+    const clients = forwardedClients(headers);
+    if (clients.some((client) => this.#locateAddress(client, headers, proxy) === 'elsewhere')) return 'elsewhere';
+    if (this.#surroundings().container) return 'container_host';
+
+    // To a proxy, loopback is the machine on which it runs.
+    return clients.some((client) => LOOPBACK.test(client)) ? this.#locatePeer(request) : 'own_machine';
+  }
+
+  /** Locates the other end of the connection. */
+  #locatePeer({ socket, headers }: IncomingMessage): CallerPlace {
+    if (this.#options.isOnSocket) return 'own_machine';
+    const { remoteAddress = '' } = socket;
+    const place = this.#locateAddress(remoteAddress, headers);
+
+    // The list of addresses lacks link-local ones, and those that have only just been added.
+    const isUnlisted = place === 'elsewhere' && remoteAddress === socket.localAddress;
+    return isUnlisted && !this.#surroundings().container ? 'own_machine' : place;
   }
 
   #isTrustedProxy(text: string): boolean {

@@ -16,13 +16,15 @@ export interface TokenlessOptions {
   readonly machine: Pick<OwnMachine, 'locate'>;
   /** Whether `--insecure-no-auth` is in effect. */
   readonly servesEveryone: boolean;
+  /** Throws for a request of a foreign web page. It is set for a Unix socket, where no other check does that. */
+  readonly refuseForeign: ((request: IncomingMessage) => void) | undefined;
   /** Whether new VMs wait because data was lost. */
   readonly isRecovering: () => boolean;
   readonly log: Pick<HttpLog, 'warn'>;
 }
 
 /** Identifies callers while the service has neither a token nor OIDC. It serves only its own machine, and clients with a certificate. */
-export function tokenless({ machine, servesEveryone, isRecovering, log }: TokenlessOptions): Identify {
+export function tokenless({ machine, servesEveryone, refuseForeign, isRecovering, log }: TokenlessOptions): Identify {
   let hasWarned = false;
 
   return (request, requestId, operation) => {
@@ -39,6 +41,8 @@ export function tokenless({ machine, servesEveryone, isRecovering, log }: Tokenl
     }
 
     if (!isWelcome && place === 'elsewhere') throw strangerError(request);
+    // Through a proxy, a browser on this machine reaches even a Unix socket.
+    if (!isWelcome && isForwarded(request.headers)) refuseForeign?.(request);
     if (!isWelcome && place === 'container_host' && operation === 'POST /api/v1/tokens') {
       const remedy = `run docker exec CONTAINER ${CREATE_ADMIN}`;
       throw new PoolError('forbidden', `The first token can be created only inside the container: ${remedy}`);

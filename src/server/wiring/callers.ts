@@ -7,6 +7,7 @@ import { readOwnAddresses } from '../../base/linux/own-addresses.ts';
 import { secretDigestOf } from '../../base/process/secret.ts';
 import type { Tokens } from '../../core/tokens.ts';
 import type { Identify } from '../http/access.ts';
+import { foreignRefusal } from '../http/origin.ts';
 import { OwnMachine } from '../http/own-machine.ts';
 import { tokenless } from '../http/tokenless.ts';
 
@@ -20,15 +21,22 @@ interface Callers {
 
 /** Returns the rule for callers while the service has neither a token nor OIDC. */
 export function tokenlessOf(config: Config, log: Logger, isRecovering: () => boolean): Identify {
+  const isOnSocket = config.socket !== undefined;
   const machine = new OwnMachine({
     look: () => ({
-      addresses: readOwnAddresses().map(({ ip }) => ip),
+      addresses: readOwnAddresses().flatMap(({ ip, isTentative }) => (isTentative ? [] : ip)),
       container: config.isInImage ? readContainerNetwork() : undefined,
     }),
     proxies: config.limits.proxies,
-    isOnSocket: config.socket !== undefined,
+    isOnSocket,
   });
-  return tokenless({ machine, servesEveryone: config.insecureNoAuth && !config.requireToken, isRecovering, log });
+  return tokenless({
+    machine,
+    servesEveryone: config.insecureNoAuth && !config.requireToken,
+    refuseForeign: isOnSocket ? foreignRefusal(config.allowedHosts, config.allowedOrigins) : undefined,
+    isRecovering,
+    log,
+  });
 }
 
 /**

@@ -11,7 +11,7 @@ const container = (hidesSources: boolean): Surroundings => ({
   addresses: ['172.17.0.2'],
   container: { gateways: ['172.17.0.1'], hidesSources },
 });
-const PROXIES = ['127.0.0.1', '172.17.0.250'].map((text) => {
+const PROXIES = ['127.0.0.1', '10.1.0.5', '10.1.0.250', '172.17.0.250'].map((text) => {
   const { family, value } = parseAddress(text)!;
   return { family, first: value, last: value };
 });
@@ -53,6 +53,9 @@ describe('a server behind a proxy', () => {
     via('a client whose name only begins like loopback', { 'x-real-ip': '127.example.com' }, 'elsewhere'),
     ['a local proxy that is not trusted', '127.0.0.2', { 'x-real-ip': '127.0.0.1' }, 'elsewhere'],
     ['a neighbor that poses as a proxy', '10.1.0.9', { 'x-real-ip': '127.0.0.1' }, 'elsewhere'],
+    ["a local client of a proxy at the machine's address", '10.1.0.5', { 'x-real-ip': '127.0.0.1' }, 'own_machine'],
+    ['this machine through a proxy on another', '10.1.0.250', { 'x-real-ip': '10.1.0.5' }, 'own_machine'],
+    ["the loopback of a proxy's machine", '10.1.0.250', { 'x-real-ip': '127.0.0.1' }, 'elsewhere'],
   ]);
 });
 

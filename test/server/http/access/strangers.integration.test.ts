@@ -67,6 +67,41 @@ describe('a server without tokens on a LAN', { skip: missingMachine() || missing
     }
   });
 
+  it('its own machine is served at a link-local address', async () => {
+    await machine.run('ip address add fe80::2/64 dev lan nodad');
+    assert.equal(await status('', `http://[fe80::2%25lan]:8080${NETWORKS}`), 200);
+    assert.equal(await status(STRANGER, `http://[fe80::2%25eth0]:8080${NETWORKS}`), 401);
+  });
+
+  it("another machine is refused if it has taken one of the server's IPv6 addresses first", async () => {
+    await machine.run('ip -n stranger address add fd00:7::3/64 dev eth0 nodad; ip address add fd00:7::3/64 dev lan');
+    // The server caches its addresses. Once it knows a later one, it has seen the duplicate too.
+    await machine.until('ip address show dadfailed | grep fd00:7::3');
+    await machine.run('ip address add 10.7.0.3/24 dev lan');
+    await machine.until(`curl -sSf --interface 10.7.0.3 10.7.0.2:8080${NETWORKS}`);
+
+    // The server's kernel learns where that address is only from a neighbor solicitation.
+    await machine.run('ip -n stranger neighbor flush dev eth0');
+    assert.equal(await status(STRANGER, `[fd00:7::2]:8080${NETWORKS}`, '-m 30 --interface fd00:7::3'), 401);
+    await machine.run('ip -n stranger address delete fd00:7::3/64 dev eth0');
+  });
+
+  it("a web page in this machine's browser is refused through a proxy before a Unix socket", async () => {
+    await machine.start('ippool serve --memory --socket ippool.sock --allow-host ipam.example.com', 'socket.log');
+    await machine.until('curl -sSf --unix-socket ippool.sock localhost/readyz');
+    const send = (flags: string) => status('', `localhost${NETWORKS}`, `--unix-socket ippool.sock ${flags}`);
+    const proxied = "-H 'X-Forwarded-For: 127.0.0.1'";
+
+    assert.equal(await send(`${proxied} -H 'Origin: https://other.example'`), 403);
+    assert.equal(await send(`${proxied} -H 'Host: rebound.example'`), 403);
+    assert.equal(await send(`${proxied} -H 'Host: ipam.example.com' -H 'Origin: https://ipam.example.com'`), 200);
+    assert.equal(await send("-H 'Host: any.example'"), 200);
+  });
+
+  it('doctor does not say that other machines have access', async () => {
+    assert.match((await machine.run('ippool doctor')).stdout, /none exist, so only the service's own machine/);
+  });
+
   it('another machine gets 401 from every operation that needs a caller', async () => {
     const calls = Object.entries(OPERATIONS_BY_ID).filter(
       ([id, { permission }]) => permission !== 'public' && !id.includes('/cluster'),
