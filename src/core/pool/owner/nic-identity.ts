@@ -109,6 +109,9 @@ export function callingMarks(
   name: string,
   found: Allocation | undefined,
 ): MarksChange | undefined {
+  // An agent finds the NICs of a linked VM by their MACs, and a host's token may not edit them.
+  if (found?.attributes.linked_uuid !== undefined) return undefined;
+
   // A hook finds a declared NIC anyway.
   const isDeclared = found !== undefined && declaredPosition(found.attributes) !== undefined;
   const isOwnName = name === owner.nic || (isDeclared && ['', mac].includes(owner.nic));

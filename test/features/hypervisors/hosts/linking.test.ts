@@ -41,6 +41,16 @@ describe('a VM that a user has entered', () => {
     assert.equal((await admin.allocations.create({ network: 'lan', vm_id: UUID })).ip, IP);
   });
 
+  it("a host's token gets a linked VM's address under any NIC name, and changes nothing", async (t) => {
+    const { hv1, list } = await start(t, [{ ...ROW, nic: 'ens3' }]);
+    await hv1.start();
+    const before = await list();
+    for (const fields of [{}, { nic: 'eth0', mac: macOf(1) }]) {
+      assert.equal((await hv1.client.allocations.create({ network: 'lan', vm_id: UUID, ...fields })).ip, IP);
+    }
+    assert.deepEqual(await list(), before);
+  });
+
   it('a migrated VM keeps its new host and its libvirt domain when the import that created the VM is repeated', async (t) => {
     const rows = [ROW, { ...ROW, ip: '10.8.0.9', mac: macOf(2) }].map((row) => ({ ...row, host: 'hv1' }));
     const { hv1, hv2, enter, list } = await start(t, rows);
