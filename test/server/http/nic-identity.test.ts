@@ -108,6 +108,26 @@ describe('a NIC that is requested under another name', () => {
     assert.deepEqual([await start('', A), (await all()).length], [50, 2]);
   });
 
+  it('a NIC is still found under the other name after its address is replaced, restored, or renumbered', async () => {
+    const { enter, post, remove, pass, renumberingJob, start, ips } = await startSite();
+    await enter({ nic: 'LAN', mac: A });
+    await start('', A);
+
+    await post('/vms/web/replace-addresses', { ips: ['10.1.0.60'] });
+    assert.equal(await start(), 60);
+
+    await remove('/vms/web').expect(200);
+    await post('/vms/web/restore');
+    assert.equal(await start(), 60);
+
+    await post('/networks/lan/renumbering', { to: 'wan' });
+    pass(10_000);
+    await renumberingJob.run();
+    await post('/networks/lan/renumbering/confirm', { vm_ids: ['web'] });
+    await start();
+    assert.deepEqual(await ips('?vm_id=web'), ['10.2.0.2']);
+  });
+
   it('an address that moves to another VM is no longer found under the former name', async () => {
     const { enter, start, get, patch, ask } = await startSite();
     await enter({ nic: 'eth1', mac: A });
