@@ -220,6 +220,7 @@ export async function bundle() {
     metafile: true,
     entryPoints: {
       main: 'src/main.ts',
+      'peer-gate': 'src/features/cluster/etcd-member/gate/thread.ts',
       'client/client': 'src/client/client.ts',
       'library/open': 'src/library/open.ts',
     },

@@ -1,6 +1,5 @@
 import { existsSync } from 'node:fs';
 import { cp, mkdtemp, open, rm } from 'node:fs/promises';
-import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { memberEndpointOf } from '../../config/cluster-settings.ts';
@@ -9,6 +8,7 @@ import type { MemberSettings } from '../../config/member-settings.ts';
 import type { Tls } from '../../config/tls.ts';
 import { PoolError } from '../../base/errors.ts';
 import { folderOf } from '../../features/cluster/etcd-member/arguments.ts';
+import { freeLoopbackAddress } from '../../features/cluster/etcd-member/free-address.ts';
 import { EtcdMembership } from '../../features/cluster/etcd-member/membership.ts';
 import { MemberProcess } from '../../features/cluster/etcd-member/process.ts';
 import { flock } from '../../base/process/flock.ts';
@@ -92,7 +92,7 @@ export async function runNewMember<T>(config: Config, work: () => Promise<T>): P
 }
 
 async function serve<T>(data_dir: string, binary: string, work: (url: string) => Promise<T>): Promise<T> {
-  const [raft_addr, client_addr] = await Promise.all([freeAddress(), freeAddress()]);
+  const [raft_addr, client_addr] = await Promise.all([freeLoopbackAddress(), freeLoopbackAddress()]);
   const place = { raft_addr, client_addr, initial_members: { 1: raft_addr } };
   const file = { node_id: 1, cluster_id: 1, api_addr: '', data_dir, join: false, enable_single_node: true, ...place };
   return run({ file, binary, tls: undefined, isAlone: true }, undefined, work);
@@ -129,16 +129,4 @@ async function run<T>(settings: MemberSettings, tls: Tls | undefined, work: (url
     client.close();
     await member.stop();
   }
-}
-
-/** A free port of the loopback interface. */
-function freeAddress(): Promise<string> {
-  return new Promise((resolve, reject) => {
-    const server = createServer();
-    server.on('error', reject);
-    server.listen(0, '127.0.0.1', () => {
-      const { port } = server.address() as AddressInfo;
-      server.close(() => resolve(`127.0.0.1:${port}`));
-    });
-  });
 }

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { memberClientAddress, memberUrlOf, parseHostPort } from '../../../config/cluster-file.ts';
 import type { MemberSettings } from '../../../config/member-settings.ts';
 import { isLoopback } from '../../../config/setting-parsers.ts';
+import type { GateLinks } from './gate/gate.ts';
 
 /** How a member starts: as part of a new cluster, or as an additional member of an existing one. */
 export interface InitialCluster {
@@ -19,7 +20,7 @@ const HISTORY = '5m';
 const QUOTA_BYTES = 8 * 1024 * 1024 * 1024;
 
 /** The command line of etcd. Its client port listens on the loopback interface unless `client_addr` names another address. */
-export function argumentsOf(settings: MemberSettings, { state, members }: InitialCluster): string[] {
+export function argumentsOf(settings: MemberSettings, { state, members }: InitialCluster, gate?: GateLinks): string[] {
   const { file, tls, isAlone } = settings;
   const client = memberUrlOf(settings, memberClientAddress(file));
   const peer = memberUrlOf(settings, file.raft_addr);
@@ -35,7 +36,7 @@ export function argumentsOf(settings: MemberSettings, { state, members }: Initia
       .join(',')}`,
     `--initial-cluster-state=${state}`,
     `--initial-advertise-peer-urls=${peer}`,
-    `--listen-peer-urls=${memberUrlOf(settings, bound(listened))}`,
+    `--listen-peer-urls=${gate?.peerUrl ?? memberUrlOf(settings, bound(listened))}`,
     `--advertise-client-urls=${client}`,
     `--listen-client-urls=${memberUrlOf(settings, bound(memberClientAddress(file)))}`,
     // Otherwise, a returning member forces an election. This is the default from etcd 3.5 on.
@@ -53,11 +54,18 @@ export function argumentsOf(settings: MemberSettings, { state, members }: Initia
 
 /**
  * The environment of etcd. On a node made by setup, a proxy is meant for clouds and webhooks, but etcd would send its peer traffic there.
- * etcd also refuses a variable that repeats a flag.
+ * Behind a gate, the gate is the only proxy. etcd also refuses a variable that repeats a flag.
  */
-export function memberEnvironmentOf({ file }: MemberSettings, env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
-  const isDropped = (name: string) => name === 'ETCD_PRE_VOTE' || (file.tls_auto && /^https?_proxy$/i.test(name));
-  return Object.fromEntries(Object.entries(env).filter(([name]) => !isDropped(name)));
+export function memberEnvironmentOf(
+  { file }: MemberSettings,
+  env: NodeJS.ProcessEnv,
+  gate?: GateLinks,
+): NodeJS.ProcessEnv {
+  const ignoresProxies = file.tls_auto === true || gate !== undefined;
+  const isDropped = (name: string) =>
+    name === 'ETCD_PRE_VOTE' || (ignoresProxies && /^(?:https?|no)_proxy$/i.test(name));
+  const kept = Object.fromEntries(Object.entries(env).filter(([name]) => !isDropped(name)));
+  return gate ? { ...kept, HTTP_PROXY: gate.proxy } : kept;
 }
 
 /** The data folder of etcd. */

@@ -1,6 +1,4 @@
 import { existsSync, readFileSync } from 'node:fs';
-import { request as plain } from 'node:http';
-import { request as secure } from 'node:https';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { LostQuorum } from '../../../base/lost-quorum.ts';
@@ -8,13 +6,8 @@ import { memberUrlOf } from '../../../config/cluster-file.ts';
 import { folderOf, type InitialCluster } from './arguments.ts';
 import type { MemberSettings } from '../../../config/member-settings.ts';
 import { sleep } from '../../../base/timing/retry.ts';
-
-interface Peer {
-  /** Missing until the member has started. */
-  readonly name?: string;
-  readonly peerURLs: readonly string[];
-  readonly isLearner?: boolean;
-}
+import { gateHeadersFor } from './gate/gate.ts';
+import { getFromPeer, NotAdmittedError, type Peer, PEER_TIMEOUT_MS, peersIn } from './peer-port.ts';
 
 interface Voter {
   readonly name: string;
@@ -24,7 +17,6 @@ interface Voter {
 
 type Log = (level: 'info' | 'warn', facts: object, message: string) => void;
 
-const TIMEOUT_MS = 2000;
 const PROBE_MS = 500;
 /** How long to wait for a restarted member to replay its log. Replaying 90,000 entries took about 40 ms. */
 const REPLAY_MS = 250;
@@ -37,7 +29,7 @@ const SAY_AGAIN_MS = 10_000;
  *
  *     they list this node by name                            part of a new cluster
  *     they list the address of this node without a name      added to an existing cluster
- *     they do not list this node                             wait until an operator adds it
+ *     they do not list this node, or do not admit it         wait until an operator adds it
  *     no member responds                                     part of a new cluster if `initial_members` has this node; otherwise wait
  *
  * Without `join` in the cluster file, the member is part of a new cluster, and no other member is asked. A member that already has data
@@ -61,7 +53,9 @@ export async function beginningOf(settings: MemberSettings, log: Log): Promise<I
     if (waited % SAY_AGAIN_MS === 0) {
       const what = `POST /api/v1/cluster/nodes {"node_id":${JSON.stringify(file.node_id)},"addr":"${file.raft_addr}"}`;
       const facts = { node_id: file.node_id, raft_addr: file.raft_addr, members: others };
-      const why = peers ? `waiting to be added; send ${what} to an existing node` : 'waiting for a member to respond';
+      const why = peers
+        ? `waiting to be added; send ${what} to an existing node. If it is a member already, let the others reach that address`
+        : 'waiting for a member to respond';
       log('warn', facts, `this node is not yet a member of the cluster: ${why}`);
     }
     await sleep(AGAIN_MS);
@@ -134,8 +128,13 @@ function withNames(peers: readonly Peer[], own: string, ownName: string): Record
   );
 }
 
+/** Returns the first list of members. It is empty if those that respond do not admit this node. */
 async function firstResponse(requests: readonly Promise<Peer[]>[]): Promise<Peer[] | undefined> {
-  return Promise.any(requests).catch(() => undefined);
+  try {
+    return await Promise.any(requests);
+  } catch (error) {
+    return (error as AggregateError).errors.some((each) => each instanceof NotAdmittedError) ? [] : undefined;
+  }
 }
 
 /** Whether the member at a `raft_addr` responds on its peer port within `timeout` milliseconds. */
@@ -146,26 +145,8 @@ export function memberResponds(settings: MemberSettings, address: string, timeou
   );
 }
 
-/** Requests /members, which etcd serves to other members at its peer port. */
-function requestMembers({ tls }: MemberSettings, url: string, timeout = TIMEOUT_MS): Promise<Peer[]> {
-  return new Promise((resolve, reject) => {
-    const files = tls && { ca: readFileSync(tls.ca), cert: readFileSync(tls.cert), key: readFileSync(tls.key) };
-    const send = tls ? secure : plain;
-    const request = send(`${url}/members`, { timeout, ...files }, (response) => {
-      let text = '';
-      response.setEncoding('utf8');
-      response.on('data', (part: string) => (text += part));
-      response.on('error', reject);
-      response.on('end', () => {
-        try {
-          resolve(JSON.parse(text) as Peer[]);
-        } catch (error) {
-          reject(error instanceof Error ? error : new Error(String(error)));
-        }
-      });
-    });
-    request.on('timeout', () => request.destroy(new Error(`${url} does not respond`)));
-    request.on('error', reject);
-    request.end();
-  });
+async function requestMembers(settings: MemberSettings, url: string, timeout = PEER_TIMEOUT_MS): Promise<Peer[]> {
+  const { tls } = settings;
+  const files = tls && { ca: readFileSync(tls.ca), cert: readFileSync(tls.cert), key: readFileSync(tls.key) };
+  return peersIn(await getFromPeer(`${url}/members`, { timeout, headers: gateHeadersFor(settings, url), ...files }));
 }

@@ -6,12 +6,14 @@ import { environment } from '../../../config/environment.ts';
 import { PoolError } from '../../../base/errors.ts';
 import { argumentsOf, folderOf, memberEnvironmentOf } from './arguments.ts';
 import { beginningOf } from './bootstrap.ts';
+import { needsGate, PeerGate } from './gate/gate.ts';
 import { lostDataError } from './lost-data.ts';
 import type { MemberSettings } from '../../../config/member-settings.ts';
 
 /*
  * This folder runs a node's own etcd member, and manages the members of the etcd cluster. `MemberProcess` (below) starts and stops the
  * child process: bootstrap.ts decides whether it forms a new cluster or joins a running one, and arguments.ts builds its command line.
+ * Certificates keep strangers out of the peer port, or else a gate does (gate/gate.ts).
  *
  * `EtcdMembership` (membership.ts) implements `Membership`: it lists, adds, promotes, and removes members through the calls in
  * member-calls.ts. quota.ts and space-watch.ts warn before a member's database is full.
@@ -61,6 +63,7 @@ exit "$status"
 export class MemberProcess {
   readonly #options: MemberOptions;
   #child: ChildProcessByStdio<Writable, null, Readable> | undefined;
+  #gate: PeerGate | undefined;
   #ended: Promise<void> = Promise.resolve();
   #isStopping = false;
   #isRemoved = false;
@@ -87,14 +90,16 @@ export class MemberProcess {
       );
     });
 
+    if (needsGate(this.#options)) this.#gate = await this.#openGate();
     const beginning = await beginningOf(this.#options, log);
-    if (this.#isStopping) return;
+    const links = await this.#gate?.link();
+    if (this.#isStopping) return this.#gate?.close();
 
-    const words = [this.#options.binary, ...argumentsOf(this.#options, beginning)];
+    const words = [this.#options.binary, ...argumentsOf(this.#options, beginning, links)];
     // Use a separate process group, so that Ctrl-C reaches only ippool, which finishes its requests before it stops etcd.
     const child = spawn('/bin/sh', ['-c', WATCHED, 'ippool-member', ...words], {
       stdio: ['pipe', 'ignore', 'pipe'],
-      env: memberEnvironmentOf(this.#options, environment()),
+      env: memberEnvironmentOf(this.#options, environment(), links),
       detached: true,
     });
     this.#child = child;
@@ -116,9 +121,31 @@ export class MemberProcess {
     log('info', { binary: this.#options.binary, ...beginning }, 'started the etcd member of this node');
   }
 
+  async #openGate(): Promise<PeerGate> {
+    const { file, fatal } = this.#options;
+    const failure = (cause: unknown) => {
+      const text = `The etcd member of this node (node ${file.node_id}) cannot serve ${file.raft_addr}: ${(cause as Error).message}`;
+      return new PoolError('member_ended', text, { node_id: file.node_id }, cause);
+    };
+    try {
+      return await PeerGate.open(this.#options, {
+        warn: (text) => this.#warn(text),
+        failed: (error) => fatal(failure(error)),
+      });
+    } catch (error) {
+      throw failure(error);
+    }
+  }
+
   /** Stops etcd, and resolves when the process has exited. It is killed if it takes longer than 2 s. */
   async stop(): Promise<void> {
     this.#isStopping = true;
+    await this.#stopChild();
+    // A leader needs its gate to hand over to another member.
+    await this.#gate?.close();
+  }
+
+  async #stopChild(): Promise<void> {
     const child = this.#child;
     if (!child) return;
     child.stdin.write('stop\n');
@@ -140,12 +167,16 @@ export class MemberProcess {
     this.#lastMessage = message;
     this.#isRemoved ||= REMOVED.test(message);
     this.#hasLostData ||= DATA_LOST.test(message);
-    // etcd may repeat a message ten times a second, so skip the repeats for ten seconds.
+    this.#warn(`etcd: ${message}`);
+  }
+
+  /** A message may be repeated ten times a second, so this skips the repeats for ten seconds. */
+  #warn(message: string): void {
     const now = this.#options.clock();
     if (now - (this.#loggedAt.get(message) ?? -REPEAT_MS) < REPEAT_MS) return;
     if (this.#loggedAt.size >= MAX_MESSAGES) this.#loggedAt.clear();
     this.#loggedAt.set(message, now);
-    this.#options.log('warn', {}, `etcd: ${message}`);
+    this.#options.log('warn', {}, message);
   }
 
   #died(code: number | null): void {
