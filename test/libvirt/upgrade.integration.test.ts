@@ -108,8 +108,9 @@ for (const { version, folder, keepsAgentsRunning, complaints } of sized(ORIGINS.
       await hv2.install();
       await hv2.run('ippool setup upgrade');
       assert.equal(await pid(), earlier);
-      for (const host of [hv1, hv2])
+      for (const host of [hv1, hv2]) {
         assert.match(await host.run('nft list table inet ippool-dns-br0'), /10\.50\.0\.0\/24 accept/);
+      }
     });
   });
 }

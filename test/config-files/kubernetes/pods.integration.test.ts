@@ -38,8 +38,9 @@ async function assertServes(
   renameSync(key, volume('tls/tls.key'));
   const secret = objects.find(({ kind }) => kind === 'Secret') as Secret | undefined;
   mkdirSync(volume('etcd-tls'));
-  for (const [name, text] of Object.entries(secret?.data ?? {}))
+  for (const [name, text] of Object.entries(secret?.data ?? {})) {
     writeFileSync(volume(`etcd-tls/${name}`), text, 'base64');
+  }
   const services = Object.fromEntries(containers.map(({ name, service }) => [name, service]));
   const project = await ComposeProject.make(machine, services);
   await project.up();

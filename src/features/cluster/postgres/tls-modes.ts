@@ -1,7 +1,7 @@
 // The driver either requires TLS or omits it. libpq's modes `prefer`, which is its default, and `allow` try both, one after the other.
 
 /** With one of these parameters and no `sslmode`, the driver decides: it requires TLS and verifies the server, unless `ssl` is off. */
-const OTHER_PARAMETERS = ['ssl', 'sslrootcert', 'sslcert', 'sslkey', 'sslnegotiation'];
+const OTHER_PARAMETERS: readonly string[] = ['ssl', 'sslrootcert', 'sslcert', 'sslkey', 'sslnegotiation'];
 /** Matches the refusal of pg_hba.conf, whose lines may apply only with TLS, or only without. */
 const NOT_ADMITTED = /\(28000\)/;
 /** Matches the failures of a server that lacks TLS, or with which no handshake is possible. */

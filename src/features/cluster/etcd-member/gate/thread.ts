@@ -21,7 +21,7 @@ export interface GateMessage {
 }
 
 /** A snapshot is one request, which may take any time. */
-const TIME_LIMITS = { requestTimeout: 0, headersTimeout: 5000, connectionsCheckingInterval: 1000 };
+const TIME_LIMITS = { requestTimeout: 0, headersTimeout: 5000, connectionsCheckingInterval: 1000 } as const;
 /** Keeps strangers from using up the node's file descriptors. A member needs fewer than ten connections. */
 const MAX_CONNECTIONS = 512;
 const STREAM_PATH = /^\/raft\/stream\/(?:message|msgapp)\/[\da-f]+$/;
