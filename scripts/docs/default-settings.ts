@@ -24,7 +24,6 @@ const DETAILS: Readonly<Partial<Record<SettingName, string>>> = {
   'oidc-issuer': 'Example: https://login.example.com/realms/site. null: only API tokens are accepted.',
   'oidc-roles': 'null: the claim contains role names.',
   'oidc-tenant-claim': 'Admins do not need it.',
-  'oidc-identity-claim': 'Entra ID: ["oid"].',
   'oidc-client-id': 'null: no browser sign-in.',
   dnsmasq: 'It serves the networks that have unique_mac, which this setting turns on for the network default.',
   'dns-server': 'It also needs dns-key-file, dns-zones, and dns-owner.',

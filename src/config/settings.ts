@@ -197,7 +197,7 @@ const GROUPS = {
     },
     'oidc-identity-claim': {
       parser: PARSERS.claims,
-      help: "Claims that identify a user in all tokens; the first one present counts (default: sub, or Okta's uid)",
+      help: 'Claims that identify a user in all tokens; the first one present counts (default: sub; uid for Okta, oid for Entra ID)',
     },
     'oidc-client-id': { parser: PARSERS.name, help: 'OpenID Connect client ID for signing in with a browser' },
     'oidc-client-secret': {

@@ -26,7 +26,7 @@ export class IdentityWatch {
     this.#hasWarned = true;
     this.#log.warn(
       { user: actor, identities: [known, person] },
-      'one user name has two identities, which count as two people in approvals: if they are one person, set --oidc-identity-claim to a claim that is the same in access tokens and ID tokens (Entra ID: oid)',
+      'one user name has two identities, which count as two people in approvals: if they are one person, set --oidc-identity-claim to a claim that is the same in access tokens and ID tokens',
     );
   }
 }

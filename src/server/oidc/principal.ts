@@ -9,7 +9,7 @@ export interface ClaimNames {
   readonly roles: ReadonlyMap<string, Role> | undefined;
   /** The claim with the tenant. If undefined, users see the networks of all tenants. */
   readonly tenant?: string | undefined;
-  /** The claims that identify a person. The first one that a token has is used. The default is `sub`, or Okta's `uid`. */
+  /** The claims that identify a person. The first one that a token has is used. See {@link defaultClaimOf} for the default. */
   readonly identity?: readonly string[] | undefined;
 }
 
@@ -51,12 +51,12 @@ export function principalOf(claims: Claims, names: ClaimNames): Principal {
     throw new PoolError('forbidden', `${actor} has no role: the claim ${names.role} ${found}`, { actor });
   }
   const person = identityOf(claims, names, actor);
-  const behind = person === undefined ? undefined : oktaLoginOf(claims);
+  const behind = person === undefined ? [] : formerIdentitiesOf(claims, person);
   const isApprover = role !== 'approver' && roles.includes('approver');
   const caller = {
     actor,
     ...(person !== undefined && { person }),
-    ...(behind && { behind }),
+    ...(behind.length > 0 && { behind }),
     role,
     ...(isApprover && { isApprover }),
   };
@@ -72,7 +72,7 @@ export function principalOf(claims: Claims, names: ClaimNames): Principal {
  * obtained for itself has the client's ID as its subject (RFC 9068, section 2.2; Okta puts the client's ID in `cid`).
  */
 function identityOf(claims: Claims, names: ClaimNames, actor: string): string | undefined {
-  const identity = names.identity ?? (isOktaAccessToken(claims) ? ['uid'] : ['sub']);
+  const identity = names.identity ?? [defaultClaimOf(claims)];
   const { iss, sub, client_id, azp, cid } = claims;
   if (typeof iss !== 'string' || typeof sub !== 'string' || [client_id, azp, cid].includes(sub)) return undefined;
   const value = identity.map((name) => claimAt(claims, name)).find((each) => typeof each === 'string' && each !== '');
@@ -84,18 +84,20 @@ function identityOf(claims: Claims, names: ClaimNames, actor: string): string | 
 }
 
 /**
- * Okta's access tokens have the login in `sub`, and the user's ID in `uid`. Its ID tokens have that ID in `sub`. Other providers use `uid`
- * for other things, such as an ID of the token, so that claim alone proves nothing.
+ * Returns the claim that a person's access tokens and ID tokens have in common. Okta's access tokens have the login in `sub`, and the
+ * user's ID in `uid`; its ID tokens have that ID in `sub`. Entra ID has another `sub` for each application. Other providers use these
+ * claims for other things, such as an ID of the token, so a second claim must show the provider.
  */
-function isOktaAccessToken({ cid, uid }: Claims): boolean {
-  return typeof cid === 'string' && typeof uid === 'string' && uid !== '';
+function defaultClaimOf({ cid, uid, tid, oid }: Claims): string {
+  const areTexts = (...values: unknown[]) => values.every((value) => typeof value === 'string' && value !== '');
+  if (areTexts(cid, uid)) return 'uid';
+  return areTexts(tid, oid) ? 'oid' : 'sub';
 }
 
-/** Returns the identity that release 1.2.0 has stored for an Okta user who sent an access token. `idp` marks an ID token. */
-function oktaLoginOf(claims: Claims): string[] | undefined {
-  const { iss, sub, idp, preferred_username } = claims;
-  const login = isOktaAccessToken(claims) ? sub : idp !== undefined && preferred_username;
-  return typeof iss === 'string' && typeof login === 'string' ? [`${iss}#${login}`] : undefined;
+/** Returns the identities that release 1.2.0, which used `sub`, may have stored instead. `idp` marks Okta's ID token, which names the login. */
+function formerIdentitiesOf({ iss, sub, idp, preferred_username }: Claims, person: string): string[] {
+  const subjects = textsOf(idp === undefined ? sub : [sub, preferred_username]);
+  return subjects.map((subject) => `${String(iss)}#${subject}`).filter((identity) => identity !== person);
 }
 
 /** Returns the user name in ASCII, for headers and logs. The Buffer round trip replaces lone surrogates, which encodeURI refuses. */

@@ -39,6 +39,14 @@ describe('the claims of a person', () => {
     assert.throws(() => principalOf(access, { ...names, identity: ['oid'] }), { code: 'forbidden' });
   });
 
+  it('the tokens of Entra ID for two applications identify one person, who is still known by each stored subject', () => {
+    const common = { iss: 'https://login.test', roles: 'approver', tid: 't1', oid: 'o1' };
+    for (const sub of ['for-api', 'for-console']) {
+      const { person, behind } = principalOf({ ...common, sub }, names);
+      assert.deepEqual([person, behind], ['https://login.test#o1', [`https://login.test#${sub}`]]);
+    }
+  });
+
   it('the claim "uid" of another provider does not identify a person, and a chosen claim overrides that of Okta', () => {
     const claims = { iss: 'https://login.test', roles: 'approver', sub: 'alice', uid: 'x7' };
     assert.equal(principalOf(claims, names).person, 'https://login.test#alice');
