@@ -17,7 +17,7 @@ interface KeptRevocations {
   readonly notes: readonly string[];
 }
 
-const WITHDRAWALS = ['token_revoked', 'token_rotated', 'signed_out'];
+const WITHDRAWALS: readonly string[] = ['token_revoked', 'token_rotated', 'signed_out'];
 const UNREADABLE =
   'the replaced data is unreadable, so tokens that were revoked or rotated after the backup work again: revoke them';
 
@@ -50,8 +50,9 @@ export async function keepRevocations(backup: LoadedBackup, dir: string): Promis
 /** Returns the tokens of a folder and the withdrawals in its history, oldest first. Both are empty if the folder has no data. */
 async function readReplaced(dir: string, registry: Reducers) {
   const withdrawals: AccessEvent[] = [];
-  if (!existsSync(dir) || (await listFolder(dir)).journals.length === 0)
+  if (!existsSync(dir) || (await listFolder(dir)).journals.length === 0) {
     return { tokens: new TokenTable(), withdrawals };
+  }
 
   const { reducers, origin } = await readUnlocked(dir, registry);
   for await (const { event } of origin.history.search({ types: WITHDRAWALS })) withdrawals.push(event as AccessEvent);

@@ -86,8 +86,9 @@ export class RetentionSetting {
     const events = await cases.changes.run(SELF, (origin): RetentionSet[] =>
       replaces(this.#installation.retention) ? [{ type: 'retention_set', days, ...origin }] : [],
     );
-    if (events.length > 0)
+    if (events.length > 0) {
       log.info({ days }, `the history is now kept for ${days} days; --audit-retention changes that`);
+    }
   }
 }
 

@@ -119,6 +119,15 @@ describe('ippool setup server --restore', { skip: missingHypervisor() }, () => {
     await hv2.run('kill $(cat old.pid); ip address delete 10.1.0.11/24 dev br0');
   });
 
+  it('setup server --restore over readable data keeps a rotated admin token, instead of the former secret among the copies', async () => {
+    // Without its mark, the data counts as that of the original service.
+    await server.run(`systemctl stop ippool; rm /var/lib/ippool/restored-backup
+      ippool token rotate admin --grace 0 --db /var/lib/ippool --quiet > /etc/ippool/admin.token`);
+    assert.match(await server.run(`${RESTORE} copies`), /keep their newer\s+secrets:\s+admin/);
+    await server.run('IPPOOL_TOKEN=$(cat /etc/ippool/admin.token) ippool token list');
+    await assertFails(server, 'IPPOOL_TOKEN=$(cat copies/admin.token) ippool token list', /revoked/);
+  });
+
   it('a forced setup server --restore replaces damaged data, and creates a new admin token', async () => {
     await server.run(`systemctl stop ippool; for file in /var/lib/ippool/journal-*; do echo damage > $file; done
       rm -r copies/admin.token /etc/ippool/admin.token .config`);

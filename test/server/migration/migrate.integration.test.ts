@@ -66,7 +66,8 @@ describe('ippool migrate', { skip: missingEtcd() }, () => {
   });
 
   it('ippool migrate moves the history and its retention to etcd and back, without a warning', async () => {
-    const [from, to] = [join(folder, 'with-history'), join(folder, 'with-history-back')];
+    const from = join(folder, 'with-history');
+    const to = join(folder, 'with-history-back');
     const prefix = ['--etcd-prefix', '/history/'];
     const historyOf = async (...args: string[]) => {
       const server = await startServer({ args });

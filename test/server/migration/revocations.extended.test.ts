@@ -74,7 +74,7 @@ describe('restore --replace', () => {
 
   it('an older copy of the site, another site, and a new folder take nothing from a backup', async (t) => {
     const { folder } = folders(t);
-    const [site, older, other] = [folder('site'), folder('older'), folder('other')];
+    const [site, older, other] = ['site', 'older', 'other'].map(folder);
     await site.init();
     await site.create('root', 'admin');
     const outdated = await site.rotate('root');

@@ -103,7 +103,7 @@ describe('the moment at which the retention is stored', () => {
 
   it('all nodes follow the flag of the latest start, which a node without the flag never replaces', async () => {
     const { node } = cluster();
-    const [first, second, third] = [node(30), node(3650), node()];
+    const [first, second, third] = [30, 3650, undefined].map(node);
     assert.deepEqual([await first(500), await second(500), await third(500), await first(501)], [30, 3650, 3650, 3650]);
   });
 

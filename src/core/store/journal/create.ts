@@ -119,8 +119,9 @@ async function moveAll(dir: string, contents: FolderContents, name: string): Pro
 /** Whether a folder has only what an interrupted attempt leaves: an empty journal, perhaps its history, and no snapshot. */
 async function isLeftover({ journals, snapshots, segments, isRepairing }: FolderContents): Promise<boolean> {
   const [rest, ...others] = journals;
-  if (!rest || rest.seq === 0 || others.length + snapshots.length > 0 || segments.length > 1 || isRepairing)
+  if (!rest || rest.seq === 0 || others.length + snapshots.length > 0 || segments.length > 1 || isRepairing) {
     return false;
+  }
   if ((await stat(rest.path)).size > MAX_HEADER) return false;
 
   const [, ...records] = (await readFile(rest.path, 'utf8')).split('\n');
