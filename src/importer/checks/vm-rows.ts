@@ -18,7 +18,7 @@ export async function completeVms(rows: FileRows, client: ImportClient): Promise
   if (!rows.hasVmNames && withHypervisor.size + rows.withGuessedVm.size === 0 && !hasLabelColumns) return;
 
   const stored = await StoredAllocations.read(rows, client);
-  checkAgainstStored(rows, stored);
+  if (rows.withGuessedVm.size > 0) checkAgainstStored(rows, stored, await client.networks.list());
 
   const resendsMarks = hasLabelColumns && (await erasesMarks(client));
   for (const index of allocations.indexes()) {

@@ -163,9 +163,7 @@ export class Safeguards {
 }
 
 /** Refuses the rows of a VM that the service has on another hypervisor, unless an address or a MAC shows that both are the same VM. */
-export function checkAgainstStored(rows: FileRows, stored: StoredAllocations): void {
-  if (rows.withGuessedVm.size === 0) return;
-
+export function checkAgainstStored(rows: FileRows, stored: StoredAllocations, networks: readonly Network[]): void {
   const suspects = new Map<number, { readonly vm_id: string; readonly problem: string }>();
   const recognized = new Set<string>();
   for (const index of rows.allocations.indexes()) {
@@ -173,7 +171,7 @@ export function checkAgainstStored(rows: FileRows, stored: StoredAllocations): v
     const line = rows.allocations.lineOf(index);
     if (!isObject(row) || typeof row.vm_id !== 'string') continue;
     const { vm_id, host, ip, mac } = row;
-    const own = stored.ofVm(vm_id, row.vrf);
+    const own = stored.ofVm(vm_id, row.vrf ?? vrfOfNetwork(row.network ?? row.cidr, networks));
     if ((ip ?? mac) === undefined || own.some((each) => each.ip === ip || each.mac === mac)) recognized.add(vm_id);
 
     if (typeof host !== 'string' || !rows.withGuessedVm.has(line)) continue;
@@ -184,6 +182,12 @@ export function checkAgainstStored(rows: FileRows, stored: StoredAllocations): v
   }
 
   for (const [line, { vm_id, problem }] of suspects) if (!recognized.has(vm_id)) refuseNamesake(rows, line, problem);
+}
+
+/** Returns the VRF of the network that a row names, if only one VRF has it. The same ID in another VRF is another VM. */
+function vrfOfNetwork(text: unknown, networks: readonly Network[]): string | undefined {
+  const named = text ? networks.filter(({ id, name, cidr }) => [id, name, cidr].some((each) => each === text)) : [];
+  return named.length === 1 ? named[0]?.vrf : undefined;
 }
 
 function refuseNamesake(rows: FileRows, line: number, problem: string): void {

@@ -170,6 +170,14 @@ describe('ippool import of a list of machines', () => {
     assert.deepEqual(await site().all(), [`${A} debian debian kvm2`]);
   });
 
+  it('import accepts a VM whose namesake on another hypervisor is in another VRF than the network of its row', async (t) => {
+    const own = await startSite(t);
+    await own.client.networks.add({ cidr: '10.7.0.0/24', name: 'lab', vrf: 'blue' });
+    await own.import('VM,Host,IP\ndebian,kvm1,10.6.0.9');
+    await own.import('vm_id,host,network,ip\ndebian,kvm2,lab,10.7.0.9');
+    assert.deepEqual((await own.held('host')).sort(), ['10.6.0.9 kvm1', '10.7.0.9 kvm2']);
+  });
+
   it('import --skip-unnamed imports a row whose host name is "reserved", but skips a row whose host name is "free"', async () => {
     await site().import(`IP,Hostname\n${A},reserved\n${B},free`, '--skip-unnamed');
     assert.deepEqual(await site().all(), [A]);
