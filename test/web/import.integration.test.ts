@@ -124,7 +124,7 @@ describe('the import page', () => {
     await choose('vms.csv', 'VM,Front,Back\nweb1,10.6.0.10,10.6.0.11');
     await shows('Set "Back" to "Address"');
     await meaningOf('Back').selectOption('ip');
-    await shows('Would import 0 networks and 1 allocation');
+    await shows('Would import 0 networks, 1 reservation and 1 allocation');
     await choose('rvtools.xlsx', fixture('site/06-rvtools.xlsx'));
     await shows('birch has no address');
     assert.deepEqual([await meaningOf('IPv4 Address').inputValue(), await meaningOf('CPUs').count()], ['ip', 0]);
