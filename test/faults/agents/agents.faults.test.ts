@@ -6,20 +6,30 @@ import { STEPS } from './steps/mix.ts';
 import { assertSeedsPass } from './suite.ts';
 
 const SEEDS = sized(100, 1000);
+const MAX_MORE_SEEDS = 200;
+const OUTCOMES = [
+  'link: made',
+  'link: ended',
+  'evacuate: moved',
+  'exception: ended',
+  'allocate a disputed address: address_reserved',
+  'remedy: a new token',
+  'status: a wrong address',
+  'status: a shared name',
+];
 
 it(`in ${SEEDS} random simulations of all operations, an address that an agent still serves to one VM is never given to another VM`, async (t) => {
   const counts = await assertSeedsPass(1, SEEDS);
   for (const line of summaryOf(counts)) t.diagnostic(line);
-  assert.ok(counts.has('link: made') && counts.has('link: ended'));
-  assert.ok(counts.has('evacuate: moved'));
-  assert.ok(counts.has('exception: ended'));
-  assert.ok(counts.has('allocate a disputed address: address_reserved'));
-  assert.ok(counts.has('remedy: a new token'));
-  assert.ok(counts.has('status: a wrong address') && counts.has('status: a shared name'));
+
   const hasSucceeded = (name: string) => counts.has(`${name}: done`) || counts.has(`${name}: paused`);
-  const names = STEPS.map(({ name }) => name);
-  assert.deepEqual(
-    names.filter((name) => !hasSucceeded(name)),
-    [],
-  );
+  const unseen = () => [
+    ...OUTCOMES.filter((outcome) => !counts.has(outcome)),
+    ...STEPS.map(({ name }) => name).filter((name) => !hasSucceeded(name)),
+  ];
+  // Each new request of the agent changes all runs, so a rare outcome may need some more seeds.
+  for (let seed = SEEDS + 1; seed <= SEEDS + MAX_MORE_SEEDS && unseen().length > 0; seed++) {
+    for (const [outcome, count] of await assertSeedsPass(seed, seed)) counts.set(outcome, count);
+  }
+  assert.deepEqual(unseen(), []);
 });
