@@ -17,7 +17,7 @@ import { type HookFolder, NAME_COST, type SavedFile } from './folder.ts';
 import { recordOf } from './records.ts';
 
 /** Where the guest of a host's record is. */
-export type Whereabouts = { readonly is: 'here' | 'unknown' } | { readonly is: 'elsewhere'; readonly host: string };
+export type GuestPlace = { readonly is: 'here' | 'unknown' } | { readonly is: 'elsewhere'; readonly host: string };
 
 /** Returns the addresses with which a folder's host has started VMs that are recorded for another host. */
 export async function straysIn(core: Core, scope: Scope, folder: HookFolder): Promise<RosterDispute[]> {
@@ -40,7 +40,7 @@ export function whereaboutsOf(
   scope: Scope,
   host: string,
   records: readonly LocatedAllocation[],
-): Whereabouts {
+): GuestPlace {
   const { roster } = wait.site;
   const own = realmOf(scope);
   const lostAt = roster.lostAt(own) ?? -Infinity;
