@@ -83,6 +83,12 @@ export class Service {
     return (await this.client.summary()).host_wait?.hosts ?? [];
   }
 
+  /** Lets the background job of renumberings make a pass. */
+  async runRenumberings(): Promise<void> {
+    this.pass(10_000);
+    await this.#app.renumberingJob.run();
+  }
+
   pass(ms: number): void {
     this.now += ms;
     this.#app.pass(ms);

@@ -1,0 +1,59 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { missingTools } from '../../support/programs/tools.ts';
+import { sized } from '../../support/size.ts';
+import { SEED } from '../random.ts';
+import { Run } from './run.ts';
+import { ADDITIONS, DELETIONS, REMOVALS, RENAMINGS } from './ways.ts';
+
+const OPTIONS = { skip: missingTools({ curl: 'curl' }), concurrency: 3 };
+const RUNS = Number(process.env.IPPOOL_RUNS ?? sized(10, 200));
+const STEPS = 40;
+
+const by = (what: string, ways: object) => Object.keys(ways).map((way) => `${what} by ${way}`);
+
+/** What any 100 seeds must reach. */
+const CASES = [
+  ...by('create', ADDITIONS),
+  ...by('add IPv6', ADDITIONS),
+  ...by('add a NIC', ADDITIONS).filter((name) => !name.endsWith('/ip/allocate')),
+  ...by('rename a NIC', RENAMINGS),
+  ...by('remove a NIC', REMOVALS),
+  ...by('delete', DELETIONS),
+  'boot under libvirt',
+  'migrate',
+  'move cold by hook',
+  'move cold by ippool vm move',
+  'another host uses its ID',
+  'take over the floating address',
+  'renumber',
+  'list',
+  'one ID in two VRFs',
+  'one ID in two tenants',
+];
+
+describe('each guest keeps its own addresses, by whatever way it gets them, and a deleted one leaves none', () => {
+  const counts = new Map<string, number>();
+  const count = (name: string) => counts.set(name, (counts.get(name) ?? 0) + 1);
+
+  describe('seeds', OPTIONS, () => {
+    for (let seed = SEED; seed < SEED + RUNS; seed++) {
+      it(`IPPOOL_SEED=${seed} IPPOOL_RUNS=1`, async (t) => {
+        const run = new Run(seed, count);
+        await run.run(STEPS).catch((error) => {
+          t.diagnostic(run.site.steps.join('\n'));
+          throw error;
+        });
+      });
+    }
+  });
+
+  if (RUNS < 100) return;
+  it('the seeds take every step by every way', OPTIONS, (t) => {
+    t.diagnostic(JSON.stringify(Object.fromEntries([...counts].sort())));
+    assert.deepEqual(
+      CASES.filter((name) => !counts.has(name)),
+      [],
+    );
+  });
+});
