@@ -1,6 +1,7 @@
 import { Socket } from 'node:net';
 import { Client, type QueryResult } from 'pg';
 import type { PoolError } from '../../../base/errors.ts';
+import { environment } from '../../../config/environment.ts';
 import { EngineError } from '../log/engine.ts';
 import { postgresFailureOf } from './failure.ts';
 import { openInTlsMode } from './tls-modes.ts';
@@ -32,7 +33,7 @@ export class Servers {
     let failure: unknown;
     for (let left = this.#urls.length; left > 0; left--) {
       try {
-        return await openInTlsMode(this.#urls[this.#current] ?? '', (url) => this.#open(url, timeoutMs));
+        return await openInTlsMode(this.#urls[this.#current] ?? '', environment(), (url) => this.#open(url, timeoutMs));
       } catch (error) {
         failure = error;
         this.#current = (this.#current + 1) % this.#urls.length;

@@ -1,3 +1,5 @@
+import { setIn } from '../../../config/environment.ts';
+
 // The driver either requires TLS or omits it. libpq's modes `prefer`, which is its default, and `allow` try both, one after the other.
 
 /** With one of these parameters and no `sslmode`, the driver decides: it requires TLS and verifies the server, unless `ssl` is off. */
@@ -7,10 +9,20 @@ const NOT_ADMITTED = /\(28000\)/;
 /** Matches the failures of a server that lacks TLS, or with which no handshake is possible. */
 const NO_TLS = /SSL|TLS|CERT/;
 
-/** Connects with the TLS mode of a libpq URL. @param open connects with a URL whose mode the driver supports */
-export async function openInTlsMode<T>(url: string, open: (url: string) => Promise<T>): Promise<T> {
+/**
+ * Connects with the TLS mode of a libpq URL.
+ *
+ * @param env of this process. The library does not copy PGSSLMODE into its URL, and leaves that variable to the driver
+ * @param open connects with a URL whose mode the driver supports
+ */
+export async function openInTlsMode<T>(
+  url: string,
+  env: NodeJS.ProcessEnv,
+  open: (url: string) => Promise<T>,
+): Promise<T> {
   const given = new URLSearchParams(url.split(/\?(.*)/s)[1]);
-  const mode = given.get('sslmode') ?? (OTHER_PARAMETERS.some((name) => given.has(name)) ? undefined : 'prefer');
+  const driverDecides = OTHER_PARAMETERS.some((name) => given.has(name)) || setIn(env, 'PGSSLMODE') !== undefined;
+  const mode = given.get('sslmode') ?? (driverDecides ? undefined : 'prefer');
   if (mode !== 'prefer' && mode !== 'allow') return open(url);
 
   // Of a repeated parameter, the driver takes the last value.
