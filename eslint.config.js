@@ -85,9 +85,9 @@ export default defineConfig(
   // A tenant must not see the networks and allocations of another.
   except('no-unfiltered-lookup', 'core/pool/**', 'core/engine/scope/visibility.ts'),
   except('no-unfiltered-vrf', 'core/pool/**', 'core/engine/scope/own-blocks.ts'),
-  // All long work of a process shares one event loop, and therefore one queue.
-  except('no-module-state', 'base/timing/time-slicer.ts'),
-  except('no-module-write', 'base/timing/time-slicer.ts'),
+  // All long work of a process shares one event loop, and therefore one queue. Its lookups of names share a few threads too.
+  except('no-module-state', 'base/timing/time-slicer.ts', 'features/cluster/etcd-member/shared-lookup.ts'),
+  except('no-module-write', 'base/timing/time-slicer.ts', 'features/cluster/etcd-member/shared-lookup.ts'),
   // Code that answers requests never ends the process.
   {
     files: [

@@ -1,6 +1,7 @@
 import { get as getPlain, type IncomingMessage } from 'node:http';
 import { get as getSecure, type RequestOptions } from 'node:https';
 import { json } from 'node:stream/consumers';
+import { sharedLookup } from './shared-lookup.ts';
 
 // Requests to the port at which the members reach each other.
 
@@ -22,7 +23,7 @@ export class NotAdmittedError extends Error {}
 export function getFromPeer(url: string, options: RequestOptions = {}): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
     const get = url.startsWith('https:') ? getSecure : getPlain;
-    const request = get(url, { timeout: PEER_TIMEOUT_MS, agent: false, ...options }, resolve);
+    const request = get(url, { timeout: PEER_TIMEOUT_MS, agent: false, lookup: sharedLookup, ...options }, resolve);
     request.on('timeout', () => request.destroy(new Error(`${url} does not respond`)));
     request.on('error', reject);
   });
@@ -30,7 +31,8 @@ export function getFromPeer(url: string, options: RequestOptions = {}): Promise<
 
 /** Reads the response to /members, which etcd serves to other members. @throws NotAdmittedError among others */
 export async function peersIn(response: IncomingMessage): Promise<Peer[]> {
-  if (response.statusCode === 200) return (await json(response)) as Peer[];
+  // etcd writes an empty list as `null`.
+  if (response.statusCode === 200) return ((await json(response)) as Peer[] | null) ?? [];
 
   response.destroy();
   throw response.statusCode === NOT_ADMITTED ? new NotAdmittedError() : new Error(`status ${response.statusCode}`);

@@ -24,14 +24,19 @@ const LOOPBACK = /^(?:localhost|127\.[\d.]+|\[::1\])(?::|$)/;
 /** Decides which requests come from members. */
 export class PeerAdmission {
   readonly #own: GateIdentity;
+  readonly #initialMembers: readonly string[];
   readonly #unconfirmed: (member: string) => void;
   /** The proof that each member has last confirmed. */
   readonly #proofs = new Map<string, string>();
   readonly #reports = new Map<string, Promise<Report>>();
 
-  /** @param unconfirmed called for a request in the name of a member that does not confirm it */
-  constructor(own: GateIdentity, unconfirmed: (member: string) => void) {
+  /**
+   * @param initialMembers the hosts of the members in the cluster file
+   * @param unconfirmed called for a request in the name of a member that does not confirm it
+   */
+  constructor(own: GateIdentity, initialMembers: readonly string[], unconfirmed: (member: string) => void) {
     this.#own = own;
+    this.#initialMembers = initialMembers;
     this.#unconfirmed = unconfirmed;
   }
 
@@ -41,7 +46,7 @@ export class PeerAdmission {
     const { host } = this.#own;
     if (sender === host) return isOwnProof(this.#own, host, proof);
 
-    const members = hostsOf(await peersIn(await getFromPeer(`${etcd}/members`)));
+    const members = await this.#membersAt(etcd);
     const others = members.filter((member) => member !== host && !LOOPBACK.test(member));
     if (proof !== '' && (await this.#isMember(sender, others))) {
       if (await this.#confirms(sender, proof)) return true;
@@ -55,6 +60,12 @@ export class PeerAdmission {
 
     // Neither has a member of 1.2.0. While one runs, its own port admits everybody, so a refusal here would protect nothing.
     return this.#anyReport(others, (report) => !report.hasGate && report.members.includes(host));
+  }
+
+  /** An added member that restarts before it has caught up lists too few members, or none, and must still accept its leader. */
+  async #membersAt(etcd: string): Promise<string[]> {
+    const listed = hostsOf(await peersIn(await getFromPeer(`${etcd}/members`)));
+    return listed.includes(this.#own.host) ? listed : [...listed, ...this.#initialMembers];
   }
 
   /** The others are asked too, because a member that has missed an addition must still accept the new member as its leader. */

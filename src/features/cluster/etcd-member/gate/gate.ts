@@ -60,10 +60,11 @@ export class PeerGate {
 
   /** @throws Error if the port is not free, or the key cannot be saved */
   static async open(settings: MemberSettings, { warn, failed }: GateListener): Promise<PeerGate> {
-    const { raft_addr, data_dir } = settings.file;
+    const { raft_addr, data_dir, initial_members } = settings.file;
     const { host = '', port = 0 } = parseHostPort(raft_addr) ?? {};
     const identity = identityOf(settings, randomBytes(32).toString('hex'));
-    const workerData: GateSettings = { identity, listen: isIP(host) === 0 ? { port } : { host, port } };
+    const initialMembers = Object.values(initial_members).map((address) => hostOf(`http://${address}`));
+    const workerData: GateSettings = { identity, initialMembers, listen: isIP(host) === 0 ? { port } : { host, port } };
 
     const thread = new Worker(new URL('peer-gate.js', import.meta.url), { workerData, execArgv: [] });
     try {

@@ -14,9 +14,9 @@ export interface GateIdentity {
   readonly key: string;
 }
 
-/** Returns the `HOST:PORT` of a peer URL, in one spelling. */
+/** Returns the `HOST:PORT` of a peer URL, in one spelling. etcd also lists a mistyped address such as 10.1.0.256, which is no URL. */
 export function hostOf(url: string): string {
-  return new URL(url).host;
+  return URL.canParse(url) ? new URL(url).host : url;
 }
 
 /** Each receiver gets another proof, so that it cannot pose as the sender elsewhere. */

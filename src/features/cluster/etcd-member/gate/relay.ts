@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { type IncomingMessage, type OutgoingHttpHeaders, request as send, type ServerResponse } from 'node:http';
 import { pipeline } from 'node:stream/promises';
 import { PEER_TIMEOUT_MS } from '../peer-port.ts';
+import { sharedLookup } from '../shared-lookup.ts';
 
 const KEEPALIVE_MS = 30_000;
 
@@ -24,6 +25,7 @@ export async function relay(
     path: pathname + search,
     headers: { ...request.headers, ...headers },
     agent: false,
+    lookup: sharedLookup,
     timeout: PEER_TIMEOUT_MS,
   });
 

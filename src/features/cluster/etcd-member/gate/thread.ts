@@ -10,6 +10,7 @@ import { relay } from './relay.ts';
 
 export interface GateSettings {
   readonly identity: GateIdentity;
+  readonly initialMembers: readonly string[];
   /** Without a host, the gate listens on every address. */
   readonly listen: { readonly host?: string; readonly port: number };
 }
@@ -33,9 +34,9 @@ class GateServers {
   /** The peer URL of the node's own etcd. */
   etcd: string | undefined;
 
-  constructor(identity: GateIdentity) {
+  constructor({ identity, initialMembers }: GateSettings) {
     this.#identity = identity;
-    this.#admission = new PeerAdmission(identity, (unconfirmed) => tell({ unconfirmed }));
+    this.#admission = new PeerAdmission(identity, initialMembers, (unconfirmed) => tell({ unconfirmed }));
   }
 
   /** Handles a request to the peer port. */
@@ -108,11 +109,11 @@ function tell(message: GateMessage): void {
   parentPort?.postMessage(message);
 }
 
-async function run({ identity, listen }: GateSettings): Promise<void> {
-  const gate = new GateServers(identity);
+async function run(settings: GateSettings): Promise<void> {
+  const gate = new GateServers(settings);
   parentPort?.on('message', (etcd: string) => (gate.etcd = etcd));
 
-  await serve(listen, (request, response) => gate.receive(request, response));
+  await serve(settings.listen, (request, response) => gate.receive(request, response));
   const proxy = await serve({ host: '127.0.0.1', port: 0 }, (request, response) => gate.send(request, response));
   tell({ proxy: `http://127.0.0.1:${(proxy.address() as AddressInfo).port}` });
 }
