@@ -334,7 +334,7 @@ export class Site {
       this.#copy(guest, to);
       remove(guest);
     } else if (to && this.#isRecorded(guest) && this.#happens('wrong takeovers', 0.04)) {
-      await this.service.allocate(OPERATOR, { vm_id: guest.id, host: to.name });
+      await this.service.allocate(OPERATOR, { vm_id: guest.id, host: to.name, take_over: true });
       this.#copy(guest, to);
     }
   }
