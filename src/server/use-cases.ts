@@ -319,7 +319,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
   };
 
   // Other use cases depend on these.
-  const forwarding = new Forwarding(renumberings, visibility);
+  const forwarding = new Forwarding(renumberings, visibility, core.realms);
   const allocations = new Allocations(core, forwarding);
   const { counters } = allocations;
   const listing = new AllocationListing(core, forwarding);

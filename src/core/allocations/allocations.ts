@@ -22,7 +22,9 @@ import { type AttributesSpec, decideUpdate } from '../pool/decide/update.ts';
 import type { Lifetime } from '../pool/allocation/attributes.ts';
 import { requireLifetime } from '../pool/allocation/lifetime.ts';
 import type { Origin, Owner, PoolEvent } from '../pool/events/events.ts';
-import { storedOwner } from '../pool/owner/normalize.ts';
+import type { Network } from '../pool/network/network.ts';
+import { linkedOwner } from '../pool/owner/declared-owner.ts';
+import { calledOwner } from '../pool/owner/nic-identity.ts';
 import { supports } from '../store/formats.ts';
 import { type Affected, affectedBy, type Decision, type Earmark } from '../engine/commit/decision.ts';
 import { type Precondition, required } from '../engine/commit/precondition.ts';
@@ -202,16 +204,17 @@ export class Allocations {
     { ip, host, lifetime, ...request }: NetworkReference & ReleaseConditions & { owner: Owner },
   ): Promise<LocatedAllocation> {
     const { owner } = request;
+    const findOwn = (network: Network) => network.byOwner(calledOwner(network, linkedOwner(network, owner)));
     const affected = (): Affected => {
       // Lock the owner even if it has no allocation yet, so that the release waits for an allocation that is still in flight.
-      const { network } = this.#forwarding.resolve(scope, request);
-      const subject = ownerLockKey(network, storedOwner(network, owner));
+      const { network } = this.#forwarding.resolve(scope, request, findOwn);
+      const subject = ownerLockKey(network, calledOwner(network, owner));
       return { networks: [network], owners: subject === undefined ? [] : [subject] };
     };
 
     const find = () => {
-      const { network } = this.#forwarding.resolve(scope, request);
-      const allocation = this.#visibility.ofOwner(scope, network, owner);
+      const { network } = this.#forwarding.resolve(scope, request, findOwn);
+      const allocation = this.#visibility.ofOwner(scope, network, calledOwner(network, owner));
       if (!allocation) throw notFoundError({ network: network.id, vm_id: owner.vm_id });
       if (ip !== undefined && network.offsetOf(ip) !== allocation.offset) {
         throw otherAddressError(owner.vm_id, network.ipAt(allocation.offset), ip);

@@ -9,6 +9,7 @@ import type { Origin, Owner, PoolEvent } from '../pool/events/events.ts';
 import type { Network } from '../pool/network/network.ts';
 import { linkedOwner } from '../pool/owner/declared-owner.ts';
 import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
+import type { Realms } from '../engine/scope/realms.ts';
 import type { Scope } from '../engine/scope/scope.ts';
 import type { Visibility } from '../engine/scope/visibility.ts';
 
@@ -30,10 +31,12 @@ type FindOwn = (network: Network) => Allocation | undefined;
 export class Forwarding {
   readonly #renumberings: RenumberingTable;
   readonly #visibility: Visibility;
+  readonly #realms: Realms;
 
-  constructor(renumberings: RenumberingTable, visibility: Visibility) {
+  constructor(renumberings: RenumberingTable, visibility: Visibility, realms: Realms) {
     this.#renumberings = renumberings;
     this.#visibility = visibility;
+    this.#realms = realms;
   }
 
   /**
@@ -69,12 +72,17 @@ export class Forwarding {
     return chain;
   }
 
-  /** Returns the parts of a split network in which a VM may have an address. @param splitFrom the CIDR before the split */
-  #partsOf(scope: Scope, { vrf }: Network, splitFrom: string | undefined, { vm_id }: Owner): Network[] {
+  /**
+   * Returns the parts of a split network in which a VM may have an address. In a part of another tenant, that would be a namesake's.
+   *
+   * @param splitFrom the CIDR before the split
+   */
+  #partsOf(scope: Scope, first: Network, splitFrom: string | undefined, { vm_id }: Owner): Network[] {
     const whole = splitFrom === undefined || vm_id === '' ? undefined : parseCidr(splitFrom);
     if (!whole) return [];
     return this.#visibility
-      .candidatesFor(scope, { vmId: vm_id }, vrf)
+      .candidatesFor(scope, { vmId: vm_id }, first.vrf)
+      .filter((part) => this.#realms.tenantOf(part) === this.#realms.tenantOf(first))
       .filter(({ cidr }) => contains(whole, { family: cidr.family, value: cidr.base }));
   }
 

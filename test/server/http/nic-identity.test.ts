@@ -91,6 +91,17 @@ describe('a NIC that is requested under another name', () => {
     assert.deepEqual(await all(), [50, 51]);
   });
 
+  it("the short call's release in one network frees the imported address that the short call has got", async () => {
+    const { enter, post, remove, all } = await startSite();
+    await enter({ nic: 'ens18' }, { nic: 'ens19' });
+    await remove('/ip/release/web?network=lan').expect(404);
+
+    await post('/ip/allocate', { vm_id: 'web', network: 'lan' });
+    await remove('/ip/release/web?network=lan').expect(200);
+    await remove('/ip/release/web?network=lan').expect(404);
+    assert.deepEqual(await all(), [51]);
+  });
+
   it('an imported NIC that gets an IPv6 address stays one NIC', async () => {
     const { enter, hook, vm } = await startSite();
     await enter({ nic: 'ens18', mac: A });
@@ -303,6 +314,13 @@ describe('a network that has been split', () => {
     const { patch, ask } = await startSplit();
     await patch('/networks/lan', { site: 'east' });
     assert.equal(await ask({ network: null, select: { site: 'east' } }), 2);
+  });
+
+  it('a namesake in a part that a tenant has got since is another VM', async () => {
+    const { get, post, start } = await startSplit();
+    const [{ network_id } = { network_id: '' }] = (await get<NetworkAllocation[]>('/allocations?vm_id=web')).body;
+    await post('/tenants', { name: 'acme', networks: [network_id] });
+    assert.equal(await start(), 2);
   });
 
   it('the parts can be merged again, which leaves no mark', async () => {

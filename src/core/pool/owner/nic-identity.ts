@@ -11,13 +11,13 @@
  * another name gets the mark `calledAs`. Without it, a second NIC that then uses the stored name would get the same address.
  */
 import { markOf, type MarksChange } from '../../own-labels.ts';
-import type { Allocation } from '../allocation/allocation.ts';
+import { type Allocation, ownerOf } from '../allocation/allocation.ts';
 import { declaredPosition } from '../allocation/declaration.ts';
 import type { Owner } from '../events/events.ts';
 import type { Network } from '../network/network.ts';
 import { allocationsOfVm, firstDeclaredOf } from './declared-owner.ts';
 import { isFirstNicName, mayBeFirstNic } from './nic-name.ts';
-import { isSameVm } from './normalize.ts';
+import { isSameVm, storedOwner } from './normalize.ts';
 
 /** Removes the marks by which a request finds a NIC under another name. */
 export const UNCALLED: MarksChange = { calledAs: null, importedPosition: null };
@@ -63,6 +63,16 @@ export function findNic(network: Network, nic: RequestedNic): Allocation | undef
   const first = firstNicOf(own);
   const isOtherMac = mac !== undefined && !nic.isWish && first?.attributes.mac !== undefined;
   return first && isSpare(first) && !isOtherMac ? first : undefined;
+}
+
+/** Like {@link storedOwner}, but also finds the address that has last been requested under the name. Unlike {@link findNic}, it never guesses. */
+export function calledOwner(network: Network, requested: Owner): Owner {
+  const owner = storedOwner(network, requested);
+  if (owner.vm_id === '' || network.byOwner(owner)) return owner;
+  const called = allocationsOfVm(network, owner.vm_id).find(
+    (each) => calledAs(each) === owner.nic && isNicAddress(each),
+  );
+  return called ? ownerOf(called) : owner;
 }
 
 /** If a request gives one MAC to several NICs, each keeps the address under its own name, and only the first looks further. */
