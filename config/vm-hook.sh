@@ -429,7 +429,10 @@ report_stop() {
   send 2 release --get --request DELETE --data-urlencode "pending=$1,.stop.pending" 2>/dev/null
   obey
   if [ -n "$is_released" ] && has_responses; then forget_responses; fi # the VM has migrated
-  [ "$verdict" != ok ] || return 0
+  if [ "$verdict" = ok ]; then
+    send_pending
+    return 0
+  fi
 
   [ -z "$key" ] || true 2>/dev/null >"./$key,.stop.pending" || true
   warn "$url has not recorded that $1 has stopped${failure:+ ($failure)}. Until this host's next call repeats that, another host may refuse to start it"

@@ -64,6 +64,17 @@ describe('config/vm-hook.sh with one ID on two hosts', { skip: missingTools({ cu
     assert.deepEqual([await site.hook('start 100', ON_HV2), site.files('.pending')], [ip, []]);
   });
 
+  it("repeats a failed stop with another VM's stop, which may be the last call of a host that is emptied", async (t) => {
+    const { site, ip } = await startOnHv1(t);
+    await site.hook('start 101');
+    site.handlers.release = (response) => response.destroy();
+    await site.attempt('stop 100');
+
+    delete site.handlers.release;
+    await site.hook('stop 101');
+    assert.equal(await site.hook('start 100', ON_HV2), ip);
+  });
+
   it('cancels the marker of a stop when the VM starts again', async (t) => {
     const { site } = await startOnHv1(t);
     site.handlers.release = (response) => response.destroy();

@@ -1,5 +1,6 @@
 import { PoolError } from '../../base/errors.ts';
 import { VmAddresses } from '../allocations/vm-addresses.ts';
+import { hasIp } from '../allocations/vm-choice.ts';
 import { ownerLockKey } from '../engine/commit/inflight.ts';
 import type { Core } from '../engine/core.ts';
 import type { Scope } from '../engine/scope/scope.ts';
@@ -48,13 +49,18 @@ export class HookReleases {
 
   /** Releases all addresses of a VM. @throws PoolError as {@link VmAddresses.release} */
   async release(scope: Scope, { note, ...release }: HookRelease): Promise<HookOrders> {
-    const { vmId, host, only = () => true } = release;
+    const { vmId, host, ip, only = () => true } = release;
     // This may be the host's first request since a loss. Otherwise nothing is awaited here, so that the release keeps its turn.
     const parsed = parseNote(note ?? '');
     if (parsed && this.#notes.showsLoss(scope, parsed)) await this.#notes.judge(scope, host, [parsed]);
 
-    const whereabouts = whereaboutsOf(this.#wait, scope, host, this.#vms.releasable(scope, vmId).filter(only));
-    if (whereabouts.is === 'unknown') return { isDeferred: true, failure: deferredText(vmId) };
+    const records = this.#vms.releasable(scope, vmId).filter(only);
+    const isLate = ip !== undefined && !records.some((record) => hasIp(record, ip));
+    const whereabouts = whereaboutsOf(this.#wait, scope, host, isLate ? [] : records);
+    if (whereabouts.is === 'unknown') {
+      await this.#stop(scope, vmId, host); // or no other host could start the VM until this one calls again
+      return { isDeferred: true, failure: deferredText(vmId) };
+    }
     if (whereabouts.is === 'elsewhere') return this.#handOver(scope, release, whereabouts.host);
 
     const orders = await ordersAfter(this.#vms.release(scope, release), { isReleased: true });

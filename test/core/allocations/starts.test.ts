@@ -42,6 +42,15 @@ describe('a start of a VM that another host has started', () => {
     await start('hv1').expect(200);
   });
 
+  it('passes after a migration to a host whose hook is that of 1.2.0, and so reports no stop', async () => {
+    const { api, start } = await makeSite();
+    await start('hv1').expect(201);
+    const requests = [{ vm_id: '100', network: 'default', host: 'hv2', migrating: true }];
+    await api('post', 'allocations/bulk').send({ requests });
+    await api('delete', 'hook/release').query({ host: 'hv1', pending: '100,.stop.pending' }).expect(200);
+    await start('hv3').expect(200);
+  });
+
   it('passes in another network, where it gets an address of its own', async () => {
     const { api, start } = await makeSite();
     await api('post', 'networks').send({ name: 'other', cidr: '10.9.0.0/24' }).expect(201);

@@ -201,6 +201,28 @@ describe('a release of an allocation from before a loss', () => {
     assert.deepEqual([code, addressesOf('web')], [0, []], stderr);
   });
 
+  it('counts as a stop while it waits, so that the VM can then start on another host', async () => {
+    const { site, start, call, forget, release } = await makeSite({});
+    const ip = await start('hv1', 'web');
+    await site.restore(site.events);
+    await start('hv1', 'web');
+
+    forget('hv1', 'web');
+    assert.match((await release('hv1', { vm_id: 'web', command: 'stop' })).text, /^ippool more/);
+    await call('hv2', 'offer');
+    assert.equal(await start('hv2', 'web'), ip);
+  });
+
+  it('neither waits nor counts as a stop if it is late, and names another address', async () => {
+    const { site, start, release } = await makeSite({});
+    await start('hv1', 'web');
+    await site.restore(site.events);
+    await start('hv1', 'web');
+
+    assert.match((await release('hv1', { vm_id: 'web', ip: '172.16.0.99' })).text, /^ippool ok\nwarn /);
+    assert.match(await start('hv2', 'web'), /web runs on host hv1/);
+  });
+
   it('frees the address once the other hosts have reported without it', async () => {
     const { site, backup, marker, call, sendMarker, addressesOf } = await stopAfterBackup({ hasMigrated: false });
     await site.restore(backup);

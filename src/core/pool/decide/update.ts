@@ -66,8 +66,9 @@ export function merge(before: Attributes, spec: AttributesSpec): Attributes {
     after.tags = tags?.length === 0 ? undefined : tags;
   }
   if (before.missing_since !== undefined && isSignOfLife(spec)) after.missing_since = undefined;
-  // A start counts only for its host, and for the target of a migration.
+  // A start counts only for its host, and for the target of a migration that it has begun. Another target may never report a stop.
   const hasLeft = after.host !== before.host && (after.host === undefined || after.host !== before.migrating_to);
-  if (hasLeft && spec.running_since === undefined) after.running_since = undefined;
+  const hasNewTarget = after.migrating_to !== undefined && after.migrating_to !== before.migrating_to;
+  if ((hasLeft || hasNewTarget) && spec.running_since === undefined) after.running_since = undefined;
   return attributesOf(after);
 }
