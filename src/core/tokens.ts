@@ -5,7 +5,6 @@ import type { Token } from './access/token-table.ts';
 import { PoolError } from '../base/errors.ts';
 import { newId } from './engine/id.ts';
 import { peopleOf, type Scope } from './engine/scope/scope.ts';
-import type { Network } from './pool/network/network.ts';
 import type { Core } from './engine/core.ts';
 
 export type { TenantSet, Token };

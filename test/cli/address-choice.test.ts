@@ -300,8 +300,9 @@ describe('a network without a gateway', () => {
     it(`VMs in ${cidr} get ${expected.join(', ')}, so that a router's usual address goes last`, async (t) => {
       const site = await start(t, [`network add ${cidr} --name lab`]);
       const given: string[] = [];
-      for (const vm_id of expected.keys())
+      for (const vm_id of expected.keys()) {
         given.push((await site.allocate({ vm_id: `vm${vm_id}`, network: 'lab' })).ip);
+      }
       assert.deepEqual(given, expected);
     });
   }

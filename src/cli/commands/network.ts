@@ -236,7 +236,7 @@ export const networkUpdate: Command = {
     Reuse: ['cooldown', 'cooldown-policy', 'sticky'],
     Status: ['status', 'until'],
     ...NETWORK_FLAG_GROUPS,
-    Safety: ['vrf', 'if-match'],
+    Safety: ['vrf', 'only', 'if-match'],
   },
   examples: [
     'network update vms --drain',

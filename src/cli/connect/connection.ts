@@ -9,7 +9,7 @@
 
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { Client, type ClientOptions } from '../../client/client.ts';
+import { Client } from '../../client/client.ts';
 import { canLearnFrom } from '../../client/known-nodes.ts';
 import { nodeFetch } from '../../client/node-fetch.ts';
 import { nodeStateIn } from '../../config/node-folder.ts';

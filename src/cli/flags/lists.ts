@@ -34,8 +34,9 @@ export function splitRemovals(input: Input, flag: string, items: readonly string
   const add = items.filter((item) => !item.endsWith('-'));
   const remove = items.filter((item) => item.endsWith('-')).map((item) => item.slice(0, -1));
   if (remove.includes('')) throw flagError(flag, 'needs a name before the minus');
-  if (remove.length > 0 && input.on('only'))
+  if (remove.length > 0 && input.on('only')) {
     throw flagError(flag, `cannot remove ${remove[0]} with --only: leave it out`);
+  }
   return { add, remove } satisfies ListChange;
 }
 

@@ -110,8 +110,9 @@ export function metadataIn(input: Input): MetadataValues {
 export function metadataChangesIn(input: Input): MetadataValues {
   const entries = FIELDS.flatMap(([name, field]) => {
     const [changing] = KEYED[name] ?? [];
-    if (changing === undefined || input.on('only') || !input.clearable(flagOf(name)))
+    if (changing === undefined || input.on('only') || !input.clearable(flagOf(name))) {
       return wholeValueIn(input, name, field);
+    }
     return [[changing, entryChangesIn(input, flagOf(name), name)] as const];
   });
   const values = Object.fromEntries(entries);

@@ -37,8 +37,9 @@ export function warnOfFreed(
 ): void {
   if (change.excluded?.length) {
     const freed = freedIn(after, parseStoredRanges(before.excluded), parseStoredRanges(after.settings.excluded));
-    if (freed.length > 0)
+    if (freed.length > 0) {
       addWarnings(ctx, `${after.cidrText} no longer excludes ${abbreviateNames(freed)}, ${REPLACES}`);
+    }
   }
 
   const isFree = (ip: string) => {

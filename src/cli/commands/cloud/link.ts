@@ -194,6 +194,7 @@ const ruleSet: Command = {
     },
     ONLY_GIVEN_FLAG,
   ],
+  flagGroups: { Conditions: ['kind', 'provider', 'account', 'region', 'tag'] },
   examples: ["rule set tenants --provider openstack --to-vrf 'os-{id}'", 'rule set labs --tag env=lab --severity info'],
   run: async ({ input, out, client }) => {
     const texts = ['provider', 'account', 'region', 'tag'].map((name) => [name, input.text(name)] as const);

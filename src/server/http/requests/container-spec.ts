@@ -36,8 +36,9 @@ export function containerSpecOf<S extends ContainerSpec>({
   ...rest
 }: S) {
   const set = Object.entries(rest).find(([setting, value]) => OF_ADDRESSES.includes(setting) && !isEmpty(value));
-  if (!set)
+  if (!set) {
     return { cidr, vrf, name, description, tags, tagChanges, meta, status, drain } as Pick<S, keyof ContainerSpec>;
+  }
   const field = set[0] === 'excludedChanges' ? 'excluded_changes' : set[0];
   const text = `${field} cannot be set on a container, which provides no addresses: it has only a name, a description, tags, a status, and metadata`;
   throw new PoolError('invalid_request', text, { field });

@@ -52,8 +52,9 @@ function withoutRivals<Nic extends { name: string | undefined; primary?: boolean
   field: string,
 ): Nic[] {
   for (const [position, { name }] of nics.entries()) {
-    if (nics.length > 1 && name === undefined)
+    if (nics.length > 1 && name === undefined) {
       throw invalid(`${field}[${position}].name`, 'each of several NICs needs a name');
+    }
     if (nics.slice(0, position).some((nic) => nic.name === name)) {
       throw invalid(`${field}[${position}].name`, `another NIC is also named ${name}`);
     }
