@@ -14,7 +14,9 @@ const ipsOf = (vm: Vm) => addressesOf(vm).map(({ ip }) => ip);
 /** The shared site with a new network, 10.182.N.0/24. */
 async function siteWith(octet: number) {
   const site = await consoleSite();
-  const { id: network } = await site.client.networks.add({ cidr: `10.182.${octet}.0/24`, unique_mac: true });
+  const cidr = `10.182.${octet}.0/24`;
+  // Without ranges or a gateway, VMs would get .1 last.
+  const { id: network } = await site.client.networks.add({ cidr, ranges: [cidr], unique_mac: true });
   return { ...site, network, nics: [{ name: 'eth0', networks: [network], mac: 'auto' }] };
 }
 
