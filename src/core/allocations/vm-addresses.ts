@@ -13,7 +13,7 @@ import { notFoundError, type ReleaseConditions } from './allocations.ts';
 import { ownerLockKey } from '../engine/commit/inflight.ts';
 import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
 import type { Scope } from '../engine/scope/scope.ts';
-import { addressesWithId, placeOfVm } from '../engine/scope/vm-identity.ts';
+import { addressesWithId, hostedAddressesOf, type OneVm, placeOfVm } from '../engine/scope/vm-identity.ts';
 import type { Core } from '../engine/core.ts';
 import type { Forwarding } from './forwarding.ts';
 import { chooseVm, hasIp } from './vm-choice.ts';
@@ -34,7 +34,13 @@ interface Outcome {
   readonly freed: LocatedAllocation[];
   readonly refusal?: PoolError | undefined;
   /** Set if nothing was done, because the history must first show that the request is no retry. */
-  readonly doubt?: { readonly home: Network; readonly vm: readonly LocatedAllocation[] };
+  readonly doubt?: Target;
+}
+
+/** The VM that a release has chosen, and the network `default`. */
+interface Target {
+  readonly vm: OneVm;
+  readonly home: Network | undefined;
 }
 
 /** How long a release may be the retry of an earlier one. */
@@ -93,11 +99,11 @@ export class VmAddresses {
     const { transactions } = this.#core;
     const release = { ...request, host: request.host ?? scope.host };
     const affected = () => this.#affectedBy(scope, release);
-    let mayBeRetry = (release.vrf ?? release.ip ?? release.host) === undefined;
+    let mayBeRetry = (release.vrf ?? release.ip ?? release.only) === undefined;
 
     const decide = (origin: Origin, _earmark: Earmark, { vm, home }: ReturnType<typeof affected>) => {
       if (vm.length === 0) throw vmNotFound(release.vmId, home);
-      if (mayBeRetry && home && this.#mayBeNamesake(vm, home)) {
+      if (mayBeRetry && this.#mayBeNamesake({ vm, home }, release.host)) {
         return { events: [], result: { freed: [], doubt: { home, vm } } };
       }
       return this.#decide(scope, release, vm, origin);
@@ -108,7 +114,7 @@ export class VmAddresses {
       const outcome = await commit();
       if (!outcome.doubt) return outcome;
 
-      await this.#refuseRetry(release.vmId, outcome.doubt.vm, outcome.doubt.home);
+      await this.#refuseRetry(scope, release, outcome.doubt);
       mayBeRetry = false;
       return commit();
     });
@@ -177,28 +183,38 @@ export class VmAddresses {
     return this.#forwarding?.resolve(scope, { network: named.id, owner: { vm_id, nic: '' } }).network;
   }
 
-  /** Whether a VM could exist beside another with its ID in the network `default`. */
-  #mayBeNamesake(vm: readonly LocatedAllocation[], home: Network): boolean {
+  /** Whether the request would have preferred another VM with this ID: one on its host, or else one in the network `default`. */
+  #mayBeNamesake({ vm, home }: Target, host: string | undefined): boolean {
     const { realms } = this.#core;
-    if (vm.some(({ network }) => network === home)) return false;
+    if (host !== undefined) return hostedAddressesOf(vm).length === 0;
+    if (!home || vm.some(({ network }) => network === home)) return false;
     return placeOfVm(vm) !== undefined || !realms.of(vm).includes(realms.keyOf(home));
   }
 
   /**
-   * A release by ID alone takes the VM in `default`. If its response is lost, the retry finds only that VM's namesake.
+   * A release takes the VM on its host, or else the one in `default`. If its response is lost, the retry finds only that VM's namesake.
    *
-   * @throws PoolError `ambiguous_vrf` if such a release has just taken place
+   * @throws PoolError `allocation_not_found` if the host's VM has just been released, and `ambiguous_vrf` if the one in `default` has
    */
-  async #refuseRetry(vm_id: string, vm: readonly LocatedAllocation[], home: Network): Promise<void> {
-    const { history, realms, now } = this.#core;
+  async #refuseRetry(scope: Scope, release: VmRelease, { vm, home }: Target): Promise<void> {
+    const { history, realms, visibility, now } = this.#core;
+    const vm_id = release.vmId;
     const { host } = placeOfVm(vm) ?? {};
-    const isInRealm = realms.of(vm).includes(realms.keyOf(home));
     const since = Math.max(now() - RETRY_MS, Math.min(...vm.map(({ allocation }) => allocation.allocated_at)));
 
     for await (const { event } of history.search({ types: ['ip_released'], vm_id, since })) {
-      if (!isPoolEvent(event) || event.type !== 'ip_released' || event.network !== home.id) continue;
+      if (!isPoolEvent(event) || event.type !== 'ip_released' || event.reason !== undefined) continue;
+      const network = visibility.find(scope, event.network);
+      if (!network) continue;
+
+      const isInRealm = realms.of(vm).includes(realms.keyOf(network));
+      if (release.host !== undefined && event.host !== undefined) {
+        if (event.host === release.host && !isInRealm) throw vmNotFound(vm_id, network);
+        continue;
+      }
+
       const wasSameVm = event.host === undefined ? isInRealm : event.host === host;
-      if (wasSameVm || event.reason !== undefined) continue;
+      if (network !== home || wasSameVm) continue;
 
       const choice = isInRealm ? `host=${host ?? ''}` : `vrf=${vm[0]?.network.vrf ?? ''}`;
       const text = `Nothing was released: ${event.ip} of ${vm_id} has just been released, and this may be a retry. To release the other VM with that ID, name its network or VRF (--network, --vrf), or add ${choice}`;

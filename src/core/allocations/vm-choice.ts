@@ -4,6 +4,7 @@ import type { Realms } from '../engine/scope/realms.ts';
 import { isVmOnHost, type OneVm, placeOfVm, vmsAmong } from '../engine/scope/vm-identity.ts';
 import { declaredPosition } from '../pool/allocation/declaration.ts';
 import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
+import { isOnHost } from '../pool/decide/host.ts';
 import type { Network } from '../pool/network/network.ts';
 
 /** What a request says about its VM. */
@@ -41,7 +42,9 @@ export function hasIp({ network, allocation }: LocatedAllocation, ip: string): b
 /** If no VM is on the host, one that is on another host comes before those without a host, so that the release is refused. */
 function onHost(vms: readonly OneVm[], host: string): readonly OneVm[] {
   const local = vms.filter((vm) => isVmOnHost(vm, host));
-  if (local.length > 0) return local;
+  const hasFixedThere = ({ allocation: { attributes } }: LocatedAllocation) =>
+    !attributes.floating && isOnHost(attributes, host);
+  if (local.length > 0) return narrowed(local, hasFixedThere);
 
   const elsewhere = vms.find((vm) => placeOfVm(vm));
   return elsewhere ? [elsewhere] : vms;

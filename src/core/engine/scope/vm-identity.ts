@@ -70,6 +70,12 @@ export function isVmOnHost(vm: OneVm, host: string): boolean {
   return vm.some(({ allocation }) => isOnHost(allocation.attributes, host));
 }
 
+/** Returns the addresses that name a VM's host. The floating ones count only if no fixed one does. */
+export function hostedAddressesOf(vm: OneVm): OneVm {
+  const fixed = vm.filter(({ allocation }) => placesVm(allocation.attributes));
+  return fixed.length > 0 ? fixed : vm.filter(({ allocation }) => allocation.attributes.host !== undefined);
+}
+
 function placesVm({ host, floating }: Attributes): boolean {
   return host !== undefined && !floating;
 }
@@ -94,8 +100,15 @@ function splitByHost(all: readonly LocatedAllocation[]): OneVm[] {
 }
 
 function haveSameHost(a: OneVm, b: OneVm): boolean {
-  const hosts = hostsOfVm(a);
-  return [...hostsOfVm(b)].some((host) => hosts.has(host));
+  const hosts = joiningHostsOf(a);
+  return joiningHostsOf(b).some((host) => hosts.includes(host));
+}
+
+/** Floating addresses that name different hosts join nothing, because they would make one VM of the namesakes on those hosts. */
+function joiningHostsOf(part: OneVm): string[] {
+  const hosted = hostedAddressesOf(part).map(({ allocation }) => allocation.attributes);
+  const isScattered = hosted.some(({ floating, host }) => floating && host !== hosted[0]?.host);
+  return isScattered ? [] : hosted.flatMap(placedOn);
 }
 
 /** Every declaration numbers its NICs from 0, so two declarations have a position in common, and the parts of one do not. */

@@ -10,7 +10,7 @@ import { affectedOf } from './changes.ts';
 import { type ChangeOptions, commitOnLatest } from './commit.ts';
 import { isOff, livingRivalOf } from './placement.ts';
 import { severalRealmsError } from '../../../core/engine/scope/realms.ts';
-import { placeOfVm, vmsAmong } from '../../../core/engine/scope/vm-identity.ts';
+import { hostedAddressesOf, placeOfVm, vmsAmong } from '../../../core/engine/scope/vm-identity.ts';
 import { type Vm, vmHostFieldsOf, vmNotFoundError, type VmReference } from './vm.ts';
 import type { VmOptions } from './options.ts';
 
@@ -90,12 +90,13 @@ export class VmMoves {
       return movableOf(all);
     }
 
-    const on = (name: string) => vms.filter((vm) => vm.some(({ allocation }) => allocation.attributes.host === name));
+    const on = (name: string) =>
+      vms.filter((vm) => hostedAddressesOf(vm).some(({ allocation }) => allocation.attributes.host === name));
     // If the VM is not on the source host, look on the target host, where a repeated request finds it.
     const own = on(from).length > 0 ? on(from) : on(host);
     if (own.length > 0) return own.flatMap(movableOf);
 
-    const current = vmHostFieldsOf(all).host;
+    const current = vmHostFieldsOf(hostedAddressesOf(all)).host;
     const text = `Nothing was moved: ${vmId} is on ${current ?? 'no host'}, not on ${from}`;
     throw new PoolError('host_mismatch', text, { field: 'from', vm_id: vmId, host: current });
   }

@@ -8,6 +8,7 @@ const HOME = { network: 'default', ip: '172.16.0.9' };
 const STORAGE = { network: 'storage', ip: '10.2.0.9', nic: 'eth1' };
 const BLUE = { network: 'other', ip: '10.3.0.9' };
 const VIP = { network: 'default', ip: '172.16.0.200', nic: 'vip', floating: true };
+const BLUE_VIP = { ...VIP, network: 'other', ip: '10.3.0.200' };
 
 /** @param addresses those of the ID `web` */
 async function start(...addresses: object[]) {
@@ -120,6 +121,55 @@ describe('namesakes', () => {
     assert.deepEqual(await release(), [200, STORAGE.ip]);
     assert.deepEqual(await release(), ['ambiguous_vrf', STORAGE.ip]);
     assert.deepEqual(await release('?host=hv2'), [200]);
+  });
+
+  for (const [own, namesake] of [
+    [HOME, BLUE],
+    [BLUE, HOME],
+  ] as const) {
+    it(`the retry of a release with host does not free the namesake without a host in ${namesake.network}`, async () => {
+      const { release } = await start({ ...own, host: 'hv1' }, namesake);
+      assert.deepEqual(await release('?host=hv1'), [200, namesake.ip]);
+      assert.deepEqual(await release('?host=hv1'), ['allocation_not_found', namesake.ip]);
+      assert.deepEqual(await release(`?host=hv1&ip=${namesake.ip}`), [200]);
+    });
+  }
+
+  it('if neither of two VMs has a host, the retry of a release with host takes none', async () => {
+    const { release } = await start(HOME, BLUE);
+    assert.deepEqual(await release('?host=hv1'), [200, BLUE.ip]);
+    assert.deepEqual(await release('?host=hv1'), ['ambiguous_vrf', BLUE.ip]);
+  });
+
+  it("a release with host frees what is left of that host's VM, even if that has no host", async () => {
+    const { release } = await start(STORAGE, { ...HOME, host: 'hv1' });
+    assert.deepEqual(await release('?host=hv1&network=default'), [200, STORAGE.ip]);
+    assert.deepEqual(await release('?host=hv1'), [200]);
+  });
+
+  it('a floating address in another VRF belongs to the VM on its host', async () => {
+    const { release } = await start({ ...STORAGE, host: 'hv1' }, { ...BLUE_VIP, host: 'hv1' });
+    assert.deepEqual(await release('?host=hv1'), [200]);
+  });
+
+  it("a floating address that a namesake has left on a host does not hinder the release of that host's VM", async () => {
+    const { release } = await start(
+      { ...STORAGE, host: 'hv1' },
+      { ...BLUE, host: 'hv2' },
+      { ...BLUE_VIP, host: 'hv1' },
+    );
+    assert.deepEqual(await release('?host=hv1'), [200, BLUE_VIP.ip, BLUE.ip]);
+  });
+
+  it('floating addresses on two hosts do not join the VMs of these hosts', async () => {
+    const second = { ...BLUE_VIP, ip: '10.3.0.201', nic: 'vip2', host: 'hv2' };
+    const { release } = await start(
+      { ...HOME, host: 'hv1' },
+      { ...STORAGE, host: 'hv2' },
+      { ...BLUE_VIP, host: 'hv1' },
+      second,
+    );
+    assert.deepEqual(await release(), [200, STORAGE.ip, BLUE_VIP.ip, second.ip]);
   });
 
   it("DotMac's assigned_to of one tenant does not get the address of another", async () => {

@@ -106,6 +106,21 @@ describe('the host of a VM', () => {
     assert.deepEqual(await places(), { eth0: 'hv1', eth1: 'hv1', vip: '' });
   });
 
+  it('"vm move" does not take a VM from a host that has only its floating address', async () => {
+    const { allocate, places, post } = await start();
+    for (const fields of [{ host: 'hv2' }, { ...VIP, host: 'hv1' }]) await allocate(fields);
+
+    for (const hosts of [
+      { from: 'hv1', host: 'hv3' },
+      { from: 'hv3', host: 'hv1' },
+    ]) {
+      const response = await post('/vms/web/move', { ...hosts, force: true });
+      assert.equal(response.status, 409, response.text);
+      assert.match(response.text, /web is on hv2, not on/);
+    }
+    assert.deepEqual(await places(), { eth0: 'hv2', vip: 'hv1' });
+  });
+
   it('"vm move" joins addresses on different hosts, unless it names one of the hosts or a VRF', async () => {
     const { allocate, places, api } = await start();
     await allocate({ host: 'hv1' });
