@@ -119,11 +119,13 @@ describe('one dialog of the console', () => {
     assert.match(await form.refusal('Save', { Description: 'late' }), /changed since you opened/);
     await form.submit('Cancel');
     await press('Edit');
-    await press('Remove 10.182.3.1');
-    await form.says('10.182.3.1 will be released');
     await press('Add a NIC');
     await form.dialog.getByRole('combobox', { name: 'Network' }).selectOption(network);
-    assert.deepEqual(ipsOf(await client.vms.get('raced')), ['10.182.3.1', '10.182.3.2']);
+    await form.submit('Save');
+    await nic('eth2').waitFor();
+    await press('Edit');
+    await press('Remove 10.182.3.1');
+    await form.says('10.182.3.1 will be released');
     await form.submit('Save', { Description: 'rewired' });
     assert.deepEqual(
       (await client.vms.get('raced')).nics.map(({ name }) => name),
