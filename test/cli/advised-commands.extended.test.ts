@@ -32,6 +32,7 @@ const PRINTED_BY: readonly (readonly [files: RegExp, commands: readonly string[]
   [/^core\/store\/journal\//, ['serve', 'list']],
   [/^(?:config(?!\/cluster-file)|core\/store|server\/(?:wiring|http\/server|oidc|webhooks))\//, ['serve']],
   [/^features\/(?:hypervisors\/site-dns|cluster\/(?:log|etcd|postgres|etcd-member))\//, ['serve']],
+  [/^importer\/checks\/reservations/, ['import']],
   [/^(?:importer|base\/input)\//, ['import', 'allocate']],
   [/^cli\/setup\/server\/(?:join|node|restore)\//, ['setup server']],
   [/^cli\/setup\/proxmox\//, ['setup proxmox']],
