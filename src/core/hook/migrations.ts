@@ -11,13 +11,14 @@ import type { Scope } from '../engine/scope/scope.ts';
 import type { HostWait } from '../host-lists/host-wait.ts';
 import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
 import { isOnHost } from '../pool/decide/host.ts';
-import { isSameVm } from '../pool/owner/normalize.ts';
-import { type HostReporter, type RosterDispute, SITE_REALM } from '../roster/events.ts';
+import type { RosterDispute } from '../roster/events.ts';
+import { hasGuestOf } from '../roster/moved-guests.ts';
+import { areRelated } from '../roster/realm.ts';
 import { type HookFolder, NAME_COST, type SavedFile } from './folder.ts';
 import { recordOf } from './records.ts';
 
 /** Where the guest of a host's record is. */
-export type GuestPlace = { readonly is: 'here' | 'unknown' } | { readonly is: 'elsewhere'; readonly host: string };
+type Whereabouts = { readonly is: 'here' | 'unknown' } | { readonly is: 'elsewhere'; readonly host: string };
 
 /** Returns the addresses with which a folder's host has started VMs that are recorded for another host. */
 export async function straysIn(core: Core, scope: Scope, folder: HookFolder): Promise<RosterDispute[]> {
@@ -40,7 +41,7 @@ export function whereaboutsOf(
   scope: Scope,
   host: string,
   records: readonly LocatedAllocation[],
-): GuestPlace {
+): Whereabouts {
   const { roster } = wait.site;
   const own = realmOf(scope);
   const lostAt = roster.lostAt(own) ?? -Infinity;
@@ -49,21 +50,13 @@ export function whereaboutsOf(
   );
   if (old.length === 0) return { is: 'here' };
 
-  const others = roster.reporters.filter(({ name, program, realm }) => {
-    const isRelated = realm === own || [realm, own].includes(SITE_REALM);
-    return name !== host && program === 'hook' && isRelated;
-  });
+  const others = roster.reporters.filter(
+    ({ name, program, realm }) => name !== host && program === 'hook' && areRelated(realm, own),
+  );
   const target = others.find((reporter) => old.some((record) => hasGuestOf(reporter, record)));
   if (target) return { is: 'elsewhere', host: target.name };
 
   const isUnknown =
     wait.unheardNames.some((name) => name !== host) || others.some(({ status }) => status === 'awaited');
   return { is: isUnknown ? 'unknown' : 'here' };
-}
-
-function hasGuestOf({ disputed = [] }: HostReporter, { network, allocation }: LocatedAllocation): boolean {
-  return disputed.some(
-    ({ network: id, ip, vm_id }) =>
-      id === network.id && isSameVm(vm_id, allocation.vm_id) && network.offsetOf(ip) === allocation.offset,
-  );
 }

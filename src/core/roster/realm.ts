@@ -12,6 +12,11 @@ export function tokenRealm(token: string): string {
   return `${TOKEN}${token}`;
 }
 
+/** Whether two realms can have the same VM. */
+export function areRelated(a: string, b: string): boolean {
+  return a === b || a === SITE_REALM || b === SITE_REALM;
+}
+
 export function isTokenRealm(realm: string): boolean {
   return realm.startsWith(TOKEN);
 }

@@ -184,6 +184,24 @@ describe('a release of an allocation from before a loss', () => {
     });
   }
 
+  it("the former host's list marks no guest that has migrated, neither before nor after its new host is heard", async () => {
+    const { site, backup, api, call, forget } = await stopAfterBackup({ hasMigrated: true });
+    const isMarked = async () => {
+      await api('post', 'reconcile')
+        .send({ host: 'hv1', live: ['first-of-hv1'], complete: true, dry_run: false })
+        .expect(200);
+      return site.app.pool.ofVm('web')[0].allocation.attributes.missing_since !== undefined;
+    };
+    await site.restore(backup);
+    assert.equal(await isMarked(), false);
+    await call('hv2', 'offer');
+    assert.equal(await isMarked(), false);
+
+    forget('hv2', 'web');
+    await call('hv2', 'offer');
+    assert.equal(await isMarked(), true);
+  });
+
   it('advises a release that ends the leak if the file on the other host is left from an earlier move', async (t) => {
     const { site, start, call, release, addressesOf } = await makeSite({});
     await start('hv2', 'web');
