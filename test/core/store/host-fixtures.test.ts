@@ -231,6 +231,13 @@ describe('stored hosts and their held addresses', () => {
     assertFormat11(await fromJournal(t, 'fixture-v11')));
   it('the wait after a loss is read correctly from a backup of format 11', async () =>
     assertFormat11(await fromBackup('fixture-v11.gz')));
+  it("a VM's start, the retention, and an agent's definitions are read correctly from a journal of format 11", async (t) => {
+    const { pool, reducers } = await fromJournal(t, 'fixture-v11-starts');
+    const stored = (type: string) => [...reducers.snapshot().events].find((event) => event.type === type);
+    assert.deepEqual(pool.ofVm('100')[0].allocation.attributes, { host: 'hv1', running_since: 1_799_150_002_000 });
+    assert.equal(stored('retention_set').days, 3650);
+    assert.deepEqual(stored('host_reported').defined, ['abcdef00-0000-4000-8000-000000000001']);
+  });
   it('the list of guests that a Proxmox node has reported is read back from a saved journal', async (t) => {
     const { reducers } = await fromJournal(t, 'fixture-v9-inventory');
     const [guest] = [...reducers.snapshot().events].find(({ type }) => type === 'host_reported').inventory;
