@@ -35,8 +35,10 @@ export const ADDITIONS: Record<string, (site: Site, addition: Addition) => Promi
   'POST /allocations': (site, { guest, nic, network, host }) =>
     site.api(guest.realm, 'POST /allocations', { vm_id: guest.id, network, nic: nic.name, mac: nic.mac, host }),
 
-  'POST /ip/allocate': (site, { guest, network, host }) =>
-    site.api(guest.realm, 'POST /ip/allocate', { vm_id: guest.id, network, host }),
+  'POST /ip/allocate': (site, { guest, network, host }) => {
+    guest.isRunning ||= host !== undefined; // a host makes this call to start the guest
+    return site.api(guest.realm, 'POST /ip/allocate', { vm_id: guest.id, network, host });
+  },
 
   'PUT /vms': (site, { guest, nic, segment, host }) =>
     declare(site, guest, { host }, (each) => [...each.ips.keys(), ...(each === nic ? [segment] : [])]),

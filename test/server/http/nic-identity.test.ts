@@ -56,6 +56,22 @@ describe('a NIC that is added beside the unnamed one', () => {
     );
     assert.deepEqual([await start(), await start('eth1', B), await all()], [2, 3, [2, 3]]);
   });
+
+  it("a second NIC does not take the first one's unnamed IPv6 address, but does name a hook's second IPv4 address", async () => {
+    const { declare, put, give, ips } = await startSite();
+    await declare('web', [
+      { name: 'eth0', networks: ['lan'] },
+      { name: 'backup', networks: ['lan'] },
+    ]);
+    await give({ vm_id: 'web', network: 'lan6' });
+    await put('web', { nic_changes: { set: [{ name: 'backup', networks: ['lan6'] }] } });
+    assert.deepEqual(await ips('?network=lan6'), ['fd00:1::2', 'fd00:1::3']);
+
+    await declare('db', [{ name: 'eth0', networks: ['lan'] }]);
+    await give({ vm_id: 'db', network: 'wan' });
+    assert.equal((await put('db', { nic_changes: { set: [{ name: 'eth1', networks: ['wan'] }] } })).status, 200);
+    assert.deepEqual(await ips('?network=wan'), ['10.2.0.2']);
+  });
 });
 
 describe('a NIC that is requested under another name', () => {

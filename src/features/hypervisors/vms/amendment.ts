@@ -6,7 +6,7 @@ import { attachmentKeysOf } from '../../../core/pool/allocation/attachment.ts';
 import { declaredPosition } from '../../../core/pool/allocation/declaration.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
-import { mayBeFirstNic, newNicName } from '../../../core/pool/owner/nic-name.ts';
+import { isFirstNicName, mayBeFirstNic, newNicName } from '../../../core/pool/owner/nic-name.ts';
 import { byPosition } from '../../../core/pool/tree/network-order.ts';
 import type { Declaration, DeclaredNic } from './declaration.ts';
 import type { VmOptions } from './options.ts';
@@ -83,7 +83,7 @@ export function amend(options: VmOptions, scope: Scope, amendment: Amendment): A
 
   // The changed NICs come first, so that the index in an error is the one in the request.
   const indexOf = ({ change }: Entry) => (change ? changes.indexOf(change) : changes.length);
-  const nics = withPositions(entries)
+  const nics = withPositions(entries, before)
     .sort((a, b) => indexOf(a) - indexOf(b))
     .flatMap((entry) => declaredNicOf(entry, before, dropped) ?? []);
   return { declaration: { ...rest, nics: withinLimit(nics, MAX_NICS, 'nic_changes.set') }, dropped, kept };
@@ -184,7 +184,7 @@ function droppedBy({ before, change }: Entry, replaces: boolean): VmAddress[] {
 }
 
 /** Each NIC keeps its position. A NIC that is not declared takes one too, so that it stays before a new NIC. */
-function withPositions(entries: readonly Entry[]): (Entry & { readonly position: number })[] {
+function withPositions(entries: readonly Entry[], all: readonly VmNic[]): (Entry & { readonly position: number })[] {
   let next = 0;
   return entries.map((entry) => {
     const position = Math.max(next, entry.before?.position ?? 0);
@@ -194,7 +194,7 @@ function withPositions(entries: readonly Entry[]): (Entry & { readonly position:
       !entry.change &&
       entries.some(
         ({ before, change }) =>
-          !before && change && isInAny(entry.before, change.added) && !isAdditional(change, entry.before),
+          !before && change && isInAny(entry.before, change.added) && !isAdditional({ change }, all),
       );
     if (!mayBeTaken) next = position + 1;
     return { ...entry, position };
@@ -237,18 +237,26 @@ function declaredNicOf(
     .filter(({ network }) => isRenamed && !ips.some((ip) => network.offsetOf(ip) !== undefined))
     .map(({ network, allocation }) => network.ipAt(allocation.offset));
   const gateways = routers.length > 0 && { primary: true, primaryNetworks: routers.map(({ id }) => id) };
-  const unnamed = all.find((nic) => nic.name === '');
-  const additional = !before && unnamed && isAdditional(change, unnamed) && { isAdditional: true };
+  const additional = isAdditional({ before, change }, all) && { isAdditional: true };
   return { ...change.nic, ...listed, ips: [...ips, ...pinned], ...gateways, ...additional };
 }
 
 /**
- * Whether a new NIC cannot be a name for the addresses that a hook has left unnamed. If those are at most one in each family, they belong to
- * the first NIC, and a later device such as `eth1` needs its own.
+ * Whether a changed NIC cannot be a name for the addresses that a hook has left unnamed. If the first NIC then has at most one address in
+ * each family, they are the first NIC's, and a later one such as `eth1` needs its own.
  */
-function isAdditional({ nic: { name = 'eth0' } }: Change, unnamed: VmNic | undefined): boolean {
-  const families = fixedAddressesOf(unnamed).map(({ network }) => network.cidr.family);
-  return !mayBeFirstNic(name) && new Set(families).size === families.length;
+function isAdditional({ before, change }: Entry, all: readonly VmNic[]): boolean {
+  const name = change?.nic.name ?? before?.name ?? '';
+  const unnamed = all.find((nic) => nic.name === '');
+  if (!unnamed || unnamed === before || isFirstNicName(name)) return false;
+
+  const ofUnnamed = fixedAddressesOf(unnamed).map(({ network }) => network);
+  const first = all.slice(0, all.indexOf(unnamed)).find((nic) => nic !== before);
+  const isLater = !mayBeFirstNic(name) || first !== undefined || isInAny(before, ofUnnamed);
+  const families = [...ofUnnamed, ...fixedAddressesOf(first).map(({ network }) => network)].map(
+    ({ cidr }) => cidr.family,
+  );
+  return isLater && new Set(families).size === families.length;
 }
 
 /**
