@@ -150,7 +150,7 @@ export const networkAdd: Command = {
       ...defined({ tags: input.clearableList('tags'), excluded: input.clearableList('exclude') }),
       ...metadataIn(input),
     };
-    // Refuse this here, because the service would only warn.
+    // Refuse this here, so that the error names the flags.
     if (request.expires_at && request.status !== 'reserved') throw flagError('until', 'needs --status reserved');
 
     const network = await (await client()).networks.add(request);
