@@ -19,6 +19,9 @@ interface UnknownName {
 /** Maximum number of characters of an unknown name that an error quotes. */
 const MAX_SHOWN = 64;
 
+/** Maximum number of known names that an error lists. */
+const MAX_LISTED = 12;
+
 /** Our `dry_run`, Kubernetes' `dryRun`, Google's `validateOnly`, and Azure's `whatIf`, with any case and separator. */
 const DRY_RUN = /^(?:dry[-_. ]?run|validate[-_. ]?only|what[-_. ]?if)$/i;
 const FALSE: readonly unknown[] = [false, null, 0, 'false', '0'];
@@ -57,6 +60,9 @@ export function unknownName(id: string, operation: Operation, unknown: UnknownNa
 
   if (id === 'POST /api/v1/ip/allocate' && Object.hasOwn(AllocationRequest.properties, name)) {
     return refusal('is unknown in this call: to set it, use POST /api/v1/allocations');
+  }
+  if (known.all.length > MAX_LISTED) {
+    return refusal('is unknown: remove it, or look up the known names in /api/v1/openapi.json');
   }
   return refusal(`is unknown: ${known.all.length === 0 ? 'remove it' : `the known names are ${known.all.join(', ')}`}`);
 }

@@ -58,6 +58,16 @@ describe('an unknown name', () => {
     });
   }
 
+  it('the error lists the known names only if they are few', async () => {
+    const { api } = await start();
+    const errorOf = async (path: string) => (await api.post(path).send({ flavour: 'a' }).expect(400)).body.error;
+    assert.match(await errorOf('/api/v1/tenants'), /^flavour is unknown: the known names are name, vrfs, /);
+    assert.equal(
+      await errorOf(NETWORKS),
+      'flavour is unknown: remove it, or look up the known names in /api/v1/openapi.json',
+    );
+  });
+
   it('a list or delete request with an unknown filter, such as a misspelled ?network_id=, is refused instead of running unfiltered', async () => {
     const { api, pool } = await start();
     await api.post(ALLOCATE).send({ vm_id: 'a' }).expect(201);
