@@ -1,6 +1,8 @@
 import type { BulkItem, BulkResponse } from '../../api/schemas/allocations.ts';
+import type { Ignored } from '../../api/unknown-names/members.ts';
 import { BULK_LIMIT } from '../../api/values/limits.ts';
 import { ApiError } from '../../client/client.ts';
+import { abbreviateNames } from '../../base/abbreviate.ts';
 import { PoolError } from '../../base/errors.ts';
 import { fileError } from '../../base/input/file-error.ts';
 import { isObject } from '../../base/input/json.ts';
@@ -48,12 +50,13 @@ export async function allocateRows(context: Context, file: string): Promise<numb
   const good: Row[] = [];
   const invalid: Outcome[] = source.invalid.map(({ line, reason, code }) => ({ line, refusal: `${reason} (${code})` }));
   const vms = new Map<number, string>();
+  const ignored = new Map<string, Ignored>();
   for (const index of allocations) {
     const line = source.allocations.lineOf(index);
     const row = source.allocations.at(index);
     if (isObject(row) && typeof row.vm_id === 'string') vms.set(line, row.vm_id);
-    // The service refuses a whole list if one of its requests breaks the schema.
-    const checked = checkRow(row);
+    // The service refuses a whole list if one of its requests breaks the schema, or has an unknown name.
+    const checked = checkRow(row, ignored);
     if ('problem' in checked) {
       invalid.push({ line, refusal: `${checked.problem.message} (invalid_request)` });
     } else {
@@ -63,6 +66,7 @@ export async function allocateRows(context: Context, file: string): Promise<numb
       });
     }
   }
+  if (ignored.size > 0) context.out.warn(`Ignored these fields in ${file}: ${abbreviateNames([...ignored.keys()])}`);
 
   const sent = atomic && invalid.length > 0 ? [] : await send(context, good, atomic);
   const outcomes = [...sent, ...invalid].sort((a, b) => a.line - b.line);

@@ -86,6 +86,18 @@ describe('ippool allocate --from', () => {
     const { code } = await site.run('allocate', '--from', site.write('[{"vm_id":"a b"},null,{"vm_id":"fir"}]'));
     assert.deepEqual([code, await site.held('vm_id')], [1, ['10.6.0.2 fir']]);
   });
+
+  it('allocate --from ignores the unknown fields of a JSON list, and refuses only the row with a misspelled one', async (t) => {
+    const site = await startSite(t);
+    const file = site.write('[\n{"vm_id":"fir","cores":2},\n{"vmid":"oak"}\n]');
+    const { code, stderr } = await site.run('allocate', '--from', file);
+    assert.deepEqual([code, await site.held('vm_id')], [1, ['10.6.0.2 fir']]);
+    assert.match(stderr, /Ignored these fields in .*: cores\n.*line 3: vmid is unknown: did you mean vm_id\?/);
+
+    assert.doesNotMatch((await site.run('allocate', '--from', site.write('vm_id\nelm\n'))).stderr, /Ignored/);
+    const primary = await site.run('allocate', '--from', site.write('vm_id,nic,primary\nash,eth0,true\n'));
+    assert.match(primary.stderr, /Ignored these fields in .*: primary\n/);
+  });
 });
 
 describe('ippool observe', () => {
