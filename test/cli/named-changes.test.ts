@@ -373,6 +373,15 @@ describe('an omitted flag', () => {
     });
   }
 
+  it('provider limits keeps the time zone of the quiet hours', async (t) => {
+    const { admin, run } = await start(t);
+    await run('provider add lab --type fake --every 0');
+    await run('provider limits lab --quiet-hours 22:00-06:00 --time-zone Europe/Berlin');
+    await run('provider limits lab --quiet-hours 23:00-05:00');
+    const { quiet_hours } = await admin.providers.limits('lab');
+    assert.deepEqual(quiet_hours, { from: '23:00', to: '05:00', time_zone: 'Europe/Berlin' });
+  });
+
   it('fenced-group set replaces the list that it names, and keeps the other', async (t) => {
     const site = await start(t);
     for (const number of [1, 2, 3]) await site.register(number, { identity: machineOf(number) });

@@ -1,4 +1,4 @@
-import type { Freeze, LimitsRequest } from '../../../client/client.ts';
+import type { Freeze } from '../../../client/client.ts';
 import { minuteOf } from '../../views/allocation.ts';
 import type { Command } from '../../command.ts';
 import { defined, type Input, flagError } from '../../parse/input.ts';
@@ -74,7 +74,8 @@ export const providerLimits: Command = {
     const { providers } = await client();
     let limits = await providers.limits(name);
     if (perHour !== undefined || quiet !== undefined) {
-      const quiet_hours = (quiet === undefined ? limits.quiet_hours : quiet) ?? undefined;
+      const time_zone = input.text('time-zone') ?? limits.quiet_hours?.time_zone ?? 'UTC';
+      const quiet_hours = (quiet === undefined ? limits.quiet_hours : quiet && { ...quiet, time_zone }) ?? undefined;
       limits = await providers.setLimits(
         name,
         defined({ changes_per_hour: perHour ?? limits.changes_per_hour, quiet_hours }),
@@ -91,7 +92,7 @@ export const providerLimits: Command = {
 };
 
 /** Reads --quiet-hours. Returns null for `none`, which clears them, and undefined without the flag, which leaves them unchanged. */
-function quietHoursOf(input: Input): LimitsRequest['quiet_hours'] | null {
+function quietHoursOf(input: Input): { from: string; to: string } | null | undefined {
   const text = input.text('quiet-hours');
   const zone = input.text('time-zone');
   if (text === undefined || text === 'none') {
@@ -102,5 +103,5 @@ function quietHoursOf(input: Input): LimitsRequest['quiet_hours'] | null {
   if (from === undefined || to === undefined) {
     throw flagError('quiet-hours', 'must be a range such as 22:00-06:00, or none');
   }
-  return { from, to, time_zone: zone ?? 'UTC' };
+  return { from, to };
 }
