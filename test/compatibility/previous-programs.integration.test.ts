@@ -10,6 +10,7 @@ import { promisify } from 'node:util';
 import { limitRanges, recordAddress } from '../../src/cli/setup/outside-ranges.ts';
 import { Client } from '../../src/client/client.ts';
 import type * as Library from '../../src/library/open.ts';
+import { ippool } from '../cli/in-process.ts';
 import { runHook } from '../config-files/hook-run.ts';
 import { runCli } from '../support/cli.ts';
 import { previousRelease } from '../support/programs/releases.ts';
@@ -22,8 +23,8 @@ import { hookCallsOf } from './surface/hook.ts';
 const CURRENT = fileURLToPath(new URL('../..', import.meta.url));
 
 /** A user's program, written for the previous release. It must work unchanged with a client and with the library. */
-async function provision(ippool: Library.Client, { ApiError }: Pick<typeof Library, 'ApiError'>): Promise<void> {
-  const { networks, allocations, ip, vms } = ippool;
+async function provision(client: Library.Client, { ApiError }: Pick<typeof Library, 'ApiError'>): Promise<void> {
+  const { networks, allocations, ip, vms } = client;
   await networks.add({ name: 'site', cidr: '10.7.0.0/16', kind: 'container' });
   const [web] = await networks.carve('site', { prefix_length: 24, name: 'web', gateway: 'first' });
   assert.equal(web?.cidr, '10.7.0.0/24');
@@ -43,7 +44,7 @@ async function provision(ippool: Library.Client, { ApiError }: Pick<typeof Libra
   await vms.delete('vm-2');
   assert.equal((await networks.stats('web')).allocated_ips, 1);
 
-  for await (const { resource } of ippool.watch({ since: new Date(0).toISOString(), type: 'ip_released' })) {
+  for await (const { resource } of client.watch({ since: new Date(0).toISOString(), type: 'ip_released' })) {
     assert.equal(resource, leased.ip);
     break;
   }
@@ -99,6 +100,46 @@ describe('the previous release and the current code', { skip: missingProgram(pre
     await withServer(previousRelease(), ['--memory'], async ({ url }) => {
       await new Client({ server: url }).hosts.report('hv1', { bindings: [] });
       assert.match((await runCli(['host', 'list', '--server', url])).stdout, /^hv1 +online +in step/m);
+    });
+  });
+
+  it("the current CLI takes nothing away unasked from the previous release's server", async (t) => {
+    await withServer(previousRelease(), ['--memory'], async ({ url }) => {
+      const run = (line: string) => ippool([...line.split(' '), '--server', url]);
+      const json = async (line: string) => {
+        const { code, stdout, stderr } = await run(`${line} --json`);
+        assert.deepEqual([code, stderr], [0, ''], line);
+        return JSON.parse(stdout);
+      };
+
+      await t.test('tenant set keeps the omitted fields', async () => {
+        await json('tenant set acme --vrf red --quota 5');
+        assert.equal((await json('tenant set acme --vrf blue,red')).addresses, 5);
+        assert.deepEqual((await json('tenant set acme --quota 7')).vrfs.sort(), ['blue', 'red']);
+        assert.deepEqual(JSON.parse((await run('tenant set acme --only --json')).stdout).vrfs, []);
+      });
+
+      await t.test('allocate adds tags and aliases', async () => {
+        assert.deepEqual((await json('allocate --tags printer')).tags, ['printer']);
+        await run('allocate web1 --tags a,b --aliases www');
+        const { tags, aliases } = JSON.parse((await run('allocate web1 --tags a-,c --aliases shop --json')).stdout);
+        assert.deepEqual({ tags, aliases }, { tags: ['b', 'c'], aliases: ['www', 'shop'] });
+        assert.equal((await json('list')).length, 2);
+      });
+
+      await t.test('another command that adds is refused, and its advice works', async () => {
+        for (const line of [
+          'network update default --exclude 172.16.0.99',
+          'allocation edit 172.16.0.2 --tags d',
+          'vm set db1 --network default',
+          'vm set db1 --aliases mail',
+        ]) {
+          const { code, stderr } = await run(line);
+          assert.equal(code, 2, line);
+          assert.match(stderr, /^ippool: The service is too old to change single items.*--only\n$/);
+          assert.equal((await run(`${line} --only`)).code, 0, line);
+        }
+      });
     });
   });
 

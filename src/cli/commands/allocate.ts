@@ -5,6 +5,7 @@ import { warnOfRouterAddresses } from '../advice/router-address.ts';
 import { ALLOCATIONS, expandAddresses, printAllocation } from '../views/allocation.ts';
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
 import { DATE_FLAGS, MAP_FLAG, RENAME_VRF_FLAG } from '../exchange/read-flags.ts';
+import { allocateWithChanges } from '../connect/older-service.ts';
 import { idempotencyKeyOf } from '../flags/idempotency-key.ts';
 import type { Flag } from '../parse/flag.ts';
 import { defined, type Input, flagError } from '../parse/input.ts';
@@ -141,8 +142,8 @@ export const allocate: Command = {
     const advice = () => import('../advice/mistaken-operand.ts');
     if (vm !== undefined) await (await advice()).refuseMistakenVm(context, vm);
 
-    const { allocations } = await client();
-    const create = (terms: AllocationRequest) => allocations.create({ ...request, ...terms }, { idempotencyKey });
+    const service = await client();
+    const create = (terms: AllocationRequest) => allocateWithChanges(service, { ...request, ...terms }, idempotencyKey);
     const response = await sendSetAside(input, create).catch(async (error: unknown) => {
       const network = await (await advice()).networkInsteadOfDefault(context, error);
       return sendSetAside(input, (terms) => create({ ...terms, network }));

@@ -122,13 +122,7 @@ async function declare(context: Context): Promise<DeclaredVm> {
     );
   }
 
-  const vm = await service.vms.set(id, { ...request, ...nics }, options).catch((error: unknown) => {
-    // Only a service of 1.2.0 finds fault with these fields as a whole.
-    const field = error instanceof ApiError && error.code === 'invalid_request' ? error.details.field : undefined;
-    if ('nics' in nics || (field !== 'nics' && field !== 'nic_changes')) throw error;
-    const text = 'The service is too old to add to a VM: upgrade it, or list all NICs of the VM with --only';
-    throw new PoolError('usage', text, {}, error);
-  });
+  const vm = await service.vms.set(id, { ...request, ...nics }, options);
   if (vm.dry_run) return vm;
 
   const requested = [...set.flatMap(({ ips }) => ips ?? []), ...(vm.kept ?? [])];
