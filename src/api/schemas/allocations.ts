@@ -9,7 +9,7 @@ import {
   METADATA,
   REQUESTED_ALLOCATION_METADATA,
 } from './metadata.ts';
-import { Description, Nic, RequestedTags, TagValue, Vrf, TAG_CHANGES } from './networks.ts';
+import { Description, Nic, RequestedTags, TagChanges, TagValue, Vrf } from './networks.ts';
 import { LastSeen } from './sightings.ts';
 import {
   ErrorBody,
@@ -129,7 +129,7 @@ const Select = Type.Object(
 );
 export type Select = Static<typeof Select>;
 
-const ITEM_CHANGES = { label_changes: LABEL_CHANGES, tag_changes: TAG_CHANGES, alias_changes: ALIAS_CHANGES } as const;
+const ITEM_CHANGES = { label_changes: LABEL_CHANGES, tag_changes: TagChanges, alias_changes: ALIAS_CHANGES } as const;
 
 export const AllocationRequest = Type.Object(
   {

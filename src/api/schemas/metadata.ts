@@ -109,7 +109,8 @@ export function listChanges<List extends Type.TSchema>(list: List, what: string,
   );
 }
 
-function entryChanges(maxProperties: number, description: string) {
+function entryChanges(maxProperties: number, what: string) {
+  const description = `at most ${maxProperties} ${what}`;
   const value = { anyOf: [{ type: 'string', maxLength: 64 }, { type: 'null' }] };
   const entries = { type: 'object', patternProperties: { '^.{1,64}$': value }, additionalProperties: false };
   return Type.Optional(Type.Unsafe<EntryChanges>({ ...entries, maxProperties, description }));
@@ -117,12 +118,12 @@ function entryChanges(maxProperties: number, description: string) {
 
 export const ROUTE_CHANGES = entryChanges(
   MAX_ROUTES,
-  'the next hops of destinations, or null to remove a route, such as {"10.0.0.0/8":"10.1.0.1"}; the other routes stay',
+  'destinations with their next hops, or null to remove a route, such as {"10.0.0.0/8":"10.1.0.1"}; the other routes stay',
 );
 
 export const FIXED_MAC_CHANGES = entryChanges(
   MAX_FIXED_MACS,
-  'the fixed MACs of addresses, or null to remove one, such as {"203.0.113.7":null}; the others stay',
+  'addresses with their fixed MACs, or null to remove one, such as {"203.0.113.7":null}; the others stay',
 );
 
 /** The fields of a network's metadata that a VM receives together with its address. */

@@ -33,7 +33,7 @@ export const Tags = Type.Array(Type.String({ pattern: '^[A-Za-z0-9](?:[A-Za-z0-9
   maxItems: 32,
   description: TAGS_RULE,
 });
-export const TAG_CHANGES = listChanges(Tags, 'tags', '{"add":["web"],"remove":["old"]}');
+export const TagChanges = listChanges(Tags, 'tags', '{"add":["web"],"remove":["old"]}');
 /** Accepts a list of tags, or an object of labels, because other products call their labels tags. */
 export const RequestedTags = Type.Optional(
   nullable(Type.Union([Tags, LABELS]), `${TAGS_RULE}; or labels such as {"team":"web"}`),
@@ -195,7 +195,7 @@ export const NetworkChange = Type.Object(
     ),
     ...SETTINGS,
     label_changes: LABEL_CHANGES,
-    tag_changes: TAG_CHANGES,
+    tag_changes: TagChanges,
     excluded_changes: listChanges(Ranges, 'exclusions', '{"add":["10.1.0.10-10.1.0.20"],"remove":["10.1.0.5"]}'),
     route_changes: ROUTE_CHANGES,
     fixed_mac_changes: FIXED_MAC_CHANGES,
