@@ -189,9 +189,9 @@ describe('what an entry brings back', () => {
     assert.deepEqual(await owners(), []);
   });
 
-  it('a list spares a namesake only in the networks that it covers, and the response names it', async (t) => {
+  it('a list spares a namesake in another VRF only in the networks that it covers, and the response names it', async (t) => {
     const { admin, allocate, cleanUp, send, owners } = await start(t);
-    await admin.networks.add({ name: 'dmz', cidr: '10.8.0.0/24' });
+    await admin.networks.add({ name: 'dmz', cidr: '10.8.0.0/24', vrf: 'red' });
     await allocate('101');
     const { ip } = await allocate('101', { host: 'hv2', network: 'dmz' });
     await send(['101'], { host: 'hv2', network: 'dmz' });

@@ -104,7 +104,7 @@ describe('while hosts are awaited', () => {
     const { admin } = await startWaiting(t);
     await assert.rejects(admin.vms.set('new', { nics: [{ name: 'eth0', networks: ['lan'] }] }), PENDING);
 
-    const { id } = await admin.allocations.create({ network: 'lan', key: 'printer', ip: '10.9.0.4' });
+    const { id } = await admin.allocations.create({ network: 'lan', hostname: 'printer', ip: '10.9.0.4' });
     await assert.rejects(admin.allocations.replaceAddress(id, { network: 'lan' }), PENDING);
   });
 

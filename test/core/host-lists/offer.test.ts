@@ -73,7 +73,7 @@ describe('the answer to an offer', () => {
   it('a response has not ended, and causes no warning, while its VM is on another host or keeps its former address', async (t) => {
     const { admin, allocate } = await start(t);
     const allocations = [await allocate('moved'), await allocate('replaced')];
-    await allocate('moved', { host: 'hv2' });
+    await allocate('moved', { host: 'hv2', take_over: true });
     await admin.vms.replaceAddresses('replaced', { ips: ['10.9.0.6'] });
 
     const { ended, messages } = await admin.offer({ host: 'hv1', allocations });

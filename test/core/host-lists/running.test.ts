@@ -136,7 +136,7 @@ describe('a list that says which guests run', () => {
       const { allocate, send, alarms } = await start(t);
       const live = [running(await allocate('a'))];
       await send(live);
-      await allocate('a', { ...HV2, migrating });
+      await allocate('a', { ...HV2, migrating, take_over: !migrating || undefined });
 
       for (const host of ['hv1', 'hv2', 'hv1']) assert.deepEqual((await send(live, { host })).conflicts, []);
       const expected = migrating ? [] : ['VM a runs with 10.9.0.2 on both hv1 and hv2'];

@@ -91,10 +91,10 @@ describe('a field of a response that the call cannot set', () => {
     assertRefused(await post(`/allocations/${id}/renew`, { expires_at: '2030-01-01T00:00:00Z' }), 'expires_at');
   });
 
-  it('PATCH of an allocation refuses a new value for a field that it cannot change, such as expires_at', async () => {
+  it('PATCH of an allocation refuses a new value for a field that it cannot change, such as count', async () => {
     const { give, patch } = await startSite();
     const { id } = await give({ network: 'default', vm_id: 'a' });
-    assertRefused(await patch(`/allocations/${id}`, { expires_at: '2030-01-01T00:00:00Z' }), 'expires_at');
+    assertRefused(await patch(`/allocations/${id}`, { count: 4 }), 'count');
   });
 });
 

@@ -25,7 +25,7 @@ async function start(options?: Parameters<typeof createTestApp>[0]) {
 }
 
 describe('take_over: false', () => {
-  it('/ip/allocate with take_over: false refuses a VM that is recorded on another host; without it, the VM moves to the new host', async () => {
+  it('/ip/allocate with take_over: false refuses a VM that is recorded on another host; with true, the VM moves to the new host', async () => {
     const { allocate, run, list } = await start();
     await run();
     const before = await list();
@@ -33,7 +33,7 @@ describe('take_over: false', () => {
     assert.equal(assertError(refused, 409, 'host_mismatch', 'take_over').host, 'h1');
     assertError(await allocate({ vm_id: 'a', take_over: false }), 409, 'host_mismatch', 'take_over');
     assert.deepEqual(await list(), before);
-    assert.equal((await run({ host: 'h2', take_over: undefined })).lifetime, 'run');
+    assert.equal((await run({ host: 'h2', take_over: true })).lifetime, 'run');
     assert.equal((await list())[0]?.host, 'h2');
   });
 

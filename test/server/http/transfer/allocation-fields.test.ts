@@ -54,6 +54,7 @@ const NOT_REPAIRED = [
   'expires_at',
   // These are reported by hosts and agents, and a saved response may be out of date.
   'missing_since',
+  'running_since',
   'migrating_to',
   'linked_uuid',
   'epoch',
@@ -61,7 +62,7 @@ const NOT_REPAIRED = [
   'idempotency_key',
 ];
 /** These refer to tokens and hosts, which an export does not contain. */
-const NOT_EXPORTED = ['allocated_by', 'epoch'];
+const NOT_EXPORTED = ['allocated_by', 'epoch', 'running_since'];
 
 const COMMON = { network: 'lab', vrf: 'red', allocated_at: NOW - HOUR };
 /** There are several, because some fields exclude each other. */
@@ -87,6 +88,7 @@ const ALLOCATIONS = [
     host: 'hv1',
     migrating_to: 'hv2',
     missing_since: NOW - 1000,
+    running_since: NOW - 2000,
     linked_uuid: '0f8fad5b-d9cb-469f-a165-70867728950e',
     epoch: 3,
     allocated_by: 'deploy',

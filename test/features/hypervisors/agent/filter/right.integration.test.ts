@@ -154,8 +154,8 @@ describe('the port filter and a guest that is right', { skip: missingLab(), conc
     const lab = await startLab(t);
     const { wire, admin } = lab;
     const vm_id = uuidOf(2);
-    await admin.allocations.create({ network: 'lan', vm_id, key: 'second', ip: '10.9.0.4' });
-    await admin.allocations.create({ network: 'six', vm_id, key: 'range', count: 4 });
+    await admin.allocations.create({ network: 'lan', vm_id, ip: '10.9.0.4' });
+    await admin.allocations.create({ network: 'six', vm_id, count: 4 });
     await admin.networks.reserve('lan', { range: '10.9.0.5', vm_id, reason: 'spare' });
     await admin.networks.update('six', { excluded: ['fd00:9::100-fd00:9::1ff'] });
     for (const text of ['fd00:9::200', '"vnet2" . 10.9.0.5']) await untilListed(lab, text);
