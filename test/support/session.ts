@@ -3,6 +3,6 @@ import { newSession } from '../../src/server/http/session.ts';
 
 /** The headers that the console sends after a sign-in with this token or ID token. */
 export function sessionHeaders(credential: string): Record<string, string> {
-  const { cookie, key } = newSession(credential, 60);
+  const { cookie, key } = newSession('localhost', credential, 60);
   return { Cookie: cookie.split(';')[0], [SESSION_KEY_HEADER]: key };
 }

@@ -40,7 +40,7 @@ async function assertOtherPortGetsNothing(t: TestContext, page: Page, url: strin
   assert.equal(await page.evaluate('localStorage.length + sessionStorage.length'), 0);
 
   const Cookie = headers.cookie ?? '';
-  const [, value = ''] = /__Host-ippool=([^;]+)/.exec(Cookie) ?? assert.fail('browsers send cookies to every port');
+  const [, value = ''] = /__Host-ippool-\d+=([^;]+)/.exec(Cookie) ?? assert.fail('browsers send cookies to every port');
   assert.doesNotMatch(
     `${JSON.stringify(headers)} ${Buffer.from(value, 'base64url').toString()}`,
     /secret-of|eyJ.*\.eyJ|session_key/,
@@ -204,5 +204,31 @@ describe('a session with the provider of the site', () => {
     const fromHistory = await page.context().newPage();
     await fromHistory.goto(`${url}/#session_key=${'A'.repeat(43)}&`);
     await fromHistory.getByTitle('role operator').waitFor();
+  });
+
+  it('signing in or out on one port of a host leaves the session on another port alone', async (t) => {
+    const { url: first } = await startWithPeople(t, { alice: ['operator'] });
+    const server = await startServer({ args: ['--memory'] });
+    t.after(() => server.stop());
+    const second = server.url;
+    const { secret } = await new Client({ server: second }).tokens.create({ name: 'root', role: 'admin' });
+    const page = await newTab(t, first);
+    const { signIn, signInAs, press, token } = loginPage(page);
+    await signInAs('alice');
+
+    await page.goto(second);
+    await signIn(secret);
+    await page.getByTitle('role admin').waitFor();
+    await page.goto(first);
+    await page.getByTitle('role operator').waitFor();
+
+    await page.goto(second);
+    await press('Sign out');
+    await token.waitFor();
+    const cookies = await page.context().cookies();
+    const names = cookies.map(({ name }) => name).filter((name) => name.startsWith('__Host-ippool'));
+    assert.deepEqual(names, [`__Host-ippool-${new URL(first).port}`]);
+    await page.goto(first);
+    await page.getByTitle('role operator').waitFor();
   });
 });

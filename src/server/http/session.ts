@@ -11,6 +11,10 @@ import { decryptWithKey, encryptWithNewKey } from '../../base/process/encryption
 
 /** Browsers accept a cookie with this prefix from this host only, and over https only (RFC 6265bis, section 4.1.3.2). */
 const SESSION = '__Host-ippool';
+/** Matches the value of each port's session cookie. */
+const SESSION_VALUES = new RegExp(`(?<=(?:^|; )${SESSION}(?:-\\d+)?=)[^;]+`, 'g');
+/** Limits the decryptions that one request can cause. */
+const MAX_SESSIONS = 32;
 /** Browsers silently ignore a larger cookie. */
 const MAX_COOKIE = 4096;
 /** Anyone can make a cookie with a key of their own, so its expansion needs a limit, in bytes. */
@@ -21,9 +25,12 @@ const MAX_CREDENTIAL = 16 * MAX_COOKIE;
  * is no session. Browsers accept the cookie only over HTTPS, or over plain HTTP from their own machine.
  */
 export function sessionOf(request: IncomingMessage): string | undefined {
-  const cookie = cookieOf(request, SESSION);
   const key = request.headers[SESSION_KEY_HEADER.toLowerCase()];
-  const packed = cookie === undefined || typeof key !== 'string' ? undefined : decryptWithKey(cookie, key);
+  if (typeof key !== 'string') return undefined;
+
+  // The browser sends the cookies of all ports, and the key opens only its own.
+  const cookies = request.headers.cookie?.match(SESSION_VALUES)?.slice(0, MAX_SESSIONS) ?? [];
+  const packed = cookies.map((cookie) => decryptWithKey(cookie, key)).find((each) => each !== undefined);
   try {
     return packed && inflateRawSync(packed, { maxOutputLength: MAX_CREDENTIAL }).toString();
   } catch {
@@ -34,18 +41,29 @@ export function sessionOf(request: IncomingMessage): string | undefined {
 /**
  * Returns the two parts of a session: the value for `Set-Cookie`, and the key, which must never be put into a cookie.
  *
+ * @param host the request's `Host` header
  * @param seconds how long the browser keeps the cookie
  * @throws PoolError `unauthorized` if the cookie is too large
  */
-export function newSession(credential: string, seconds: number): { readonly cookie: string; readonly key: string } {
+export function newSession(
+  host: string,
+  credential: string,
+  seconds: number,
+): { readonly cookie: string; readonly key: string } {
   // An ID token is in Base64 already. Without compression, encoding it again would make it a third longer.
   const { encrypted, key } = encryptWithNewKey(deflateRawSync(credential));
-  return { cookie: cookieText(SESSION, encrypted, seconds), key };
+  return { cookie: cookieText(sessionName(host), encrypted, seconds), key };
 }
 
 /** Returns the value for `Set-Cookie` that deletes the session cookie. */
-export function endedSession(): string {
-  return cookieText(SESSION, '', 0);
+export function endedSession(host: string): string {
+  return cookieText(sessionName(host), '', 0);
+}
+
+/** Each port has its own cookie, so that a sign-in does not replace the session of another port. Behind a proxy, `Host` has the proxy's port. */
+function sessionName(host: string): string {
+  const port = /:(\d{1,5})$/.exec(host)?.[1];
+  return port === undefined ? SESSION : `${SESSION}-${port}`;
 }
 
 const ATTEMPT = `${SESSION}-login-`;

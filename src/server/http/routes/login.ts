@@ -42,7 +42,7 @@ export function loginRouter({ login, authenticator }: BrowserLogin): Router {
     await authenticator.bySession(idToken); // refuses a user without a role before a session is created
 
     // The key is made only now, because other ports can read and replace the cookie of the attempt.
-    const { cookie, key } = newSession(idToken, seconds);
+    const { cookie, key } = newSession(ctx.get('Host'), idToken, seconds);
     redirect(ctx, withSessionKey(pathIn(ctx, attempt.next), key), cookie, cookieText(name, '', 0));
   });
 

@@ -73,14 +73,14 @@ export function sessionRouter(identify: Identify, options: AppOptions): Router {
     }
 
     await callerOf(ctx);
-    const { cookie, key } = newSession(secret, TOKEN_SESSION_S);
+    const { cookie, key } = newSession(ctx.get('Host'), secret, TOKEN_SESSION_S);
     ctx.set({ 'Set-Cookie': cookie, [SESSION_KEY_HEADER]: key });
     respondEmpty(ctx);
   });
 
   router.post('/logout', async (ctx) => {
     const cookie = sessionOf(ctx.req);
-    ctx.set('Set-Cookie', endedSession()); // deletes the cookie first, so that it is gone even if the rest fails
+    ctx.set('Set-Cookie', endedSession(ctx.get('Host'))); // deletes the cookie first, so that it is gone even if the rest fails
 
     const session =
       cookie === undefined ? undefined : await provider?.authenticator.session(cookie).catch(() => undefined); // fails for an ended session or an API token

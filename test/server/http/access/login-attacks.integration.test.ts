@@ -9,8 +9,6 @@ import { type Server, startServer } from '../../../support/server.ts';
 import { sessionHeaders } from '../../../support/session.ts';
 import { untilLoginWorks } from './until-login.ts';
 
-const SESSION = '__Host-ippool';
-
 describe('attacks on people who sign in', () => {
   let provider: OidcSite;
   let server: Server;
@@ -38,8 +36,9 @@ describe('attacks on people who sign in', () => {
 
   it('sign-in leaks no secret into the log or the sign-out URL', async () => {
     const { browser } = await signInAt(server.url, 'alice');
+    const name = `__Host-ippool-${new URL(server.url).port}`;
     const copy = {
-      Cookie: `${SESSION}=${browser.cookiesOf(server.url).get(SESSION)}`,
+      Cookie: `${name}=${browser.cookiesOf(server.url).get(name)}`,
       'X-Session-Key': browser.sessionKey,
     };
     assert.equal(await statusWith(copy), 200);

@@ -120,7 +120,7 @@ describe('people who sign in with a browser', () => {
     const browser = new Browser();
     browser.avoids = '/login/session';
     const [cookie = ''] = (await signIn('alice', undefined, browser)).response.headers.getSetCookie();
-    assert.match(cookie, /^__Host-ippool=[^;]+; Path=\/; Secure; HttpOnly; SameSite=Lax; Max-Age=\d+$/);
+    assert.match(cookie, /^__Host-ippool-\d+=[^;]+; Path=\/; Secure; HttpOnly; SameSite=Lax; Max-Age=\d+$/);
   });
 
   it('a call with an OIDC access token needs no browser session', async () => {
