@@ -1,7 +1,7 @@
 // Keeps the addresses of a VM on one host: a new address inherits it, and all addresses change it together.
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import type { AllocationSpec } from '../../pool/decide/allocate.ts';
-import { hostChange, isOnHost } from '../../pool/decide/host.ts';
+import { hostChange, isOnHost, placedOn } from '../../pool/decide/host.ts';
 import { decideUpdate, merge } from '../../pool/decide/update.ts';
 import type { IpUpdated, Origin, PoolEvent } from '../../pool/events/events.ts';
 import type { Network } from '../../pool/network/network.ts';
@@ -61,8 +61,12 @@ export function withWholeVms<T>(state: CoreState, scope: Scope, decision: Decisi
     if (moved.has(key)) continue;
 
     const vms = vmsAmong(realms, addressesWithId(state, scope, event.vm_id, origin.at));
+    const vm = vms.find((each) => each.some((located) => addressKeyOf(located) === key)) ?? [];
+    // An address without a host may be a namesake's, so it takes nothing from a guest that runs.
+    if (event.before?.host === null && vm.some((located) => runsBeside(located, event.host))) continue;
+
     const place = { host: event.host, migrating_to: event.migrating_to ?? null };
-    for (const located of vms.find((vm) => vm.some((each) => addressKeyOf(each) === key)) ?? []) {
+    for (const located of vm) {
       const { network, allocation } = located;
       const { attributes } = allocation;
       moved.add(addressKeyOf(located));
@@ -88,6 +92,11 @@ export function lockKeysOfVms({ pool }: CoreState, requests: readonly Pick<Hoste
 function isHostChange(event: PoolEvent): event is IpUpdated {
   if (event.type !== 'ip_updated' || event.vm_id === '' || event.floating || event.host === undefined) return false;
   return event.before?.host !== undefined || event.before?.migrating_to !== undefined;
+}
+
+/** Whether a host other than this one has started an address's VM, and has not stopped it. */
+function runsBeside({ allocation: { attributes } }: LocatedAllocation, host: string | undefined): boolean {
+  return attributes.running_since !== undefined && !placedOn(attributes).some((each) => each === host);
 }
 
 function changedAddressOf(event: PoolEvent): string {

@@ -23,6 +23,7 @@ export interface Request extends Want {
   readonly isLiteral?: boolean;
   readonly ttl?: number;
   readonly claim?: boolean;
+  readonly host?: string;
 }
 
 const isCode = (result: string): boolean => result.includes('_');
@@ -68,7 +69,16 @@ export function allocate(model: Model, request: Request): Allocation {
   if (fixed && fixed !== (request.mac ?? fixed)) throw new Refusal('address_reserved');
   if (ttl) allocation.expiresAt = model.now + ttl;
   allocation.missingSince = undefined;
+  if (existing && request.host && request.host !== existing.host) takeAlong(model, existing);
   return allocation;
+}
+
+/** The addresses that follow another to its new host are no longer missing. The model does not know which are a namesake's. */
+function takeAlong(model: Model, moved: Allocation): void {
+  for (const each of allocationsOf(model, moved.vm_id!)) {
+    if (each.missingSince !== undefined && model.anyOf(['stays', 'follows']) === 'follows')
+      each.missingSince = undefined;
+  }
 }
 
 /** Requests that succeed or fail together. Their demands come first. */
@@ -263,11 +273,9 @@ export function detach(model: Model, owner: Owner): void {
   for (const each of attached) each.cni = undefined;
 }
 
-/** A move places the addresses that have a host, or else all that are not floating. */
+/** A move places the fixed addresses, and the floating ones that have a host. */
 export function move(model: Model, vm: string): void {
-  const all = allocationsOf(model, vm);
-  const isPlaced = all.some(({ host }) => host);
-  for (const each of all) if (isPlaced ? each.host : !each.floating) each.missingSince = undefined;
+  for (const each of allocationsOf(model, vm)) if (each.host || !each.floating) each.missingSince = undefined;
 }
 
 export function start(model: Model, vm: string, parts: readonly Request[]): void {
@@ -287,9 +295,14 @@ export function reconcile(model: Model, { live, host, network, grace_seconds, dr
   const filtered = network ? networkOf(model, network).allocations : allocationsIn(model);
   const containers = allocationsIn(model).flatMap(({ cni, vm_id }) => (cni ? [vm_id] : []));
   const spared = [...live, ...containers];
-  const missing = filtered.filter(
+  const unlisted = filtered.filter(
     (each) => each.vm_id && !spared.includes(each.vm_id) && (!host || each.host === host),
   );
+  const livesElsewhere = ({ vm_id }: Allocation) =>
+    host && allocationsOf(model, vm_id!).some((each) => !each.floating && (each.host ?? host) !== host);
+  for (const each of unlisted.filter(livesElsewhere)) each.missingSince = undefined;
+
+  const missing = unlisted.filter((each) => !livesElsewhere(each));
   const isDue = ({ missingSince = Infinity }: Allocation) => missingSince + grace_seconds <= model.now;
   const leaked = missing.filter((each) => missing.filter((other) => isSameVm(each, other)).every(isDue));
   for (const each of filtered) if (live.includes(each.vm_id!)) each.missingSince = undefined;

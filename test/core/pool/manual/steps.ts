@@ -55,7 +55,8 @@ const shortCall: StepMaker = (dice) => {
   const wish = dice.oneIn(2, dice.ip(network));
   return {
     route: 'POST ip/allocate',
-    body: { ...request, nic: undefined, ip: wish },
+    // The model knows nothing of starts, so none may be refused.
+    body: { ...request, nic: undefined, ip: wish, take_over: request.host ? true : undefined },
     predict: (model) => wishFor(model, { ...request, wish }),
     read: ({ ip, warnings }) => (/ip was ignored/.test(warnings) ? [ip, 'warning'] : [ip]),
   };

@@ -91,6 +91,16 @@ describe('the host of a VM', () => {
     assert.deepEqual(await places(), { eth0: 'hv2', eth1: 'hv2', namesake: 'hv3' });
   });
 
+  it('a start with an address that has no host does not take along a VM that runs on another host', async () => {
+    const { allocate, post, remove, ips } = await start();
+    await allocate({ network: 'storage' });
+    const running = await post('/ip/allocate', { vm_id: 'web', network: 'lan', host: 'hv1' });
+    assert.equal((await post('/ip/allocate', { vm_id: 'web', network: 'storage', host: 'hv2' })).status, 200);
+
+    await remove('/ip/release/web?host=hv2').expect(200);
+    assert.deepEqual(await ips('?vm_id=web&host=hv1'), [running.body.ip]);
+  });
+
   it('a request for a floating address does not move its VM', async () => {
     const { allocate, places } = await start();
     for (const fields of [{ host: 'hv1' }, { ...VIP, host: 'hv1' }, { ...VIP, host: 'hv2' }]) await allocate(fields);
