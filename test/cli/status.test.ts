@@ -65,6 +65,15 @@ describe('ippool status', () => {
     assert.doesNotMatch(await output('status'), /dead host/);
   });
 
+  it('status explains the outage of a node that has lost its database, and so refuses every list', async (t) => {
+    const summary = await new Client({ server: server.url }).summary();
+    const health = { status: 'unavailable', reason: 'PostgreSQL does not answer' };
+
+    const finished = await run('status', '--server', await serveHealth(t, 200, health, summary));
+    assert.deepEqual([finished.code, finished.stderr], [75, '']);
+    assert.match(finished.stdout, /^ippool is not ready \(PostgreSQL does not answer\)[^]*Networks: +3\n/);
+  });
+
   it('status shows a limited token only what it may see, and fails without a token', async () => {
     const admin = (await output('token', 'create', 'root', '--role', 'admin', '-q')).trim();
     const statusWith = async (name: string, ...flags: string[]) => {
@@ -104,8 +113,9 @@ describe('ippool status', () => {
 });
 
 /** A server that stays in a phase which the real service leaves at once. Returns its URL. */
-async function serveHealth(t: TestContext, code: number, health: object): Promise<string> {
+async function serveHealth(t: TestContext, code: number, health: object, summary?: object): Promise<string> {
   const http = createServer(({ url }, response) => {
+    if (summary && url?.startsWith('/api/v1/summary')) return void response.end(JSON.stringify(summary));
     const [status, body] = url === '/api/v1/health' ? [code, health] : [503, { error: 'Not now', code: 'loading' }];
     response.writeHead(status).end(JSON.stringify(body));
   }).listen(0, '127.0.0.1');

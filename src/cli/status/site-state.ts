@@ -28,7 +28,8 @@ export async function readSite(service: Client, env: NodeJS.ProcessEnv, hasAgent
   const lost =
     reported && !ready && (await import('../connect/node-names.ts')).withLocalNames(reported, service.server, env);
   const health = lost ? { ...own, reason: describeLostQuorum(lost), lost_quorum: lost } : own;
-  const visible = summary && hasAgents && !lost ? await hostsOf(service) : [];
+  // A node that is cut off refuses every list.
+  const visible = summary && hasAgents && ready ? await hostsOf(service) : [];
   const hosts = visible ?? [];
   const stranded = [...(await deadHostsWithVms(service, hosts)), ...(await unknownHosts(service, hosts))];
   return {
