@@ -5,10 +5,18 @@ import { hasLastingAdmin, isLastingAdmin } from '../../core/access/decide.ts';
 import type { AccessEvent, TokenAdded } from '../../core/access/events.ts';
 import { AccessReducer } from '../../core/access/reducer.ts';
 import { TokenTable } from '../../core/access/token-table.ts';
+import { readBackup } from '../../core/store/backup/read.ts';
 import { listFolder } from '../../core/store/journal/folder.ts';
 import { readUnlocked } from '../../core/store/journal/offline.ts';
 import type { Reducers } from '../../core/store/reducers.ts';
 import { latestChangeIn, type LoadedBackup } from './restore.ts';
+
+/** What the data that a restore replaces knows about access. */
+export interface ReplacedAccess {
+  readonly tokens: TokenTable;
+  /** The revocations, rotations, and sign-outs in its history, oldest first. */
+  readonly withdrawals: readonly AccessEvent[];
+}
 
 interface KeptRevocations {
   /** The events that were applied to the backup's state; see {@link LoadedBackup.later}. */
@@ -22,12 +30,15 @@ const UNREADABLE =
   'the replaced data is unreadable, so tokens that were revoked or rotated after the backup work again: revoke them';
 
 /**
- * Applies a data folder's later revocations, rotations, and sign-outs to the state of a backup. Token IDs are random, so the data of
- * another site changes nothing. The folder is not locked, and stays as it is.
+ * Applies the later revocations, rotations, and sign-outs of the replaced data to the state of a backup. Token IDs are random, so the data
+ * of another site changes nothing.
+ *
+ * @param source the replaced data, or its folder, which is not locked and stays as it is
  */
-export async function keepRevocations(backup: LoadedBackup, dir: string): Promise<KeptRevocations> {
+export async function keepRevocations(backup: LoadedBackup, source: ReplacedAccess | string): Promise<KeptRevocations> {
   const tokens = tokensIn(backup.reducers);
-  const replaced = await readReplaced(dir, backup.reducers).catch(() => undefined);
+  const replaced =
+    typeof source === 'string' ? await accessInFolder(source, backup.reducers).catch(() => undefined) : source;
   if (!replaced) return { later: [], notes: tokens.isEmpty ? [] : [UNREADABLE] };
 
   const hadAdmin = hasLastingAdmin(tokens);
@@ -47,8 +58,19 @@ export async function keepRevocations(backup: LoadedBackup, dir: string): Promis
   return { later: events, notes: notesOn(events) };
 }
 
-/** Returns the tokens of a folder and the withdrawals in its history, oldest first. Both are empty if the folder has no data. */
-async function readReplaced(dir: string, registry: Reducers) {
+/** Reads data that was saved as a backup, as that of a cluster node is. @throws PoolError as {@link readBackup} */
+export async function accessInCopy({ file, reducers }: LoadedBackup): Promise<ReplacedAccess> {
+  const withdrawals: AccessEvent[] = [];
+  await readBackup(file, {
+    history: (commits) => {
+      const events = commits.flatMap(([, each]) => each);
+      for (const event of events) if (WITHDRAWALS.includes(event.type)) withdrawals.push(event as AccessEvent);
+    },
+  });
+  return { tokens: tokensIn(reducers), withdrawals };
+}
+
+async function accessInFolder(dir: string, registry: Reducers): Promise<ReplacedAccess> {
   const withdrawals: AccessEvent[] = [];
   if (!existsSync(dir) || (await listFolder(dir)).journals.length === 0) {
     return { tokens: new TokenTable(), withdrawals };

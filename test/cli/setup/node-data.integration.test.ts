@@ -9,12 +9,15 @@ import { type Backup, openBackup } from '../../../src/cli/setup/server/restore/b
 import { chooseSource } from '../../../src/cli/setup/server/restore/node-data.ts';
 import { requireOldServiceGone } from '../../../src/cli/setup/server/restore/old-service.ts';
 import { runSteps } from '../../../src/cli/setup/steps.ts';
+import { newSecret } from '../../../src/base/process/secret.ts';
 import { Client } from '../../../src/client/client.ts';
 import { nodeFetch } from '../../../src/client/node-fetch.ts';
 import { type Running, start } from '../../../src/server/wiring/compose.ts';
 import type { Config } from '../../../src/config/config.ts';
 import { loadConfig } from '../../../src/config/load.ts';
 import { formatPosition, POSITION_GAP } from '../../../src/core/store/position.ts';
+import { keepRevocations } from '../../../src/server/migration/revocations.ts';
+import { siteFactsOf } from '../../../src/server/wiring/backup-facts.ts';
 import { readSuccession, writeSuccession } from '../../../src/server/succession/file.ts';
 import { discard, evidenceFolder } from '../../support/evidence.ts';
 import { RAISED_LIMITS_ENV } from '../../support/limit.ts';
@@ -23,6 +26,7 @@ import { freePorts } from '../../support/programs/etcd.ts';
 import { eventually, until } from '../../support/until.ts';
 
 const NODES = [1, 2, 3];
+const [ROOT, LEAVER] = [newSecret(), newSecret()];
 
 describe('a recovery on a node', { skip: missingEtcd() }, () => {
   const folder = evidenceFolder('ippool-node-data-');
@@ -62,10 +66,14 @@ describe('a recovery on a node', { skip: missingEtcd() }, () => {
     };
     await Promise.all(NODES.map(launch));
     await until('it knows the other nodes', () => readSuccession(data).candidates.length === 2);
-    const client = new Client({ server: running.get(1)!.url, fetch: nodeFetch(undefined, { ca }) });
+    const connection = { server: running.get(1)!.url, fetch: nodeFetch(undefined, { ca }) };
+    await new Client(connection).tokens.create({ name: 'root', role: 'admin', secret: ROOT });
+    const client = new Client({ ...connection, token: ROOT });
+    await client.tokens.create({ name: 'leaver', role: 'admin', secret: LEAVER });
     await client.ip.allocate({ vm_id: 'old' });
     await writeBackup(join(copies, 'ippool-2026-01-01T03-00-00Z.backup.gz'), client.backup({}));
     backup = await openBackup(copies);
+    await client.tokens.revoke('leaver');
     await client.ip.allocate({ vm_id: 'new' });
   });
   after(async () => {
@@ -107,6 +115,16 @@ describe('a recovery on a node', { skip: missingEtcd() }, () => {
     await run(source);
     const [, path] = /with 2 allocations .*named a file.* --restore (\S+)$/.exec(source.notes.join())!;
     assert.equal((await openBackup(path)).summary.allocations, 2);
+  });
+
+  it("a backup that replaces a node's data keeps the revocations of that data", async () => {
+    const { chosen, replaced, isPreview } = await choose(await openBackup(backup.file));
+    assert.deepEqual([chosen.isAdmin(LEAVER), isPreview], [true, undefined]);
+
+    const { notes } = await keepRevocations(chosen, replaced!);
+    assert.deepEqual(notes, ['these tokens of the backup stay revoked: leaver']);
+    assert.deepEqual([ROOT, LEAVER].map(siteFactsOf(chosen.reducers, Date.now()).isAdmin), [true, false]);
+    assert.equal((await choose()).isPreview, true);
   });
 
   it("a cluster recovery falls back on the backup if the local node's etcd database is corrupt", async () => {

@@ -12,6 +12,7 @@ import { withLoneMember, withMemberPreview } from '../../../../server/wiring/off
 import type { Config } from '../../../../config/config.ts';
 import { PoolError } from '../../../../base/errors.ts';
 import { latestChangeIn } from '../../../../server/migration/restore.ts';
+import { accessInCopy, type ReplacedAccess } from '../../../../server/migration/revocations.ts';
 import { certificatesIn } from '../../../../base/process/certificates.ts';
 import { shellWord } from '../../../../base/shell-quote.ts';
 import { readSuccession } from '../../../../server/succession/file.ts';
@@ -38,6 +39,15 @@ export interface RecoverySource extends StepPlan {
   readonly chosen: Backup;
   /** The addresses of the hosts and nodes that the backup or the node's data names. */
   readonly machines: readonly string[];
+  /** Set if `chosen` is only a preview of the node's data, which must be read again once the steps have run. */
+  readonly isPreview?: boolean;
+  /** Set if the backup replaces the node's data, and that data is readable. */
+  readonly replaced?: ReplacedAccess;
+}
+
+interface NodeCopy {
+  readonly own: Backup;
+  readonly access: ReplacedAccess;
 }
 
 export function backupAsSource(backup: Backup): RecoverySource {
@@ -60,9 +70,9 @@ export async function chooseSource(
   const hasMember = existsSync(join(data, 'etcd'));
   if (!hasMember && (backup.isNamed || !existsSync(chosenPath))) return onlyBackup;
 
-  let own: Backup;
+  let copy: NodeCopy;
   try {
-    own = await (hasMember ? preview(backup, service) : readCopy(backup, chosenPath));
+    copy = await (hasMember ? preview(backup, service) : readCopy(backup, chosenPath));
   } catch (error) {
     if (!backup.isNamed) refuseIfAvoidable(error);
     // etcd's last message is often a line of a stack trace.
@@ -72,12 +82,14 @@ export async function chooseSource(
     return { ...onlyBackup, steps: hasMember ? [retryStep(backup, service)] : [], notes: [note] };
   }
 
+  const { own, access } = copy;
   const machines = [...backup.machines, ...own.machines];
   const objection = objectionTo(own, backup, ca, service.config);
   if (objection === undefined) {
     return {
       chosen: { ...own, file: chosenPath },
       machines,
+      isPreview: hasMember,
       steps: hasMember ? [saveStep(chosenPath, service)] : [],
       notes: [
         `${basename(backup.file)}, with ${describeContent(backup)}, is not restored, because this node's data is newer.`,
@@ -88,7 +100,7 @@ export async function chooseSource(
   if (!hasMember) return onlyBackup;
   const path = join(data, `${timedName('former-node')}.backup.gz`);
   const note = `This node's data, with ${describeContent(own)}, is not restored, because ${objection}. To use it instead, stop the service before it allocates anything, because that would be lost, and run: ippool setup server --restore ${shellWord(path)}`;
-  return { chosen: backup, machines, steps: [saveStep(path, service)], notes: [note] };
+  return { chosen: backup, machines, replaced: access, steps: [saveStep(path, service)], notes: [note] };
 }
 
 /** Refuses to give up data that may be sound, if only etcd or temporary space is missing. */
@@ -138,7 +150,7 @@ function retryStep(backup: Backup, service: OwnService): SetupStep {
   return { text: "Check that this node's data is still unreadable", run };
 }
 
-async function preview(backup: Backup, { config, binary }: OwnService): Promise<Backup> {
+async function preview(backup: Backup, { config, binary }: OwnService): Promise<NodeCopy> {
   const folder = await mkdtemp(join(tmpdir(), 'ippool-preview-'));
   const path = join(folder, CHOSEN_COPY);
   try {
@@ -156,7 +168,7 @@ function save(config: Config, url: string, path: string): Promise<void> {
 }
 
 /** The data is as old as its last change, whenever it was saved. */
-async function readCopy({ folder }: Backup, path: string): Promise<Backup> {
+async function readCopy({ folder }: Backup, path: string): Promise<NodeCopy> {
   const copy = await readRecoveryFile(path, folder);
-  return { ...copy, asOf: await latestChangeIn(path) };
+  return { own: { ...copy, asOf: await latestChangeIn(path) }, access: await accessInCopy(copy) };
 }

@@ -82,7 +82,10 @@ export async function planRecovery(named: string, context: Context, programs: Pr
     return { ...recovery, steps: await handoverSteps(found, 'resumed'), notes: [] };
   }
 
-  const revocations = await keepRevocations(backup, goal.config.data);
+  // A node's own data already has its revocations.
+  const revocations = source.isPreview
+    ? { later: [], notes: [] }
+    : await keepRevocations(backup, source.replaced ?? goal.config.data);
   const situation = { ...found, backup: withLaterEvents(backup, revocations.later) };
   const secrets = await secretsOf(situation);
   const asked = await requireOldServiceGone(situation, secrets.authority, formerUrls);
@@ -179,8 +182,7 @@ async function planRestore(
   const restore = async () => {
     const now = Date.now();
     rmSync(join(data, MARK), { force: true });
-    // The plan has seen only a preview of a node's data.
-    if (source.steps.length > 0) restored = await readRecoveryFile(backup.file, backup.folder);
+    if (source.isPreview) restored = await readRecoveryFile(backup.file, backup.folder);
     disarm(restored, now);
     await restoreFolder(restored, data, now, keepIn);
   };
