@@ -15,15 +15,24 @@ import { pastOf } from './past.ts';
 // A cluster is read through a `ClusterSource`, and written through `ClusterState` (cluster-state.ts). backup.ts and restore.ts write and
 // load backups, and convert-etcd.ts converts the legacy layout (legacy-etcd.ts) in place.
 
+interface MigrationOptions {
+  readonly withHistory?: boolean;
+}
+
 /**
  * Copies the state of a data folder to a cluster. The folder does not change, and stays locked until the end.
  *
  * @param registry the event families that may be in the folder; their state is not used
  * @throws PoolError `data_mismatch` when the cluster has data already; `data_locked` when a server uses the folder
  */
-export function toCluster(dir: string, cluster: ClusterState, registry: Reducers): Promise<StateSummary> {
+export function toCluster(
+  dir: string,
+  cluster: ClusterState,
+  registry: Reducers,
+  options: MigrationOptions = {},
+): Promise<StateSummary> {
   return inspect(dir, registry, async (reducers, origin) => {
-    const past = await pastBefore(origin);
+    const past = await pastBefore(origin, options);
     return copy(reducers, cluster, () => cluster.writeHistory(past));
   });
 }
@@ -40,8 +49,9 @@ export async function fromCluster(
   dir: string,
   registry: Reducers,
   created: number,
+  options: MigrationOptions = {},
 ): Promise<StateSummary> {
-  const { reducers, past } = await stateOf(cluster, registry);
+  const { reducers, past } = await stateOf(cluster, registry, options);
   const summary = stateSummaryOf(reducers);
   await cluster.refuseLive(); // a node may have started meanwhile
   await createDataFolder(dir, reducers.snapshot(), new Date(created).toISOString(), { past });
@@ -54,26 +64,35 @@ export async function betweenClusters(
   from: ClusterSource,
   to: ClusterState,
   registry: Reducers,
+  options: MigrationOptions = {},
 ): Promise<StateSummary> {
-  const { reducers, past } = await stateOf(from, registry);
+  const { reducers, past } = await stateOf(from, registry, options);
   return copy(reducers, to, async () => {
     await to.writeHistory(past);
     await from.refuseLive();
   });
 }
 
-async function stateOf(cluster: ClusterSource, registry: Reducers) {
+async function stateOf(cluster: ClusterSource, registry: Reducers, options: MigrationOptions) {
   await cluster.refuseLive();
   const reducers = registry.empty();
   const origin = await cluster.read(reducers);
   if (reducers.isEmpty()) throw new PoolError('data_mismatch', `${cluster.place} has no data`);
-  return { reducers, past: await pastBefore(origin) };
+  return { reducers, past: await pastBefore(origin, options) };
 }
 
 /** Reads the history once to count it, so that a damaged history stops the migration before anything is written. */
-async function pastBefore(origin: ClusterOrigin): Promise<Past> {
+async function pastBefore(origin: ClusterOrigin, { withHistory = true }: MigrationOptions): Promise<Past> {
+  if (!withHistory) return pastOf(origin.position, 0, () => Promise.resolve());
+
   let count = 0;
-  for await (const { events } of commitsOf(origin)) count += events.length;
+  try {
+    for await (const { events } of commitsOf(origin)) count += events.length;
+  } catch (error) {
+    if (!(error instanceof PoolError) || error.code !== 'position_gone') throw error;
+    const text = 'Nothing was moved, because the history is damaged. To move everything else, add --without-history';
+    throw new PoolError('data_corrupt', text);
+  }
 
   return pastOf(origin.position, count, async (add) => {
     for await (const { events } of commitsOf(origin)) await add(events);

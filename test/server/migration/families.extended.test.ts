@@ -13,6 +13,7 @@ import { ClusterState } from '../../../src/server/migration/cluster-state.ts';
 import { commit, originAt, propose } from '../../features/clouds/drift/proposals/drafts.ts';
 import { added, allocated } from '../../core/store/journal/history.ts';
 import { Place } from '../../core/store/journal/place.ts';
+import * as files from '../../core/store/journal/segments.ts';
 import { NoteReducer, noted } from '../../core/store/note-reducer.ts';
 import { MemoryEngine } from '../../features/cluster/log/memory-engine.ts';
 
@@ -43,6 +44,22 @@ describe('a migration of several event families', () => {
     await toCluster(from.dir, new ClusterState(engine, 'here', 'word'), allReducers());
     await fromCluster(new ClusterState(engine, 'here', 'word'), to.dir, allReducers(), 0);
     assert.deepEqual([...(await load(to.dir, allReducers())).snapshot().events], table.snapshot());
+  });
+
+  it('a damaged history stops a migration with the way on, which moves every allocation', async (t) => {
+    const from = await Place.make(t);
+    await files.segments(from, [[added, allocated(2)], [allocated(3)], [allocated(4)], [allocated(5)]]);
+    const damaged = (await files.names(from)).find((name) => name.endsWith('.jsonl'))!;
+    await files.spoil(from, damaged, 200);
+
+    const cluster = new ClusterState(new MemoryEngine(), 'here', 'word');
+    const refusal = { code: 'data_corrupt', message: /history is damaged.*--without-history/ };
+    await assert.rejects(toCluster(from.dir, cluster, allReducers()), refusal);
+    const moved = await toCluster(from.dir, cluster, allReducers(), { withHistory: false });
+    assert.equal(moved.allocations, 4);
+
+    const to = await Place.make(t);
+    assert.deepEqual(await fromCluster(cluster, to.dir, allReducers(), 0, { withHistory: false }), moved);
   });
 
   it('an older version of ippool refuses to migrate a kind of data that it does not know, and creates no target folder', async (t) => {

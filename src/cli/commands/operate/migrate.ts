@@ -26,6 +26,7 @@ export const migrate: Command = {
       kind: 'text',
       help: 'URL of the PostgreSQL database to move to; it must hold no ippool data',
     },
+    { name: 'without-history', kind: 'switch', help: 'Leave out the history and the audit log' },
     ...DATABASE_FLAGS,
     { name: 'json', kind: 'switch', help: 'Print results and errors as JSON' },
   ],
@@ -44,15 +45,16 @@ export const migrate: Command = {
     const [{ emptyReducers, withClusterSource, withClusterState }, { toCluster, fromCluster, betweenClusters }] =
       await Promise.all([import('../../../server/wiring/offline.ts'), import('../../../server/migration/migrate.ts')]);
     const registry = emptyReducers();
+    const options = { withHistory: !input.on('without-history') };
     const clusterAt = async <T>(place: DataLocation, work: (cluster: ClusterState) => Promise<T>): Promise<T> =>
       withClusterState(await databaseConfigOf(context, place), work);
 
     const summary = await (from.kind === 'folder'
-      ? clusterAt(to, (cluster) => toCluster(from.value, cluster, registry))
+      ? clusterAt(to, (cluster) => toCluster(from.value, cluster, registry, options))
       : withClusterSource(await databaseConfigOf(context, from), (cluster) =>
           to.kind === 'folder'
-            ? fromCluster(cluster, to.value, registry, Date.now())
-            : clusterAt(to, (other) => betweenClusters(cluster, other, registry)),
+            ? fromCluster(cluster, to.value, registry, Date.now(), options)
+            : clusterAt(to, (other) => betweenClusters(cluster, other, registry, options)),
         ));
 
     await out.value(
