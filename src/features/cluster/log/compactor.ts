@@ -23,8 +23,6 @@ import type { LogSegment } from './tail.ts';
 export const SEGMENT_BYTES = 2 * 1024 * 1024;
 /** A snapshot is due after this many bytes of log, or after as many bytes as the last snapshot has, whichever is more. */
 export const SNAPSHOT_BYTES = 16 * 1024 * 1024;
-/** The maximum history to keep, measured in bytes of the original records. More would fill etcd's default quota of 2 GiB. */
-const HISTORY_BYTES = 1024 * 1024 * 1024;
 /** How long the other nodes leave the archiving of a segment to the node that ended it, in milliseconds. It is also the retry delay. */
 const DELAY_MS = 5000;
 /** The maximum age of a segment that has records, however small it is. History can be deleted only after its segment has ended. */
@@ -134,7 +132,8 @@ export class Compactor {
    * either.
    */
   async #trim(): Promise<void> {
-    const { engine, slowest, log, retentionMs, historyBytes = HISTORY_BYTES } = this.#options;
+    const { engine, slowest, log, retentionMs } = this.#options;
+    const { maxHistoryBytes = Infinity } = engine;
     const view = await engine.view();
     const snapshots = await snapshotsIn(view);
     const needed = snapshots.at(-2)?.number ?? 0;
@@ -151,7 +150,7 @@ export class Compactor {
       const number = numberAfterPrefix(INDEX, document.name);
       const { to, bytes } = archiveHeadOf(document);
       const isExpired = to < slowest() - retentionMs();
-      if (number > needed || (!isExpired && left <= historyBytes)) return;
+      if (number > needed || (!isExpired && left <= maxHistoryBytes)) return;
       left -= bytes;
 
       // Delete the segment's start document only now, together with its archive. While the document exists, a delayed write can neither
@@ -163,7 +162,7 @@ export class Compactor {
       if (isExpired) continue;
 
       const until = new Date(to).toISOString();
-      log('info', { until }, 'deleted history before the end of its retention, because a cluster keeps at most 1 GiB');
+      log('info', { until }, 'deleted history before the end of its retention, because etcd keeps at most 1 GiB');
     }
   }
 

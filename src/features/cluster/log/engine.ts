@@ -93,6 +93,8 @@ export class EngineError extends PoolError {
 export interface Engine {
   /** The maximum size of a document that the database accepts, in bytes. Undefined if it has no limit that matters. */
   readonly maxDocumentBytes?: number;
+  /** The most history that the database has room for, in bytes of the original records. Undefined if it has no quota. */
+  readonly maxHistoryBytes?: number;
   /**
    * Initializes the database for ippool, or only checks it if `isReadOnly` is set.
    *

@@ -40,5 +40,4 @@ export interface LogStoreOptions {
   readonly formatOfEvent?: (event: DomainEvent) => number;
   readonly segmentBytes?: number;
   readonly snapshotBytes?: number;
-  readonly historyBytes?: number;
 }

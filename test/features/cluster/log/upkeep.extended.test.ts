@@ -4,7 +4,8 @@ import type { PoolError } from '../../../../src/base/errors.ts';
 import { thisProcess } from '../../../../src/base/process/process-identity.ts';
 import { AddressSpace } from '../../../../src/core/pool/address-space.ts';
 import { FORMAT } from '../../../../src/features/cluster/log/format.ts';
-import { NODE } from '../../../../src/features/cluster/log/names.ts';
+import { archiveHeadOf } from '../../../../src/features/cluster/log/load.ts';
+import { INDEX, NODE, numbered, SNAPSHOT } from '../../../../src/features/cluster/log/names.ts';
 import type { LogStoreOptions } from '../../../../src/features/cluster/log/options.ts';
 import type { LogStore } from '../../../../src/features/cluster/log/store.ts';
 import { reducersOf } from '../../../support/reducers.ts';
@@ -19,8 +20,8 @@ const NOON = Date.parse('2026-07-01T12:00:00Z');
 const SMALL = { segmentBytes: 1, snapshotBytes: 1 };
 
 async function nodeOn(t: TestContext, shelf: Shelf, options: Partial<LogStoreOptions> = {}): Promise<LogStore> {
-  const { reducers = reducersOf(new AddressSpace()) } = options;
-  const store = logStore(t, new MemoryEngine(shelf), { ...SMALL, ...options, reducers });
+  const { reducers = reducersOf(new AddressSpace()), engine = new MemoryEngine(shelf) } = options;
+  const store = logStore(t, engine, { ...SMALL, ...options, reducers });
   await store.open(({ events }) => events.forEach((event) => reducers.apply(event)));
   return store;
 }
@@ -87,18 +88,37 @@ describe('upkeep of a shared log', () => {
     assert.equal(pool.network('default').count, 4 + LAST.length);
   });
 
-  it('a cluster deletes its oldest history when the size limit is exceeded, even within the retention period', async (t) => {
+  it('a cluster deletes its oldest history when its database has no room for more, even within the retention period', async (t) => {
     const { shelf, one } = await aged(t, 30 * DAY);
     await one.close();
     const next = await nodeOn(t, shelf, {
       node: 'next',
       now: () => NOON,
       retentionMs: () => 30 * DAY,
-      historyBytes: 2000,
+      engine: Object.assign(new MemoryEngine(shelf), { maxHistoryBytes: 2000 }),
     });
     await commitLast(shelf, next);
     await until('the old history is gone', async () => !(await ownersIn(next)).includes('old'));
     assert.equal((await ownersIn(next)).at(-1), LAST.at(-1));
+  });
+
+  it('a cluster whose database has no quota keeps more than 1 GiB of history', async (t) => {
+    const { shelf, one } = await aged(t, 30 * DAY);
+    const first = numbered(INDEX, 1);
+    await until('it is archived', () => shelf.documents.has(first));
+    const head = archiveHeadOf(shelf.documents.get(first)!);
+    shelf.change({ put: [[first, JSON.stringify({ ...head, bytes: 2 ** 31 })]] });
+
+    // One pass deletes a snapshot and then the archives, so a later pass proves that it has ended.
+    let next = 10;
+    for (let pass = 0; pass < 2; pass++) {
+      const oldest = [...shelf.documents.keys()].filter((name) => name.startsWith(SNAPSHOT)).sort()[0] ?? assert.fail();
+      await until('the oldest snapshot is gone', async () => {
+        await commit(shelf, one, allocated(`vm ${++next}`, `10.0.0.${next}`, { at: NOON }));
+        return !shelf.documents.has(oldest);
+      });
+    }
+    assert.ok(shelf.documents.has(first));
   });
 
   it("if the clocks of a cluster's two nodes disagree, old history is removed by the slower clock, so that none expires early", async (t) => {
