@@ -4,9 +4,10 @@
 # Keeps Ansible from evaluating a text as a template.
 def text: {__ansible_unsafe: .};
 
-# Ansible merges hosts and groups of the same name, so both get a prefix. It would read web:22 as a host and a port.
-def host: "ippool-" + (.vm_id | @uri);
-def group: "ippool_" + .hostname;
+# Ansible merges hosts and groups of the same name, so both get a prefix, which also spares your own ippool-1 and
+# ippool_servers. Ansible would read web:22 as a host and a port.
+def host: "ippool-id-" + (.vm_id | @uri);
+def group: "ippool_name_" + .hostname;
 
 (map({key: host, value: {
   ansible_host: .ip,

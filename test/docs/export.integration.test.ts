@@ -27,14 +27,14 @@ const LABELS = {
 };
 /** The ID of each VM, and its name in the inventory. */
 const HOSTS = {
-  'vm-1': 'ippool-vm-1',
-  '101': 'ippool-101',
-  '{{playbook_dir}}': 'ippool-%7B%7Bplaybook_dir%7D%7D',
-  'web:2222': 'ippool-web%3A2222',
-  'root@web': 'ippool-root%40web',
-  localhost: 'ippool-localhost',
-  '127.0.0.1': 'ippool-127.0.0.1',
-  all: 'ippool-all',
+  'vm-1': 'ippool-id-vm-1',
+  '101': 'ippool-id-101',
+  '{{playbook_dir}}': 'ippool-id-%7B%7Bplaybook_dir%7D%7D',
+  'web:2222': 'ippool-id-web%3A2222',
+  'root@web': 'ippool-id-root%40web',
+  localhost: 'ippool-id-localhost',
+  '127.0.0.1': 'ippool-id-127.0.0.1',
+  all: 'ippool-id-all',
 };
 
 async function start(t: TestContext, variablesOf = automationVariables) {
@@ -108,7 +108,7 @@ describe('the export guide', { skip: missingAutomation() || missingPrometheus() 
       }
       // Only a task shows whether Ansible evaluates a text.
       const task = `--connection local --module-name debug --args '{"msg":{"name":"{{ ippool_name }}","labels":"{{ ippool_labels }}"}}'`;
-      const printed = output(`ansible --inventory inventory.json ippool-vm-1 ${task}`);
+      const printed = output(`ansible --inventory inventory.json ippool-id-vm-1 ${task}`);
       const { msg } = JSON.parse(printed.slice(printed.indexOf('=> ') + 3)) as { msg: unknown };
       assert.deepEqual(msg, { name: TEMPLATE, labels: LABELS });
     });
@@ -120,7 +120,7 @@ describe('the export guide', { skip: missingAutomation() || missingPrometheus() 
       await client.allocations.create({ network, vm_id: UUID, nic: 'eth0#1', ip: '10.7.0.20' });
       await client.allocations.create({ network: 'default', vm_id: 'vm-1', hostname: 'db-1.example.test' });
       await client.allocations.create({ network, vm_id: 'vm-1', ip: '10.7.0.30' });
-      for (const [at, hostname] of ['vm-1', 'ippool-vm-1', 'localhost', 'all', 'ungrouped', '_meta'].entries()) {
+      for (const [at, hostname] of ['vm-1', 'ippool-id-vm-1', 'localhost', 'all', 'ungrouped', '_meta'].entries()) {
         await client.allocations.create({ network, vm_id: `impostor${at}`, hostname });
       }
       await follow(/vms\.json|inventory\.json/);
@@ -132,13 +132,13 @@ describe('the export guide', { skip: missingAutomation() || missingPrometheus() 
         assert.doesNotMatch(printed, /WARNING/);
         return Array.from(printed.matchAll(/"msg": "(.*)"/g), ([, text]) => text).sort();
       };
-      assert.deepEqual(reached('ippool_web1,ippool_db-1.example.test'), [
-        `ippool-${UUID} 10.7.0.100`,
-        'ippool-vm-1 10.7.0.30',
+      assert.deepEqual(reached('ippool_name_web1,ippool_name_db-1.example.test'), [
+        `ippool-id-${UUID} 10.7.0.100`,
+        'ippool-id-vm-1 10.7.0.30',
       ]);
       assert.deepEqual(
-        reached('ippool-vm-1,localhost').map((text) => text?.split(' ')[0]),
-        ['ippool-vm-1', 'localhost'],
+        reached('ippool-id-vm-1,localhost').map((text) => text?.split(' ')[0]),
+        ['ippool-id-vm-1', 'localhost'],
       );
     });
 
@@ -146,11 +146,12 @@ describe('the export guide', { skip: missingAutomation() || missingPrometheus() 
       const { client, follow, output } = await start(t, variablesOf);
       const { id: network } = await client.networks.add({ cidr: '10.7.0.0/24', name: 'lab' });
       await client.allocations.create({ network, vm_id: 'vm-1', hostname: 'dbservers' });
-      await client.allocations.create({ network, vm_id: 'db1' });
+      await client.allocations.create({ network, vm_id: 'db1', hostname: 'servers' });
       await client.allocations.create({ network, vm_id: 'backups' });
+      await client.allocations.create({ network, vm_id: '1' });
       await follow(/vms\.json|inventory\.json/);
       output(
-        `printf '%s\\n' [dbservers] 'db1 ansible_host=192.0.2.1' [backups:children] dbservers [dbservers:vars] password=secret > own.ini`,
+        `printf '%s\\n' [dbservers] 'db1 ansible_host=192.0.2.1' [ippool_servers] 'ippool-1 ansible_host=192.0.2.2' [backups:children] dbservers [dbservers:vars] password=secret > own.ini`,
       );
 
       const task = `--connection local --module-name debug --args 'msg="{{ ansible_host }} {{ password | default(0) }}"'`;
@@ -159,7 +160,9 @@ describe('the export guide', { skip: missingAutomation() || missingPrometheus() 
         return Array.from(printed.matchAll(/"msg": "(.*)"/g), ([, text]) => text).sort();
       };
       assert.deepEqual(reached('dbservers,backups'), ['192.0.2.1 secret']);
-      assert.deepEqual(reached('all'), ['10.7.0.2 0', '10.7.0.3 0', '10.7.0.4 0', '192.0.2.1 secret']);
+      assert.deepEqual(reached('ippool_servers'), ['192.0.2.2 0']);
+      const vms = [2, 3, 4, 5].map((last) => `10.7.0.${last} 0`);
+      assert.deepEqual(reached('all'), [...vms, '192.0.2.1 secret', '192.0.2.2 0']);
     });
   }
 
