@@ -114,7 +114,14 @@ const importRows: StepMaker = (dice) => {
   const allocations = dice.requests();
   const in_reservation = dice.oneIn(3, true);
   const predict = allocateAll(
-    allocations.map((row) => ({ ...row, claim: true, outside_ranges: true, in_reservation, isLiteral: true })),
+    allocations.map((row) => ({
+      ...row,
+      claim: true,
+      outside_ranges: true,
+      inExclusion: true,
+      in_reservation,
+      isLiteral: true,
+    })),
   );
   return {
     route: 'POST import',
@@ -136,7 +143,7 @@ const importWithoutVm: StepMaker = (dice, state) => {
   return {
     route: 'POST import',
     body: { allocations: [{ ...row, nic: undefined }] },
-    predict: (model) => void allocate(model, { ...row, outside_ranges: true }),
+    predict: (model) => void allocate(model, { ...row, outside_ranges: true, inExclusion: true }),
     codeOf: refusalOfRow,
   };
 };

@@ -23,6 +23,8 @@ export interface Want extends Owner {
   readonly floating?: boolean;
   readonly outside_ranges?: boolean;
   readonly in_reservation?: boolean;
+  /** Set for an import, which may demand an excluded address. */
+  readonly inExclusion?: boolean;
   /** The addresses that the other NICs of a declaration demand. */
   readonly leftOut?: readonly string[];
 }
@@ -145,7 +147,9 @@ function refusalOf(model: Model, network: Network, want: Want, ip: string): stri
     isSameOwner(last, want) || (isForAnyNic && isSameVm(last, want)) || (want.floating && last.nic === want.nic);
   if (network.allocations.some((each) => each.ip === ip)) return 'address_taken';
   if (cooling && !mayEndCooldown(cooling)) return 'address_taken';
-  if (network.excluded.includes(ip)) return 'address_reserved';
+  const isGateway = !network.hasSubnets && ip === network.ips[0];
+  const isImported = want.inExclusion && want.ip === ip && !isGateway;
+  if (network.excluded.includes(ip) && !isImported) return 'address_reserved';
   const demandsStatic = want.ip === ip && strangersAt(network, ip, 'static').some(({ mac }) => mac === want.mac);
   const isRecorded = want.outside_ranges || demandsHeld || demandsStatic;
   if (network.outsideRanges.includes(ip) && (!isRecorded || network.hasSubnets)) return 'address_reserved';
