@@ -66,7 +66,7 @@ describe('the pages of VMs', () => {
     await page.keyboard.press('Enter');
     await page.getByRole('heading', { level: 1, name: MAIL.name }).waitFor();
     assert.match(await nic('eth0').innerText(), /52:54:00:7a:00:10.*10\.70\.0\.3\/24.*Gateway\s+10\.70\.0\.1/s);
-    assert.deepEqual(await dnsNames.allTextContents(), ['mail.ams1.example.net 10.70.0.3', 'mail 10.70.1.1']);
+    assert.deepEqual(await dnsNames.allTextContents(), ['mail.ams1.example.net 10.70.0.3', 'mail 10.70.1.2']);
     await history.nth(1).waitFor();
     assert.equal(await config.textContent(), await client.vms.config(MAIL.id, 'cloud-init'));
     await chooseFormat('Shell variables');
