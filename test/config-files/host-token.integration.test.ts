@@ -123,6 +123,18 @@ describe('vm-hook.sh with the token of a host', { skip: missingTools({ curl: 'cu
     assert.equal(await start('hv2', 'mail', storage), '10.30.0.150');
   });
 
+  it('a VM migrates after the advised handover on its source', async (t) => {
+    const { hook, start } = await makeSite(t);
+    const ip = await start('hv1', 'web');
+    const { stderr } = await hook('hv2', 'migrate-begin web');
+    const [, IPPOOL_HYPERVISOR, line] = /IPPOOL_HYPERVISOR=(\S+) vm-hook\.sh (.*?)\. /.exec(stderr);
+
+    assert.equal((await hook('hv1', line, { IPPOOL_HYPERVISOR })).code, 0);
+    assert.equal(ipIn((await hook('hv2', 'migrate-begin web')).stdout), ip);
+    await hook('hv1', 'stop web');
+    assert.deepEqual([await start('hv2', 'web'), (await hook('hv1', 'start web')).code], [ip, 1]);
+  });
+
   it('a linked VM moves with the advised command under either of its IDs, and the advice names neither', async (t) => {
     const { run, hook, follow, start, clientOf } = await makeSite(t);
     const uuid = 'abcdef00-0000-4000-8000-000000000001';

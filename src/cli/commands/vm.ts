@@ -46,7 +46,7 @@ const vmSet: Command = {
     {
       name: 'nic',
       kind: 'list',
-      help: 'Add or change a NIC: NAME,network=NET, optionally with mac=, ip=, pool=, vrf=, primary=yes|no|NET; NAME- removes it',
+      help: 'Add or change a NIC: NAME,network=NET, optionally with mac=, ip=, pool=, vrf=, primary=yes|no|NET; NAME- removes it, and a new NAME with its ip= renames it',
     },
     {
       ...ONLY_FLAG,

@@ -65,7 +65,7 @@ export function offerWarningsOf({ messages }: OfferAnswer, started?: StartedVm):
 }
 
 export function deferredText(vmId: string): string {
-  return `${vmId} keeps its addresses until the other hosts have reported, because ippool has lost data, and the VM may have moved to one of them`;
+  return `${vmId} keeps its addresses until the other hosts have reported, because ippool has lost data, and the VM may have moved to one of them. Its release must be repeated then`;
 }
 
 export function hasLeftText(vmId: string, host: string): string {

@@ -82,7 +82,8 @@ function handOverAdvice(
   const vrfFlag = namesakes.some(({ vrf }) => vrf !== network.vrf) ? ['--vrf', network.vrf] : vrfFlagOf(network.vrf);
   const move = command('vm move', id, '--to', host, ...vrfFlag);
   if (!placed.every((attributes) => isOnHost(attributes, host))) {
-    return `its current host must hand it over first. Or stop the VM there, and have an admin run ${move} --force`;
+    const handOver = `IPPOOL_HYPERVISOR=${shellWord(host)} vm-hook.sh migrate-begin ${shellWord(id)}`;
+    return `its current host must hand it over first, as with ${handOver}. Or stop the VM there, and have an admin run ${move} --force`;
   }
 
   // `vm move` gives a floating address no host. And it can tell the VMs of two tenants apart only by their hosts.
