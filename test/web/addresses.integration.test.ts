@@ -47,7 +47,8 @@ describe("the list of a network's addresses", () => {
 
   it("the console's address list sorts by the displayed name, whether that is a host name, a VM ID, or a description", async () => {
     const { client, open } = await consoleSite();
-    const { id: network } = await client.networks.add({ cidr: '10.180.78.0/28', strategy: 'lowest' });
+    const cidr = '10.180.78.0/28';
+    const { id: network } = await client.networks.add({ cidr, ranges: [cidr], strategy: 'lowest' });
     for (const owner of [{ vm_id: 'a', hostname: 'd' }, { description: 'c' }, { vm_id: 'b' }, { hostname: 'a' }]) {
       await client.allocations.create({ network, ...owner });
     }
@@ -152,7 +153,8 @@ describe("the list of a network's addresses", () => {
     const server = await startServer({ args: ['--memory'] });
     t.after(() => server.stop());
     const client = new Client({ server: server.url });
-    const { id: network } = await client.networks.add({ cidr: 'fd00:180::/64', strategy: 'lowest' });
+    const cidr = 'fd00:180::/64';
+    const { id: network } = await client.networks.add({ cidr, ranges: [cidr], strategy: 'lowest' });
     const requests = Array.from({ length: 1000 }, (_, index) => ({ network, vm_id: `many-${index + 1}` }));
     await client.allocations.bulk({ requests });
     const { page, problems } = await openPage((await consoleSite()).browser, `${server.url}/#/networks/${network}`);
