@@ -220,7 +220,7 @@ export function sharedNodes({ name, skip, start }: SharedDatabase): void {
       const root = await create('', { name: 'root', role: 'admin' });
       await send(third, 'tenants', root, { name: 'acme', networks: ['default'], addresses: 20 });
       await race(root, 'tenant');
-      await send(third, 'tenants', root, { name: 'acme' });
+      await send(third, 'tenants', root, { name: 'acme', networks: [], addresses: null });
       await send(third, 'networks/default', root, { max_addresses: 40 }, 'PATCH');
       await race(root, 'network');
       await send(third, 'networks/default', root, { max_addresses: null }, 'PATCH');
