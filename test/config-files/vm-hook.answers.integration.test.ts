@@ -192,9 +192,11 @@ describe('config/vm-hook.sh and the answer to its offer', { skip: missingTools({
   });
 
   it('a VM that was released by hand, reclaimed, or deleted elsewhere stays gone when the history expires', async (t) => {
-    const { service, hook, files, pool } = await makeSite(t);
+    const { service, attempt, hook, files, pool } = await makeSite(t);
     await hook('hv1 start web', `hv1 start ${UUID}`, 'hv1 start {reclaimed}', 'hv1 start moved');
-    await hook('hv2 start moved', 'hv2 destroy moved');
+    const { code, stderr } = await attempt('hv2 start moved', { IPPOOL_TAKE_OVER: '1' });
+    assert.deepEqual([code, stderr], [0, '']);
+    await hook('hv2 destroy moved');
     await service.client.ip.release(UUID);
     for (let run = 0; run < 2; run++) {
       await service.client.reconcile({ host: 'hv1', live: ['web'], complete: true, grace_seconds: 0, dry_run: false });
