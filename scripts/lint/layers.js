@@ -104,7 +104,8 @@ export const PORTS = ['core/store/*.ts', 'core/store/backup/', 'features/clouds/
  */
 export const BROWSER = [
   ...below('base/', '*.ts', 'collections/', 'input/', 'net/', 'timing/'),
-  ...['core/claim.ts', 'core/own-labels.ts', 'core/access/', 'api/', 'importer/', 'web/'],
+  ...['core/claim.ts', 'core/own-labels.ts', 'core/access/', 'core/pool/owner/nic-name.ts'],
+  ...['api/', 'importer/', 'web/'],
 ];
 
 /** The programs that reach the service only through the client. */

@@ -115,7 +115,9 @@ export const VmRequest = Type.Object(
   },
   { description: 'a JSON object such as {"nics":[{"name":"eth0","networks":["lan"]}]}' },
 );
-type VmFields = Omit<Static<typeof VmRequest>, 'nics' | 'nic_changes'>;
+/** Either form of the request. */
+export type VmRequestBody = Static<typeof VmRequest>;
+type VmFields = Omit<VmRequestBody, 'nics' | 'nic_changes'>;
 /** Lists all NICs of a VM. */
 export type VmRequest = VmFields & { nics: Static<typeof NicRequest>[] };
 /** Changes some NICs of a VM, and keeps the others. */

@@ -79,8 +79,9 @@ export async function refuseOverlap(
 ): Promise<void> {
   for (const offer of offers) {
     const advice = await overlap(offer, bindingOf(segment), client, segment.networks);
-    if (advice)
+    if (advice) {
       throw setupRefusal(`${sentences(advice)}. If ippool is to replace that server, add --leases with its lease file`);
+    }
   }
 }
 

@@ -50,8 +50,9 @@ export class Forwarding {
     const named = this.#visibility.resolveNetwork(scope, text, vrf);
     const splitFrom = text === named.cidrText ? undefined : markOf(named.settings.meta, 'splitFrom');
     const isPlain = splitFrom === undefined && !this.#renumberings.all.has(named.id);
-    if (isPlain || (ip !== undefined && named.offsetOf(ip) !== undefined))
+    if (isPlain || (ip !== undefined && named.offsetOf(ip) !== undefined)) {
       return { network: named, isForwarded: false };
+    }
 
     const find = findOwn ?? byName(owner);
     const chain = this.#chainFrom(scope, named);

@@ -23,7 +23,7 @@ import {
   SITE_REALM,
 } from '../roster/events.ts';
 import { reporterEvent } from '../roster/loss.ts';
-import { tenantOfRealm, tenantRealm, tokenRealm } from '../roster/realm.ts';
+import { tenantOfRealm } from '../roster/realm.ts';
 import type { KnownAgents, RosterSite } from '../roster/survey.ts';
 import { supports } from '../store/formats.ts';
 import type { DomainEvent } from '../store/reducers.ts';

@@ -35,9 +35,11 @@ export class RepeatedRows {
     const place = describePlace(this.#rows.placeOf(allocations.lineOf(first)));
     const reason = `it repeats ${place}${added.length === 0 ? '' : `, which gets its ${added.join(', ')}`}`;
     const note = { list: 'allocations', line: allocations.lineOf(index) } as const;
-    if (seconds.has(index))
+    if (seconds.has(index)) {
       changed.push({ ...note, reason: `without its second address ${addressOf(row)}: ${reason}` });
-    else leftOut.push({ ...note, reason });
+    } else {
+      leftOut.push({ ...note, reason });
+    }
     return true;
   }
 

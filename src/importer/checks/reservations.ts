@@ -36,10 +36,13 @@ export async function planReservations(
   const wanted: InNetwork[] = [];
   for (const each of unused) {
     const { network, text } = each;
-    if (!network) notes.leaveOut(each, `if you need this network, run ippool network add ${text}`);
-    else if (isToReserve(rows, each, options.reserve)) wanted.push({ ...each, network });
-    else if (!rows.dynamicRanges.has(each.mention))
+    if (!network) {
+      notes.leaveOut(each, `if you need this network, run ippool network add ${text}`);
+    } else if (isToReserve(rows, each, options.reserve)) {
+      wanted.push({ ...each, network });
+    } else if (!rows.dynamicRanges.has(each.mention)) {
       notes.leaveOut(each, gatewayAdviceOf(each, network) ?? reserveAdviceOf(text, network));
+    }
   }
 
   const planned = new Map<number, InNetwork>();

@@ -2,11 +2,12 @@ import { parseRange, type Range } from '../../base/net/range.ts';
 import { mentionsIn } from './mentions.ts';
 import { completed, withoutPadding } from './spelling.ts';
 
-const PORT = /(?<=\.\d{1,3}|\]):\d+/g;
+const PORT: Readonly<RegExp> = /(?<=\.\d{1,3}|\]):\d+/g;
 /** A range in brackets or braces: `10.0.1.[2:6]`, `10.0.1.[2-6]`, `10.0.1.{2..6}`, or `fd00::[a:f]`. */
-const PATTERN = /(?<=[.:])[[{]([\da-f]{1,4})(?:[:-]|\.\.)([\da-f]{1,4})[\]}]/gi;
+const PATTERN: Readonly<RegExp> = /(?<=[.:])[[{]([\da-f]{1,4})(?:[:-]|\.\.)([\da-f]{1,4})[\]}]/gi;
 /** An IPv4 address and the last numbers of further ones, as in `10.0.1.4, 5 & .6`. A single number after a slash is a prefix length. */
-const LIST = /((?:\d{1,3}\.){3}\d{1,3})(?!\/\d+(?![\d/]))((?: ?(?:[,;&+/]|and|or|und) ?\.?\d{1,3}(?![\w.]))+)/gi;
+const LIST: Readonly<RegExp> =
+  /((?:\d{1,3}\.){3}\d{1,3})(?!\/\d+(?![\d/]))((?: ?(?:[,;&+/]|and|or|und) ?\.?\d{1,3}(?![\w.]))+)/gi;
 
 /** Returns the addresses that can still be made out in a cell that should have one address or range, but cannot be read. */
 export function rangesInUnreadCell(cell: string): Range[] {

@@ -12,7 +12,7 @@ import { decryptWithKey, encryptWithNewKey } from '../../base/process/encryption
 /** Browsers accept a cookie with this prefix from this host only, and over https only (RFC 6265bis, section 4.1.3.2). */
 const SESSION = '__Host-ippool';
 /** Matches the value of each port's session cookie. */
-const SESSION_VALUES = new RegExp(`(?<=(?:^|; )${SESSION}(?:-\\d+)?=)[^;]+`, 'g');
+const SESSION_VALUES: Readonly<RegExp> = new RegExp(`(?<=(?:^|; )${SESSION}(?:-\\d+)?=)[^;]+`, 'g');
 /** Limits the decryptions that one request can cause. */
 const MAX_SESSIONS = 32;
 /** Browsers silently ignore a larger cookie. */

@@ -81,8 +81,9 @@ describe('ippool import of static hosts', () => {
       assert.deepEqual(await site.added('gateway'), ['10.7.0.0/24 10.7.0.1']);
       const held = ['10.7.0.10 fir 52:54:00:00:07:0a', '10.7.0.11 oak 52:54:00:00:07:0b'];
       assert.deepEqual(await site.held('vm_id', 'hostname', 'mac'), held);
-      for (const save of Object.values(SAVED))
+      for (const save of Object.values(SAVED)) {
         assert.match(await site.import(save(text)), / 0 allocations \([34] already there/);
+      }
       await site.import(text, '--map', 'name=vm_id');
       assert.equal((await site.run('allocate', '--vm', 'oak', '-c', '10.7.0.0/24', '-q')).stdout, '10.7.0.11\n');
     });

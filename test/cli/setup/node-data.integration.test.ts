@@ -26,7 +26,8 @@ import { freePorts } from '../../support/programs/etcd.ts';
 import { eventually, until } from '../../support/until.ts';
 
 const NODES = [1, 2, 3];
-const [ROOT, LEAVER] = [newSecret(), newSecret()];
+const ROOT = newSecret();
+const LEAVER = newSecret();
 
 describe('a recovery on a node', { skip: missingEtcd() }, () => {
   const folder = evidenceFolder('ippool-node-data-');

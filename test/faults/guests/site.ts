@@ -145,8 +145,9 @@ export class Site {
     assert.deepEqual(shared, [], 'two guests or NICs share an address');
 
     const recorded: string[] = [];
-    for await (const { vrf, ip, vm_id } of this.#service.client.allocations.list())
+    for await (const { vrf, ip, vm_id } of this.#service.client.allocations.list()) {
       recorded.push(`${vrf} ${ip} ${vm_id}`);
+    }
 
     const expected = used.map((pair) => pair.join(' '));
     const lost = expected.filter((each) => !recorded.includes(each));

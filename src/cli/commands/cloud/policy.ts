@@ -93,7 +93,8 @@ const policySet: Command = {
     const { operand: name = '' } = input;
     const { proposals } = await client();
     const known = input.on('only') ? undefined : (await proposals.policies()).find((each) => each.name === name);
-    const { may_delete = [], ...rest }: Policy = { ...known, ...facts, name };
+    const merged: Policy = { ...known, ...facts, name };
+    const { may_delete = [], ...rest } = merged;
     const policy = await proposals.setPolicy({ ...rest, ...(may_delete.length > 0 && { may_delete }) });
     await out.value(policy, `Policy ${policy.name} set successfully`, keptFacts(known, facts));
     return 0;

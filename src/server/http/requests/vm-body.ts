@@ -1,6 +1,5 @@
-import type { Static } from 'typebox';
 import { invalid, macField } from '../../../api/validation/fields.ts';
-import type { VmChange, VmRequest } from '../../../api/schemas/vms.ts';
+import type { VmChange, VmRequest, VmRequestBody } from '../../../api/schemas/vms.ts';
 import type { Declaration, DeclaredNic } from '../../../features/hypervisors/vms/declaration.ts';
 import type { Amendment } from '../../../features/hypervisors/vms/amendment.ts';
 import type { NamesChange } from '../../../features/hypervisors/vms/names.ts';
@@ -8,7 +7,7 @@ import type { VmReference } from '../../../features/hypervisors/vms/vm.ts';
 import { hostReportOf } from './allocation-body.ts';
 
 /** Converts the body of a PUT. @throws PoolError `invalid_request` */
-export function declarationOf(reference: VmReference, body: Static<typeof VmRequest>): Declaration | Amendment {
+export function declarationOf(reference: VmReference, body: VmRequestBody): Declaration | Amendment {
   const nics = nicsOf(body);
   if (body.force && !body.host) throw invalid('force', 'it requires host: name the host that takes over the VM');
 
@@ -30,7 +29,7 @@ export function namesOf({ aliases, alias_changes, ptr }: VmChange): NamesChange 
   return { aliases, aliasChanges: alias_changes, ptr };
 }
 
-function nicsOf({ nics, nic_changes }: Static<typeof VmRequest>) {
+function nicsOf({ nics, nic_changes }: VmRequestBody) {
   if (nics && nic_changes) throw invalid('nic_changes', 'it cannot be combined with nics, which lists all NICs');
   if (nics) {
     const declared = nics.map((nic, index) => ({ ...detailsOf(nic, `nics[${index}]`), name: nic.name }));

@@ -76,8 +76,9 @@ export function allocate(model: Model, request: Request): Allocation {
 /** The addresses that follow another to its new host are no longer missing. The model does not know which are a namesake's. */
 function takeAlong(model: Model, moved: Allocation): void {
   for (const each of allocationsOf(model, moved.vm_id!)) {
-    if (each.missingSince !== undefined && model.anyOf(['stays', 'follows']) === 'follows')
+    if (each.missingSince !== undefined && model.anyOf(['stays', 'follows']) === 'follows') {
       each.missingSince = undefined;
+    }
   }
 }
 
@@ -223,8 +224,9 @@ function rename(model: Model, vm: string, parts: readonly Request[], matches: Ma
     const isNew =
       !all.some((each) => isOf(part, each)) && !parts.some((other) => other.nic === part.nic && matches.has(other));
     const former = networkOf(model, part.network).allocations.find((each) => {
-      if (!all.includes(each) || each.position === undefined || each.floating || each.cni || (part.mac && each.mac))
+      if (!all.includes(each) || each.position === undefined || each.floating || each.cni || (part.mac && each.mac)) {
         return false;
+      }
       const keeper = parts.find((other) => isOf(other, each) || matches.get(other)?.nic === each.nic);
       return keeper ? keeper.nic === part.nic : isNew;
     });

@@ -198,8 +198,9 @@ function roomOfRegion(survey: Survey, { strangers }: RoomContext, pool: NetworkP
     if ((onRequest ?? network.freeSpace).has(offset)) {
       free--;
       // Static addresses already count as allocated.
-      if (obstacle !== 'static_addresses' && obstacle !== 'server')
+      if (obstacle !== 'static_addresses' && obstacle !== 'server') {
         keptFree[obstacle] = (keptFree[obstacle] ?? 0n) + 1n;
+      }
     } else if (network.released?.at(offset) && spanAt(network.requestable.spans, offset)) {
       cooling--;
     } else {
