@@ -149,7 +149,9 @@ export class Site {
 
   /** Deletes the definition that a migration has left on a VM's former host. That must free nothing. */
   async destroyCopy(vm: Vm, host: string): Promise<void> {
-    assert.equal((await this.#run(host, ['destroy', vm.id])).code, 0);
+    // Without a response, the hook can leave no marker, so it fails during the wait.
+    const { code, lines } = await this.#run(host, ['destroy', vm.id]);
+    if (code !== 0) assert.match(lines.at(-1), /must be repeated/);
     vm.printed.delete(host);
     const last = this.service.events.findLast((event) => this.find(event.vm_id) === vm && event.ip === vm.ip);
     assert.notEqual(
