@@ -135,7 +135,11 @@ export class Run {
     const had = ipsOf(guest);
     const isNew = had.length === 0;
     const what = isNew ? 'create' : segment === 'lan6' ? 'add IPv6' : 'add a NIC';
-    const add = this.#choose(what, guest, ADDITIONS, nic.name === '' ? [] : ['POST /ip/allocate']);
+    // Exception: a call with neither a name nor a MAC means the first declared NIC in its network, so only a declaration can mean another.
+    const isAmbiguous = nic.name === '' && nic.mac === undefined && guest.nics.some(({ ips }) => ips.has(segment));
+    const add = isAmbiguous
+      ? ADDITIONS['PUT /vms']
+      : this.#choose(what, guest, ADDITIONS, nic.name === '' ? [] : ['POST /ip/allocate']);
 
     const { name: network, prefix } = guest.realm.networks[segment];
     // A host's token starts only the VMs that are recorded for its host.
