@@ -7,8 +7,11 @@ import { documentOf } from './document.ts';
 
 type Method = 'get' | 'post' | 'put' | 'patch' | 'delete';
 
+/** These change nothing, and accept any parameter, because monitors add their own. */
+const PROBES = ['/metrics', '/api/v1/health', '/api/v1/openapi.json', '/livez', '/readyz', '/healthz'];
+
 describe('dry_run', () => {
-  it('no API operation silently ignores dry_run: each one documents it or refuses it, in the query and in the body', async () => {
+  it('each API operation but the probes documents or refuses dry_run in the query, and each change also in the body', async () => {
     const { api, handler } = await startSite({ cluster: {} as Cluster }); // for its routes, whose handlers are never reached
     const { paths } = await documentOf(handler);
     const ignoring: string[] = [];
@@ -25,7 +28,7 @@ describe('dry_run', () => {
             ? undefined
             : () => api[method as Method](`${path}?dry_run=true`),
           body:
-            'dry_run' in (schema?.properties ?? {})
+            method === 'get' || 'dry_run' in (schema?.properties ?? {})
               ? undefined
               : () => api[method as Method](path).send({ dry_run: true }),
         };
@@ -46,7 +49,7 @@ describe('dry_run', () => {
         }
       }
     }
-    assert.deepEqual(ignoring, []);
+    assert.deepEqual(ignoring.sort(), PROBES.map((path) => `get ${path} (query)`).sort());
     assert.ok(tried > 200, `only ${tried} requests were tried`);
   });
 });
