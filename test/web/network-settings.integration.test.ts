@@ -55,7 +55,8 @@ describe('the form of a network', () => {
     await press('Edit');
     await preview();
     // A change accepts only the current kind and VRF. The others are options of the request, not settings.
-    const options = ['dry_run', 'keep_allocations', 'label_changes'];
+    const itemChanges = ['label_changes', 'tag_changes', 'excluded_changes', 'route_changes', 'fixed_mac_changes'];
+    const options = ['dry_run', 'keep_allocations', ...itemChanges];
     assert.deepEqual(await namesIn(page), settingsIn(NetworkChange, 'kind', 'vrf', ...options));
   });
 
