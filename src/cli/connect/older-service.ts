@@ -7,8 +7,9 @@ import { ApiError } from '../../client/errors.ts';
 /** The fields that such a service refuses, or in an allocation ignores. */
 const CHANGES = /^(?:nic|tag|alias|excluded|route|fixed_mac)_changes$/;
 
+/** Of the earlier releases, only 1.2.0 is supported beside this one. */
 export async function isOlderService(client: Client): Promise<boolean> {
-  return (await client.health()).version.startsWith('1.');
+  return (await client.health()).version === '1.2.0';
 }
 
 /** @throws PoolError `usage` if the error only means that the service is too old */

@@ -150,7 +150,10 @@ describe('the own token of a hypervisor', () => {
     ]) {
       const { status, text } = await allocate('a', body);
       assert.equal(status, 409, text);
-      assert.doesNotMatch(text.replace(`vm move ${body.vm_id} `, ''), /vm-b|"b"| b\b/);
+      assert.doesNotMatch(
+        text.replace(`vm move ${body.vm_id} `, '').replace(`migrate-begin ${body.vm_id}.`, ''),
+        /vm-b|"b"| b\b/,
+      );
     }
     assert.equal((await send('a', 'post', '/ip/allocate', { vm_id: 'vm-b' })).status, 409);
     assert.equal((await allocate('a', { vm_id: 'x', host: 'b' })).status, 403);
