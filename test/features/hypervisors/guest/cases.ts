@@ -78,6 +78,7 @@ export const CASES: readonly Case[] = [
       hop: {
         cidr: '203.0.113.4/30',
         gateway: null,
+        excluded: ['203.0.113.6'],
         routes: ['0.0.0.0/0', '10.8.0.0/16'].map((to) => ({ to, via: '198.51.100.254' })),
       },
     },
