@@ -2,7 +2,6 @@ import { mapStepwise } from '../../../base/collections/steps.ts';
 import { nextSlice, TimeSlicer } from '../../../base/timing/time-slicer.ts';
 import type { Delivered } from '../delivered.ts';
 import type { ReducersSnapshot } from '../reducers.ts';
-import { FastEncoder } from '../journal/codec/fast-encode.ts';
 import { seal } from '../journal/codec/format.ts';
 import { type BackupHead, headLine } from './format.ts';
 
@@ -30,10 +29,9 @@ export async function* backupLines({ snapshot, history, ...head }: BackupSource)
 
   yield line(open(headLine({ ...head, families: snapshot.families })));
   try {
-    const encoder = new FastEncoder();
     const state = new List('state');
     for (const event of snapshot.events) {
-      state.add(encoder.encode(event), 1);
+      state.add(JSON.stringify(event), 1);
       if (!state.isFull) continue;
       yield line(state.take());
       await nextSlice();
@@ -43,7 +41,7 @@ export async function* backupLines({ snapshot, history, ...head }: BackupSource)
     const past = new List('history');
     for await (const { position, events } of history ?? []) {
       if (position > head.position) break;
-      const texts = await new TimeSlicer().run(mapStepwise(events, ENCODE, (event) => encoder.encode(event)));
+      const texts = await new TimeSlicer().run(mapStepwise(events, ENCODE, (event) => JSON.stringify(event)));
       past.add(`[${JSON.stringify(position)},[${texts.join()}]]`, events.length);
       if (!past.isFull) continue;
       yield line(past.take());

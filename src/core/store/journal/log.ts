@@ -7,7 +7,6 @@ import type { DomainEvent } from '../reducers.ts';
 import { AppendFile } from './file.ts';
 import { ioError, journalName, publish } from './folder.ts';
 import { type EncodedCommit, type EncodedLines, sealCommit } from './codec/encoded-commit.ts';
-import { FastEncoder } from './codec/fast-encode.ts';
 import { encodeHeader, encodeRecord } from './codec/format.ts';
 import { Indexer } from '../history-index/history-index.ts';
 import { BlockIndex } from '../history-index/block-index.ts';
@@ -40,7 +39,6 @@ export function isFull(error: unknown): boolean {
 /** The current journal: its file, and the number and crc of its last record. */
 export class JournalLog {
   readonly #file: AppendFile;
-  readonly #encoder = new FastEncoder();
   /** Number of the last record before this file. */
   readonly base: number;
   #seq: number;
@@ -241,7 +239,7 @@ export class JournalLog {
 
       let left = events.length;
       for (const event of events) {
-        const sealed = encodeRecord(++seq, event, --left > 0, g, crc, this.#encoder);
+        const sealed = encodeRecord(++seq, event, --left > 0, g, crc);
         lines += sealed.line;
         crc = sealed.crc;
         if ((seq - this.#seq) % SLICE === 0) yield take();

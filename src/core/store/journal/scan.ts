@@ -5,12 +5,10 @@ import {
   isRecord,
   type JournalHeader,
   type JournalRecord,
-  SEAL_LENGTH,
   seqBefore,
   unseal,
 } from './codec/format.ts';
 import { type FileLine, readLineBlocks } from './codec/lines.ts';
-import { FastDecoder } from './codec/fast-decode.ts';
 
 /*
  * Reads a journal and distinguishes a torn tail from damage.
@@ -83,7 +81,6 @@ export async function scanJournal(
 class Scan {
   readonly #file: string;
   readonly #sink: ScanSink;
-  readonly #decoder = new FastDecoder();
   #begun = false;
   /** The records of an incomplete commit, and where it begins. */
   #open: JournalRecord[] = [];
@@ -111,8 +108,8 @@ class Scan {
       return;
     }
 
-    const sealed = this.#unseal(line);
-    const record = line.terminated ? sealed?.record : undefined;
+    const sealed = unseal(line.bytes);
+    const record = sealed && line.terminated && isRecord(sealed.value) ? sealed.value : undefined;
     if (this.#suspect) {
       if (!record || (this.#suspect.torn && record.g <= this.#suspect.offset)) return; // inside the batch that may be torn
       this.#sink.damage(this.#suspect);
@@ -139,13 +136,6 @@ class Scan {
     this.#chain = sealed.crc;
     this.#crc = sealed.crc;
     this.#record(record, line);
-  }
-
-  #unseal(line: FileLine): { record: JournalRecord | undefined; body: Buffer; crc: number } | undefined {
-    const fast = this.#decoder.record(line);
-    if (fast) return { ...fast, body: line.bytes.subarray(0, -SEAL_LENGTH) };
-    const sealed = unseal(line.bytes);
-    return sealed && { ...sealed, record: isRecord(sealed.value) ? sealed.value : undefined };
   }
 
   finish(): ScanEnd {

@@ -8,8 +8,6 @@ import { corruptError, FORMAT_VERSION, newerJournalError } from './codec/format.
 import { REPLACING } from './file.ts';
 import { ioError, publish, snapshotName } from './folder.ts';
 import { type FileLine, readLineBlocks } from './codec/lines.ts';
-import { FastDecoder } from './codec/fast-decode.ts';
-import { FastEncoder } from './codec/fast-encode.ts';
 
 /*
  * A snapshot is one JSON document with one event per line, so that it can be written and read in slices, and by jq:
@@ -70,7 +68,6 @@ export async function writeSnapshot(
   const handle = await open(temporary, REPLACING, 0o600);
   try {
     const out = new SnapshotFile(handle, temporary);
-    const encoder = new FastEncoder();
 
     const head = {
       v: FORMAT_VERSION,
@@ -86,7 +83,7 @@ export async function writeSnapshot(
     let count = 0;
     let began = pace?.now();
     for (const event of events) {
-      out.text += `${count++ === 0 ? '\n' : ',\n'}${encoder.encode(event)}`;
+      out.text += `${count++ === 0 ? '\n' : ',\n'}${JSON.stringify(event)}`;
       const isFull = out.text.length >= WRITE_CHARACTERS;
       const isSliceOver = isFull || (count % CLOCK_INTERVAL === 0 && pace?.now() !== began);
       if (!isSliceOver) continue;
@@ -155,13 +152,12 @@ export async function readSnapshot(
   const { head, end, count, size } = await verifyChecksum(path, file);
   sink.requireKnown(head.families);
 
-  const decoder = new FastDecoder();
   let events = 0;
   for await (const block of readLineBlocks(path)) {
     for (const line of block) {
       const { offset } = line;
       if (offset === 0 || offset >= end) continue;
-      const value = eventOf(line, decoder);
+      const value = eventOf(line);
       if (!value) throw corruptError(file, offset, 'form', `event ${events + 1} cannot be read`);
       const violation = sink.admit(value);
       if (violation !== undefined) throw corruptError(file, offset, 'event', violation);
@@ -184,9 +180,7 @@ export async function isCorrected(path: string): Promise<boolean> {
   return false;
 }
 
-function eventOf(line: FileLine, decoder: FastDecoder): DomainEvent | undefined {
-  const fast = decoder.event(line);
-  if (fast) return fast;
+function eventOf(line: FileLine): DomainEvent | undefined {
   const text = line.bytes.toString('utf8');
   const value = parse(text.endsWith(',') ? text.slice(0, -1) : text);
   return typeof value?.type === 'string' ? (value as unknown as DomainEvent) : undefined;

@@ -4,7 +4,6 @@ import { TokenTable } from '../../../../src/core/access/token-table.ts';
 import type { NewToken } from '../../../../src/api/schemas/tokens.ts';
 import { anonymous } from '../../../../src/server/http/access.ts';
 import { AddressSpace } from '../../../../src/core/pool/address-space.ts';
-import { FastDecoder } from '../../../../src/core/store/journal/codec/fast-decode.ts';
 import type { Store } from '../../../../src/core/store/store.ts';
 import { Place } from '../../../core/store/journal/place.ts';
 import { MemoryEngine } from '../../../features/cluster/log/memory-engine.ts';
@@ -24,22 +23,15 @@ const STORES: Readonly<Record<string, (t: TestContext, reducers: Families) => Pr
 /** How many characters are parsed meanwhile: records, and what says which of them have to be. */
 async function parsedBy(work: () => Promise<unknown>): Promise<number> {
   const { parse } = JSON;
-  const { record } = FastDecoder.prototype;
   let length = 0;
   JSON.parse = (text: string, ...rest) => {
     length += text.length;
     return parse(text, ...rest) as unknown;
   };
-  FastDecoder.prototype.record = function (line) {
-    const decoded = record.call(this, line);
-    if (decoded) length += line.bytes.length;
-    return decoded;
-  };
   try {
     await work();
   } finally {
     JSON.parse = parse;
-    FastDecoder.prototype.record = record;
   }
   return length;
 }

@@ -1,7 +1,6 @@
 import { crc32 } from 'node:zlib';
 import type { Steps } from '../../../../base/collections/steps.ts';
 import type { DomainEvent } from '../../reducers.ts';
-import { FastEncoder } from './fast-encode.ts';
 import { recordHead, recordTail, SEAL_LENGTH, sealOf } from './format.ts';
 
 /** The number of events in one piece. Adding their checksums takes a few milliseconds. */
@@ -30,14 +29,13 @@ export interface EncodedLines {
 export type EncodedCommit = readonly Piece[];
 
 export function* encodeCommit(events: readonly DomainEvent[]): Steps<EncodedCommit> {
-  const encoder = new FastEncoder();
   const pieces: Piece[] = [];
   for (let first = 0; first < events.length; first += PIECE) {
     const ends: number[] = [];
     let text = '';
     let end = 0;
     for (const event of events.slice(first, first + PIECE)) {
-      const json = encoder.encode(event);
+      const json = JSON.stringify(event);
       end += Buffer.byteLength(json);
       ends.push(end);
       text += json;

@@ -3,7 +3,6 @@ import { hex32 } from '../../../../base/net/hex.ts';
 import { PoolError } from '../../../../base/errors.ts';
 import { NEWEST } from '../../formats.ts';
 import type { DomainEvent } from '../../reducers.ts';
-import { FastEncoder } from './fast-encode.ts';
 
 // Node.js 21.0 to 22.1 can run a client, but lack `zlib.crc32`. Fail here, before such a version tries to read a journal.
 if (typeof crc32 !== 'function') {
@@ -87,17 +86,9 @@ export function encodeHeader(base: number, prev: number, created: string): { lin
  * Encodes one record as a sealed line.
  *
  * @param more whether the next record belongs to the same commit
- * @param encoder pass the encoder of the previous records, to reuse its cached strings
  */
-export function encodeRecord(
-  seq: number,
-  event: DomainEvent,
-  more: boolean,
-  g: number,
-  chain: number,
-  encoder = new FastEncoder(),
-) {
-  return seal(recordHead(seq) + encoder.encode(event) + recordTail(more, g), chain);
+export function encodeRecord(seq: number, event: DomainEvent, more: boolean, g: number, chain: number) {
+  return seal(recordHead(seq) + JSON.stringify(event) + recordTail(more, g), chain);
 }
 
 /** Returns the text of a record's line before the event. */

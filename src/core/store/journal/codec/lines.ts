@@ -1,4 +1,3 @@
-import { isAscii } from 'node:buffer';
 import { type FileHandle, open } from 'node:fs/promises';
 
 const NEWLINE = 0x0a;
@@ -6,23 +5,15 @@ const NEWLINE = 0x0a;
 const CHUNK = 64 * 1024;
 
 /** Consecutive lines of a file. All are complete, except for a last line of the file without a newline. */
-export class LineBlock {
+class LineBlock {
   /** The byte offset of the block in the file. */
   readonly offset: number;
   /** The block's bytes, including newlines. The buffer is reused once the next block is requested. */
   readonly bytes: Buffer;
-  /** The cached result of `text`, or null if it has not been decoded yet. */
-  #text: string | undefined | null = null;
 
   constructor(offset: number, bytes: Buffer) {
     this.offset = offset;
     this.bytes = bytes;
-  }
-
-  /** The block as a string if it is all ASCII, so that byte offsets equal character offsets. Otherwise undefined. */
-  get text(): string | undefined {
-    if (this.#text === null) this.#text = isAscii(this.bytes) ? this.bytes.toString('latin1') : undefined;
-    return this.#text;
   }
 
   *[Symbol.iterator](): Generator<FileLine, void, void> {

@@ -1,8 +1,6 @@
 import type { FileHandle } from 'node:fs/promises';
 import { nextSlice } from '../../../../base/timing/time-slicer.ts';
-import { FastDecoder } from '../codec/fast-decode.ts';
 import { isRecord, type JournalRecord, unseal } from '../codec/format.ts';
-import { FileLine, LineBlock } from '../codec/lines.ts';
 
 const NEWLINE = 0x0a;
 const WINDOW = 8 * 1024;
@@ -25,23 +23,10 @@ export interface Backwards {
   readonly chunk: number;
 }
 
-/**
- * Parses the record in a line, or returns undefined if it is unreadable. JSON.parse is the last resort: it interns short strings, such as
- * addresses, in V8's string table, and in a long history rebuilding that table blocks the event loop for hundreds of milliseconds.
- */
-export function parseJournalRecord(line: FileLine, decoder: FastDecoder): JournalRecord | undefined {
-  const fast = decoder.record(line)?.record;
-  if (fast) return fast;
-  const value = unseal(line.bytes)?.value;
+/** Parses the record in a line, or returns undefined if it is unreadable. */
+export function recordIn(line: Buffer): JournalRecord | undefined {
+  const value = unseal(line)?.value;
   return value && isRecord(value) ? value : undefined;
-}
-
-/**
- * Like {@link parseJournalRecord}. The line gets a block of its own, because a record's strings keep the text of their whole block in
- * memory.
- */
-export function recordIn(line: Buffer, decoder: FastDecoder): JournalRecord | undefined {
-  return parseJournalRecord(new FileLine(new LineBlock(0, line), 0, line.length), decoder);
 }
 
 /** The records of a journal, newest first. Reads lazily; skips what cannot be read. */
@@ -53,7 +38,6 @@ export async function* recordsBackwards(
   let buffer = Buffer.allocUnsafe(Math.min(chunk, end - begin) + WINDOW);
   let rest = 0; // the number of carried-over bytes at the start of the buffer: the end of a line that begins earlier in the file
   let parsed = 0;
-  const decoder = new FastDecoder();
 
   for (let position = end; position > begin;) {
     const length = Math.min(chunk, position - begin);
@@ -70,7 +54,7 @@ export async function* recordsBackwards(
 
     for (const start of linesBackwards(data, first, needles)) {
       const lineEnd = data.indexOf(NEWLINE, start);
-      const record = lineEnd < 0 ? undefined : recordIn(data.subarray(start, lineEnd), decoder);
+      const record = lineEnd < 0 ? undefined : recordIn(data.subarray(start, lineEnd));
       if (++parsed % RECORDS_A_TURN === 0) await nextSlice();
       if (record) yield record;
     }

@@ -1,5 +1,4 @@
 import type { FileHandle } from 'node:fs/promises';
-import { FastDecoder } from '../codec/fast-decode.ts';
 import { type JournalRecord, seqBefore } from '../codec/format.ts';
 import { positionGoneError } from '../../position.ts';
 import { offsetOf, recordIn } from './file.ts';
@@ -83,7 +82,6 @@ async function* recordsForwards(
   end: number,
   types?: Types,
 ): AsyncGenerator<JournalRecord> {
-  const decoder = new FastDecoder();
   let rest = Buffer.alloc(0);
   for (let position = from; position < end;) {
     const chunk = Buffer.allocUnsafe(Math.min(CHUNK, end - position));
@@ -94,7 +92,7 @@ async function* recordsForwards(
     let start = 0;
     for (let line = data.indexOf(NEWLINE); line >= 0; line = data.indexOf(NEWLINE, start)) {
       const bytes = data.subarray(start, line);
-      const record = (types && outlineOf(bytes, types)) ?? recordIn(bytes, decoder);
+      const record = (types && outlineOf(bytes, types)) ?? recordIn(bytes);
       start = line + 1;
       if (record) yield record;
     }

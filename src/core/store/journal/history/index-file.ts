@@ -10,9 +10,8 @@ import { indexName, ioError, type Numbered, publish } from '../folder.ts';
 import { REPLACING } from '../file.ts';
 import { crcMatches, seal, unseal } from '../codec/format.ts';
 import { readFileLines } from '../codec/lines.ts';
-import { FastDecoder } from '../codec/fast-decode.ts';
 import { addEvent } from './byte-ranges.ts';
-import { parseJournalRecord } from './file.ts';
+import { recordIn } from './file.ts';
 
 /*
  * The index of a segment of the history, so that most searches need not open the segment. Lines of JSON, sealed like records:
@@ -172,7 +171,6 @@ export async function writeIndex(dir: string, index: SegmentIndex): Promise<void
 
 /** Makes an index without writing it. Skips unreadable lines: searches cannot read them either. */
 export async function indexOf({ path, seq }: Numbered, signal?: AbortSignal): Promise<SegmentIndex> {
-  const decoder = new FastDecoder();
   const indexer = new Indexer();
   const places = new BlockIndex();
   let commit: { readonly from: number; readonly events: DomainEvent[] } | undefined;
@@ -187,7 +185,7 @@ export async function indexOf({ path, seq }: Numbered, signal?: AbortSignal): Pr
     bytes = line.offset + line.size;
     if (line.offset === 0) created = Date.parse(String(unseal(line.bytes)?.value.created)) || 0;
 
-    const record = parseJournalRecord(line, decoder);
+    const record = recordIn(line.bytes);
     if (!record) continue;
     last_seq = record.seq;
     indexer.add(record.event);
