@@ -63,7 +63,7 @@ const API_ERRORS: Readonly<Record<Exclude<ErrorCode, keyof typeof LOCAL_ERRORS>,
   network_draining: 'The network is not `active`, so it provides no new addresses.',
   network_realized: "The network's cloud subnet cannot follow this change.",
   ambiguous_vrf:
-    'Several VRFs match: repeat the request with a `vrf` from `details.candidates`. Or the addresses of a VM belong to several tenants: see [Declarations](allocations.md#declarations).',
+    'Several VRFs match: repeat the request with a `vrf` from `details.candidates`. Or the addresses of a VM belong to several tenants or hosts: see [Declarations](allocations.md#declarations).',
   ambiguous_network:
     'The name or CIDR to purge matches several networks, including deleted ones: use an ID from `details.candidates`.',
   reservation_overlap: 'The range overlaps a reservation.',

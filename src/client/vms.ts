@@ -61,7 +61,7 @@ interface ChangeOptions extends DryRunOptions {
 interface DeleteOptions extends ChangeOptions {
   /** Release nothing if the VM runs on another host. */
   readonly host?: string | undefined;
-  /** Required to release addresses in several VRFs at once. */
+  /** Required to release addresses of several VRFs, tenants, or hosts at once. */
   readonly all_vrfs?: boolean | undefined;
 }
 

@@ -38,6 +38,19 @@ describe('ippool vm', () => {
     await output('vm', 'delete', 'web', '--ignore-not-found');
   });
 
+  it('"vm delete" refuses namesakes on two hosts, and the flags that it names work', async (t) => {
+    t.after(() => run('vm', 'delete', 'twin', '--all-vrfs'));
+    for (const host of ['hv1', 'hv2', 'hv3']) {
+      await output('allocate', '--vm', 'twin', '-n', 'six', '--nic', host, '--host', host);
+    }
+    assert.match((await run('vm', 'delete', 'twin')).stderr, /hv1, hv2, hv3[^]*--host[^]*--all-vrfs/);
+
+    await output('vm', 'delete', 'twin', '--host', 'hv1');
+    assert.match((await run('vm', 'delete', 'twin')).stderr, /hosts hv2, hv3/);
+    await output('vm', 'delete', 'twin', '--all-vrfs');
+    assert.notEqual((await run('vm', 'show', 'twin')).code, 0);
+  });
+
   it('"vm set --dry-run" with two --nic flags shows the addresses of both NICs without creating the VM', async () => {
     const nics = [
       '--nic',

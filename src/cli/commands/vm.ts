@@ -324,7 +324,7 @@ const vmDelete: Command = {
   flags: [
     { name: 'host', kind: 'text', help: 'Release nothing if the VM runs on another hypervisor' },
     VRF_FLAG,
-    { name: 'all-vrfs', kind: 'switch', help: 'Release addresses in several VRFs, or of several tenants, at once' },
+    { name: 'all-vrfs', kind: 'switch', help: 'Release addresses of several VRFs, tenants, or hosts at once' },
     IGNORE_FLAG,
   ],
   examples: ['vm delete web1'],

@@ -108,7 +108,9 @@ export function decideRequest(
   origin: Origin,
 ): Decision<AllocationResult> {
   const { pool, random, strangers } = core;
-  const request = scope ? withVmHost(core, scope, network, requested, origin.at) : requested;
+  const request = scope
+    ? withVmHost(core, scope, network, withSiblingHost(core, scope, network, requested), origin.at)
+    : requested;
   const strategy = strategyNamed(strategyIn(network, request.pool), random);
   const isAuto = mac !== undefined && request.attributes.mac === 'auto';
   const spec = isAuto ? { ...request, attributes: { ...request.attributes, mac } } : request;
@@ -120,6 +122,17 @@ export function decideRequest(
   const allocation = network.byOwner(request.owner);
   if (!allocation) throw new PoolError('internal', 'Nothing was decided for an owner without an allocation');
   return confirmingDecisionOf(network, allocation, events);
+}
+
+function withSiblingHost(
+  core: Core,
+  scope: Scope,
+  network: Network,
+  request: RequestedAllocation,
+): RequestedAllocation {
+  if (!request.siblings) return request;
+  const networkOf = (row: RequestedAllocation) => core.visibility.resolveNetwork(scope, row.network, row.vrf);
+  return { ...request, report: request.siblings.reportOf(core.realms, network, request, networkOf) };
 }
 
 /**

@@ -3,6 +3,7 @@ import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts
 import type { Network } from '../pool/network/network.ts';
 import type { LockKey } from '../engine/commit/inflight.ts';
 import type { Scope } from '../engine/scope/scope.ts';
+import type { SiblingRows } from '../engine/scope/vm-siblings.ts';
 
 /** The optional preferences of a request for one address. As in DHCP, a wish that cannot be granted never makes the request fail. */
 export interface Wishes {
@@ -50,6 +51,8 @@ export interface RequestedAllocation extends AllocationSpec, NetworkReference {
   readonly wishes?: Wishes | undefined;
   /** The networks to try when `network` is full. An owner keeps the address that it has in any. Only `allocateAll` reads this. */
   readonly otherNetworks?: readonly string[] | undefined;
+  /** The other rows of a bulk request, which may name the VM's host. */
+  readonly siblings?: SiblingRows<RequestedAllocation> | undefined;
 }
 
 /** A request, with the network that serves it: the named network, or the one to which a renumbering forwards the request. */

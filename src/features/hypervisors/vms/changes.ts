@@ -12,7 +12,7 @@ import { ownerLockKey } from '../../../core/engine/commit/inflight.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { amend, type Amendment } from './amendment.ts';
-import { isVmOnHost, type OneVm, placeOfVm, vmsAmong } from '../../../core/engine/scope/vm-identity.ts';
+import { hostsOfVm, isVmOnHost, type OneVm, placeOfVm, vmsAmong } from '../../../core/engine/scope/vm-identity.ts';
 import { type ChangeOptions, commitOnLatest } from './commit.ts';
 import type { Declaration, DeclaredNic } from './declaration.ts';
 import { DeclarationDraft } from './draft.ts';
@@ -44,7 +44,7 @@ interface Removal extends VmReference {
    * The caller's instance, such as a Terraform resource. If set, the VM is kept in every realm where another instance has declared it last.
    */
   readonly instance?: string | undefined;
-  /** Confirms that the allocations in several realms belong to one VM. */
+  /** Confirms that the allocations in several realms, or on several hosts, belong to one VM. */
   readonly allVrfs?: boolean | undefined;
 }
 
@@ -167,7 +167,10 @@ export class VmChanges {
       }
 
       const host = scope.host ?? removal.host;
-      const existing = host === undefined ? named : withoutNamesakes(vmsAmong(realms, named), host);
+      const vms = vmsAmong(realms, named);
+      if (host === undefined && !removal.allVrfs && vms.length > 1) throw severalHostsError(vmId, named);
+
+      const existing = host === undefined ? named : withoutNamesakes(vms, host);
       const releases = existing.map(({ network, allocation }) => decideHostRelease(network, allocation, host, origin));
       const refused = releases.filter(({ refusal }) => refusal !== undefined);
       const events = (refused.length > 0 ? refused : releases).flatMap((release) => release.events);
@@ -329,6 +332,13 @@ export function affectedOf(
     networks: [...new Set([...existing, ...slots].map(({ network }) => network))],
     owners: [...new Set(owners)],
   };
+}
+
+function severalHostsError(vm_id: string, all: readonly LocatedAllocation[]): PoolError {
+  const text =
+    `${vm_id} may be several VMs, because it has addresses on the hosts ${[...hostsOfVm(all)].sort().join(', ')}: ` +
+    'set host (--host) to delete only one. If it is one VM, set all_vrfs (--all-vrfs) to release all of them';
+  return new PoolError('ambiguous_vrf', text, { field: 'host', vm_id });
 }
 
 /** If one of these VMs is on a host, leaves out those on other hosts. */

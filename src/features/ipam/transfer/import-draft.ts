@@ -31,6 +31,7 @@ import { Rehearsal } from './rehearsal.ts';
 import { ownerLockKey, type LockKey } from '../../../core/engine/commit/inflight.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { withVmHost } from '../../../core/engine/scope/vm-host.ts';
+import type { SiblingRows } from '../../../core/engine/scope/vm-siblings.ts';
 import { onlyNetwork } from '../../../core/engine/wording/network-errors.ts';
 import { Visibility } from '../../../core/engine/scope/visibility.ts';
 import type { Core } from '../../../core/engine/core.ts';
@@ -62,6 +63,7 @@ export interface ImportDraftOptions extends Core {
   readonly origin: Origin;
   /** Earmarks addresses in existing networks, so that later rows do not get them. Without it, a {@link Rehearsal} does that. */
   readonly earmark: Earmark | undefined;
+  readonly siblings: SiblingRows<ImportedAllocation>;
 }
 
 /**
@@ -137,7 +139,7 @@ export class ImportDraft {
   }
 
   #allocate(row: ImportedAllocation): RowOutcome {
-    const { origin, random, earmark } = this.#options;
+    const { origin, random, earmark, realms, siblings } = this.#options;
     if (row.expires_at !== undefined && row.expires_at <= origin.at) return { leftOut: 'its lease has expired' };
 
     const { pool, network } = this.#networkOf(row);
@@ -157,8 +159,9 @@ export class ImportDraft {
     // address must stay so, because a lease cannot be removed again.
     const mayRenew = row.expires_at === undefined && current?.attributes.expires_at !== undefined;
     const lease = isNew || mayRenew ? {} : { expires_at: undefined, ttl: undefined };
+    const named = siblings.reportOf(realms, network, { ...row, owner }, (each) => this.#networkOf(each).network);
     // A linked VM may have migrated since the file was written, and its agents report where it runs.
-    const report = this.#isLinked(network, owner) ? undefined : row.report;
+    const report = this.#isLinked(network, owner) ? undefined : named;
     const { outsideRanges = true } = row;
     const inReservation = row.inReservation === true || isReservedByImport(network, row);
     const terms = { owner, isInUse, outsideRanges, inReservation, inExclusion: outsideRanges, report, ...lease };

@@ -10,7 +10,7 @@
 import { PoolError } from '../../../base/errors.ts';
 import type { Origin, PoolEvent } from '../../../core/pool/events/events.ts';
 import type { Decision, Earmark } from '../../../core/engine/commit/decision.ts';
-import { ImportDraft, type ImportRow, waitsForDemands } from './import-draft.ts';
+import { ImportDraft, type ImportedAllocation, type ImportRow, waitsForDemands } from './import-draft.ts';
 import type { ImportSummary } from './import-report.ts';
 import { asIncomplete } from '../../../core/engine/wording/incomplete.ts';
 import { ALL } from '../../../core/engine/commit/inflight.ts';
@@ -20,6 +20,7 @@ import type { ReplacedNetwork } from './restore-networks.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
 import type { Approvals } from '../../../core/engine/ports/approvals.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
+import { SiblingRows } from '../../../core/engine/scope/vm-siblings.ts';
 import { TimeSlicer } from '../../../base/timing/time-slicer.ts';
 import type { Core } from '../../../core/engine/core.ts';
 
@@ -63,6 +64,8 @@ interface Listed {
 interface Run<R> {
   readonly scope: Scope;
   readonly draftOf: (origin: Origin, earmark?: Earmark) => Draft<R>;
+  /** Is called for each row, before the first is decided. */
+  readonly note?: (row: R) => void;
   /** Whether a row is decided after the others. It is called once for each row, in order. */
   readonly mustWait?: (row: R) => boolean;
   /** The allocations with a MAC from all commits so far. */
@@ -90,9 +93,13 @@ export class Imports {
    * @throws PoolError `storage_full`, `store_unavailable`; `import_refused` if a cluster refuses a row while it commits part by part
    */
   import(scope: Scope, rows: Iterable<ImportRow>, dryRun: boolean): Promise<CompletedImport> {
+    const siblings = new SiblingRows<ImportedAllocation>();
+    const note = ({ list, row }: ImportRow) => {
+      if (list === 'allocations' && !(row instanceof PoolError)) siblings.add(row);
+    };
     const draftOf = (origin: Origin, earmark?: Earmark) =>
-      new ImportDraft({ ...this.#options, scope, origin, earmark });
-    return this.#run({ scope, draftOf, withMac: [], mustWait: waitsForDemands() }, rows, dryRun);
+      new ImportDraft({ ...this.#options, scope, origin, earmark, siblings });
+    return this.#run({ scope, draftOf, withMac: [], note, mustWait: waitsForDemands() }, rows, dryRun);
   }
 
   /** Restores the records of an export as they were. @throws PoolError as {@link import} */
@@ -110,6 +117,7 @@ export class Imports {
     const late: R[] = [];
     const slicer = new TimeSlicer(run.scope.isAbandoned);
     for (const row of all) {
+      run.note?.(row);
       const list = run.mustWait?.(row) ? late : early;
       list.push(row); // the iterator validates each row as it yields it
       if (slicer.isDue(costOf(row))) await slicer.pause();

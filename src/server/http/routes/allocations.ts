@@ -18,6 +18,7 @@ import { formatListPosition, parseListPosition } from '../../../core/allocations
 import type { AllocationListing, ListFilter } from '../../../core/allocations/listing.ts';
 import type { SightingUseCases } from '../../../features/hypervisors/sightings/use-cases.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
+import { SiblingRows } from '../../../core/engine/scope/vm-siblings.ts';
 import { TimeSlicer } from '../../../base/timing/time-slicer.ts';
 import type { Bulk } from '../../../core/allocations/bulk.ts';
 import type { HostLists } from '../../../core/host-lists/host-lists.ts';
@@ -167,7 +168,9 @@ export function allocationHandlers(
       const key = requestKeyOf(ctx);
       const scope = scopeOf(ctx);
       const keyAt = (index: number) => (key === undefined ? undefined : `${key} /${index}`);
-      const requests = convertAll(items, (item, index) => bulkRequestOf(item, keyAt(index)));
+      const converted = convertAll(items, (item, index) => bulkRequestOf(item, keyAt(index)));
+      const isPartlyHosted = items.some((item) => item.host) && items.some((item) => !item.host);
+      const requests = isPartlyHosted ? await withSiblings(converted) : converted;
 
       // The hook of 1.2.0 sends no offer before the first start on its host, and only this header tells it from other programs.
       const host = items[0]?.host;
@@ -357,6 +360,19 @@ function* convertAll<Item>(
       yield error;
     }
   }
+}
+
+/** Lets each request see the hosts that the others name. */
+function withSiblings(
+  requests: Iterable<RequestedAllocation | PoolError>,
+): Promise<(RequestedAllocation | PoolError)[]> {
+  const siblings = new SiblingRows<RequestedAllocation>();
+  const link = (request: RequestedAllocation | PoolError) => {
+    if (request instanceof PoolError) return request;
+    siblings.add(request);
+    return { ...request, siblings };
+  };
+  return new TimeSlicer().run(mapStepwise(requests, REQUEST, link));
 }
 
 function orThrow(request: RequestedAllocation | PoolError, index: number): RequestedAllocation {

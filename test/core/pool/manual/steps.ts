@@ -281,7 +281,7 @@ const vmDelete: StepMaker = (dice) => {
   const vm = dice.allocation()?.vm_id;
   if (!vm) return undefined;
   return {
-    route: `DELETE vms/${vm}`,
+    route: `DELETE vms/${vm}?all_vrfs=true`,
     predict: (model) => release(model, allocationsOf(model, vm)),
   };
 };

@@ -159,7 +159,7 @@ describe('an address that names no host', () => {
     await give(PLACED);
     await giveHostless();
     await give({ ...PLACED, nic: 'eth2', mac: '52:54:00:00:00:03', host: 'hv2' });
-    assert.equal((await remove('/vms/web')).status, 200);
+    assert.equal((await remove('/vms/web?all_vrfs=true')).status, 200);
     assert.deepEqual(holds().sort(), [
       [IP, 'web', 'hv1'],
       [SECOND, 'web', 'hv1', 'hv2'],

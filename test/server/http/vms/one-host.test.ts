@@ -70,6 +70,74 @@ describe('a new address of a VM', () => {
   });
 });
 
+describe('rows of one request', () => {
+  const WAYS: Record<string, (site: Site, rows: object[]) => PromiseLike<{ ok: boolean; text: string }>> = {
+    'a bulk request': (site, requests) => site.post('/allocations/bulk', { requests }),
+    'an atomic bulk request': (site, requests) => site.post('/allocations/bulk', { requests, atomic: true }),
+    'an import': (site, allocations) => site.post('/import', { allocations }),
+  };
+  for (const [way, send] of Object.entries(WAYS)) {
+    const placesAfter = async (site: Site, ...rows: object[]) => {
+      const complete = rows.map((row) => ({ network: 'lan', vm_id: 'web', ...row }));
+      const response = await send(site, complete);
+      assert.ok(response.ok, response.text);
+      return site.places();
+    };
+
+    it(`in ${way}, a new fixed address takes the host that an earlier or later row gives its VM`, async () => {
+      const site = await start();
+      const rows = [ETH1, { host: 'hv1' }, { nic: 'eth2' }, VIP, { network: 'other', nic: 'blue' }];
+      assert.deepEqual(await placesAfter(site, ...rows), { eth0: 'hv1', eth1: 'hv1', eth2: 'hv1', vip: '', blue: '' });
+
+      const moved = await placesAfter(site, { nic: 'eth3' }, { host: 'hv2' });
+      assert.deepEqual(moved, { eth0: 'hv2', eth1: 'hv2', eth2: 'hv2', eth3: 'hv2', vip: '', blue: '' });
+    });
+
+    it(`in ${way}, a row takes no host from rows that disagree, or from a floating address`, async () => {
+      const unclear = await placesAfter(await start(), { host: 'hv1' }, { ...ETH1, host: 'hv2' }, { nic: 'eth2' });
+      assert.deepEqual(unclear, { eth0: 'hv1', eth1: 'hv2', eth2: '' });
+      assert.deepEqual(await placesAfter(await start(), { ...VIP, host: 'hv1' }, ETH1), { vip: 'hv1', eth1: '' });
+    });
+  }
+
+  it('a row takes the host of a row in a network that the same import adds', async () => {
+    const { post, places } = await start();
+    const allocations = [
+      { vm_id: 'web', ip: '10.1.0.9' },
+      { vm_id: 'web', nic: 'eth1', ip: '10.4.0.9', host: 'hv1' },
+    ];
+    await post('/import', { networks: [{ cidr: '10.4.0.0/24' }], allocations });
+    assert.deepEqual(await places(), { eth0: 'hv1', eth1: 'hv1' });
+  });
+});
+
+describe('the deletion of a VM', () => {
+  it('of two namesakes on different hosts, it frees the one on its host, and both only with all_vrfs', async () => {
+    const { allocate, places, remove } = await start();
+    for (const fields of [{ host: 'hv1' }, { ...ETH1, host: 'hv2' }, { nic: 'eth2', host: 'hv3' }]) {
+      await allocate(fields);
+    }
+
+    const { body } = await remove('/vms/web').expect(409);
+    assert.match(JSON.stringify(body), /hosts hv1, hv2, hv3.*--host.*--all-vrfs/);
+    assert.deepEqual(await places(), { eth0: 'hv1', eth1: 'hv2', eth2: 'hv3' });
+    await remove('/vms/web?host=hv2').expect(200);
+    assert.deepEqual(await places(), { eth0: 'hv1', eth2: 'hv3' });
+    await remove('/vms/web?all_vrfs=true').expect(200);
+    assert.deepEqual(await places(), {});
+  });
+
+  it('it needs no host for a VM that migrates, has an address without a host, and a floating one elsewhere', async () => {
+    const { allocate, places, remove } = await start();
+    for (const fields of [ETH1, { host: 'hv1' }, { host: 'hv2', migrating: true }, { ...VIP, host: 'hv3' }]) {
+      await allocate(fields);
+    }
+
+    await remove('/vms/web').expect(200);
+    assert.deepEqual(await places(), {});
+  });
+});
+
 describe('the host of a VM', () => {
   it('a migration moves all fixed addresses, although its requests name only one', async () => {
     const { allocate, places, remove } = await start();
