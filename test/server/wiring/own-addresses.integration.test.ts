@@ -20,6 +20,9 @@ describe('a server whose machine has addresses in its network', { skip: missingH
   it("no VM gets one of the server's addresses, even if the network is otherwise full", async (t) => {
     const { host, allocate } = await start(t);
     assert.match(await host.run('ippool stats default --json'), /"first_available": ?"172\.16\.0\.3"/);
+    const free = await host.run('ippool list default --free --json');
+    assert.deepEqual(free.match(/(?<="range": ?")[^"]+/g), ['172.16.0.3', '172.16.0.5-172.16.0.6']);
+    assert.match(await host.run('ippool address 172.16.0.4 --json'), /the machine that runs ippool has it/);
 
     const given = [await allocate('--vm a'), await allocate('--vm b'), await allocate('--vm c')];
     assert.deepEqual(given, ['172.16.0.3', '172.16.0.5', '172.16.0.6']);

@@ -11,7 +11,7 @@ import {
 } from '../../../base/net/search-text.ts';
 import type { AddressSpace } from '../../../core/pool/address-space.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
-import type { Strangers } from '../../../core/pool/network/strangers.ts';
+import { serverOffsetsIn, type Strangers } from '../../../core/pool/network/strangers.ts';
 import { isUuid } from '../../../base/uuid.ts';
 import { predicateOf } from '../../../core/allocations/list-predicate.ts';
 import type { DeviceDirectory, UnrecordedDevice } from '../../../core/engine/ports/devices.ts';
@@ -123,8 +123,9 @@ export class AddressLister {
     const valueOf = VALUES[sort.replace('-', '') as Field];
     const slicer = new TimeSlicer(scope.isAbandoned);
 
-    const strangers = this.#strangers.isEmpty ? undefined : this.#strangers;
-    const candidates = await this.#candidatesIn(network, slicer);
+    const ofServer = serverOffsetsIn(network, this.#strangers);
+    const strangers = this.#strangers.isEmpty && ofServer.length === 0 ? undefined : this.#strangers;
+    const candidates = await this.#candidatesIn(network, ofServer, slicer);
     const deviceAt = (at: bigint) => (strangers && query.devices ? this.#devices.at(scope, network, at) : undefined);
     const devices: bigint[] = [];
     const typed = query.search?.texts[0] ?? query.text;
@@ -136,7 +137,8 @@ export class AddressLister {
       }
     }
 
-    const isSuspected = (at: bigint) => strangers?.findSuspected(network, { first: at, last: at }) !== undefined;
+    const isSuspected = (at: bigint) =>
+      ofServer.includes(at) || strangers?.findSuspected(network, { first: at, last: at }) !== undefined;
     const runsFrom = (first: bigint) =>
       ofVmsOnly(network, singlingOut(candidates, isSuspected, this.#find(scope, network, first, query, devices)));
     const quotasOf = this.#quotas.remaining(scope);
@@ -189,9 +191,9 @@ export class AddressLister {
     return [...found.values()].slice(0, limit);
   }
 
-  async #candidatesIn(network: Network, slicer: TimeSlicer): Promise<bigint[]> {
+  async #candidatesIn(network: Network, ofServer: readonly bigint[], slicer: TimeSlicer): Promise<bigint[]> {
     const candidatesIn = await slicer.run(this.#strangers.candidates());
-    return [...new Set(candidatesIn(network))].sort((a, b) => Number(a - b));
+    return [...new Set([...candidatesIn(network), ...ofServer])].sort((a, b) => Number(a - b));
   }
 
   /** Yields the runs that match the search of a query, starting at an offset. */

@@ -55,6 +55,7 @@ export function reportAddress(
     pin: `it is ${describePin(seesHosts(scope) ? strangers?.pins?.at(network, offset)[0] : undefined)}`,
     device: 'an unknown device uses it, so it is allocated only if requested explicitly',
     static_address: 'a guest has it as a static address',
+    server: 'the machine that runs ippool has it, so it is allocated only if requested explicitly',
     inactive: `the network is ${networkStatusOf(network.settings)} and allows no new allocations`,
     quota: `${quota?.kind === 'tenant' ? "the network's tenant" : 'the network or its pool'} has reached its quota`,
   };

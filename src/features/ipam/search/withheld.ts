@@ -2,7 +2,7 @@ import type { WithheldCause } from '../../../api/values/withheld.ts';
 import type { Span } from '../../../base/collections/span.ts';
 import type { FindQuotas, RemainingQuota } from '../../../core/pool/decide/choice/room.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
-import { strangerAt, type Strangers } from '../../../core/pool/network/strangers.ts';
+import { serverOffsetsIn, strangerAt, type Strangers } from '../../../core/pool/network/strangers.ts';
 
 /**
  * Returns why ippool would not choose free addresses for a new VM, or undefined if it would.
@@ -17,6 +17,7 @@ export function whyWithheld(
 ): WithheldCause | undefined {
   const stranger = span.first === span.last ? strangerAt(network, span.first, strangers) : undefined;
   if (stranger) return stranger;
+  if (span.first === span.last && serverOffsetsIn(network, strangers).includes(span.first)) return 'server';
   if (network.settings.drain) return 'inactive';
   return reachedQuotaAt(network, span.first, quotasOf) && 'quota';
 }
