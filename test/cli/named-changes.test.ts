@@ -122,6 +122,19 @@ describe('vm set', () => {
     }
   }
 
+  for (const [name, nics] of [
+    ['backup', [' 10.1.0.2', 'backup 10.1.0.3']],
+    ['eth1', [' 10.1.0.2', 'eth1 10.1.0.3']],
+    ['ens33', ['ens33 10.1.0.2']],
+  ] as const) {
+    it(`takes "--nic ${name}" for ${nics.length > 1 ? 'another NIC than' : 'the name of'} a hook's NIC`, async (t) => {
+      const { admin, run, nicsOf } = await start(t);
+      await admin.ip.allocate({ vm_id: 'web1' }, { network: 'office' });
+      await run(`vm set web1 --nic ${name},network=office`);
+      assert.deepEqual(await nicsOf('web1'), nics);
+    });
+  }
+
   it("adds IPv6 to a hook's NIC, and removes an undeclared NIC by its name", async (t) => {
     const { admin, run, nicsOf } = await start(t);
     await admin.ip.allocate({ vm_id: 'web1' }, { network: 'office' });

@@ -34,6 +34,11 @@ export function deviceNumberIn(name: string): number | undefined {
   return slot === undefined ? undefined : Number(slot) - 18;
 }
 
+/** Whether an operating system or a hypervisor may have chosen a name. Any other, such as `backup`, tells the NIC's purpose. */
+export function isDeviceName(name: string): boolean {
+  return /^(?:eth|en[opsx]|em|net|nic|vtnet|vmx|hn|xn)\D*\d|^ethernet$/i.test(name);
+}
+
 /** Whether a request without a NIC name may mean the NIC with this name. It never means a later device, such as `eth1`. */
 export function mayBeFirstNic(name: string): boolean {
   return name !== '' && !name.includes('#') && (deviceNumberIn(name) ?? 0) === 0;

@@ -6,7 +6,7 @@ import { attachmentKeysOf } from '../../../core/pool/allocation/attachment.ts';
 import { declaredPosition } from '../../../core/pool/allocation/declaration.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
-import { isFirstNicName, mayBeFirstNic, newNicName } from '../../../core/pool/owner/nic-name.ts';
+import { isDeviceName, isFirstNicName, mayBeFirstNic, newNicName } from '../../../core/pool/owner/nic-name.ts';
 import { byPosition } from '../../../core/pool/tree/network-order.ts';
 import type { Declaration, DeclaredNic } from './declaration.ts';
 import type { VmOptions } from './options.ts';
@@ -243,7 +243,7 @@ function declaredNicOf(
 
 /**
  * Whether a changed NIC cannot be a name for the addresses that a hook has left unnamed. If the first NIC then has at most one address in
- * each family, they are the first NIC's, and a later one such as `eth1` needs its own.
+ * each family, they are the first NIC's, and a later one such as `eth1` or `backup` needs its own.
  */
 function isAdditional({ before, change }: Entry, all: readonly VmNic[]): boolean {
   const name = change?.nic.name ?? before?.name ?? '';
@@ -252,7 +252,7 @@ function isAdditional({ before, change }: Entry, all: readonly VmNic[]): boolean
 
   const ofUnnamed = fixedAddressesOf(unnamed).map(({ network }) => network);
   const first = all.slice(0, all.indexOf(unnamed)).find((nic) => nic !== before);
-  const isLater = !mayBeFirstNic(name) || first !== undefined || isInAny(before, ofUnnamed);
+  const isLater = !mayBeFirstNic(name) || !isDeviceName(name) || first !== undefined || isInAny(before, ofUnnamed);
   const families = [...ofUnnamed, ...fixedAddressesOf(first).map(({ network }) => network)].map(
     ({ cidr }) => cidr.family,
   );
