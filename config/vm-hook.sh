@@ -486,6 +486,8 @@ start() {
   set -- "$@" --data-urlencode "vm_id=$id" --data-urlencode "hostname=$hostname" --data-urlencode "nic=${IPPOOL_NIC:-}" --data "migrating=$migrating&take_over=$take_over"
 
   open_vm "$id"
+  was_stopped=''
+  [ -z "$key" ] || [ ! -e "$key,.stop.pending" ] || was_stopped=true
   cancel_releases
   files=names
   while :; do
@@ -498,6 +500,7 @@ start() {
     files=none
     report 3 start "$@"
   fi
+  [ "$verdict" = ok ] || [ -z "$was_stopped" ] || true 2>/dev/null >"./$key,.stop.pending" || true
   finish
 }
 

@@ -90,6 +90,27 @@ describe('config/vm-hook.sh with one ID on two hosts', { skip: missingTools({ cu
     assert.match((await site.attempt('start 100', ON_HV2)).stderr, REFUSED);
   });
 
+  it('keeps the marker of a stop if the next start fails', async (t) => {
+    const { site, ip } = await startOnHv1(t);
+    site.handlers.release = site.handlers.start = (response) => response.writeHead(403).end();
+    await site.attempt('stop 100');
+    assert.equal((await site.attempt('start 100')).code, 1);
+
+    delete site.handlers.release;
+    delete site.handlers.start;
+    await site.hook('offer');
+    assert.equal(await site.hook('start 100', ON_HV2), ip);
+  });
+
+  it("never gives the unnamed NIC a declared NIC's address after a stop that releases", async (t) => {
+    const site = await makeSite(t);
+    const stops = { IPPOOL_RELEASE: 'stop' };
+    const ip = await site.hook('start 100', stops);
+    await site.client().vms.set('100', { nic_changes: { set: [{ name: 'eth1', networks: ['default'] }] } });
+    await site.hook('stop 100', stops);
+    assert.equal(await site.hook('start 100', stops), ip);
+  });
+
   it('keeps a declared address when a stop releases, also if that stop is repeated later', async (t) => {
     const site = await makeSite(t);
     const stops = { IPPOOL_RELEASE: 'stop' };

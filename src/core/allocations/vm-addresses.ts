@@ -158,9 +158,7 @@ export class VmAddresses {
       return { events: refused.flatMap(({ events }) => events), result: { freed: [], refusal: refused[0]?.refusal } };
     }
 
-    const granted = releases.filter(
-      ({ located }) => !isStop || declaredPosition(located.allocation.attributes) === undefined,
-    );
+    const granted = releases.filter(({ located }) => !isStop || !outlastsStop(located, vm));
     const freed = granted.map(({ located }) => located);
     const events = granted.flatMap((each) => each.events);
     if (isSelective && freed.length < vm.length) events.push(...this.#decideTwins(scope, freed, origin));
@@ -245,6 +243,15 @@ function matchingOf(vm: readonly LocatedAllocation[], release: VmRelease): reado
 
   for (const { allocation } of matching) requireLifetime(allocation, lifetime);
   return matching;
+}
+
+/**
+ * A stop spares what a user has declared. It also spares the unnamed NIC beside a declared one, because the next start would otherwise take
+ * the declared NIC for the unnamed one, and two NICs would have one address.
+ */
+function outlastsStop({ network, allocation }: LocatedAllocation, vm: OneVm): boolean {
+  const kin = allocation.nic === '' ? vm.filter((each) => each.network === network) : [{ allocation }];
+  return kin.some((each) => declaredPosition(each.allocation.attributes) !== undefined);
 }
 
 function vmNotFound(vm_id: string, home: Network | undefined): PoolError {
