@@ -6,14 +6,12 @@
  */
 import { TimeSlicer } from '../../base/timing/time-slicer.ts';
 import type { Core } from '../engine/core.ts';
-import { realmOf } from '../engine/scope/caller-realm.ts';
 import type { Scope } from '../engine/scope/scope.ts';
 import type { HostWait } from '../host-lists/host-wait.ts';
 import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
 import { isOnHost } from '../pool/decide/host.ts';
 import type { RosterDispute } from '../roster/events.ts';
-import { hasGuestOf } from '../roster/moved-guests.ts';
-import { areRelated } from '../roster/realm.ts';
+import { MovedGuests } from '../roster/moved-guests.ts';
 import { type HookFolder, NAME_COST, type SavedFile } from './folder.ts';
 import { recordOf } from './records.ts';
 
@@ -42,21 +40,13 @@ export function whereaboutsOf(
   host: string,
   records: readonly LocatedAllocation[],
 ): Whereabouts {
-  const { roster } = wait.site;
-  const own = realmOf(scope);
-  const lostAt = roster.lostAt(own) ?? -Infinity;
-  const old = records.filter(
-    ({ allocation }) => allocation.allocated_at <= lostAt && allocation.attributes.host === host,
-  );
+  const guests = new MovedGuests(wait.site.roster, scope, host);
+  const old = records.filter((record) => guests.isOld(record) && record.allocation.attributes.host === host);
   if (old.length === 0) return { is: 'here' };
 
-  const others = roster.reporters.filter(
-    ({ name, program, realm }) => name !== host && program === 'hook' && areRelated(realm, own),
-  );
-  const target = others.find((reporter) => old.some((record) => hasGuestOf(reporter, record)));
-  if (target) return { is: 'elsewhere', host: target.name };
+  const [target] = old.flatMap((record) => guests.hostOf(record) ?? []);
+  if (target !== undefined) return { is: 'elsewhere', host: target };
 
-  const isUnknown =
-    wait.unheardNames.some((name) => name !== host) || others.some(({ status }) => status === 'awaited');
+  const isUnknown = guests.awaited.length > 0 || wait.unheardNames.some((name) => name !== host);
   return { is: isUnknown ? 'unknown' : 'here' };
 }

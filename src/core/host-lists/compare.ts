@@ -1,13 +1,11 @@
 // Step 3: compares a list with the allocations that it covers. It changes nothing in the pool.
 import { TimeSlicer } from '../../base/timing/time-slicer.ts';
 import { foldVm } from '../../base/uuid.ts';
-import { realmOf } from '../engine/scope/caller-realm.ts';
 import { addressesWithId, hostsOfVm } from '../engine/scope/vm-identity.ts';
 import type { Allocation } from '../pool/allocation/allocation.ts';
 import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
 import { guestIdOf, outlivesDomain } from '../pool/owner/link.ts';
-import { hasGuestOf } from '../roster/moved-guests.ts';
-import { areRelated } from '../roster/realm.ts';
+import { MovedGuests } from '../roster/moved-guests.ts';
 import { factKey, type ListFact, recordedPlaceOf } from './facts.ts';
 import type { ReceivedList } from './list.ts';
 import { skipTestOf } from './other-programs.ts';
@@ -118,19 +116,10 @@ export class ListComparison {
   /** A loss may have erased a migration. The hook on the guest's new host reports that with its first call; see ../hook/migrations.ts. */
   async #spareMovedGuests(slicer: TimeSlicer): Promise<void> {
     const { core, scope, source } = this.#list;
-    const realm = realmOf(scope);
-    const lostAt = core.roster.lostAt(realm);
-    if (lostAt === undefined) return;
-
-    const hooks = core.roster.reporters.filter(
-      (each) =>
-        each.name !== source.host && each.program === 'hook' && each.has_started && areRelated(each.realm, realm),
-    );
-    const isUnknown = hooks.some(({ status }) => status === 'awaited');
-    const disputing = hooks.filter(({ disputed }) => disputed !== undefined);
-    const mayHaveMoved = (located: LocatedAllocation): boolean =>
-      located.allocation.allocated_at <= lostAt && (isUnknown || disputing.some((each) => hasGuestOf(each, located)));
-    if (isUnknown || disputing.length > 0) await this.#spareIf(slicer, mayHaveMoved);
+    const guests = new MovedGuests(core.roster, scope, source.host);
+    // A host that no hook has ever started a VM on may never call, and must not hold up the lists of the others.
+    const isUnknown = guests.awaited.some(({ has_started }) => has_started);
+    await this.#spareIf(slicer, (each) => guests.isOld(each) && (isUnknown || guests.hostOf(each) !== undefined));
   }
 
   async #spareIf(slicer: TimeSlicer, test: (located: LocatedAllocation) => boolean): Promise<void> {
