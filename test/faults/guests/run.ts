@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { Random } from '../random.ts';
 import { type Guest, hasUuid, ipsOf, networksOf, type Nic, type Realm, type Segment } from './guest.ts';
 import { HOSTS, ipsIn, Site } from './site.ts';
-import { ADDITIONS, callAsLibvirt, DELETIONS, flags, hookSettings, REMOVALS, RENAMINGS } from './ways.ts';
+import { ADDITIONS, callAsLibvirt, declare, DELETIONS, flags, hookSettings, REMOVALS, RENAMINGS } from './ways.ts';
 
 /** So few that namesakes are common. */
 const IDS = ['web', '100'];
@@ -66,6 +66,12 @@ export class Run {
       [3, canMove, () => this.#migrate(guest, this.#random.pick(freeHosts))],
       [2, canMove, () => this.#moveCold(guest, this.#random.pick(freeHosts))],
       [2, canMove && guest.isRunning && !hasUuid(guest), () => this.#reuseId(guest, this.#random.pick(freeHosts))],
+      [2, isSettled && guest.floatingIp === undefined, () => this.#restartReleasing(guest)],
+      [
+        1,
+        canMove && guest.isRunning && !this.site.hasHostTokens,
+        () => this.#takeOver(guest, this.#random.pick(freeHosts)),
+      ],
       [2, true, () => this.#takeFloatingIp(guest)],
       [isSettled ? 1 : 5, !guest.realm.isTenant, () => this.#renumber(guest.realm)],
       [2, true, () => this.#sendList(this.#random.pick(HOSTS))],
@@ -214,6 +220,33 @@ export class Run {
     if (isAssigned) {
       await this.site.command(guest.realm, 'vm', 'move', guest.id, '--to', target, '--force', '--vrf', guest.realm.vrf);
     }
+    guest.host = target;
+    await this.#boot(guest);
+  }
+
+  /** With `IPPOOL_RELEASE=stop`, a guest uses whatever its next start prints. Only a declared one must get the same addresses. */
+  async #restartReleasing(guest: Guest): Promise<void> {
+    const { site } = this;
+    await this.#boot(guest);
+    const isDeclared = this.#random.below(2) === 0;
+    this.#begin(`restart ${isDeclared ? 'a declared guest ' : ''}with a stop that releases`, guest);
+    if (isDeclared) await declare(site, guest);
+
+    const call = (verb: string, nic: Nic) =>
+      site.hook(guest.host, [verb, guest.id], { ...hookSettings(guest, nic), IPPOOL_RELEASE: 'stop' });
+    await call('stop', guest.nics[0]);
+    for (const nic of guest.nics) {
+      const ips = ipsIn(await call('start', nic));
+      if (isDeclared) assert.deepEqual(ips, [...nic.ips.values()], 'a declared NIC has got other addresses');
+      for (const [index, segment] of [...nic.ips.keys()].entries()) nic.ips.set(segment, ips[index]);
+    }
+  }
+
+  /** The guest's host has crashed, and reports no stop. */
+  async #takeOver(guest: Guest, target: string): Promise<void> {
+    this.#begin('start elsewhere after a crash', guest);
+    const settings = { ...hookSettings(guest, guest.nics[0]), IPPOOL_TAKE_OVER: '1' };
+    await this.site.hook(target, ['start', guest.id], settings);
     guest.host = target;
     await this.#boot(guest);
   }

@@ -118,7 +118,12 @@ export function callAsLibvirt(site: Site, guest: Guest, host: string, operation:
 }
 
 /** Declares all NICs, as the Terraform module does. */
-function declare(site: Site, guest: Guest, more = {}, segmentsOf = (nic: Nic) => [...nic.ips.keys()]): Promise<string> {
+export function declare(
+  site: Site,
+  guest: Guest,
+  more = {},
+  segmentsOf = (nic: Nic) => [...nic.ips.keys()],
+): Promise<string> {
   const nics = guest.nics.map((nic) => ({
     name: nic.name || 'eth0',
     networks: networksOf(guest, segmentsOf(nic)),
