@@ -7,7 +7,7 @@ import { ObservationRequest } from '../../src/api/schemas/discovery.ts';
 import { AllocationRow } from '../../src/api/schemas/imports.ts';
 import { checker } from '../../src/api/validation/validate.ts';
 import { finish } from '../../src/base/collections/steps.ts';
-import { parsedBody } from '../../src/server/http/requests/plain-body.ts';
+import { parsedBody } from '../../src/server/http/requests/large-json.ts';
 
 describe('the cost of odd bodies', () => {
   it('validating an import row with 50 unknown fields stays cheap, with at most five toLowerCase calls per field', (t) => {

@@ -269,7 +269,7 @@ describe('bench', { concurrency: 2 }, () => {
     const root = fileURLToPath(new URL('../..', import.meta.url));
     const { code, stdout, stderr } = await bench('compare', '--against', root, '--quick', '--markdown');
     assert.equal(code, 0, stderr);
-    const rows = ['hot path', '/api/v1/allocations'].flatMap((route) => [`${route}: allocate`, `${route}: release`]);
+    const rows = ['/api/v1/ip', '/api/v1/allocations'].flatMap((route) => [`${route}: allocate`, `${route}: release`]);
     assertTable(stdout, { heading: 'CPU time of a request', rows, columns: 4 });
   });
 

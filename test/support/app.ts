@@ -5,7 +5,6 @@ import { type AppOptions as HttpOptions, createApp } from '../../src/server/http
 import { byToken } from '../../src/server/http/access.ts';
 import { Metrics } from '../../src/server/http/metrics/metrics.ts';
 import { Requests } from '../../src/server/http/metrics/requests.ts';
-import { hotPath } from '../../src/server/http/sidecar/hot-path.ts';
 import { sharedServicesOf } from '../../src/server/http/mount.ts';
 import { cniApi } from '../../src/server/integration/cni/api.ts';
 import { ovnApi } from '../../src/server/integration/ovn/api.ts';
@@ -89,8 +88,6 @@ export interface AppOptions extends Omit<NetworkSpec, 'cidr'> {
   readonly identify?: HttpOptions['identify'];
   readonly limits?: HttpOptions['limits'];
   readonly templates?: HttpOptions['templates'];
-  /** Whether requests pass the hot path first; IPPOOL_TEST_PATH=regular disables it. */
-  readonly isHot?: boolean;
 }
 
 export interface LogLine {
@@ -162,7 +159,6 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
     identify,
     limits,
     templates,
-    isHot = process.env.IPPOOL_TEST_PATH !== 'regular',
     ...request
   } = options;
   const clock = { now: NOW, elapsed: 0 };
@@ -279,8 +275,7 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
         ...(netbox ? [netbox.netboxApi({ cases, tenants: tokens.tenants, store }, sharedServicesOf(http))] : []),
       ],
     }));
-  const regular: TestApp['handler'] = (request, response) => (routes ??= koa().callback())(request, response);
-  const handler = isHot ? hotPath(http, regular) : regular;
+  const handler: TestApp['handler'] = (request, response) => (routes ??= koa().callback())(request, response);
   const pass = (ms: number) => {
     clock.now += ms;
     clock.elapsed += ms;

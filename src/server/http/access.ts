@@ -15,7 +15,6 @@ import { sessionOf } from './session.ts';
 
 /**
  * Identifies the caller of a request, and refuses an operation that the caller may not use. Only short bodies are read before this check.
- * It takes Node's request object, so that the hot path and Koa can share it.
  *
  * @throws PoolError `unauthorized`, `forbidden`, `invalid_request`
  */

@@ -37,40 +37,18 @@ function pathOf(ctx: Context): string | null {
  * Creates the middleware with the checks that apply to every API of the server. It refuses requests from web pages of other sites. It also
  * refuses everything but {@link HEALTH_PATHS} until the state has been loaded, because the free addresses are not yet known.
  */
-export function admission(options: AdmissionOptions): Middleware {
-  const check = admissionCheck(options);
-  return (ctx, next) => {
-    if (check(ctx.req, ctx.path) === 'draining') ctx.set('Connection', 'close');
-    return next();
-  };
-}
-
-/**
- * Creates a test for the hot path: would {@link refuseUnreadable} and {@link admission} pass a request on unchanged? The request's target
- * must be a plain path.
- */
-export function admissionTest(options: AdmissionOptions): (request: IncomingMessage) => boolean {
-  const check = admissionCheck(options);
-  return (request) => {
-    try {
-      requireHost(request);
-      return check(request, request.url ?? '') === 'ready';
-    } catch {
-      return false; // the middleware repeats the checks, and responds
-    }
-  };
-}
-
-/** Creates a check that throws if a request is refused, and otherwise returns the server's current phase. */
-function admissionCheck({ allowedHosts, allowedOrigins, health }: AdmissionOptions) {
+export function admission({ allowedHosts, allowedOrigins, health }: AdmissionOptions): Middleware {
   const refuseForeign = foreignRefusal(allowedHosts, allowedOrigins);
-  return (request: IncomingMessage, path: string): typeof health.phase => {
-    refuseForeign(request);
+  return (ctx, next) => {
+    refuseForeign(ctx.req);
+
     const { phase } = health;
-    if (phase === 'ready' || phase === 'draining' || HEALTH_PATHS.has(path)) return phase;
+    if (phase === 'draining') ctx.set('Connection', 'close');
+    if (phase === 'ready' || phase === 'draining' || HEALTH_PATHS.has(ctx.path)) return next();
+
     if (!health.lostQuorum) throw new PoolError('loading', health.loading);
     // This may last for hours, so let the console load and show the reason.
-    if (isConsolePath(path)) return phase;
+    if (isConsolePath(ctx.path)) return next();
     // No token can be verified before the state has been loaded.
     throw lostQuorumError(withoutNodeNames(health.lostQuorum));
   };

@@ -12,7 +12,6 @@ import { fencedGroupHandlers } from './routes/fenced-groups.ts';
 import { filterHandlers } from './routes/filter.ts';
 import { hookHandlers } from './sidecar/hook/handlers.ts';
 import { hookLines } from './sidecar/hook/lines.ts';
-import { hotPath } from './sidecar/hot-path.ts';
 import { dotmacNames } from './dotmac-names.ts';
 import { errorHandler, logLateErrors } from './error-handler.ts';
 import { paceAgents } from './limits/agent-pace.ts';
@@ -73,8 +72,7 @@ import { unrouted } from './unrouted.ts';
 
 /*
  * This folder turns HTTP requests into calls of the use cases. `createHandler` builds the request listener from `AppOptions`, and server/
- * binds it to a port or socket. A request first passes the load limits (limits/), and then takes either the hot path (sidecar/hot-path.ts)
- * or the Koa application.
+ * binds it to a port or socket. A request first passes the load limits (limits/), and then enters the Koa application.
  *
  * In Koa, endpoints.ts builds the router from the tables in api/. For each request, it checks access through a `Caller`, which yields the
  * `Scope`, parses the parameters and the body (requests/), and calls the operation's handler in routes/. The handler converts the result
@@ -83,9 +81,9 @@ import { unrouted } from './unrouted.ts';
 
 export type { AppOptions };
 
-/** The request listener of the server: the hot path, followed by the Koa application. */
+/** The request listener of the server: the load limits, followed by the Koa application. */
 export function createHandler(options: AppOptions): (request: IncomingMessage, response: ServerResponse) => unknown {
-  const handler = hotPath(options, createApp(options).callback());
+  const handler = createApp(options).callback();
   if (!options.load) return paceAgents(handler);
 
   const refuse = createRefuser(new RequestIds());

@@ -20,8 +20,8 @@ export interface AccessRules {
 }
 
 /**
- * The access checks of one request, and the rule that a read sees every acknowledged write. The hot path, Koa's routes, and the mounted APIs
- * all use them.
+ * The access checks of one request, and the rule that a read sees every acknowledged write. Our routes and the mounted APIs share
+ * them.
  */
 export class Caller {
   /** The result of the last check that passed. */

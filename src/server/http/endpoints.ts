@@ -4,7 +4,7 @@ import { type EndpointId, type InputOf, listEndpoints, type OperationId } from '
 import { IF_MATCH, type Operation, type Operations } from '../../api/operations/operation.ts';
 import { PoolError } from '../../base/errors.ts';
 import type { Ignored } from '../../api/unknown-names/members.ts';
-import { stepwiseMemberRule, strayMemberRule, parameterRule } from '../../api/unknown-names/names.ts';
+import { memberRule, stepwiseMemberRule, strayMemberRule, parameterRule } from '../../api/unknown-names/names.ts';
 import { checker } from '../../api/validation/validate.ts';
 import { TimeSlicer } from '../../base/timing/time-slicer.ts';
 import { scopeOf, untilAbandoned } from './access.ts';
@@ -12,6 +12,7 @@ import type { Published } from './app-options.ts';
 import { type AccessRules, Caller } from './caller.ts';
 import { bodyReader, hasBody, strayReader, textReader } from './requests/body.ts';
 import { acceptsVrfInBody, takeVrf } from './requests/body-vrf.ts';
+import { hasSmallBody } from './requests/small-body.ts';
 import type { AddNames, RequestedNames } from './dotmac-names.ts';
 import { reportIgnored } from './ignored-warnings.ts';
 import { pathParser, queryParser } from './requests/parameters.ts';
@@ -133,7 +134,8 @@ function bodyOf(id: string, operation: Operation): ReadBody {
 
   const read = bodyReader(bodyLimit);
   const check = checker(schema);
-  const ignoredIn = stepwiseMemberRule(id, operation);
+  const ignoredInSmall = memberRule(id, operation);
+  const ignoredInLarge = stepwiseMemberRule(id, operation);
   const acceptsVrf = acceptsVrfInBody(operation);
   return async (ctx, query) => {
     if (isBodyOptional && !hasBody(ctx)) return { query, body: undefined };
@@ -143,7 +145,9 @@ function bodyOf(id: string, operation: Operation): ReadBody {
     const body = await read(ctx, async (value) => {
       if (acceptsVrf) vrf = takeVrf(value, vrf);
       // Unknown names are checked before the schema, because `vmid is unknown: did you mean vm_id?` says more than `vm_id is missing`.
-      ignored = await new TimeSlicer().run(ignoredIn(value));
+      ignored = hasSmallBody(ctx.req.headers)
+        ? ignoredInSmall(value)
+        : await new TimeSlicer().run(ignoredInLarge(value));
       return check(value);
     });
     return { query: vrf === query.vrf ? query : { ...query, vrf }, body, ignored };

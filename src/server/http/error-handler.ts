@@ -66,7 +66,7 @@ export function logLateErrors(app: Koa, log: HttpLog): void {
  * Returns the IDs that identify a request in the log. The log line of a change has only the request ID, so this function logs an extra line
  * that links a trace ID to the request ID.
  */
-export function traced(log: HttpLog, request: IncomingMessage, id: string): RequestFacts {
+function traced(log: HttpLog, request: IncomingMessage, id: string): RequestFacts {
   const facts = requestFactsOf(request, id);
   if (facts.trace_id !== undefined) log.debug(facts, 'a request belongs to a trace');
   return facts;
@@ -79,7 +79,7 @@ const CLIENT_ERROR = /^(?:ECONNRESET|EPIPE|ETIMEDOUT|ERR_STREAM_PREMATURE_CLOSE|
  * Logs internal errors and exhausted networks, and ignores other errors. Koa's `error` event cannot do this, because it is emitted only for
  * errors that no middleware catches.
  */
-export function logFailure(log: HttpLog, error: PoolError, request: RequestFacts): void {
+function logFailure(log: HttpLog, error: PoolError, request: RequestFacts): void {
   if (error.code === 'pool_exhausted') {
     logExhausted(log, error, request);
     return;

@@ -27,7 +27,7 @@ export function withIgnored(body: object, ignored: readonly Ignored[] = []): obj
   return lost.length === 0 ? body : { ...body, warnings: [...warnings, describeIgnored(lost)] };
 }
 
-export function describeIgnored(ignored: readonly Ignored[]): string {
+function describeIgnored(ignored: readonly Ignored[]): string {
   const shown = ignored
     .slice(0, MAX_IGNORED_NAMES)
     .map(({ path, suggestion }) => `${printableFieldName(path)}${suggestion ? ` (did you mean ${suggestion}?)` : ''}`);

@@ -27,10 +27,11 @@ export function revisionHeader(revisions: Revisions): Middleware {
     try {
       await next();
     } finally {
+      // The revision is read last, because the response may reflect events that arrived during the request.
       const scope = ctx.state.scope as Scope | undefined;
-      const { Warning: stale, ...headers } = revisionHeaders(revisions, ctx.method, scope);
-      ctx.set(headers);
-      if (stale !== undefined) ctx.append('Warning', stale);
+      if (scope && !isLimited(scope)) ctx.set(REVISION_HEADER, String(revisions.revision));
+      if (scope?.catchUp?.isStale || (ctx.method === 'GET' && !revisions.health().writable))
+        ctx.append('Warning', STALE);
     }
   };
 }
@@ -56,23 +57,6 @@ export async function tryToCatchUp(revisions: Revisions): Promise<CatchUp> {
 export async function awaitRevision(ctx: Context, scope: Scope, revisions: Revisions): Promise<void> {
   const minimum = isLimited(scope) ? undefined : minimumOf(ctx);
   if (minimum !== undefined) await revisions.reached(minimum);
-}
-
-/**
- * Returns the revision header, and a warning for a read that may be stale. Call it after computing the response, which may reflect
- * events that arrived during the request.
- *
- * @param scope undefined if the caller has not been identified
- */
-export function revisionHeaders(
-  revisions: Revisions,
-  method: string | undefined,
-  scope: Scope | undefined,
-): Record<string, string> {
-  const headers: Record<string, string> = {};
-  if (scope && !isLimited(scope)) headers[REVISION_HEADER] = String(revisions.revision);
-  if (scope?.catchUp?.isStale || (method === 'GET' && !revisions.health().writable)) headers.Warning = STALE;
-  return headers;
 }
 
 function minimumOf(ctx: Context): number | undefined {

@@ -5,6 +5,6 @@ export function addWarnings(ctx: Context, ...texts: readonly string[]): void {
 }
 
 /** Formats a `Warning` header (RFC 7234, section 5.5). Characters that a header cannot contain, as in an imported VM ID, become `?`. */
-export function warningOf(text: string): string {
+function warningOf(text: string): string {
   return `299 - "${text.replaceAll(/[^ -~]/g, '?').replaceAll(/["\\]/g, '\\$&')}"`;
 }

@@ -7,7 +7,7 @@ import type { Table } from '../table.ts';
 import { HttpLoad } from './http-load.ts';
 import { stopNodes } from './nodes.ts';
 
-/** Warm-up in seconds: the hot path is long, so its compilation takes a while. */
+/** Warm-up in seconds: a commit runs much code, so its compilation takes a while. */
 const WARM_UP = 10;
 
 /** One measurement of a side. */

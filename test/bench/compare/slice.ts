@@ -13,7 +13,7 @@ interface Route {
 
 const ROUTES: readonly Route[] = [
   {
-    name: 'hot path',
+    name: '/api/v1/ip',
     allocate: (wire, vm_id) => wire.ask('POST', '/ip/allocate', { vm_id }),
     release: (wire, vm) => wire.ask('DELETE', `/ip/release/${vm}`),
   },

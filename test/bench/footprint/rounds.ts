@@ -111,7 +111,7 @@ export async function peak({ servers, programs, quick }: Site): Promise<Reading[
 
 export async function koa({ servers, quick }: Site): Promise<Reading[]> {
   const { ippool, bare } = await measureKoaCost(servers, quick);
-  return [{ what: 'durable allocation through Koa, CPU µs', own: ippool, bare, goal: 1.5 }];
+  return [{ what: 'durable allocation, CPU µs', own: ippool, bare, goal: 1.5 }];
 }
 
 async function firstAllocation(

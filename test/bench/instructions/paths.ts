@@ -37,7 +37,7 @@ export const PATHS: readonly Path[] = [
     isExpected: ({ status }) => status === 200,
   },
   {
-    name: 'an allocation through Koa',
+    name: 'an allocation with the long call',
     connections: 1,
     warmUp: 1_280,
     sample: 8,

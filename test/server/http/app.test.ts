@@ -128,13 +128,12 @@ describe('a body', () => {
     }
   });
 
-  it('a JSON request body with a duplicate key gets 400', async () => {
+  it('the last of two equal keys in a JSON request body wins, whatever the size of the body', async () => {
     const { api } = await start();
-    const twice = ['{"vm_id":"a","vm_id":"b"}', '{"vm_id":"a","\\u0076m_id":"b"}', '{"vm_id":"a","x":[{"y":1,"y":2}]}'];
-    for (const text of twice) {
-      assertError(await api.post(ALLOCATE).type('json').send(text), 400, 'invalid_json', 'body');
+    for (const gap of ['', ' '.repeat(20_000)]) {
+      const { body } = await api.post(ALLOCATE).type('json').send(`{"vm_id":"a"${gap},"vm_id":"b"}`);
+      assert.equal(body.vm_id, 'b');
     }
-    await api.post(ALLOCATE).type('json').send('{"vm_id":"a","custom_fields":{"x":"\\"x\\":","y":["x"]}}').expect(201);
   });
 });
 

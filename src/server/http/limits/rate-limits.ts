@@ -30,7 +30,7 @@ export interface RateLimitOptions {
 /** Matches releases, which the quota of a token or tenant never refuses, because an address that cannot be released is leaked. */
 const RELEASE = /release|^DELETE .*\/vms\//;
 
-/** Limits how many requests each caller may send. The hot path and the router ask it before they read a body. */
+/** Limits how many requests each caller may send. The router asks it before it reads a body. */
 export class RateLimits {
   readonly #quotas: RateLimitProfile;
   readonly #counter: Counter;

@@ -4,15 +4,15 @@ import bodyParser from 'koa-bodyparser';
 import { BODY_LIMIT } from '../../../api/values/limits.ts';
 import type { Validated } from '../../../api/validation/validate.ts';
 import { PoolError } from '../../../base/errors.ts';
-import { type Body, bodyError, tooLarge, validOf, valueOf } from './json.ts';
-import { hasPlainBody, parsedBody, readPlainBody } from './plain-body.ts';
+import { bodyError, tooLarge, validOf } from './json.ts';
+import { parsedBody } from './large-json.ts';
 import { hasSmallBody, smallBodyReader } from './small-body.ts';
 
 /*
  * The files in requests/ read a request and convert it to the input of a use case. This file chooses how a body is parsed: small-body.ts
- * uses koa-bodyparser, plain-body.ts reads directly from Node, and large-json.ts parses large bodies in slices. Each produces a `Body`,
- * which is then validated against the operation's schema. parameters.ts parses the path and the query. Files such as allocation-body.ts and
- * network-body.ts convert a valid body, and check the rules that a schema cannot express.
+ * uses koa-bodyparser, and large-json.ts parses large bodies in slices. The result is then validated against the operation's schema.
+ * parameters.ts parses the path and the query. Files such as allocation-body.ts and network-body.ts convert a valid body, and check the
+ * rules that a schema cannot express.
  */
 
 const JSON_TYPE = /^application\/(?:[\w.+-]+\+)?json\s*(?:;|$)/i;
@@ -30,20 +30,15 @@ export type BodyReader = <T>(
 export function bodyReader(limit = BODY_LIMIT): BodyReader {
   const readSmall = smallBodyReader();
   const readBytes = bytesReader(limit);
-  const read = (ctx: Context): Promise<Body> => {
-    if (hasSmallBody(ctx.req.headers)) return readSmall(ctx);
-    if (hasPlainBody(ctx.req.headers, limit)) return readPlainBody(ctx.req, limit);
-    return readBytes(ctx).then(parsedBody);
-  };
   return async (ctx, check) => {
     refuseHeaders(ctx.req.headers, limit);
-    let body: Body;
+    let body: unknown;
     try {
-      body = await read(ctx);
+      body = await (hasSmallBody(ctx.req.headers) ? readSmall(ctx) : readBytes(ctx).then(parsedBody));
     } catch (error) {
-      throw error instanceof PoolError ? error : bodyError(error as Error, limit);
+      throw bodyError(error as Error, limit);
     }
-    return validOf(await check(valueOf(body)));
+    return validOf(await check(body));
   };
 }
 
@@ -58,7 +53,7 @@ export function strayReader(): (ctx: Context) => Promise<object> {
     const text = isSmall ? await readBytes(ctx).then(String, () => '') : '';
     if (/^[\w.-]+=/.test(text)) return Object.fromEntries(new URLSearchParams(text));
     try {
-      return (await parsedBody(Buffer.from(text))).value as object;
+      return await parsedBody(Buffer.from(text));
     } catch {
       return {};
     }
@@ -84,15 +79,15 @@ export function hasBody({ req: { headers } }: Context): boolean {
 
 /** Makes a reader that decompresses a body. */
 function bytesReader(limit: number): (ctx: Context) => Promise<Buffer> {
-  // Latin-1 has a character for each byte, so the bytes can be restored and validated.
-  const options = { enableTypes: ['text'], textLimit: `${limit}b`, encoding: 'latin1' };
+  // Without an encoding, the parser returns the bytes.
+  const options = { enableTypes: ['text'], textLimit: `${limit}b`, encoding: false };
   const parser = bodyParser(options);
   return async (ctx) => {
     canonicalizeEncoding(ctx.req.headers);
     ctx.req.headers['content-type'] = 'text/plain';
     await parser(ctx, nothing);
     const { body } = ctx.request as { body?: unknown };
-    return Buffer.from(typeof body === 'string' ? body : '', 'latin1');
+    return Buffer.isBuffer(body) ? body : Buffer.alloc(0);
   };
 }
 

@@ -1,7 +1,9 @@
+import bourne from '@hapi/bourne';
 import { MAX_CONTAINERS, MAX_LEVELS, MAX_NAMES } from '../../../api/values/limits.ts';
 import type { Steps } from '../../../base/collections/steps.ts';
 import { PoolError } from '../../../base/errors.ts';
-import { type Body, hasDuplicateName, parseSafeJson } from './json.ts';
+import { TimeSlicer } from '../../../base/timing/time-slicer.ts';
+import { requireUtf8 } from './json.ts';
 
 // JSON.parse cannot be interrupted, and needs a third of a second for 8 MiB of small objects. So a first pass, which also enforces
 // the limits, divides the text at commas, and JSON.parse gets one piece at a time. JSON.parse checks the syntax within each piece.
@@ -16,6 +18,7 @@ const PIECE = 16 * 1024;
 const SCANNED = 32;
 /** How many bytes are parsed in one such unit. */
 const PARSED = 8;
+const BYTE_ORDER_MARK = '\ufeff';
 const QUOTE = 0x22;
 const COMMA = 0x2c;
 const BACKSLASH = 0x5c;
@@ -23,11 +26,6 @@ const OPEN_LIST = 0x5b;
 const CLOSE_LIST = 0x5d;
 const OPEN_OBJECT = 0x7b;
 const CLOSE_OBJECT = 0x7d;
-
-/** The state of the second pass. */
-interface Parsing {
-  isAmbiguous: boolean;
-}
 
 /** Adjacent entries of a list or an object, without the commas around them. */
 interface Piece {
@@ -73,15 +71,25 @@ class Container {
   }
 }
 
-/** Parses an object or a list in valid UTF-8, like {@link parseSafeJson}. @throws SyntaxError; PoolError `invalid_json` beyond a limit */
-export function* parseStepwise(bytes: Buffer): Steps<Body> {
-  const parsing = { isAmbiguous: false };
-  const values = (yield* parse(bytes, yield* divide(bytes), parsing)) as unknown[];
+/**
+ * Parses a JSON body with the same result as koa-bodyparser, but serves other requests meanwhile. An empty body becomes an empty object.
+ *
+ * @throws SyntaxError, PoolError `invalid_json`
+ */
+export async function parsedBody(bytes: Buffer): Promise<object> {
+  requireUtf8(bytes);
+  const json = bytes.toString('utf8', 0, 3) === BYTE_ORDER_MARK ? bytes.subarray(3) : bytes;
+  return json.length === 0 ? {} : new TimeSlicer().run(parseStepwise(json));
+}
+
+/** Parses an object or a list in valid UTF-8, and refuses the name `__proto__`. @throws SyntaxError; PoolError `invalid_json` beyond a limit */
+export function* parseStepwise(bytes: Buffer): Steps<object> {
+  const values = (yield* parse(bytes, yield* divide(bytes))) as unknown[];
   const [value] = values;
   if (values.length !== 1 || typeof value !== 'object' || value === null) {
     throw new SyntaxError('neither an object nor a list');
   }
-  return { value, isAmbiguous: parsing.isAmbiguous };
+  return value;
 }
 
 /** Runs the first pass. Returns an artificial list whose content is the whole text. */
@@ -155,7 +163,7 @@ class Divider {
 }
 
 /** The second pass, which parses the pieces one at a time and assembles the value. */
-function* parse(bytes: Buffer, container: Container, parsing: Parsing): Steps<object> {
+function* parse(bytes: Buffer, container: Container): Steps<object> {
   const { isObject, pieces = [] } = container;
   const list: unknown[] = [];
   const object: Record<string, unknown> = {};
@@ -169,17 +177,15 @@ function* parse(bytes: Buffer, container: Container, parsing: Parsing): Steps<ob
     if (pieces.length > 1 && content.trim() === '') throw new SyntaxError('a comma is next to no entry');
 
     const text = isObject ? `{${content}}` : `[${content}]`;
-    const entries = parseSafeJson(text) as Record<string, unknown>;
-    parsing.isAmbiguous ||= hasDuplicateName(text, entries);
+    const entries = bourne.parse(text) as Record<string, unknown>;
     yield Math.ceil(text.length / PARSED);
 
-    const value = inner && (yield* parse(bytes, inner, parsing));
+    const value = inner && (yield* parse(bytes, inner));
     if (Array.isArray(entries)) {
       for (const entry of entries) list.push(value ?? entry);
     } else {
       for (const name in entries) {
         if (++names > MAX_NAMES) refuseName();
-        parsing.isAmbiguous ||= Object.hasOwn(object, name);
         object[name] = value ?? entries[name];
       }
     }

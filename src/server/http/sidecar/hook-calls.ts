@@ -25,7 +25,7 @@ export interface HookServices {
 }
 
 /** The response to a successful call. */
-export interface Reply {
+interface Reply {
   readonly status: number;
   readonly body: object;
   /** Warnings that explain why valid fields of the request had no effect. */
@@ -40,7 +40,7 @@ interface InNetwork {
   readonly vrf?: string | undefined;
 }
 
-/** Allocates, gets, and releases the addresses of one VM. These calls are independent of Koa: the routes and the hot path share them. */
+/** Allocates, gets, and releases the addresses of one VM. */
 export class SidecarCalls {
   readonly #services: HookServices;
   readonly #view = new Views().sidecar;

@@ -6,7 +6,7 @@ import type { Scope } from '../../../core/engine/scope/scope.ts';
 import type { AttachmentFolders } from '../../../features/hypervisors/vms/attachment-folders.ts';
 import type { Attachments } from '../../../features/hypervisors/vms/attachments.ts';
 import { guestNicOf } from '../../../features/hypervisors/vms/guest-settings.ts';
-import { checkedBody } from '../../http/requests/json.ts';
+import { validOf } from '../../http/requests/json.ts';
 import { setJson } from '../json.ts';
 import type { Server } from '../server.ts';
 import { CniCall } from './call.ts';
@@ -63,7 +63,7 @@ export function cniApi({ attachments, attachmentFolders }: CniUseCases, server: 
     router.post(`${PREFIX}/v2/${name}`, async (ctx) => {
       const scope = await admit(ctx);
       const { listing, json } = await splitBody(await server.readText(ctx), CNI_BODY_LIMIT);
-      const call = callOf(ctx, checkedBody<CniConfig>(json, check));
+      const call = callOf(ctx, validOf<CniConfig>(check(json)));
       const folder = await openPluginFolder(attachmentFolders, ctx, scope, call, listing);
       setJson(ctx, (await run(scope, call, folder, ctx)) ?? {});
     });

@@ -8,8 +8,8 @@ import type { HookOrders } from '../../../core/hook/call.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
 import type { AttachmentFolders } from '../../../features/hypervisors/vms/attachment-folders.ts';
 import { canCall } from '../../http/access.ts';
-import { type Body, bodyError, tooLarge } from '../../http/requests/json.ts';
-import { parsedBody } from '../../http/requests/plain-body.ts';
+import { bodyError, tooLarge } from '../../http/requests/json.ts';
+import { parsedBody } from '../../http/requests/large-json.ts';
 import { readHookCall } from '../../http/sidecar/hook/call.ts';
 import { orderLinesOf } from '../../http/sidecar/hook/lines.ts';
 import { Views } from '../../http/views/view.ts';
@@ -35,7 +35,7 @@ export const NO_FOLDER: PluginFolder = {
 };
 
 /** @param limit for the configuration, in bytes @throws PoolError `invalid_json`, `payload_too_large` */
-export async function splitBody(body: string, limit: number): Promise<{ listing: string; json: Body }> {
+export async function splitBody(body: string, limit: number): Promise<{ listing: string; json: object }> {
   const end = body.indexOf(SEPARATOR);
   const config = Buffer.from(end < 0 ? '' : body.slice(end + SEPARATOR.length));
   if (config.length > limit) throw tooLarge(limit);

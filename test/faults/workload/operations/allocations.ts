@@ -59,7 +59,6 @@ export const ALLOCATIONS: readonly Operation[] = [
     token: limitedToken(draw),
     granted: (body) => allocationsIn(body).map(sidecar),
   })),
-  // Without a query, these two take the hot path.
   api('POST /ip/allocate', 3, (draw) => ({
     body: { vm_id: draw.vm(), network: draw.name() },
     granted: (body) => [sidecar(body)],

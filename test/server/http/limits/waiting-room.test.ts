@@ -58,7 +58,7 @@ describe('a request that arrives while the server loads', () => {
   it('requests that arrive while the server loads its data are served in order once it is ready', async (t) => {
     const { call, finishLoading } = await start(t);
     const calls = [
-      await call('POST', `${ALLOCATE}?vrf=default`, { vm_id: 'a' }), // a query takes it off the hot path
+      await call('POST', `${ALLOCATE}?vrf=default`, { vm_id: 'a' }),
       await call('POST', ALLOCATE, { vm_id: 'b' }),
       await call('DELETE', '/api/v1/ip/release/a'),
     ];

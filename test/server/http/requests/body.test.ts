@@ -15,8 +15,8 @@ const TEXTS = [
   '[]',
   'null',
   '"a"',
-  '{"vm_id":"a","vm_id":"b"}',
-  '{"vm_id":"a","\\u0076m_id":"b"}',
+  '{"vm_id":"b","vm_id":"a"}',
+  '{"vm_id":"b","\\u0076m_id":"a"}',
   '\ufeff{"vm_id":"a"}',
   '{"__proto__":{"vm_id":"a"}}',
   '{"\\u005f_proto__":{}}',
@@ -57,7 +57,7 @@ describe('http.bodyReader', () => {
   });
 
   it('the server gives the same response whether a request body is sent with Content-Length or with chunked encoding', async (t) => {
-    const { handler } = await createTestApp({ isHot: false });
+    const { handler } = await createTestApp();
     const server = await listen(handler, '127.0.0.1', 0);
     t.after(() => server.close());
     const head = 'POST /api/v1/ip/allocate HTTP/1.1\r\nHost: a\r\nX-Request-Id: a\r\nConnection: close\r\n';

@@ -1,10 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import bourne from '@hapi/bourne';
 import { MAX_NAMES } from '../../../../src/api/values/limits.ts';
 import { finish } from '../../../../src/base/collections/steps.ts';
-import { hasDuplicateName, parseSafeJson } from '../../../../src/server/http/requests/json.ts';
-import { parseStepwise } from '../../../../src/server/http/requests/large-json.ts';
-import { parsedBody } from '../../../../src/server/http/requests/plain-body.ts';
+import { parsedBody, parseStepwise } from '../../../../src/server/http/requests/large-json.ts';
 import { Random, SEED } from '../../../faults/random.ts';
 import { sized } from '../../../support/size.ts';
 
@@ -43,11 +42,11 @@ describe('parseStepwise', () => {
       const junk = random.pick([[], [','], ['['], ['}'], ['"'], ['[', GAP, ']'], ['"__proto__"']]);
       if (round % 2 === 0) tokens.splice(random.below(tokens.length + 1), random.below(2), ...junk);
       const text = tokens.map((token) => (random.below(10) === 0 ? token + GAP : token)).join('');
-      if (text.includes('__proto__') && outcomeOf(() => hasDuplicateName(text, JSON.parse(text))) === true) continue; // a duplicate may hide it
+      if (text.includes('__proto__') && outcomeOf(() => bourne.parse(text)) !== 'invalid') continue; // a duplicate may hide it
       const expected = outcomeOf(() => {
-        const value = parseSafeJson(text);
+        const value: unknown = bourne.parse(text);
         if (typeof value !== 'object' || value === null) throw new SyntaxError('a scalar');
-        return { value, isAmbiguous: hasDuplicateName(text, value) };
+        return value;
       });
       assert.deepEqual(
         outcomeOf(() => parse(text)),
@@ -62,18 +61,18 @@ describe('parseStepwise', () => {
   it('the incremental JSON parser parses a long nested array in small pieces', (t) => {
     const value = { listings: [{ resources: Array.from({ length: 20_000 }, (_, id) => ({ id })) }] };
     const parsed = t.mock.method(JSON, 'parse');
-    assert.deepEqual(parse(JSON.stringify(value)).value, value);
+    assert.deepEqual(parse(JSON.stringify(value)), value);
     assert.ok(parsed.mock.calls.every(({ arguments: [text] }) => text.length < 20_000));
   });
 
   it('the incremental JSON parser refuses an object with more than 10,000 keys', () => {
     const objectOf = (length: number) => `{${Array.from({ length }, (_, n) => `"x${n}":0`).join()}}`;
-    assert.equal(parse(objectOf(MAX_NAMES)).isAmbiguous, false);
+    assert.equal(Object.keys(parse(objectOf(MAX_NAMES))).length, MAX_NAMES);
     assert.throws(() => parse(objectOf(MAX_NAMES + 1)), { code: 'invalid_json', message: /10000 names/ });
   });
 
   it('the parser for large JSON request bodies skips a byte order mark, and rejects invalid UTF-8', async () => {
-    assert.deepEqual((await parsedBody(Buffer.from(`\ufeff[1${GAP}]`))).value, [1]);
+    assert.deepEqual(await parsedBody(Buffer.from(`\ufeff[1${GAP}]`)), [1]);
     await assert.rejects(async () => parsedBody(Buffer.from(`["\xff"${GAP}]`, 'latin1')), { code: 'invalid_json' });
   });
 });

@@ -30,22 +30,6 @@ export const BODIES: readonly Row[] = [
     'invalid_json',
     'body',
   ],
-  ['a member twice', allocate('{"vm_id":"vm-9","vm_id":"vm-8"}'), 400, 'invalid_json', 'body'],
-  ['a member twice, once escaped', allocate('{"vm_id":"vm-9","vm\\u005fid":"vm-8"}'), 400, 'invalid_json', 'body'],
-  [
-    'a member twice, far from its colon',
-    allocate('{"vm_id" :"vm-9","vm_id"\t\r\n:"vm-8"}'),
-    400,
-    'invalid_json',
-    'body',
-  ],
-  [
-    'a member twice, behind quotes',
-    allocate('{"a\\"":"\\\\","vm_id":":\\\\\\"","vm_id":"vm-8"}'),
-    400,
-    'invalid_json',
-    'body',
-  ],
   ['__proto__ as a key', allocate('{"__proto__":{"vm_id":"vm-9"}}'), 400, 'invalid_json', 'body'],
   ['__proto__ as an escaped key', allocate('{"\\u005f_proto__":{"vm_id":"vm-9"}}'), 400, 'invalid_json', 'body'],
   [

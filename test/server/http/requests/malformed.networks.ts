@@ -41,7 +41,6 @@ export const NETWORKS: readonly Row[] = [
   ['null for cidr', add('{"cidr":null}'), 400, 'invalid_request', 'cidr'],
   ['a list of cidrs', add('{"cidr":["10.9.0.0/24"]}'), 400, 'invalid_request', 'cidr'],
   ['a list of networks', add('[{"cidr":"10.9.0.0/24"}]'), 400, 'invalid_request', 'body'],
-  ['a cidr twice', add('{"cidr":"10.9.0.0/24","cidr":"10.8.0.0/24"}'), 400, 'invalid_json', 'body'],
   ['a gateway outside', add('{"cidr":"10.9.0.0/24","gateway":"10.8.0.1"}'), 400, 'invalid_request', 'gateway'],
   [
     'a gateway that is broadcast',

@@ -112,18 +112,15 @@ describe('an unknown name', () => {
     assert.equal(pool.network('default').count, 1);
   });
 
-  // A query takes a request off the fast path.
-  for (const path of [ALLOCATE, `${ALLOCATE}?network=default`]) {
-    it(`POST ${path} refuses a field of the long call, such as nic, and names that call`, async () => {
-      const { api, pool } = await start();
-      for (const [name, value] of Object.entries({ nic: 'eth1', ttl: 60, tags: ['a'] })) {
-        const response = await api.post(path).send({ vm_id: 'a', [name]: value });
-        assertError(response, 400, 'invalid_request', name);
-        assert.match(response.body.error, /use POST \/api\/v1\/allocations/);
-      }
-      assert.equal(pool.network('default').count, 0);
-    });
-  }
+  it(`POST ${ALLOCATE} refuses a field of the long call, such as nic, and names that call`, async () => {
+    const { api, pool } = await start();
+    for (const [name, value] of Object.entries({ nic: 'eth1', ttl: 60, tags: ['a'] })) {
+      const response = await api.post(ALLOCATE).send({ vm_id: 'a', [name]: value });
+      assertError(response, 400, 'invalid_request', name);
+      assert.match(response.body.error, /use POST \/api\/v1\/allocations/);
+    }
+    assert.equal(pool.network('default').count, 0);
+  });
 
   it('every operation refuses an unknown field, and all but the probes refuse an unknown query parameter', () => {
     const lenient: string[] = [];

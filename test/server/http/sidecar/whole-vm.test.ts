@@ -33,23 +33,20 @@ async function start(...addresses: object[]) {
 }
 
 describe('a release without a network', () => {
-  // A query takes a request off the fast path.
-  for (const query of ['', '?_=1']) {
-    it(`a release by ID alone frees the whole VM (${query || 'fast path'})`, async () => {
-      const { declare, give, remove, left } = await start();
-      await declare('', STORAGE, HOME);
-      await give({ vm_id: 'web', ...VIP });
+  it('a release by ID alone frees the whole VM', async () => {
+    const { declare, give, remove, left } = await start();
+    await declare('', STORAGE, HOME);
+    await give({ vm_id: 'web', ...VIP });
 
-      const { ip, released = [] } = (await remove(`/ip/release/web${query}`).expect(200)).body as Released;
-      assert.equal(ip, HOME.ip);
-      assert.deepEqual(
-        released.map((each) => each.ip),
-        [HOME.ip, STORAGE.ip, VIP.ip],
-      );
-      assert.deepEqual(await left(), []);
-      assertError(await remove(`/ip/release/web${query}`), 404, 'allocation_not_found');
-    });
-  }
+    const { ip, released = [] } = (await remove('/ip/release/web').expect(200)).body as Released;
+    assert.equal(ip, HOME.ip);
+    assert.deepEqual(
+      released.map((each) => each.ip),
+      [HOME.ip, STORAGE.ip, VIP.ip],
+    );
+    assert.deepEqual(await left(), []);
+    assertError(await remove('/ip/release/web'), 404, 'allocation_not_found');
+  });
 
   it('a release with ip frees only that address, but with network=* the whole VM', async () => {
     const { release } = await start(HOME, STORAGE, VIP);
