@@ -147,7 +147,7 @@ export class VmsClient {
     });
   }
 
-  /** Changes the host name, aliases, or PTR name of a VM, and keeps everything else. Safe to repeat. */
+  /** Changes the names, description, host, MACs, or addresses of a VM in one commit, and keeps everything else. Safe to repeat. */
   update(vmId: string, change: VmChange, options: DryRunOptions = {}): Promise<DeclaredVm> {
     return this.#transport.json('PATCH /api/v1/vms/{vm_id}', {
       params: { vm_id: vmId },

@@ -22,6 +22,12 @@ export function useDryRunWarnings(dryRun: FormDryRun | undefined, input: string 
   const list = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => list.current?.focus(), [last]);
 
+  useLayoutEffect(() => {
+    if (shown.length === 0) return undefined;
+    store.confirmed.add(shown);
+    return () => store.confirmed.delete(shown);
+  }, [last, input]);
+
   const mayProceed = async () => {
     const found = new Set<string>();
     try {

@@ -9,6 +9,7 @@ import { copyText } from './clipboard.ts';
 import { type CurlCall, useCurl } from './curl.ts';
 import { timeFormat } from './dates.ts';
 import { type FormDryRun, useDryRunWarnings } from './dry-run-warnings.tsx';
+import { useStore } from './store.ts';
 import { describeHuge } from '../api/wording/room.ts';
 
 export { amount, isPlenty };
@@ -175,7 +176,10 @@ export function Dialog(props: {
   readonly canCancel?: boolean;
   /** If set, errors and warnings are shown only until this text changes. A form with fields and a `dryRun` needs it. */
   readonly input?: string;
-  /** Runs before `onSubmit`. If the service warns, the dialog shows that instead, and waits for a second press. */
+  /**
+   * Runs before `onSubmit`. If the service warns, the dialog shows that instead, and waits for a second press. It is skipped when the user
+   * repeats a change whose response was lost, because it would take that change for somebody else's.
+   */
   readonly dryRun?: FormDryRun | undefined;
   /** Stays in view above the buttons, however long the form is. */
   readonly note?: ComponentChildren;
@@ -188,6 +192,9 @@ export function Dialog(props: {
   const [error, setError] = useState<unknown>();
   const [isBusy, setBusy] = useState(false);
   const [warnings, mayProceed] = useDryRunWarnings(props.dryRun, props.input);
+  const { unanswered } = useStore();
+  const [lost, setLost] = useState<{ readonly input: string | undefined }>();
+  const isRepeated = lost !== undefined && lost.input === props.input;
 
   useEffect(() => {
     const opener = document.activeElement;
@@ -198,19 +205,25 @@ export function Dialog(props: {
     return () => queueMicrotask(() => document.activeElement === document.body && (opener as HTMLElement).focus());
   }, []);
   useEffect(() => setError(undefined), [props.input]);
+  useEffect(() => () => unanswered.forget(), []);
 
   const refuse = (problem: unknown) => {
     setError(problem);
     if (dialog.current && problem instanceof ApiError) focusField(dialog.current, problem.details.field);
   };
+  const send = () =>
+    onSubmit().catch((problem: unknown) => {
+      if (mayHaveSucceeded(problem)) setLost({ input: props.input });
+      throw problem;
+    });
   const submit = (event: SubmitEvent) => {
     event.preventDefault();
     if (isBusy) return;
 
     setBusy(true);
-    mayProceed()
+    (isRepeated ? Promise.resolve(true) : mayProceed())
       // The user may have closed the dialog during the dry run.
-      .then((isConfirmed) => (isConfirmed && dialog.current ? onSubmit() : STAY_OPEN))
+      .then((isConfirmed) => (isConfirmed && dialog.current ? send() : STAY_OPEN))
       .then((result) => (result === STAY_OPEN ? setError(undefined) : onClose()), refuse)
       .finally(() => setBusy(false));
   };
@@ -225,6 +238,13 @@ export function Dialog(props: {
           {props.note}
           {warnings}
           <ErrorMessage error={error} />
+          {isRepeated && error !== undefined && (
+            <p class="hint">
+              {mayHaveSucceeded(error)
+                ? `The change may have been made. Press ${action} again to be sure: it is made only once.`
+                : 'Your earlier attempt may have made the change already. Close this dialog, and check.'}
+            </p>
+          )}
           {canCancel && (
             <button type="button" onClick={onClose}>
               Cancel
@@ -245,6 +265,10 @@ export function Dialog(props: {
       </form>
     </dialog>
   );
+}
+
+function mayHaveSucceeded(error: unknown): boolean {
+  return error instanceof Unreachable || (error instanceof ApiError && error.code === 'store_unavailable');
 }
 
 /** Unfolds and focuses the field that an error names, such as `mtu` or `routes[0].via`. */

@@ -11,6 +11,7 @@ import { routeOf } from './route.ts';
 import { fetchFromService } from './service-fetch.ts';
 import { onSessionKeyChange } from './session-key.ts';
 import { type ConsoleSession, isSameSession, loadSession, mayChangeFlags, signIn } from './session.ts';
+import { UnansweredChanges } from './unanswered.ts';
 
 /** The delay before a retry when the session could not be loaded, in milliseconds. */
 const RETRY_MS = 2000;
@@ -44,6 +45,9 @@ export class ConsoleStore {
   /** The secrets that the user has not dismissed yet. They are kept here, so that they outlast their page and the session. */
   secrets: readonly ShownSecret[] = [];
   readonly client = this.createClient();
+  readonly unanswered = new UnansweredChanges();
+  /** The warnings that the open forms have shown before their changes. They do not become {@link warnings} too. */
+  readonly confirmed = new Set<readonly string[]>();
   readonly #onChange: (store: ConsoleStore) => void;
   /** The loads that are rerun after changes, each with its test for relevant changes. */
   readonly #loads = new Map<Follower, Concerns>();
@@ -151,7 +155,9 @@ export class ConsoleStore {
     this.#onChange(this);
   }
 
-  #warn(texts: readonly string[]): void {
+  #warn(all: readonly string[]): void {
+    const known = [...this.confirmed].flat().map(wordsOf);
+    const texts = all.filter((text) => !known.includes(wordsOf(text)));
     if (texts.length === 0) return;
     this.warnings = [...new Set([...this.warnings, ...texts])].slice(-SHOWN_WARNINGS);
     this.#onChange(this);
@@ -188,13 +194,19 @@ export class ConsoleStore {
   }
 
   readonly #fetch: Fetch = async (url, init) => {
-    const response = await fetchFromService(url, init);
+    const isChange = init.method !== 'GET' && !isDryRun(url, init.body);
+    const response = await (isChange ? this.unanswered.send(fetchFromService, url, init) : fetchFromService(url, init));
     if (response.status === 401) this.identify();
     if (init.method === 'GET') return response;
     for (const load of this.#loads.keys()) load.hurry();
-    if (!isDryRun(url, init.body)) this.#warn(warningsOf(response));
+    if (isChange) this.#warn(warningsOf(response));
     return response;
   };
+}
+
+/** Leaves out the addresses and IDs in a warning, which a dry run may have chosen differently. */
+function wordsOf(warning: string): string {
+  return warning.replaceAll(/\S*\d\S*/g, '');
 }
 
 /** Whether a request explicitly asks for a dry run. Some routes take `dry_run` in the query, and others in the body. */

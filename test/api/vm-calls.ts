@@ -22,6 +22,8 @@ export const VM_CALLS: readonly Call[] = [
   [`post ${VM}/replace-addresses`, 404, 'nobody', { ips: ['10.200.1.6'] }],
   [`post ${VM}/replace-addresses`, 409, 'web', { ips: ['10.200.1.2'] }],
   [`patch ${VM}`, 200, 'web', { aliases: ['www'] }],
+  [`patch ${VM}`, 412, 'web', { aliases: ['shop'], expected: { allocations: [] } }],
+  [`put ${VM}`, 412, 'web', { ...inNetwork('new'), hostname: 'shop', expected: { allocations: [] } }],
   [`put ${VM}`, 201, 'both', { nics: ['default', 'blue'].map((vrf) => ({ name: vrf, networks: ['twin'], vrf })) }],
   [`patch ${VM}`, 409, 'both', { aliases: ['www'] }],
   [`delete ${VM}`, 200, 'both?all_vrfs=true'],

@@ -40,7 +40,7 @@ const PRINTED_BY: readonly (readonly [files: RegExp, commands: readonly string[]
   [/^cli\/setup\//, ['setup libvirt', 'setup proxmox']],
   [/^cli\/backup\//, ['backup']],
   [/^features\/hypervisors\/vms\/moves/, ['vm move']],
-  [/^features\/hypervisors\/vms\/(?:draft|readdressing|replacer)/, ['vm set']],
+  [/^features\/hypervisors\/vms\/(?:draft|nic-edits|replacer)/, ['vm set']],
 ];
 
 /**

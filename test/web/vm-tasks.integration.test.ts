@@ -275,7 +275,7 @@ describe('one dialog of the console', () => {
     await client.reconcile({ network, live: ['another'], force: true });
     const { page } = await open('#/vms/leaked');
     const { form, press, act } = vmPage(page);
-    const sent: unknown[] = [];
+    const sent: Record<string, unknown>[] = [];
     page.on('request', (request) => {
       if (request.method() !== 'GET' && !request.url().includes('dry_run')) sent.push(request.postDataJSON());
     });
@@ -290,7 +290,10 @@ describe('one dialog of the console', () => {
     await form.fill({ Hypervisor: 'hv-b' });
     await form.dialog.getByLabel('no longer runs on hv-a').check();
     await form.submit('Save');
-    assert.deepEqual(sent, [{ description: 'probably leaked' }, { host: 'hv-b', from: 'hv-a', force: true }]);
+    assert.deepEqual(
+      sent.map(({ expected: _, ...change }) => change),
+      [{ description: 'probably leaked' }, { host: 'hv-b', from: 'hv-a', force: true }],
+    );
     assert.equal(await isMissing(), undefined);
   });
 
@@ -375,7 +378,7 @@ describe('one dialog of the console', () => {
     const restored = await client.vms.get('vm-4711');
     assert.deepEqual([ipsOf(restored), restored.description], [['10.182.5.1'], 'Team wiki']);
 
-    await act('Release all addresses', 'Release');
+    await act('Delete');
     await client.allocations.create({ network, vm_id: 'successor', ip: '10.182.5.1' });
     await press('Restore');
     await form.says('successor');

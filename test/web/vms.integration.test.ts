@@ -89,7 +89,7 @@ describe('the pages of VMs', () => {
     await chooseFormat('cloud-init meta-data');
     await shows('The host name is left out');
     assert.equal(await countImages(), 0);
-    await act('Release all addresses', 'Release');
+    await act('Delete');
     await shows('No VM with this ID has an address');
     await history.and(page.locator(':not(.now)')).first().waitFor();
     await page.locator('button:focus', { hasText: 'Restore' }).waitFor();
@@ -111,7 +111,7 @@ describe('the pages of VMs', () => {
     const { link, shows, config, act } = vmPage(page);
     await link('twin-b').click();
     await config.getByText('10.181.2.6').waitFor();
-    await act('Release all addresses', 'Release');
+    await act('Delete');
     await shows('No VM with this ID has an address');
     const { nics } = await client.vms.get('twin');
     assert.deepEqual(

@@ -202,6 +202,13 @@ export const NetworkChange = Type.Object(
     keep_allocations: Type.Optional(
       Type.Boolean({ description: 'true or false; true lets allocations stay outside new ranges' }),
     ),
+    router: Type.Optional(
+      Type.String({
+        minLength: 1,
+        maxLength: 64,
+        description: 'the ID of the allocation at the new gateway; it is released, and a reservation keeps its name',
+      }),
+    ),
     expires_at: ExpiresAt,
     ...REALIZATION_REQUEST,
   },

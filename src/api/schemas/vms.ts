@@ -77,12 +77,71 @@ const NicChanges = Type.Object(
   },
 );
 
+const HOST_PATTERN = '^[!-~]{1,255}$';
+
+export const VmMove = Type.Object(
+  {
+    host: Type.String({ pattern: HOST_PATTERN, description: `the hypervisor that gets the VM: ${HOST_RULE}` }),
+    from: Type.Optional(
+      nullable(Type.String({ pattern: HOST_PATTERN }), `the hypervisor that must have the VM now: ${HOST_RULE}`),
+    ),
+    force: Type.Optional(
+      nullable(Type.Boolean(), 'true or false; true also takes the VM from a host that was not declared dead'),
+    ),
+  },
+  { description: 'a JSON object such as {"host":"hv2"}' },
+);
+export type VmMove = Static<typeof VmMove>;
+
+const NAMES = {
+  hostname: Type.Optional(nullable(Hostname, HOSTNAME_RULE)),
+  aliases: REQUESTED_ALLOCATION_METADATA.aliases,
+  alias_changes: ALIAS_CHANGES,
+  ptr: REQUESTED_ALLOCATION_METADATA.ptr,
+};
+
+const Expected = Type.Object(
+  {
+    allocations: Type.Array(Reference, { description: 'a list of the allocation_id of each address of the VM' }),
+    hosts: Type.Optional(
+      Type.Array(Type.String({ pattern: HOST_PATTERN }), {
+        maxItems: 2,
+        description: 'a list of its host and its migrating_to, as far as it has them',
+      }),
+    ),
+  },
+  {
+    description:
+      'the VM as you have read it, such as {"allocations":[]} for a new one; if it differs, the response is 412, unless the change is already in effect',
+  },
+);
+
+const NicEdit = Type.Object(
+  {
+    nic: Type.Optional(
+      Type.String({ maxLength: 64, description: 'the name, the MAC, or an address of the NIC, if the VM has several' }),
+    ),
+    mac: Type.Optional(Type.String({ maxLength: 24, description: 'a unicast MAC address such as 52:54:00:12:34:56' })),
+    ips: Type.Optional(
+      Type.Array(Reference, {
+        maxItems: 16,
+        description: "a list of up to 16 addresses, each of which replaces the NIC's address in the same network",
+      }),
+    ),
+  },
+  { description: 'a JSON object such as {"nic":"eth0","mac":"52:54:00:12:34:56"}' },
+);
+
 export const VmChange = Type.Object(
   {
-    hostname: Type.Optional(nullable(Hostname, HOSTNAME_RULE)),
-    aliases: REQUESTED_ALLOCATION_METADATA.aliases,
-    alias_changes: ALIAS_CHANGES,
-    ptr: REQUESTED_ALLOCATION_METADATA.ptr,
+    ...NAMES,
+    description: Type.Optional(nullable(Description)),
+    ...VmMove.properties,
+    host: Type.Optional(VmMove.properties.host),
+    nic_edits: Type.Optional(
+      Type.Array(NicEdit, { maxItems: 64, description: 'a list of at most 64 NICs with their new MAC or addresses' }),
+    ),
+    expected: Type.Optional(Expected),
   },
   { description: 'a JSON object such as {"aliases":["www"]}' },
 );
@@ -97,7 +156,7 @@ export const VmRequest = Type.Object(
       }),
     ),
     nic_changes: Type.Optional(NicChanges),
-    ...VmChange.properties,
+    ...NAMES,
     ...HOST_REPORT,
     force: Type.Optional(
       nullable(Type.Boolean(), 'true or false; true moves the VM from another host to host without a migration'),
@@ -112,6 +171,7 @@ export const VmRequest = Type.Object(
         'whole seconds from 1 to 315360000, after which the addresses expire',
       ),
     ),
+    expected: Type.Optional(Expected),
   },
   { description: 'a JSON object such as {"nics":[{"name":"eth0","networks":["lan"]}]}' },
 );
@@ -131,7 +191,10 @@ export const AddressReplacement = Type.Object(
       description: "a list of 1 to 16 addresses, each of which replaces the VM's address in the same network",
     }),
     nic: Type.Optional(
-      nullable(Type.String({ maxLength: 64 }), 'the name or MAC of the NIC, if the VM has several in one network'),
+      nullable(
+        Type.String({ maxLength: 64 }),
+        'the name, the MAC, or an address of the NIC, if the VM has several in one network',
+      ),
     ),
   },
   { description: 'a JSON object such as {"ips":["10.1.0.50"]}' },
@@ -154,22 +217,6 @@ export const DeviceAddress = Type.Object(
   { description: 'a JSON object such as {"ip":"10.1.0.50"} or {"network":"printers"}' },
 );
 export type DeviceAddress = Static<typeof DeviceAddress>;
-
-const HOST_PATTERN = '^[!-~]{1,255}$';
-
-export const VmMove = Type.Object(
-  {
-    host: Type.String({ pattern: HOST_PATTERN, description: `the hypervisor that gets the VM: ${HOST_RULE}` }),
-    from: Type.Optional(
-      nullable(Type.String({ pattern: HOST_PATTERN }), `the hypervisor that must have the VM now: ${HOST_RULE}`),
-    ),
-    force: Type.Optional(
-      nullable(Type.Boolean(), 'true or false; true also takes the VM from a host that was not declared dead'),
-    ),
-  },
-  { description: 'a JSON object such as {"host":"hv2"}' },
-);
-export type VmMove = Static<typeof VmMove>;
 
 const OptionalText = Type.Union([Type.String(), Type.Null()]);
 

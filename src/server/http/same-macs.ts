@@ -15,24 +15,29 @@ const MAX_LISTED = 10;
  */
 export class SameMacs {
   readonly #log: HttpLog;
-  readonly #texts: string[] = [];
+  readonly #found: { readonly text: string; readonly facts: object }[] = [];
 
   constructor(log: HttpLog) {
     this.#log = log;
   }
 
-  /** @param changed the allocations in the response, which must already be durable */
+  /** @param changed the allocations in the response */
   add(changed: readonly (LocatedAllocation | AllocationOutcome)[]): this {
     for (const located of changed) {
-      if (this.#texts.length < MAX_LISTED && 'allocation' in located) this.#check(located);
+      if (this.#found.length < MAX_LISTED && 'allocation' in located) this.#check(located);
     }
     return this;
   }
 
-  /** Adds the header, if there is something to report. */
+  /** Adds the header and the log lines, if there is something to report. A dry run is not logged. */
   report(ctx: Context): void {
+    if (this.#found.length === 0) return;
+
+    if (ctx.query.dry_run !== 'true') {
+      for (const { facts } of this.#found) this.#log.warn(facts, 'two VMs in a network have the same MAC');
+    }
     // A join secret must not learn the IDs of other hosts' VMs.
-    if (this.#texts.length > 0 && !scopeOf(ctx).join) addWarnings(ctx, this.#texts.join('; '));
+    if (!scopeOf(ctx).join) addWarnings(ctx, this.#found.map(({ text }) => text).join('; '));
   }
 
   #check({ network, allocation }: LocatedAllocation): void {
@@ -42,7 +47,6 @@ export class SameMacs {
     const { mac = '' } = attributes;
     const other_ip = network.ipAt(other.offset);
     const facts = { network: network.id, mac, vm_id, ip: network.ipAt(offset), other_vm_id: other.vm_id, other_ip };
-    this.#log.warn(facts, 'two VMs in a network have the same MAC');
-    this.#texts.push(`MAC ${mac} of ${vm_id} is also used by ${other.vm_id} (${other_ip})`);
+    this.#found.push({ facts, text: `MAC ${mac} of ${vm_id} is also used by ${other.vm_id} (${other_ip})` });
   }
 }

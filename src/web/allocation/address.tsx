@@ -2,7 +2,7 @@ import { useState } from 'preact/hooks';
 import { setAsideOf, termsOf } from '../../base/set-aside.ts';
 import { ApiError, type Client, type NetworkAllocation } from '../../client/client.ts';
 import { lengthAdvice, parseCidr } from '../../base/net/cidr.ts';
-import { useSettled } from '../allocations/dry-run.tsx';
+import { isGone, useSettled } from '../allocations/dry-run.tsx';
 import { SetAsideOffer } from '../allocations/set-aside.tsx';
 import { useLoaded } from '../live.ts';
 import { CurlCommand, Dialog, ErrorMessage, Field, LocalTime, STAY_OPEN } from '../parts.tsx';
@@ -61,6 +61,8 @@ export function ChangeAddress({ client, allocation: { id, ip }, onClose }: Alloc
       location.hash = linkTo('allocations', (await client.allocations.replaceAddress(id, body)).id);
       return undefined;
     } catch (problem) {
+      // A lost response, or the old address that is gone after one, is not about the text.
+      if (!(problem instanceof ApiError) || problem.status >= 500 || isGone(problem)) throw problem;
       setRefused({ text, error: problem }); // replaces the dry run's answer, which may be the same error
       return STAY_OPEN;
     }

@@ -4,7 +4,6 @@ import type { PossibleRouter } from '../../importer/rows/file-rows.ts';
 import { allocationOfRouter } from '../../importer/checks/gateways.ts';
 import { allocationNameOf } from '../allocations/name.tsx';
 import { useLoaded } from '../live.ts';
-import { reserveForRouter } from '../network/gateway.ts';
 import { Dialog, Pending } from '../parts.tsx';
 
 interface OfferProps {
@@ -50,25 +49,17 @@ function MakeGateway(props: OfferProps & { readonly onDone: () => void; readonly
   };
   const { value, error } = useLoaded(undefined, load, [client, router]);
 
-  const dryRun = async ({ networks }: Client) => {
-    // While the router's address is allocated, the service would refuse the dry run.
-    if (value && !value.allocation) await networks.update(value.id, { gateway: ip, dry_run: true });
-  };
-  const submit = async () => {
-    if (!value) return;
-    if (value.allocation) await reserveForRouter(client, value.allocation);
-    await client.networks.update(value.id, { gateway: ip });
-    onDone();
-  };
+  const body = { gateway: ip, ...(value?.allocation && { router: value.allocation.id }) };
+  const id = value?.id ?? cidr;
 
   return (
     <Dialog
       title={`Make ${ip} the gateway of ${cidr}?`}
       action="Make it the gateway"
       isReady={value !== undefined}
-      dryRun={dryRun}
+      dryRun={({ networks }) => networks.update(id, { ...body, dry_run: true })}
       onClose={onClose}
-      onSubmit={submit}
+      onSubmit={() => client.networks.update(id, body).then(onDone)}
     >
       {!value && <Pending error={error} />}
       {value?.allocation && (

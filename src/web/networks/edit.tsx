@@ -8,7 +8,7 @@ import {
 } from '../../client/client.ts';
 import { fullTitleOf } from '../../api/wording/network-title.ts';
 import { allocationNameOf } from '../allocations/name.tsx';
-import { reserveForRouter, singleAllocationAt } from '../network/gateway.ts';
+import { withSameOwner } from '../allocations/same-owner.ts';
 import { Check } from '../parts.tsx';
 import { ProposingForm } from '../proposals/proposing-form.tsx';
 import { useNetworkFields } from '../settings/network-fields.tsx';
@@ -26,17 +26,19 @@ interface Obstacle {
 
 /** Changes the settings of a network or a container. */
 export function EditNetwork({ client, network, onClose }: FormProps) {
-  const [body, fields] = useNetworkFields(client, network);
+  const [settings, fields] = useNetworkFields(client, network);
   const known = useRef(network);
   const [obstacle, setObstacle] = useState<Obstacle>();
-  const offer = obstacle?.entry === JSON.stringify(body) ? obstacle : undefined;
+  const entry = JSON.stringify(settings);
+  const offer = obstacle?.entry === entry ? obstacle : undefined;
+  const body = { ...settings, ...(offer?.isRouter && { router: offer.allocation.id }) };
 
   /** If the new gateway is allocated, offers to turn that allocation into a reservation. */
   const explain = async (error: unknown): Promise<never> => {
-    const ip = error instanceof ApiError && error.code === 'network_in_use' ? error.details.gateway : undefined;
-    const allocation = typeof ip === 'string' ? await singleAllocationAt(client, network.id, ip) : undefined;
-    if (!allocation) throw error;
-    setObstacle({ entry: JSON.stringify(body), allocation, isRouter: false });
+    const id = error instanceof ApiError && error.code === 'network_in_use' ? error.details.router : undefined;
+    if (typeof id !== 'string') throw error;
+    const allocation = await client.allocations.get(id);
+    setObstacle({ entry, allocation, isRouter: false });
     throw new Error(
       `${allocation.ip} is allocated, so it cannot be the gateway. Confirm that it is the router and save again, or choose another gateway`,
     );
@@ -52,18 +54,12 @@ export function EditNetwork({ client, network, onClose }: FormProps) {
       throw new Error(`Somebody else has changed ${rivals.join(', and ')}. Save again to replace that with your entry`);
     }
 
-    const { gateway: _, ...others } = body;
-    const preview = (change: NetworkChange) => networks.update(network.id, { ...change, dry_run: true });
-    // The router's address is still allocated, so only the other settings can be tried. Their errors may come from the missing gateway.
-    if (offer?.isRouter) await preview(others).catch(() => undefined);
-    else await preview(body).catch(explain);
+    if (offer?.isRouter) await withSameOwner(client, offer.allocation);
+    await networks.update(network.id, { ...body, dry_run: true }).catch(explain);
   };
 
-  const send = async (change: NetworkChange) => {
-    if (!isChanged) return [];
-    if (offer?.isRouter && !('dry_run' in change && change.dry_run)) await reserveForRouter(client, offer.allocation);
-    return [await client.networks.update(network.id, change).catch(explain)];
-  };
+  const send = async (change: NetworkChange) =>
+    isChanged ? [await client.networks.update(network.id, change).catch(explain)] : [];
 
   return (
     <ProposingForm

@@ -1,6 +1,6 @@
 /*
- * This folder has the page of a single VM, with its diagnosis (`why.tsx`), NICs, guest configuration, and the dialogs that move, restore,
- * and edit it. In `edit/`, the dialog changes a `VmDraft` (`draft.ts`), `requests.ts` turns the draft into API requests, and `checks.ts`
+ * This folder has the page of a single VM, with its diagnosis (`why.tsx`), NICs, guest configuration, and the dialogs that move, delete,
+ * restore, and edit it. In `edit/`, the dialog changes a `VmDraft` (`draft.ts`), `request.ts` turns the draft into one API request, and `checks.ts`
  * refuses a save that would do something other than what the dialog shows.
  */
 
@@ -11,16 +11,16 @@ import { FactList } from '../facts.tsx';
 import { useLoaded } from '../live.ts';
 import { Menu } from '../menu.tsx';
 import type { PageProps } from '../page.ts';
-import { CurlCommand, Dialog, ErrorMessage, Pending } from '../parts.tsx';
+import { ErrorMessage, Pending } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import { StoreContext } from '../store.ts';
 import { HostLink } from '../vms/vm-link.tsx';
+import { DeleteVm } from './delete.tsx';
 import { VmDialog } from './edit/dialog.tsx';
 import { GuestConfigView } from './guest-config.tsx';
 import { loadVm } from './load.ts';
 import { MoveVm } from './move.tsx';
 import { DnsNames, Nics } from './nics.tsx';
-import { vmPath } from './path.ts';
 import { RestoreVm } from './restore.tsx';
 import { hasFindings, Why, useChain } from './why.tsx';
 
@@ -45,10 +45,10 @@ export function VmPage({ client, live, route, can, id }: PageProps & { readonly 
   const chain = useChain({ client, live, id, vrf });
   const listQuery = useContext(StoreContext)?.listQuery;
 
-  const [form, setForm] = useState<'edit' | 'move' | 'release' | 'restore'>();
+  const [form, setForm] = useState<'edit' | 'move' | 'delete' | 'restore'>();
   const dialog = { client, vrf, onClose: () => setForm(undefined) };
 
-  // A release or a restore replaces the buttons, including the one that had the focus.
+  // A deletion or a restore replaces the buttons, including the one that had the focus.
   const primary = useRef<HTMLButtonElement>(null);
   const existed = useRef<boolean>(undefined);
   const exists = vm === undefined ? undefined : vm !== null;
@@ -74,7 +74,7 @@ export function VmPage({ client, live, route, can, id }: PageProps & { readonly 
             <Menu
               actions={[
                 ['Move', () => setForm('move')],
-                ['Release all addresses', () => setForm('release'), 'danger'],
+                ['Delete', () => setForm('delete'), 'danger'],
               ]}
             />
             <button class="primary" ref={primary} onClick={() => setForm('edit')}>
@@ -116,9 +116,9 @@ export function VmPage({ client, live, route, can, id }: PageProps & { readonly 
               <GuestConfigView route={route} vm={vm} vrf={vrf} />
             </div>
           </div>
-          {form === 'edit' && <VmDialog {...dialog} vm={vm} canUpdate={can('operate')} />}
+          {form === 'edit' && <VmDialog {...dialog} vm={vm} />}
           {form === 'move' && <MoveVm {...dialog} vm={vm} />}
-          {form === 'release' && <ReleaseVm {...dialog} vm={vm} />}
+          {form === 'delete' && <DeleteVm {...dialog} vm={vm} />}
         </>
       ) : (
         <>
@@ -163,29 +163,5 @@ function VrfChoice({ id, vm, vrf }: VrfProps) {
         </span>
       ))}
     </p>
-  );
-}
-
-interface ReleaseProps extends Pick<PageProps, 'client'> {
-  readonly vm: Vm;
-  /** The VRF in which to release the addresses, or undefined for all VRFs. */
-  readonly vrf: string | undefined;
-  readonly onClose: () => void;
-}
-
-function ReleaseVm({ client, vm: { vm_id, hostname, nics }, vrf, onClose }: ReleaseProps) {
-  const addresses = nics.flatMap((nic) => nic.addresses);
-  return (
-    <Dialog
-      title={`Release all addresses of ${hostname ?? vm_id}?`}
-      action="Release"
-      isDangerous
-      onClose={onClose}
-      onSubmit={() => client.vms.delete(vm_id, { vrf })}
-    >
-      <p class="address">{addresses.map(({ ip }) => ip).join(', ')}</p>
-      <p>Other VMs can get these addresses afterwards, so make sure that this VM has stopped using them.</p>
-      <CurlCommand method="DELETE" path={vmPath(vm_id, vrf)} />
-    </Dialog>
   );
 }

@@ -422,9 +422,9 @@ export class Site {
       if (released && !isUsed) {
         await usual(this.service.cases.allocations.releaseByIp(OPERATOR, { ip: released }));
       } else if (reason.includes('ippool vm move')) {
-        await this.service.cases.vmMoves.move(
+        await this.service.cases.vmEdits.edit(
           OPERATOR,
-          { vmId: vm_id, vrf: this.service.vrfOf(guest.network), host: host.name, force: true },
+          { vmId: vm_id, vrf: this.service.vrfOf(guest.network), move: { host: host.name, force: true } },
           {},
         );
       } else if (/stop|another ID|another MAC|choose another/i.test(reason)) {

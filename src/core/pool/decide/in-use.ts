@@ -1,5 +1,6 @@
 import { type Cidr, contains, firstHost, lastAddress, lastHost } from '../../../base/net/cidr.ts';
 import type { Allocation } from '../allocation/allocation.ts';
+import { AllocationIds } from '../allocation/allocation-id.ts';
 import { PoolError } from '../../../base/errors.ts';
 import { routerAdviceOf } from '../../../base/remedy.ts';
 import { isFromGrowth } from '../reservation/growth.ts';
@@ -78,7 +79,10 @@ function allocatedGatewayError(network: Network, allocation: Allocation): PoolEr
   const { hostname = '', description = '' } = attributes;
   const other = vm_id === '' ? '' : `, or give the VM ${vm_id} another address first`;
   const advice = routerAdviceOf({ ip, vm_id, hostname, description }, network.id);
-  return inUseError(network, [allocation], `${problem}: choose another gateway${other}. ${advice}`, { gateway: ip });
+  return inUseError(network, [allocation], `${problem}: choose another gateway${other}. ${advice}`, {
+    gateway: ip,
+    router: new AllocationIds().of({ network, allocation }),
+  });
 }
 
 /**

@@ -24,6 +24,7 @@ import { assertValidNetwork, refuseUnreachable } from './network-validation.ts';
 import { type PoolSpec, poolsFor } from './pools.ts';
 import { decideRelease } from './release.ts';
 import { decideUnreserve } from './reservation.ts';
+import { decideRouterReservation, findRouter } from './router.ts';
 import { changedSettings } from './changed-settings.ts';
 import { refuseOtherSubnetLength, refuseSubnetConflict } from './subnet-length.ts';
 
@@ -40,6 +41,8 @@ export interface NetworkSpec extends LifecycleSpec, TagsChange {
   readonly special?: boolean | undefined;
   /** Lets allocations stay outside new `ranges`. Not stored. */
   readonly keep_allocations?: boolean | undefined;
+  /** The IDs of an allocation that may have the new gateway address, and of the reservation that then replaces it. Not stored. */
+  readonly router?: { readonly allocation: string; readonly reservation: string } | undefined;
   readonly excluded?: readonly Range[] | undefined;
   /** Applied after `excluded`. */
   readonly excludedChanges?: ListChange<Range> | undefined;
@@ -148,7 +151,8 @@ export function decideUpdateNetwork(
   if (hasOtherSpace && !spec.special) refuseUnreachable(cidr, settings);
   assertValidNetwork(pool, network, network.vrf, cidr, settings);
   if (spec.gateway === undefined && gateway !== undefined) refuseStrandedGateway(network, cidr, gateway, meta);
-  refuseOrphans(network, cidr, gateway, settings, spec.keep_allocations);
+  const router = findRouter(network, cidr, gateway, spec.router?.allocation);
+  refuseOrphans(network, cidr, router ? undefined : gateway, settings, spec.keep_allocations);
   refuseOtherMacs(network, settings.meta);
   refuseUnusable(cidr, settings.meta, { cidr: network.cidr, meta: network.settings.meta });
 
@@ -158,6 +162,7 @@ export function decideUpdateNetwork(
   const changed = changedSettings(before, after);
   return [
     ...ended,
+    ...(router && spec.router ? decideRouterReservation(network, router, spec.router.reservation, origin) : []),
     { type: 'network_updated', network: network.id, ...network.vrfField, ...after, changed, ...origin },
   ];
 }

@@ -13,7 +13,7 @@ import type { LocatedAllocation } from '../../../core/pool/allocation/located-al
 import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { amend, type Amendment } from './amendment.ts';
 import { hostsOfVm, isVmOnHost, type OneVm, placeOfVm, vmsAmong } from '../../../core/engine/scope/vm-identity.ts';
-import { type ChangeOptions, commitOnLatest } from './commit.ts';
+import { type ChangeOptions, commitOnLatest, decideIfExpected, type VmChangeOptions } from './commit.ts';
 import type { Declaration, DeclaredNic } from './declaration.ts';
 import { DeclarationDraft } from './draft.ts';
 import { isStranded, placementOf, refuseReleaseInMigration, refuseReplacementInMigration } from './placement.ts';
@@ -25,6 +25,7 @@ import type { VmOptions } from './options.ts';
 
 /** The outcome of a declaration. */
 export interface DeclarationResult {
+  readonly before: Vm;
   readonly vm: Vm;
   /** Whether the VM had no address before, and has one now. */
   readonly created: boolean;
@@ -80,15 +81,18 @@ export class VmChanges {
    *
    * @throws PoolError as {@link SlotMatcher.match}, {@link placementOf}, and an allocation; `ambiguous_vrf`
    */
-  declare(scope: Scope, request: Declaration | Amendment, options: ChangeOptions = {}): Promise<DeclarationChange> {
-    const { transactions } = this.#options;
+  declare(scope: Scope, request: Declaration | Amendment, options: VmChangeOptions = {}): Promise<DeclarationChange> {
+    const { finder, transactions } = this.#options;
     const affected = () => {
       const { declaration, dropped, kept } =
         'nics' in request ? { declaration: request } : amend(this.#options, scope, request);
       return { ...this.#replacing(scope, declaration, dropped), declaration, kept };
     };
     const decide = (origin: Origin, earmark: Earmark, subject: ReturnType<typeof affected>) => {
-      const decision = this.#decide(scope, subject.declaration, subject, origin, earmark);
+      const current = () => finder.assemble(request.vmId, finder.visible(scope, request));
+      const decision = decideIfExpected(options, current, () =>
+        this.#decide(scope, subject.declaration, subject, origin, earmark),
+      );
       return { ...decision, result: { ...decision.result, kept: subject.kept } };
     };
 
@@ -286,7 +290,7 @@ export class VmChanges {
       events,
       confirmed: declared,
       workload: request.workload,
-      result: { vm, created: existing.length === 0 && declared.length > 0, declared, released },
+      result: { before, vm, created: existing.length === 0 && declared.length > 0, declared, released },
     };
   }
 }

@@ -1,20 +1,18 @@
 import { PoolError } from '../../../base/errors.ts';
-import { decideUpdate } from '../../../core/pool/decide/update.ts';
-import type { Origin } from '../../../core/pool/events/events.ts';
+import type { AttributesSpec } from '../../../core/pool/decide/update.ts';
 import { pausedLifetime } from '../../../core/pool/allocation/lifetime.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
-import { allocationAfter } from '../../../core/allocations/allocation-request.ts';
-import type { Decision } from '../../../core/engine/commit/decision.ts';
-import type { Scope } from '../../../core/engine/scope/scope.ts';
-import { affectedOf } from './changes.ts';
-import { type ChangeOptions, commitOnLatest } from './commit.ts';
 import { isOff, livingRivalOf } from './placement.ts';
 import { severalRealmsError } from '../../../core/engine/scope/realms.ts';
 import { hostedAddressesOf, placeOfVm, vmsAmong } from '../../../core/engine/scope/vm-identity.ts';
-import { type Vm, vmHostFieldsOf, vmNotFoundError, type VmReference } from './vm.ts';
+import { vmHostFieldsOf } from './vm.ts';
 import type { VmOptions } from './options.ts';
 
-interface Move extends VmReference {
+/**
+ * Assigns a VM to another host, and ends a pending migration. The VM keeps its addresses. If the former host is alive, the agent guard
+ * holds them for that host.
+ */
+export interface Move {
   readonly host: string;
   /** Move the VM only if it is on this host. */
   readonly from: string | undefined;
@@ -22,67 +20,41 @@ interface Move extends VmReference {
   readonly force: boolean;
 }
 
-interface Moved {
-  readonly vm: Vm;
+export interface PlannedMove {
+  /** The allocations that get the new host. */
+  readonly moving: readonly LocatedAllocation[];
   /** The host that had the VM before the request. */
   readonly from: string | undefined;
   /** Lists the addresses with their former hosts, if they may have been several VMs. */
   readonly warnings: readonly string[];
 }
 
-/**
- * Assigns a VM to another host, and ends a pending migration. The VM keeps its addresses. If the former host is alive, the agent guard
- * holds them for that host.
- */
-export class VmMoves {
+export function moveChangeOf({ host }: Move, { allocation }: LocatedAllocation): AttributesSpec {
+  return { host, migrating_to: null, lifetime: pausedLifetime(allocation.attributes) };
+}
+
+/** Checks a move, and finds the allocations that it concerns. */
+export class MovePlanner {
   readonly #options: VmOptions;
 
   constructor(options: VmOptions) {
     this.#options = options;
   }
 
-  /** @throws PoolError `allocation_not_found`, `ambiguous_vrf`, `host_mismatch`, `host_not_found` */
-  move(scope: Scope, move: Move, options: ChangeOptions): Promise<Moved> {
-    const { finder, transactions } = this.#options;
-    const affected = () => {
-      const all = finder.visible(scope, move);
-      return { ...affectedOf(move.vmId, all, []), all };
-    };
-    return commitOnLatest(
-      transactions,
-      scope,
-      affected,
-      (origin, _, { all }) => this.#decide(move, all, origin),
-      options,
-    );
-  }
-
-  #decide(move: Move, all: readonly LocatedAllocation[], origin: Origin): Decision<Moved> {
-    const { vmId, host, force } = move;
-    if (all.length === 0) throw vmNotFoundError(vmId);
-    const moving = this.#movingOf(move, all);
+  /** @throws PoolError `ambiguous_vrf`, `host_mismatch`, `host_not_found` */
+  plan(vmId: string, move: Move, all: readonly LocatedAllocation[]): PlannedMove {
+    const moving = this.#movingOf(vmId, move, all);
     const from = vmHostFieldsOf(moving).host;
     this.#checkTarget(move, from);
-    if (!force) this.#refuseLiving(move, moving);
-    const updates = all.map((located) => {
-      const { network, allocation } = located;
-      const change = { host, migrating_to: null, lifetime: pausedLifetime(allocation.attributes) };
-      const events = moving.includes(located) ? decideUpdate(network, allocation, change, origin) : [];
-      return { events, network, allocation: allocationAfter(allocation, events[0]) };
-    });
-    const vm = this.#options.finder.assemble(vmId, updates);
-    return {
-      events: updates.flatMap(({ events }) => events),
-      movesPartOfVm: true,
-      result: { vm, from, warnings: this.#joinWarningsOf(move, moving) },
-    };
+    if (!move.force) this.#refuseLiving(vmId, move, moving);
+    return { moving, from, warnings: this.#joinWarningsOf(vmId, moving) };
   }
 
   /**
    * Returns the allocations that get the new host: all fixed addresses, and the floating ones that name a host. Without `from`, this joins
    * the addresses of one realm that name different hosts.
    */
-  #movingOf({ vmId, host, from }: Move, all: readonly LocatedAllocation[]): readonly LocatedAllocation[] {
+  #movingOf(vmId: string, { host, from }: Move, all: readonly LocatedAllocation[]): readonly LocatedAllocation[] {
     const vms = vmsAmong(this.#options.realms, all);
     if (from === undefined) {
       const isOneVm = vms.length === 1 || this.#options.realms.of(all).length === 1;
@@ -101,7 +73,7 @@ export class VmMoves {
     throw new PoolError('host_mismatch', text, { field: 'from', vm_id: vmId, host: current });
   }
 
-  #joinWarningsOf({ vmId }: Move, moving: readonly LocatedAllocation[]): string[] {
+  #joinWarningsOf(vmId: string, moving: readonly LocatedAllocation[]): string[] {
     const vms = vmsAmong(this.#options.realms, moving);
     if (new Set(vms.flatMap((vm) => placeOfVm(vm)?.host ?? [])).size < 2) return [];
 
@@ -123,7 +95,7 @@ export class VmMoves {
     throw new PoolError('host_not_found', text, { field: 'host', host });
   }
 
-  #refuseLiving({ vmId, host: target }: Move, moving: readonly LocatedAllocation[]): void {
+  #refuseLiving(vmId: string, { host: target }: Move, moving: readonly LocatedAllocation[]): void {
     const { hosts, roster } = this.#options;
     const host = livingRivalOf({ isDead: (name) => isOff(hosts, roster, name) }, moving, target);
     if (host === undefined) return;

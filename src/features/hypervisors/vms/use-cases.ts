@@ -2,9 +2,7 @@ import { Attachments } from './attachments.ts';
 import { VmChanges } from './changes.ts';
 import { Devices } from './devices.ts';
 import { VmDirectory } from './directory.ts';
-import { VmMoves } from './moves.ts';
-import { VmNaming } from './naming.ts';
-import { Readdressing } from './readdressing.ts';
+import { VmEdits } from './edits.ts';
 import { Replacer } from './replacer.ts';
 import { VmRestores } from './restores.ts';
 import type { VmOptions } from './options.ts';
@@ -12,10 +10,8 @@ import type { VmOptions } from './options.ts';
 export interface VmUseCases {
   readonly vmDirectory: VmDirectory;
   readonly vmChanges: VmChanges;
-  readonly readdressing: Readdressing;
+  readonly vmEdits: VmEdits;
   readonly devices: Devices;
-  readonly vmMoves: VmMoves;
-  readonly vmNaming: VmNaming;
   readonly vmRestores: VmRestores;
   readonly attachments: Attachments;
 }
@@ -26,10 +22,8 @@ export function vmUseCases(options: VmOptions): VmUseCases {
   return {
     vmDirectory: new VmDirectory(options),
     vmChanges,
-    readdressing: new Readdressing(options, replacer),
+    vmEdits: new VmEdits(options, replacer),
     devices: new Devices(options),
-    vmMoves: new VmMoves(options),
-    vmNaming: new VmNaming(options),
     vmRestores: new VmRestores(options),
     attachments: new Attachments(options, vmChanges),
   };

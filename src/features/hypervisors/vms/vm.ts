@@ -4,7 +4,7 @@
  *
  * The main change is a `Declaration`, which lists all NICs that a VM should have. `VmChanges` (changes.ts) matches it with the existing
  * allocations (slots.ts), determines the VM's host (placement.ts), and collects the events in a `DeclarationDraft` (draft.ts) for one
- * commit. A change of single NICs first becomes a declaration (amendment.ts). directory.ts reads VMs, and use-cases.ts lists the other
+ * commit. A change of single NICs first becomes a declaration (amendment.ts). edits.ts changes a VM without one, directory.ts reads VMs, and use-cases.ts lists the other
  * use cases. After a request, guest-warnings.ts and name-warnings.ts report the settings and names that will not reach the guest or DNS.
  */
 

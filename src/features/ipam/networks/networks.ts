@@ -161,7 +161,8 @@ export class Networks {
     return withoutCommit(this.#transactions).commitExclusive(scope, this.#idOf(scope, text, vrf), (origin) => {
       const network = this.#visibility.resolveNetwork(scope, text, vrf);
       const { events } = this.#decideUpdate(scope, network, spec, precondition, origin);
-      return { events, result: addressSpaceOf([...blockEventsOf(network), ...events]).network(network.id) };
+      const ofCopy = events.filter(({ type }) => type !== 'ip_released');
+      return { events, result: addressSpaceOf([...blockEventsOf(network), ...ofCopy]).network(network.id) };
     });
   }
 

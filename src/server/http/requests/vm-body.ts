@@ -1,9 +1,14 @@
 import { invalid, macField } from '../../../api/validation/fields.ts';
-import type { VmChange, VmRequest, VmRequestBody } from '../../../api/schemas/vms.ts';
+import { PoolError } from '../../../base/errors.ts';
+import type { Precondition } from '../../../core/engine/commit/precondition.ts';
+import { AllocationIds } from '../../../core/pool/allocation/allocation-id.ts';
+import type { VmChange, VmMove, VmRequest, VmRequestBody } from '../../../api/schemas/vms.ts';
 import type { Declaration, DeclaredNic } from '../../../features/hypervisors/vms/declaration.ts';
 import type { Amendment } from '../../../features/hypervisors/vms/amendment.ts';
+import type { VmEdit } from '../../../features/hypervisors/vms/edits.ts';
+import type { Move } from '../../../features/hypervisors/vms/moves.ts';
 import type { NamesChange } from '../../../features/hypervisors/vms/names.ts';
-import type { VmReference } from '../../../features/hypervisors/vms/vm.ts';
+import type { Vm, VmReference } from '../../../features/hypervisors/vms/vm.ts';
 import { hostReportOf } from './allocation-body.ts';
 
 /** Converts the body of a PUT. @throws PoolError `invalid_request` */
@@ -25,7 +30,53 @@ export function declarationOf(reference: VmReference, body: VmRequestBody): Decl
   };
 }
 
-export function namesOf({ aliases, alias_changes, ptr }: VmChange): NamesChange {
+/** Converts the body of a PATCH. @throws PoolError `invalid_request` */
+export function vmEditOf(reference: VmReference, body: VmChange): VmEdit {
+  const { host, from, force, nic_edits = [], expected: _, ...texts } = body;
+  if (host === undefined && (from || force)) {
+    throw invalid(from ? 'from' : 'force', 'it requires host: name the host that gets the VM');
+  }
+
+  const naming = {
+    hostname: texts.hostname === '' ? null : texts.hostname,
+    description: texts.description === '' ? null : texts.description,
+    names: namesOf(texts),
+  };
+  return {
+    ...reference,
+    naming: Object.keys(texts).length > 0 ? naming : undefined,
+    move: host === undefined ? undefined : moveOf({ ...body, host }),
+    nics: nic_edits.map(({ nic, mac, ips = [] }, index) => {
+      const path = `nic_edits[${index}].`;
+      return { nic, mac: mac === undefined ? mac : macField(`${path}mac`, mac), ips, path };
+    }),
+  };
+}
+
+export function moveOf({ host, from, force }: VmMove): Move {
+  return { host, from: from ?? undefined, force: force ?? false };
+}
+
+/** Converts the `expected` of a PUT or a PATCH. */
+export function vmPreconditionOf({ expected }: Pick<VmChange, 'expected'>): Precondition<Vm> | undefined {
+  if (!expected) return undefined;
+  const { allocations, hosts = [] } = expected;
+
+  return ({ id, nics, host, migratingTo }) => {
+    const ids = new AllocationIds();
+    const current = nics.flatMap(({ addresses }) => addresses.map((address) => ids.of(address)));
+    const hasSameAddresses = current.toSorted().join() === allocations.toSorted().join();
+    if (hasSameAddresses && [host ?? [], migratingTo ?? []].flat().join() === hosts.join()) return undefined;
+
+    const text =
+      allocations.length === 0
+        ? `A VM with the ID ${id} already exists: edit it, or choose another ID`
+        : `The addresses or the hypervisor of ${id} have changed since you opened it: load the VM again, and repeat your edit`;
+    return new PoolError('precondition_failed', text, { field: 'expected', vm_id: id });
+  };
+}
+
+function namesOf({ aliases, alias_changes, ptr }: Pick<VmChange, 'aliases' | 'alias_changes' | 'ptr'>): NamesChange {
   return { aliases, aliasChanges: alias_changes, ptr };
 }
 

@@ -4,6 +4,7 @@ import type { Handlers } from '../endpoints.ts';
 import { PoolError } from '../../../base/errors.ts';
 import { formatRange } from '../../../base/net/range.ts';
 import type { Block, TreeEntry, Containers } from '../../../features/ipam/networks/containers.ts';
+import { newId, numbersFrom } from '../../../core/engine/id.ts';
 import { matcherOf } from '../../../core/engine/queries/network-filter.ts';
 import { TimeSlicer } from '../../../base/timing/time-slicer.ts';
 import { sortTree } from '../../../features/ipam/networks/tree-order.ts';
@@ -223,11 +224,14 @@ export function networkHandlers(
 
     'PATCH /api/v1/networks/{network}': async (ctx, { params, query, body }) => {
       const { realizing, rest: settings } = takeRealizing(body);
-      const { cidr, kind: requestedKind, ...rest } = settings;
+      const { cidr, kind: requestedKind, router, ...rest } = settings;
       const block = await resolveChanged(ctx, params.network, query.vrf, body.vrf ?? undefined);
       const { kind, vrf } = block;
       if ((requestedKind ?? kind) !== kind) {
         throw invalid('kind', `a ${kind} cannot become a ${String(requestedKind)}; delete it, and add it again`);
+      }
+      if (router !== undefined && (kind === 'container' || !rest.gateway || realizing.realize !== undefined)) {
+        throw invalid('router', 'it works only with a new gateway of a network, and without realize');
       }
       const { isDryRun = false } = realizing.terms;
       const update = isDryRun ? 'previewUpdate' : 'update';
@@ -245,7 +249,11 @@ export function networkHandlers(
         return;
       }
 
-      const change = { ...(cidr === undefined ? {} : { cidr: cidrField('cidr', cidr) }), ...specOf(rest) };
+      const change = {
+        ...(cidr === undefined ? {} : { cidr: cidrField('cidr', cidr) }),
+        ...specOf(rest),
+        router: routerOf(router),
+      };
       const precondition = parseIfMatch(ctx, view.network);
       const before = block.settings;
 
@@ -269,7 +277,7 @@ export function networkHandlers(
       if (mayFill && (await reservations.isFull(scopeOf(ctx), block.id))) warnOfNoneLeft(ctx, network);
       if (wasScattered) warnOfClearedRanges(ctx, network);
       warnOfReservedPool(ctx, network, before.pools);
-      warnOfStrayMacs(ctx, network);
+      if (mayStray(before, network.settings)) warnOfStrayMacs(ctx, network);
       if (cidr !== undefined) warnOfUse(ctx, usedBlocksOf(network.cidr, network.settings));
       if (cidr !== undefined) warnOfGrowth(ctx, network);
       respondChanged(ctx, network, isDryRun);
@@ -308,6 +316,16 @@ export function networkHandlers(
       respondJson(ctx, 200, { ...stats, ...ranges });
     },
   };
+}
+
+function routerOf(allocation: string | undefined): NetworkSpec['router'] {
+  return allocation === undefined ? undefined : { allocation, reservation: newId('res', numbersFrom(allocation)) };
+}
+
+/** Whether a change can have put a fixed MAC outside the ranges. */
+function mayStray(before: NetworkSettings, after: NetworkSettings): boolean {
+  const textOf = ({ ranges, meta }: NetworkSettings) => JSON.stringify([ranges, meta?.fixed_macs]);
+  return textOf(before) !== textOf(after);
 }
 
 const parseIndex = (text: string) => (/^\d{1,9}$/.test(text) ? Number(text) : undefined);

@@ -1,16 +1,22 @@
+import type { Context } from 'koa';
 import type { VM_OPERATIONS } from '../../../api/operations/vms.ts';
 import type { DeclaredVm, DeletedVm, MovedVm, RestoredVm } from '../../../api/schemas/vms.ts';
 import { renderConfig } from '../../../features/hypervisors/guest/render.ts';
 import { withDefaultResolvers } from '../../../features/hypervisors/guest/resolvers.ts';
 import { parseListPosition } from '../../../core/allocations/list-position.ts';
 import { parseSortKey } from '../../../core/engine/queries/sorted-list.ts';
+import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
+import type { VmChangeOptions } from '../../../features/hypervisors/vms/commit.ts';
+import type { VmEdit } from '../../../features/hypervisors/vms/edits.ts';
 import type { UseCases } from '../../use-cases.ts';
+import type { DeclarationResult } from '../../../features/hypervisors/vms/changes.ts';
+import type { Vm } from '../../../features/hypervisors/vms/vm.ts';
 import { keptMacWarnings, unmetPinWarnings } from '../../../features/hypervisors/vms/replacer.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
 import type { HttpLog } from '../error-handler.ts';
 import { pageRequestOf, parseCursor, respondList } from '../pagination.ts';
-import { declarationOf, namesOf } from '../requests/vm-body.ts';
+import { declarationOf, moveOf, vmEditOf, vmPreconditionOf } from '../requests/vm-body.ts';
 import { respondJson } from '../respond.ts';
 import { SameMacs } from '../same-macs.ts';
 import { warnOfStrangers } from '../stranger-warning.ts';
@@ -22,23 +28,36 @@ const FAMILIES = { '4': 4, '6': 6 } as const;
 const TAKEN_OVER =
   'Nothing was released, because another instance has taken over this VM. To release it anyway, leave out instance';
 
+const addressesOf = (vm: Vm | undefined) => vm?.nics.flatMap(({ addresses }) => addresses) ?? [];
+
 /** The handlers of VMs. */
 export function vmHandlers(
-  {
-    vmDirectory,
-    vmChanges,
-    readdressing,
-    vmMoves,
-    vmNaming,
-    vmRestores,
-    sightings,
-    strangers,
-    chains,
-    hosts,
-  }: UseCases,
+  { vmDirectory, vmChanges, vmEdits, vmRestores, sightings, strangers, chains, hosts }: UseCases,
   log: HttpLog,
 ): Handlers<typeof VM_OPERATIONS> {
   const view = new VmViews();
+
+  /** @param known the VM before the change, if the caller needs no warning about the problems that it had then */
+  const warnOfChange = (ctx: Context, { vm, declared, released }: DeclarationResult, known: Vm | undefined) => {
+    const scope = scopeOf(ctx);
+    const isNew = ({ network, allocation: { attributes } }: LocatedAllocation) =>
+      !addressesOf(known).some((old) => old.network === network && old.allocation.attributes.mac === attributes.mac);
+    // The warning names the other VM, which a host's token may not see.
+    if (scope.host === undefined) new SameMacs(log).add(known ? addressesOf(vm).filter(isNew) : declared).report(ctx);
+    warnOfStrangers(ctx, strangers, known ? declared.filter(({ created }) => created) : declared);
+
+    const problemsOf = (each: Vm) => [...unmetPinWarnings(strangers.pins, each), ...chains.warningsOf(scope, each)];
+    const old = known ? problemsOf(known) : [];
+    addWarnings(ctx, ...keptMacWarnings(vm, released), ...problemsOf(vm).filter((text) => !old.includes(text)));
+  };
+
+  const edit = async (ctx: Context, request: VmEdit, options: VmChangeOptions & { readonly dryRun: boolean }) => {
+    const edited = await vmEdits.edit(scopeOf(ctx), request, options);
+    addWarnings(ctx, ...(edited.move?.warnings ?? []));
+    warnOfChange(ctx, edited, edited.before);
+    const released = edited.released.map(view.released);
+    respondJson(ctx, 200, { ...view.vm(edited.vm), released, dry_run: options.dryRun } satisfies DeclaredVm);
+  };
 
   return {
     'GET /api/v1/vms': async (ctx, { query: { cursor, limit, sort, q, ...rest } }) => {
@@ -82,18 +101,12 @@ export function vmHandlers(
     'PUT /api/v1/vms/{vm_id}': async (ctx, { params, query: { vrf, instance, dry_run = false }, body }) => {
       const scope = scopeOf(ctx);
       const declaration = { ...declarationOf({ vmId: params.vm_id, vrf }, body), instance };
-      const { vm, created, declared, released, kept } = await vmChanges.declare(scope, declaration, {
-        dryRun: dry_run,
-      });
-      // The warning names the other VM, which a host's token may not see.
-      if (!dry_run && scope.host === undefined) new SameMacs(log).add(declared).report(ctx);
-      warnOfStrangers(ctx, strangers, declared);
-      addWarnings(
-        ctx,
-        ...keptMacWarnings(vm, released),
-        ...unmetPinWarnings(strangers.pins, vm),
-        ...chains.warningsOf(scope, vm),
-      );
+      const precondition = vmPreconditionOf(body);
+      const result = await vmChanges.declare(scope, declaration, { dryRun: dry_run, precondition });
+      // Without `expected`, the caller may never have seen the VM.
+      warnOfChange(ctx, result, precondition && result.before);
+
+      const { vm, created, released, kept } = result;
       const response: DeclaredVm = {
         ...view.vm(vm),
         released: released.map(view.released),
@@ -103,46 +116,27 @@ export function vmHandlers(
       respondJson(ctx, created && !dry_run ? 201 : 200, response);
     },
 
-    'PATCH /api/v1/vms/{vm_id}': async (ctx, { params, query: { vrf, dry_run = false }, body }) => {
-      const hostname = body.hostname === '' ? null : body.hostname;
-      const request = { vmId: params.vm_id, vrf, hostname, names: namesOf(body) };
-      const vm = await vmNaming.update(scopeOf(ctx), request, { dryRun: dry_run });
-      respondJson(ctx, 200, { ...view.vm(vm), released: [], dry_run } satisfies DeclaredVm);
-    },
+    'PATCH /api/v1/vms/{vm_id}': (ctx, { params, query: { vrf, dry_run = false }, body }) =>
+      edit(ctx, vmEditOf({ vmId: params.vm_id, vrf }, body), { dryRun: dry_run, precondition: vmPreconditionOf(body) }),
 
-    'POST /api/v1/vms/{vm_id}/replace-addresses': async (ctx, { params, query: { vrf, dry_run = false }, body }) => {
-      const request = { vmId: params.vm_id, vrf, ips: body.ips, nic: body.nic ?? undefined };
-      const scope = scopeOf(ctx);
-      const { vm, declared, released } = await readdressing.replace(scope, request, { dryRun: dry_run });
-      warnOfStrangers(ctx, strangers, declared);
-      addWarnings(
-        ctx,
-        ...keptMacWarnings(vm, released),
-        ...unmetPinWarnings(strangers.pins, vm),
-        ...chains.warningsOf(scope, vm),
-      );
-      respondJson(ctx, 200, { ...view.vm(vm), released: released.map(view.released), dry_run } satisfies DeclaredVm);
+    'POST /api/v1/vms/{vm_id}/replace-addresses': (ctx, { params, query: { vrf, dry_run = false }, body }) => {
+      const nics = [{ nic: body.nic ?? undefined, ips: body.ips, path: '' }];
+      return edit(ctx, { vmId: params.vm_id, vrf, nics }, { dryRun: dry_run });
     },
 
     'POST /api/v1/vms/{vm_id}/move': async (ctx, { params, query: { vrf, dry_run = false }, body }) => {
-      const move = {
-        vmId: params.vm_id,
-        vrf,
-        host: body.host,
-        from: body.from ?? undefined,
-        force: body.force ?? false,
-      };
       const scope = scopeOf(ctx);
-      const { vm, from, warnings } = await vmMoves.move(scope, move, { dryRun: dry_run });
-      addWarnings(ctx, ...warnings, ...chains.warningsOf(scope, vm));
-      respondJson(ctx, 200, { ...view.vm(vm), moved_from: from ?? null, dry_run } satisfies MovedVm);
+      const request = { vmId: params.vm_id, vrf, move: moveOf(body) };
+      const { vm, move } = await vmEdits.edit(scope, request, { dryRun: dry_run });
+      addWarnings(ctx, ...(move?.warnings ?? []), ...chains.warningsOf(scope, vm));
+      respondJson(ctx, 200, { ...view.vm(vm), moved_from: move?.from ?? null, dry_run } satisfies MovedVm);
     },
 
     'POST /api/v1/vms/{vm_id}/restore': async (ctx, { params, query: { vrf, ips, dry_run = false } }) => {
       const scope = scopeOf(ctx);
       const request = { vmId: params.vm_id, vrf, ips };
       const { vm, deletedAt, allocated, skipped } = await vmRestores.restore(scope, request, { dryRun: dry_run });
-      if (!dry_run) new SameMacs(log).add(allocated).report(ctx);
+      new SameMacs(log).add(allocated).report(ctx);
       warnOfStrangers(ctx, strangers, allocated);
       addWarnings(ctx, ...chains.warningsOf(scope, vm));
       respondJson(ctx, 200, {

@@ -2,6 +2,7 @@ import type { DeclaredVm, Vm as VmResponse } from '../../../api/schemas/vms.ts';
 import { AllocationIds } from '../../../core/pool/allocation/allocation-id.ts';
 import type { GivenUpAddress } from '../../../features/hypervisors/vms/replacer.ts';
 import { guestMetadataOf, guestPrefixLength } from '../../../features/ipam/networks/networks.ts';
+import { vmDescriptionOf } from '../../../features/hypervisors/vms/names.ts';
 import { primaryIndexOf } from '../../../features/hypervisors/vms/primary.ts';
 import type { Vm, VmAddress } from '../../../features/hypervisors/vms/vm.ts';
 
@@ -75,14 +76,7 @@ export class VmViews {
   }
 }
 
-/**
- * Returns the first description among a VM's addresses. Floating addresses are skipped, because their description is about a service and
- * not about the VM.
- */
 function descriptionOf(nics: Vm['nics']): Pick<VmResponse, 'description'> {
-  for (const { allocation } of nics.flatMap(({ addresses }) => addresses)) {
-    const { description, floating } = allocation.attributes;
-    if (description && !floating) return { description };
-  }
-  return {};
+  const description = vmDescriptionOf(nics.flatMap(({ addresses }) => addresses));
+  return description === undefined ? {} : { description };
 }

@@ -6,31 +6,6 @@ import { contains, parseCidr } from '../../../base/net/cidr.ts';
 import { removedIn, replacedIn, type VmDraft } from './draft.ts';
 
 /**
- * Throws if the VM's addresses or hypervisor have changed since the dialog opened, or if a new VM's ID is taken. Declaring the VM (with
- * PUT) could then release addresses that the user has not seen. The check is a separate request, so it misses a change that arrives just
- * after it.
- */
-export function refuseOutdated(shown: Vm | undefined, current: Vm | null): void {
-  if (!shown && current) {
-    throw new Error(`A VM with the ID ${current.vm_id} already exists: edit it, or choose another ID`);
-  }
-  const keyOf = ({ host, migrating_to, nics }: Vm) =>
-    JSON.stringify([
-      host,
-      migrating_to,
-      nics.map(({ name, addresses }) => [
-        name,
-        addresses.map(({ allocation_id, declared }) => [allocation_id, declared]),
-      ]),
-    ]);
-  if (shown && (!current || keyOf(current) !== keyOf(shown))) {
-    throw new Error(
-      'The addresses or the hypervisor of this VM have changed since you opened this dialog: cancel it, and edit the VM again',
-    );
-  }
-}
-
-/**
  * Throws if the service could misread an edit. It does not see the dialog's rows: it matches addresses by network, and during a replacement
  * it pairs new addresses with removed ones.
  */

@@ -1,15 +1,13 @@
 import { useState } from 'preact/hooks';
 import type { Client, Vm } from '../../../client/client.ts';
 import { dnsName } from '../../../base/net/host-name.ts';
-import { useCurl } from '../../curl.ts';
 import { useHosts } from '../../hypervisors/use-hosts.ts';
 import { useLoaded } from '../../live.ts';
-import { CommandLine, Dialog, ErrorMessage, Field, STAY_OPEN } from '../../parts.tsx';
+import { CurlCommand, Dialog, ErrorMessage, Field, STAY_OPEN } from '../../parts.tsx';
 import { linkTo } from '../../route.ts';
 import { ConfirmRisks, HostField } from '../host-fields.tsx';
-import { loadVm } from '../load.ts';
 import { needsForce, NO_RISKS, refuseUnconfirmed, risksOf } from '../move-risks.ts';
-import { refuseAmbiguous, refuseOutdated, refuseUnannounced } from './checks.ts';
+import { refuseAmbiguous, refuseUnannounced } from './checks.ts';
 import {
   currentIn,
   draftOf,
@@ -23,7 +21,7 @@ import {
   withPairedRows,
 } from './draft.ts';
 import { NicFields } from './nic-fields.tsx';
-import { dryRun, editRequestsOf } from './requests.ts';
+import { editRequestOf } from './request.ts';
 
 /** The maximum number of networks in the drop-down list. If there are more, the user types the network instead. */
 const MAX_CHOICES = 200;
@@ -33,17 +31,14 @@ interface VmDialogProps {
   /** The VM to edit. It is absent when a VM is being added. */
   readonly vm?: Vm;
   readonly vrf?: string | undefined;
-  /** Whether the user may change single allocations. */
-  readonly canUpdate?: boolean;
   readonly onClose: () => void;
 }
 
 /** Adds or edits a VM. */
-export function VmDialog({ client, vm: latest, vrf, canUpdate = false, onClose }: VmDialogProps) {
+export function VmDialog({ client, vm: latest, vrf, onClose }: VmDialogProps) {
   const [vm] = useState(latest); // keeps the VM as it was when the dialog opened, while the page reloads it
   const [draft, setDraft] = useState(() => draftOf(vm));
   const change = (part: Partial<VmDraft>) => setDraft({ ...draft, ...part });
-  const curlOf = useCurl();
 
   const place = { hosts: useHosts(client), from: vm?.host ?? null };
   const { value: page, error } = useLoaded(undefined, () => client.networks.page({ vrf, limit: MAX_CHOICES }), [
@@ -52,8 +47,7 @@ export function VmDialog({ client, vm: latest, vrf, canUpdate = false, onClose }
   const networks = page?.rows.filter(({ kind, status }) => kind === 'network' && status === 'active') ?? [];
   const risks = vm && draft.host !== vm.host ? risksOf(place.hosts, vm, draft.host) : NO_RISKS;
   const force = needsForce(risks);
-  const edit = { client, vm, vrf, draft, force, canUpdate };
-  const requests = editRequestsOf(edit);
+  const request = editRequestOf({ vm, vrf, draft, force });
   const canDeclare = !vm || isDeclarable(vm);
 
   // The host name follows the ID until the user types another.
@@ -67,15 +61,15 @@ export function VmDialog({ client, vm: latest, vrf, canUpdate = false, onClose }
   };
 
   const check = async (previewer: Client) => {
-    if (requests.length === 0) return;
+    if (!request) return;
     refuseAmbiguous(vm, draft);
-    refuseOutdated(vm, await loadVm(client, draft.id, vrf));
+    const { released } = await request.send(previewer, { dry_run: true });
+    refuseUnannounced(vm, draft, released);
     if (vm && force) await refuseUnconfirmed(client, [vm], draft.host, risks);
-    refuseUnannounced(vm, draft, await dryRun(editRequestsOf({ ...edit, client: previewer })));
   };
 
   const save = async () => {
-    for (const { send } of requests) await send({});
+    await request?.send(client);
     if (vm) return undefined;
     onClose(); // must come first, because closing changes the list's URL
     location.hash = linkTo('vms', draft.id);
@@ -86,7 +80,7 @@ export function VmDialog({ client, vm: latest, vrf, canUpdate = false, onClose }
     <Dialog
       title={vm ? `Edit ${vm.hostname ?? vm.vm_id}` : 'Add a VM'}
       action={vm ? 'Save' : 'Add'}
-      input={JSON.stringify(requests)}
+      input={JSON.stringify(request ?? null)}
       dryRun={check}
       onClose={onClose}
       onSubmit={save}
@@ -165,7 +159,7 @@ export function VmDialog({ client, vm: latest, vrf, canUpdate = false, onClose }
         </div>
         {vm && <OtherAddresses vm={vm} />}
       </div>
-      {requests.length > 0 && <CommandLine text={requests.map(curlOf).join(' && ')} />}
+      {request && <CurlCommand {...request} />}
     </Dialog>
   );
 }
