@@ -83,7 +83,7 @@ const COMMON = {
     'values/vm-id',
     'values/withheld',
   ],
-  cli: ['views/allocation', 'cli', 'connect/connection', 'help/wrap', 'flags/host-flag', 'process/stop'],
+  cli: ['views/allocation', 'cli', 'connect/connection', 'help/wrap', 'process/stop'],
   base: ['uuid'],
   'base/collections': ['bisect', 'span', 'steps'],
   config: ['auto-tls', 'cluster-backend', 'input-file', 'node-folder', 'succession'],

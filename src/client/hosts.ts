@@ -191,8 +191,8 @@ export class HostsClient {
   }
 
   /**
-   * As {@link feed}, without the blocks of names that have one of these digests. An older service sends all names instead, and no
-   * message has `stale`.
+   * As {@link feed}, without the blocks of names that have one of these digests. If a proxy refuses that request, all names arrive,
+   * and no message has `stale`.
    */
   async *resumeFeed(
     host: string,
@@ -203,7 +203,7 @@ export class HostsClient {
     try {
       for await (const lines of this.#transport.lines('POST /api/v1/hosts/{host}/feed', call)) yield* lines;
     } catch (error) {
-      // Fall back to the plain feed if the POST is refused, either by an older service, or by a proxy because of its method or size.
+      // Fall back to the plain feed if a proxy refuses the POST because of its method or size.
       if (!(error instanceof ApiError) || ![403, 405, 413].includes(error.status)) throw error;
       yield* this.feed(host, signal);
     }

@@ -224,29 +224,6 @@ describe('ippool reconcile', () => {
     await follow(stderr.replace('move VM', 'move oak'), /recorded for the host h5.*ippool (vm move .*)/);
     assert.match(await output('list', '--host', 'h7'), /\boak\b/);
   });
-
-  it('reconcile and list refuse --host and --complete if the service is so old that it would ignore the flag', async (t) => {
-    const paths: unknown[] = [];
-    let version = '0.1.0';
-    const old = await listen(
-      (request, response) => {
-        paths.push(request.url);
-        response.setHeader('Content-Type', 'application/json').end(JSON.stringify({ service: 'ipam', version }));
-      },
-      '127.0.0.1',
-      0,
-    );
-    t.after(() => old.close());
-    writeFileSync(join(dir, 'one.txt'), 'a1\n');
-    for (const command of [['reconcile', '--live', 'one.txt', '--apply'], ['list']]) {
-      const { code, stderr } = await ippool([...command, '--host', 'h1', '--server', old.url], { cwd: dir });
-      assert.deepEqual([code, /--host needs ippool 0\.4\.0/.test(stderr)], [2, true], stderr);
-    }
-    version = '0.5.0';
-    const complete = ['reconcile', '--live', 'one.txt', '--host', 'h1', '--complete', '--server', old.url];
-    assert.match((await ippool(complete, { cwd: dir })).stderr, /--complete needs ippool 0\.6\.0/);
-    assert.deepEqual(paths, ['/api/v1/health', '/api/v1/health', '/api/v1/health']);
-  });
 });
 
 describe('a host without an agent', () => {

@@ -7,7 +7,6 @@ import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { limitRanges, recordAddress } from '../../src/cli/setup/outside-ranges.ts';
 import { Client } from '../../src/client/client.ts';
 import type * as Library from '../../src/library/open.ts';
 import { ippool } from '../cli/in-process.ts';
@@ -157,23 +156,6 @@ describe('the previous release and the current code', { skip: missingProgram(pre
       const { code, stderr } = await runCli(['import', '-', '--map', 'Team=label:team', '--server', url], { stdin });
       assert.equal(code, 0, stderr);
       assert.deepEqual((await allocations.get(id)).labels, { ...labels, team: 'qa' });
-    });
-  });
-
-  it('even with a server of the previous release, "ippool setup" can register a guest\'s existing address outside the network\'s allocation range', async () => {
-    await withServer(previousRelease(), ['--memory'], async ({ url }) => {
-      const client = new Client({ server: url });
-      for (const [prefix, hasRanges] of [
-        ['10.7.0', true],
-        ['10.8.0', false],
-      ] as const) {
-        const where = { network: `${prefix}.0/24`, vrf: 'default' };
-        const ranges = [`${prefix}.100-${prefix}.199`];
-        await client.networks.add({ cidr: where.network, ranges: hasRanges ? ranges : [] });
-        await recordAddress(client, { ...where, vm_id: 'nas', ip: `${prefix}.37` });
-        if (!hasRanges) await limitRanges(client, where, ranges);
-        assert.equal((await client.allocations.create({ ...where, vm_id: 'new' })).ip, `${prefix}.100`);
-      }
     });
   });
 

@@ -11,7 +11,7 @@ export const SET_ASIDE_FLAG: Flag = {
 
 /**
  * Sends a request with the fields for `--set-aside`, if that flag is set. Sends `in_reservation` only after a refusal has asked for it,
- * because that field needs a higher role and a newer service.
+ * because that field needs a higher role.
  */
 export async function sendSetAside<T>(
   input: Input,

@@ -8,7 +8,6 @@ import { type Command, type Context, NETWORK_FLAG, VRF_FLAG } from '../command.t
 import { flagError } from '../parse/input.ts';
 import { FREE_RANGES, type FreeFindings, freeRangesIn } from '../views/free-ranges.ts';
 import { vmFilterOf } from '../find/find-vm.ts';
-import { selectedHostOf } from '../flags/host-flag.ts';
 import { sortColumnsOf, viewFlags } from '../output/view.ts';
 
 const STATUSES = ['allocated', 'released', 'expired', 'all'] as const;
@@ -62,7 +61,7 @@ export const list: Command = {
       vrf: input.text('vrf'),
       all: input.on('all'),
       vm_id_prefix: input.text('vm-prefix'),
-      host: await selectedHostOf(context),
+      host: input.text('host'),
       ip: input.text('ip'),
       cidr: input.text('cidr'),
       hostname: input.text('hostname'),

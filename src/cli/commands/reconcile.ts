@@ -5,7 +5,6 @@ import { plural } from '../../base/plural.ts';
 import { incompleteListMessage } from '../advice/advice.ts';
 import { formatOwner } from '../views/allocation.ts';
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
-import { requireRelease, selectedHostOf } from '../flags/host-flag.ts';
 import { readLiveVms } from '../input/live-file.ts';
 import { defined, flagError } from '../parse/input.ts';
 import type { ListLayout } from '../output/table.ts';
@@ -84,12 +83,9 @@ export const reconcile: Command = {
     }
 
     const isComplete = input.on('complete');
-    // An earlier service would ignore the field, and release the addresses that a complete list skips.
-    if (isComplete) await requireRelease(context, '--complete', 6);
     const live = readLiveVms(file);
-    if (live.some((entry) => typeof entry !== 'string')) {
-      if (!isComplete) throw flagError('live', 'has addresses, which need --host and --complete');
-      await requireRelease(context, '--live with addresses', 7);
+    if (!isComplete && live.some((entry) => typeof entry !== 'string')) {
+      throw flagError('live', 'has addresses, which need --host and --complete');
     }
 
     const scope = defined({ vm_id_prefix: input.text('vm-prefix'), tag: input.text('tag') });
@@ -97,7 +93,7 @@ export const reconcile: Command = {
       live,
       dry_run: !input.on('apply'),
       force: input.on('force'),
-      ...defined({ host: await selectedHostOf(context), allow_empty: input.on('empty') ? true : undefined }),
+      ...defined({ host: input.text('host'), allow_empty: input.on('empty') ? true : undefined }),
       ...(isComplete && { complete: true }),
       ...defined({ network: input.text('network'), vrf: input.text('vrf'), grace_seconds: input.seconds('grace') }),
       ...(Object.keys(scope).length === 0 ? {} : { scope }),

@@ -23,11 +23,7 @@ export const search: Command = {
     const { operand: text = '' } = input;
     const service = await client();
     const limit = input.whole('limit', 1, 100);
-    // An older service may refuse `devices`.
-    const withDevices = out.isForPeople
-      ? await service.search(text, { limit, devices: true }).catch(() => undefined)
-      : undefined;
-    const found = withDevices ?? (await service.search(text, { limit }));
+    const found = await service.search(text, out.isForPeople ? { limit, devices: true } : { limit });
     if (out.isJson) {
       await out.json(found);
       return 0;
@@ -86,9 +82,8 @@ async function networkOf(service: Service, ip: string, vrf: string | undefined):
 
 async function isRetired(service: Service, { network_id, vrf, ip, state }: AddressReport): Promise<boolean> {
   if (state !== 'excluded') return false;
-  // An older service lacks this route, and has no retired addresses either.
-  const found = await service.networks.addresses(network_id, { vrf, q: ip, limit: 1 }).catch(() => undefined);
-  return found?.rows[0]?.exclusion === 'retired';
+  const { rows } = await service.networks.addresses(network_id, { vrf, search: ip, limit: 1 });
+  return rows[0]?.exclusion === 'retired';
 }
 
 async function factsAbout(

@@ -235,8 +235,8 @@ export function hostNameFact(name: string, ids: readonly string[]): string {
 }
 
 /**
- * Returns a 4xx error instead of throwing it, except for a rate limit. An older service may lack a lookup, and a token may lack the
- * permission for it; neither must stop a command that was given an ID.
+ * Returns a 4xx error instead of throwing it, except for a rate limit. A token may lack the permission for a lookup, and that
+ * must not stop a command that was given an ID.
  */
 export function returnRefusal(error: unknown): ApiError {
   if (error instanceof ApiError && error.status < 500 && error.code !== 'rate_limited') return error;

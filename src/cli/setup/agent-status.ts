@@ -15,7 +15,7 @@ export interface AgentSocketStatus extends Partial<Record<HypervisorName, Watch>
   readonly agent: ReturnType<Agent['status']>;
 }
 
-/** Whether the agent runs another version than this command, as after an upgrade without a restart. Earlier releases report no version. */
+/** Whether the agent runs another version than this command, as after an upgrade without a restart. */
 export function isOtherRelease({ agent }: AgentSocketStatus): boolean {
   return agent.version !== packageVersion();
 }

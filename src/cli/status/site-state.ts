@@ -1,7 +1,7 @@
 // Reads what the list of problems needs from the service. `status`, `status --check`, and `doctor` share it.
 import { describeLostQuorum, lostQuorumIn } from '../../base/lost-quorum.ts';
 import { type Attention, causesOf, type SiteState, type StrandedHost } from '../../client/attention.ts';
-import { ApiError, type Client, type HealthReport, type Host, type Summary } from '../../client/client.ts';
+import { ApiError, type Client, type HealthReport, type Host } from '../../client/client.ts';
 
 export type ServiceHealth = Pick<HealthReport, 'status' | 'reason'> & Partial<HealthReport>;
 
@@ -62,12 +62,12 @@ async function healthOf(client: Client): Promise<ServiceHealth> {
   }
 }
 
-/** Returns undefined if the token is not allowed to list hosts, or if the service is too old to have that route. */
+/** Returns undefined if the token is not allowed to list hosts. */
 async function hostsOf(client: Client): Promise<Host[] | undefined> {
   try {
     return await client.hosts.list();
   } catch (error) {
-    if (error instanceof ApiError && (error.code === 'forbidden' || error.code === 'route_not_found')) return undefined;
+    if (error instanceof ApiError && error.code === 'forbidden') return undefined;
     throw error;
   }
 }
@@ -88,31 +88,10 @@ async function deadHostsWithVms({ vms }: Client, hosts: readonly Host[]): Promis
  * without an agent is normal.
  */
 async function unknownHosts(client: Client, hosts: readonly Host[]): Promise<StrandedHost[]> {
-  const living = hosts.filter(({ status }) => status !== 'dead');
-  const served = new Set(living.flatMap(({ networks }) => networks.map(({ id }) => id)));
-  if (served.size === 0) return [];
+  if (!hosts.some(({ status, networks }) => status !== 'dead' && networks.length > 0)) return [];
 
-  const hasServedVm = async (host: string) => {
-    const { rows } = await client.vms.page({ host }, { limit: 100 });
-    const addresses = rows.flatMap(({ nics }) => nics.flatMap((nic) => nic.addresses));
-    return addresses.some(({ network_id }) => served.has(network_id));
-  };
-
-  const found: StrandedHost[] = [];
-  for (const { name, in_served_network, has_script_vms } of await hostsWithoutAgent(client)) {
-    // An older service does not send this field.
-    if (in_served_network ?? (await hasServedVm(name))) found.push({ name, isDead: false, hasScripts: has_script_vms });
-  }
-  return found;
-}
-
-/** Returns the hosts that VMs are assigned to, but that have no agent and run no scripts. An older service refuses the query, which gives an empty list. */
-async function hostsWithoutAgent(client: Client): Promise<NonNullable<Summary['vms']>['hosts']> {
-  try {
-    const { vms } = await client.summary({ vms: true });
-    return vms?.hosts.filter(({ status, runs_scripts }) => status === null && !runs_scripts) ?? [];
-  } catch (error) {
-    if (error instanceof ApiError && error.code === 'invalid_request') return [];
-    throw error;
-  }
+  const { vms } = await client.summary({ vms: true });
+  return (vms?.hosts ?? [])
+    .filter(({ in_served_network, runs_scripts }) => in_served_network && !runs_scripts)
+    .map(({ name, has_script_vms }) => ({ name, isDead: false, hasScripts: has_script_vms }));
 }

@@ -39,12 +39,12 @@ export async function matchHosts(rows: FileRows, client: ImportClient, warn: War
   );
 }
 
-/** Returns no hosts if the token may not list them, or if the service is too old to have any. */
+/** Returns no hosts if the token may not list them. */
 async function registeredHosts({ hosts }: ImportClient): Promise<string[]> {
   try {
     return (await hosts.list()).map(({ name }) => name);
   } catch (error) {
-    if (error instanceof ApiError && (error.code === 'forbidden' || error.code === 'route_not_found')) return [];
+    if (error instanceof ApiError && error.code === 'forbidden') return [];
     throw error;
   }
 }

@@ -20,7 +20,6 @@ export async function completeVms(rows: FileRows, client: ImportClient): Promise
   const stored = await StoredAllocations.read(rows, client);
   if (rows.withGuessedVm.size > 0) checkAgainstStored(rows, stored, await client.networks.list());
 
-  const resendsMarks = hasLabelColumns && (await erasesMarks(client));
   for (const index of allocations.indexes()) {
     const row = allocations.at(index);
     const line = allocations.lineOf(index);
@@ -39,7 +38,7 @@ export async function completeVms(rows: FileRows, client: ImportClient): Promise
 
     if (known && row.ip !== undefined) {
       if (hasLabelColumns && isObject(row.labels)) {
-        change.labels = { ...(resendsMarks ? known.labels : userLabelsOf(known)), ...row.labels };
+        change.labels = { ...userLabelsOf(known), ...row.labels };
       }
       // Keep the stored NIC name if the row has none, because the NIC gets a name when the VM first starts.
       if (row.nic === undefined && known.vm_id === name && known.nic !== '') change.nic = known.nic;
@@ -47,14 +46,6 @@ export async function completeVms(rows: FileRows, client: ImportClient): Promise
 
     allocations.replace(index, { ...row, ...change });
   }
-}
-
-/**
- * Whether the service is older than 0.3, and so erases the marks (see own-labels.ts) that a row omits. Marks are not resent to a newer service,
- * because they may have changed in the meantime.
- */
-async function erasesMarks(client: ImportClient): Promise<boolean> {
-  return /^0\.[0-2]\./.test((await client.health()).version);
 }
 
 /**

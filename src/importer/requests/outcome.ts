@@ -104,9 +104,9 @@ function linesOf({ counts, blocked, updated }: Totals, ...notes: readonly (reado
     const noted = linesIn(added).size;
     const leaveOut = linesIn(leftOut).size;
     const refuse = linesIn(refused).size;
-    // The service has the last word, because a network with a note may exist already. An older one counts nothing if it refuses a row.
+    // The service has the last word, because a network with a note may exist already.
     const good = counts[list] + (blocked[list] ?? 0);
-    const change = good === 0 && refused.length > 0 ? noted : Math.min(noted + (updated[list] ?? 0), good);
+    const change = Math.min(noted + (updated[list] ?? 0), good);
     const take = Math.max(good - change, 0);
     return take + change + leaveOut + refuse === 0 ? [] : [{ list, take, change, leaveOut, refuse }];
   });

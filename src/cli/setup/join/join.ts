@@ -147,13 +147,7 @@ export class HostJoin {
   }
 
   async #askAboutOthers(): Promise<OtherHosts['hosts']> {
-    try {
-      return (await this.#clientWith(this.token).hosts.othersOf(this.host)).hosts;
-    } catch (error) {
-      // An older service lacks this GET route. It answers 405, because it accepts only POST on the same path.
-      if (error instanceof ApiError && error.status === 405) return [];
-      throw error;
-    }
+    return (await this.#clientWith(this.token).hosts.othersOf(this.host)).hosts;
   }
 
   #claim(options: { readonly dryRun: boolean }): Promise<void> {

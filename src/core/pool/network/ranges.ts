@@ -30,7 +30,7 @@ export function rangesOf({ cidr, ranges = [], pools = [] }: Settings & { readonl
 }
 
 /** Subtracts `removed` from `ranges`. All must be of the same address family. */
-export function rangesWithout(ranges: readonly string[], removed: readonly string[]): string[] {
+function rangesWithout(ranges: readonly string[], removed: readonly string[]): string[] {
   const parse = (texts: readonly string[]) => normalizeRanges(texts.flatMap((text) => parseRange(text) ?? []));
   const gaps = parse(removed);
   return parse(ranges).flatMap((range) =>

@@ -8,7 +8,6 @@ import { outlivesDomain } from '../../../core/pool/owner/link.ts';
 import type { NetworkSettings } from '../../../core/pool/network/network-settings.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
 import type { PoolSettings } from '../../../core/pool/network/pool-settings.ts';
-import { isExistingPool } from '../../../core/pool/network/ranges.ts';
 import { isOneAddress } from '../../../core/pool/reservation/reservation-kind.ts';
 import type { HostTable } from '../host-state/table.ts';
 import type { Decision } from '../../../core/engine/commit/decision.ts';
@@ -104,30 +103,18 @@ function onlyFillsIn({ before = {} }: IpUpdated): boolean {
 /** Whether an update only prepares a network for DHCP on the host. New VMs must get no address that they could not get before. */
 function onlyPrepares(hosts: HostTable, host: string, network: Network, after: NetworkUpdated): boolean {
   const { cidrText, settings: before } = network;
-  const isSame = (a: unknown, b: unknown) => JSON.stringify(a) === JSON.stringify(b);
-  const { pools = [] } = after;
-  const added = pools.filter((pool) => !before.pools?.some((each) => isSame(each, pool)));
   const labels = changeLabels(before.meta, { marks: { localTo: host } });
   const allowed: Readonly<Record<string, boolean>> = {
     unique_mac: after.unique_mac === true,
     excluded: covers(parse(after.excluded), parse(before.excluded)),
-    pools: pools.length - added.length === (before.pools?.length ?? 0) && added.every(isPoolOfSetup),
     ranges: covers(offeredBy(before, cidrText), offeredBy(after, cidrText)),
-    labels: !isShared(hosts, host, network) && isSame(after.meta?.labels, labels),
+    labels: !isShared(hosts, host, network) && JSON.stringify(after.meta?.labels) === JSON.stringify(labels),
   };
   return after.changed?.every((name) => allowed[name] === true) === true;
 }
 
 function isShared(hosts: HostTable, host: string, { id }: Network): boolean {
   return [...hosts.all.values()].some(({ report }) => report.name !== host && report.networks.includes(id));
-}
-
-/**
- * Whether a pool is one of those that `ippool setup` added around the ranges before 0.4.0. It must have no further settings, because a
- * setting such as `max_ttl` would apply to the VMs of other hosts too.
- */
-function isPoolOfSetup(pool: PoolSettings): boolean {
-  return isExistingPool(pool) && Object.keys(pool).every((name) => ['name', 'range', 'purpose'].includes(name));
 }
 
 /** The addresses that a new VM may get, unless they are excluded: those in the ranges, and outside all pools. */

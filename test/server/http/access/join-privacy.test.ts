@@ -101,7 +101,7 @@ describe('a join secret in a network that another host serves', () => {
     }
   });
 
-  it('a hypervisor that is joining may widen the allocation range of a network that another host uses, but may not shrink the range', async (t) => {
+  it('a hypervisor that is joining may exclude only a few addresses from a network that another host uses', async (t) => {
     const { networks } = (await start(t)).setup;
     for (const change of [
       { excluded: ['10.8.0.120-10.8.0.199'] },
@@ -112,9 +112,6 @@ describe('a join secret in a network that another host serves', () => {
       await assert.rejects(networks.update('wide', change), { code: 'forbidden' }, JSON.stringify(change));
     }
 
-    const around = ['10.8.0.0-10.8.0.99', '10.8.0.200-10.8.0.255'];
-    const pools = around.map((range, index) => ({ name: `existing-${index + 1}`, range }));
-    await networks.update('wide', { ranges: [], pools });
     // The host's own addresses, and no more than a host usually has.
     const excluded = [120, 130, 140, 150, 160].map(ip);
     for (const count of [1, 4]) await networks.update('wide', { excluded: excluded.slice(0, count) });

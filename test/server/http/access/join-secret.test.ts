@@ -204,13 +204,11 @@ describe('a join secret', () => {
     const labels = changeLabels(undefined, { marks: { localTo: 'hv2' } });
     await networks.update(network, { labels });
     await recordAddress(setup, { ...at(201), vrf: 'default', vm_id: 'outside', mac: mac(6), host: 'hv2' });
-    // As the setup of an earlier release does.
-    const around = ['10.8.0.0-10.8.0.1', '10.8.0.100-10.8.0.255'];
-    const pools = around.map((range, index) => ({ name: `existing-${index + 1}`, range }));
-    await networks.update(network, { ranges: [], pools });
     await allocations.update(imported.id, { mac: mac(3), hostname: 'imported' });
     await allocations.create({ ...at(4), vm_id: 'unnamed', mac: mac(4), host: 'hv2', claim: true });
-    await allocations.release((await allocations.create({ ...at(200), vm_id: 'own', mac: mac(5), host: 'hv2' })).id);
+    await allocations.release(
+      (await allocations.create({ ...at(200), vm_id: 'own', mac: mac(5), host: 'hv2', outside_ranges: true })).id,
+    );
     await networks.unreserve(network, (await networks.reserve(network, setupRequestFor(at(6).ip, 'lease'))).id);
 
     const before = state();
@@ -231,7 +229,7 @@ describe('a join secret', () => {
       () => networks.update(network, { gateway: '10.8.0.9' }),
       () => networks.update(network, { unique_mac: false }),
       () => networks.update(network, { excluded: [] }),
-      () => networks.update(network, { pools: [] }),
+      () => networks.update(network, { pools: [{ name: 'existing-1', range: '10.8.0.100-10.8.0.255' }] }),
       () => networks.update('lan', { pools: [{ name: 'brief', range: '10.9.0.2-10.9.0.6', max_ttl: 60 }] }),
       () => networks.update('lan', { labels }),
     ]) {
