@@ -112,7 +112,7 @@ export function attentionOf({ health, summary, hosts, stranded }: SiteState): At
     ...refusedHostAttention(summary, hosts),
     // Without a quorum, the service refuses all reports, so every host would seem offline.
     ...(summary.lost_quorum ? [] : hostAttention(hosts)),
-    ...(summary.vm_problems ? hosts.flatMap(furtherLossAttention) : olderVmAttention(hosts)),
+    ...hosts.flatMap(furtherLossAttention),
     ...stranded.map((host) => strandedAttention(host, hosts)),
     ...sparedHostAttention(summary),
     ...networkAttention(summary),
@@ -141,7 +141,7 @@ export function causesOf(site: SiteState, ignored: readonly string[] = []): Atte
     all.flatMap(({ kind, subjects = [] }) => (kinds.includes(kind) ? subjects : []));
   const isListed = (id: string | undefined) =>
     id !== undefined &&
-    summary.vm_problems?.some(({ vm_ids, problem }) => vm_ids.includes(id) || vmNamedIn(problem) === id);
+    summary.vm_problems.some(({ vm_ids, problem }) => vm_ids.includes(id) || vmNamedIn(problem) === id);
   const withOnlyGuestProblems = hosts.filter(
     ({ problems, guest_problems = [] }) =>
       problems.length > 0 &&
@@ -221,7 +221,7 @@ function attentionFor({ code, severity, problem, remedy, command, vm_ids }: VmPr
 }
 
 /** The conflicts that `why` has found at the address of a drift. */
-function findingsFor({ ip, vm_id }: DriftConflict, { vm_problems = [] }: Summary): VmProblems {
+function findingsFor({ ip, vm_id }: DriftConflict, { vm_problems }: Summary): VmProblems {
   return vm_problems.filter(
     (each) => ip !== undefined && each.ip === ip && (vm_id === undefined || each.vm_ids.includes(vm_id)),
   );
@@ -229,7 +229,7 @@ function findingsFor({ ip, vm_id }: DriftConflict, { vm_problems = [] }: Summary
 
 /** Lists the problems of VMs, and the conflicts that drift has found. If both know a conflict, `why` decides whether it still lasts. */
 function vmAttention(summary: Summary): Unrated[] {
-  const { vm_problems = [], address_conflicts = [], accepted_conflicts = [] } = summary;
+  const { vm_problems, address_conflicts = [], accepted_conflicts = [] } = summary;
   const ofDrift = (kind: AttentionKind, title: string, { drift, problem }: DriftConflict) => ({
     kind,
     problem: `${title}: ${problem}`,
@@ -251,7 +251,7 @@ function vmAttention(summary: Summary): Unrated[] {
 
 /** Returns how many of the critical drifts are listed as conflicts or with their VMs. */
 function listedDriftsOf(summary: Summary): number {
-  const { vm_problems = [], address_conflicts = [], conflict_count = address_conflicts.length } = summary;
+  const { vm_problems, address_conflicts = [], conflict_count = address_conflicts.length } = summary;
   const ofDriftAlone = address_conflicts.filter((conflict) => findingsFor(conflict, summary).length === 0);
   const conflicts = ofDriftAlone.length + vm_problems.filter(({ ip }) => ip !== undefined).length;
   return Math.min(conflict_count, conflicts) + vm_problems.filter(({ code }) => code === 'critical_drift').length;
@@ -327,32 +327,6 @@ function furtherLossAttention({ name, guest_problems = [] }: Host): Unrated[] {
   return guest_problems
     .filter(isAboutFurtherLosses)
     .map((problem) => ({ kind: 'guest_problem', severity: 'note', problem, command }));
-}
-
-/** A service before 0.6.0 does not rate the problems of VMs, but lists some of them with their hosts. */
-function olderVmAttention(hosts: readonly Host[]): Unrated[] {
-  const all = hosts.flatMap(({ name, wrong_leases = [], filter_findings = [], guest_problems = [] }): Unrated[] => {
-    const ofVm = (kind: AttentionKind, { vm_id, text }: { vm_id: string; text: string }, command?: string) => ({
-      kind,
-      problem: command === undefined ? text : text.replace(`: ${command}`, ''),
-      command: command ?? `ippool why ${shellWord(vm_id)}`,
-      subjects: [vm_id],
-    });
-    const unleased = filter_findings.filter(
-      (each) => !wrong_leases.some(({ ip, mac }) => ip === each.ip && mac === each.mac),
-    );
-    return [
-      ...wrong_leases.map((lease) => ofVm('wrong_lease', lease, lease.command)),
-      ...new Map(unleased.map((finding) => [finding.vm_id, ofVm('port_filter', finding)])).values(),
-      ...guest_problems.map((problem): Unrated => ({
-        kind: 'guest_problem',
-        problem,
-        command: `ippool host show ${shellWord(name)}`,
-      })),
-    ];
-  });
-  // If two guests have the same address, both of their nodes report it.
-  return [...new Map(all.map((item) => [item.problem, item])).values()];
 }
 
 function clusterAttention({ cluster_mode, cluster, lost_quorum }: Summary): Unrated[] {

@@ -14,7 +14,7 @@ interface NetworkProblem extends WithRemedy {
   readonly subjects?: readonly string[];
 }
 
-type Shortages = NonNullable<Summary['shortages']>;
+type Shortages = Summary['shortages'];
 
 const FULLEST = 'ippool stats --sort utilization_percent --reverse';
 const NEARLY = `Networks at least ${NEARLY_FULL}% full`;
@@ -22,7 +22,7 @@ const NEARLY = `Networks at least ${NEARLY_FULL}% full`;
 export function networkAttention(summary: Summary): NetworkProblem[] {
   const { shortages, missing, critical_drift, pending_proposals } = summary;
   return [
-    ...(shortages ? shortageProblems(shortages) : levelProblems(summary)),
+    ...shortageProblems(shortages),
     ...counted('vms_missing', 'Addresses of VMs that no longer seem to exist', missing, 'ippool list --missing'),
     ...counted('critical_drift', 'Critical drift', critical_drift, 'ippool drift list --severity critical'),
     ...counted(
@@ -81,19 +81,8 @@ function shortageProblems({
   return [
     ...each('networks_full', full_networks, 'More full networks', 'ippool check'),
     ...each('pools_full', full_pools, 'More full pools', 'ippool pool list'),
-    ...(little_room
-      ? each('networks_nearly_full', little_room, 'More nearly full networks and pools', 'ippool stats --sort fits')
-      : []),
+    ...each('networks_nearly_full', little_room, 'More nearly full networks and pools', 'ippool stats --sort fits'),
     ...nearly.map((item) => ({ ...item, problem: `${item.problem}, namely ${names}`, subjects })),
-  ];
-}
-
-/** A service before 0.6.0 counts only how many addresses are allocated. */
-function levelProblems({ levels }: Summary): NetworkProblem[] {
-  const atLeast = (level: number) => levels.find(({ percent }) => percent === level)?.networks ?? 0;
-  return [
-    ...counted('networks_full', 'Full networks', atLeast(100), FULLEST),
-    ...counted('networks_nearly_full', NEARLY, atLeast(NEARLY_FULL) - atLeast(100), FULLEST),
   ];
 }
 

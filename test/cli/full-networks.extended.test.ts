@@ -214,11 +214,6 @@ describe('a full network', () => {
       networkAttention(summary).map(({ count }) => count),
       [...Array<number>(10).fill(1), 2],
     );
-    // A service before 0.6.0 sends only the levels.
-    assert.deepEqual(
-      networkAttention({ ...summary, shortages: undefined }).map(({ problem }) => problem),
-      ['Full networks: 12'],
-    );
   });
 
   it('a token that is limited to a network learns of no other full network, and not which host has the pins', async (t) => {

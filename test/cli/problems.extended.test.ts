@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
-import { ATTENTION_SEVERITIES, causesOf } from '../../src/client/attention.ts';
+import { ATTENTION_SEVERITIES } from '../../src/client/attention.ts';
 import { PoolError } from '../../src/base/errors.ts';
 import { disputeFor } from '../../src/core/pool/reservation/disputes.ts';
 import { fakeProvider } from '../../src/features/clouds/provider/fake/provider.ts';
@@ -370,7 +370,7 @@ describe('the problems of ippool status', () => {
     }
   });
 
-  it("if a script calls an agent's host by another name, status, check, and why advise both names of its variable instead of moving its VMs", async (t) => {
+  it("if a script calls an agent's host by another name, status, check, and why advise its variable instead of moving its VMs", async (t) => {
     const { run, admin } = await start(t);
     await admin.ip.allocate({
       network: 'lan',
@@ -504,17 +504,6 @@ describe('the problems of ippool status', () => {
     assert.deepEqual((await hv2.client.hosts.get('hv2')).vm_problems, []);
     await site.silenceHv1();
     assert.deepEqual([await codesFor('lan'), await codesFor('plain')], [['hosts_offline'], []]);
-  });
-
-  it('with a service that rates no problems of VMs, status takes them from the hosts', async (t) => {
-    const site = await start(t);
-    await PROBLEMS.wrong_lease.cause(site);
-    const { vm_problems, ...summary } = await site.admin.summary();
-    const found = causesOf({ health: summary, summary, hosts: await site.admin.hosts.list(), stranded: [] });
-    assert.deepEqual(
-      found.filter(({ kind }) => kind !== 'cluster_unknown').map(({ kind, command }) => [kind, command]),
-      [[vm_problems[0].code, 'ippool why vm1']],
-    );
   });
 
   it('status reports a powered-off machine as one problem, although both its agent and its cluster node are down', async (t) => {

@@ -76,7 +76,7 @@ const Shortages = Type.Object(
   {
     full_networks: Full('the networks in which a request that names no address or pool would fail'),
     full_pools: Full('the pools of other networks in which a request would fail'),
-    little_room: Type.Optional(Full('further networks and pools, in which under a tenth still fits')),
+    little_room: Full('further networks and pools, in which under a tenth still fits'),
     nearly_full_networks: Type.Object(
       {
         count: Type.Integer(),
@@ -87,7 +87,7 @@ const Shortages = Type.Object(
       { description: 'the other networks that are 80% allocated, as a whole or outside their pools' },
     ),
   },
-  { description: 'leaves out the networks that are meant to be full; absent before 0.6.0' },
+  { description: 'leaves out the networks that are meant to be full' },
 );
 
 const AddressConflict = Type.Object({
@@ -127,7 +127,7 @@ export const Summary = Type.Object({
   levels: Type.Array(Type.Object({ percent: Type.Integer(), networks: Type.Integer() }), {
     description: 'the number of networks at or above each utilization percentage',
   }),
-  shortages: Type.Optional(Shortages),
+  shortages: Shortages,
   fullest: Type.Array(
     Type.Object({ id: Type.String(), name: Type.String(), vrf: Type.String(), stats: NetworkStats }),
     { description: 'the ten networks with the highest `full_percent`' },
@@ -154,7 +154,7 @@ export const Summary = Type.Object({
   errors: Type.Optional(
     Type.Array(Finding, { description: 'up to ten errors of each health check; absent if there is none' }),
   ),
-  vm_problems: Type.Optional(VmProblems),
+  vm_problems: VmProblems,
   critical_drift: Type.Integer({
     description: 'critical drift that is not ignored, as of the last comparison; filtered by VRF and account only',
   }),

@@ -41,7 +41,7 @@ export async function checkServedNetwork(
       );
     }
     // Pools, pins, or a cool-down can keep the free addresses from new VMs.
-    const full = (await ifPermitted(client.summary({ vrf })))?.shortages?.full_networks.first;
+    const full = (await ifPermitted(client.summary({ vrf })))?.shortages.full_networks.first;
     const shortage = full?.find(({ network_id }) => network_id === id);
     if (shortage) return problem(about, shortage.problem, remedyText(shortage) ?? 'ippool status');
 

@@ -51,7 +51,7 @@ export async function offlineCauses({ socket }: AgentSettings): Promise<Alarm[]>
 
 /** The rows name each problem, because `ippool host show` needs a login. */
 function agentAlarmsOf(host: Host): Alarm[] {
-  const { name, status, last_seen, restored_at, problems, guest_problems = [], vm_problems } = host;
+  const { name, status, last_seen, restored_at, problems, guest_problems = [] } = host;
   const error = (kind: string, problem: string, remedy?: string): Alarm => ({
     kind,
     severity: 'error',
@@ -61,8 +61,8 @@ function agentAlarmsOf(host: Host): Alarm[] {
   if (status !== 'online') {
     return [error('hosts_offline', `The service has not heard from the agent of ${name} since ${last_seen}`)];
   }
-  // Since 0.6.0, the service rates what an agent says about a single VM.
-  const unrated = problems.filter((text) => !vm_problems || vmNamedIn(text) === undefined);
+  // The service rates what an agent says about a single VM.
+  const unrated = problems.filter((text) => vmNamedIn(text) === undefined);
   return [
     ...(restored_at === null
       ? []

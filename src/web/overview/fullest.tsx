@@ -24,7 +24,7 @@ export function whenFull(day: string): string {
 
 /** The number of networks and pools that are full or nearly full. */
 export function countShortages({ shortages }: Summary): number {
-  return shortages ? Object.values(shortages).reduce((sum, { count }) => sum + count, 0) : 0;
+  return Object.values(shortages).reduce((sum, { count }) => sum + count, 0);
 }
 
 interface CapacityProps {

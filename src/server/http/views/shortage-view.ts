@@ -14,7 +14,7 @@ export async function viewShortages(
   shortages: Shortages,
   scope: Scope,
   rooms: readonly NetworkRoom[],
-): Promise<NonNullable<Summary['shortages']>> {
+): Promise<Summary['shortages']> {
   const all = await shortages.find(scope, rooms, NEARLY_FULL);
 
   const viewCauses = async (some: readonly AddressShortage[]) => {
