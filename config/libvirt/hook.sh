@@ -182,8 +182,6 @@ require() {
     sleep 1
     waited=$((waited + 1))
   done
-  # An older agent does not know `restore`.
-  [ "$1:$status" != restore:404 ] || body='' status=200
   [ "$status" = 200 ] || fail "$body"
 }
 

@@ -201,8 +201,6 @@ until post 60; do
   sleep 1
   waited=$((waited + 1))
 done
-# An agent of an earlier release knows no containers.
-case $action:$body in 'pre-start:The cluster has no VM'*'qm list') [ ! -e "/etc/pve/lxc/$vmid.conf" ] || exit 0 ;; esac
 [ "$status" = 200 ] || fail "$body"
 [ "$action" = ipconfig ] || exec printf %s "$body"
 

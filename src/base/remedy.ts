@@ -24,20 +24,17 @@ export function reportedProblem(text: string): { readonly cause: string } & With
   return end === -1 ? { cause: text } : { cause: text.slice(0, end), remedy: text.slice(end + 2) };
 }
 
-/** The server cannot tell how old a copied script is. */
-const OLDER_VARIABLE = 'IPPOOL_HOST for a script from 0.8.0 or earlier';
-
 /**
  * Advises on a script that sends a host name which only resembles that of an agent. Moving its VMs would not help: the script could then
  * neither resume nor release them.
  */
 export function scriptHostRemedy(meant = 'HOST'): string {
-  return `If that host is ${meant}, set IPPOOL_HYPERVISOR=${shellWord(meant)} for the script that starts its VMs (${OLDER_VARIABLE}). vm-run.sh then needs --take-over once for each VM with --keep`;
+  return `If that host is ${meant}, set IPPOOL_HYPERVISOR=${shellWord(meant)} for the script that starts its VMs. vm-run.sh then needs --take-over once for each VM with --keep`;
 }
 
 /** As {@link scriptHostRemedy}, if the VMs may as well have been entered by hand. The command that moves them follows. */
 export function misspelledHostRemedy(meant = 'HOST'): string {
-  return `If a script starts the VMs, set IPPOOL_HYPERVISOR=${shellWord(meant)} for it (${OLDER_VARIABLE}). Otherwise, if that host is ${meant}, move them`;
+  return `If a script starts the VMs, set IPPOOL_HYPERVISOR=${shellWord(meant)} for it. Otherwise, if that host is ${meant}, move them`;
 }
 
 /** Returns the words that name a network in an advised command. */

@@ -381,7 +381,7 @@ describe('the problems of ippool status', () => {
     });
     for (const line of ['status --check', 'check --severity info --json', 'why micro2']) {
       const { stdout } = await run(line);
-      assert.match(stdout, /set IPPOOL_HYPERVISOR=hv1 .*\(IPPOOL_HOST for /, line);
+      assert.match(stdout, /set IPPOOL_HYPERVISOR=hv1 for /, line);
       assert.doesNotMatch(stdout, /vm move/, line);
     }
   });
