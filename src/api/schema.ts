@@ -161,7 +161,7 @@ export const Allocation = Type.Object({
   vm_id: Type.String(),
   gateway: Gateway,
   network: Type.String({ description: 'the network in CIDR notation', examples: ['172.16.0.0/24'] }),
-  vrf: Type.Optional(Type.String({ description: 'servers up to 0.8.0 omit the default VRF' })),
+  vrf: Type.String(),
   prefix_length: Type.Integer({ minimum: 0, maximum: 128 }),
   ...POSITION,
   hostname: Type.Optional(Type.String()),
@@ -204,10 +204,8 @@ export const ExactCount = Type.Optional(
 
 /** The room in a network or a pool. */
 export const ROOM_FIELDS = {
-  fits: Type.Optional(
-    Type.Union(Count.anyOf, { description: 'how many more VMs would get an address; absent before 0.8.0' }),
-  ),
-  limited_by: Type.Optional(Type.Enum(Object.keys(ROOM_LIMITS) as (keyof typeof ROOM_LIMITS)[])),
+  fits: Type.Union(Count.anyOf, { description: 'how many more VMs would get an address' }),
+  limited_by: Type.Enum(Object.keys(ROOM_LIMITS) as (keyof typeof ROOM_LIMITS)[]),
 } as const;
 
 export const Stats = Type.Object({

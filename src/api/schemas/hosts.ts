@@ -287,9 +287,7 @@ const ServedNetwork = Type.Object({
       description: 'up to two other hosts of the network, which guests get after this host unless dns_servers is set',
     }),
   ),
-  ranges: Type.Optional(
-    Type.Array(Type.String(), { description: 'where ippool chooses addresses; absent before version 0.4.0' }),
-  ),
+  ranges: Type.Optional(Type.Array(Type.String(), { description: 'where ippool chooses addresses' })),
   guarded: Type.Optional(
     Type.Array(Type.String(), {
       description: 'for a host with a port filter: the ranges in which a guest may use only its own addresses',

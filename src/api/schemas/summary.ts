@@ -112,7 +112,7 @@ export const Summary = Type.Object({
       total: Addresses('all addresses in the networks; the sum of allocated, available, cooling, and reserved'),
       allocated: Addresses('addresses'),
       available: Addresses('addresses, disregarding devices, pools, quotas, and the status'),
-      fits: Type.Optional(Addresses('how many more VMs would get an address')),
+      fits: Addresses('how many more VMs would get an address'),
       cooling: Addresses('addresses'),
       reserved: Addresses('addresses that are reserved, excluded, or unusable'),
       total_exact: ExactCount,

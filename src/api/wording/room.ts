@@ -17,9 +17,9 @@ export const ROOM_LIMITS = {
   inactive: 'its status',
 } as const;
 
-/** The fields in which the API reports the room in a network or a pool. A service before 0.8.0 sends none of them. */
+/** The fields in which the API reports the room in a network or a pool. */
 export interface ReportedRoom {
-  readonly fits?: number | string | undefined;
+  readonly fits: number | string;
   readonly limited_by?: keyof typeof ROOM_LIMITS | undefined;
   readonly kept_by?: keyof typeof ROOM_LIMITS | undefined;
   readonly full_percent?: number;
@@ -54,14 +54,14 @@ interface DifferentRoom {
 type FormatCount = (count: number | string, allocated: number | string) => string;
 
 /** Returns words such as `room for 3 more VMs, limited by unknown devices`. */
-export function describeRoom({ fits = 0, limited_by = 'addresses' }: ReportedRoom): string {
+export function describeRoom({ fits, limited_by = 'addresses' }: ReportedRoom): string {
   const limit = ROOM_LIMITS[limited_by];
   return `room for ${moreVms(String(fits))}${limit && `, limited by ${limit}`}`;
 }
 
 /** Words the room and its cause. Returns undefined if it reads the same as the free addresses, unless a quota or the status sets it. */
 export function differentRoomOf(stats: RoomStats, format: FormatCount): DifferentRoom | undefined {
-  const { allocated_ips, available_ips, cooling_ips, fits = available_ips } = stats;
+  const { allocated_ips, available_ips, cooling_ips, fits } = stats;
   const { limited_by = 'addresses', kept_by = limited_by } = stats;
   const count = format(fits, allocated_ips);
   const isCapped = /quota|inactive/.test(limited_by);
@@ -73,7 +73,7 @@ export function differentRoomOf(stats: RoomStats, format: FormatCount): Differen
     return { count, vms, cause, reason: `including ${cause}` };
   }
 
-  // A service of 0.8.0 sends no `kept_by`.
+  // The sum of an address family has no cause.
   const cause = ROOM_LIMITS[isCapped ? limited_by : kept_by] || 'pools or devices';
   return { count, vms, cause, reason: `limited by ${cause}` };
 }

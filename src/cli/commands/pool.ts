@@ -33,6 +33,7 @@ const NO_COUNTS: RoomStats & { readonly total_ips: number } = {
   allocated_ips: 0,
   available_ips: 0,
   cooling_ips: 0,
+  fits: 0,
 };
 
 const ttlText = ({ min_ttl, ttl, max_ttl }: Pool) =>

@@ -24,7 +24,7 @@ interface NamedVm {
  * Looks up one VM of a segment as ssh would.
  *
  * @param repair the advice to run setup, to which flags can be added
- * @param networks the segment's networks, if the service has listed them; an old service omits `ranges`
+ * @param networks the segment's networks, if the service has listed them
  */
 export async function checkResolver(
   segment: SetupSegment,

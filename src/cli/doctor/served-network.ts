@@ -32,7 +32,7 @@ export async function checkServedNetwork(
     const stats = await ifPermitted(client.networks.stats(id));
     if (!stats) return ok(about, `${name} is active; ippool stats shows how full it is`);
 
-    const { available_ips, allocated_ips, fits = available_ips } = stats;
+    const { available_ips, allocated_ips, fits } = stats;
     if (fits === 0 && available_ips === 0) {
       return problem(
         about,

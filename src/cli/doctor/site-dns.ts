@@ -22,7 +22,7 @@ export async function checkSiteDns(client: Client, isConfigured: boolean): Promi
     return [unknown(ABOUT, `this node does not update ${server}: it is not the leader, or cannot write`, remedy)];
   } catch (error) {
     const needsToken = error instanceof ApiError && (error.status === 401 || error.status === 403);
-    // Other errors are ignored, because an earlier release does not have this route.
+    // Other errors are ignored, because the check of the service reports them.
     return isConfigured && needsToken
       ? [unknown(ABOUT, 'checking it requires an admin token', 'set IPPOOL_TOKEN')]
       : [];

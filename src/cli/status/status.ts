@@ -160,9 +160,9 @@ function roomFacts({ networks, addresses, fullest }: Pick<Summary, 'networks' | 
 
 /** Whether a family has less room than its networks add up to. Only a quota that they share can cause that. */
 function sharesQuota(
-  { family, fits = 0, fits_exact }: Summary['addresses'][number],
+  { family, fits, fits_exact }: Summary['addresses'][number],
   fullest: Summary['fullest'],
 ): boolean {
   const own = fullest.filter(({ stats }) => stats.cidr.includes(':') === (family === 6));
-  return BigInt(fits_exact ?? fits) < own.reduce((sum, { stats }) => sum + BigInt(stats.fits ?? 0), 0n);
+  return BigInt(fits_exact ?? fits) < own.reduce((sum, { stats }) => sum + BigInt(stats.fits), 0n);
 }

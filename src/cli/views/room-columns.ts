@@ -22,7 +22,7 @@ export function roomColumns<T>(statsOf: (row: T) => RoomStats): OutputColumn<T>[
       rank: 4,
       right: true,
       cell: (row) => roomOf(row)?.count ?? '',
-      exact: (row) => String(statsOf(row).fits ?? statsOf(row).available_ips),
+      exact: (row) => String(statsOf(row).fits),
     },
     {
       name: 'limited_by',

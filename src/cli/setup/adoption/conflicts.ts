@@ -3,7 +3,7 @@ import { firstHost, lastHost, parseCidr } from '../../../base/net/cidr.ts';
 import { isInRanges } from '../../../base/net/range.ts';
 import type { Clue } from './evidence.ts';
 import { isNamedAfter, type NicFinding } from './findings.ts';
-import { isFromImport, reservationKindOf } from '../../../core/pool/reservation/reservation-kind.ts';
+import { isFromImport } from '../../../core/pool/reservation/reservation-kind.ts';
 
 type Found = NicFinding & { readonly ip: string };
 
@@ -90,8 +90,8 @@ function inNetwork(found: Found, all: readonly Found[]): string | undefined {
   const reservation = subnet.reservationAt(ip);
   // An import has reserved the address for whoever uses it, as in the range of the DHCP server that setup takes over.
   if (reservation && isFromImport(reservation.id)) return undefined;
-  // A `preexisting` reservation is no conflict. `reservationKindOf` also handles an older service, which sends no kind.
-  if (!reservation || reservationKindOf({ ...reservation, reservation: reservation.id }) === 'preexisting') {
+  // A `preexisting` reservation is no conflict.
+  if (!reservation || reservation.kind === 'preexisting') {
     return undefined;
   }
   return reservation.vm_id === adoptedVmIdOf(found, all)
