@@ -18,7 +18,7 @@ describe('GET /api/v1/openapi.json', () => {
     const { valid, errors } = await validator.validate(structuredClone(document));
     assert.equal(valid, true, JSON.stringify(errors, null, 1));
     assert.equal(validator.version, '3.1');
-    assert.equal(document.info.version, '1.2.3');
+    assert.equal(document.info.version, '2.3.4');
   });
 
   it('openapi.json defines every request and response object as a named schema, and keeps the schema names stable', async () => {

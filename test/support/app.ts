@@ -227,7 +227,7 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
     sender: new WebhookSender({
       targets: new Targets(webhookAllow),
       now: () => Date.now(),
-      userAgent: 'ippool/1.2.3',
+      userAgent: 'ippool/2.3.4',
       timeoutMs: LIMIT_MS,
     }),
     isLeader: () => true,
@@ -243,7 +243,7 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
     health,
     cluster,
     invitations,
-    version: '1.2.3',
+    version: '2.3.4',
     allowedHosts: allowedHosts === 'any' ? undefined : allowedHosts,
     allowedOrigins,
     log: logger,
@@ -257,7 +257,7 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
       requests,
       counters: cases.counters,
       addresses: cases.addressCounts,
-      version: '1.2.3',
+      version: '2.3.4',
       others: [],
     }),
   };

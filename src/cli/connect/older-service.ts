@@ -1,15 +1,15 @@
 // During a rolling upgrade, a command may reach a service of 1.2.0, which takes only whole lists and records.
+import { isDeepStrictEqual } from 'node:util';
 import { changeList } from '../../base/collections/list-change.ts';
 import { PoolError } from '../../base/errors.ts';
-import type { AllocationRequest, Client } from '../../client/client.ts';
+import type { AllocationRequest, Client, NetworkAllocation } from '../../client/client.ts';
 import { ApiError } from '../../client/errors.ts';
 
 /** The fields that such a service refuses, or in an allocation ignores. */
 const CHANGES = /^(?:nic|tag|alias|excluded|route|fixed_mac)_changes$/;
 
-/** Of the earlier releases, only 1.2.0 is supported beside this one. */
 export async function isOlderService(client: Client): Promise<boolean> {
-  return (await client.health()).version === '1.2.0';
+  return (await client.health()).version.startsWith('1.');
 }
 
 /** @throws PoolError `usage` if the error only means that the service is too old */
@@ -21,18 +21,31 @@ export async function refuseOlderService(client: Client, error: unknown): Promis
   throw new PoolError('usage', text, {}, error);
 }
 
-/** Allocates. An older service gets whole lists of tags and aliases, because a refusal could keep a VM from starting. */
+/** Allocates. If an older service has ignored the changes of tags and aliases, repeats the request with whole lists. */
 export async function allocateWithChanges(client: Client, request: AllocationRequest, idempotencyKey?: string) {
   const send = (body: AllocationRequest) => client.allocations.create(body, { idempotencyKey });
-  const { tag_changes, alias_changes, ...rest } = request;
-  if (!(tag_changes ?? alias_changes) || !(await isOlderService(client))) return send(request);
+  if (!(request.tag_changes ?? request.alias_changes)) return send(request);
 
-  // Only a request that can be repeated may find allocations that already have such lists.
-  const found = (rest.vm_id ?? idempotencyKey) === undefined ? [] : [await send(rest)].flat();
+  // A request that cannot be repeated makes new allocations, whose lists are empty.
+  if ((request.vm_id ?? idempotencyKey) === undefined) return send(withWholeLists(request, []));
+
+  const response = await send(request);
+  const found = [response].flat();
+  const isApplied = found.every(({ tags, aliases = [] }) =>
+    isDeepStrictEqual(
+      [changeList(tags, request.tag_changes ?? {}), changeList(aliases, request.alias_changes ?? {})],
+      [tags, aliases],
+    ),
+  );
+  return isApplied || !(await isOlderService(client)) ? response : send(withWholeLists(request, found));
+}
+
+function withWholeLists(request: AllocationRequest, found: readonly NetworkAllocation[]): AllocationRequest {
+  const { tag_changes, alias_changes, ...rest } = request;
   const itemsOf = (list: 'tags' | 'aliases') => found.flatMap((each) => each[list] ?? []);
-  return send({
+  return {
     ...rest,
     ...(tag_changes && { tags: changeList(itemsOf('tags'), tag_changes) }),
     ...(alias_changes && { aliases: changeList(itemsOf('aliases'), alias_changes) }),
-  });
+  };
 }

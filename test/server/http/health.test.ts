@@ -31,7 +31,7 @@ describe('GET /api/v1/health', () => {
       status: 'healthy',
       service: 'ipam',
       cluster_mode: false,
-      version: '1.2.3',
+      version: '2.3.4',
       uptime_seconds: 61,
     });
   });

@@ -28,7 +28,7 @@ export class Routes {
       // Only the routes of webhooks use them.
       deliveries: undefined as never,
       log,
-      version: '1.2.3',
+      version: '2.3.4',
       allowedHosts: undefined,
       logRequests: false,
     };
