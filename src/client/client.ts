@@ -62,10 +62,6 @@ export type { EventFilter, WatchOptions } from './events.ts';
 export type { Activity, Change } from '../api/schemas/activity.ts';
 export type { Event } from '../api/schemas/events.ts';
 export type { AuditFilter, HistoryQuery, ImportResult, ImportRefusal, ImportRequest, SummaryQuery } from './records.ts';
-// These aliases keep the type names of the first release.
-export type { BulkResponse as BulkAnswer } from '../api/schemas/allocations.ts';
-export type { ReconcileResponse as ReconcileAnswer } from '../api/schemas/host-lists.ts';
-export type { ImportResult as ImportAnswer } from './records.ts';
 export type * from '../api/schemas/allocations.ts';
 export type { CarveRequest, ContainerBlock } from '../api/schemas/carving.ts';
 export type { ClusterStatus, NodeRequest } from '../api/schemas/cluster.ts';

@@ -16,3 +16,6 @@
 
 'The fields `remaining` and `release_all` are gone':
   - (DELETE /api/v1/(ip|hook)/|types > ).*\bremaining\b.* is gone
+
+'The types `BulkAnswer`, `ReconcileAnswer`, and `ImportAnswer` are gone':
+  - (client|library) > .*(Bulk|Reconcile|Import)Answer is gone
