@@ -97,8 +97,8 @@ export function strandedHostsIn(summary: Summary): StrandedHost[] {
     }));
 }
 
-/** Lists everything that needs attention. */
-export function attentionOf({ health, summary, hosts, stranded }: SiteState): Attention[] {
+/** Lists everything that needs attention. @param unlistedDrifts see {@link networkAttention} */
+export function attentionOf({ health, summary, hosts, stranded }: SiteState, unlistedDrifts?: number): Attention[] {
   // A timer normally releases a leak, or a VM's next start clears its mark.
   const hasOldMark = (summary.missing_seconds ?? 0) > DAY_SECONDS;
   const severityOf = (kind: AttentionKind) =>
@@ -115,7 +115,7 @@ export function attentionOf({ health, summary, hosts, stranded }: SiteState): At
     ...hosts.flatMap(furtherLossAttention),
     ...stranded.map((host) => strandedAttention(host, hosts)),
     ...sparedHostAttention(summary),
-    ...networkAttention(summary),
+    ...networkAttention(summary, unlistedDrifts),
     ...syncAttention(summary),
   ];
   return all.map((item) => ({ ...item, severity: item.severity ?? severityOf(item.kind) }));
@@ -132,10 +132,8 @@ export function vmAttentionOf({ vm_problems = [] }: Host): Attention[] {
  */
 export function causesOf(site: SiteState, ignored: readonly string[] = []): Attention[] {
   const { summary, hosts } = site;
-  const critical_drift = Math.max(0, summary.critical_drift - listedDriftsOf(summary));
-  const all = attentionOf({ ...site, summary: { ...summary, critical_drift } }).filter(
-    ({ kind }) => !ignored.includes(kind),
-  );
+  const unlistedDrifts = summary.critical_drift - listedDriftsOf(summary);
+  const all = attentionOf(site, unlistedDrifts).filter(({ kind }) => !ignored.includes(kind));
 
   const subjectsOf = (...kinds: AttentionKind[]) =>
     all.flatMap(({ kind, subjects = [] }) => (kinds.includes(kind) ? subjects : []));
@@ -156,9 +154,6 @@ export function causesOf(site: SiteState, ignored: readonly string[] = []): Atte
   const causes = all.flatMap((item): Attention[] => {
     const { kind, subjects = [], count } = item;
     if (count === undefined && kind !== 'member_unhealthy') return [item];
-    if (kind === 'critical_drift' && summary.drift_example) {
-      return [{ ...item, problem: `${item.problem}. For example, ${summary.drift_example}` }];
-    }
 
     const rest = subjects.filter((name) => !explained[kind]?.includes(name));
     if (kind !== 'hosts_offline' && kind !== 'hosts_not_in_step') return rest.length === subjects.length ? [item] : [];

@@ -19,12 +19,13 @@ type Shortages = Summary['shortages'];
 const FULLEST = 'ippool stats --sort utilization_percent --reverse';
 const NEARLY = `Networks at least ${NEARLY_FULL}% full`;
 
-export function networkAttention(summary: Summary): NetworkProblem[] {
-  const { shortages, missing, critical_drift, pending_proposals } = summary;
+/** @param unlistedDrifts how many of the critical drifts have no row of their own */
+export function networkAttention(summary: Summary, unlistedDrifts = summary.critical_drift): NetworkProblem[] {
+  const { shortages, missing, pending_proposals } = summary;
   return [
     ...shortageProblems(shortages),
     ...counted('vms_missing', 'Addresses of VMs that no longer seem to exist', missing, 'ippool list --missing'),
-    ...counted('critical_drift', 'Critical drift', critical_drift, 'ippool drift list --severity critical'),
+    ...driftProblems(summary, unlistedDrifts),
     ...counted(
       'proposals_pending',
       'Proposals awaiting approval',
@@ -34,15 +35,13 @@ export function networkAttention(summary: Summary): NetworkProblem[] {
   ];
 }
 
-/** Words the problem of critical drift for people. Piped output keeps "Critical drift: 1", because scripts may look for it. */
-export function withOwnSentence<
-  T extends { readonly kind: string; readonly problem: string; readonly count?: number | undefined },
->(item: T, { drift_example, critical_drift }: Summary): T {
-  if (item.kind !== 'critical_drift' || item.count === undefined) return item;
-  // The item's count leaves out conflicts, which have their own rows. The total is shown, because the list of drift includes them.
+function driftProblems({ drift_example, critical_drift }: Summary, count: number): NetworkProblem[] {
+  if (count <= 0) return [];
+
+  // The total includes the drifts that have their own rows, because the command lists those too.
   const total = `ippool has found ${plural(critical_drift, 'critical difference')} in all`;
-  if (drift_example === undefined) return { ...item, problem: total };
-  return { ...item, problem: item.count > 1 ? `${drift_example}. ${total}` : drift_example };
+  const problem = drift_example !== undefined && count > 1 ? `${drift_example}. ${total}` : (drift_example ?? total);
+  return [{ kind: 'critical_drift', problem, command: 'ippool drift list --severity critical', count }];
 }
 
 function shortageProblems({

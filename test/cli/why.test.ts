@@ -169,8 +169,8 @@ describe("a guest at its neighbor's address", () => {
     await admin.drift.summary({});
     const status = await run('status');
     assert.match(status, /Address conflict: 10\.9\.0\.2 is used by VM vm2 on hv2 .* VM vm1 on hv1/);
-    assert.doesNotMatch(status, /Critical drift/);
-    assert.match((await piped('status')).stdout, /Critical drift: 1/);
+    assert.doesNotMatch(status, /critical difference/);
+    assert.match((await piped('status')).stdout, /ippool has found 1 critical difference in all/);
     const show = ['drift', 'show', /drift show (\S+)/.exec(status)![1]!];
     assert.match((await piped(...show)).stdout, /tenure=/);
     const shown = await run(...show);
@@ -186,7 +186,7 @@ describe("a guest at its neighbor's address", () => {
 });
 
 describe('the words for people', () => {
-  it('"ippool why" mentions neither agents nor dnsmasq for a VM without them in a terminal, and keeps its piped output', async (t) => {
+  it('"ippool why" mentions neither agents nor dnsmasq for a VM without them in a terminal, and keeps its piped rows', async (t) => {
     const { admin, narrow, piped } = await start(t);
     await admin.networks.add({ name: 'static', cidr: '10.50.0.0/24' });
     await admin.allocations.create({ network: 'static', vm_id: 'plain' });
@@ -195,11 +195,11 @@ describe('the words for people', () => {
     assert.doesNotMatch(text, /dnsmasq|Last seen/);
     assert.match(
       (await piped('why', 'plain')).stdout,
-      /^VM plain:\n.*skipped +dnsmasq +ippool runs no DHCP .*\nNo broken link found\. Unknown: Last seen\.\n$/s,
+      /^VM plain:\n.*skipped +dnsmasq +ippool runs no DHCP .*\nNo problem in ippool's records\.\n$/s,
     );
   });
 
-  it('"ippool status" gives critical drift its own sentence in a terminal, and keeps the count in a pipe', async (t) => {
+  it('"ippool status" says what a critical drift is, in a terminal and in a pipe', async (t) => {
     const { app, admin, hv1, run, piped } = await start(t);
     await hv1.client.hosts.reportSightings('hv1', {});
     app.pass(40_000);
@@ -208,7 +208,7 @@ describe('the words for people', () => {
     await admin.drift.summary({});
     assert.match(await run('status'), /error: 10\.9\.0\.5 is used by /);
     assert.match(await run('status', '--check'), /error critical_drift: 10\.9\.0\.5 is used by /);
-    assert.match((await piped('status', '--check')).stdout, /critical_drift: Critical drift: 1\. For example, 10/);
+    assert.match((await piped('status', '--check')).stdout, /critical_drift: 10\.9\.0\.5 is used by /);
   });
 
   it('a VM that its host no longer lists is "VM not found" in a terminal, and "Missing" in a pipe', async (t) => {
@@ -231,7 +231,7 @@ describe('the words for people', () => {
       /^No problem found\. Could not check: Last seen\.\n.*ippool's part is in order\..* run ippool why vm1 as root on hv1/s,
     );
     assert.match((await piped('why', 'vm1')).stderr, /^ippool's part is in order\. .* as root on hv1/);
-    assert.match((await piped('why', 'vm1')).stdout, /\nNo broken link found\. Unknown: Last seen\.\n$/);
+    assert.match((await piped('why', 'vm1')).stdout, /\nNo problem found\. Could not check: Last seen\.\n$/);
     for (const [name, cidr] of Object.entries({ a: 'fd00::/64', b: '10.10.0.0/24' })) {
       await admin.networks.add({ name, cidr, unique_mac: true });
     }
@@ -291,7 +291,7 @@ describe('a terminal of 80 columns', () => {
       text,
       /^No agent has registered as hvv1\. The address is allocated, but may not reach\sthe\sguest\.\n\nVM /,
     );
-    assert.match((await piped('why', 'reports')).stdout, /\nFirst broken link: Host\.\n$/);
+    assert.match((await piped('why', 'reports')).stdout, /\nNo agent has registered as hvv1\. The address .*\n$/);
     const table = await narrow('check', '--severity', 'info');
     assert.match(table, /^ {10}.*under that name$/m);
     assert.doesNotMatch(table, /….|^.{81}/m);

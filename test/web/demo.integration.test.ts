@@ -30,7 +30,7 @@ describe('ippool demo', () => {
 
   it('the sample commands that "ippool demo" suggests produce the expected output when they are run against the demo server', async () => {
     const expected = {
-      'why reports': /First broken link: Host/,
+      'why reports': /broken +Host/,
       'why db2': /broken .*VM db6 on hv3/,
       'list --missing': /^.*\n.*load-test-7.*\n$/,
       'vm restore wiki': /restored/,

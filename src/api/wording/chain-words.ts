@@ -69,6 +69,6 @@ export function verdictOf(chain: Chain): string {
 }
 
 /** Lists the titles of the links whose state ippool cannot tell. */
-export function unknownTitlesOf(links: readonly ChainLink[]): string {
+function unknownTitlesOf(links: readonly ChainLink[]): string {
   return [...new Set(links.flatMap(({ link, status }) => (status === 'unknown' ? LINK_TITLES[link] : [])))].join(', ');
 }

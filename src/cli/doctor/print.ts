@@ -26,16 +26,14 @@ export async function printDiagnoses(out: Output, findings: readonly Diagnosis[]
     await out.line(`${name}  ${wrap(printable(what), indent, columns)}`);
     if (remedy !== undefined) await out.line(`${' '.repeat(indent)}→ ${wrap(printable(remedy), indent + 2, columns)}`);
   }
-  await out.line(`\n${wrap(verdictOf(findings, open, stdout.isTTY === true), 0, columns)}`);
+  await out.line(`\n${wrap(verdictOf(findings, open), 0, columns)}`);
 }
 
-/** Returns the last line of the output. Scripts may compare it, so only a terminal gets the list of checks with an unknown result. */
-function verdictOf(findings: readonly Diagnosis[], open: number, isTerminal: boolean): string {
+/** Returns the last line of the output. */
+function verdictOf(findings: readonly Diagnosis[], open: number): string {
   if (open > 0) return `${plural(open, 'thing')} to do.`;
   if (findings.some(({ what }) => what === NOT_SET_UP.what)) return 'ippool is not set up on this host yet.';
   const unknown = new Set(findings.flatMap(({ level, about }) => (level === 'unknown' ? about : [])));
-  if (isTerminal && unknown.has(SITE)) return 'This machine is in order, but the site is not: see ippool status.';
-  return isTerminal && unknown.size > 0
-    ? `No problem found. Could not check: ${[...unknown].join(', ')}.`
-    : 'Nothing to do.';
+  if (unknown.has(SITE)) return 'This machine is in order, but the site is not: see ippool status.';
+  return unknown.size > 0 ? `No problem found. Could not check: ${[...unknown].join(', ')}.` : 'Nothing to do.';
 }

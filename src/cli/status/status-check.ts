@@ -2,7 +2,6 @@
 import { type Attention, ATTENTION_SEVERITIES } from '../../client/attention.ts';
 import { remedyText } from '../../base/remedy.ts';
 import { ApiError, type Client, type Host, Unreachable } from '../../client/client.ts';
-import { withOwnSentence } from '../../client/network-attention.ts';
 import { sleep, within } from '../../base/timing/retry.ts';
 import { withoutScriptVariables } from '../../config/environment.ts';
 import type { Context } from '../command.ts';
@@ -136,9 +135,7 @@ async function askService(
   }
 
   const { site } = reading;
-  const rows = alarmsOf(reading, ignored).map((row) =>
-    site && out.isForPeople ? withOwnSentence(row, site.summary) : row,
-  );
+  const rows = alarmsOf(reading, ignored);
   const isOffline = rows.some(
     ({ kind, subjects }) => kind === 'hosts_offline' && subjects?.includes(agent?.host ?? ''),
   );

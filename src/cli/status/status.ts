@@ -1,8 +1,7 @@
 import { describeDifference, hostDifferencesOf } from '../../api/wording/host-settings.ts';
 import { roundPercent } from '../../api/wording/percent.ts';
 import { describeSurvival, SINGLE_SERVER, survivalOf } from '../../api/wording/survival.ts';
-import { attentionOf, causesOf, type SiteState } from '../../client/attention.ts';
-import { withOwnSentence } from '../../client/network-attention.ts';
+import { attentionOf, causesOf } from '../../client/attention.ts';
 import type { ApiError, ClusterStatus, Summary } from '../../client/client.ts';
 import { plural } from '../../base/plural.ts';
 import { DAY_SECONDS, HOUR_SECONDS } from '../../base/time-units.ts';
@@ -34,8 +33,7 @@ export async function showStatus({ input, out, env, client }: Context): Promise<
 
   const ready = health.status === 'healthy';
   const isForPeople = out.stdout.isTTY === true && !out.isJson;
-  const problemsOf = (state: SiteState) =>
-    isForPeople ? causesOf(state).map((item) => withOwnSentence(item, state.summary)) : attentionOf(state);
+  const problemsOf = isForPeople ? causesOf : attentionOf;
   const attention = site ? problemsOf(site) : [];
   const place = db === undefined ? { server: service.server } : { folder: db };
   // The settings of hosts may differ on purpose, so differences are shown but not listed under "Needs attention".
@@ -159,10 +157,7 @@ function roomFacts({ networks, addresses, fullest }: Pick<Summary, 'networks' | 
 }
 
 /** Whether a family has less room than its networks add up to. Only a quota that they share can cause that. */
-function sharesQuota(
-  { family, fits, fits_exact }: Summary['addresses'][number],
-  fullest: Summary['fullest'],
-): boolean {
+function sharesQuota({ family, fits, fits_exact }: Summary['addresses'][number], fullest: Summary['fullest']): boolean {
   const own = fullest.filter(({ stats }) => stats.cidr.includes(':') === (family === 6));
   return BigInt(fits_exact ?? fits) < own.reduce((sum, { stats }) => sum + BigInt(stats.fits), 0n);
 }

@@ -9,7 +9,6 @@ import {
   nextStepOf,
   plainRowOf,
   refusalTitleOf,
-  unknownTitlesOf,
   verdictOf,
 } from '../../api/wording/chain-words.ts';
 import type { Chain } from '../../api/schemas/why.ts';
@@ -50,7 +49,7 @@ type Row = Pick<ChainLink, 'text' | 'remedy'> & {
   readonly status: ChainLink['status'] | 'note';
 };
 
-/** Prints one line for each link, with its remedy below it. Only a terminal gets the verdict first, and host names instead of IDs. */
+/** Prints one line for each link, with its remedy below it. A terminal gets the verdict first instead of last, and host names instead of IDs. */
 export async function printChain(out: Output, client: Client, { chain, vm, probes }: Result): Promise<void> {
   const { vm_id, links, refused_start: refused } = chain;
   const isForPeople = out.stdout.isTTY === true;
@@ -68,7 +67,8 @@ export async function printChain(out: Output, client: Client, { chain, vm, probe
     if (remedy !== null) await print(`${' '.repeat(INDENT)}→ ${fit(await named(remedy), INDENT + 2)}`);
   };
 
-  if (isForPeople) await out.line(`${fit(await out.named(verdictWith(chain, probes)))}\n`);
+  const verdict = fit(await out.named(verdictWith(chain, probes)));
+  if (isForPeople) await out.line(`${verdict}\n`);
   const name = isForPeople && isUuid(vm_id) ? vm?.hostname : undefined;
   await out.line(fit(name ? `VM ${name} (${vm_id}):` : `VM ${vm_id}:`));
   const rows = isForPeople
@@ -92,7 +92,7 @@ export async function printChain(out: Output, client: Client, { chain, vm, probe
   // The service sees no fault, and the guest was not probed from here, so the next step is on the VM's own host.
   const isElsewhere = chain.broken === null && isGuestRunning(chain) && !probes;
   const nextStep = isElsewhere ? await named(nextStepOf(shellWord(vm_id), vm?.host ?? undefined)) : undefined;
-  if (!isForPeople) await out.line(`\n${pipedVerdictOf(chain)}`);
+  if (!isForPeople) await out.line(`\n${verdict}`);
   if (nextStep === undefined) return;
   if (isForPeople) await out.line(`\n${fit(`${IN_ORDER}. ${nextStep}`)}`);
   else out.note(oneLine(`${IN_ORDER}. ${nextStep}`));
@@ -110,11 +110,4 @@ function verdictWith(chain: Chain, probes: readonly VmProbe[] = []): string {
   }
   if (faults.length === 0) return verdictOf(chain);
   return `${IN_ORDER}, but ${[...new Set(faults)].join(', and ')}.`;
-}
-
-/** Returns the verdict for piped output. Keep its wording, because scripts may compare it. */
-function pipedVerdictOf({ broken, links }: Chain): string {
-  if (broken !== null) return `First broken link: ${LINK_TITLES[broken]}.`;
-  const unknown = unknownTitlesOf(links);
-  return unknown === '' ? 'No link is broken.' : `No broken link found. Unknown: ${unknown}.`;
 }

@@ -1,6 +1,5 @@
 import { type Attention, causesOf, strandedHostsIn } from '../../client/attention.ts';
 import type { Summary } from '../../client/client.ts';
-import { withOwnSentence } from '../../client/network-attention.ts';
 import { type Loaded, useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
 
@@ -23,7 +22,7 @@ export function useAttention(
   const { value: hosts = [], error } = loaded;
   const causes = causesOf({ health: summary, summary, hosts, stranded: strandedHostsIn(summary) });
   return {
-    value: causes.map((item) => withOwnSentence(item, summary)),
+    value: causes,
     error,
     isPending: error !== undefined || (hasAgents && (hosts.length === 0 || !summary.vms)),
   };

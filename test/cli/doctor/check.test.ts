@@ -2,10 +2,20 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { type CheckList, findFaults, runChecks } from '../../../src/cli/doctor/check.ts';
 import { doctorOnly, problem, unknown, warning } from '../../../src/cli/doctor/diagnosis.ts';
+import { printDiagnoses } from '../../../src/cli/doctor/print.ts';
 
 const fault = (what: string, level = problem) => level('Test', what, 'mend it');
 const alarms = async (list: CheckList, ignored: string[] = []) =>
   (await findFaults(async () => list, ignored)).map(({ code, what }) => `${code}: ${what}`);
+
+describe("doctor's last line", () => {
+  it('a piped doctor names what it could not check', async () => {
+    const lines: string[] = [];
+    const out = { stdout: { isTTY: false }, columns: Infinity, line: (text: string) => lines.push(text) };
+    await printDiagnoses(out, [unknown('Tokens', 'not allowed', 'set IPPOOL_TOKEN')], 0);
+    assert.equal(lines.at(-1), '\nNo problem found. Could not check: Tokens.');
+  });
+});
 
 describe('the list of checks', () => {
   it('status --check leaves out what is ignored or only for doctor, and doctor reports everything', async () => {

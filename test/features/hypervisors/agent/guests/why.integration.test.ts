@@ -57,11 +57,11 @@ async function stopDnsmasq(): Promise<void> {
   await host.machine.until('! kill -0 $(cat old.pid)');
 }
 
-/** Runs the command, and compares its verdict and its exit code. */
+/** Runs the command, and compares its first broken link and its exit code. */
 async function assertWhy(operand: string, link: string | undefined, pattern: RegExp): Promise<void> {
   const { code, stdout, stderr } = await host.machine.run(`ippool why ${operand}`);
   assert.match(stdout + stderr, pattern);
-  assert.deepEqual([/First broken link: (.*)\./.exec(stdout)?.[1], code], [link, link ? 1 : 0], stdout);
+  assert.deepEqual([/^ {2}broken {3}(\S+(?: seen| name)?)/m.exec(stdout)?.[1], code], [link, link ? 1 : 0], stdout);
 }
 
 describe('ippool why, with agents', { skip: missingHost() }, () => {
