@@ -2,7 +2,7 @@ import { PoolError } from '../../base/errors.ts';
 import { Delivery } from '../../core/store/delivered.ts';
 import type { EtcdClient } from '../../features/cluster/etcd/client.ts';
 import { EtcdEngine, LAYOUT } from '../../features/cluster/etcd/engine.ts';
-import { type LegacyHistory, LegacyKeys } from '../../features/cluster/etcd/legacy-keys.ts';
+import { type LegacyHistory, LegacyKeys } from './legacy-keys.ts';
 import type { Past } from '../../core/store/history.ts';
 import { formatPosition } from '../../core/store/position.ts';
 import type { Reducers } from '../../core/store/reducers.ts';

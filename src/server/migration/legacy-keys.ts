@@ -1,7 +1,7 @@
-import { PoolError } from '../../../base/errors.ts';
-import type { DomainEvent } from '../../../core/store/reducers.ts';
-import type { EtcdClient } from './client.ts';
-import type { KeyValue } from './messages.ts';
+import { PoolError } from '../../base/errors.ts';
+import type { DomainEvent } from '../../core/store/reducers.ts';
+import type { EtcdClient } from '../../features/cluster/etcd/client.ts';
+import type { KeyValue } from '../../features/cluster/etcd/messages.ts';
 
 /*
  * The legacy layout, which has a key for each address instead of a log. Every value below is JSON.
