@@ -13,7 +13,7 @@ import { AddressSpace } from './address-space.ts';
 import { ofBrokenCommit, overrule } from './repair/salvage.ts';
 import { coolingAt } from './space/network-pools.ts';
 import { snapshotOf } from './snapshot/snapshot.ts';
-import { PoolTolerance } from './repair/tolerance.ts';
+import { PoolTolerance } from './contradictions/tolerance.ts';
 
 /** For each event type, the noun under which a snapshot summary counts it, if any. The compiler checks that every type is listed. */
 const KINDS: Readonly<Record<PoolEvent['type'], string | undefined>> = {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { PoolEvent } from '../../../../src/core/pool/events/events.ts';
-import { REMEMBERED_LOSSES } from '../../../../src/core/pool/repair/recent-losses.ts';
+import { REMEMBERED_LOSSES } from '../../../../src/core/pool/contradictions/recent-losses.ts';
 import { PoolReducer } from '../../../../src/core/pool/reducer.ts';
 import { type DomainEvent, Reducers } from '../../../../src/core/store/reducers.ts';
 import { Replay } from '../../../../src/core/store/replay.ts';
