@@ -123,6 +123,7 @@ export const OUTSIDE_SERVICE = [
 /** The packages, or scopes of packages, that each folder may import. */
 export const PACKAGES = {
   'base/collections/': ['flatqueue'],
+  'base/input/': ['@exodus/bytes', 'jsonc-parser'],
   'base/linux/': ['@rgrove/parse-xml', 'async-mutex'],
   'base/process/': ['pino', 'pino-pretty'],
   'core/pool/': ['flatqueue'],

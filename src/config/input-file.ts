@@ -36,10 +36,10 @@ export function readUpTo(source: string | typeof STANDARD_INPUT, limit: number):
   }
 }
 
-/** Reads a file of settings, templates, or a secret, in any usual encoding. @throws PoolError `usage` */
+/** Reads a file of settings, templates, or a secret. @throws PoolError `usage` */
 export function readSettingsText(path: string, field: string): string {
   try {
-    return decode(readUpTo(path, SETTINGS_BYTES), path).text;
+    return decode(readUpTo(path, SETTINGS_BYTES), path);
   } catch (cause) {
     throw cause instanceof PoolError
       ? new PoolError('usage', cause.message, { field }, cause)

@@ -1,4 +1,4 @@
-import type { Warn } from '../base/input/decode.ts';
+import type { Warn } from '../base/input/file-error.ts';
 import type { Progress } from './requests/progress.ts';
 import { batchesOf, batchesOfGroups, type ImportBatch, partOfBatch } from './requests/batches.ts';
 import type { ReadChoices } from './columns/choices.ts';

@@ -164,7 +164,6 @@ describe('the import page', () => {
         `10.7.0.10;255.255.255.0;10.7.0.1;web1;52-54-00-12-34-56;café;${MARKUP}`,
         '10.007.000.011;255.255.255.0;10.7.0.1;web2;;;',
       ].join('\r\n'),
-      'latin1',
     );
     const before = await contentsOf(client);
     const loaded = () =>

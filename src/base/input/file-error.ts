@@ -1,5 +1,8 @@
 import { PoolError } from '../errors.ts';
 
+/** Receives warnings about how a file was read. */
+export type Warn = (text: string) => void;
+
 /** The error for a file as a whole. @param problem continues a sentence that begins with the name of the file */
 export function fileError(file: string, problem: string, cause?: unknown): PoolError {
   return new PoolError('import_refused', `${file} ${problem}`, { field: 'FILE' }, cause);

@@ -1,6 +1,6 @@
 // Recognizes kinds of files that users mistakenly try to import. Each message continues a sentence that begins with the file's name.
 
-export const SAVE_AS_UTF8 = 'save it as UTF-8 (in Excel: "CSV UTF-8")';
+const SAVE_AS_UTF8 = 'save it as UTF-8 (in Excel: "CSV UTF-8")';
 const SAVE = 'save it as .xlsx or CSV';
 const COPY = 'put its addresses into a CSV file with a header such as ip,hostname';
 const COPY_HOSTS = 'put its static hosts into a CSV file with the header ip,mac,hostname';

@@ -60,7 +60,7 @@ export const plan: Command = {
   run: async (context) => {
     const { input, client } = context;
     const { readPlan } = await import('../input/plan-file.ts');
-    const request = { declarative: true, ...readPlan(input.operand ?? '', (text) => context.out.warn(text)) };
+    const request = { declarative: true, ...readPlan(input.operand ?? '') };
     const { plans } = await client();
     const found = await plans.preview(request);
 

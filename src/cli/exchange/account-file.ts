@@ -13,8 +13,7 @@ import {
   matchColumns,
   type Vocabulary,
 } from '../../importer/formats/columns.ts';
-import { fileError, lineError, reading } from '../../base/input/file-error.ts';
-import type { Warn } from '../input/file.ts';
+import { fileError, lineError, reading, type Warn } from '../../base/input/file-error.ts';
 import { checkChoices, headingsOf, tableNameOf, tablesOf, warnOfUnused } from '../../importer/rows/tables.ts';
 import { readContent } from './content.ts';
 
@@ -35,7 +34,7 @@ export function readAccounts(file: string, choices: readonly ColumnChoice[], war
 
 async function accountsIn(file: string, choices: readonly ColumnChoice[], warn: Warn): Promise<AccountRequest[]> {
   const count = headingCounter(FIELDS, ['key'], choices);
-  const tables = await tablesOf(readContent(file, warn), file, count);
+  const tables = await tablesOf(readContent(file), file, count);
   checkChoices(choices, tables, Object.keys(FIELDS));
   if (tables.every(({ header }) => count(header.cells) === 0)) {
     throw fileError(file, `has no "key" column (${headingsOf(tables[0])}): name it with --map 'HEADING=key'`);

@@ -1,7 +1,7 @@
 import { contentOf, type FileContent } from '../../importer/rows/tables.ts';
-import { readBytes, type Warn } from '../input/file.ts';
+import { readBytes } from '../input/file.ts';
 
 /** Reads a file, and recognizes its format. @throws PoolError `usage`, `import_refused` */
-export function readContent(file: string, warn: Warn): FileContent {
-  return contentOf(readBytes(file, 'FILE'), file, warn);
+export function readContent(file: string): FileContent {
+  return contentOf(readBytes(file, 'FILE'), file);
 }

@@ -17,9 +17,9 @@ import { isStreamable, recordsOf } from './export-file.ts';
  * @throws PoolError `usage`, `import_refused`
  */
 export async function openImportFile(options: ReadOptions): Promise<ExportFile | FileRows> {
-  const { file, choices, warn } = options;
+  const { file, choices } = options;
   if (choices.format !== 'csv' && !isMapped(choices) && !choices.networks && (await isStreamable(file))) {
     return { records: () => recordsOf(file) };
   }
-  return readImportFile(readContent(file, warn), options);
+  return readImportFile(readContent(file), options);
 }

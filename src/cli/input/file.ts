@@ -1,15 +1,7 @@
 import { readError, readUpTo, STANDARD_INPUT } from '../../config/input-file.ts';
 import { PoolError } from '../../base/errors.ts';
-import { decodeFile, type Warn } from '../../base/input/decode.ts';
+import { decode } from '../../base/input/decode.ts';
 import { FILE_BYTES } from '../../base/input/limits.ts';
-
-export type { Warn };
-
-interface ReadOptions {
-  /** The maximum size of the file, in bytes. */
-  readonly limit?: number;
-  readonly warn?: Warn | undefined;
-}
 
 /**
  * Reads a file, or standard input for `-`.
@@ -25,9 +17,9 @@ export function readBytes(file: string, field: string, limit = FILE_BYTES): Uint
   }
 }
 
-/** Reads a text file in any common encoding, and converts line ends to \n. @throws PoolError `usage`, `import_refused` */
-export function readText(file: string, field: string, { limit, warn }: ReadOptions = {}): string {
-  return decodeFile(readBytes(file, field, limit), file, warn);
+/** Reads a text file in Unicode, and converts line ends to \n. @throws PoolError `usage`, `import_refused` */
+export function readText(file: string, field: string, limit = FILE_BYTES): string {
+  return decode(readBytes(file, field, limit), file);
 }
 
 export function isStandardInput(file: string): boolean {

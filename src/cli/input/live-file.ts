@@ -14,7 +14,7 @@ const VM_ID = /^[\w.:@+~{}-]{1,128}$/;
  * @throws PoolError `usage`, `import_refused`
  */
 export function readLiveVms(file: string): (string | LiveVm)[] {
-  const text = readText(file, '--live', { limit: 64 * MIB });
+  const text = readText(file, '--live', 64 * MIB);
   // An ID may begin with a brace too.
   if (/^\s*(?:\[|\{\s*")/.test(text)) return entriesIn(text, file);
   return text.split('\n').flatMap((content, index) => {

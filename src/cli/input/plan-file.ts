@@ -7,7 +7,7 @@ import { reading } from '../../base/input/file-error.ts';
 import { isObject, readJson } from '../../base/input/json.ts';
 import { DEPTH_LIMIT } from '../../base/input/limits.ts';
 import { onOneLine } from '../../importer/formats/spelling.ts';
-import { readText, type Warn } from './file.ts';
+import { readText } from './file.ts';
 
 /** The maximum size of a plan file: twice the service's limit, to leave room for comments and indentation. */
 const MAX_BYTES = 2 * BULK_BODY_LIMIT;
@@ -24,8 +24,8 @@ const TEXT_FIELD =
   /^(?:name|ref|parent_ref|description|purpose|role|environment|region|site|platform|owner|vrf|container|template|type|tags|labels)$/;
 
 /** Reads a plan request from a YAML or JSON file. @throws PoolError `usage`, `import_refused` */
-export function readPlan(file: string, warn?: Warn): PlanRequest {
-  const text = readText(file, 'FILE', { limit: MAX_BYTES, warn });
+export function readPlan(file: string): PlanRequest {
+  const text = readText(file, 'FILE', MAX_BYTES);
   const request = jsonOf(text, file) ?? reading(file, () => yamlOf(text, file));
   if (isObject(request)) return request;
   throw planError(`${file} is not a plan: expected an object with a list of requirements`);

@@ -1,6 +1,5 @@
 import { leaseLabelOf } from '../../features/hypervisors/dnsmasq/lease-labels.ts';
-import { lineError } from '../../base/input/file-error.ts';
-import type { Warn } from '../input/file.ts';
+import { lineError, type Warn } from '../../base/input/file-error.ts';
 import { addressAt, type LeaseFileEntry } from './lease.ts';
 
 /** An expiry below this value, a time in 2001, is the length of the lease: dnsmasq writes lengths on a machine without a clock. */

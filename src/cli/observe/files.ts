@@ -2,14 +2,14 @@ import { resolve } from 'node:path';
 import type { ObservedAddress, Resource, ResourceKind } from '../../features/observed/resource.ts';
 import type { ColumnChoice } from '../../importer/formats/columns.ts';
 import { countLines } from '../../importer/formats/csv.ts';
-import { fileError, reading } from '../../base/input/file-error.ts';
+import { fileError, reading, type Warn } from '../../base/input/file-error.ts';
 import type { TextFormat } from '../../importer/formats/format.ts';
 import { parseStatements } from '../../importer/formats/hosts/dhcpd-syntax.ts';
 import { readDhcpd } from '../../importer/formats/hosts/dhcpd.ts';
 import { readStaticHosts } from '../../importer/formats/hosts/read.ts';
 import type { StaticHosts } from '../../importer/formats/hosts/static-hosts.ts';
 import { readContent } from '../exchange/content.ts';
-import { readText, type Warn } from '../input/file.ts';
+import { readText } from '../input/file.ts';
 import { flagError } from '../parse/input.ts';
 import { leasesOfDhcpd } from './dhcpd.ts';
 import { parseDnsmasq } from './dnsmasq.ts';
@@ -59,7 +59,7 @@ export async function readFiles(
   // The glob `kea-leases4.csv*` also matches Kea's older files. Skip them here: read on their own, they would revive released leases.
   const older = new Set(files.flatMap(olderKeaFiles).map((file) => resolve(file)));
   for (const file of files.filter((each) => !older.has(resolve(each)))) {
-    const content = readContent(file, warn);
+    const content = readContent(file);
     const served =
       content.format === 'workbook'
         ? undefined

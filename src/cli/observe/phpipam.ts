@@ -9,7 +9,7 @@ import {
   matchColumns,
   type Vocabulary,
 } from '../../importer/formats/columns.ts';
-import { fileError, lineError, quotedExcerpt } from '../../base/input/file-error.ts';
+import { fileError, lineError, quotedExcerpt, type Warn } from '../../base/input/file-error.ts';
 import { networkIn, onOneLine, parseLooseMac } from '../../importer/formats/spelling.ts';
 import { type Cidr, contains, formatCidr } from '../../base/net/cidr.ts';
 import { present } from '../../features/clouds/provider/present.ts';
@@ -17,7 +17,6 @@ import { flagOf } from '../../importer/columns/cells.ts';
 import { checkChoices, type FileContent, tableNameOf, tablesOf, warnOfUnused } from '../../importer/rows/tables.ts';
 import { lacksHeader } from '../../importer/rows/unknown-header.ts';
 import { ADDRESS_FIELDS } from '../../importer/columns/vocabulary.ts';
-import type { Warn } from '../input/file.ts';
 import { addressAt } from './lease.ts';
 
 /** A row of the export of subnets, or of the export of addresses. */

@@ -1,5 +1,4 @@
 import { ApiError, type NetworkAllocation, Unreachable } from '../../client/client.ts';
-import type { Warn } from '../../base/input/decode.ts';
 import { isObject } from '../../base/input/json.ts';
 import type { Mention } from '../formats/mentions.ts';
 import { addressIn } from '../formats/spelling.ts';
@@ -8,7 +7,7 @@ import { type Cidr, contains, firstHost, formatCidr, lastHost } from '../../base
 import { parseRange, type Range } from '../../base/net/range.ts';
 import { DEFAULT_VRF } from '../../base/net/vrf.ts';
 import { networkWordsOf, routerAdviceOf, type RouterAllocation } from '../../base/remedy.ts';
-import { quotedExcerpt } from '../../base/input/file-error.ts';
+import { quotedExcerpt, type Warn } from '../../base/input/file-error.ts';
 import { mapFlag } from '../columns/choices.ts';
 import { OF_ROUTER, saysAny } from '../columns/range-ends.ts';
 import type { InputColumn } from '../formats/columns.ts';

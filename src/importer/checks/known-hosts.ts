@@ -1,5 +1,5 @@
 import { ApiError } from '../../client/client.ts';
-import type { Warn } from '../../base/input/decode.ts';
+import type { Warn } from '../../base/input/file-error.ts';
 import { isObject } from '../../base/input/json.ts';
 import { hostMeantBy } from '../../base/net/host-name.ts';
 import type { FileRows } from '../rows/file-rows.ts';

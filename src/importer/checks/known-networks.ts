@@ -7,7 +7,7 @@ import { cidrRangeOf } from '../../base/net/placement.ts';
 import { formatRange, parseRange } from '../../base/net/range.ts';
 import { DEFAULT_VRF } from '../../base/net/vrf.ts';
 import { addressIn } from '../formats/spelling.ts';
-import type { Warn } from '../../base/input/decode.ts';
+import type { Warn } from '../../base/input/file-error.ts';
 import { MAX_NETWORKS } from '../requests/batches.ts';
 import { describePlace, type FileRows, type ImpliedNetwork, type NetworkOfImport } from '../rows/file-rows.ts';
 import { gatewayFinder, type GatewayGap, warnOfGateways } from './gateways.ts';

@@ -1,6 +1,5 @@
-import { fileError, quotedExcerpt } from '../../base/input/file-error.ts';
+import { fileError, quotedExcerpt, type Warn } from '../../base/input/file-error.ts';
 import { DEFAULT_VRF, isVrfName } from '../../base/net/vrf.ts';
-import type { Warn } from '../../base/input/decode.ts';
 
 // Other programs allow any text as the name of a VRF or a tag.
 

@@ -2,7 +2,7 @@ import { METADATA_FIELDS } from '../../api/metadata/metadata-fields.ts';
 import { macsIn } from '../formats/address-list.ts';
 import { type Fields, headingKeyOf, IGNORE } from '../formats/columns.ts';
 import { dateIn } from '../formats/date.ts';
-import { lineError, quotedExcerpt } from '../../base/input/file-error.ts';
+import { lineError, quotedExcerpt, type Warn } from '../../base/input/file-error.ts';
 import {
   addressesWithin,
   addressIn,
@@ -16,7 +16,6 @@ import type { InputRow } from '../formats/table.ts';
 import { rangesInUnreadCell } from '../formats/unread-cell.ts';
 import { BITS, parseAddress } from '../../base/net/address.ts';
 import { type Cidr, contains, parseCidr } from '../../base/net/cidr.ts';
-import type { Warn } from '../../base/input/decode.ts';
 import { parseMetadata } from '../../api/metadata/metadata-text.ts';
 import { commonOf, flagOf, FREE, parseWholeNumber } from '../columns/cells.ts';
 import type { Converted, ImpliedNetwork } from './file-rows.ts';

@@ -1,12 +1,11 @@
 import { VM_ID } from '../../api/values/vm-id.ts';
 import { saysNoAddress } from '../formats/address-list.ts';
 import { ColumnReader, type Fields, headingKeyOf, type InputColumn } from '../formats/columns.ts';
-import { quotedExcerpt } from '../../base/input/file-error.ts';
+import { quotedExcerpt, type Warn } from '../../base/input/file-error.ts';
 import { mentionsIn } from '../formats/mentions.ts';
 import { addressIn, hasAddress, networkIn } from '../formats/spelling.ts';
 import { type HeadingCounter, type InputRow, type InputTable, isTitleRow } from '../formats/table.ts';
 import type { Passage } from '../formats/whole-text.ts';
-import type { Warn } from '../../base/input/decode.ts';
 import { PoolError } from '../../base/errors.ts';
 import { contains, formatCidr } from '../../base/net/cidr.ts';
 import type { Progress } from '../requests/progress.ts';

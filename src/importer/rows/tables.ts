@@ -1,7 +1,7 @@
 import { type ColumnChoice, IGNORE, isChoiceOf } from '../formats/columns.ts';
 import { type OnWideRow, readCsv } from '../formats/csv.ts';
-import { decodeFile, isZip, type Warn } from '../../base/input/decode.ts';
-import { fileError, quotedExcerpt, reading } from '../../base/input/file-error.ts';
+import { decode, isZip } from '../../base/input/decode.ts';
+import { fileError, quotedExcerpt, reading, type Warn } from '../../base/input/file-error.ts';
 import { type TextFormat, textFormatOf } from '../formats/format.ts';
 import { textProblemOf } from '../../base/input/other-kinds.ts';
 import { readPrintedTables } from '../formats/printed-table.ts';
@@ -18,10 +18,10 @@ export type FileContent =
   { readonly format: 'workbook'; readonly bytes: Uint8Array } | { readonly format: TextFormat; readonly text: string };
 
 /** Recognizes the format of a file. @throws PoolError `import_refused` */
-export function contentOf(bytes: Uint8Array, file: string, warn: Warn): FileContent {
+export function contentOf(bytes: Uint8Array, file: string): FileContent {
   if (isZip(bytes)) return { format: 'workbook', bytes };
   return reading(file, () => {
-    const text = withoutFence(decodeFile(bytes, file, warn));
+    const text = withoutFence(decode(bytes, file));
     return { format: textFormatOf(text), text };
   });
 }

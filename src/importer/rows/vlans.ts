@@ -1,5 +1,4 @@
-import type { Warn } from '../../base/input/decode.ts';
-import { quotedExcerpt } from '../../base/input/file-error.ts';
+import { quotedExcerpt, type Warn } from '../../base/input/file-error.ts';
 import { parseAddress } from '../../base/net/address.ts';
 import { contains, formatCidr } from '../../base/net/cidr.ts';
 import { DEFAULT_VRF } from '../../base/net/vrf.ts';

@@ -14,8 +14,7 @@ import { describeStop } from '../../importer/requests/outcome.ts';
 import { exportPartsOf } from '../../importer/requests/parts.ts';
 import { contentOf, type FileContent } from '../../importer/rows/tables.ts';
 import type { Totals } from '../../importer/requests/totals.ts';
-import type { Warn } from '../../base/input/decode.ts';
-import { fileError } from '../../base/input/file-error.ts';
+import { fileError, type Warn } from '../../base/input/file-error.ts';
 import { FILE_BYTES, MIB } from '../../base/input/limits.ts';
 import type { InputRow, InputTable } from '../../importer/formats/table.ts';
 import { fieldTitleOf } from './wording.ts';
@@ -69,7 +68,7 @@ export async function previewOf(client: ImportClient, file: File, choices: Impor
 async function check(client: ImportClient, file: File, preview: ImportPreview): Promise<CheckedImport> {
   const { choices } = preview;
   const warn = (text: string) => void preview.warnings.push(text);
-  const content = contentOf(await bytesOf(file), file.name, warn);
+  const content = contentOf(await bytesOf(file), file.name);
   preview.format = content.format;
 
   const source = await readImportFile(content, {

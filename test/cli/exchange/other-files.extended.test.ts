@@ -26,7 +26,7 @@ describe('ippool reconcile --live', () => {
 });
 
 describe('ippool account import', () => {
-  it('account import reads a list of cloud accounts in UTF-8, UTF-16, or Windows-1252, and warns about unknown columns', async (t) => {
+  it('account import reads a list of cloud accounts in UTF-8 or UTF-16, and warns about unknown columns', async (t) => {
     const site = await startSite(t);
     for (const [index, save] of Object.values(SAVED).entries()) {
       const file = site.write(save(`Key\tName\tRegion\tBudget\nonprem:a${index}\tKüche\teu\t9\n`));
@@ -160,7 +160,7 @@ describe('ippool observe', () => {
 describe('the file of a plan', () => {
   const HEAD = 'supernet: 10.7.0.0/16\nrequirements:\n';
 
-  it('a subnet plan file may use any text encoding, YAML block text, and numbers as names', async (t) => {
+  it('a subnet plan file may use UTF-8 or UTF-16, YAML block text, and numbers as names', async (t) => {
     const { write } = await startSite(t);
     const text = `${HEAD}  - name: 007\n    purpose: Küche\n    count: 2\n    description: |\n      a\n      b\n`;
     for (const save of Object.values(SAVED)) {
@@ -202,7 +202,7 @@ describe('the file of a plan', () => {
 });
 
 describe('the files of settings, templates, and secrets', () => {
-  it('settings, template, and secret files may use any encoding', async (t) => {
+  it('settings, template, and secret files may use UTF-8 or UTF-16', async (t) => {
     const site = await startSite(t);
     for (const [index, save] of Object.values(SAVED).entries()) {
       const secret = `${'made-up-'.repeat(4)}${index}`;
@@ -213,6 +213,11 @@ describe('the files of settings, templates, and secrets', () => {
     }
     const file = site.write(SAVED['UTF-16 with a mark']!('made-up-'.repeat(5)));
     assert.equal((await site.run('token', 'create', 'ci', '--role', 'admin', '--from-file', file)).code, 0);
+  });
+
+  it('a settings file in Windows-1252 is refused with its line and the remedy', async (t) => {
+    const file = (await startSite(t)).write(Buffer.from('{\n"data": "Küche" }', 'latin1'));
+    assert.throws(() => loadConfig({}, file, {}), { code: 'usage', message: /line 2 is not valid UTF-8: save/ });
   });
 });
 

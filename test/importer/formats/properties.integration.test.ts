@@ -50,7 +50,7 @@ describe('what is written reads back equal', () => {
       fc.property(rows, fc.constantFrom(',', ';', '\t', '|'), title, saved, (all, delimiter, above, save) => {
         // A cell that begins with a quote and has a line break cannot be told from a stray quote.
         fc.pre(all.flat().every((text) => !/^"[^"\n]*\n/.test(text)));
-        const { text } = decode(save(above + stringify([['IP', 'A', 'B'], ...all], { delimiter })), 'f');
+        const text = decode(save(above + stringify([['IP', 'A', 'B'], ...all], { delimiter })), 'f');
         assert.deepEqual(
           [...readCsv(text, 'f', count).rows].map(({ cells }) => cells),
           all,
@@ -73,7 +73,7 @@ describe('what is written reads back equal', () => {
     it(`random static hosts written in the ${format} format are read back with the same address, MAC, and name`, () => {
       fc.assert(
         fc.property(hosts, saved, (all, save) => {
-          const { text } = decode(save(write(all)), 'f');
+          const text = decode(save(write(all)), 'f');
           const found = readStaticHosts(textFormatOf(text), text, 'f')?.hosts;
           assert.deepEqual(
             found?.map(({ line, ip, mac, name }) => [line, ip, mac, name]),

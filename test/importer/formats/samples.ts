@@ -65,11 +65,11 @@ group {
 `,
 } as const;
 
-/** The ways in which programs save a text. Windows-1252 is written as Latin-1, which it includes. */
+/** The ways in which programs save a text. */
 export const SAVED: Readonly<Record<string, (text: string) => Buffer>> = {
   'UTF-8': (text) => Buffer.from(text),
   'UTF-8 with a mark and CRLF': (text) => Buffer.from(`\uFEFF${text.replaceAll('\n', '\r\n')}`),
   'UTF-16 with a mark': (text) => Buffer.from(`\uFEFF${text}`, 'utf16le'),
-  'UTF-16, big-endian, without a mark': (text) => Buffer.from(text, 'utf16le').swap16(),
-  'Windows-1252 with CR': (text) => Buffer.from(text.replaceAll('\n', '\r'), 'latin1'),
+  'UTF-16, big-endian': (text) => Buffer.from(`\uFEFF${text}`, 'utf16le').swap16(),
+  'UTF-8 with CR': (text) => Buffer.from(text.replaceAll('\n', '\r')),
 };

@@ -13,15 +13,16 @@ import { CONFIGURATIONS, SAVED } from './samples.ts';
 describe('decode', () => {
   for (const [how, save] of Object.entries(SAVED)) {
     it(`the decoder of input files returns the original text of a file that was saved this way: ${how}`, () =>
-      assert.equal(decode(save('a\nGröße\n'), 'f').text, 'a\nGröße\n'));
+      assert.equal(decode(save('a\nGröße\n'), 'f'), 'a\nGröße\n'));
   }
 
-  it('the text decoder reads the characters in which Windows-1252 differs from Latin-1', () => {
-    assert.deepEqual(decode(Uint8Array.of(0x35, 0x80, 0x20, 0x96), 'f'), { text: '5€ –', encoding: 'windows-1252' });
-  });
-
   for (const [bytes, message] of [
-    [Buffer.concat([Buffer.from('ü\n'), Buffer.from('ü', 'latin1')]), /line 2 .*mixes encodings/],
+    [
+      Buffer.concat([Buffer.from('ü\n'), Buffer.from('ü', 'latin1')]),
+      /^f: line 2 is not valid UTF-8: save the file as UTF-8/,
+    ],
+    [Buffer.from('ip\r\n\r\n\xcf\xe5\xf7\xfc', 'latin1'), /line 3 is not valid UTF-8/],
+    [Buffer.from('ip', 'utf16le'), /UTF-16 without a byte order mark/],
     [Buffer.from('\uFEFFab', 'utf16le').subarray(0, 5), /not valid UTF-16LE/],
     [Buffer.from('ab\0c'), /binary data/],
     [Uint8Array.of(0xd0, 0xcf, 0x11, 0xe0), /\.xls workbook/],

@@ -2,7 +2,7 @@ import type { Resource, ResourceKind } from '../../../features/observed/resource
 import type { Command } from '../../command.ts';
 import { choicesOf, MAP_FLAG } from '../../exchange/read-flags.ts';
 import { EXIT_REFUSED } from '../../exit.ts';
-import type { Warn } from '../../input/file.ts';
+import type { Warn } from '../../../base/input/file-error.ts';
 import { type Input, missingInputError, flagError } from '../../parse/input.ts';
 import { readSetFlags } from './provider.ts';
 import { describeSyncChanges } from './sync.ts';

@@ -1,6 +1,6 @@
 import { parseMac } from '../../../base/net/mac.ts';
 import { canonicalAddress } from '../../../base/net/canonical.ts';
-import type { Warn } from '../../input/file.ts';
+import type { Warn } from '../../../base/input/file-error.ts';
 import { readFiles } from '../../observe/files.ts';
 import type { LeaseFileEntry } from '../../observe/lease.ts';
 import { flagError } from '../../parse/input.ts';

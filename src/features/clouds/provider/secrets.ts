@@ -28,7 +28,7 @@ export async function readSecretFile(folder: string | undefined, name: string): 
   let reason = 'it is not a regular file, or is larger than 1 MiB';
   try {
     const facts = await stat(path);
-    if (facts.isFile() && facts.size <= MAX_BYTES) return decode(await readFile(path), 'it').text;
+    if (facts.isFile() && facts.size <= MAX_BYTES) return decode(await readFile(path), 'it');
   } catch (error) {
     reason = error instanceof PoolError ? error.message : ((error as NodeJS.ErrnoException).code ?? 'unknown error');
   }

@@ -12,7 +12,7 @@ type HookSource = Pick<AgentSettings, 'socket' | 'bindings'> & { readonly state_
 /** Matches the only setting that an operator may add to the file: how long the hook waits. */
 const WAIT = /^IPPOOL_HOOK_WAIT=(?:\d+|'\d+'|"\d+")$/m;
 
-/** The text of the installed file, decoded as the hooks do it. It is empty if the file cannot be read, so that setup replaces it. */
+/** The text of the installed file. It is empty if the file cannot be read or is not Unicode, so that setup replaces it. */
 export function installedHookSettings(path = HOOK_SETTINGS_PATH): string {
   try {
     return readSettingsText(path, 'hook.conf');

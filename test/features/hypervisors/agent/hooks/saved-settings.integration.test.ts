@@ -66,6 +66,13 @@ describe('hook.conf', { skip: missingTools({ curl: 'curl' }) }, () => {
     });
   }
 
+  it('a hook.conf in Windows-1252 stops no VM, and doctor reports it', async () => {
+    const settings = Buffer.from(`${hookSettings(source)}IPPOOL_HOOK_WAIT=0\n`, 'latin1');
+    assert.deepEqual(await prepare(settings, 'br2'), [0, '']);
+    assert.deepEqual(await prepare(settings, 'brücke'), notRunning(source.socket));
+    assert.equal(matchesHookSettings(installedHookSettings(write(settings)), source), false);
+  });
+
   it('the libvirt hook refuses a VM start, and advises UTF-8, if hook.conf cannot be decoded', async () => {
     const utf32 = Buffer.from([...'IPPOOL_HOOK_BRIDGES=br0\r\n'].map((each) => `\0\0\0${each}`).join(''));
     for (const settings of [Buffer.from('\uFEFFab', 'utf16le').subarray(0, 5), utf32]) {
