@@ -14,13 +14,12 @@
  */
 
 import { countLines, type OnWideRow } from './formats/csv.ts';
-import { fileError, lineError, reading } from '../base/input/file-error.ts';
+import { CSV_REMEDY, fileError, lineError, reading } from '../base/input/file-error.ts';
 import { otherGatewaysIn } from './formats/hosts/other-gateways.ts';
 import { passagesOfSheets, passagesOfText } from './formats/whole-text.ts';
 import type { TextFormat } from './formats/format.ts';
 import { readStaticHosts } from './formats/hosts/read.ts';
 import { isObject, readJson } from '../base/input/json.ts';
-import { textProblemOf } from '../base/input/other-kinds.ts';
 import { HEADER_WITHIN, type InputTable } from './formats/table.ts';
 import { choiceError, isMapped, NO_STRICT_REMEDY } from './columns/choices.ts';
 import { type ExportRecord, recordsOfDocument } from './rows/export-records.ts';
@@ -84,10 +83,10 @@ function checkText(format: TextFormat, text: string, { file, choices }: ReadOpti
     throw choiceError('rename-vrf', `needs a table, which ${file} is not`);
   }
 
-  // Detect files that only resemble the format: BIND's syntax looks like dhcpd's, and a TOML list of tables begins like JSON.
-  const isLookalike = format === 'dhcpd' ? !/\b(?:host|subnet6?)\s/i.test(text) : /^\s*\[\[\w/.test(text);
-  const problem = isLookalike ? textProblemOf(text) : undefined;
-  if (problem !== undefined) throw fileError(file, problem);
+  // BIND's configuration has the syntax of dhcpd's.
+  if (format === 'dhcpd' && !/(?:^|[;{}])[ \t]*(?:host|subnet6?)\s/im.test(text)) {
+    throw fileError(file, `has no host or subnet of dhcpd: import the file that has them, or ${CSV_REMEDY}`);
+  }
 }
 
 async function readTables(content: FileContent, options: ReadOptions): Promise<FileRows> {

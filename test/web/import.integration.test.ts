@@ -28,7 +28,7 @@ describe('the import page', () => {
   it("the console's import page explains an unsupported file, an ignored column of addresses, and a file with no usable row", async (t) => {
     const { page, choose, shows, importButton } = await start(t);
     await choose('zone.txt', fixture('11-zone.txt'));
-    await shows('zone.txt is a DNS zone file');
+    await shows('zone.txt has no table with a column of addresses');
     await choose('hosts.json', '[1,]');
     await shows('hosts.json is not valid JSON: remove the comma before ]');
     await choose('hosts.csv', 'IP,iLO\n10.6.0.5,10.6.0.105');
@@ -245,8 +245,8 @@ describe('the import page', () => {
 
   it("the console's import page explains an old .xls file or an unrecognized column, and says how to fix it", async (t) => {
     const { client, page, choose, meaningOf, importButton, shows } = await start(t);
-    await choose('old.xls', Buffer.from([0xd0, 0xcf, 0x11, 0xe0]));
-    await shows('old.xls is an .xls workbook');
+    await choose('old.xls', Buffer.from([0xd0, 0xcf, 0x11, 0xe0, 0]));
+    await shows('save a workbook as .xlsx');
     assert.equal(await importButton.isDisabled(), true);
 
     await choose('list.csv', 'Wo,Wer,Bis\n10.6.0.5,a,03/04/2099\n');

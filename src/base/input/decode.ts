@@ -1,6 +1,5 @@
 import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js';
 import { fileError, lineError } from './file-error.ts';
-import { binaryProblemOf } from './other-kinds.ts';
 
 const ZIP: readonly number[] = [0x50, 0x4b, 0x03, 0x04];
 const BINARY =
@@ -12,9 +11,6 @@ const BINARY =
  * @throws PoolError `import_refused` if it is not text, or has another encoding
  */
 export function decode(bytes: Uint8Array, file: string): string {
-  const other = binaryProblemOf(bytes);
-  if (other !== undefined) throw fileError(file, other);
-
   const encoding = getBOMEncoding(bytes) ?? 'utf-8';
   let text: string;
   try {

@@ -1,5 +1,8 @@
 import { PoolError } from '../errors.ts';
 
+/** The remedy for a file in a format that ippool does not read. */
+export const CSV_REMEDY = 'put the addresses into a CSV file with a header such as ip,hostname';
+
 /** Receives warnings about how a file was read. */
 export type Warn = (text: string) => void;
 

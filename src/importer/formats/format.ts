@@ -2,11 +2,9 @@
  * This folder reads the files that users bring, without any knowledge of the pool. decode.ts turns bytes into text, and `textFormatOf` in
  * this file recognizes the format from the content. A CSV file (csv.ts), a workbook (workbook.ts), or a printed table
  * (printed-table.ts) becomes an `InputTable` of rows, and columns.ts maps its headings to fields. hosts/ reads the static hosts of DHCP
- * servers and similar files. spelling.ts and date.ts normalize values, mentions.ts finds addresses in free text, and other-kinds.ts
- * explains files that cannot be imported.
+ * servers and similar files. spelling.ts and date.ts normalize values, and mentions.ts finds addresses in free text.
  */
 
-import { NETSH_LINE } from '../../base/input/other-kinds.ts';
 import { addressIn } from './spelling.ts';
 
 /** The kinds of text that are told apart by their content. */
@@ -47,6 +45,8 @@ const DNSMASQ_HOST = /^(?:(?:[\da-f]{1,2}:){5}[\da-f]{1,2}|id:[^,]+),/i;
 const HOSTS_LINE = /^(?:\d+\.\d+\.\d+\.\d+|[\da-f]*:[\da-f]*:[\da-f:.]*(?:%\w+)?)(?:\s|$)/i;
 const ETHERS_LINE = /^(?:[\da-f]{1,2}[:-]){5}[\da-f]{1,2}\s+[\w.:-]+(?:\s|$)/i;
 const MAC_OR_TAG = /^(?:(?:[\da-f*]{1,2}[:-]){5,6}[\da-f*]{1,2}|(?:id|set|tag|net):\S+)$/i;
+/** A client or a reservation in the output of `netsh dhcp server`. */
+const NETSH_LINE = /^[\d.]{7,15}[ \t]+-[ \t]*(?:255\.[\d.]+[ \t]+-|(?:[\da-f]{2}-){5})/i;
 const GROUP = /^\[[\w.-]+(?::\w+)?\]$/;
 
 /** Recognizes the format of a decoded text. A text that matches no other format is taken for a table. */
@@ -61,7 +61,7 @@ export function textFormatOf(text: string): TextFormat {
     return text.includes('"ip-address"') && text.includes('"expiry-time"') ? 'libvirt-leases' : 'json';
   }
   if (/^<(?:[?!]|[\w:-]+[\s>])/.test(start) && /<\/|\/>/.test(text)) return 'libvirt';
-  if (NETSH_LINE.test(first)) return 'table'; // it resembles a hosts file, but is refused later with a specific message
+  if (NETSH_LINE.test(first)) return 'table'; // it resembles a hosts file, but its second word is not a name
   if (DNSMASQ_LEASE.test(first)) return 'dnsmasq-leases';
   if (lines.slice(0, 10).some((line) => KEA_HEADER.test(line))) return 'kea-leases';
   if (DHCPD.test(start) || lines.some((line) => DHCPD_LINE.test(line))) return 'dhcpd';
@@ -69,7 +69,7 @@ export function textFormatOf(text: string): TextFormat {
   if (isHostsfile(lines.slice(0, 50))) return 'hostsfile';
   if (isInventory(lines)) return 'ansible';
   if (ETHERS_LINE.test(first) && ETHERS_LINE.test(second)) return 'ethers';
-  // The output of `ip neighbor` counts as a table here, and is refused later with a specific message.
+  // The output of `ip neighbor` resembles a hosts file too.
   if (/^\S+ dev \S+ /.test(first)) return 'table';
   // Check two lines, because a table's title may also begin with an address, but is followed by a header.
   return HOSTS_LINE.test(first) && HOSTS_LINE.test(second) ? 'hosts' : 'table';

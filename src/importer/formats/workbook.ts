@@ -3,7 +3,6 @@ import readXlsxFile from 'read-excel-file/universal';
 import { PoolError } from '../../base/errors.ts';
 import { fileError } from '../../base/input/file-error.ts';
 import { MIB } from '../../base/input/limits.ts';
-import { zipProblemOf } from '../../base/input/other-kinds.ts';
 import { areaOf, attributeOf, type Merge, mergesOf, normalized, openingTagsOf } from './sheet-xml.ts';
 import {
   findTableHead,
@@ -126,7 +125,9 @@ function unpack(bytes: Uint8Array, file: string): Parts {
       return false;
     },
   });
-  if (!paths.includes(WORKBOOK)) throw fileError(file, zipProblemOf(bytes, paths));
+  if (!paths.includes(WORKBOOK)) {
+    throw fileError(file, 'is a ZIP archive, but not an .xlsx workbook: save it as .xlsx or CSV, or unpack it');
+  }
   if (size > UNPACKED_BYTES) {
     throw fileError(file, `is larger than the limit of ${UNPACKED_BYTES / MIB} MiB when unpacked: save it as CSV`);
   }

@@ -42,7 +42,7 @@ import {
   whyTitle,
   withGatewaysLabeled,
 } from '../columns/titled-network.ts';
-import { noColumnError, whyIgnored } from './unknown-header.ts';
+import { isSettingsText, noColumnError, whyIgnored } from './unknown-header.ts';
 import { noteSkippedTable, settingsCollector } from './unread-settings.ts';
 
 /** Matches the name of a bridge or port group. Under ippool's own headings, any other unknown network is an error. */
@@ -79,7 +79,7 @@ export async function rowsOfTables(
   const { file, choices, warn } = options;
   checkChoices(choices.columns, tables, [...MAPPABLE_FIELDS, ANY_LABEL]);
   const known = tables.filter(({ header }) => count(header.cells) > 0);
-  if (known.length === 0) throw noColumnError(tables, passages, options);
+  if (known.length === 0 || known.every(isSettingsText)) throw noColumnError(tables, passages, options);
 
   const rows = new FileRows();
   rows.hasLabelColumns = choices.columns.some(({ field }) => labelKeyOf(field) !== undefined);

@@ -1,9 +1,8 @@
 import { type ColumnChoice, IGNORE, isChoiceOf } from '../formats/columns.ts';
 import { type OnWideRow, readCsv } from '../formats/csv.ts';
 import { decode, isZip } from '../../base/input/decode.ts';
-import { fileError, quotedExcerpt, reading, type Warn } from '../../base/input/file-error.ts';
+import { quotedExcerpt, reading, type Warn } from '../../base/input/file-error.ts';
 import { type TextFormat, textFormatOf } from '../formats/format.ts';
-import { textProblemOf } from '../../base/input/other-kinds.ts';
 import { readPrintedTables } from '../formats/printed-table.ts';
 import { hasAddress } from '../formats/spelling.ts';
 import type { HeadingCounter, InputTable } from '../formats/table.ts';
@@ -38,20 +37,13 @@ export async function tablesOf(
   count: HeadingCounter,
   onWideRow?: OnWideRow,
 ): Promise<InputTable[]> {
-  if (content.format !== 'workbook') return textTablesOf(content.text, file, count, onWideRow);
+  if (content.format !== 'workbook') {
+    const { text } = content;
+    return readPrintedTables(text, file, count, onWideRow) ?? [readCsv(text, file, count, { onWideRow })];
+  }
+
   const { readWorkbook } = await import('../formats/workbook.ts');
   return readWorkbook(content.bytes, file, count);
-}
-
-/** @throws PoolError `import_refused` that names the kind of a text that is not a table */
-function textTablesOf(text: string, file: string, count: HeadingCounter, onWideRow?: OnWideRow): InputTable[] {
-  const tables = readPrintedTables(text, file, count, onWideRow) ?? [readCsv(text, file, count, { onWideRow })];
-  // A line such as `network:` or `[Network]` is not a header: it belongs to another kind of text, and matches a known heading by chance.
-  const hasHeader = ({ header: { cells } }: InputTable): boolean =>
-    count(cells) > 1 || (count(cells) === 1 && !cells.some((cell) => /^[[-]|[:{=]$/.test(cell)));
-  const problem = tables.some(hasHeader) ? undefined : textProblemOf(text);
-  if (problem !== undefined) throw fileError(file, problem);
-  return tables;
 }
 
 /** The tables that --sheet names, in any case, or else all that are worth reading. @throws PoolError `usage` */

@@ -1,6 +1,6 @@
 // Explains why a file or a table without a known heading is not imported.
 
-import { fileError } from '../../base/input/file-error.ts';
+import { CSV_REMEDY, fileError } from '../../base/input/file-error.ts';
 import { addressesIn } from '../formats/address-list.ts';
 import { isDataRow } from '../formats/columns.ts';
 import { addressIn, completed, endsIn, hasAddress, networkIn } from '../formats/spelling.ts';
@@ -22,13 +22,15 @@ export function noColumnError(
   { file, purpose }: { readonly file: string; readonly purpose: Purpose },
 ): Error {
   if (purpose === 'import' && isProse(passages, first)) {
-    return fileError(
-      file,
-      'has no table with a column of addresses: put them into a CSV file with a header such as ip,hostname',
-    );
+    return fileError(file, `has no table with a column of addresses: ${CSV_REMEDY}`);
   }
   if (first && lacksHeader(first)) return fileError(file, NO_HEADER);
   return fileError(file, `needs a column ip, address, prefix, or network (${headingsOf(first)}): ${REMEDY}`);
+}
+
+/** Whether a table is the text of a YAML or INI file, whose first line matches a known heading by chance, as `network:` does. */
+export function isSettingsText({ header, rows: [first] }: InputTable): boolean {
+  return /^\[.*\]$|^\S+:$/.test(header.cells.join()) && /^[\w-]+(?::(?:\s|$)|\s*=)/.test(first?.cells[0] ?? '');
 }
 
 export function whyIgnored(table: InputTable): string {

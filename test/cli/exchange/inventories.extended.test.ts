@@ -96,9 +96,9 @@ const IMPORTED: [input: string, held: string[], output?: RegExp][] = [
 ];
 
 const REFUSED: [input: string, message: RegExp][] = [
-  ['15-netsh.txt', /list of Windows DHCP/],
-  ['21-firewall.xml', /pfSense.*ip,mac,hostname/],
-  ['22-router.txt', /MikroTik.*ip,mac,hostname/],
+  ['15-netsh.txt', /has no header/],
+  ['21-firewall.xml', /root <pfsense>.*CSV file/],
+  ['22-router.txt', /has no table.*CSV file/],
   [`VM,VM IP\nalder,${A}\nbirch,${A}`, /address_taken/],
   [`VM,IP\nalder,${A} ${B}\nbirch,${B}`, /address_taken/],
   [`VM,Network,Node IP\nalder,lan,${A}`, /Node IP=ip/],

@@ -158,37 +158,23 @@ describe('a file that ippool does not read', () => {
     Buffer.from(
       zipSync(Object.fromEntries(Object.entries(files).map(([path, text]) => [path, strToU8(text)])), { level: 0 }),
     );
-  const bytes = (text: string) => Buffer.from(text, 'latin1');
+  const CSV = /: .*put the addresses into a CSV file with a header/;
 
-  it('import refuses an unsupported file by naming its format, and a damaged workbook by saying what is damaged', async (t) => {
+  it('import refuses an unsupported file by saying what to pass instead, and a damaged workbook by saying what is damaged', async (t) => {
     const site = await startSite(t);
     for (const [content, message, exitCode = 1] of [
-      [fixture('11-zone.txt'), /DNS zone file/],
-      ['; Lab\nfir.example.net.\t300\tIN\tA\t10.6.0.5', /DNS zone file/],
-      ['fir A 10.6.0.5\noak A 10.6.0.6', /DNS zone file/],
-      ['zone "lab" {\n type master;\n};', /BIND/],
-      ['network:\n  ethernets:\n    eth0:\n      addresses: [10.6.0.5/24]', /YAML/],
-      ['---\n- ip: 10.6.0.5\n  name: fir', /YAML/],
-      ['[Network]\nAddress=10.6.0.5/24', /INI or TOML/],
-      ['[[hosts]]\nip = "10.6.0.5"', /INI or TOML/],
-      ['<!DOCTYPE html>\n<html><br><table><tr><td>IP</table></html>', /HTML page/],
-      ['<?xml version="1.0"?>\n<!-- <a> -->\n<Workbook></Workbook>', /Excel 2003/],
-      ['<hosts><host ip="10.6.0.5"/></hosts>', /XML with the root <hosts>/],
-      ["INSERT INTO hosts VALUES ('10.6.0.5');", /SQL dump/],
-      [`10.6.0.5 dev eth0 lladdr ${MAC} STALE`, /ip neighbor/],
-      ['auto eth0\niface eth0 inet static\n  address 10.6.0.5', /interfaces file/],
+      [fixture('11-zone.txt'), CSV],
+      ['fir A 10.6.0.5\noak A 10.6.0.6', CSV],
+      ['zone "lab" {\n type master; forwarders { 10.6.0.9; };\n};', CSV],
+      ['network:\n  ethernets:\n    eth0:\n      addresses: [10.6.0.5/24]', CSV],
+      ['---\n- ip: 10.6.0.5\n  name: fir', CSV],
+      ['[Network]\nAddress=10.6.0.5/24', CSV],
+      ['<!DOCTYPE html>\n<html><br><table><tr><td>IP</table></html>', CSV],
+      ['<?xml version="1.0"?>\n<!-- <a> -->\n<Workbook></Workbook>', /root <Workbook>/],
+      [`10.6.0.5 dev eth0 lladdr ${MAC} STALE`, CSV],
       ['{"ip":"10.6.0.5"}\n{"ip":"10.6.0.6"}', /JSON Lines.*line 2/, 2],
-      [zip({ mimetype: 'application/vnd.oasis.opendocument.spreadsheet', 'content.xml': '' }), /\(\.ods\)/],
-      [zip({ 'xl/workbook.bin': '' }), /\(\.xlsb\)/],
-      [zip({ 'word/document.xml': '' }), /Word document/],
-      [zip({ 'hosts.csv': 'ip' }), /ZIP archive/],
-      [bytes('\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1'), /\.xls workbook/],
-      [bytes('%PDF-1.7\n%\xe2\xe3'), /PDF/],
-      [gzipSync('ip'), /gzip/],
-      [bytes('\xfd7zXZ\0\0'), /xz/],
-      [bytes(`${'hosts.csv'.padEnd(257, '\0')}ustar\0`), /tar archive/],
-      [bytes('SQLite format 3\0'), /SQLite/],
-      [bytes('\x7fELF\0\xc3\xa4\xff'), /binary data/],
+      [zip({ 'content.xml': '' }), /not an \.xlsx workbook: save it as \.xlsx or CSV, or unpack it/],
+      [gzipSync('ip'), /binary data.*unpack an archive/],
       [
         workbookOf({ Lab: '<row r="3"><c r="B3" t="s"><v>7</v></c></row>' }),
         /the cell in row 3, column 2 is damaged: save/,
@@ -207,7 +193,7 @@ describe('a file that ippool does not read', () => {
       ['account', 'import'],
       ['allocate', '--from'],
     ]) {
-      assert.match((await site.run(...command, site.write(fixture('11-zone.txt')))).stderr, /DNS zone file/);
+      assert.match((await site.run(...command, site.write(fixture('11-zone.txt')))).stderr, /--map 'HEADING=/);
     }
   });
 

@@ -25,8 +25,7 @@ describe('decode', () => {
     [Buffer.from('ip', 'utf16le'), /UTF-16 without a byte order mark/],
     [Buffer.from('\uFEFFab', 'utf16le').subarray(0, 5), /not valid UTF-16LE/],
     [Buffer.from('ab\0c'), /binary data/],
-    [Uint8Array.of(0xd0, 0xcf, 0x11, 0xe0), /\.xls workbook/],
-    [Uint8Array.of(0x1f, 0x8b), /gzip/],
+    [Uint8Array.of(0xd0, 0xcf, 0x11, 0xe0, 0), /save a workbook as \.xlsx/],
   ] as const) {
     it(`the decoder of input files refuses a file that is not valid text, with an error that matches ${message.source}`, () =>
       assert.throws(() => decode(bytes, 'f'), { code: 'import_refused', message }));

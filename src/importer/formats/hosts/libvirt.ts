@@ -1,8 +1,7 @@
 // https://libvirt.org/formatnetwork.html
 import { parseXml, XmlElement } from '@rgrove/parse-xml';
-import { fileError, lineError, quotedExcerpt } from '../../../base/input/file-error.ts';
+import { CSV_REMEDY, fileError, lineError, quotedExcerpt } from '../../../base/input/file-error.ts';
 import { DEPTH_LIMIT } from '../../../base/input/limits.ts';
-import { xmlProblemOf } from '../../../base/input/other-kinds.ts';
 import { networkIn } from '../spelling.ts';
 import { dynamicRange, noHosts, type StaticHosts, withoutAddress } from './static-hosts.ts';
 
@@ -40,7 +39,7 @@ export function readLibvirt(text: string, file: string): StaticHosts {
 function rootOf(text: string, file: string): XmlElement {
   // Other kinds of markup, such as HTML, need not be valid XML.
   const name = /<([a-z_][\w:.-]{0,60})/i.exec(text.replaceAll(/<!--[^]*?(?:-->|$)/g, ''))?.[1];
-  if (name !== undefined && name !== 'network') throw fileError(file, xmlProblemOf(name));
+  if (name !== undefined && name !== 'network') throw otherRootError(name, file);
   let depth = 0;
   for (const [tag] of text.matchAll(/<\/|<[a-z_]|\/>/gi)) {
     depth += tag.includes('/') ? -1 : 1;
@@ -53,7 +52,11 @@ function rootOf(text: string, file: string): XmlElement {
     throw fileError(file, `is not valid XML: ${(error as Error).message.split('\n')[0] ?? ''}`, error);
   }
   if (root?.name === 'network') return root;
-  throw fileError(file, xmlProblemOf(root?.name ?? ''));
+  throw otherRootError(root?.name ?? '', file);
+}
+
+function otherRootError(name: string, file: string): Error {
+  return fileError(file, `has the root <${name}>: pass the output of virsh net-dumpxml, or ${CSV_REMEDY}`);
 }
 
 /** Returns libvirt's default prefix length: that of the address's class, or 64 for IPv6. */
