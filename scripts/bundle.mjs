@@ -235,6 +235,8 @@ export async function bundle() {
     sourcesContent: false,
     // The package `debug` tries to load this one, which only the development tools install.
     external: ['supports-color'],
+    // Its entry point for Node.js passes `require` on as a value, which esbuild cannot follow.
+    alias: { 'jsonc-parser': 'jsonc-parser/lib/esm/main.js' },
     loader: { '.service': 'text', '.timer': 'text', '.sh': 'text' },
     // licenseTexts() has them all.
     legalComments: 'none',

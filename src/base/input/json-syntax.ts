@@ -1,69 +1,48 @@
+import { printParseErrorCode, visit } from 'jsonc-parser';
+import { PoolError } from '../errors.ts';
 import { quotedExcerpt } from './file-error.ts';
 
-// Explains why JSON.parse has refused a text. Its own messages differ between engines, often lack the position, and quote the
-// text around the error, which may be a secret.
+type Code = ReturnType<typeof printParseErrorCode>;
 
-const STRING = /"[^"\\\0-\x1f]*(?:\\(?:["\\/bfnrt]|u[\da-fA-F]{4})[^"\\\0-\x1f]*)*"/;
-const LITERAL = /(?:-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?|true|false|null)(?![\w.])/;
+const BAD_TEXT = 'a text lacks its closing quote, or has a tab or a backslash that must be written as \\t or \\\\';
 
-const EXPECTED = {
-  value: 'a value, such as a number or a text in double quotes',
-  name: 'a name in double quotes',
-  colon: 'a colon',
-  '}': 'a comma or }',
-  ']': 'a comma or ]',
-  end: 'the end of the file',
-} as const;
-type State = keyof typeof EXPECTED;
+const PROBLEMS: Readonly<Partial<Record<Code, string>>> = {
+  PropertyNameExpected: 'expected a name in double quotes',
+  ValueExpected: 'expected a value',
+  ColonExpected: 'expected a colon',
+  CommaExpected: 'expected a comma or a closing bracket',
+  EndOfFileExpected: 'expected the end of the file; several values, as in JSON Lines, must be joined into one list',
+  InvalidCommentToken: 'JSON has no comments, so remove this one',
+  UnexpectedEndOfNumber: 'a number is incomplete',
+  UnexpectedEndOfString: BAD_TEXT,
+  InvalidUnicode: BAD_TEXT,
+  InvalidEscapeCharacter: BAD_TEXT,
+  InvalidCharacter: BAD_TEXT,
+};
 
-/** Describes the first syntax error of a text, with its position. */
-export function syntaxErrorOf(text: string): string {
-  const closers: ('}' | ']')[] = [];
-  let state: State = 'value';
-  let previous = '';
+/**
+ * Throws the first syntax error of a text that JSON.parse has refused. The messages of JSON.parse often lack the position, and quote the
+ * text around the error, which may be a secret.
+ *
+ * @throws PoolError `usage`
+ */
+export function throwSyntaxError(text: string, file: string): never {
+  const refuse = (problem: string): never => {
+    throw new PoolError('usage', `${file} is not valid JSON: ${problem}`, { field: 'FILE' });
+  };
 
-  for (const match of text.matchAll(new RegExp(`(${STRING.source}|${LITERAL.source})|[^ \\t\\r\\n]`, 'g'))) {
-    const [token, scalar] = match;
-    const closer = closers.at(-1);
-    const isEmpty = previous === '{' || previous === '[';
-
-    if (state === 'name' && scalar?.startsWith('"')) {
-      state = 'colon';
-    } else if (state === 'colon' && token === ':') {
-      state = 'value';
-    } else if (state === 'value' && scalar !== undefined) {
-      state = closer ?? 'end';
-    } else if (state === 'value' && (token === '{' || token === '[')) {
-      closers.push(token === '{' ? '}' : ']');
-      state = token === '{' ? 'name' : 'value';
-    } else if (state === closer && token === ',') {
-      state = closer === '}' ? 'name' : 'value';
-    } else if (token === closer && (state === closer || isEmpty)) {
-      closers.pop();
-      state = closers.at(-1) ?? 'end';
-    } else {
-      return `${problemOf(token, previous, state)} (${positionOf(text, match.index)})`;
-    }
-    previous = token;
-  }
-
-  return previous === '' ? 'it is empty' : `it ends too early, before ${EXPECTED[state]}`;
+  const onError = (code: number, offset: number, _: number, line: number, column: number): never => {
+    if (offset === text.length) refuse(text.trim() === '' ? 'it is empty' : 'it ends too early');
+    const position = `${text.includes('\n') ? `line ${line + 1}, ` : ''}column ${column + 1}`;
+    return refuse(`${problemAt(text, offset, printParseErrorCode(code))} (${position})`);
+  };
+  visit(text, { onError }, { disallowComments: true });
+  return refuse('check its syntax');
 }
 
-function problemOf(token: string, previous: string, state: State): string {
-  if (token === '"') {
-    return 'a text lacks its closing quote, or has a tab or a backslash that must be written as \\t or \\\\';
-  }
-  if (token === '/' || token === '#') return 'JSON has no comments, so remove this one';
-  if (previous === ',' && (token === '}' || token === ']')) return `remove the comma before ${token}`;
-  if (state === 'end' && token === '{') {
-    return 'it has several values, as in JSON Lines, which must be joined into one list';
-  }
-  return `expected ${EXPECTED[state]}, but found ${token.startsWith('"') ? 'a text' : quotedExcerpt(token)}`;
-}
-
-function positionOf(text: string, index: number): string {
-  const before = text.slice(0, index);
-  const column = `column ${index - before.lastIndexOf('\n')}`;
-  return text.includes('\n') ? `line ${before.split('\n').length}, ${column}` : column;
+function problemAt(text: string, offset: number, code: Code): string {
+  const found = text.charAt(offset);
+  if (found === '#') return 'JSON has no comments, so remove this one';
+  if ('}]'.includes(found) && text.slice(0, offset).trimEnd().endsWith(',')) return `remove the comma before ${found}`;
+  return PROBLEMS[code] ?? `unexpected ${quotedExcerpt(found)}; names and texts need double quotes`;
 }

@@ -1,5 +1,5 @@
 import { PoolError } from '../errors.ts';
-import { syntaxErrorOf } from './json-syntax.ts';
+import { throwSyntaxError } from './json-syntax.ts';
 import { DEPTH_LIMIT } from './limits.ts';
 
 /** Parses JSON. @throws PoolError `usage` */
@@ -9,8 +9,8 @@ export function readJson(text: string, file: string): unknown {
   }
   try {
     return JSON.parse(text);
-  } catch (cause) {
-    throw new PoolError('usage', `${file} is not valid JSON: ${syntaxErrorOf(text)}`, { field: 'FILE' }, cause);
+  } catch {
+    return throwSyntaxError(text, file);
   }
 }
 
