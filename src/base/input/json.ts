@@ -1,3 +1,4 @@
+import { type JSONPath, visit } from 'jsonc-parser';
 import { PoolError } from '../errors.ts';
 import { throwSyntaxError } from './json-syntax.ts';
 import { DEPTH_LIMIT } from './limits.ts';
@@ -44,39 +45,15 @@ function isTooDeep(text: string): boolean {
  */
 export function linesOfItems(text: string): ReadonlyMap<string, readonly number[]> {
   const lines = new Map<string, number[]>();
-  const open: string[] = []; // the brackets that are currently open
-  let line = 1;
-  let key = '';
-  let item = false; // whether the next value begins an element
+  const onValue = (_offset: number, _length: number, line: number, _column: number, pathOf: () => JSONPath) => {
+    const path = pathOf();
+    const key = path.length === 1 ? '' : path[0];
+    if (path.length > 2 || typeof key !== 'string' || typeof path.at(-1) !== 'number') return;
+    const known = lines.get(key) ?? [];
+    known.push(line + 1);
+    lines.set(key, known);
+  };
 
-  for (const token of text.matchAll(/"[^"\\]*(?:\\.[^"\\]*)*"|\n|[[\]{},:]|[^\s[\]{},:"]+/g)) {
-    const [word] = token;
-    if (word === '\n') {
-      line++;
-      continue;
-    }
-
-    const inList = open.at(-1) === '[' && (open.length === 1 || (open.length === 2 && open[0] === '{'));
-    if (inList && item && word !== ']') {
-      const name = open.length === 1 ? '' : key;
-      const known = lines.get(name);
-      if (known) known.push(line);
-      else lines.set(name, [line]);
-      item = false;
-    }
-
-    if (word === '[' || word === '{') {
-      open.push(word);
-      item = word === '[';
-    } else if (word === ']' || word === '}') {
-      open.pop();
-      item = false;
-    } else if (word === ',') {
-      item = open.at(-1) === '[';
-    } else if (word.startsWith('"') && open.length === 1) {
-      key = JSON.parse(word) as string;
-    }
-  }
-
+  visit(text, { onObjectBegin: onValue, onArrayBegin: onValue, onLiteralValue: (_, ...place) => onValue(...place) });
   return lines;
 }
