@@ -10,7 +10,7 @@ import { isVrfName, VRF_RULE } from '../base/net/vrf.ts';
 import { PREFIX_LENGTHS } from '../core/pool/decide/network-validation.ts';
 import { STRATEGY_NAMES } from '../core/pool/space/strategy.ts';
 import { parseTlsNames, TLS_NAMES_RULE } from './auto-tls.ts';
-import { DURATION_RULE, parseDuration } from './duration.ts';
+import { DURATION_RULE, parseDuration } from '../base/duration.ts';
 import { readPem, readSettingsText } from './input-file.ts';
 import { parsePostgres, POSTGRES_RULE } from './postgres-url.ts';
 import { parseSchedules, SCHEDULES_RULE } from './schedule.ts';

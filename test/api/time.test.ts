@@ -57,6 +57,8 @@ describe('parseRelativeTime', () => {
     ['12h', -12, 12],
     ['3600s', -1, 1],
     ['1h30m', -1.5, 1.5],
+    ['1.5h', -1.5, 1.5],
+    ['2 days ago', -48, -48],
     ['2w', -336, 336],
     ['-1d', -24, -24],
     ['1d ago', -24, -24],
@@ -76,7 +78,7 @@ describe('parseRelativeTime', () => {
 
   it('the parser of relative times such as "12h" refuses a missing unit, an unknown unit, and a time that is out of range', () => {
     const problemOf = (text: string) => JSON.stringify(parseRelativeTime(text, NOON, 'past'));
-    for (const text of ['12', '2026', '1M', '1y', '1.5h', 'h', '+1d ago', '']) {
+    for (const text of ['12', '2026', '1M', '1y', ' 1d', '1h30', 'h', '+1d ago', '']) {
       assert.match(problemOf(text), /such as 12h/);
     }
     for (const text of ['9999999999w', '+9999999999w']) assert.match(problemOf(text), /1970 to 9999/);

@@ -1,5 +1,6 @@
 // Parses times that users and programs write. This file does not import the schema library, so that the CLI starts quickly.
-import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../base/time-units.ts';
+import { parseDuration } from '../../base/duration.ts';
+import { DAY_MS, MINUTE_MS } from '../../base/time-units.ts';
 
 /** RFC 3339 cannot represent this year or later ones. */
 const YEAR_10000 = Date.UTC(10_000, 0);
@@ -9,8 +10,8 @@ const TIME = /^(\d{4}-\d\d-\d\d)[T ](\d\d):(\d\d)(?::(\d\d)(?:\.(\d{1,9}))?)?(Z|
 /** Matches a time whose offset has lost its `+`, which a query string decodes as a space. */
 const BLANK_OFFSET = /^\d{4}-\d\d-\d\d[T ][\d:.]+ \d\d:\d\d$/i;
 
-const UNIT_MS = { s: 1000, m: MINUTE_MS, h: HOUR_MS, d: DAY_MS, w: 7 * DAY_MS } as const;
-const RELATIVE = /^(?:([+-]?)((?:\d{1,10}[smhdw])+)|((?:\d{1,10}[smhdw])+) ago)$/;
+/** A duration needs a unit here, because a bare number could be a year. It cannot begin with a space, which may be the `+` of a URL. */
+const RELATIVE = /^(?:([\d.].*[a-z]) ago|([+-]?)([\d.].*[a-z]))$/i;
 /** The offset of each word from today, in days. Like all dates, these are in UTC. */
 const DAYS: ReadonlyMap<string, number> = new Map(Object.entries({ yesterday: -1, today: 0, tomorrow: 1 }));
 
@@ -63,13 +64,11 @@ export function parseRelativeTime(text: string, now: number, direction: 'past' |
   const days = DAYS.get(text);
   if (days !== undefined) return (Math.floor(now / DAY_MS) + days) * DAY_MS;
   if (/^\d{4}-/.test(text)) return parseTime(text);
-  const [, sign, signed, ago] = RELATIVE.exec(text) ?? [];
-  const duration = signed ?? ago;
-  if (duration === undefined) return { message: `it must be a duration such as 12h or 7d, ${TIME_RULE}` };
-  let ms = 0;
-  for (const [, count, unit] of duration.matchAll(/(\d+)(\D)/g)) {
-    ms += Number(count) * UNIT_MS[unit as keyof typeof UNIT_MS];
-  }
+  const [, ago, sign, signed] = RELATIVE.exec(text) ?? [];
+  const seconds = parseDuration(ago ?? signed ?? '');
+  if (seconds === undefined) return { message: `it must be a duration such as 12h or 7d, ${TIME_RULE}` };
+
+  const ms = seconds * 1000;
   const at = sign === '+' || (sign === '' && direction === 'future') ? now + ms : now - ms;
   return at >= 0 && at < YEAR_10000 ? at : { message: 'it must lead to a year from 1970 to 9999' };
 }

@@ -1,5 +1,5 @@
 import { parseRelativeTime } from '../../api/values/time.ts';
-import { DURATION_RULE, parseDuration } from '../../config/duration.ts';
+import { DURATION_RULE, parseDuration } from '../../base/duration.ts';
 import type { Raw } from '../../config/setting-values.ts';
 import { PoolError } from '../../base/errors.ts';
 

@@ -7,6 +7,7 @@ import { changeMetadata, type MetadataChange } from '../../../features/ipam/netw
 import { macField, timeField } from '../../../api/validation/fields.ts';
 import { BULK_LIMIT } from '../../../api/values/limits.ts';
 import type { AllocationRow } from '../../../api/schemas/imports.ts';
+import { wholeSeconds } from '../../../base/duration.ts';
 import { HOUR_SECONDS } from '../../../base/time-units.ts';
 import { tagsAndLabels } from './own-names.ts';
 import { blockOf, type RequestedBlock } from './requested-block.ts';
@@ -255,8 +256,7 @@ interface Durations {
 /** The duration of a lease in seconds. go-ipam sends 0 for an absent value. */
 export function ttlOf({ ttl: ownTtl, ttl_hours, lease_time }: Durations): number | undefined {
   const ttl = ownTtl ?? lease_time;
-  // Round before `Math.ceil`, because in floating point, 1.1 * 3600 is 3960.0000000000005.
-  const fromHours = ttl_hours ? Math.ceil(Number((ttl_hours * HOUR_SECONDS).toFixed(6))) : undefined;
+  const fromHours = ttl_hours ? wholeSeconds(ttl_hours * HOUR_SECONDS) : undefined;
   const seconds = ttl === 0 ? undefined : (ttl ?? undefined);
   if (seconds !== undefined && fromHours !== undefined && seconds !== fromHours) {
     throw new PoolError('invalid_request', 'ttl and ttl_hours contradict each other: set only one', { field: 'ttl' });
