@@ -1,4 +1,5 @@
 import { type Cipher, createCipheriv, createDecipheriv, type Decipher, randomBytes } from 'node:crypto';
+import { LRUCache } from 'lru-cache';
 import { isLimited, type Scope } from '../../core/engine/scope/scope.ts';
 import type { HistoryService } from '../../features/ipam/history/history.ts';
 import type { Tokens } from '../../core/tokens.ts';
@@ -27,7 +28,7 @@ const MAX_CALLERS = 1000;
  */
 export class CallerIds {
   readonly #services: Services;
-  readonly #ciphers = new Map<string, Ciphers>();
+  readonly #ciphers = new LRUCache<string, Ciphers>({ max: MAX_CALLERS });
   /** The key for callers whose tenant does not exist. Such callers cannot have seen any ID. */
   readonly #otherKey = randomBytes(16).toString('hex');
 
@@ -67,7 +68,6 @@ export class CallerIds {
     const key = this.#services.tokens.idKeyOf(scope) ?? this.#otherKey;
     const known = this.#ciphers.get(key);
     if (known) return known;
-    if (this.#ciphers.size >= MAX_CALLERS) this.#ciphers.clear();
     const bytes = Buffer.from(key, 'hex');
     // In ECB mode without padding, blocks are independent, so one cipher object can be reused for all IDs.
     const seal = createCipheriv('aes-128-ecb', bytes, null).setAutoPadding(false);

@@ -1,4 +1,5 @@
 import { hash } from 'node:crypto';
+import { LRUCache } from 'lru-cache';
 import type { SignOuts } from '../../core/access/sign-outs.ts';
 import { PoolError } from '../../base/errors.ts';
 import type { IdentityWatch } from './identity-watch.ts';
@@ -38,8 +39,8 @@ export class Authenticator {
   readonly #now: () => number;
   readonly #signOuts: Pick<SignOuts, 'has'>;
   readonly #watch: IdentityWatch | undefined;
-  /** The cache of verified tokens, oldest first. The key has the required client, the audience, and the token's digest. */
-  readonly #known = new Map<string, Known>();
+  /** The cache of verified tokens. The key has the required client, the audience, and the token's digest. */
+  readonly #known = new LRUCache<string, Known>({ max: REMEMBERED });
 
   /**
    * @param now returns milliseconds since 1970
@@ -93,12 +94,9 @@ export class Authenticator {
     }
     const person = principalOf(claims, this.#names);
     this.#watch?.see(person);
-    this.#known.delete(key);
     const exp = (claims.exp ?? 0) * 1000;
     const found = { person, digest, expires: exp + TOLERANCE_S * 1000, until: Math.min(exp, now + RECHECK_MS) };
     this.#known.set(key, found);
-    const [oldest] = this.#known.keys();
-    if (oldest !== undefined && this.#known.size > REMEMBERED) this.#known.delete(oldest);
     return found;
   }
 }

@@ -14,7 +14,7 @@ import {
   mayHold,
   mayHoldReshapes,
 } from '../../../core/store/history-index/history-index.ts';
-import { BlockIndexCache } from '../../../core/store/history-index/block-index-cache.ts';
+import { blockIndexCache } from '../../../core/store/history-index/block-index-cache.ts';
 import {
   BlockIndex,
   selectsBlocks,
@@ -55,7 +55,7 @@ const ID = /^(\d{16})-(\d{1,9})$/;
 export class LogHistory implements History {
   readonly #engine: Engine;
   readonly #replica: Replica;
-  readonly #known = new BlockIndexCache();
+  readonly #known = blockIndexCache();
 
   constructor(engine: Engine, replica: Replica) {
     this.#engine = engine;
@@ -146,7 +146,7 @@ export class LogHistory implements History {
     const filter = Bloom.parse(bloom);
     if (!parts && filter && mayHoldReshapes(filter)) return all;
     const places = stored && new BlockIndex(stored, types);
-    if (places && isForFew) this.#known.add(number, { places });
+    if (places && isForFew) this.#known.set(number, { places });
     if (filter && !mayHold({ from, to, ranges, spans, filter, names }, query)) return [];
     return places?.find(query, to) ?? all;
   }

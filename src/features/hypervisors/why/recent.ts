@@ -1,3 +1,4 @@
+import { LRUCache } from 'lru-cache';
 import type { Core } from '../../../core/engine/core.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
 
@@ -12,7 +13,7 @@ const MAX_KEPT = 100;
 export class RecentResults<T> {
   readonly #core: Pick<Core, 'visibility' | 'now'>;
   readonly #search: (scope: Scope) => Promise<T>;
-  readonly #kept = new Map<string, { readonly result: Promise<T>; readonly at: number }>();
+  readonly #kept = new LRUCache<string, { readonly result: Promise<T>; readonly at: number }>({ max: MAX_KEPT });
 
   constructor(core: Pick<Core, 'visibility' | 'now'>, search: (scope: Scope) => Promise<T>) {
     this.#core = core;
@@ -32,8 +33,7 @@ export class RecentResults<T> {
     // Other requests share the result, so the search goes on if this client leaves.
     const result = this.#search({ ...scope, isAbandoned: undefined });
     result.catch(() => this.#kept.delete(key));
-    const [oldest = key] = this.#kept.set(key, { result, at: now() }).keys();
-    if (this.#kept.size > MAX_KEPT) this.#kept.delete(oldest);
+    this.#kept.set(key, { result, at: now() });
     return result;
   }
 }

@@ -1,3 +1,4 @@
+import { LRUCache } from 'lru-cache';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
 import { isStartedByScript } from '../../../core/pool/allocation/script-hosts.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
@@ -40,7 +41,7 @@ export class VmCounts {
   readonly #core: Core;
   /** The allocations of a VM that a scope may see, always in the same order. */
   readonly #allocationsOf: (scope: Scope, vmId: string) => LocatedAllocation[];
-  readonly #kept = new Map<string, { readonly count: VmCount; readonly position: string }>();
+  readonly #kept = new LRUCache<string, { readonly count: VmCount; readonly position: string }>({ max: MAX_KEPT });
   #running: Promise<void> | undefined;
 
   constructor(core: Core, allocationsOf: (scope: Scope, vmId: string) => LocatedAllocation[]) {
@@ -86,9 +87,7 @@ export class VmCounts {
   async #recount(key: string, scope: Scope, networks: ReadonlySet<Network>): Promise<void> {
     const position = this.#core.position();
     const count = await this.#count(scope, networks, new TimeSlicer());
-    this.#kept.delete(key);
-    const [oldest = key] = this.#kept.set(key, { count, position }).keys();
-    if (this.#kept.size > MAX_KEPT) this.#kept.delete(oldest);
+    this.#kept.set(key, { count, position });
   }
 
   /** Counts each VM only when its first address is visited, so that no set of all VM IDs is needed. */

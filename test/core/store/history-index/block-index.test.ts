@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { BlockIndexCache } from '../../../../src/core/store/history-index/block-index-cache.ts';
+import { blockIndexCache } from '../../../../src/core/store/history-index/block-index-cache.ts';
 import { BlockIndex, type StoredPlaces } from '../../../../src/core/store/history-index/block-index.ts';
 
 const within = (networks: Record<string, number>, vrfs: Record<string, number> = {}) => ({
@@ -35,11 +35,11 @@ describe('Places', () => {
   });
 
   it('the cache of history indexes evicts the least recently used index when it exceeds 8 MiB', () => {
-    const known = new BlockIndexCache();
+    const known = blockIndexCache();
     const large = () => new BlockIndex([['default', [['x', Array.from({ length: 400_000 }, (_, n) => n)]]]]);
-    for (const part of [1, 2]) known.add(part, { places: large() });
+    for (const part of [1, 2]) known.set(part, { places: large() });
     assert.ok(known.get(1));
-    known.add(3, { places: large() });
+    known.set(3, { places: large() });
     assert.deepEqual(
       [1, 2, 3].map((part) => known.get(part) !== undefined),
       [true, false, true],

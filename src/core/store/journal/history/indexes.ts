@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { mayBeOfTime, mayHold } from '../../history-index/history-index.ts';
-import { BlockIndexCache } from '../../history-index/block-index-cache.ts';
+import { blockIndexCache } from '../../history-index/block-index-cache.ts';
 import { type BlockIndex, selectsBlocks } from '../../history-index/block-index.ts';
 import type { HistorySearch } from '../../history.ts';
 import { journalName, listFolder, type Numbered, segmentName } from '../folder.ts';
@@ -28,7 +28,7 @@ export interface ToRead {
 /** Loads and caches the indexes of a data folder's files, so that a search reads little more than its results. */
 export class Indexes {
   readonly #dir: string;
-  readonly #known = new BlockIndexCache<Pick<SegmentIndex, 'from' | 'to' | 'last_seq' | 'places' | 'bytes'>>();
+  readonly #known = blockIndexCache<Pick<SegmentIndex, 'from' | 'to' | 'last_seq' | 'places' | 'bytes'>>();
 
   constructor(dir: string) {
     this.#dir = dir;
@@ -49,7 +49,7 @@ export class Indexes {
 
   /** Drops a file's index from the cache. Call it when the file has been replaced. */
   forget(base: number): void {
-    this.#known.remove(base);
+    this.#known.delete(base);
   }
 
   /** Builds a file's index in memory, without writing it. Returns undefined if the file is gone. */
@@ -70,7 +70,7 @@ export class Indexes {
         ? ((await this.of(base)) ?? (isUnknown ? await this.make(base).catch(() => undefined) : undefined))
         : undefined;
       known = whole && withoutFilter(whole);
-      if (known && whole?.names) this.#known.add(base, known); // the index of an earlier release is about to be replaced
+      if (known && whole?.names) this.#known.set(base, known); // the index of an earlier release is about to be replaced
       const index = isForFew ? whole : await this.#read(base, readIndexHead);
       if (index && !mayHold(index, query)) return { stretches: [], last_seq: index.last_seq };
     }
