@@ -1,4 +1,5 @@
 import { Socket } from 'node:net';
+import { Mutex } from 'async-mutex';
 import { Client, type QueryResult } from 'pg';
 import type { PoolError } from '../../../base/errors.ts';
 import { environment } from '../../../config/environment.ts';
@@ -146,8 +147,8 @@ export class SessionLane {
   readonly #servers: Servers;
   readonly #timeoutMs: number;
   readonly #opened: (session: PostgresSession) => Promise<void>;
+  readonly #mutex = new Mutex();
   #session: Promise<PostgresSession> | undefined;
-  #last: Promise<unknown> = Promise.resolve();
   #isClosed = false;
 
   /** @param opened prepares each new connection */
@@ -163,10 +164,7 @@ export class SessionLane {
 
   /** See {@link PostgresSession.query}. A query is never retried, because a failed query may still have taken effect. */
   query(text: string): Promise<QueryResult<unknown[]>[]> {
-    const query = async () => (await (this.#session ??= this.#open())).query(text, this.#timeoutMs);
-    const results = this.#last.then(query, query);
-    this.#last = results;
-    return results;
+    return this.#mutex.runExclusive(async () => (await (this.#session ??= this.#open())).query(text, this.#timeoutMs));
   }
 
   /** Ends the connection. The next call opens another one. */

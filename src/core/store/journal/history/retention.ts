@@ -1,5 +1,6 @@
 import { open, rename, unlink } from 'node:fs/promises';
 import { join } from 'node:path';
+import { Mutex } from 'async-mutex';
 import { PoolError } from '../../../../base/errors.ts';
 import type { DomainEvent } from '../../reducers.ts';
 import { indexName, isOutOfDescriptors, listFolder, type Numbered, segmentName, syncDataFolder } from '../folder.ts';
@@ -31,7 +32,7 @@ const CHUNK = 1 << 16;
 export class HistoryRetention {
   readonly #options: RetentionOptions;
   readonly #abort = new AbortController();
-  #running: Promise<void> = Promise.resolve();
+  readonly #mutex = new Mutex();
 
   constructor(options: RetentionOptions) {
     this.#options = options;
@@ -60,17 +61,15 @@ export class HistoryRetention {
   /** Aborts the building of an index. The next start builds it again. */
   async abort(): Promise<void> {
     this.#abort.abort();
-    await this.#running;
+    await this.#mutex.waitForUnlock();
   }
 
   /** Runs one piece of work after the other. */
   #next(work: () => Promise<void>): Promise<void> {
-    const done = this.#running.then(work).catch((error: unknown) => {
+    return this.#mutex.runExclusive(work).catch((error: unknown) => {
       if (isFatal(error)) throw error;
       if (!this.#abort.signal.aborted) this.#options.log('warn', { err: error }, 'cannot maintain the history files');
     });
-    this.#running = done.catch(() => undefined);
-    return done;
   }
 
   async #index(): Promise<void> {

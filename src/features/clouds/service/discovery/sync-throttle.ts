@@ -1,3 +1,4 @@
+import { Mutex } from 'async-mutex';
 import { sleep } from '../../../../base/timing/retry.ts';
 import { nextSlice } from '../../../../base/timing/time-slicer.ts';
 
@@ -14,8 +15,8 @@ const STEP_MS = 50;
 /** Slows down all syncs of a process while addresses are being allocated. A single allocation delays them by at most one step. */
 export class SyncThrottle {
   readonly #activity: () => number;
+  readonly #mutex = new Mutex();
   #seen: number;
-  #rested = Promise.resolve();
 
   /** @param activity returns a counter that increases with each successful request for an address */
   constructor(activity: () => number) {
@@ -25,7 +26,7 @@ export class SyncThrottle {
 
   /** Resolves when a page with this many resources may be processed: in a later turn of the event loop, and after earlier callers. */
   before(resources: number, signal: AbortSignal): Promise<void> {
-    this.#rested = this.#rested.then(async () => {
+    return this.#mutex.runExclusive(async () => {
       await nextSlice();
       for (let left = PAGE_REST_MS + resources * RESOURCE_REST_MS; left > 0 && !signal.aborted; left -= STEP_MS) {
         if (this.#seen === this.#activity()) return;
@@ -33,6 +34,5 @@ export class SyncThrottle {
         await sleep(Math.min(left, STEP_MS), signal);
       }
     });
-    return this.#rested;
   }
 }
