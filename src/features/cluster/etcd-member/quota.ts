@@ -1,7 +1,4 @@
-import { get as getPlain } from 'node:http';
-import { get as getSecure } from 'node:https';
-import { text } from 'node:stream/consumers';
-import type { IncomingMessage } from 'node:http';
+import { nodeFetch } from '../../../client/node-fetch.ts';
 import type { EtcdTls } from '../etcd/endpoint.ts';
 
 const METRIC = /^etcd_server_quota_backend_bytes (\S+)$/m;
@@ -39,14 +36,8 @@ export class MemberQuotas {
   async #read(url: string): Promise<number | undefined> {
     const place = new URL('/metrics', url.includes('://') ? url : `http://${url}`);
     const signal = AbortSignal.timeout(this.#timeoutMs);
-    const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      const call =
-        place.protocol === 'https:'
-          ? getSecure(place, { ...this.#tls, signal }, resolve)
-          : getPlain(place, { signal }, resolve);
-      call.on('error', reject);
-    });
-    const bytes = Number(METRIC.exec(await text(response))?.[1]);
+    const response = await nodeFetch(undefined, this.#tls)(place.href, { method: 'GET', headers: {}, signal });
+    const bytes = Number(METRIC.exec(await response.text())?.[1]);
     return bytes > 0 ? bytes : undefined;
   }
 }
