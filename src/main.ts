@@ -1,7 +1,6 @@
 #!/usr/bin/env node
 import { fileURLToPath } from 'node:url';
 import { useCompileCache } from './cli/process/compile-cache.ts';
-import { resolveOwnImports } from './cli/process/own-imports.ts';
 
 /** A process that still runs this long after its command has finished has a leftover connection; milliseconds. */
 const LEFTOVER_MS = 1000;
@@ -11,7 +10,6 @@ const LEFTOVER_MS = 1000;
 if (!process.traceDeprecation) process.noDeprecation ??= true;
 
 useCompileCache(fileURLToPath(new URL('.cache', import.meta.url)));
-resolveOwnImports(new URL('.', import.meta.url).href);
 
 // Import these modules dynamically, because static imports would be compiled before the compile cache is enabled.
 if (process.pid === 1) (await import('./cli/process/stop.ts')).endAtUnhandledSignals();
