@@ -6,7 +6,7 @@ import { networkStatusOf } from '../features/ipam/networks/networks.ts';
 import type { NetworkPart } from '../features/ipam/planning/reshaping.ts';
 import { type IpUpdated, isMove, isReshape, type Recorded, resourceOf } from '../features/ipam/history/history.ts';
 import type { Selects } from '../features/ipam/history/events.ts';
-import { TimeFormatter } from '../base/time-formatter.ts';
+import { formatTime } from '../api/values/time.ts';
 
 const ADDRESS = [
   'ip',
@@ -195,7 +195,6 @@ function viewPart(part: NetworkPart): object {
 /** Converts stored events to the public format that streams and webhooks send. */
 export class EventViews {
   readonly #ids = new AllocationIds();
-  readonly #times = new TimeFormatter();
 
   readonly view = ({ id, event }: Recorded): Event => {
     const facts = event as unknown as Readonly<Record<string, unknown>>;
@@ -221,7 +220,7 @@ export class EventViews {
     return {
       id,
       type: event.type,
-      timestamp: this.#times.format(event.at ?? 0),
+      timestamp: formatTime(event.at ?? 0),
       resource: resourceOf(event),
       network_id: event.network ?? null,
       vrf: event.network === undefined ? null : (event.vrf ?? DEFAULT_VRF),

@@ -1,4 +1,4 @@
-// Parses times that users and programs write. This file does not import the schema library, so that the CLI starts quickly.
+// Parses and formats times. This file does not import the schema library, so that the CLI starts quickly.
 import { parseDuration } from '../../base/duration.ts';
 import { DAY_MS, MINUTE_MS } from '../../base/time-units.ts';
 
@@ -71,6 +71,11 @@ export function parseRelativeTime(text: string, now: number, direction: 'past' |
   const ms = seconds * 1000;
   const at = sign === '+' || (sign === '' && direction === 'future') ? now + ms : now - ms;
   return at >= 0 && at < YEAR_10000 ? at : { message: 'it must lead to a year from 1970 to 9999' };
+}
+
+/** Formats milliseconds since 1970 as RFC 3339. */
+export function formatTime(at: number): string {
+  return new Date(at).toISOString();
 }
 
 /** Whether a text names a whole day rather than a moment. */

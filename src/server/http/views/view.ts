@@ -25,7 +25,7 @@ import {
   usedBlocksOf,
 } from '../../../features/ipam/networks/networks.ts';
 import type { LocatedReservation } from '../../../core/allocations/reservations.ts';
-import { TimeFormatter } from '../../../base/time-formatter.ts';
+import { formatTime } from '../../../api/values/time.ts';
 
 /*
  * The files in views/ convert the objects of the service to response bodies, whose types come from api/schemas/. `Views`, in this file,
@@ -46,7 +46,6 @@ export type Serializable<T> = T extends readonly (infer Entry)[]
 /** Converts objects of the service to bodies of responses. */
 export class Views {
   readonly #ids = new AllocationIds();
-  readonly #times = new TimeFormatter();
   readonly #sightings: Sightings | undefined;
 
   /** @param sightings if absent, responses have no `last_seen` */
@@ -60,7 +59,7 @@ export class Views {
     const { mac, source, tags } = sighting.resource;
     const rival = this.#sightings?.conflictAt(network, offset);
     return {
-      at: this.#times.format(sighting.seen_at),
+      at: formatTime(sighting.seen_at),
       mac,
       host: tags.host,
       source,
@@ -89,7 +88,7 @@ export class Views {
       hostname: attributes.hostname,
       mac: attributes.mac,
       lifetime: attributes.lifetime,
-      allocated_at: this.#times.format(allocated_at),
+      allocated_at: formatTime(allocated_at),
     };
     return meta ? Object.assign(view, guestMetadataOf(meta)) : view;
   };
@@ -142,12 +141,12 @@ export class Views {
       linked_uuid: attributes.linked_uuid,
       floating,
       status: 'allocated',
-      allocated_at: this.#times.format(allocated_at),
-      expires_at: expires_at === undefined ? null : this.#times.format(expires_at),
+      allocated_at: formatTime(allocated_at),
+      expires_at: expires_at === undefined ? null : formatTime(expires_at),
       limited_ttl: located.limitedTtl,
       released_at: null,
       last_seen: this.lastSeen(network, offset),
-      missing_since: missing_since === undefined ? undefined : this.#times.format(missing_since),
+      missing_since: missing_since === undefined ? undefined : formatTime(missing_since),
     };
     return Object.assign(view, network.settings.meta && guestMetadataOf(network.settings.meta), meta);
   };
@@ -186,10 +185,10 @@ export class Views {
       linked_uuid: event.linked_uuid,
       floating: event.floating,
       status: event.reason === 'expired' ? 'expired' : 'released',
-      allocated_at: this.#times.format(allocated_at),
-      expires_at: expires_at === undefined ? null : this.#times.format(expires_at),
+      allocated_at: formatTime(allocated_at),
+      expires_at: expires_at === undefined ? null : formatTime(expires_at),
       limited_ttl: undefined,
-      released_at: this.#times.format(releaseTimeOf(event)),
+      released_at: formatTime(releaseTimeOf(event)),
     };
   };
 
@@ -212,7 +211,7 @@ export class Views {
       cooldown_policy: settings.cooldown_policy ?? 'refuse',
       status: networkStatusOf(settings),
       drain: settings.drain ?? false,
-      ...(settings.expires_at !== undefined && { expires_at: this.#times.format(settings.expires_at) }),
+      ...(settings.expires_at !== undefined && { expires_at: formatTime(settings.expires_at) }),
       unique_mac: settings.unique_mac ?? false,
       max_addresses: settings.max_addresses ?? null,
       max_prefixes: settings.max_prefixes ?? null,
@@ -223,8 +222,8 @@ export class Views {
       excluded: [...settings.excluded],
       ...settings.meta,
       ...(settings.pools && { pools: [...settings.pools] }),
-      created_at: this.#times.format(network.created_at),
-      updated_at: this.#times.format(network.updated_at),
+      created_at: formatTime(network.created_at),
+      updated_at: formatTime(network.updated_at),
     };
   };
 
@@ -254,15 +253,15 @@ export class Views {
       ranges: [],
       excluded: [],
       ...settings.meta,
-      created_at: this.#times.format(created_at),
-      updated_at: this.#times.format(updated_at),
+      created_at: formatTime(created_at),
+      updated_at: formatTime(updated_at),
     };
   };
 
   readonly deleted = ({ block, deleted_at, kept_until }: DeletedBlock): ListedNetwork => ({
     ...this.block(block),
-    deleted_at: this.#times.format(deleted_at),
-    kept_until: this.#times.format(kept_until),
+    deleted_at: formatTime(deleted_at),
+    kept_until: formatTime(kept_until),
   });
 
   readonly entry = ({ block, parent, depth }: TreeEntry): ListedNetwork => ({
@@ -283,8 +282,8 @@ export class Views {
       ...(responsible !== undefined && { owner: responsible }),
       vm_id: owner?.vm_id ?? null,
       nic: owner?.nic ?? '',
-      expires_at: expires_at === undefined ? null : this.#times.format(expires_at),
-      created_at: this.#times.format(created_at),
+      expires_at: expires_at === undefined ? null : formatTime(expires_at),
+      created_at: formatTime(created_at),
     };
   };
 }
