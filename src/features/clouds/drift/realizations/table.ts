@@ -9,6 +9,9 @@ const TYPES: ReadonlySet<string> = new Set<RealizationEvent['type']>([
   'mark_forgotten',
 ]);
 
+/** The ways in which a proposal ends without having been carried out. */
+const UNEXECUTED: ReadonlySet<string | undefined> = new Set(['rejected', 'withdrawn', 'expired']);
+
 /** Whether an event belongs to the {@link RealizationTable}. */
 export function isRealizationEvent(event: { readonly type: string }): event is RealizationEvent {
   return TYPES.has(event.type);
@@ -27,6 +30,8 @@ export class RealizationTable {
   readonly byProposal = new Map<string, StoredRealization>();
   /** The IDs of the networks whose proposal is done, but which have not been updated yet. */
   readonly due = new Set<string>();
+  /** The IDs of the networks whose subnet was proposed, but never begun. */
+  readonly abandoned = new Set<string>();
   /** The subnets that ippool has created, by {@link subnetKey}. */
   readonly marks = new Map<string, SubnetMarked>();
   /** The marks of the subnets that are being created. */
@@ -72,10 +77,14 @@ export class RealizationTable {
     this.expected.delete(mark);
     this.byProposal.delete(proposed_in);
     this.due.delete(block);
+    this.abandoned.delete(block);
     if (!realization) return void this.all.delete(block);
     this.all.set(block, realization);
     if (realization.proposed_in !== undefined) this.byProposal.set(realization.proposed_in, realization);
     if (realization.outcome?.status === 'done') this.due.add(block);
-    if (realization.phase === 'creating' && realization.mark !== undefined) this.expected.add(realization.mark);
+    if (realization.phase !== 'creating') return;
+
+    if (realization.mark !== undefined) this.expected.add(realization.mark);
+    if (UNEXECUTED.has(realization.outcome?.status) && !realization.has_leftovers) this.abandoned.add(block);
   }
 }

@@ -76,6 +76,10 @@ export class ProposalBatch {
     this.#cause = cause;
   }
 
+  get isForDrift(): boolean {
+    return this.#cause.drift !== undefined;
+  }
+
   /** @throws PoolError `conflict` if the network's provider has changed since the providers were loaded */
   provider(name: string): LoadedProvider {
     const loaded = this.#providers.get(name);

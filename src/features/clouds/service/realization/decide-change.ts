@@ -70,6 +70,9 @@ export class RealizationChange {
     }
 
     const more = decideCreation(this.#options, batch, changed, request);
+    // A proposal must not disturb a network that is in service. The follower gives it the subnet's settings once the subnet exists.
+    if (!changed.settings.drain || batch.isForDrift) return { events: this.#update(spec), also: withdrawn };
+
     const gateway = more.gateway ?? spec.gateway;
     const meta = { ...spec.meta, ...Object.fromEntries(Object.entries(more.meta ?? {}).filter(([, value]) => value)) };
     // `more.excluded` is a whole list, which already has the changes.

@@ -32,7 +32,7 @@ const META_LENGTH = 64;
  *
  * @param network the network with the request's other changes applied
  *
- * @returns the settings to give the network: a status that prevents allocations for now, and the provider's reserved addresses
+ * @returns the settings for a network that waits for its subnet: a status that prevents allocations for now, and the provider's reserved addresses
  *
  * @throws PoolError `invalid_request`, which names the field to set; `network_in_use` if a reserved address is allocated;
  * `renumbering_conflict`
@@ -91,7 +91,7 @@ function decideSubnet(
   known: StoredRealization | undefined,
 ): NetworkSpec {
   if (request.provider === undefined) throw missing('provider', 'see ippool provider list');
-  const { id: block, cidr, cidrText, gatewayText, settings } = network;
+  const { id: block, cidrText, gatewayText, settings } = network;
   if (network.subnets) {
     throw invalid(
       'realize',
@@ -116,7 +116,7 @@ function decideSubnet(
 
   const { gateway, reserved = [] } = writer.reservedIn(action);
   const own = [...new Set([gateway ?? [], reserved].flat())].filter((ip) => hostAddressIn(network, ip));
-  const taken = own.find((ip) => pool.find(block)?.byOffset((parseAddress(ip)?.value ?? 0n) - network.origin));
+  const taken = findAllocated(pool.find(block), own);
   if (taken !== undefined) {
     const text = `${request.provider} reserves ${taken} for itself, but that address is allocated: release it first`;
     throw new PoolError('network_in_use', text, { network: block });
@@ -129,9 +129,25 @@ function decideSubnet(
   };
   batch.add({ block, ...destination, phase: 'creating', reserved: own, ...facts }, action);
 
+  return subnetSettingsOf(network, { ...destination, reserved: own }, gateway);
+}
+
+/** Returns the settings with which a network matches its subnet: the provider's gateway and reserved addresses, and the location. */
+export function subnetSettingsOf(
+  network: Network,
+  subnet: Pick<StoredRealization, 'account' | 'region' | 'reserved'>,
+  gateway: string | undefined,
+): NetworkSpec {
+  const { cidr } = network;
   const inside = exclusionsOf(network).filter(({ first, last }) => first >= cidr.base && last <= lastAddress(cidr));
-  const excluded = own.flatMap((ip) => (ip === gateway ? [] : (hostAddressIn(network, ip) ?? []))).map(toRange);
-  return { gateway: hostAddressIn(network, gateway), excluded: [...inside, ...excluded], meta: metaOf(destination) };
+  const reserved = subnet.reserved.flatMap((ip) => (ip === gateway ? [] : (hostAddressIn(network, ip) ?? [])));
+  const excluded = [...inside, ...reserved.map(toRange)];
+  return { gateway: hostAddressIn(network, gateway), excluded, meta: metaOf(subnet) };
+}
+
+/** Returns one of the addresses that is allocated in the network, if any is. */
+export function findAllocated(network: Network | undefined, addresses: readonly string[]): string | undefined {
+  return addresses.find((ip) => network?.byOffset((parseAddress(ip)?.value ?? 0n) - network.origin));
 }
 
 function decideRange(

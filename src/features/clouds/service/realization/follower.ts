@@ -5,13 +5,15 @@ import type { MarkForgotten, StoredRealization, SubnetId } from '../../drift/rea
 import { subnetOf } from '../../drift/realizations/realization.ts';
 import { subnetKey } from '../../drift/realizations/table.ts';
 import type { ResourceLink } from '../../../observed/records/events.ts';
-import { decideUpdateNetwork } from '../../../../core/pool/decide/network.ts';
-import type { Origin } from '../../../../core/pool/events/events.ts';
+import { decideUpdateNetwork, type NetworkSpec } from '../../../../core/pool/decide/network.ts';
+import type { Origin, PoolEvent } from '../../../../core/pool/events/events.ts';
 import type { Network } from '../../../../core/pool/network/network.ts';
 import { networkStatusOf } from '../../../../core/pool/network/network-status.ts';
+import { PoolError } from '../../../../base/errors.ts';
 import { DAY_MS } from '../../../../base/time-units.ts';
 import { findLinkable, unlink } from '../drift/decide-link.ts';
 import { intentOf, RealizationChange, type RealizationCommit } from './decide-change.ts';
+import { subnetSettingsOf } from './decide-creation.ts';
 import { type RealizationOptions, SELF } from './options.ts';
 
 /** How often the stored marks of deleted subnets are cleaned up, in milliseconds. A mark identifies a subnet that ippool created. */
@@ -21,7 +23,8 @@ const MAX_FORGOTTEN = 500;
 
 /**
  * Updates networks whose proposals are done: a network is either activated and linked to its new subnet, or deleted. The pending work
- * is part of the stored state, and the commit that updates a network also clears it, so it happens once even after a crash.
+ * is part of the stored state, and the commit that updates a network also clears it, so it happens once even after a crash. It
+ * also removes the record of a creation that was never begun, if the network does not depend on it.
  */
 export class RealizationFollower {
   readonly #options: RealizationOptions;
@@ -46,13 +49,14 @@ export class RealizationFollower {
 
   async #run(): Promise<void> {
     const { table, transactions, changes } = this.#options;
-    const { due, marks } = table.realizations;
-    for (const block of due) {
+    const { due, abandoned, marks } = table.realizations;
+    for (const block of [...due, ...[...abandoned].filter((each) => this.#isObsolete(each))]) {
       if (this.#isClosed) return;
+      const gateway = await this.#gatewayOf(block);
       await transactions.commitExclusive(
         SELF,
         () => block,
-        (origin) => ({ ...this.#decide(block, origin), result: undefined }),
+        (origin) => ({ ...this.#decide(block, gateway, origin), result: undefined }),
       );
     }
     if (marks.size === 0 || this.#isClosed || transactions.now() < this.#forgotAt + FORGET_EVERY_MS) return;
@@ -60,21 +64,54 @@ export class RealizationFollower {
     this.#forgotAt = transactions.now();
   }
 
-  #decide(block: string, origin: Origin): RealizationCommit {
+  /** Whether a creation was never begun, and its network was in service before. A new network goes on waiting for another attempt. */
+  #isObsolete(block: string): boolean {
     const { pool, table } = this.#options;
+    const network = pool.find(block);
+    if (!network || !table.realizations.abandoned.has(block)) return false;
+    return !network.settings.drain || network.count > 0 || this.#proposalOf(block)?.drift !== undefined;
+  }
+
+  #proposalOf(block: string) {
+    const { table } = this.#options;
+    return table.all.get(table.realizations.all.get(block)?.proposed_in ?? '')?.made;
+  }
+
+  /** Returns the gateway that the provider has given to a network's new subnet, or undefined if that is unknown. */
+  async #gatewayOf(block: string): Promise<string | undefined> {
+    const { observed, connections, table } = this.#options;
+    const action = table.realizations.due.has(block) ? this.#proposalOf(block)?.action : undefined;
+    if (action?.kind !== 'create_subnet') return undefined;
+
+    // Without the provider, the gateway's address is still excluded, because it is among the reserved addresses.
+    const source = observed.sources.get(action.provider);
+    const provider = source && (await connections.of(source.spec).catch(() => undefined));
+    return provider?.writer?.reservedIn(action).gateway;
+  }
+
+  #decide(block: string, gateway: string | undefined, origin: Origin): RealizationCommit {
+    const { pool, table } = this.#options;
+    if (this.#isObsolete(block)) return { events: [], also: [{ type: 'realization_removed', block, ...origin }] };
+
     const realization = table.realizations.due.has(block) ? table.realizations.all.get(block) : undefined;
     if (!realization) return { events: [], also: [] }; // another node has already handled it
     const network = pool.find(block);
     const id = subnetOf(realization);
     if (!network || !id) return { events: [], also: [{ type: 'realization_removed', block, ...origin }] };
-    if (realization.phase === 'creating') return this.#activate(network, realization, id, origin);
+    if (realization.phase === 'creating') return this.#activate(network, realization, id, gateway, origin);
     const { events, also } = new RealizationChange(this.#options, network, origin).remove();
     return { events, also: [...also, ...this.#unobserve(network, realization, id, origin)] };
   }
 
   /** Links a network to its new subnet and activates it. A status that an operator has set in the meantime is kept. */
-  #activate(network: Network, realization: StoredRealization, id: SubnetId, origin: Origin): RealizationCommit {
-    const { pool, records, renumberings } = this.#options;
+  #activate(
+    network: Network,
+    realization: StoredRealization,
+    id: SubnetId,
+    gateway: string | undefined,
+    origin: Origin,
+  ): RealizationCommit {
+    const { records, renumberings } = this.#options;
     const { has_leftovers: _, ...intent } = intentOf(realization);
     const { block, range_of, tag_names } = realization;
     const { subnet: resource_id, ...place } = id;
@@ -97,9 +134,33 @@ export class RealizationFollower {
     );
     const isWaiting = networkStatusOf(network.settings) === 'reserved' && !renumberings.partners.has(block);
     return {
-      events: isWaiting ? decideUpdateNetwork(pool, network, { status: 'active' }, origin) : [],
+      events: this.#match(network, realization, gateway, isWaiting ? { status: 'active' } : {}, origin),
       also: [{ type: 'realization_set', ...intent, phase: 'realized', ...origin }, ...unlink(replaced, origin), link],
     };
+  }
+
+  /** Gives a network the settings of its subnet, which a network that was in service during the creation does not have yet. */
+  #match(
+    network: Network,
+    realization: StoredRealization,
+    gateway: string | undefined,
+    spec: NetworkSpec,
+    origin: Origin,
+  ): PoolEvent[] {
+    const updateWith = (router: string | undefined) =>
+      decideUpdateNetwork(
+        this.#options.pool,
+        network,
+        { ...subnetSettingsOf(network, realization, router), ...spec },
+        origin,
+      );
+    try {
+      return updateWith(gateway);
+    } catch (error) {
+      // The gateway's address has been allocated during the creation. It is excluded instead, and the next sync reports the conflict.
+      if (!(error instanceof PoolError)) throw error;
+      return updateWith(undefined);
+    }
   }
 
   /**

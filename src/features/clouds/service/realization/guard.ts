@@ -90,7 +90,7 @@ export class RealizationGuard {
 
   #judgeUpdate(realization: StoredRealization, network: Network, event: NetworkUpdated): Refusal | undefined {
     const { id, settings, cidrText } = network;
-    if (!event.drain && realization.phase !== 'realized') {
+    if (settings.drain && !event.drain && realization.phase !== 'realized') {
       const remedy =
         realization.phase === 'creating' && isRealizationUnderWay(realization)
           ? `it becomes active when the proposal ${realization.proposed_in} is done`

@@ -1,6 +1,7 @@
 import type { ProviderProposal } from '../../drift/proposals/proposal.ts';
 import { subnetOf } from '../../drift/realizations/realization.ts';
 import { subnetKey } from '../../drift/realizations/table.ts';
+import { findAllocated } from './decide-creation.ts';
 import { type RealizationOptions, SELF } from './options.ts';
 
 /** Returns the reason why the plan no longer needs a proposal, or undefined if the proposal may start. */
@@ -16,7 +17,9 @@ export function findVeto(
   if (block !== undefined && !network) return `The network ${block} is deleted`;
   if (network && network.cidrText !== cidr) return `The network ${network.id} no longer has ${cidr}`;
 
-  const owner = realizations.byProposal.get(proposal)?.block;
+  const { block: owner, reserved = [] } = realizations.byProposal.get(proposal) ?? {};
+  const taken = action.kind === 'create_subnet' ? findAllocated(network, reserved) : undefined;
+  if (taken !== undefined) return `${action.provider} reserves ${taken} for itself, but that address is now allocated`;
   if (action.kind !== 'delete_subnet' && action.kind !== 'remove_range') return undefined;
   if (network && network.count > 0) return `The network ${network.id} has allocations again`;
 

@@ -129,7 +129,7 @@ describe('a network that is realized', () => {
     await refused(lab.patch('/networks/web', REALIZE), 'network_in_use', /reserves 10.0.1.3/);
     await lab.ok(lab.post(`/allocations/${id}/release`));
     const dry = await lab.update('web', { realize: true, provider: 'lab', name: 'shop' });
-    assert.deepEqual([dry.name, dry.status, (await lab.show('web')).status], ['shop', 'reserved', 'active']);
+    assert.deepEqual([dry.name, dry.status, (await lab.show('web')).status], ['shop', 'active', 'active']);
     await lab.update('web', { ...REALIZE, name: 'shop' });
     await lab.settle();
     assert.deepEqual([lab.subnets().map(({ name }) => name), (await lab.show('shop')).status], [['shop'], 'active']);

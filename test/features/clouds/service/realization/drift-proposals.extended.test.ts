@@ -20,7 +20,84 @@ async function startUnmanaged() {
   return lab;
 }
 
+/** With the active network web, which has a VM but no subnet. The provider reserves .1 to .3, and proposals need an approval. */
+async function startMissing() {
+  const reservedIn = () => ({ gateway: '10.0.1.1', reserved: ['10.0.1.2', '10.0.1.3'] });
+  const lab = await startLab({ writer: () => ({ reservedIn }) });
+  await lab.add(CIDR, { name: 'web', ...LAB });
+  await lab.give({ network_id: 'web', vm_id: 'old', ip: '10.0.1.9' });
+  await lab.sync();
+  await lab.require('one');
+  const propose = async () => (await lab.propose({ action: 'create_subnet', dry_run: false })).results[0]?.proposal;
+  return { lab, propose };
+}
+
 describe('a proposal from drift', () => {
+  for (const status of ['rejected', 'withdrawn', 'expired'] as const) {
+    it(`a proposal to create the subnet of an active network changes nothing, also if it ends as "${status}"`, async () => {
+      const { lab, propose } = await startMissing();
+      const shown = async () => ({ ...(await lab.show('web')), updated_at: undefined });
+      const before = await shown();
+      const drifts = await lab.drifts();
+
+      const proposal = await propose();
+      assert.deepEqual({ ...(await shown()), realization: undefined }, { ...before, realization: undefined });
+      assert.deepEqual(await lab.lines(), [`missing ${CIDR}`]);
+
+      await lab.end(proposal, status, 'not now');
+      await lab.settle();
+      assert.deepEqual([await shown(), await lab.drifts()], [before, drifts]);
+      await lab.give({ network_id: 'web', vm_id: 'new' });
+    });
+  }
+
+  it("an active network serves VMs and can be edited while its subnet is proposed, and gets the provider's settings with the subnet", async () => {
+    const { lab, propose } = await startMissing();
+    const proposal = await propose();
+    await lab.give({ network_id: 'web', vm_id: 'new', ip: '10.0.1.10' });
+    await lab.update('web', { description: 'the shop' });
+
+    await lab.approve(proposal);
+    await lab.settle();
+    const { status, gateway, realization } = await lab.show('web');
+    assert.deepEqual([status, gateway, realization?.state], ['active', '10.0.1.1', 'realized']);
+    assert.equal((await lab.give({ network_id: 'web', vm_id: 'next' })).ip, '10.0.1.4');
+  });
+
+  it('a proposal to create a subnet is withdrawn if a VM has since got an address that the provider reserves', async () => {
+    const { lab, propose } = await startMissing();
+    const proposal = await propose();
+    await lab.give({ network_id: 'web', vm_id: 'new', ip: '10.0.1.2' });
+    await lab.approve(proposal);
+    await lab.settle();
+    assert.deepEqual([[...lab.proposalTable.all.values()].map(proposalStatusOf), lab.calls()], [['withdrawn'], []]);
+  });
+
+  it("a network's subnet is linked even if a VM has got the gateway's address during the creation", async () => {
+    const { lab, propose } = await startMissing();
+    await lab.approve(await propose());
+    for (let round = 0; lab.proposalTable.open.size > 0; round++) {
+      assert.ok(round < 20, 'the proposal does not end');
+      await lab.execute();
+      lab.pass(30_000);
+    }
+    await lab.give({ network_id: 'web', vm_id: 'new', ip: '10.0.1.1' });
+    await lab.settle();
+    const { gateway, realization } = await lab.show('web');
+    assert.deepEqual([gateway, realization?.state], [null, 'realized']);
+  });
+
+  it('a network that release 1.2.0 has left reserved after a rejected proposal can be made active again', async () => {
+    const { lab, propose } = await startMissing();
+    const proposal = await propose();
+    await lab.update('web', { status: 'reserved' });
+    await lab.end(proposal, 'rejected', 'no');
+    await lab.settle();
+    await lab.update('web', { status: 'active' });
+    await lab.give({ network_id: 'web', vm_id: 'new' });
+    assert.deepEqual(await lab.lines(), [`missing ${CIDR}`]);
+  });
+
   it('a proposal to fix drift recreates a deleted cloud subnet with its former name, VPC, and zone', async () => {
     const lab = await startLab();
     lab.fake.put(LAB, THEIRS);

@@ -99,8 +99,11 @@ export async function startLab({ writer, before, ...options }: LabOptions = {}) 
     require: (approvals: 'none' | 'one') => commit({ type: 'policy_set', name: 'all', approvals, ...ORIGIN }),
     approve: (proposal: string | null | undefined) =>
       commit({ type: 'proposal_approved', proposal: proposal ?? '', person: 'ada', ...ORIGIN }),
-    end: (proposal: string | null | undefined, status: 'rejected' | 'expired' | 'half_done', reason: string) =>
-      commit({ type: 'proposal_ended', proposal: proposal ?? '', status, reason, ...ORIGIN }),
+    end: (
+      proposal: string | null | undefined,
+      status: 'rejected' | 'withdrawn' | 'expired' | 'half_done',
+      reason: string,
+    ) => commit({ type: 'proposal_ended', proposal: proposal ?? '', status, reason, ...ORIGIN }),
     commit,
     /** Lets time pass until no approved proposal is left, and the networks have followed. */
     settle: async () => {
