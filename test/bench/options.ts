@@ -51,6 +51,8 @@ export interface Options {
   readonly kills: number;
   /** Parent of the temporary data folder; its disk is measured. */
   readonly folder: string;
+  /** Where `commands` keeps its generated sites for later runs. */
+  readonly sites: string | undefined;
   /** Where results and tables are written. */
   readonly out: string | undefined;
   readonly quick: boolean;
@@ -68,6 +70,7 @@ export const USAGE = `npm run bench -- [SUITE…] [flags]
   soak       exits with 1 if a server grows in 500 days and a million VMs, or an agent in 20,000 VMs; the agent needs root
   bulk       many allocations in one request
   growth     an export, a dry run, a host's report, and a page of VMs, whose costs must not grow with the site
+  commands   the CPU time and memory of the main commands and their server, with 10,000 and 100,000 VMs; Linux only
   discovery  a sync of 200,000 subnets, allocations meanwhile, and their diff with the plan
   cluster    three nodes: rates, one hot network, loss of the leader, a start with many allocations
   postgres   three nodes on PostgreSQL, beside it alone, and how many statements they send
@@ -98,7 +101,7 @@ Without a name: ${USUAL.join(', ')}.
   --metrics               http also measures a server that counts nothing
   --events                http also measures a server with ten event streams and a webhook
   --callers 1,8,64,256    of cluster and postgres, at each node
-  --allocations 100000    that restart and churn find, and that memory and fleet add. If given, it also replaces the
+  --allocations 100000    that restart, churn, and commands find, and that memory and fleet add. If given, it also replaces the
                           200,000 and 1,000,000 with which cluster and postgres measure a start
   --hosts 1000            of fleet
   --guests 1000           of proxmox and filter, and in the storm of boot (500), whose network has 40 times as many
@@ -106,13 +109,15 @@ Without a name: ${USUAL.join(', ')}.
   --only 'GET|split'      a regular expression: the rows that isolation measures; its other tables are 'empty' and 'sizes'.
                           The tables of fleet are 'connect', 'rush', and 'steady'. The parts of footprint are 'idle', 'list',
                           'peak', and 'koa', each with the version of Node.js, as in 'idle on 24'.
+                          The rows of commands are named after the commands, as in 'why|backup'.
                           The parts of soak are 'server' and 'agent'.
                           The cases of growth are 'export', 'import', 'hosts', and 'vms'.
                           The parts of history are 'journal', 'etcd', 'PostgreSQL', and 'disk'.
                           The parts of peers are 'calls', with one process for each call, and 'connections'
   --minutes 60            of churn
   --kills 5               of the leader
-  --against DIR           another built checkout, which compare, instructions, guard, cluster, postgres, hook, and fleet measure too
+  --against DIR           another built checkout, which compare, instructions, guard, commands, cluster, postgres, hook, and fleet measure too
+  --sites DIR             keeps the sites that commands generates, and uses them again in later runs
   --folder DIR            where the journal is written: choose the disk that is to be measured (default: the system's
                           temporary folder)
   --out DIR               writes SUITE.json and SUITE.md there
@@ -150,6 +155,7 @@ export function parseOptions(argv: readonly string[]): Options | undefined {
       minutes: { type: 'string' },
       against: { type: 'string' },
       folder: { type: 'string' },
+      sites: { type: 'string' },
       out: { type: 'string' },
       quick: { type: 'boolean', default: false },
       markdown: { type: 'boolean', default: false },
@@ -187,6 +193,7 @@ export function parseOptions(argv: readonly string[]): Options | undefined {
     guests: values.guests === undefined ? undefined : whole('guests', values.guests, MAX_GUESTS),
     kills: whole('kills', values.kills ?? (quick ? '1' : '5')),
     folder: values.folder ?? tmpdir(),
+    sites: values.sites,
     out: values.out,
     quick,
     format: values.json ? 'json' : values.markdown ? 'markdown' : 'text',

@@ -24,6 +24,8 @@ export interface OwnServer extends BenchServer {
   longestHold(): Promise<number>;
   /** Sends a message to its `probe`, and returns the answer. */
   ask(question: string): Promise<number>;
+  /** Stops it cleanly, and keeps its data. */
+  end(): Promise<void>;
   /** Ends it at once, and keeps its data. */
   kill(): Promise<void>;
 }
@@ -131,7 +133,16 @@ export class Servers {
       const [answer] = (await response) as [number];
       return answer;
     };
-    return { pid: child.pid ?? 0, url, startMs, longestHold: () => ask('hold'), ask, stop, kill };
+    return {
+      pid: child.pid ?? 0,
+      url,
+      startMs,
+      longestHold: () => ask('hold'),
+      ask,
+      stop,
+      end: () => end(child),
+      kill,
+    };
   }
 
   /** An empty folder on the disk that is measured. */

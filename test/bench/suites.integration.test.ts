@@ -230,6 +230,13 @@ describe('bench', { concurrency: 2 }, () => {
     assert.equal(report.match(/^\| .* ÷ .* \| +[\d,.]+ \(.*\) \| +[\d,.]+ \(.*\) \| +[\d.]+ \|$/gm)?.length, 8, report);
   });
 
+  it('the benchmark measures commands on sites of two sizes', async () => {
+    const size = ['--quick', '--allocations', '200', '--only', 'why|delete'];
+    const { code, stdout, stderr } = await bench('commands', ...size, '--markdown');
+    assert.equal(code, 0, stderr);
+    assertTable(stdout, { heading: 'CPU seconds of a command', rows: ['why NAME', 'vm delete ID'], columns: 9 });
+  });
+
   it('the history benchmark measures the CPU time of searching the address history, and the growth of the data folder', async () => {
     const size = ['--quick', '--allocations', '500', '--only', 'journal|disk'];
     const { code, stdout, stderr } = await bench('history', ...size, '--markdown');

@@ -12,6 +12,7 @@ const SUITES = {
   bulk: async () => (await import('./bulk/suite.ts')).bulk,
   import: async () => (await import('./import/suite.ts')).importSuite,
   growth: async () => (await import('./growth/suite.ts')).growth,
+  commands: async () => (await import('./commands/suite.ts')).commands,
   discovery: async () => (await import('./discovery/suite.ts')).discovery,
   cluster: async () => (await import('./cluster/suite.ts')).cluster,
   postgres: async () => (await import('./postgres/suite.ts')).postgres,
