@@ -44,7 +44,7 @@ export default defineConfig({
         detailedView: true,
         // Rank the guides above the generated reference and the notes about versions.
         miniSearch: {
-          searchOptions: { boostDocument: (id: string) => (/\/(api\/|cli[./]|upgrade[.-])/.test(id) ? 0.5 : 1) },
+          searchOptions: { boostDocument: (id: string) => (/\/(api\/|cli[./]|upgrade\.)/.test(id) ? 0.5 : 1) },
         },
       },
     },
