@@ -33,7 +33,7 @@ interface FilterSetup {
 }
 
 /**
- * Chooses the filter mode of a segment's binding. For `off`, the field is omitted, because earlier agents refuse the setting.
+ * Chooses the filter mode of a segment's binding. An omitted field means `off`.
  *
  * @throws PoolError if the mode that `--filter` asks for cannot work here, or could cut off running guests
  */

@@ -113,7 +113,7 @@ export class InstallationReducer {
    */
   export({ isPartial = false }: { readonly isPartial?: boolean }): Readonly<Record<string, Iterable<object>>> {
     const accounts = isPartial ? [] : [...this.installation.accounts.values()];
-    if (accounts.length === 0) return {}; // earlier releases do not know this section
+    if (accounts.length === 0) return {};
     return { accounts: accounts.sort((a, b) => (a.account < b.account ? -1 : 1)).map(accountRecord) };
   }
 

@@ -88,7 +88,7 @@ export class Proxmox implements SetupHypervisor {
     const vlan = (await switchVlanOf(this.#programs, links, bridge)) ?? vlanOf(links, bridge);
     const servable = links.map((link) => (vlan && link.name === bridge ? { ...link, isBridge: true } : link));
     const segment = bridgeSegment(bridge, input, { links: servable, routes, networks });
-    // Omit `vlan` if the bridge's name implies it, so that earlier releases, which do not know the field, can still read the record.
+    // Omit `vlan` if the bridge's name implies it, because the agent matches a NIC by that name only in a binding without `vlan`.
     return vlan && !isDeepStrictEqual(vlan, vlanInName(bridge)) ? { ...segment, vlan } : segment;
   }
 

@@ -1,5 +1,4 @@
 import type { Owner } from '../events/events.ts';
-import { bisect } from '../../../base/collections/bisect.ts';
 import { clipSpans, type Span, subtractSpans } from '../../../base/collections/span.ts';
 import { hostsNamedIn, type ReservationKind } from './reservation-kind.ts';
 
@@ -72,24 +71,6 @@ export function reservedSpansOf(reservations: Iterable<Reservation>): ReservedSp
     for (const { first, last } of subtractSpans([reservation], inside)) spans.push({ first, last, reservation });
   }
   return spans.sort(byFirst);
-}
-
-/**
- * Omits each reservation of a host's own address if another reservation also covers that address. If only hosts have reserved it, the
- * reservation that expires last is kept. The result does not depend on the input order.
- */
-export function withoutCoveredHosts(all: readonly Reservation[]): Reservation[] {
-  const endOf = ({ expires_at = Number.MAX_SAFE_INTEGER }: Reservation) => expires_at;
-  const outranks = (a: Reservation, b: Reservation) =>
-    a.kind !== 'host' || endOf(a) > endOf(b) || (endOf(a) === endOf(b) && a.id < b.id);
-  const hosts = all.filter(({ kind }) => kind === 'host').sort(byFirst);
-  const covered = new Set<Reservation>();
-  for (const other of all) {
-    const from = bisect(hosts, ({ first }) => first >= other.first);
-    const until = bisect(hosts, ({ first }) => first > other.last);
-    for (const host of hosts.slice(from, until)) if (outranks(other, host)) covered.add(host);
-  }
-  return all.filter((each) => !covered.has(each));
 }
 
 function byAddressAndAge(a: Reservation, b: Reservation): number {

@@ -7,7 +7,6 @@ import type { EventNetwork, IpAllocated, IpCooling, NetworkAdded, Owner, Reserva
 import { type AddressSpace } from '../address-space.ts';
 import type { Network } from '../network/network.ts';
 import { networkSettingsOf } from '../network/network-settings.ts';
-import { withoutCoveredHosts } from '../reservation/reservation.ts';
 import { addressSpaceOf, allocationEventsOf, coolingEventsOf, networkAdded, reservationEventsOf } from './snapshot.ts';
 
 /** What an export includes; see {@link ../../store/reducers.ts}. */
@@ -45,7 +44,7 @@ export function exportOf(pool: AddressSpace, { now, includes, only }: PoolExport
       for (const deletion of deleted) yield deletedRecord(deletion, now);
     })(),
     reservations: records(
-      view((network) => (network.reservations.size > 0 ? exportedReservationsOf(network) : undefined)),
+      view((network) => (network.reservations.size > 0 ? reservationEventsOf(capture(network)) : undefined)),
       reservationRecord,
     ),
     allocations: records(
@@ -109,10 +108,7 @@ function networkRecord(event: NetworkAdded): object {
   });
 }
 
-/**
- * Exports a container. The record includes `excluded` and `strategy`, which only networks need, so that an import into an earlier release
- * complains about the unknown field `kind` instead of about missing fields.
- */
+/** Exports a container. It shares its schema with networks, which requires `excluded` and `strategy`. */
 function containerRecord({
   id,
   vrfField,
@@ -132,7 +128,7 @@ function deletedRecord({ at, kept: { since = at, until, events } }: Deletion, no
   const networks = [...state.networks];
   const containers = [...state.tree.containers];
   const [record] = [...containers.map(containerRecord), ...networks.map((each) => networkRecord(networkAdded(each)))];
-  const reservations = networks.flatMap((network) => [...exportedReservationsOf(network)]);
+  const reservations = networks.flatMap((network) => [...reservationEventsOf(capture(network))]);
   const current = reservations.filter(({ expires_at = Number.POSITIVE_INFINITY }) => expires_at > now);
   return defined({
     ...record,
@@ -140,15 +136,6 @@ function deletedRecord({ at, kept: { since = at, until, events } }: Deletion, no
     kept_until: timeText(until),
     reservations: current.length === 0 ? undefined : current.map(reservationRecord),
   });
-}
-
-/**
- * Omits the reservations of host addresses that overlap another reservation. Earlier releases refuse overlapping reservations, and each
- * agent reports its host's addresses again anyway.
- */
-function exportedReservationsOf(network: Network): Iterable<ReservationAdded> {
-  const captured = capture(network);
-  return reservationEventsOf({ ...captured, reservations: withoutCoveredHosts(captured.reservations) });
 }
 
 function reservationRecord(event: ReservationAdded): object {

@@ -160,19 +160,15 @@ describe("a host's own address", () => {
     assert.equal(await allocate('web'), '10.9.0.3');
   });
 
-  it("the reservation of a host's address is exported unless it overlaps another reservation", async (t) => {
-    const { admin, hv1, register } = await setUp(t);
+  it("an export and import keeps the reservation of a host's address, even if it overlaps another reservation", async (t) => {
+    const { admin, hv1, register, reserved } = await setUp(t);
     await hv1.report({ addresses: ['10.9.0.2', '10.9.0.5'] });
     await (await register(2)).report({ addresses: ['10.9.0.5'] });
     await admin.networks.reserve('lan', { range: '10.9.0.2-10.9.0.3', reason: 'switches' });
-    const exported = JSON.parse(await text(admin.export())) as { reservations: { range: string }[] };
-    assert.deepEqual(
-      exported.reservations.map(({ range }) => range),
-      ['10.9.0.2-10.9.0.3', '10.9.0.5'],
-    );
     const other = await setUp(t);
-    await other.admin.import(exported);
-    assert.deepEqual(await other.reserved(), ['10.9.0.2-10.9.0.3', '10.9.0.5']);
+    await other.admin.import(JSON.parse(await text(admin.export())));
+    assert.equal((await reserved()).length, 4);
+    assert.deepEqual((await other.reserved()).sort(), (await reserved()).sort());
   });
 
   it('when a hypervisor stops reporting one of its own addresses, the reservation is set to expire, unless the report lists no addresses at all', async (t) => {
