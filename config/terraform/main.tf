@@ -25,7 +25,7 @@ locals {
   # What determines the addresses of each NIC.
   placements = [for nic in var.nics : { name = nic.name, networks = nic.networks, mac = nic.mac, ips = nic.ips, pool = nic.pool }]
 
-  # The other inputs are sent only if they are set, so that the module also works with a server that does not know them.
+  # The other inputs are sent only if they are set.
   declaration = merge(
     { for key, value in { aliases = var.aliases, ptr = var.ptr } : key => value if value != null },
     {

@@ -18,7 +18,7 @@ export const HOST_LIST_OPERATIONS = {
       errors: [400, 404, 409, 413, 415, ...CHANGE],
     },
   },
-  // An offer has its own route, because an earlier server would take it for a list, and release the VMs that it lacks.
+  // An offer has its own route, so that no mistake in its body can turn it into a list, which releases the VMs that it lacks.
   '/api/v1/reconcile/offer': {
     post: {
       summary: 'Bring back lost allocations from saved responses, and change nothing else',

@@ -63,7 +63,7 @@ export const tenantSet: Command = {
     });
     const cleared = input.on('only') && { vrfs: [], networks: [], addresses: null, prefixes: null, requests: null };
     const service = await client();
-    // An older service would clear the omitted fields.
+    // A service of 1.2.0 would clear the omitted fields.
     const known = (await isOlderService(service)) ? await service.tokens.tenants() : [];
     const kept = known.find(({ name }) => name === request.name);
     const tenant = await service.tokens.setTenant({ ...kept, ...cleared, ...request });

@@ -31,7 +31,7 @@ export function connectToLogin(login: SavedLogin, options: Options): { client: C
   return { client, close };
 }
 
-/** Saves the nodes that a server names. A failure is ignored: the service may be too old, or the user's folder read-only. */
+/** Saves the nodes that a server names. A failure is ignored: the server may be unreachable, or the user's folder read-only. */
 export async function learnNodes(login: SavedLogin, { server, token, fetch }: Options): Promise<void> {
   try {
     const answer = await new Client({ server, token, fetch, timeout: LEARN_MS }).cluster.nodes(server);

@@ -6,7 +6,7 @@ import type { Color, ListLayout, OutputColumn } from '../output/table.ts';
 
 const COLORS = { full: 'red', nearly_full: 'yellow' } as const;
 
-/** A high percentage without a shortage has no color: `status` does not warn about it, or the service is too old to tell. */
+/** A high percentage without a shortage has no color, because `status` does not warn about it. */
 function colorOf(shortage: NetworkStats['shortage'], percent: number): Color | undefined {
   if (shortage) return COLORS[shortage];
   return percent < NEARLY_FULL ? 'green' : undefined;

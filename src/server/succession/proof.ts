@@ -32,7 +32,7 @@ export interface SuccessionStatement extends Succession {
 /** The answer of a server with a certificate from the CA. */
 export interface ProofAnswer {
   readonly url: string;
-  /** Undefined unless the server has proved that it has the CA's key. Earlier releases send no proof. */
+  /** Undefined unless the server has proved that it has the CA's key. */
   readonly statement: SuccessionStatement | undefined;
 }
 

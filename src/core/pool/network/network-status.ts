@@ -7,10 +7,7 @@ export const NETWORK_STATUSES = ['planned', 'active', 'reserved', 'blocked', 'de
  */
 export type NetworkStatus = (typeof NETWORK_STATUSES)[number];
 
-/**
- * A status as it is stored in settings and events. Earlier releases ignore `status`, but they understand `drain`, which stops them from
- * allocating.
- */
+/** A status as it is stored in settings and events. 1.2.0 reads and writes this form too, so only a new format could change it. */
 export interface Lifecycle {
   /** Set for every status except `active`. */
   readonly drain?: true;
@@ -18,7 +15,7 @@ export interface Lifecycle {
   readonly status?: Exclude<NetworkStatus, 'active' | 'deprecated'>;
 }
 
-/** A requested status. Older clients send `drain` instead of `status`. If both are undefined, the status stays unchanged. */
+/** A requested status. The flag `--drain` sends `drain` instead of `status`. If both are undefined, the status stays unchanged. */
 export interface LifecycleSpec {
   readonly status?: NetworkStatus | undefined;
   readonly drain?: boolean | undefined;

@@ -1,5 +1,5 @@
 // The kind of a reservation is normally inferred from its `reason`. A stored or exported reservation has a `kind` field only if that
-// inference would be wrong, so that older nodes and importers can read all the others. Only this file interprets a reason, and its texts
+// inference would be wrong, as in the data of 1.2.0. Only this file interprets a reason, and its texts
 // must never change.
 import { parseRange } from '../../../base/net/range.ts';
 import { DAY_SECONDS } from '../../../base/time-units.ts';
@@ -91,7 +91,7 @@ export function setupRequestFor(ip: string, source: string, mac = 'an unknown cl
 }
 
 /**
- * Whether a request came from `ippool setup`. Setup cannot send a kind, because older services refuse unknown fields, so the whole
+ * Whether a request came from `ippool setup`. A request has no field for the kind, so the whole
  * request is compared with the one that setup would send. Only the length of `ttl` may differ, because libvirt's leases end on time.
  */
 export function isFromSetup(request: Readonly<{ range?: string; reason?: string; ttl?: number }>): boolean {

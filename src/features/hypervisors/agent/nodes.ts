@@ -88,7 +88,7 @@ export class AgentNodes {
     }
   }
 
-  /** Asks the node in use for the nodes. If it does not answer, or is too old to know the request, the list stays as it is. */
+  /** Asks the node in use for the nodes. If it does not answer, the list stays as it is. */
   async refresh(): Promise<void> {
     const known = this.#known;
     const used = this.failover.server;

@@ -46,7 +46,7 @@ export interface SavedNetworks {
   readonly networks: Readonly<Record<string, readonly ServedNetwork[]>>;
   /** DNS names by VRF and address. */
   readonly names: readonly (readonly [key: string, name: string])[];
-  /** The addresses that have aliases. They are stored separately from `names`, so that earlier agents can read the file. */
+  /** The addresses that have aliases. */
   readonly aliased?: readonly NamedAddress[];
 }
 

@@ -93,7 +93,7 @@ async function wasLinked({ history }: HostOptions, { id }: ReportedDomain, match
 }
 
 /**
- * Finds the domain's allocations that were made with a host's token. Hooks and earlier releases store no epoch, so their VMs look like VMs
+ * Finds the domain's allocations that were made with a host's token. The generic hook stores no epoch, so its VMs look like VMs
  * that a user entered. Such an allocation is recognized by the actor in its history, because a host's token has the name of its host.
  */
 async function madeByHosts(

@@ -16,7 +16,7 @@ export interface WrongLease extends OtherLease {
   readonly mac: string;
   /** The cause and the remedy. */
   readonly text: string;
-  /** The command with which `text` ends. Older clients read only `text`, so it must stay there too. */
+  /** The command with which `text` ends, for a caller that shows it on its own. */
   readonly command?: string;
 }
 

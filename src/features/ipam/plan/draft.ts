@@ -29,7 +29,7 @@ export interface DraftBlock {
   readonly ref: string;
   /** The ref of the block's parent container, if the plan adds that container too. */
   readonly parent?: string | undefined;
-  /** Set instead of `parent` if the parent container already exists. Earlier releases of ippool refuse to apply such a plan. */
+  /** Set instead of `parent` if the parent container already exists. */
   readonly within?: { readonly ref: string; readonly id: string };
   readonly priority?: number | undefined;
   readonly added: Addition;

@@ -20,8 +20,7 @@ export function isAddressTag(tag: string): boolean {
 }
 
 /**
- * Whether a node's agent writes tags. The setting is an empty file in /etc/pve, so that a node that joins can read it, and an agent of an
- * earlier release ignores it.
+ * Whether a node's agent writes tags. The setting is an empty file in /etc/pve, so that a node that joins can read it.
  */
 export async function writesTags({ shared }: ProxmoxFiles, node: string): Promise<boolean> {
   return (await shared.read(node, 'setting', 'tags')) !== undefined;

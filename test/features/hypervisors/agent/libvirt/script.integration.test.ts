@@ -136,12 +136,6 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
     }
   });
 
-  it('the libvirt hook lets a saved guest resume if the agent is too old to support the restore call', async () => {
-    await serve(() => 'text', ['prepare']);
-    for (const xml of [BOUND, UNBOUND]) assert.deepEqual(await call('restore', xml), SILENT);
-    assert.equal((await call('migrate', BOUND)).code, 1);
-  });
-
   it("if the agent rejects a VM start, the libvirt hook fails with the agent's message, even if hook.conf does not list the VM's network", async () => {
     await serve(() => {
       throw new Error('lan is full: 100%s');
@@ -319,7 +313,7 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
       assert.equal((await call('prepare', BOUND)).stdout, 'false');
     });
 
-    it('after ippool force, the libvirt hook allows a VM start even if an agent of an older release refuses it', async () => {
+    it('after ippool force, the libvirt hook allows a VM start even if the agent refuses it', async () => {
       await serve((body) => (body === BOUND ? Promise.reject(new Error('No service')) : 'ok'), ['force', 'prepare']);
       assert.equal((await force()).stdout, 'ok');
       assert.equal(await codeOf('prepare'), 0);
