@@ -38,6 +38,7 @@ import {
 import { SharedNames } from './shared-names.ts';
 import { reportedLinks } from './reported.ts';
 import { Silences } from './silences.ts';
+import { splitNicLink } from './split-nics.ts';
 import { strayGuestLink } from './stray-guest.ts';
 import { subjectsOf, type WhySubject } from './subject.ts';
 
@@ -126,6 +127,8 @@ export class Chains {
     const all = [...(await this.#followAll(subjects)), ...reported, ...filtered];
     if (subjects[0] && all[0]) all[0] = await withNamesake(this.#options.vmDirectory, subjects[0], all[0]);
     if (configuration) all.push({ allocation: configuration });
+    const split = splitNicLink(this.#options.realms, allocations);
+    if (split) all.push({ mac: split });
     const isRunning = all.some(({ start }) => start?.status === 'ok');
     if (!isRunning) all.push(...leakLinks(subjects.slice(0, MAX_ADDRESSES)));
 

@@ -25,6 +25,7 @@ const RATINGS = {
   unserved_guest: ['guest_problem', 'error'],
   // An agent says nothing about the guests of a network that it no longer serves, so this one may be running or stopped.
   no_longer_bound: ['guest_problem', 'warning'],
+  split_nic: ['guest_problem', 'warning'],
   stopped_copy: ['guest_problem', 'note'],
   // This stands for the drift at the guest's address, so it has that drift's code.
   stray_guest: ['critical_drift', 'error'],

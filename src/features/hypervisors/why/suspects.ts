@@ -19,6 +19,7 @@ import { wordsOf } from './name.ts';
 import type { ChainsOptions } from './options.ts';
 import { REFUSAL_MS } from './refusals.ts';
 import type { Silences } from './silences.ts';
+import { findSplitNic } from './split-nics.ts';
 
 /** This many VMs stand for a larger group, such as the VMs of a network whose dnsmasq has failed. */
 const FEW = 20;
@@ -52,6 +53,7 @@ export class Suspects {
     for (const host of living) yield* this.#refusedOn(host);
     for (const host of living) yield* this.#guestsOf(host, 'misnamed');
     for (const host of living) for (const place of silences.on(host).slice(0, FEW)) yield this.#ownerOf(place);
+    yield* this.#withSplitNic();
     let room = FEW;
     for (const host of living) {
       for (const suspect of this.#guestsOf(host, 'silent')) {
@@ -166,6 +168,22 @@ export class Suspects {
       // A VM that a user has entered under another ID is known only by the MAC of the refused domain.
       for (const network of boundNetworksOf(visibility, this.#scope, host)) {
         for (const allocation of macs.flatMap((mac) => network.byMac(mac))) yield this.#vmOf({ network, allocation });
+      }
+    }
+  }
+
+  /** No index has these VMs, so a large site is searched only in part. Most NICs with several addresses have an IPv6 address. */
+  *#withSplitNic(): Found {
+    const { visibility, finder, realms } = this.#options;
+    let unread = MAX_READ;
+    let room = FEW;
+    for (const network of visibility.ordered(this.#scope).filter(({ cidr }) => cidr.family === 6)) {
+      for (const { vm_id: vmId, attributes } of network.allocations()) {
+        const all =
+          vmId === '' || attributes.mac === undefined ? [] : finder.visible(this.#scope, { vmId, vrf: network.vrf });
+        const isSplit = findSplitNic(realms, all) !== undefined;
+        yield isSplit ? { vmId, vrf: network.vrf } : undefined;
+        if (--unread === 0 || (isSplit && --room === 0)) return;
       }
     }
   }
