@@ -335,7 +335,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     atOnce,
     heapLimit,
   });
-  const networks = new Networks(core);
+  const networks = new Networks({ ...core, growth });
   const containers = new Containers(core);
   const deleted = new DeletedNetworks(core);
   const events = new Events(core);

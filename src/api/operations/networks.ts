@@ -21,7 +21,7 @@ import {
   SEARCH_QUERY,
   VRF_QUERY,
 } from './operation.ts';
-import { FLAG, integer, NAME, oneOf, path, query, TEXT, VRF } from './parameter.ts';
+import { FLAG, header, integer, NAME, oneOf, path, query, TEXT, VRF } from './parameter.ts';
 
 export const NETWORK_PATH = path('network', 'the id, name, or CIDR (with %2F) of the network', TEXT);
 
@@ -74,7 +74,7 @@ export const NETWORK_OPERATIONS = {
       summary: 'Add a network, or a container for networks',
       permission: 'operate',
       rateClass: 'network',
-      parameters: [ACTOR],
+      parameters: [header('Idempotency-Key', 'a repeated request with the same key returns the same network'), ACTOR],
       body: NetworkRequest,
       responses: { 200: Network, 201: Network },
       hasETag: true,

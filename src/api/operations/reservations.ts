@@ -1,9 +1,10 @@
 import { Reservation, ReservationList, ReservationRequest } from '../schemas/reservations.ts';
 import { NETWORK_PATH } from './networks.ts';
 import { ACTOR, CHANGE, IF_MATCH, type Operations, PLACEMENT_PARAMETERS, VRF_QUERY } from './operation.ts';
-import { path, TEXT } from './parameter.ts';
+import { header, path, TEXT } from './parameter.ts';
 
 const reservation = path('reservation', 'the id of the reservation', TEXT);
+const key = header('Idempotency-Key', 'a repeated request with the same key returns the same reservation');
 
 /** Reservations of addresses in a network. */
 export const RESERVATION_OPERATIONS = {
@@ -21,7 +22,7 @@ export const RESERVATION_OPERATIONS = {
       summary: 'Reserve addresses, optionally for one owner',
       permission: 'operate',
       rateClass: 'reserve',
-      parameters: [NETWORK_PATH, VRF_QUERY, ACTOR],
+      parameters: [NETWORK_PATH, VRF_QUERY, key, ACTOR],
       body: ReservationRequest,
       responses: { 201: Reservation },
       hasETag: true,

@@ -31,6 +31,8 @@ export type { Reservation };
 export interface NewReservation extends ReservationSpec {
   /** The lifetime in seconds from now, as an alternative to `expires_at`. */
   readonly ttl?: number | undefined;
+  /** Derived from an idempotency key. If a reservation has this ID, the request is a repetition, and returns it. */
+  readonly id?: string | undefined;
 }
 
 /** A reservation with its network. */
@@ -95,16 +97,19 @@ export class Reservations {
   }
 
   /** Reserves addresses. @throws PoolError as {@link decideReserve} and {@link forOlderNodes} */
-  add(scope: Scope, text: string, { ttl, ...spec }: NewReservation, vrf?: string): Promise<LocatedReservation> {
-    const id = newId('res', this.#random);
+  add(scope: Scope, text: string, request: NewReservation, vrf?: string): Promise<LocatedReservation> {
+    const { ttl, id = newId('res', this.#random), ...spec } = request;
     return this.#transactions.commitExclusive(scope, this.#idOf(scope, text, vrf), (origin) => {
+      const network = this.#visibility.resolveNetwork(scope, text, vrf);
+      const added = findReserved(network, id, spec);
+      if (added) return { events: [], result: { network, reservation: added } };
+
       const expires_at = ttl === undefined ? spec.expires_at : origin.at + ttl * 1000;
       if (expires_at !== undefined && expires_at <= origin.at) {
         throw new PoolError('invalid_request', 'expires_at is invalid: it must be in the future', {
           field: 'expires_at',
         });
       }
-      const network = this.#visibility.resolveNetwork(scope, text, vrf);
       const [decided] = decideReserve(network, id, { ...spec, expires_at }, origin);
       const event = supports(this.#store, 'kinds') ? decided : forOlderNodes(decided);
       return { events: [event], result: { network, reservation: reservationOf(network, event) } };
@@ -185,4 +190,14 @@ export class Reservations {
 function forOlderNodes({ kind: _, ...event }: ReservationAdded): ReservationAdded {
   if (!['hold', 'added_range', 'former_end'].includes(reservationKindOf(event))) return event;
   throw invalid('reason', "older nodes of this cluster would mistake it for one of ippool's own. Use other words");
+}
+
+/** Returns what an earlier request with the same idempotency key has reserved. @throws PoolError if that is another range */
+function findReserved(network: Network, id: string, { range }: ReservationSpec): Reservation | undefined {
+  const found = network.reservations.get(id);
+  if (!found || (found.first === range.first - network.origin && found.last === range.last - network.origin))
+    return found;
+
+  const text = `Idempotency-Key is already used by reservation ${id}, which has other addresses: choose another`;
+  throw new PoolError('invalid_request', text, { field: 'Idempotency-Key' });
 }

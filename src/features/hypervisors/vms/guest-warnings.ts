@@ -1,5 +1,5 @@
 import { limitWarnings, WARNING_LIMITS } from '../../../api/values/warning-limits.ts';
-import type { Steps } from '../../../base/collections/steps.ts';
+import { finish, type Steps } from '../../../base/collections/steps.ts';
 import { dhcpObstacleOf, type GuestNetwork, nicIn } from '../guest/dhcp.ts';
 import { describeNic } from '../guest/guest.ts';
 import {
@@ -59,14 +59,22 @@ export class GuestWarnings {
   readonly #options: GuestWarningsOptions;
   readonly #names: NameWarnings;
   readonly #changed = new WeakMap<Scope, Changed>();
+  /** For each edit, the warnings that its VM or network already had. */
+  readonly #known = new WeakMap<Scope, readonly string[]>();
 
   constructor(options: GuestWarningsOptions) {
     this.#options = options;
     this.#names = new NameWarnings(options);
   }
 
-  note(scope: Scope, { events, also, isDryRun }: Decision<unknown>): void {
-    this.#names.note(scope, events);
+  /** Leaves out the warnings that a request has not caused. Call this before an edit of one VM or network is decided. */
+  omitKnown(scope: Scope): void {
+    this.#known.set(scope, []);
+  }
+
+  note(scope: Scope, decision: Decision<unknown>): void {
+    const { events, also, isDryRun } = decision;
+    this.#names.note(scope, decision);
     // Some requests make a dry run before the real decision. Forget the dry run's changes then, but keep its warnings.
     const checked = this.#changed.get(scope);
     if (checked?.pending) this.#changed.set(scope, { networks: new Set(), vms: new Set(), warnings: checked.warnings });
@@ -81,7 +89,11 @@ export class GuestWarnings {
       }
     }
     for (const event of also ?? []) this.#noteWords(scope, event);
-    if (isDryRun && this.#changed.has(scope)) this.#changedBy(scope).pending = events;
+
+    const changed = this.#changed.get(scope);
+    if (!changed) return;
+    if (isDryRun) changed.pending = events;
+    if (this.#known.has(scope)) this.#known.set(scope, finish(this.#problemsIn(this.#stored(scope), scope, changed)));
   }
 
   #noteWords(scope: Scope, event: DomainEvent): void {
@@ -118,12 +130,16 @@ export class GuestWarnings {
     return changed;
   }
 
-  *#stateAfter(scope: Scope, pending: Changed['pending']): Steps<GuestState> {
+  #stored(scope: Scope): GuestState {
     const { visibility, finder } = this.#options;
-    const stored: GuestState = {
+    return {
       network: (id) => visibility.find(scope, id),
       allocationsOf: (vmId) => finder.visible(scope, { vmId }),
     };
+  }
+
+  *#stateAfter(scope: Scope, pending: Changed['pending']): Steps<GuestState> {
+    const stored = this.#stored(scope);
     if (!pending) return stored;
     const preview = new DryRunState(stored);
     for (const event of pending) {
@@ -133,10 +149,18 @@ export class GuestWarnings {
     return preview;
   }
 
-  *#check(scope: Scope, { networks, vms, warnings, pending }: Changed): Steps<string[]> {
+  *#check(scope: Scope, changed: Changed): Steps<string[]> {
+    const state = yield* this.#stateAfter(scope, changed.pending);
+    const problems = yield* this.#problemsIn(state, scope, changed);
+
+    const known = this.#known.get(scope) ?? [];
+    const texts = [...changed.warnings, ...problems.filter((text) => !known.includes(text))];
+    return limitWarnings(texts, WARNING_LIMITS.guestSettings, (rest) => `Further warnings about settings: ${rest}`);
+  }
+
+  *#problemsIn(state: GuestState, scope: Scope, { networks, vms }: Changed): Steps<string[]> {
     const { finder } = this.#options;
-    const state = yield* this.#stateAfter(scope, pending);
-    const texts = [...warnings];
+    const texts: string[] = [];
     for (const id of networks) {
       const network = state.network(id);
       if (network) texts.push(...this.#ofNetwork(scope, network).map((text) => `${network.cidrText}: ${text}`));
@@ -151,7 +175,7 @@ export class GuestWarnings {
       }
       yield CHECK * all.length;
     }
-    return limitWarnings(texts, WARNING_LIMITS.guestSettings, (rest) => `Further warnings about settings: ${rest}`);
+    return texts;
   }
 
   #ofNetwork(scope: Scope, network: Network): string[] {

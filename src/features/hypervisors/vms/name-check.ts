@@ -5,6 +5,7 @@ import { DnsDomains, dnsName, type GivenNames, isInDomain, type NameSpace } from
 import { reverseName } from '../../../base/net/reverse-name.ts';
 import type { Allocation } from '../../../core/pool/allocation/allocation.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
+import { isSameVm } from '../../../core/pool/owner/normalize.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
 import type { RecordPredicate } from '../../../core/pool/table/record-cursor.ts';
 import type { HostTable } from '../host-state/table.ts';
@@ -36,10 +37,14 @@ interface Naming extends VmAddress, GivenNames {
 /** What a request has changed in one VRF. */
 export interface NameChanges {
   readonly namings: Naming[];
+  /** The host names that a dry run would give VMs. */
+  readonly newNames: (VmAddress & GivenNames)[];
   /** The addresses that VMs have gained. */
   readonly additions: VmAddress[];
   /** The new domains, by the ID of their network. */
   readonly domains: Map<string, string | undefined>;
+  /** The networks with such a domain that a dry run would add. */
+  readonly unsaved: Network[];
 }
 
 interface SiteZones {
@@ -59,23 +64,33 @@ export class DnsNameCheck {
   readonly #options: NameCheckOptions;
   readonly #scope: Scope;
   readonly #networks: readonly Network[];
+  readonly #changes: NameChanges;
   readonly #domains: DnsDomains;
   readonly #texts: Set<string>;
 
   /** @param networks the networks of one VRF @param texts receives the warnings */
-  constructor(options: NameCheckOptions, scope: Scope, networks: readonly Network[], texts: Set<string>) {
+  constructor(
+    options: NameCheckOptions,
+    scope: Scope,
+    networks: readonly Network[],
+    changes: NameChanges,
+    texts: Set<string>,
+  ) {
     this.#options = options;
     this.#scope = scope;
-    this.#networks = networks.filter(hasDns);
+    this.#changes = changes;
+    this.#networks = [...networks, ...changes.unsaved].filter((network) => this.#hasDns(network));
     this.#domains = new DnsDomains(this.#networks.map((network) => this.#spaceOf(network)));
     this.#texts = texts;
   }
 
-  *run({ namings, additions, domains }: NameChanges): Steps {
+  *run(): Steps {
+    const { namings, newNames, additions, domains } = this.#changes;
     for (const [network, { name }] of this.#located(namings)) {
-      if (name !== undefined && hasDns(network)) this.#checkName('host name', name, network);
+      if (name !== undefined && this.#hasDns(network)) this.#checkName('host name', name, network);
       yield CHECK;
     }
+    yield* this.#checkNamesakes(newNames);
     yield* this.#checkAliases(namings.filter(({ aliases }) => aliases));
     yield* this.#checkPtrs(namings.filter(({ ptr }) => ptr));
     for (const [network, addition] of this.#located(additions)) yield CHECK * this.#checkAddition(network, addition);
@@ -85,13 +100,45 @@ export class DnsNameCheck {
   #checkName(kind: 'host name' | 'alias', text: string, network: Network): void {
     const full = this.#qualify(text, network);
     if (full === undefined) {
-      this.#texts.add(`The ${kind} '${text}' ${whyUnserved(text, network)}`);
+      this.#texts.add(`The ${kind} '${text}' ${whyUnserved(text, network, this.#domainOf(network))}`);
     } else if (full !== dnsName(text) && dnsName(text)?.includes('.')) {
       const hint = kind === 'alias' ? '' : '. For a PTR record in another DNS domain, set ptr';
       this.#texts.add(
         `The ${kind} '${text}' resolves as ${full}, because names stay inside the DNS domain of their network${hint}`,
       );
     }
+  }
+
+  /** Warns if another VM has a new host name. VMs share a name on purpose if each also has it as an alias. */
+  *#checkNamesakes(newNames: NameChanges['newNames']): Steps {
+    const searched = new Set<string>();
+    for (const [network, { vmId, name, aliases }] of this.#located(newNames)) {
+      const full = this.#qualify(name, network);
+      const { domain } = this.#spaceOf(network);
+      const key = `${domain ?? network.id} ${full ?? ''}`;
+      if (full === undefined || searched.has(key)) continue;
+      searched.add(key);
+      if (this.#hasName(vmId, full)) continue;
+
+      const isIn = (names: readonly string[] | undefined, place: Network) =>
+        names?.some((each) => this.#qualify(each, place) === full) === true;
+      const check = ({ vm_id, attributes: { hostname, meta } }: Allocation, place: Network) => {
+        if (vm_id === '' || isSameVm(vm_id, vmId) || this.#qualify(hostname, place) !== full) return;
+        if (isIn(aliases, network) && isIn(meta?.aliases, place)) return;
+        this.#texts.add(`The host name ${full} is also used by ${vm_id}, so it resolves to both VMs`);
+      };
+
+      // A name without a domain is known only in its own network.
+      const networks =
+        domain === undefined ? [network] : this.#networks.filter((each) => this.#spaceOf(each).domain === domain);
+      yield* this.#visit(networks, check, this.#mayHave(full), MAX_MATCHES);
+    }
+  }
+
+  #hasName(vmId: string, full: string): boolean {
+    return this.#allocationsOf(vmId).some(
+      ({ network, allocation }) => this.#qualify(allocation.attributes.hostname, network) === full,
+    );
   }
 
   *#checkAliases(namings: readonly Naming[]): Steps {
@@ -220,10 +267,7 @@ export class DnsNameCheck {
    * other networks that now fall inside a new subdomain.
    */
   *#checkDomains(domains: NameChanges['domains']): Steps {
-    // Skip the networks that still have their former domain, as they do after a dry run.
-    const changed = this.#networks.filter(
-      ({ id, settings }) => domains.has(id) && domains.get(id) === settings.meta?.domain,
-    );
+    const changed = this.#networks.filter(({ id }) => domains.has(id));
     const added = new Set(changed.flatMap((network) => this.#spaceOf(network).domain ?? []));
     const above = new Set([...added].flatMap((domain) => suffixesOf(domain).slice(1)));
     const parents = this.#networks.filter((network) => above.has(this.#spaceOf(network).domain ?? ''));
@@ -270,11 +314,21 @@ export class DnsNameCheck {
   }
 
   #qualify(name: string | undefined, network: Network): string | undefined {
-    return hasDns(network) ? this.#domains.qualify(name, this.#spaceOf(network)) : undefined;
+    return this.#hasDns(network) ? this.#domains.qualify(name, this.#spaceOf(network)) : undefined;
   }
 
   #spaceOf(network: Network): NameSpace {
-    return { domain: dnsName(network.settings.meta?.domain), realm: this.#options.tenants.nameOf(network) };
+    return { domain: dnsName(this.#domainOf(network)), realm: this.#options.tenants.nameOf(network) };
+  }
+
+  #hasDns(network: Network): boolean {
+    return network.settings.unique_mac === true || this.#domainOf(network) !== undefined;
+  }
+
+  /** After a dry run, a network still has its former domain. */
+  #domainOf({ id, settings }: Network): string | undefined {
+    const { domains } = this.#changes;
+    return domains.has(id) ? domains.get(id) : settings.meta?.domain;
   }
 }
 
@@ -289,8 +343,7 @@ function suffixesOf(name: string): string[] {
 }
 
 /** Explains why DNS does not serve a name. The result completes a sentence that begins with the name. */
-function whyUnserved(text: string, { settings, cidrText }: Network): string {
-  const domain = settings.meta?.domain;
+function whyUnserved(text: string, { cidrText }: Network, domain: string | undefined): string {
   if (dnsName(text) === undefined) {
     return 'gets no DNS record: use only letters, digits, and inner hyphens, at most 63 between two dots';
   }

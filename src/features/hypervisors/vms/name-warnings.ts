@@ -2,13 +2,17 @@ import { limitWarnings, WARNING_LIMITS } from '../../../api/values/warning-limit
 import type { Steps } from '../../../base/collections/steps.ts';
 import { isLabel } from '../../../base/net/host-name.ts';
 import { DEFAULT_VRF } from '../../../base/net/vrf.ts';
+import { addressSpaceOf } from '../../../core/pool/snapshot/snapshot.ts';
 import type { IpAdopted, IpAllocated, IpUpdated, PoolEvent } from '../../../core/pool/events/events.ts';
 import { TimeSlicer } from '../../../base/timing/time-slicer.ts';
+import type { Decision } from '../../../core/engine/commit/decision.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { hasDns, DnsNameCheck, type NameCheckOptions, type NameChanges } from './name-check.ts';
 
 /** If a decision has more events than this, its VMs are not looked up during the decision, but later, in time slices. */
 const FEW_EVENTS = 16;
+/** A dry run with more events than this, such as that of an import, is not searched for host names that other VMs have. */
+const MAX_PREVIEWED = 64;
 
 /**
  * Tells a caller which names DNS will not serve as given. It sees every decision, and picks the few changes that need a
@@ -23,7 +27,11 @@ export class NameWarnings {
     this.#options = options;
   }
 
-  note(scope: Scope, events: readonly PoolEvent[]): void {
+  note(scope: Scope, { events, isDryRun }: Decision<unknown>): void {
+    // Some requests make a dry run before the real decision.
+    for (const changes of this.#doubtful.get(scope)?.values() ?? []) changes.newNames.length = 0;
+    if (isDryRun && events.length <= MAX_PREVIEWED) this.#noteNewNames(scope, events);
+
     const { pool } = this.#options;
     for (const event of events) {
       if (event.type === 'ip_allocated' || event.type === 'ip_updated' || event.type === 'ip_adopted') {
@@ -37,7 +45,10 @@ export class NameWarnings {
       } else if (event.type === 'network_added') {
         const domain = event.meta?.domain;
         const mayBeSubdomain = domain?.split('.').some((label, index) => index > 0 && pool.beginsDomain(label));
-        if (mayBeSubdomain) this.#changesIn(scope, event).domains.set(event.network, domain);
+        if (!mayBeSubdomain) continue;
+        const { domains, unsaved } = this.#changesIn(scope, event);
+        domains.set(event.network, domain);
+        if (isDryRun) unsaved.push(addressSpaceOf([event]).network(event.network));
       }
     }
   }
@@ -48,6 +59,17 @@ export class NameWarnings {
     if (!byVrf) return undefined;
     this.#doubtful.delete(scope);
     return new TimeSlicer().run(this.#check(scope, byVrf));
+  }
+
+  /** Other VMs with these names are found by a search of a whole DNS domain, which is too slow for every real allocation. */
+  #noteNewNames(scope: Scope, events: readonly PoolEvent[]): void {
+    for (const event of events) {
+      if (event.type !== 'ip_allocated' && event.type !== 'ip_updated') continue;
+      const { network, ip, vm_id: vmId, hostname: name, meta } = event;
+      if (name === undefined || vmId === '') continue;
+      if (event.type === 'ip_updated' && event.before?.hostname === undefined) continue;
+      this.#changesIn(scope, event).newNames.push({ network, ip, vmId, name, aliases: meta?.aliases });
+    }
   }
 
   #noteNames(scope: Scope, event: IpAllocated | IpUpdated | IpAdopted): void {
@@ -88,7 +110,7 @@ export class NameWarnings {
 
   #changesIn(scope: Scope, { vrf = DEFAULT_VRF }: { readonly vrf?: string }): NameChanges {
     const byVrf = this.#doubtful.get(scope) ?? new Map<string, NameChanges>();
-    const changes = byVrf.get(vrf) ?? { namings: [], additions: [], domains: new Map() };
+    const changes = byVrf.get(vrf) ?? { namings: [], newNames: [], additions: [], domains: new Map(), unsaved: [] };
     this.#doubtful.set(scope, byVrf.set(vrf, changes));
     return changes;
   }
@@ -97,7 +119,7 @@ export class NameWarnings {
     const texts = new Set<string>();
     for (const [vrf, changes] of byVrf) {
       const networks = yield* this.#options.visibility.listNetworks(scope, vrf);
-      yield* new DnsNameCheck(this.#options, scope, networks, texts).run(changes);
+      yield* new DnsNameCheck(this.#options, scope, networks, changes, texts).run();
     }
     return limitWarnings([...texts], WARNING_LIMITS.names, (rest) => `Further warnings about names: ${rest}`);
   }

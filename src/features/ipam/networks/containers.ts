@@ -17,6 +17,7 @@ import { newId } from '../../../core/engine/id.ts';
 import { decideIf, type Precondition } from '../../../core/engine/commit/precondition.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { isFrom, parseTreePosition } from './tree-position.ts';
+import { findAdded } from './repeated-addition.ts';
 import type { Core } from '../../../core/engine/core.ts';
 
 export type { Block, Container, ContainerSpec };
@@ -100,6 +101,9 @@ export class Containers {
       () => id,
       (origin) => {
         visibility.requireVrf(scope, spec.vrf);
+        const added = findAdded(visibility, scope, id, spec);
+        if (added?.kind === 'container') return { events: [], result: added };
+
         const events = decideAddContainer(pool, id, spec, origin);
         return { events, result: addressSpaceOf(events).tree.container(id) };
       },

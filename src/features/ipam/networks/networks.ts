@@ -55,6 +55,8 @@ import { asIncomplete } from '../../../core/engine/wording/incomplete.ts';
 import { plural } from '../../../base/plural.ts';
 import { type Cidr, contains, sizeOf } from '../../../base/net/cidr.ts';
 import { type CountsAndRoom, statsOf } from './network-stats.ts';
+import type { GrowthGuard } from '../../hypervisors/holds/growth-guard.ts';
+import { findAdded } from './repeated-addition.ts';
 import type { Core } from '../../../core/engine/core.ts';
 import type { Strangers } from '../../../core/pool/network/strangers.ts';
 
@@ -72,6 +74,7 @@ export class Networks {
   readonly #defaultGateway: 'first' | 'last' | undefined;
   readonly #batch: number;
   readonly #keepMs: number;
+  readonly #growth: GrowthGuard;
 
   constructor({
     pool,
@@ -83,7 +86,9 @@ export class Networks {
     defaultGateway,
     batch,
     keepDeletedMs = 0,
-  }: Core) {
+    growth,
+  }: Core & { readonly growth: GrowthGuard }) {
+    this.#growth = growth;
     this.#keepMs = keepDeletedMs;
     this.#defaultGateway = defaultGateway;
     this.#batch = batch;
@@ -127,6 +132,9 @@ export class Networks {
     const gateway = gatewayOrDefault(spec, sizeOf(spec.cidr), this.#defaultGateway);
     return (origin: Origin): Decision<Network> => {
       this.#visibility.requireVrf(scope, spec.vrf);
+      const added = findAdded(this.#visibility, scope, id, spec);
+      if (added?.kind === 'network') return { events: [], result: added };
+
       const events = decideAddNetwork(this.#pool, id, { ...spec, gateway }, origin);
       return { events, result: addressSpaceOf(events).network(id) };
     };
@@ -161,7 +169,7 @@ export class Networks {
     return withoutCommit(this.#transactions).commitExclusive(scope, this.#idOf(scope, text, vrf), (origin) => {
       const network = this.#visibility.resolveNetwork(scope, text, vrf);
       const { events } = this.#decideUpdate(scope, network, spec, precondition, origin);
-      const ofCopy = events.filter(({ type }) => type !== 'ip_released');
+      const ofCopy = this.#growth.protect(events, origin).filter(({ type }) => type !== 'ip_released');
       return { events, result: addressSpaceOf([...blockEventsOf(network), ...ofCopy]).network(network.id) };
     });
   }

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { Context } from 'koa';
 import { PoolError } from '../../../base/errors.ts';
+import { newId, numbersFrom } from '../../../core/engine/id.ts';
 import { scopeOf } from '../access.ts';
 
 const KEY = /^[\x21-\x7e]{1,128}$/;
@@ -13,6 +14,12 @@ export function requestKeyOf(ctx: Context): string | undefined {
   throw new PoolError('invalid_request', 'Idempotency-Key is invalid: it must be 1 to 128 printable ASCII characters', {
     field: 'Idempotency-Key',
   });
+}
+
+/** Returns the ID for a new object, if the request has an idempotency key. A repeated request then finds that object, on any node. */
+export function keyedIdOf(ctx: Context, kind: string): string | undefined {
+  const part = idPartOf(ctx);
+  return part === undefined ? undefined : newId(kind, numbersFrom(part));
 }
 
 /** Hashes the idempotency key and the tenant into at most 13 letters and digits, for use in IDs. @throws PoolError `invalid_request` */

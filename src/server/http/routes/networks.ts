@@ -6,7 +6,7 @@ import { formatRange } from '../../../base/net/range.ts';
 import type { Block, TreeEntry, Containers } from '../../../features/ipam/networks/containers.ts';
 import { newId, numbersFrom } from '../../../core/engine/id.ts';
 import { matcherOf } from '../../../core/engine/queries/network-filter.ts';
-import { TimeSlicer } from '../../../base/timing/time-slicer.ts';
+import { GLANCE, TimeSlicer } from '../../../base/timing/time-slicer.ts';
 import { sortTree } from '../../../features/ipam/networks/tree-order.ts';
 import { isLimited, type Scope } from '../../../core/engine/scope/scope.ts';
 import { isScattered, type Network, type Networks, usedBlocksOf } from '../../../features/ipam/networks/networks.ts';
@@ -21,6 +21,7 @@ import { type SpacedEntry, withFreeRanges } from '../views/free-ranges.ts';
 import { respondEmpty, respondJson } from '../respond.ts';
 import { cidrField, invalid } from '../../../api/validation/fields.ts';
 import { usageOf } from '../dotmac-names.ts';
+import { keyedIdOf } from '../requests/idempotency-key.ts';
 import { newNetworkOf, specOf } from '../requests/network-body.ts';
 import { filterSlices, parseCursor, respondList, pageRequestOf, toSlices } from '../pagination.ts';
 import { pathPrefixOf } from '../prefix.ts';
@@ -43,6 +44,7 @@ import type { Reservations } from '../../../core/allocations/reservations.ts';
 import type { NetworkSpec } from '../../../core/pool/decide/network.ts';
 import type { NetworkSettings } from '../../../core/pool/network/network-settings.ts';
 import { parseStoredRanges } from '../../../core/pool/decide/exclusions.ts';
+import type { GuestWarnings } from '../../../features/hypervisors/vms/guest-warnings.ts';
 import { warnOfFreed } from '../freed-addresses.ts';
 import { describeVmsInside } from '../vms-inside.ts';
 import { addWarnings } from '../warning.ts';
@@ -53,6 +55,7 @@ interface Services {
   readonly carving: Carving;
   readonly deleted: DeletedNetworks;
   readonly deletions: NetworkDeletions;
+  readonly guestWarnings: GuestWarnings;
   readonly listing: AllocationListing;
   readonly realizations: Realizations;
   readonly reservations: Reservations;
@@ -63,7 +66,7 @@ const MAX_RANGES = 10_000;
 
 /** The handlers of networks. Paths name a network by its id, name, or CIDR. */
 export function networkHandlers(
-  { networks, containers, carving, deleted, deletions, listing, realizations, reservations }: Services,
+  { networks, containers, carving, deleted, deletions, guestWarnings, listing, realizations, reservations }: Services,
   templates: Templates,
 ): Handlers<typeof NETWORK_OPERATIONS> {
   const view = new Views();
@@ -197,22 +200,23 @@ export function networkHandlers(
       const spec = newNetworkOf(templates.complete(rest));
       const { isDryRun = false } = realizing.terms;
       const add = isDryRun ? 'previewAddition' : 'add';
+      const id = keyedIdOf(ctx, 'net');
 
       if (spec.kind === 'container') {
         refuseRealizing(realizing);
-        respondAdded(ctx, await containers[add](scopeOf(ctx), containerSpecOf(spec)), isDryRun);
+        respondAdded(ctx, await containers[add](scopeOf(ctx), containerSpecOf(spec), id), isDryRun);
         return;
       }
 
       if (realizing.realize) {
         const { terms, request } = realizing;
-        const added = await realizations.add(scopeOf(ctx), terms, [request], networks.addition(scopeOf(ctx), spec));
+        const added = await realizations.add(scopeOf(ctx), terms, [request], networks.addition(scopeOf(ctx), spec, id));
         if (!added.isDryRun) ctx.set('Location', `${pathPrefixOf(ctx)}/api/v1/networks/${added.result.id}`);
         respondRealized(ctx, 201, added);
         return;
       }
 
-      const network = await networks[add](scopeOf(ctx), spec);
+      const network = await networks[add](scopeOf(ctx), spec, id);
       warnOfUse(ctx, usedBlocksOf(network.cidr, network.settings));
       warnOfStrayMacs(ctx, network);
       respondAdded(ctx, network, isDryRun);
@@ -256,6 +260,7 @@ export function networkHandlers(
       };
       const precondition = parseIfMatch(ctx, view.network);
       const before = block.settings;
+      guestWarnings.omitKnown(scopeOf(ctx));
 
       if (realizing.realize !== undefined) {
         const { realize, request, terms } = realizing;
@@ -274,7 +279,8 @@ export function networkHandlers(
         !(await reservations.isFull(scopeOf(ctx), block.id));
       const network = await networks[update](scopeOf(ctx), params.network, change, vrf, precondition);
       await warnOfLists(ctx, change, before, network, block);
-      if (mayFill && (await reservations.isFull(scopeOf(ctx), block.id))) warnOfNoneLeft(ctx, network);
+      const isFull = () => (isDryRun ? isFilledBy(network, block) : reservations.isFull(scopeOf(ctx), block.id));
+      if (mayFill && (await isFull())) warnOfNoneLeft(ctx, network);
       if (wasScattered) warnOfClearedRanges(ctx, network);
       warnOfReservedPool(ctx, network, before.pools);
       if (mayStray(before, network.settings)) warnOfStrayMacs(ctx, network);
@@ -316,6 +322,20 @@ export function networkHandlers(
       respondJson(ctx, 200, { ...stats, ...ranges });
     },
   };
+}
+
+/** Whether the allocations of a stored network take every address that its changed copy has for new VMs. */
+async function isFilledBy(copy: Network, stored: Network): Promise<boolean> {
+  const slicer = new TimeSlicer();
+  const shift = copy.origin - stored.origin;
+  let offset = copy.free.next(copy.assignable.space.first);
+  while (offset !== undefined) {
+    const allocation = stored.within({ first: offset + shift, last: offset + shift });
+    if (!allocation) return false;
+    if (slicer.isDue(GLANCE)) await slicer.pause();
+    offset = copy.free.next(allocation.last - shift + 1n);
+  }
+  return true;
 }
 
 function routerOf(allocation: string | undefined): NetworkSpec['router'] {

@@ -4,6 +4,7 @@ import type { Reservations } from '../../../core/allocations/reservations.ts';
 import type { Handlers } from '../endpoints.ts';
 import { parseIfMatch, respondTagged } from '../etag.ts';
 import { respondAll } from '../pagination.ts';
+import { keyedIdOf } from '../requests/idempotency-key.ts';
 import { reservationRequestOf } from '../requests/reservation-body.ts';
 import { respondEmpty } from '../respond.ts';
 import { scopeOf } from '../access.ts';
@@ -30,7 +31,7 @@ export function reservationHandlers({ reservations }: Services): Handlers<typeof
     },
 
     'POST /api/v1/networks/{network}/reservations': async (ctx, { params, query, body }) => {
-      const request = reservationRequestOf(body);
+      const request = { ...reservationRequestOf(body), id: keyedIdOf(ctx, 'res') };
       const hadRoom = !(await reservations.isFull(scopeOf(ctx), params.network, query.vrf));
       const added = await reservations.add(scopeOf(ctx), params.network, request, query.vrf);
 

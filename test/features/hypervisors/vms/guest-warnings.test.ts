@@ -132,7 +132,7 @@ describe('the response that accepts a setting', () => {
     assert.match((await put('a', { host: 'old', nics })).headers.warning ?? '', /agent on old .* primary NIC/);
     assert.equal((await put('b', { host: 'new', nics })).headers.warning, undefined);
     limit({ networks: new Set(['default']) });
-    assert.match(await warningOf({ mtu: 1300 }), /agent on a host is/);
+    assert.match(await warningOf({ search_domains: ['a.test'] }), /agent on a host is/);
   });
 });
 
