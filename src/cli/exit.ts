@@ -41,6 +41,9 @@ export function exitCodeOf(error: unknown): number {
   return EXIT[code as ErrorCode] ?? EXIT_REFUSED;
 }
 
+const LOST_ANSWER =
+  'the answer was lost, so the change may have been made, but not half of it. Check that the service is running, and repeat the command';
+
 interface ErrorFormat {
   readonly isJson: boolean;
   /** The command that failed; undefined if the line could not be parsed. */
@@ -87,7 +90,8 @@ function lineOf(error: unknown, { command, remedy = 'check that the service is r
     return `${oneLine(command ? messageOf(error, command) : error.message)} (${error.code})`;
   }
   if (error instanceof Unreachable) {
-    return oneLine(error.cause instanceof TlsError ? error.message : `${error.message}: ${remedy}`);
+    if (error.cause instanceof TlsError) return oneLine(error.message);
+    return oneLine(`${error.message}: ${error.isAnswerLost ? LOST_ANSWER : remedy}`);
   }
   if (error instanceof PoolError) return oneLine(error.message);
   return error instanceof Error ? (error.stack ?? error.message) : String(error); // any other error is a bug, so print its stack

@@ -33,11 +33,25 @@ export function bodyWithLostQuorum({ code, status, details, requestId }: ApiErro
 export class Unreachable extends Error {
   override readonly name = 'Unreachable';
   readonly server: string;
+  /** Whether the connection ended after a change was sent. @internal */
+  readonly isAnswerLost: boolean;
 
-  constructor(server: string, cause: unknown) {
+  constructor(server: string, cause: unknown, isAnswerLost = false) {
     super(`Cannot reach ${server}: ${fetchFailureOf(cause)}`, { cause });
     this.server = server;
+    this.isAnswerLost = isAnswerLost;
   }
+}
+
+/** Whether the connection or a proxy has lost the response to a change. */
+export function isLostAnswer(error: unknown): boolean {
+  if (error instanceof Unreachable) return error.isAnswerLost;
+  return error instanceof ApiError && error.code === 'unknown' && (error.status === 502 || error.status === 504);
+}
+
+/** Whether a change may have been made although it has failed. A database that does not answer may have stored it too. */
+export function mayHaveTakenEffect(error: unknown): boolean {
+  return isLostAnswer(error) || (error instanceof ApiError && error.code === 'store_unavailable');
 }
 
 /** The message of fetch is only "fetch failed". The reason is in its cause, or in the first error of an AggregateError. */

@@ -1,4 +1,5 @@
 import type { SavedPlan, ListedPlan, Plan, PlanApplication, PlanRequest } from '../api/schemas/plans.ts';
+import { type Repeatable, repeatable } from './allocations.ts';
 import type { Query, Transport } from './transport.ts';
 
 /** Plans, which find room for networks before the networks are created. */
@@ -15,8 +16,9 @@ export class PlansClient {
   }
 
   /** Computes a plan, and saves it for {@link apply}. */
-  create(request: PlanRequest): Promise<SavedPlan> {
-    return this.#transport.json('POST /api/v1/plans', { query: { save: true }, body: request }) as Promise<SavedPlan>;
+  create(request: PlanRequest, options?: Repeatable): Promise<SavedPlan> {
+    const call = { query: { save: true }, body: request, headers: repeatable(options?.idempotencyKey) };
+    return this.#transport.json('POST /api/v1/plans', call) as Promise<SavedPlan>;
   }
 
   /** @param filter selects the plans that add a matching network; takes some filters of the network list, such as `region` and `within` */

@@ -1,5 +1,5 @@
 import type { LineOf, OperationId, PathParameterOf, ResultOf } from '../api/endpoints.ts';
-import { ApiError, Unreachable } from './errors.ts';
+import { ApiError, isLostAnswer, Unreachable } from './errors.ts';
 import type { Fetch, FetchInit, FetchResponse } from './fetch.ts';
 import { type Retrier, retrierFor } from './retry.ts';
 import { apiErrorOf, nextOf, parsed, warningsOf } from './response.ts';
@@ -12,7 +12,10 @@ interface Call {
   readonly query?: Query | undefined;
   readonly body?: unknown;
   readonly headers?: Readonly<Record<string, string>>;
-  /** Marks a change that has the same result when it is sent twice, so that {@link ClientOptions.retryFor} applies to it. */
+  /**
+   * Marks a change that has the same result when it is sent twice, so that {@link ClientOptions.retryFor} applies to it. A change with an
+   * `Idempotency-Key` needs no mark.
+   */
   readonly isRepeatable?: boolean;
   /** Overrides {@link ClientOptions.timeout}. */
   readonly timeout?: number | undefined;
@@ -34,9 +37,12 @@ export interface ClientOptions {
   readonly timeout?: number;
   /**
    * Milliseconds for which a call is repeated while the server is unreachable, starting, or busy. No attempt begins after that. It applies
-   * only to reads, and to allocations and releases by VM ID. By default, nothing is repeated.
+   * only to reads, to allocations and releases by VM ID, and to calls with an idempotency key or your own secret. By default, nothing is
+   * repeated.
    */
   readonly retryFor?: number | undefined;
+  /** Sends such a change once more if its answer is lost. A release is not sent again, because its VM may have started since. @internal */
+  readonly resendsOnce?: boolean | undefined;
   /** Makes a service of 1.2.0 refuse every invalid value, as later releases always do. */
   readonly strict?: boolean;
   /** Receives the text of each warning in a response. The service warns when it has done something that the caller may not expect. */
@@ -47,6 +53,12 @@ export interface ClientOptions {
 export interface Tagged<T> {
   readonly value: T;
   readonly etag: string;
+}
+
+/** For a call that sets a whole record. */
+export interface Merging {
+  /** Keeps the fields that the request omits. */
+  readonly merge?: true | undefined;
 }
 
 /** One page of a list. */
@@ -110,12 +122,13 @@ export class Transport {
   readonly #fetch: Fetch;
   readonly #timeout: number;
   readonly #retrier: Retrier;
+  readonly #resendsOnce: boolean;
   readonly #onWarning: ((text: string) => void) | undefined;
 
   constructor(options: ClientOptions) {
     // Not in the parameter list, because the published declaration would repeat it, and name an option that it omits.
     const { server, serverInUse, token, actor, traceparent, fetch: send, strict, onWarning } = options;
-    const { timeout = TIMEOUT_MS, retryFor = 0 } = options;
+    const { timeout = TIMEOUT_MS, retryFor = 0, resendsOnce = false } = options;
     this.#onWarning = onWarning;
     const socketPath = /^unix:(?:\/\/)?(\/.+)$/.exec(server)?.[1];
     const url = server.replace(/\/+$/, '');
@@ -130,6 +143,7 @@ export class Transport {
     this.#fetch = send ?? (socketPath === undefined ? fetch : overSocket(socketPath));
     this.#timeout = timeout;
     this.#retrier = retrierFor(retryFor);
+    this.#resendsOnce = resendsOnce;
   }
 
   get server(): string {
@@ -143,8 +157,8 @@ export class Transport {
   }
 
   /** Sends a request that the service has described, such as a step of a recommendation. @throws ApiError, Unreachable */
-  async follow(method: string, path: string, body: unknown): Promise<void> {
-    await this.#request({ method, path }, { body });
+  async follow(method: string, path: string, body: unknown, headers: Record<string, string> = {}): Promise<void> {
+    await this.#request({ method, path }, { body, headers });
   }
 
   /** Gets an object with its ETag. @throws ApiError, Unreachable @internal */
@@ -246,8 +260,10 @@ export class Transport {
     }
   }
 
-  #repeated<T>({ method }: Route, { isRepeatable, signal }: StreamCall, attempt: () => Promise<T>): Promise<T> {
-    return method === 'GET' || isRepeatable ? this.#retrier(attempt, signal) : attempt();
+  #repeated<T>({ method }: Route, call: StreamCall, attempt: () => Promise<T>): Promise<T> {
+    const isRepeatable = method === 'GET' || call.isRepeatable === true || 'Idempotency-Key' in (call.headers ?? {});
+    if (!isRepeatable) return attempt();
+    return this.#retrier(this.#resendsOnce && method !== 'DELETE' ? () => withResend(attempt) : attempt, call.signal);
   }
 
   #request(route: Route, call: Call = {}): Promise<Received> {
@@ -260,7 +276,7 @@ export class Transport {
     try {
       text = await response.text();
     } catch (error) {
-      throw new Unreachable(this.server, error);
+      throw new Unreachable(this.server, error, route.method !== 'GET');
     }
     if (!response.ok) throw apiErrorOf(response, text);
     const value = parsed(text);
@@ -296,13 +312,23 @@ export class Transport {
         throw error;
       });
     } catch (error) {
-      throw new Unreachable(this.server, error);
+      throw new Unreachable(this.server, error, method !== 'GET' && (isClosed(error) || signal.aborted));
     }
 
     const hasData = response.status !== 503 && path !== '/api/v1/health';
     if (this.#onWarning) for (const text of warningsOf(response, hasData)) this.#onWarning(text);
     return response;
   }
+}
+
+/** Repeats an attempt whose answer is lost. If the service is then unreachable, the first error is the one that tells what may be done. */
+function withResend<T>(attempt: () => Promise<T>): Promise<T> {
+  return attempt().catch((first: unknown) => {
+    if (!isLostAnswer(first)) throw first;
+    return attempt().catch((second: unknown) => {
+      throw second instanceof ApiError && second.status < 500 ? second : first;
+    });
+  });
 }
 
 /** The method and the path of an operation, with the call's values in place of the placeholders. */

@@ -9,7 +9,7 @@ import {
   type Operations,
   PLACEMENT_PARAMETERS,
 } from './operation.ts';
-import { FLAG, oneOf, path, query, TEXT } from './parameter.ts';
+import { FLAG, header, oneOf, path, query, TEXT } from './parameter.ts';
 
 const FORMAT = query(
   'format',
@@ -35,7 +35,12 @@ export const PLAN_OPERATIONS = {
       summary: 'Plan where networks of the given sizes fit, without creating them',
       permission: 'operate',
       rateClass: 'network',
-      parameters: [query('save', 'true saves the plan, so that it can be applied', FLAG), FORMAT, ACTOR],
+      parameters: [
+        query('save', 'true saves the plan, so that it can be applied', FLAG),
+        FORMAT,
+        header('Idempotency-Key', 'with save: a repeated request returns the same plan, unless that is applied'),
+        ACTOR,
+      ],
       body: PlanRequest,
       bodyLimit: BULK_BODY_LIMIT,
       responses: { 200: Plan, 201: SavedPlan },

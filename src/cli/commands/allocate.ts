@@ -6,7 +6,7 @@ import { ALLOCATIONS, expandAddresses, printAllocation } from '../views/allocati
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
 import { DATE_FLAGS, MAP_FLAG, RENAME_VRF_FLAG } from '../exchange/read-flags.ts';
 import { allocateWithChanges } from '../connect/older-service.ts';
-import { idempotencyKeyOf } from '../flags/idempotency-key.ts';
+import { idempotencyKeyOf, withIdempotencyKey } from '../flags/idempotency-key.ts';
 import type { Flag } from '../parse/flag.ts';
 import { defined, type Input, flagError } from '../parse/input.ts';
 import { ONLY_FLAG, requireListForOnly } from '../flags/lists.ts';
@@ -84,7 +84,7 @@ export const allocate: Command = {
       name: 'from',
       kind: 'text',
       completes: 'file',
-      help: 'CSV, xlsx, or JSON file with one request per row; - for standard input',
+      help: 'CSV, xlsx, or JSON file with one request per row, or - for standard input; existing allocations stay as they are',
     },
     {
       name: 'format',
@@ -143,11 +143,14 @@ export const allocate: Command = {
     if (vm !== undefined) await (await advice()).refuseMistakenVm(context, vm);
 
     const service = await client();
-    const create = (terms: AllocationRequest) => allocateWithChanges(service, { ...request, ...terms }, idempotencyKey);
-    const response = await sendSetAside(input, create).catch(async (error: unknown) => {
-      const network = await (await advice()).networkInsteadOfDefault(context, error);
-      return sendSetAside(input, (terms) => create({ ...terms, network }));
-    });
+    const send = (key: string | undefined) => {
+      const create = (terms: AllocationRequest) => allocateWithChanges(service, { ...request, ...terms }, key);
+      return sendSetAside(input, create).catch(async (error: unknown) => {
+        const network = await (await advice()).networkInsteadOfDefault(context, error);
+        return sendSetAside(input, (terms) => create({ ...terms, network }));
+      });
+    };
+    const response = await (request.vm_id === undefined ? withIdempotencyKey(context, send) : send(idempotencyKey));
 
     if (isQuiet && !out.isJson) {
       for (const address of [response].flat().flatMap(expandAddresses)) await out.line(address);

@@ -3,7 +3,7 @@ import { CARVE_LIMIT } from '../../api/values/limits.ts';
 import type { ContainerBlock } from '../../client/client.ts';
 import { type Command, VRF_FLAG } from '../command.ts';
 import { refuseEndless } from '../output/endless-blocks.ts';
-import { idempotencyKeyOf } from '../flags/idempotency-key.ts';
+import { idempotencyKeyOf, withIdempotencyKey } from '../flags/idempotency-key.ts';
 import { defined, missingInputError } from '../parse/input.ts';
 import type { ListLayout } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
@@ -68,7 +68,8 @@ export const networkCarve: Command = {
     'network carve 10.0.0.0/8 --length 24 --name web --gateway first',
     'network carve site --hosts 50 -k 3 --gateway first',
   ],
-  run: async ({ input, out, client }) => {
+  run: async (context) => {
+    const { input, out, client } = context;
     const { operand = '' } = input;
     const size = defined({
       prefix_length: input.whole('length', 0, 128),
@@ -94,8 +95,12 @@ export const networkCarve: Command = {
       ...metadataIn(input),
       ...realizationIn(input),
     });
-    const where = { vrf: input.text('vrf'), idempotencyKey: idempotencyKeyOf(input) };
-    const carved = await (await client()).networks.carve(operand, request, where);
+    const vrf = input.text('vrf');
+    const carve = async (idempotencyKey: string | undefined) =>
+      (await client()).networks.carve(operand, request, { vrf, idempotencyKey });
+    const carved = await (request.name === undefined
+      ? withIdempotencyKey(context, carve)
+      : carve(idempotencyKeyOf(input)));
 
     const isDryRun = carved.some(({ dry_run }) => dry_run);
     const isQuiet = input.on('quiet') && !out.isJson && !isDryRun;

@@ -5,8 +5,15 @@ import { PoolError } from '../../base/errors.ts';
 import type { AllocationRequest, Client, NetworkAllocation } from '../../client/client.ts';
 import { ApiError } from '../../client/errors.ts';
 
-/** The fields that such a service refuses, or in an allocation ignores. */
-const CHANGES = /^(?:nic|tag|alias|excluded|route|fixed_mac)_changes$/;
+/** The fields and parameters that such a service refuses, or in an allocation ignores, each with what it cannot do and the remedy. */
+const TOO_OLD: readonly (readonly [fields: RegExp, text: string])[] = [
+  [
+    /^(?:nic|tag|alias|excluded|route|fixed_mac)_changes$/,
+    'change single items: upgrade it, or list all items to keep (for a VM, all NICs) with --only',
+  ],
+  [/^(?:merge|region_changes)$/, 'keep the omitted values: upgrade it, or give all values with --only'],
+  [/^whole_nic$/, 'change several addresses at once: upgrade it, or edit each by its address'],
+];
 
 export async function isOlderService(client: Client): Promise<boolean> {
   return (await client.health()).version.startsWith('1.');
@@ -14,11 +21,19 @@ export async function isOlderService(client: Client): Promise<boolean> {
 
 /** @throws PoolError `usage` if the error only means that the service is too old */
 export async function refuseOlderService(client: Client, error: unknown): Promise<void> {
-  if (!(error instanceof ApiError) || !CHANGES.test(String(error.details.field))) return;
-  if (!(await isOlderService(client).catch(() => false))) return;
-  const text =
-    'The service is too old to change single items: upgrade it, or list all items to keep (for a VM, all NICs) with --only';
-  throw new PoolError('usage', text, {}, error);
+  const field = error instanceof ApiError ? String(error.details.field) : '';
+  const [, text] = TOO_OLD.find(([fields]) => fields.test(field)) ?? [];
+  if (text === undefined || !(await isOlderService(client).catch(() => false))) return;
+  throw new PoolError('usage', `The service is too old to ${text}`, {}, error);
+}
+
+/** Makes a call in the way of 1.2.0, if the service is that old and has refused a field for it. */
+export function orForOlderService<T>(client: Client, call: Promise<T>, olderCall: () => Promise<T>): Promise<T> {
+  return call.catch(async (error: unknown) => {
+    const isRefused = error instanceof ApiError && error.code === 'invalid_request';
+    if (!isRefused || !(await isOlderService(client).catch(() => false))) throw error;
+    return olderCall();
+  });
 }
 
 /** Allocates. If an older service has ignored the changes of tags and aliases, repeats the request with whole lists. */

@@ -8,7 +8,7 @@ import type { PlanApplied, Planned } from '../plan/events.ts';
 import type { Origin, PoolEvent } from '../../../core/pool/events/events.ts';
 import { changeMetadata, type MetadataChange } from '../../../core/pool/network/metadata.ts';
 import type { Decision } from '../../../core/engine/commit/decision.ts';
-import { newId } from '../../../core/engine/id.ts';
+import { newId, numbersFrom } from '../../../core/engine/id.ts';
 import { type MetadataFilter, metadataMatcherOf } from '../../../core/engine/queries/network-filter.ts';
 import { draftPlan, type PlanSpec } from './plan-draft.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
@@ -97,10 +97,23 @@ export class Plans<P> {
     return this.#require(scope, id);
   }
 
-  /** Drafts and stores a plan. @throws the errors of {@link preview}; PoolError `quota_exceeded` if there are too many unapplied plans */
-  async add(scope: Scope, request: RequestedPlan): Promise<StoredPlan> {
-    const { plans, random } = this.#options;
-    const id = newId('plan', random);
+  /**
+   * Drafts and stores a plan.
+   *
+   * @param key makes a repeated request return the same plan, unless that has been applied
+   * @throws the errors of {@link preview}; PoolError `quota_exceeded` if there are too many unapplied plans
+   */
+  async add(scope: Scope, request: RequestedPlan, key?: string): Promise<StoredPlan> {
+    const { plans, random, transactions } = this.#options;
+    await transactions.latest();
+
+    const numbers = key === undefined ? random : numbersFrom(key);
+    let id = newId('plan', numbers);
+    for (let known = plans.all.get(id); known && key !== undefined; known = plans.all.get(id)) {
+      if (!known.applied && this.#canSee(scope, known)) return known;
+      id = newId('plan', numbers);
+    }
+
     await this.#set(scope, request, id, ({ vrf }) => {
       const open = plans.ofVrf(vrf).filter((plan) => !plan.applied && this.#canSee(scope, plan));
       if (open.length < MAX_PLANS) return;

@@ -11,6 +11,7 @@ import { TimeSlicer } from '../../../base/timing/time-slicer.ts';
 import { scopeOf, untilAbandoned } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
 import { respondAll } from '../pagination.ts';
+import { idPartOf } from '../requests/idempotency-key.ts';
 import { planSpecOf } from '../requests/plan-body.ts';
 import { viewProposing } from '../realization.ts';
 import { respondEmpty, respondLarge, respondText } from '../respond.ts';
@@ -34,7 +35,7 @@ export function planHandlers({ plans }: Services, templates: Templates): Handler
 
     'POST /api/v1/plans': async (ctx, { query: { save = false, format }, body }) => {
       const scope = untilAbandoned(ctx, scopeOf(ctx), !save);
-      const saved = save ? await plans.add(scope, read(body)) : undefined;
+      const saved = save ? await plans.add(scope, read(body), idPartOf(ctx)) : undefined;
       const planned = saved?.set ?? (await plans.preview(scope, read(body)));
       const plan = await (saved ? viewSaved(saved) : viewPlan(planned, body.name ?? ''));
       const proposing = await plans.previewProposals(scope, planned);
