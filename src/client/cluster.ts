@@ -42,7 +42,9 @@ export class ClusterClient {
     });
   }
 
-  async remove(node: NodeRequest['node_id']): Promise<void> {
-    await this.#transport.json('DELETE /api/v1/cluster/nodes/{node}', { params: { node } });
+  /** Removes a node. With `revokeTokens`, the same request revokes the tokens that the node got when it joined. */
+  async remove(node: NodeRequest['node_id'], options?: { readonly revokeTokens?: boolean }): Promise<void> {
+    const query = options?.revokeTokens ? { revoke_tokens: true } : {};
+    await this.#transport.json('DELETE /api/v1/cluster/nodes/{node}', { params: { node }, query });
   }
 }

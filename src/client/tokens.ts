@@ -1,4 +1,5 @@
 import type { NewToken, Tenant, TenantRequest, Token, TokenRequest } from '../api/schemas/tokens.ts';
+import { ApiError, Unreachable } from './errors.ts';
 import type { Transport } from './transport.ts';
 
 /** Tokens, selected by ID or name, and their tenants. A secret is returned only once, by the call that creates it. */
@@ -13,16 +14,25 @@ export class TokensClient {
     return this.#transport.json('GET /api/v1/tokens');
   }
 
+  /** With your own `secret`, it is safe to repeat. */
   create(request: TokenRequest): Promise<NewToken> {
-    return this.#transport.json('POST /api/v1/tokens', { body: request });
+    return withOwnSecret(request.secret ?? undefined, (call) =>
+      this.#transport.json('POST /api/v1/tokens', { ...call, body: request }),
+    );
   }
 
-  /** @param graceSeconds for how long the old secret is still accepted */
-  rotate(token: string, graceSeconds = 0): Promise<NewToken> {
-    return this.#transport.json('POST /api/v1/tokens/{token}/rotate', {
-      params: { token },
-      body: { grace_seconds: graceSeconds },
-    });
+  /**
+   * @param graceSeconds for how long the old secret is still accepted
+   * @param secret the new secret, if you have generated it; the call is then safe to repeat
+   */
+  rotate(token: string, graceSeconds = 0, secret?: string): Promise<NewToken> {
+    return withOwnSecret(secret, (call) =>
+      this.#transport.json('POST /api/v1/tokens/{token}/rotate', {
+        ...call,
+        params: { token },
+        body: { grace_seconds: graceSeconds, secret },
+      }),
+    );
   }
 
   tenants(): Promise<Tenant[]> {
@@ -39,5 +49,30 @@ export class TokensClient {
 
   async revoke(token: string): Promise<void> {
     await this.#transport.json('DELETE /api/v1/tokens/{token}', { params: { token } });
+  }
+}
+
+interface SecretCall {
+  readonly isRepeatable: boolean;
+  readonly headers?: Readonly<Record<string, string>>;
+}
+
+/**
+ * Sends a request that sets a secret. An earlier attempt may have replaced the caller's own secret, or created the first token. The caller
+ * is then refused, and only the new secret can get the result.
+ */
+async function withOwnSecret(
+  secret: string | undefined,
+  send: (call: SecretCall) => Promise<NewToken>,
+): Promise<NewToken> {
+  if (secret === undefined) return send({ isRepeatable: false });
+  try {
+    return await send({ isRepeatable: true });
+  } catch (error) {
+    if (!(error instanceof ApiError) || error.status !== 401) throw error;
+    return send({ isRepeatable: true, headers: { Authorization: `Bearer ${secret}` } }).catch((second: unknown) => {
+      if (second instanceof Unreachable) throw new Unreachable(second.server, second.cause, true);
+      throw second instanceof ApiError && second.status < 500 ? error : second;
+    });
   }
 }

@@ -13,9 +13,9 @@ export class WebhooksClient {
     return this.#transport.json('GET /api/v1/webhooks');
   }
 
-  /** Adds a webhook. Its secret is returned only in this response. */
+  /** Adds a webhook. Its secret is returned only in this response. With your own `secret`, it is safe to repeat. */
   add(request: WebhookRequest): Promise<NewWebhook> {
-    return this.#transport.json('POST /api/v1/webhooks', { body: request });
+    return this.#transport.json('POST /api/v1/webhooks', { body: request, isRepeatable: Boolean(request.secret) });
   }
 
   async remove(webhook: string): Promise<void> {

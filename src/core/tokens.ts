@@ -1,4 +1,5 @@
-import { decideAddToken, decideRevokeToken, decideRotateToken, type TokenSpec } from './access/decide.ts';
+import { decideAddToken, decideRevokeToken, decideRotateToken, resolveToken, type TokenSpec } from './access/decide.ts';
+import { decideRevokeNodeTokens } from './access/decide-node-tokens.ts';
 import { decideRemoveTenant, decideSetTenant, type TenantChange } from './access/decide-tenant.ts';
 import type { AccessEvent, AccessOrigin, TenantSet } from './access/events.ts';
 import type { Token } from './access/token-table.ts';
@@ -43,10 +44,11 @@ export class Tokens {
    * @throws PoolError `token_not_found`
    */
   async rotate(scope: Scope, text: string, digest: string, graceMs: number): Promise<Token> {
+    const { tokens } = this.#core;
     const [event] = await this.#change(scope, (origin) =>
-      decideRotateToken(this.#core.tokens, text, digest, graceMs, origin, peopleOf(scope)),
+      decideRotateToken(tokens, text, digest, graceMs, origin, peopleOf(scope)),
     );
-    return this.#named(event?.name ?? text);
+    return event ? this.#named(event.name) : resolveToken(tokens, text);
   }
 
   /** @throws PoolError `token_not_found`, `last_admin` */
@@ -54,6 +56,12 @@ export class Tokens {
     // A caller without a role has direct access to the data folder and could delete it anyway, so it may revoke the last token.
     const mayOpen = scope.role === undefined;
     await this.#change(scope, (origin) => decideRevokeToken(this.#core.tokens, text, mayOpen, origin));
+  }
+
+  /** Revokes the tokens that a node of a cluster got when it joined, in one commit. Returns whether it had any. */
+  async revokeOfNode(scope: Scope, node: string): Promise<boolean> {
+    const events = await this.#change(scope, (origin) => decideRevokeNodeTokens(this.#core.tokens, node, origin));
+    return events.length > 0;
   }
 
   /** Returns the key that encrypts event IDs for a limited caller, or undefined if the caller has none. */

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
 import { crc32 } from 'node:zlib';
+import { Client } from '../../src/client/client.ts';
 import { ippool, startService } from './in-process.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'ippool-token-'));
@@ -45,6 +46,19 @@ describe('ippool token', () => {
     assert.deepEqual(await Promise.all([first, second].map(statusOf)), [200, 200]);
     const third = await secretOf({ IPPOOL_TOKEN: second }, 'rotate', 'root');
     assert.deepEqual(await Promise.all([first, second, third].map(statusOf)), [401, 401, 200]);
+  });
+
+  it("a rotation to a given secret can be repeated, but cannot take another token's secret", async (t) => {
+    const server = await startService();
+    t.after(() => server.stop());
+    const { secret: root } = await new Client({ server: server.url }).tokens.create({ name: 'root', role: 'admin' });
+    const { tokens } = new Client({ server: server.url, token: root });
+    const { secret: old } = await tokens.create({ name: 'ci', role: 'viewer' });
+
+    await assert.rejects(tokens.rotate('ci', 0, root), { code: 'token_exists' });
+    await assert.rejects(tokens.rotate('ci', 0, 'short'), { code: 'invalid_request' });
+    for (let times = 0; times < 2; times++) await tokens.rotate('ci', 3600, 'n'.repeat(40));
+    for (const token of [old, 'n'.repeat(40)]) await new Client({ server: server.url, token }).networks.list();
   });
 
   it('token create accepts a given secret from the environment or a file, and succeeds again when repeated', async () => {

@@ -1,6 +1,6 @@
 import { ClusterStatus, NodeRequest, ServiceNodes } from '../schemas/cluster.ts';
 import { ACTOR, type Operations } from './operation.ts';
-import { path, query, TEXT } from './parameter.ts';
+import { FLAG, path, query, TEXT } from './parameter.ts';
 
 /** The members of a cluster. A single node responds with 404. */
 export const CLUSTER_OPERATIONS = {
@@ -30,7 +30,11 @@ export const CLUSTER_OPERATIONS = {
       summary: 'Remove a member and fence its node, so that its later writes have no effect',
       permission: 'admin',
       rateClass: 'network',
-      parameters: [path('node', 'the node_id, or the id or address of the member', TEXT), ACTOR],
+      parameters: [
+        path('node', 'the node_id, or the id or address of the member', TEXT),
+        query('revoke_tokens', 'true also revokes the tokens that the node got when it joined', FLAG),
+        ACTOR,
+      ],
       responses: { 204: null },
       errors: [400, 404, 409, 403, 503],
     },

@@ -63,6 +63,9 @@ export const RotateRequest = Type.Object(
         description: 'the number of seconds for which the old secret remains valid, at most 30 days; default 0',
       }),
     ),
+    secret: Type.Optional(
+      nullable(Secret, `a secret that you generated, which makes the request safe to repeat: ${SECRET_RULE}`),
+    ),
   },
   { description: 'a JSON object such as {"grace_seconds":3600}' },
 );

@@ -13,6 +13,11 @@ export function newSecret(): string {
   return text + hex32(crc32(text));
 }
 
+/** Generates the secret with which a webhook signs its messages, in the form of Standard Webhooks. */
+export function newWebhookSecret(): string {
+  return `whsec_${randomBytes(32).toString('base64')}`;
+}
+
 /** Generates a key that encrypts event IDs for a limited caller; see server/http/caller-ids.ts. */
 export function newIdKey(): string {
   return randomBytes(16).toString('hex');

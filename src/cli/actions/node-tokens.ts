@@ -1,23 +1,39 @@
 // The tokens that `setup server --join` makes for a node. They are revoked when the node leaves its cluster.
 import type { Token } from '../../api/schemas/tokens.ts';
 import type { Client } from '../../client/client.ts';
+import { ApiError } from '../../client/errors.ts';
 import { shellWord } from '../../base/shell-quote.ts';
+import { isTokenOfNode } from '../../core/access/decide-node-tokens.ts';
 import type { Context } from '../command.ts';
+import { orForOlderService } from '../connect/older-service.ts';
 
-/** Returns the names of a node's tokens. Its admin token comes last, because it may be the caller's. */
-export function tokensOfNode(node: string, tokens: readonly Token[]): string[] {
-  const admin = `node:${node}`;
-  const backups = tokens.filter(({ name, created_by }) => created_by === admin && /^backup(?:-\d+)?$/.test(name));
-  return [...backups, ...tokens.filter(({ name }) => name === admin)].map(({ name }) => name);
+interface NodeRemoval {
+  /** The node, or the ID or address of its member. */
+  readonly node: string;
+  readonly name: string;
+  /** All tokens of the cluster. */
+  readonly tokens: readonly Token[];
 }
 
-/** A failure is only a warning, because the node is already gone. @returns whether the token was revoked */
-export async function revokeOrWarn(client: Client, name: string, out: Pick<Context['out'], 'warn'>): Promise<boolean> {
-  try {
-    await client.tokens.revoke(name);
-    return true;
-  } catch {
-    out.warn(`Its token ${name} may still be valid. Run: ippool token revoke ${shellWord(name)}`);
-    return false;
+/** Removes a node and revokes its tokens with one request. Returns the names of the revoked tokens, and warns of those that are left. */
+export async function removeWithTokens(
+  client: Client,
+  { node, name, tokens }: NodeRemoval,
+  out: Pick<Context['out'], 'warn'>,
+): Promise<string[]> {
+  const { cluster } = client;
+  await orForOlderService(client, cluster.remove(node, { revokeTokens: true }), () => cluster.remove(node));
+
+  const own = tokens.filter((token) => isTokenOfNode(token, name));
+  if (own.length === 0) return [];
+
+  // The last admin token stays, and a service of 1.2.0 revokes none. A 401 means that the caller's own token was among the revoked ones.
+  const after = await client.tokens
+    .list()
+    .catch((error: unknown) => (error instanceof ApiError && error.status === 401 ? [] : own));
+  const left = own.filter(({ id }) => after.some((token) => token.id === id));
+  for (const token of left) {
+    out.warn(`Its token ${token.name} may still be valid. Run: ippool token revoke ${shellWord(token.name)}`);
   }
+  return own.filter((token) => !left.includes(token)).map((token) => token.name);
 }

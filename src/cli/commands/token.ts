@@ -1,10 +1,13 @@
 import type { Token } from '../../api/schemas/tokens.ts';
+import { newSecret } from '../../base/process/secret.ts';
 import { setIn } from '../../config/environment.ts';
 import { readSettingsText } from '../../config/input-file.ts';
 import { minuteOf } from '../views/allocation.ts';
 import type { Command, Context } from '../command.ts';
 import type { Flag } from '../parse/flag.ts';
 import { defined, type Input, flagError } from '../parse/input.ts';
+import { withOwnSecret } from '../actions/own-secret.ts';
+import { orForOlderService } from '../connect/older-service.ts';
 import { IGNORE_FLAG, removeEach } from '../actions/remove.ts';
 import {
   QUOTA_FLAGS,
@@ -90,9 +93,13 @@ export const tokenCreate: Command = {
       ...readQuotaFlags(input),
       ...readRequestsFlag(input),
       expires_at: endOf(input),
-      secret: secretOf(input, env),
     });
-    return show(await (await client()).tokens.create(request), 'created', input, out);
+    const given = secretOf(input, env);
+
+    const { tokens } = await client();
+    const create = (secret: string) => tokens.create({ ...request, secret });
+    const token = await (given === undefined ? withOwnSecret(out, newSecret(), create) : create(given));
+    return show(token, 'created', input, out);
   },
 };
 
@@ -121,7 +128,12 @@ export const tokenRotate: Command = {
   examples: ['token rotate hv-7 --grace 1h'],
   run: async ({ input, out, client }) => {
     const grace = input.seconds('grace');
-    return show(await (await client()).tokens.rotate(input.operand ?? '', grace), 'rotated', input, out);
+    const { operand: name = '' } = input;
+
+    const service = await client();
+    const rotate = (secret: string) =>
+      orForOlderService(service, service.tokens.rotate(name, grace, secret), () => service.tokens.rotate(name, grace));
+    return show(await withOwnSecret(out, newSecret(), rotate), 'rotated', input, out);
   },
 };
 

@@ -1,3 +1,5 @@
+import { newWebhookSecret } from '../../base/process/secret.ts';
+import { withOwnSecret } from '../actions/own-secret.ts';
 import type { FailedEvent, Webhook } from '../../api/schemas/webhooks.ts';
 import { minuteOf } from '../views/allocation.ts';
 import type { Command } from '../command.ts';
@@ -51,10 +53,12 @@ export const webhookAdd: Command = {
   ],
   examples: ['webhook add https://example.com/hook --event ip_allocated,ip_released'],
   run: async ({ input, out, client }) => {
-    const request = defined({ url: input.operand ?? '', types: input.list('event'), secret: input.text('secret') });
-    const webhook = await (
-      await client()
-    ).webhooks.add(request as Parameters<Awaited<ReturnType<typeof client>>['webhooks']['add']>[0]);
+    const request = defined({ url: input.operand ?? '', types: input.list('event') });
+    const given = input.text('secret');
+
+    const { webhooks } = await client();
+    const add = (secret: string) => webhooks.add({ ...request, secret } as Parameters<typeof webhooks.add>[0]);
+    const webhook = await (given === undefined ? withOwnSecret(out, newWebhookSecret(), add) : add(given));
     await out.value(webhook, `Webhook ${webhook.id} added successfully`, [
       ['URL', webhook.url],
       ['Events', webhook.types?.join(', ') ?? 'all'],

@@ -15,7 +15,7 @@ export function invitationName(node: string): string {
 }
 
 /** Only the tokens of nodes that have joined have names of this form. */
-function nodeTokenName(node: string): string {
+export function nodeTokenName(node: string): string {
   return `node:${node}`;
 }
 

@@ -39,7 +39,7 @@ export function decideAddToken(tokens: TokenTable, id: string, spec: TokenSpec, 
     if (tokens.digestOf(known.id) === digest && isSame(known, role, spec)) return [];
     throw new PoolError(
       'token_exists',
-      `A token named ${name} already exists: choose another name, or revoke it first`,
+      `A token named ${name} already exists: choose another name, or revoke it first. If its secret is lost, rotate it`,
       {
         field: 'name',
       },
@@ -99,7 +99,7 @@ function refuseInvalidLimits(tokens: TokenTable, role: Role, spec: TokenSpec, or
 }
 
 /**
- * Decides to give a token a new secret.
+ * Decides to give a token a new secret. Returns no event if the token has that secret, so that the request can be repeated.
  *
  * @param graceMs how long the old secret is still accepted
  * @param people the users who receive the new secret
@@ -120,7 +120,9 @@ export function decideRotateToken(
     const problem = `The token ${name} expired at ${new Date(expires_at).toISOString()}, so a new secret would not work`;
     throw new PoolError('token_expired', `${problem}: revoke it, and create a new token`, { token });
   }
+
   const old = tokens.digestOf(token);
+  if (old === digest) return [];
   const previous = old !== undefined && graceMs > 0 ? { digest: old, until: origin.at + graceMs } : undefined;
   const more = { ...(previous && { previous }), ...(people && { people }) };
   return [checked(tokens, { type: 'token_rotated', token, name, digest, ...more, ...origin })];

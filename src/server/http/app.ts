@@ -142,7 +142,7 @@ export function createApp(options: AppOptions): Koa {
   if (options.cluster) {
     const { cluster, clusterLog, invitations } = options;
     const handlers = {
-      ...clusterHandlers(cluster, options.health, clusterLog),
+      ...clusterHandlers(cluster, options, clusterLog),
       ...invitationHandlers(invitations, options),
     };
     app.use(createRouter(CLUSTER_ENDPOINTS, handlers, router).routes());

@@ -3,7 +3,7 @@ import type { ClusterStatus } from '../../../client/client.ts';
 import { DEFAULT_FILE } from '../../../config/cluster-file.ts';
 import type { ConnectedNode } from '../../connect/cluster-node.ts';
 import type { Command, Context } from '../../command.ts';
-import { revokeOrWarn, tokensOfNode } from '../../actions/node-tokens.ts';
+import { removeWithTokens } from '../../actions/node-tokens.ts';
 import type { Flag } from '../../parse/flag.ts';
 
 const FLAGS: readonly Flag[] = [
@@ -71,12 +71,10 @@ export const clusterRemoveNode: Command = {
     const client = isOwn ? await clientForOwnRemoval(connected, context) : connected.client;
     const tokens = status.has_leader ? await client.tokens.list() : [];
 
-    await client.cluster.remove(node);
+    const revoked = await removeWithTokens(client, { node, name, tokens }, out);
     await out.value({ node_id: node }, `Node ${node} removed`);
 
-    for (const token of tokensOfNode(name, tokens)) {
-      if (await revokeOrWarn(client, token, out)) out.note(`Revoked its token ${token}.`);
-    }
+    for (const token of revoked) out.note(`Revoked its token ${token}.`);
     // `node:` tokens exist only in a cluster whose nodes share the CA's key.
     if (tokens.some((token) => token.name.startsWith('node:'))) {
       out.warn("The machine still has the CA's key, which cannot be revoked. Erase its disk, or see SECURITY.md");

@@ -126,19 +126,29 @@ export class Cluster {
    * succeeds and the second fails, a retry that names the node finishes the removal.
    *
    * @param named a node, or the ID or address of a member
+   * @param revokeTokens revokes the tokens of a node, and returns whether it had any
    * @throws PoolError `node_not_found`, `quorum_at_risk`
    */
-  async remove(scope: Scope, named: string): Promise<void> {
+  async remove(scope: Scope, named: string, revokeTokens?: (node: string) => Promise<boolean>): Promise<void> {
     refuseLimited(scope);
     const { membership, node: own, settleMs } = this.#options;
     const { members } = await this.#members();
     const member = members.find(({ id, node, address }) => [node, id, address].includes(named));
     if (member && !member.isLearner) refuseLoss(members, member);
-    // A node that removes itself loses its own member, so it has no election to wait for.
-    const limitMs = member && member.node !== own ? settleMs : 0;
+    const node = member?.node ?? named;
+
+    // A node that removes itself loses its own member. So it has no election to wait for, and can store nothing afterward.
+    const isOwn = node === own;
+    const limitMs = member && !isOwn ? settleMs : 0;
+    if (isOwn) await revokeTokens?.(node);
     if (member) await this.#change(() => outlastElection(() => membership.remove(member.id), limitMs));
-    const wasKnown = await outlastElection(() => membership.fenceOff(member?.node ?? named), limitMs);
-    if (!member && !wasKnown) throw new PoolError('node_not_found', `Node ${named} not found`, { node_id: named });
+    const wasKnown = await outlastElection(() => membership.fenceOff(node), limitMs);
+
+    // The caller may use one of these tokens, and would need it to repeat a step that has failed.
+    const hadTokens = !isOwn && revokeTokens && (await outlastElection(() => revokeTokens(node), limitMs));
+    if (!member && !wasKnown && !hadTokens) {
+      throw new PoolError('node_not_found', `Node ${named} not found`, { node_id: named });
+    }
   }
 
   /** Promotes learners that have caught up. Called about every second; most calls do nothing. */

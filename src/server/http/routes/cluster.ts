@@ -7,13 +7,14 @@ import type { Cluster, ClusterOverview } from '../../../features/cluster/members
 import type { ClusterLog } from '../../../features/cluster/members/cluster-log.ts';
 import type { Health } from '../../../core/engine/health.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
+import type { Tokens } from '../../../core/tokens.ts';
 import { respondEmpty, respondJson } from '../respond.ts';
 import { scopeOf } from '../access.ts';
 
 /** The handlers of the nodes of a cluster. */
 export function clusterHandlers(
   cluster: Cluster,
-  health: Health,
+  { health, useCases }: { readonly health: Health; readonly useCases: { readonly tokens: Tokens } },
   log?: ClusterLog,
 ): Handlers<typeof CLUSTER_OPERATIONS> {
   // Records a membership change right away, under the caller's name. If that fails, the next periodic poll records it.
@@ -31,12 +32,15 @@ export function clusterHandlers(
       respondEmpty(ctx);
     },
 
-    'DELETE /api/v1/cluster/nodes/{node}': async (ctx, { params: { node } }) => {
+    'DELETE /api/v1/cluster/nodes/{node}': async (ctx, { params: { node }, query }) => {
       if (node.length > 300) {
         throw new PoolError('invalid_request', 'node is invalid: it is too long', { field: 'node' });
       }
-      await cluster.remove(scopeOf(ctx), node);
-      await record(scopeOf(ctx));
+
+      const scope = scopeOf(ctx);
+      const revoke = (name: string) => useCases.tokens.revokeOfNode(scope, name);
+      await cluster.remove(scope, node, query.revoke_tokens ? revoke : undefined);
+      await record(scope);
       respondEmpty(ctx);
     },
   };

@@ -58,7 +58,7 @@ export function tokenHandlers({ tokens }: Services): Handlers<typeof TOKEN_OPERA
     },
 
     'POST /api/v1/tokens/{token}/rotate': async (ctx, { params, body }) => {
-      const secret = newSecret();
+      const secret = body?.secret ?? newSecret();
       const graceMs = (body?.grace_seconds ?? 0) * 1000;
       const token = await tokens.rotate(scopeOf(ctx), params.token, secretDigestOf(secret), graceMs);
       respondJson(ctx, 200, { ...viewToken(token), secret });

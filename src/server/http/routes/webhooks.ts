@@ -1,10 +1,11 @@
-import { randomBytes, randomUUID } from 'node:crypto';
+import { randomUUID } from 'node:crypto';
 import type { WEBHOOK_OPERATIONS } from '../../../api/operations/webhooks.ts';
 import { isEventType } from '../../../api/schemas/events.ts';
 import type { Webhook as WebhookResponse } from '../../../api/schemas/webhooks.ts';
 import { parseWebhookUrl } from '../../webhooks/target.ts';
 import type { Events } from '../../../features/ipam/history/events.ts';
 import type { Webhook, Webhooks } from '../../../features/ipam/history/webhooks.ts';
+import { newWebhookSecret } from '../../../base/process/secret.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
 import { respondAll } from '../pagination.ts';
@@ -15,9 +16,6 @@ interface Services {
   readonly webhooks: Webhooks;
   readonly events: Events;
 }
-
-/** Bytes of a generated secret; the specification recommends 24 to 64. */
-const SECRET_BYTES = 32;
 
 /** The handlers of webhooks. */
 export function webhookHandlers(
@@ -55,7 +53,7 @@ export function webhookHandlers(
     },
 
     'POST /api/v1/webhooks': async (ctx, { body: { url, secret: requested, types } }) => {
-      const secret = requested ?? `whsec_${randomBytes(SECRET_BYTES).toString('base64')}`;
+      const secret = requested ?? newWebhookSecret();
       const webhook = await webhooks.add(scopeOf(ctx), {
         url: parseWebhookUrl(url),
         secret,

@@ -1,7 +1,7 @@
 import type { Client } from '../../../../client/client.ts';
 import type { ClusterFile } from '../../../../config/cluster-file.ts';
 import type { Context } from '../../../command.ts';
-import { revokeOrWarn, tokensOfNode } from '../../../actions/node-tokens.ts';
+import { removeWithTokens } from '../../../actions/node-tokens.ts';
 import type { SetupStep } from '../../steps.ts';
 
 /**
@@ -15,9 +15,7 @@ export async function removalSteps(
   out: Pick<Context['out'], 'warn'>,
 ): Promise<SetupStep[]> {
   const node = String(node_id);
-  const tokens = join ? tokensOfNode(node, await client.tokens.list()) : [];
-  return [
-    { text: `Remove the node ${node} from the cluster`, run: () => client.cluster.remove(node) },
-    ...tokens.map((name) => ({ text: `Revoke its token ${name}`, run: () => revokeOrWarn(client, name, out) })),
-  ];
+  const tokens = join ? await client.tokens.list() : [];
+  const text = `Remove the node ${node} from the cluster${join ? ', and revoke its tokens' : ''}`;
+  return [{ text, run: () => removeWithTokens(client, { node, name: node, tokens }, out) }];
 }
