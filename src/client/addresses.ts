@@ -16,6 +16,8 @@ interface ReleaseConditions {
   readonly vrf?: string | undefined;
   /** The VM must still have this address. Its other addresses stay. */
   readonly ip?: string | undefined;
+  /** Only the addresses of this NIC, or with `*` of any NIC, in `network` if that is given. */
+  readonly nic?: string | undefined;
   /** The VM must not run on a host other than this one. */
   readonly host?: string | undefined;
   /** The allocation must have this lifetime. */
@@ -48,10 +50,10 @@ export class Addresses {
     vmId: string,
     options: InNetwork & ReleaseConditions & (IfExists | MustExist) = {},
   ): Promise<Released | undefined> {
-    const { network, vrf, ip, host, if_lifetime, ifExists } = options;
+    const { network, nic, vrf, ip, host, if_lifetime, ifExists } = options;
     const released = this.#transport.json('DELETE /api/v1/ip/release/{vm_id}', {
       params: { vm_id: vmId },
-      query: { network, vrf, ip, host, if_lifetime },
+      query: { network, nic, vrf, ip, host, if_lifetime },
       isRepeatable: true,
     });
     return ifExists ? ignoringNotFound(released) : released;

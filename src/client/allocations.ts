@@ -168,8 +168,10 @@ export class AllocationsClient {
 
   /** Allocates for up to 10,000 requests, each with its own result. With `atomic`, all succeed or none. */
   bulk(request: BulkRequest, { idempotencyKey }: Repeatable = {}): Promise<BulkResponse> {
-    const headers = idempotencyKey === undefined ? {} : { 'Idempotency-Key': idempotencyKey };
-    return this.#transport.json('POST /api/v1/allocations/bulk', { body: request, headers });
+    return this.#transport.json('POST /api/v1/allocations/bulk', {
+      body: request,
+      headers: repeatable(idempotencyKey),
+    });
   }
 }
 

@@ -71,9 +71,14 @@ interface ConfigOptions extends VmOptions {
   readonly family?: 4 | 6 | undefined;
 }
 
+interface RefusedMove {
+  readonly vm_id: string;
+  readonly error: ApiError;
+}
+
 interface Moves {
   readonly moved: MovedVm[];
-  readonly refused: { readonly vm_id: string; readonly error: ApiError }[];
+  readonly refused: RefusedMove[];
 }
 
 /** The number of VMs in a page. */
@@ -177,16 +182,25 @@ export class VmsClient {
   /** Moves all VMs of a host, one by one. A refusal that concerns only one VM does not stop the others. Safe to repeat. */
   async moveAll(request: VmMove & { readonly from: string }, options: DryRunOptions = {}): Promise<Moves> {
     const moves: Moves = { moved: [], refused: [] };
-    for await (const { vm_id, migrating_to } of this.list({ host: request.from, vrf: options.vrf })) {
-      if (migrating_to === request.from) continue;
-      try {
-        moves.moved.push(await this.move(vm_id, request, options));
-      } catch (error) {
-        if (!(error instanceof ApiError) || error.details.vm_id === undefined) throw error;
-        moves.refused.push({ vm_id, error });
-      }
+    for await (const outcome of this.moveEach(request, options)) {
+      if ('error' in outcome) moves.refused.push(outcome);
+      else moves.moved.push(outcome);
     }
     return moves;
+  }
+
+  /** As {@link moveAll}, but yields each outcome at once, so that the caller knows what is done if the service fails halfway. */
+  async *moveEach(
+    request: VmMove & { readonly from: string },
+    options: DryRunOptions = {},
+  ): AsyncGenerator<MovedVm | RefusedMove, void> {
+    for await (const { vm_id, migrating_to } of this.list({ host: request.from, vrf: options.vrf })) {
+      if (migrating_to === request.from) continue;
+      yield await this.move(vm_id, request, options).catch((error: unknown) => {
+        if (!(error instanceof ApiError) || error.details.vm_id === undefined) throw error;
+        return { vm_id, error };
+      });
+    }
   }
 
   /** Gives a deleted VM its addresses and metadata back, all or none, apart from the addresses listed in `skipped`. Safe to repeat. */

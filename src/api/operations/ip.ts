@@ -56,6 +56,7 @@ export const IP_OPERATIONS = {
           'release only the address without a NIC name in the network with this id, name, or CIDR; default: the whole VM',
           NAME,
         ),
+        query('nic', 'release only the addresses of this NIC, or with * of any NIC; network then limits them', TEXT),
         VRF_QUERY,
         ACTOR,
       ],

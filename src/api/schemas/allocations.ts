@@ -173,6 +173,9 @@ export const BulkRequest = Type.Object(
       description: `a list of 1 to ${BULK_LIMIT} requests`,
     }),
     atomic: Type.Optional(nullable(Type.Boolean(), 'true or false')),
+    keep_existing: Type.Optional(
+      nullable(Type.Boolean(), 'true or false; true returns an allocation that exists without changing or renewing it'),
+    ),
   },
   { description: 'a JSON object such as {"requests":[{"network":"vms","vm_id":"vm-1"}],"atomic":false}' },
 );

@@ -1,15 +1,18 @@
+import { randomUUID } from 'node:crypto';
 import type { BulkItem, BulkResponse } from '../../api/schemas/allocations.ts';
 import type { Ignored } from '../../api/unknown-names/members.ts';
 import { BULK_LIMIT } from '../../api/values/limits.ts';
-import { ApiError } from '../../client/client.ts';
+import { ApiError, mayHaveTakenEffect } from '../../client/errors.ts';
 import { abbreviateNames } from '../../base/abbreviate.ts';
 import { PoolError } from '../../base/errors.ts';
+import { plural } from '../../base/plural.ts';
 import { fileError } from '../../base/input/file-error.ts';
 import { isObject } from '../../base/input/json.ts';
 import { warnOfRouterAddresses } from '../advice/router-address.ts';
 import { messageOf } from '../advice/advice.ts';
 import { ALLOCATIONS, expandAddresses } from '../views/allocation.ts';
 import type { Context } from '../command.ts';
+import { orForOlderService } from '../connect/older-service.ts';
 import { withTtl } from '../exchange/columns.ts';
 import { describePlace, type FileRows } from '../../importer/rows/file-rows.ts';
 import { openImportFile } from '../exchange/open-file.ts';
@@ -29,7 +32,7 @@ interface Row {
 
 type Outcome = Partial<BulkResponse['results'][number]> & { readonly line: number; readonly refusal?: string };
 
-/** Allocates for each row of a file. Returns 1 if a row was refused; without --atomic, the other rows keep their addresses. */
+/** Allocates for each row of a file, and leaves existing allocations alone. Returns 1 if a row was refused; without --atomic, the other rows keep their addresses. */
 export async function allocateRows(context: Context, file: string): Promise<number> {
   const { input } = context;
   const atomic = input.on('atomic');
@@ -68,7 +71,14 @@ export async function allocateRows(context: Context, file: string): Promise<numb
   }
   if (ignored.size > 0) context.out.warn(`Ignored these fields in ${file}: ${abbreviateNames([...ignored.keys()])}`);
 
-  const sent = atomic && invalid.length > 0 ? [] : await send(context, good, atomic);
+  const origin = { file, source, vms };
+  const sent: Outcome[] = [];
+  try {
+    if (!atomic || invalid.length === 0) for await (const slice of send(context, good, atomic)) sent.push(...slice);
+  } catch (error) {
+    await reportInterruption(context, origin, sent, good.slice(sent.length), error);
+    throw error;
+  }
   const outcomes = [...sent, ...invalid].sort((a, b) => a.line - b.line);
 
   await warnOfNamesakesIn(
@@ -78,7 +88,7 @@ export async function allocateRows(context: Context, file: string): Promise<numb
   );
   const chosen = sent.flatMap(({ allocation }, at) => (good[at]?.item.ip ? [] : (allocation ?? [])));
   await warnOfRouterAddresses(context, chosen);
-  return report(context, { file, source, vms }, outcomes);
+  return report(context, origin, outcomes);
 }
 
 /** Reads the file, and warns about rows that were changed or left out. @throws PoolError `usage`, `import_refused` */
@@ -92,28 +102,34 @@ async function readRequests({ input, out }: Context, file: string): Promise<File
   return source;
 }
 
-async function send({ client, out }: Context, rows: readonly Row[], atomic: boolean): Promise<Outcome[]> {
+/** Yields the outcomes of each slice of rows. */
+async function* send(
+  { input, client, out }: Context,
+  rows: readonly Row[],
+  atomic: boolean,
+): AsyncGenerator<Outcome[]> {
   const service = await client();
-  const outcomes: Outcome[] = [];
   const size = atomic ? rows.length : SLICE;
   const progress = await startProgress(out.stderr, rows.length, 'allocating');
   try {
     for (let i = 0; i < rows.length; i += size) {
       const slice = rows.slice(i, i + size);
-      const requests = slice.map(({ item }) => item);
-      const { results } = await service.allocations.bulk({ requests, ...(atomic ? { atomic } : {}) });
-      outcomes.push(...slice.map(({ line }, at) => ({ line, ...results[at] })));
+      const request = { requests: slice.map(({ item }) => item), ...(atomic ? { atomic } : {}) };
+      // The key lets the client send the slice again, without a second address for each row that has no VM.
+      const options = { idempotencyKey: input.flags.db === undefined ? randomUUID() : undefined };
+      const keeping = service.allocations.bulk({ ...request, keep_existing: true }, options);
+      const { results } = await orForOlderService(service, keeping, () => service.allocations.bulk(request, options));
+      yield slice.map(({ line }, at) => ({ line, ...results[at] }));
       progress.advance(slice.length);
     }
   } catch (error) {
     // With --atomic, one refused row fails the whole call, and the error has the index of that row.
     const row = atomic && error instanceof ApiError ? rows[Number(error.details.index)] : undefined;
     if (!row || !(error instanceof ApiError)) throw error;
-    return [{ line: row.line, refusal: `${refusalOf(error)}. Nothing was allocated` }];
+    yield [{ line: row.line, refusal: `${refusalOf(error)}. Nothing was allocated` }];
   } finally {
     progress.stop();
   }
-  return outcomes;
 }
 
 interface Origin {
@@ -121,6 +137,27 @@ interface Origin {
   readonly source: FileRows;
   /** The VM ID of each row, by line number. */
   readonly vms: ReadonlyMap<number, string>;
+}
+
+/** Reports the rows that were done before an error, and where the others begin. */
+async function reportInterruption(
+  context: Context,
+  origin: Origin,
+  done: readonly Outcome[],
+  rest: readonly Row[],
+  error: unknown,
+): Promise<void> {
+  const [next] = rest;
+  if (!next || (done.length === 0 && !mayHaveTakenEffect(error))) return;
+  if (done.length > 0) await report(context, origin, done);
+
+  const { file, source, vms } = origin;
+  const place = describePlace(source.placeOf(next.line));
+  const state = mayHaveTakenEffect(error) ? 'some may have been allocated' : 'none is confirmed';
+  const remedy = [...done, ...rest].every(({ line }) => vms.has(line))
+    ? 'Repeat the command to finish'
+    : 'A row without a VM gets another address each time, so compare with ippool list, and repeat only the missing rows';
+  context.out.warn(`${file}: stopped after ${plural(done.length, 'row')}; from ${place} on, ${state}. ${remedy}`);
 }
 
 async function report(
@@ -132,6 +169,13 @@ async function report(
   if (out.isJson) await out.json(outcomes.map((outcome) => ({ ...outcome, ...source.placeOf(outcome.line) })));
   else if (input.on('quiet')) for (const address of allocations.flatMap(expandAddresses)) await out.line(address);
   else if (allocations.length > 0) await out.list(allocations, ALLOCATIONS);
+
+  const kept = outcomes.filter(({ line, status }) => status === 200 && vms.has(line));
+  if (kept.length > 0 && out.isTable && !input.on('quiet')) {
+    const names = abbreviateNames([...new Set(kept.map(({ line }) => vms.get(line) ?? ''))]);
+    out.note(oneLine(`Already allocated, and left unchanged: ${names}`));
+  }
+
   const refused = outcomes.filter(({ allocation }) => !allocation);
   for (const { line, refusal, error } of refused) {
     const why = refusal ?? (error ? refusalOf(new ApiError(error)) : 'no response');

@@ -5,7 +5,7 @@ import { ApiError } from '../../client/errors.ts';
 import { PoolError } from '../../base/errors.ts';
 import { DEFAULT_VRF } from '../../base/net/vrf.ts';
 import type { Context } from '../command.ts';
-import { allocationsNamed, isUnknownName, searchAreaOf } from '../find/find-allocation.ts';
+import { allocationsNamed, isUnknownName, type NamedAllocations, searchAreaOf } from '../find/find-allocation.ts';
 import { hostNameFact, mayBeSeveralVms, withIdHint } from '../find/find-vm.ts';
 import { canAsk, confirm } from '../input/confirm.ts';
 import { printable } from '../output/printable.ts';
@@ -32,7 +32,7 @@ export async function confirmByName(
   context: Context,
   error: unknown,
   { name, question, lineFor }: NamedRelease,
-): Promise<[NetworkAllocation, ...NetworkAllocation[]]> {
+): Promise<NamedAllocations> {
   const { input, out, client } = context;
   if (!isUnknownName(error) || input.on('ignore-not-found')) throw error;
 
@@ -48,7 +48,7 @@ export async function confirmByName(
   const line = first && lineFor(vm_id, first);
   if (!first || line === undefined) throw await withIdHint(context, error);
 
-  const all: [NetworkAllocation, ...NetworkAllocation[]] = [first, ...others];
+  const all = [first, ...others];
   const spansNetworks = others.some(({ network_id }) => network_id !== first.network_id);
   // Tenants choose IDs independently, so one ID may stand for several VMs.
   if (vm_id !== undefined && spansNetworks && (await mayBeSeveralVms(service, vm_id, place.vrf))) {
@@ -73,7 +73,7 @@ export async function confirmByName(
   out.note(printable(vm_id === undefined ? `${name}:` : `VM ${name}:`));
   for (const [title, text] of facts) if (text) out.note(`  ${`${title}:`.padEnd(12)} ${printable(text)}`);
 
-  if (await confirm(out, question)) return all;
+  if (await confirm(out, question)) return vm_id === undefined ? { allocations: all } : { vm_id, allocations: all };
   throw new PoolError('allocation_not_found', `Nothing was released for ${name}`);
 }
 

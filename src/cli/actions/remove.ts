@@ -61,18 +61,23 @@ export async function removeEach(
     }
   };
 
-  for (const find of finders) {
-    let removals: readonly Removal[] = [];
-    await attempt(async () => {
-      removals = await find();
-    });
-    for (const { name, remove } of removals) {
+  try {
+    for (const find of finders) {
+      let removals: readonly Removal[] = [];
       await attempt(async () => {
-        await remove();
-        names.push(name);
-        if (!out.isJson) await out.line(`${noun} ${name} ${done} successfully.`);
+        removals = await find();
       });
+      for (const { name, remove } of removals) {
+        await attempt(async () => {
+          await remove();
+          names.push(name);
+          if (!out.isJson) await out.line(`${noun} ${name} ${done} successfully.`);
+        });
+      }
     }
+  } catch (error) {
+    if (out.isJson && names.length > 0) await out.json({ [done]: names });
+    throw error;
   }
 
   if (out.isJson) await out.json({ [done]: names });

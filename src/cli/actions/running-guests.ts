@@ -4,7 +4,10 @@ import { isGuestRunning } from '../../api/wording/chain-words.ts';
 import type { Client, NetworkAllocation } from '../../client/client.ts';
 import { commandLine, connectionFlagsOf } from '../advice/command-line.ts';
 import type { Context } from '../command.ts';
+import { orForOlderService } from '../connect/older-service.ts';
+import type { SearchArea } from '../find/find-allocation.ts';
 import type { Input } from '../parse/input.ts';
+import { formatSpan } from '../views/allocation.ts';
 
 const ASK_TIMEOUT_MS = 5000;
 
@@ -20,6 +23,8 @@ export function warnOfRunningGuest({ out }: Context, vmId: string, line: string)
     `The guest of VM ${vmId} still runs, but has lost DHCP and DNS for what was released. To undo that, run: ${line}`,
   );
 }
+
+type ReleasedAddress = Pick<NetworkAllocation, 'network_id' | 'ip'>;
 
 interface Guest {
   readonly vmId: string;
@@ -45,24 +50,41 @@ export class GuestReleases {
     guest?.released.push(allocation);
   }
 
-  /** Releases a VM with one request, and returns which of these allocations that was. The others belong to its namesakes. */
+  /**
+   * Releases a VM, or its part in a network or on a NIC, with one request. Returns the addresses that the VM had at that moment.
+   *
+   * @param all the allocations with that ID, as they were listed before
+   */
   async releaseVm(
     vmId: string,
-    vrf: string | undefined,
+    { network, vrf, nic }: SearchArea & { readonly nic: string | undefined },
     all: readonly NetworkAllocation[],
-  ): Promise<NetworkAllocation[]> {
+  ): Promise<string[]> {
     const guests = new Map<NetworkAllocation, Guest | undefined>();
     for (const allocation of all) guests.set(allocation, await this.#runningGuestOf(allocation));
 
     // A domain's UUID would spare the addresses that a user has entered under the VM's own ID.
     const id = all.find(({ linked_uuid }) => linked_uuid)?.vm_id ?? vmId;
-    const { released = [] } = await this.#client.ip.release(id, { network: '*', vrf });
+    const isPart = (network ?? nic) !== undefined;
+    const release = this.#client.ip.release(id, {
+      network: network ?? '*',
+      nic: isPart ? (nic ?? '*') : undefined,
+      vrf,
+    });
+    const releaseEach = async () => {
+      for (const allocation of all) await this.#client.allocations.release(allocation.id);
+      return { released: all };
+    };
+    const { released = [] } = await (isPart
+      ? orForOlderService<{ released?: readonly ReleasedAddress[] }>(this.#client, release, releaseEach)
+      : release);
 
-    const freed = all.filter((one) =>
-      released.some(({ network_id, ip }) => network_id === one.network_id && ip === one.ip),
-    );
-    for (const allocation of freed) guests.get(allocation)?.released.push(allocation);
-    return freed;
+    return released.map(({ network_id, ip }) => {
+      const allocation = all.find((one) => one.network_id === network_id && one.ip === ip);
+      if (!allocation) return ip;
+      guests.get(allocation)?.released.push(allocation);
+      return formatSpan(allocation);
+    });
   }
 
   async warn(context: Context): Promise<void> {

@@ -46,6 +46,10 @@ export const release: Command = {
       name: formatSpan(one),
       remove: () => releases.release(one),
     });
+    const removalsOfVm = async (id: string, all: readonly NetworkAllocation[]) => {
+      const released = await releases.releaseVm(id, { ...place, nic }, all);
+      return released.map((name) => ({ name, remove: () => Promise.resolve() }));
+    };
     const byName = (name: string) => async (error: unknown) => {
       const lineFor = (vm: string | undefined, { id }: NetworkAllocation) =>
         commandLine('release', {
@@ -53,7 +57,8 @@ export const release: Command = {
           flags: { ...input.flags, vm, nic: vm === undefined ? undefined : nic },
         });
       const question = 'Release these addresses?';
-      return (await confirmByName(context, error, { name, question, lineFor })).map(removalOf);
+      const { vm_id: id, allocations } = await confirmByName(context, error, { name, question, lineFor });
+      return id === undefined ? allocations.map(removalOf) : removalsOfVm(id, allocations);
     };
 
     // A script gets its operand back in the report, even if that is an ID. A person gets the address.
@@ -61,13 +66,8 @@ export const release: Command = {
       name === one.id && isOnTerminal(context) ? removalOf(one) : { ...removalOf(one), name };
     const ofOperand = (name: string) => () =>
       findWhole(service, name, place).then((one) => [removalNamed(name, one)], byName(name));
-    const removalsOf = async (id: string, all: readonly NetworkAllocation[]) => {
-      if (nic !== undefined || place.network !== undefined) return all.map(removalOf);
-      const released = await releases.releaseVm(id, place.vrf, all);
-      return released.map((one) => ({ name: formatSpan(one), remove: () => Promise.resolve() }));
-    };
     const ofVm = (id: string) => () =>
-      allocationsOf(service, place, { vm_id: id, nic }).then((all) => removalsOf(id, all), byName(id));
+      allocationsOf(service, place, { vm_id: id, nic }).then((all) => removalsOfVm(id, all), byName(id));
     const finders = vm_id === undefined ? operands.map(ofOperand) : [ofVm(vm_id)];
 
     const code = await removeEach(context, ['IP', 'released'], ...finders);

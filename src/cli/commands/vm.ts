@@ -1,5 +1,5 @@
 import { CONFIG_FORMATS } from '../../api/values/config-formats.ts';
-import type { DeclaredVm } from '../../client/client.ts';
+import type { DeclaredVm, MovedVm } from '../../client/client.ts';
 import { ApiError } from '../../client/errors.ts';
 import { PoolError } from '../../base/errors.ts';
 import { parseAddress } from '../../base/net/address.ts';
@@ -208,7 +208,8 @@ const vmMove: Command = {
     DRY_RUN_FLAG,
   ],
   examples: ['vm move web1 --to hv2', 'vm move --from hv1 --to hv2'],
-  run: async ({ input, out, client, printError }) => {
+  run: async (context) => {
+    const { input, out, client } = context;
     const host = input.text('to');
     const from = input.text('from');
     const options = optionsOf(input);
@@ -221,14 +222,39 @@ const vmMove: Command = {
       return 0;
     }
     if (from === undefined) throw missingInputError('a VM or --from', 'vm move --from hv1 --to hv2');
-    const { moved, refused } = await (await client()).vms.moveAll({ ...request, from }, options);
-    if (out.isJson) await out.json({ moved, refused: refused.map(({ vm_id }) => vm_id) });
-    else if (moved.length + refused.length === 0) await out.line(`Host ${from} has no VMs.`);
-    else for (const vm of moved) await out.value(vm, describeMove(vm, host));
-    for (const { error } of refused) printError(error);
-    return refused[0] ? exitCodeOf(refused[0].error) : 0;
+    return moveAll(context, { ...request, from });
   },
 };
+
+/** Moves all VMs of a host, and reports those that are done even if the service fails halfway. */
+async function moveAll(
+  { input, out, client, printError }: Context,
+  request: { readonly host: string; readonly from: string; readonly force: boolean },
+): Promise<number> {
+  const moved: MovedVm[] = [];
+  const refused: string[] = [];
+  let code = 0;
+
+  try {
+    for await (const outcome of (await client()).vms.moveEach(request, optionsOf(input))) {
+      if ('error' in outcome) {
+        refused.push(outcome.vm_id);
+        printError(outcome.error);
+        code ||= exitCodeOf(outcome.error);
+      } else {
+        moved.push(outcome);
+        if (!out.isJson) await out.value(outcome, describeMove(outcome, request.host));
+      }
+    }
+  } catch (error) {
+    if (out.isJson && moved.length > 0) await out.json({ moved, refused });
+    throw error;
+  }
+
+  if (out.isJson) await out.json({ moved, refused });
+  else if (moved.length + refused.length === 0) await out.line(`Host ${request.from} has no VMs.`);
+  return code;
+}
 
 const vmRestore: Command = {
   words: 'vm restore',
@@ -345,7 +371,7 @@ const vmDelete: Command = {
             ? undefined
             : commandLine('vm delete', { operands: [vm_id], flags: input.flags });
         const question = 'Delete this VM, and release its addresses?';
-        const [{ vm_id }] = await confirmByName(context, error, { name, question, lineFor });
+        const { vm_id } = await confirmByName(context, error, { name, question, lineFor });
         return removeById(vm_id ?? name);
       });
     const removals = input.operands.map((name) => ({ name, remove: () => remove(name) }));

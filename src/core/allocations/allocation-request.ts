@@ -89,6 +89,9 @@ export function decidePart(
   origin: Origin,
 ): Decision<AllocationResult> {
   refuseOtherHost(core, requested, origin.at);
+  const kept = requested.request.keepsExisting ? decideKept(core, requested, origin) : undefined;
+  if (kept) return kept;
+
   const part = admitStart(core, requested, origin.at);
   if (part.request.isRepair && (part.network.byOwner(part.request.owner) || claimedBy(part.network, part.request))) {
     throw new PoolError('address_mismatch', 'The NIC or the address already has an allocation');
@@ -98,6 +101,18 @@ export function decidePart(
     : decideRequest(core, part, mac, origin);
   const ttl = limitedTtl(part.request, decision.result.allocation);
   return ttl === undefined ? decision : { ...decision, result: { ...decision.result, limitedTtl: ttl } };
+}
+
+/** Answers a request with its owner's allocation, and changes nothing. An expired lease counts as gone. */
+function decideKept(core: Core, part: RequestPart, origin: Origin): Decision<AllocationResult> | undefined {
+  const { network, request } = part;
+  const allocation = network.byOwner(request.owner);
+  if (!allocation || (allocation.attributes.expires_at ?? Infinity) <= origin.at) return undefined;
+
+  // This refuses a request for another address or size.
+  const bare = { ...request, attributes: {}, ttl: undefined, expires_at: undefined, report: undefined };
+  decideRequest(core, { ...part, request: bare }, undefined, origin);
+  return confirmingDecisionOf(network, allocation, []);
 }
 
 /** As {@link decidePart}, but ignores the request's wishes and the limits of its host. */

@@ -49,6 +49,8 @@ export interface RequestedAllocation extends AllocationSpec, NetworkReference {
   /** Set if the reported host starts the VM. `unmarked` does not record that. */
   readonly start?: 'marked' | 'unmarked' | undefined;
   readonly wishes?: Wishes | undefined;
+  /** Leaves the owner's allocation exactly as it is, if there is one. */
+  readonly keepsExisting?: boolean | undefined;
   /** The networks to try when `network` is full. An owner keeps the address that it has in any. Only `allocateAll` reads this. */
   readonly otherNetworks?: readonly string[] | undefined;
   /** The other rows of a bulk request, which may name the VM's host. */

@@ -164,11 +164,14 @@ export function allocationHandlers(
       else respondJson(ctx, statusOf(results), results.map(savedView(scope))[0] ?? {});
     },
 
-    'POST /api/v1/allocations/bulk': async (ctx, { body: { requests: items, atomic } }) => {
+    'POST /api/v1/allocations/bulk': async (ctx, { body: { requests: items, atomic, keep_existing } }) => {
       const key = requestKeyOf(ctx);
       const scope = scopeOf(ctx);
       const keyAt = (index: number) => (key === undefined ? undefined : `${key} /${index}`);
-      const converted = convertAll(items, (item, index) => bulkRequestOf(item, keyAt(index)));
+      const converted = convertAll(items, (item, index) => {
+        const request = bulkRequestOf(item, keyAt(index));
+        return keep_existing ? { ...request, keepsExisting: true } : request;
+      });
       const isPartlyHosted = items.some((item) => item.host) && items.some((item) => !item.host);
       const requests = isPartlyHosted ? await withSiblings(converted) : converted;
 

@@ -11,7 +11,8 @@ import { evenIfFull } from '../../../core/allocations/starts.ts';
 import type { VmAddresses } from '../../../core/allocations/vm-addresses.ts';
 import type { Wait, AllocationWaitQueue } from '../../../core/allocations/wait-queue.ts';
 import type { HostLists } from '../../../core/host-lists/host-lists.ts';
-import { DEFAULT_NETWORK_ID } from '../../../core/pool/network/network.ts';
+import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
+import { DEFAULT_NETWORK_ID, type Network } from '../../../core/pool/network/network.ts';
 import { hostReportOf } from '../requests/allocation-body.ts';
 import { withRecoveryNote } from '../views/recovery-note.ts';
 import { Views, type Serializable } from '../views/view.ts';
@@ -34,6 +35,7 @@ interface Reply {
 
 /** The value of `network` that stands for all networks. */
 const ALL_NETWORKS = '*';
+const ALL_NICS = '*';
 
 interface InNetwork {
   readonly network?: string | undefined;
@@ -148,6 +150,22 @@ export class SidecarCalls {
       status: 200,
       body: { ...(first && viewReleased(first)), ...(isListed && { released: all.map(viewAddress) }) },
     };
+  }
+
+  /** Releases the addresses of one NIC, or of all NICs in one network, in one commit. */
+  async releaseNic(
+    scope: Scope,
+    vmId: string,
+    { nic, network = ALL_NETWORKS, ...options }: InNetwork & ReleaseConditions & { readonly nic: string },
+    findNetwork: (text: string) => Promise<Network>,
+  ): Promise<Reply> {
+    const id = network === ALL_NETWORKS ? undefined : (await findNetwork(network)).id;
+    const only = (located: LocatedAllocation) =>
+      (nic === ALL_NICS || located.allocation.nic === nic) && (id ?? located.network.id) === located.network.id;
+
+    const all = await this.#services.vms.release(scope, { ...options, vmId, only });
+    const [first] = all;
+    return { status: 200, body: { ...(first && viewReleased(first)), released: all.map(viewAddress) } };
   }
 }
 

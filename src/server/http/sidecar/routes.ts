@@ -39,9 +39,15 @@ export function ipHandlers(services: Services): Handlers<typeof IP_OPERATIONS> {
     },
 
     'DELETE /api/v1/ip/release/{vm_id}': async (ctx, { params, query }) => {
-      const { network, vrf, ip, host, if_lifetime: lifetime } = query;
+      const { network, nic, vrf, ip, host, if_lifetime: lifetime } = query;
       if (ip !== undefined && !parseAddress(ip)) throw invalidAddressError(ip);
-      const { status, body } = await calls.release(scopeOf(ctx), params.vm_id, { network, ip, vrf, host, lifetime });
+      const scope = scopeOf(ctx);
+      const conditions = { ip, vrf, host, lifetime };
+      const find = (text: string) => networks.get(scope, text, vrf);
+      const { status, body } =
+        nic === undefined
+          ? await calls.release(scope, params.vm_id, { network, ...conditions })
+          : await calls.releaseNic(scope, params.vm_id, { nic, network, ...conditions }, find);
       respondJson(ctx, status, body);
     },
 
