@@ -57,6 +57,14 @@ export const CarveRequest = Type.Object(
     kind: Type.Optional(Kind),
     name: Type.Optional(nullable(Name, `${NAME_RULE}; with count, -1, -2 … is appended`)),
     strategy: Type.Optional(CarveStrategy),
+    renumber_from: Type.Optional(
+      Type.String({
+        minLength: 1,
+        maxLength: 128,
+        description:
+          'the id, name, or CIDR of a network whose renumbering into the new network starts in the same commit',
+      }),
+    ),
     description: Type.Optional(nullable(Description)),
     tags: Type.Optional(nullable(Tags)),
     gateway: Type.Optional(

@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto';
 import { shellWord } from '../../base/shell-quote.ts';
 import type { Recommendation } from '../../client/client.ts';
 import { PoolError } from '../../base/errors.ts';
@@ -50,7 +51,16 @@ export const recommendationPlan: Command = {
       await out.value(found, `${id} has no plan. Start with: ${found.command}`);
       return EXIT_REFUSED;
     }
-    if (input.on('apply')) await recommendations.apply(found);
+
+    if (input.on('apply')) {
+      const done: string[] = [];
+      const onStep = ({ description }: { readonly description: string }) => done.push(description);
+      await recommendations.apply(found, { idempotencyKey: randomUUID(), onStep }).catch((error: unknown) => {
+        for (const description of done) out.warn(`Done before the error: ${description}`);
+        throw error;
+      });
+    }
+
     const steps = found.plan.map(({ description }, nth) => [`Step ${nth + 1}`, description] as const);
     await out.value(
       found,

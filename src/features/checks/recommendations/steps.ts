@@ -7,7 +7,7 @@ import type { Origin } from '../../../core/pool/events/events.ts';
 import { guestMetadataOf } from '../../../core/pool/network/metadata.ts';
 import { innerGateway } from '../../../core/pool/network/network-shape.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
-import { findMoves } from './defragment.ts';
+import { findMoves, type Unmovable } from './defragment.ts';
 import type { ScoredRecommendation } from './recommend.ts';
 import type { PlanSurroundings } from '../../../core/pool/tree/surroundings.ts';
 
@@ -22,17 +22,15 @@ export interface PlanStep {
 /**
  * Returns the steps that carry out a recommendation. The list is empty if the steps would be refused now, or if a person has to decide
  * something first.
- *
- * @param pinned the IDs of networks that cannot be replaced, because a token, tenant, renumbering, or subnet refers to them
  */
 export function stepsOf(
   around: PlanSurroundings,
   recommendation: ScoredRecommendation,
-  pinned: ReadonlySet<string>,
+  unmovable: Unmovable,
   origin: Origin,
 ): PlanStep[] {
   try {
-    return decideSteps(around, recommendation, pinned, origin);
+    return decideSteps(around, recommendation, unmovable, origin);
   } catch (error) {
     if (error instanceof PoolError) return [];
     throw error;
@@ -42,7 +40,7 @@ export function stepsOf(
 function decideSteps(
   { pool, findOccupied }: PlanSurroundings,
   { kind, objects, subject = '', block = '' }: ScoredRecommendation,
-  pinned: ReadonlySet<string>,
+  unmovable: Unmovable,
   origin: Origin,
 ): PlanStep[] {
   const [first, second] = objects;
@@ -57,7 +55,7 @@ function decideSteps(
     case 'allocate':
       return second ? [carve(second.id, block, pool.network(id))] : [];
     case 'consolidate': {
-      if (objects.some((each) => pinned.has(each.id))) return [];
+      if (objects.some((each) => unmovable.pinned.has(each.id))) return [];
       const network = pool.network(id);
       const prefixLength = network.cidr.prefixLength - 1;
       decideMerge(pool, network, { prefixLength }, origin);
@@ -65,15 +63,13 @@ function decideSteps(
     }
     case 'defragment': {
       const container = pool.tree.container(id);
-      return findMoves(pool, container, pinned, findOccupied(container.vrf, container.cidr)).flatMap(
-        ({ network, to: cidr }) => {
-          const to = formatCidr(cidr);
-          return [
-            carve(id, to, network),
-            post(`Renumber ${network.cidrText} into ${to}`, network.id, 'renumbering', { to }),
-          ];
-        },
-      );
+      const moves = findMoves(pool, container, unmovable, findOccupied(container.vrf, container.cidr));
+      return moves.map(({ network, to }) => {
+        const cidr = formatCidr(to);
+        const step = carve(id, cidr, network);
+        const description = `${step.description}, and renumber ${network.cidrText} into it`;
+        return { ...step, description, body: { ...step.body, renumber_from: network.id } };
+      });
     }
     case 'reclaim': {
       if (first.kind !== 'reservation') {

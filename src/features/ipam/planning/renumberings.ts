@@ -23,6 +23,7 @@ import { ALL } from '../../../core/engine/commit/inflight.ts';
 import { refuseLimitedHosts, refuseUnreadyHost } from './renumbering-agents.ts';
 import { allocationSlicesOf, requireTarget } from './renumbering-job.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
+import type { Carved } from '../networks/carving.ts';
 import type { PlanningOptions } from './options.ts';
 
 interface Found {
@@ -92,15 +93,37 @@ export class Renumberings {
    * @throws PoolError as {@link decideStart}, {@link requireTarget}, and {@link refuseLimitedHosts}
    */
   async start(scope: Scope, where: NetworkReference, to: string, release_at?: number): Promise<RenumberingProgress> {
-    const { pool, renumberings, visibility, hosts, tokens } = this.#options;
+    const { visibility } = this.#options;
     await this.#commit(scope, (origin) => {
       const source = visibility.resolveNetwork(scope, where.network, where.vrf);
-      const target = requireTarget(this.#options, source, visibility.resolveNetwork(scope, to, source.vrf));
-      const step = decideStart(pool, renumberings, { source, target, release_at }, origin);
-      refuseLimitedHosts(hosts, tokens, source, target);
-      return step;
+      return this.#decideStart(source, visibility.resolveNetwork(scope, to, source.vrf), release_at, origin);
     });
     return progressOf(this.#resolve(scope, where));
+  }
+
+  /** Carves a network, and starts a renumbering into it in the same commit. @throws PoolError as `carve` and {@link start} */
+  async startIntoNew(scope: Scope, network: string, carve: (origin: Origin) => Decision<Carved>): Promise<Carved> {
+    const { transactions, visibility } = this.#options;
+    await transactions.latest();
+
+    const decide = (origin: Origin): Decision<Carved> => {
+      const { events, result } = carve(origin);
+      const [target] = result.blocks;
+      if (target?.kind !== 'network') throw new PoolError('internal', 'No network was carved');
+
+      const source = visibility.resolveNetwork(scope, network, target.vrf);
+      const start = this.#decideStart(source, target, undefined, origin);
+      return { events: [...events, ...start.events], also: start.also, result };
+    };
+    return transactions.commitExclusive(scope, () => ALL, decide);
+  }
+
+  #decideStart(source: Network, target: Network, release_at: number | undefined, origin: Origin): RenumberingCommit {
+    const { pool, renumberings, hosts, tokens } = this.#options;
+    requireTarget(this.#options, source, target);
+    const step = decideStart(pool, renumberings, { source, target, release_at }, origin);
+    refuseLimitedHosts(hosts, tokens, source, target);
+    return step;
   }
 
   /**

@@ -8,6 +8,7 @@ import {
   type ScoredRecommendation,
 } from '../../checks/recommendations/recommend.ts';
 import type { RenumberingTable } from '../../../core/renumbering/table.ts';
+import type { Unmovable } from '../../checks/recommendations/defragment.ts';
 import { type PlanStep, stepsOf } from '../../checks/recommendations/steps.ts';
 import { RoomFinder } from '../../../core/pool/tree/surroundings.ts';
 import { formatCidr } from '../../../base/net/cidr.ts';
@@ -51,19 +52,22 @@ export class Recommendations {
     const { renumberings, realized } = this.#options;
     const forwarded = [...renumberings.all.values()].flatMap(({ source, target }) => [source, target]);
     const pinned = new Set([...tokens.namedNetworks(), ...forwarded, ...realized.keys()]);
+    const going = [...renumberings.all.values()].filter(({ status }) => status !== 'aborting' && status !== 'aborted');
+    const leaving = new Set(going.map(({ source }) => source));
+
     const slicer = new TimeSlicer(scope.isAbandoned);
     const found = (await this.#find(scope)).filter((each) => !this.#isDismissed(each));
     const further = new Set(found.flatMap(({ kind, objects }) => (kind === 'allocate' ? objects[0]?.id : [])));
     for await (const each of this.#withConsolidations(scope, found, slicer)) {
       if (this.#isDismissed(each)) continue;
       if (slicer.isDue(PLAN)) await slicer.pause();
-      const plan = await this.#planOf(scope, each, pinned);
+      const plan = await this.#planOf(scope, each, { pinned, leaving });
       // If a network cannot grow, omit the resize in favor of the recommendation to add another network.
       if (each.kind !== 'resize' || plan.length > 0 || !further.has(each.objects[0]?.id)) yield { ...each, plan };
     }
   }
 
-  async #planOf(scope: Scope, recommendation: ScoredRecommendation, pinned: ReadonlySet<string>): Promise<PlanStep[]> {
+  async #planOf(scope: Scope, recommendation: ScoredRecommendation, unmovable: Unmovable): Promise<PlanStep[]> {
     const { pool, transactions, visibility } = this.#core;
     const { renumberings, occupancy } = this.#options;
     const [first] = recommendation.objects;
@@ -73,7 +77,7 @@ export class Recommendations {
     const findOccupied = await occupancy.load();
     const container = pool.tree.find(first.id);
     if (container) await findFree(pool.tree, container);
-    return stepsOf({ pool, findOccupied }, recommendation, pinned, {
+    return stepsOf({ pool, findOccupied }, recommendation, unmovable, {
       at: transactions.now(),
       actor: scope.actor,
       request_id: scope.requestId,

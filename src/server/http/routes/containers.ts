@@ -2,11 +2,12 @@ import { BLOCK_LIST_LIMIT, FIRST_BLOCKS } from '../../../api/values/limits.ts';
 import type { CarveRequest, ContainerBlock } from '../../../api/schemas/carving.ts';
 import { cidrField } from '../../../api/validation/fields.ts';
 import type { CONTAINER_OPERATIONS } from '../../../api/operations/containers.ts';
-import { PoolError } from '../../../base/errors.ts';
+import { invalid, PoolError } from '../../../base/errors.ts';
 import { formatCidr, lastAddress } from '../../../base/net/cidr.ts';
 import { cidrRangeOf, isPlaced } from '../../../base/net/placement.ts';
 import type { BlockState, Carving, RequestedCarving } from '../../../features/ipam/networks/carving.ts';
 import type { Containers } from '../../../features/ipam/networks/containers.ts';
+import type { Renumberings } from '../../../features/ipam/planning/renumberings.ts';
 import type { Realizations } from '../../../features/clouds/service/realization/realizations.ts';
 import { scopeOf } from '../access.ts';
 import { containerSpecOf } from '../requests/container-spec.ts';
@@ -24,6 +25,7 @@ interface Services {
   readonly containers: Containers;
   readonly carving: Carving;
   readonly realizations: Realizations;
+  readonly renumberings: Renumberings;
 }
 
 /** Block lists are paged by default, because a /8 has more than a million blocks of /28. */
@@ -32,7 +34,7 @@ const TOO_MANY = `This list has over ${BLOCK_LIST_LIMIT} blocks, so it breaks of
 
 /** The handlers of the children and blocks of containers. The containers themselves are handled in {@link ./networks.ts}. */
 export function containerHandlers(
-  { containers, carving, realizations }: Services,
+  { containers, carving, realizations, renumberings }: Services,
   templates: Templates,
 ): Handlers<typeof CONTAINER_OPERATIONS> {
   const view = new Views();
@@ -46,10 +48,23 @@ export function containerHandlers(
       );
     },
 
-    'POST /api/v1/networks/{network}/children': async (ctx, { params, query, body }) => {
+    'POST /api/v1/networks/{network}/children': async (ctx, { params, query, body: { renumber_from, ...body } }) => {
       const { realizing, rest } = takeRealizing(body);
       refusePlainDryRun(realizing);
       const request = { ...carveRequestOf(rest, templates), key: idPartOf(ctx) };
+
+      if (renumber_from !== undefined) {
+        if (realizing.realize || request.kind !== 'network' || (request.count ?? 1) > 1) {
+          throw invalid('renumber_from', 'it needs a single new network, without realize');
+        }
+        refuseRealizing(realizing);
+
+        const scope = scopeOf(ctx);
+        const carve = await carving.carving(scope, params.network, request, query.vrf);
+        const { blocks, isNew } = await renumberings.startIntoNew(scope, renumber_from, carve);
+        respondJson(ctx, isNew ? 201 : 200, blocks.map(view.block));
+        return;
+      }
 
       if (realizing.realize && request.kind === 'network') {
         const scope = scopeOf(ctx);

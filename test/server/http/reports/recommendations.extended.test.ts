@@ -68,14 +68,25 @@ describe('the plan of a recommendation', () => {
       if (third !== 80) await give({ network: id, vm_id: 'vm-1' });
     }
     const largest = () => pool.tree.free(pool.tree.container(container.id)).largest(1)[0]?.prefixLength;
-    assert.deepEqual(await apply('defragment'), [
-      'Add the network 10.0.17.0/24',
-      'Renumber 10.0.80.0/24 into 10.0.17.0/24',
-    ]);
+    assert.deepEqual(await apply('defragment'), ['Add the network 10.0.17.0/24, and renumber 10.0.80.0/24 into it']);
     assert.equal(largest(), 20);
     assert.deepEqual(await apply('reclaim'), [], 'hooks may still name it');
     await remove('/networks/10.0.80.0%2F24');
     assert.equal(largest(), 19);
+  });
+
+  it('a step of a defragmentation adds no network if its renumbering is refused', async () => {
+    const { add, post, children } = await start();
+    await add('10.0.0.0/24', { name: 'old' });
+    await add('fd00::/64', { name: 'six' });
+    const carve = async (fields: object) =>
+      (await post('/networks/site/children', { prefix_length: 24, ...fields })).status;
+
+    assert.equal(await carve({ renumber_from: 'missing' }), 404);
+    assert.equal(await carve({ renumber_from: 'six' }), 400);
+    assert.equal(await carve({ renumber_from: 'old', count: 2 }), 400);
+    assert.deepEqual(await children(), ['10.0.0.0/24']);
+    assert.equal(await carve({ renumber_from: 'old' }), 201);
   });
 
   it('the server does not recommend merging two networks if the merge would remove the target network of a renumbering', async () => {
@@ -95,6 +106,6 @@ describe('the plan of a recommendation', () => {
     await patch('/networks/n16', { pools: [{ name: 'vip', range: '10.0.16.8-10.0.16.9' }] });
     await post('/tenants', { name: 'acme', networks: ['n48'] });
     await post('/networks/default/renumbering', { to: 'n80' });
-    assert.match((await apply('defragment')).join(), /Renumber 10\.0\.112\.0/);
+    assert.match((await apply('defragment')).join(), /renumber 10\.0\.112\.0/);
   });
 });
