@@ -1,5 +1,5 @@
 import type { Account, AccountRequest } from '../api/schemas/accounts.ts';
-import type { Transport } from './transport.ts';
+import type { Merging, Transport } from './transport.ts';
 
 /** Cloud accounts, projects, and hypervisor clusters, which networks name in `account`. */
 export class AccountsClient {
@@ -18,8 +18,8 @@ export class AccountsClient {
   }
 
   /** Creates an account, or replaces all of its fields. */
-  set(request: AccountRequest): Promise<Account> {
-    return this.#transport.json('POST /api/v1/accounts', { body: request });
+  set(request: AccountRequest, options?: Merging): Promise<Account> {
+    return this.#transport.json('POST /api/v1/accounts', { query: { ...options }, body: request });
   }
 
   /** Removes an account. Networks that refer to it keep its key. */

@@ -12,7 +12,7 @@ import type {
   RemedyReport,
   RemedyRequest,
 } from '../api/schemas/drift.ts';
-import type { Page, Transport } from './transport.ts';
+import type { Page, Transport, Merging } from './transport.ts';
 
 /** The filters that the list of networks also supports. */
 export type OfNetworks =
@@ -115,8 +115,8 @@ export class DriftClient {
   }
 
   /** Adds a rule, or replaces the one with its name. */
-  setRule(rule: DriftRule): Promise<DriftRule> {
-    return this.#transport.json('POST /api/v1/drift/rules', { body: rule });
+  setRule(rule: DriftRule, options?: Merging): Promise<DriftRule> {
+    return this.#transport.json('POST /api/v1/drift/rules', { query: { ...options }, body: rule });
   }
 
   async removeRule(name: string): Promise<void> {

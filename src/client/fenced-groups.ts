@@ -17,7 +17,7 @@ export class FencedGroupsClient {
     return this.#transport.json('GET /api/v1/fenced-groups/{group}', { params: { group } });
   }
 
-  /** Creates or replaces a group. */
+  /** Creates a group, or replaces the lists that are given. */
   set(group: string, members: FencedGroupRequest): Promise<FencedGroup> {
     return this.#transport.json('PUT /api/v1/fenced-groups/{group}', { params: { group }, body: members });
   }

@@ -1,6 +1,6 @@
 import type { Policy, Proposal, ProposalRequest, Proposed } from '../api/schemas/proposals.ts';
 import type { OfNetworks } from './drift.ts';
-import type { Page, Transport } from './transport.ts';
+import type { Page, Transport, Merging } from './transport.ts';
 
 /** `status`, `kind`, and `region` are lists, separated by commas. */
 export type ProposalFilter = Partial<
@@ -74,8 +74,8 @@ export class ProposalsClient {
   }
 
   /** Adds a policy, or replaces the one with its name. */
-  setPolicy(policy: Policy): Promise<Policy> {
-    return this.#transport.json('POST /api/v1/policies', { body: policy });
+  setPolicy(policy: Policy, options?: Merging): Promise<Policy> {
+    return this.#transport.json('POST /api/v1/policies', { query: { ...options }, body: policy });
   }
 
   async removePolicy(name: string): Promise<void> {

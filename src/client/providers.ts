@@ -7,7 +7,7 @@ import type {
   ProviderTypeHelp,
   Sync,
 } from '../api/schemas/providers.ts';
-import type { Transport } from './transport.ts';
+import type { Merging, Transport } from './transport.ts';
 
 /** The clouds and hypervisors that ippool reads, and their syncs. */
 export class ProvidersClient {
@@ -31,8 +31,8 @@ export class ProvidersClient {
   }
 
   /** Adds a provider, or replaces its settings. */
-  set(request: ProviderRequest): Promise<Provider> {
-    return this.#transport.json('POST /api/v1/providers', { body: request });
+  set(request: ProviderRequest, options?: Merging): Promise<Provider> {
+    return this.#transport.json('POST /api/v1/providers', { query: { ...options }, body: request });
   }
 
   /** Removes a provider and all resources that it has reported. */
@@ -85,10 +85,11 @@ export class ProvidersClient {
     return this.#transport.json('GET /api/v1/providers/{provider}/limits', { params: { provider: name } });
   }
 
-  /** Replaces a provider's limits. Fields that the request omits are reset to their defaults. */
-  setLimits(name: string, request: LimitsRequest): Promise<ProviderLimits> {
+  /** Replaces a provider's limits. Fields that the request omits are reset to their defaults, unless you pass `merge`. */
+  setLimits(name: string, request: LimitsRequest, options?: Merging): Promise<ProviderLimits> {
     return this.#transport.json('POST /api/v1/providers/{provider}/limits', {
       params: { provider: name },
+      query: { ...options },
       body: request,
     });
   }

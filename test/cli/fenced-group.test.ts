@@ -37,7 +37,7 @@ describe('ippool fenced-group', () => {
       ['ha --hosts hv1,HV2 --vms shop', /Host HV2 not found/],
       ['ha --hosts hv1,hv1 --vms shop', /two different hosts/],
       ['ha --hosts hv1,hv2 --vms shpo', /no VM has the ID "shpo"/],
-      ['ha --hosts hv1,hv2', /--vms is missing/],
+      ['ha --hosts hv1,hv2', /vms is missing: a new group needs/],
       ['h:a --hosts hv1,hv2 --vms shop', /1 to 64/],
     ] as const) {
       assert.match((await run(`set ${words}`)).stderr, message);

@@ -1,5 +1,5 @@
 import { Account, AccountList, AccountRequest } from '../schemas/accounts.ts';
-import { ACTOR, CHANGE, type Operations } from './operation.ts';
+import { ACTOR, CHANGE, MERGE_QUERY, type Operations } from './operation.ts';
 import { path, TEXT } from './parameter.ts';
 
 /** Accounts, which describe the key in a network's `account` field. */
@@ -17,7 +17,7 @@ export const ACCOUNT_OPERATIONS = {
       summary: 'Create or replace an account',
       permission: 'admin',
       rateClass: 'network',
-      parameters: [ACTOR],
+      parameters: [MERGE_QUERY, ACTOR],
       body: AccountRequest,
       responses: { 200: Account },
       errors: [400, 413, 415, ...CHANGE],

@@ -8,7 +8,7 @@ import {
   UnfreezeRequest,
 } from '../schemas/execution.ts';
 import { Proposed } from '../schemas/proposals.ts';
-import { ACTOR, CHANGE, type Operations } from './operation.ts';
+import { ACTOR, CHANGE, MERGE_QUERY, type Operations } from './operation.ts';
 import { path, TEXT } from './parameter.ts';
 
 const PROVIDER = path('provider', 'the name of the provider', TEXT);
@@ -59,7 +59,7 @@ export const EXECUTION_OPERATIONS = {
       summary: 'Replace the limits of a provider; omitted fields are reset to their defaults',
       permission: 'admin',
       rateClass: 'network',
-      parameters: [PROVIDER, ACTOR],
+      parameters: [PROVIDER, MERGE_QUERY, ACTOR],
       body: LimitsRequest,
       responses: { 200: ProviderLimits },
       errors: [400, 404, 413, 415, ...CHANGE],

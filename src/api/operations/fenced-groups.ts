@@ -36,7 +36,7 @@ export const FENCED_GROUP_OPERATIONS = {
       errors: [400, 404, 503],
     },
     put: {
-      summary: 'Create or replace a fenced group, whose hosts take over its VMs from each other without force',
+      summary: 'Create or change a fenced group, whose hosts take over its VMs from each other without force',
       permission: 'operate',
       rateClass: 'network',
       parameters: [group, ACTOR],

@@ -1,6 +1,7 @@
 import type { TSchema } from 'typebox';
 import type { AccessRule } from '../../core/access/permissions.ts';
 import {
+  FLAG,
   header,
   ID_TEXT,
   integer,
@@ -128,6 +129,7 @@ export const NAMES_QUERY = query(
   'also return the alternative field names of this naming scheme',
   oneOf('dotmac'),
 );
+export const MERGE_QUERY = query('merge', 'true keeps the fields that the body omits', FLAG);
 export const IF_MATCH = header(
   'If-Match',
   'respond with 412 and change nothing unless the object has one of these ETags; the default, *, matches any',

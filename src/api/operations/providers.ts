@@ -13,7 +13,7 @@ import {
   Sync,
   SyncList,
 } from '../schemas/providers.ts';
-import { ACTOR, CHANGE, type Operations, PAGE, PLACEMENT_PARAMETERS, SEARCH_QUERY } from './operation.ts';
+import { ACTOR, CHANGE, MERGE_QUERY, type Operations, PAGE, PLACEMENT_PARAMETERS, SEARCH_QUERY } from './operation.ts';
 import { NAME, oneOf, path, query, SEARCH_TEXT, TEXT } from './parameter.ts';
 
 const provider = path('provider', 'the name of the provider', TEXT);
@@ -43,7 +43,7 @@ export const PROVIDER_OPERATIONS = {
       summary: 'Add a provider, or replace its settings',
       permission: 'admin',
       rateClass: 'network',
-      parameters: [ACTOR],
+      parameters: [MERGE_QUERY, ACTOR],
       body: ProviderRequest,
       responses: { 200: Provider, 201: Provider },
       errors: [400, 409, 413, 415, ...CHANGE],

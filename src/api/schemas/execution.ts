@@ -60,7 +60,12 @@ export const LimitsRequest = Type.Object(
     changes_per_hour: Type.Optional(
       Type.Integer({ minimum: 1, maximum: 1000, description: 'a whole number from 1 to 1000; default: 100' }),
     ),
-    quiet_hours: Type.Optional(QuietHours),
+    quiet_hours: Type.Optional(
+      nullable(
+        Type.Object({ ...QuietHours.properties, time_zone: Type.Optional(QuietHours.properties.time_zone) }),
+        'an object such as {"from":"22:00","to":"06:00","time_zone":"Europe/Berlin"}; the default time zone is UTC',
+      ),
+    ),
   },
   { description: 'a JSON object such as {"changes_per_hour":20}' },
 );

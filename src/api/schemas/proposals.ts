@@ -120,10 +120,9 @@ export const Policy = Type.Object(
     ),
     may_delete: Type.Optional(
       Type.Array(line("the provider's id of a subnet", 1, 255), {
-        minItems: 1,
         maxItems: 100,
         description:
-          'a list of 1 to 100 IDs of subnets that may be deleted even if ippool did not create them or they are not empty',
+          'a list of at most 100 IDs of subnets that may be deleted even if ippool did not create them or they are not empty',
       }),
     ),
   },

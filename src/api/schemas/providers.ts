@@ -22,11 +22,16 @@ const Grace = Type.Integer({
 export const ProviderRequest = Type.Object(
   {
     name: Name,
-    type: Type.String({ pattern: '^[a-z0-9-]{1,32}$', description: 'a type listed by GET /api/v1/provider-types' }),
+    type: Type.Optional(
+      Type.String({
+        pattern: '^[a-z0-9-]{1,32}$',
+        description: 'a type listed by GET /api/v1/provider-types; only merge may omit it',
+      }),
+    ),
     settings: Type.Optional(
       nullable(
-        Type.Record(Type.String(), Text(8192, 'a string'), { maxProperties: 64 }),
-        'an object with at most 64 settings of the provider type, each a string of at most 8192 characters; never put a secret here',
+        Type.Record(Type.String(), nullable(Text(8192, 'a string')), { maxProperties: 64 }),
+        'an object with at most 64 settings of the provider type, each a string of at most 8192 characters, or null to remove it; never put a secret here',
       ),
     ),
     interval_seconds: Type.Optional(
@@ -37,7 +42,7 @@ export const ProviderRequest = Type.Object(
     ),
     reclaim: Type.Optional(
       nullable(
-        Type.Object({ hosts: Hosts, grace_seconds: Type.Optional(Grace) }),
+        Type.Object({ hosts: Type.Optional(Hosts), grace_seconds: Type.Optional(Grace) }),
         'an object such as {"hosts":["hv-7"]}, which releases the addresses of deleted VMs on these hosts',
       ),
     ),

@@ -3,7 +3,7 @@ import type { Command, Context } from '../command.ts';
 import { vmIdOf } from '../find/find-vm.ts';
 import type { ListLayout } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
-import { flagError } from '../parse/input.ts';
+import { defined, flagError } from '../parse/input.ts';
 import { IGNORE_FLAG, removeEach } from '../actions/remove.ts';
 
 const GROUPS: ListLayout<FencedGroup> = {
@@ -67,16 +67,12 @@ const set: Command = {
     const names = input.list('vms');
     const name = input.operand ?? '';
     if (!hosts && !names) throw flagError('hosts', 'is missing: pass all hosts of the group, such as hv1,hv2');
-    const client = await context.client();
-    const known = hosts && names ? undefined : (await client.fencedGroups.list()).find((each) => each.name === name);
-    if (!hosts && !known) throw flagError('hosts', 'is missing: pass all hosts of the group, such as hv1,hv2');
-    if (!names && !known) {
-      throw flagError('vms', 'is missing: pass all VMs that the cluster manager runs, such as web1,db1');
-    }
 
-    const vms = names ? [] : [...(known?.vms ?? [])];
+    const client = await context.client();
+    const vms: string[] = [];
     for (const each of names ?? []) vms.push(await vmIdOf(client, each));
-    const group = await client.fencedGroups.set(name, { hosts: hosts ?? known?.hosts ?? [], vms });
+
+    const group = await client.fencedGroups.set(name, defined({ hosts, vms: names && vms }));
     await show(context, group, `Fenced group ${group.name} set`);
     return 0;
   },

@@ -12,6 +12,11 @@ export const ONLY_FLAG: Flag = {
 /** For a command that sets a whole record. */
 export const ONLY_GIVEN_FLAG: Flag = { ...ONLY_FLAG, help: 'Keep nothing that this command omits' };
 
+/** The option of a call that sets a whole record. Without --only, the service keeps the omitted fields. */
+export function mergingOf(input: Input): { readonly merge?: true } {
+  return input.on('only') ? {} : { merge: true };
+}
+
 /** Either the whole list, or a change of single items. Both are undefined without the flag. */
 interface ListUpdate {
   readonly whole?: string[];
@@ -51,7 +56,7 @@ export function requireListForOnly(input: Input, flags: readonly Flag[]): void {
 }
 
 /** Names the fields of a record that a command has omitted, and so has kept. */
-export function keptFacts(known: object | undefined, given: object): [string, string][] {
-  const kept = Object.entries(known ?? {}).filter(([field]) => field !== 'name' && !(field in given));
+export function keptFacts(record: object, given: object): [string, string][] {
+  const kept = Object.entries(record).filter(([field]) => field !== 'name' && !(field in given));
   return [['Kept', kept.map(([field, value]) => `${field}=${String(value)}`).join(', ')]];
 }

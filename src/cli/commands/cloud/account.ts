@@ -2,8 +2,7 @@ import type { Account, AccountRequest } from '../../../client/client.ts';
 import { plural } from '../../../base/plural.ts';
 import type { Command } from '../../command.ts';
 import { choicesOf, MAP_FLAG } from '../../exchange/read-flags.ts';
-import { changeEntries, changeList, type EntryChanges } from '../../../base/collections/list-change.ts';
-import { listUpdateIn, ONLY_GIVEN_FLAG } from '../../flags/lists.ts';
+import { listUpdateIn, mergingOf, ONLY_GIVEN_FLAG } from '../../flags/lists.ts';
 import { METADATA_CHANGE_FLAGS, metadataChangesIn } from '../../flags/metadata.ts';
 import { defined } from '../../parse/input.ts';
 import { IGNORE_FLAG, removeEach } from '../../actions/remove.ts';
@@ -51,24 +50,16 @@ export const accountSet: Command = {
   run: async ({ input, out, client }) => {
     const { operand: key = '' } = input;
     const regions = listUpdateIn(input, 'regions');
-    const { labels, label_changes } = metadataChangesIn(input) as Pick<AccountRequest, 'labels'> & {
-      label_changes?: EntryChanges;
-    };
-    const { accounts } = await client();
-    const known = input.on('only') ? undefined : (await accounts.list()).find((each) => each.key === key);
-
-    // A response shows a missing text as "" or null.
-    const texts = TEXTS.map(
-      (name) => [name, input.text(name.replace('_', '-')) ?? (known?.[name] || undefined)] as const,
-    );
-    const changedLabels = Object.fromEntries(changeEntries(Object.entries(known?.labels ?? {}), label_changes ?? {}));
+    const texts = TEXTS.map((name) => [name, input.text(name.replace('_', '-'))] as const);
     const request = defined({
       key,
       ...Object.fromEntries(texts),
-      regions: regions.whole ?? changeList(known?.regions, regions.changes ?? {}),
-      labels: labels === undefined ? changedLabels : labels,
+      regions: regions.whole,
+      region_changes: regions.changes,
+      ...(metadataChangesIn(input) as Pick<AccountRequest, 'labels' | 'label_changes'>),
     });
-    const account = await accounts.set(request);
+
+    const account = await (await client()).accounts.set(request, mergingOf(input));
     await out.value(account, `Account ${account.key} changed successfully`, [
       ['Name', account.name],
       ['Regions', account.regions.join(', ')],

@@ -5,7 +5,7 @@ import { type Command, NETWORK_FLAG, VRF_FLAG } from '../../command.ts';
 import { formatDetails } from '../../output/details.ts';
 import { defined, missingInputError } from '../../parse/input.ts';
 import type { ListLayout, OutputColumn } from '../../output/table.ts';
-import { keptFacts, ONLY_GIVEN_FLAG } from '../../flags/lists.ts';
+import { keptFacts, mergingOf, ONLY_GIVEN_FLAG } from '../../flags/lists.ts';
 import { viewFlags } from '../../output/view.ts';
 import { futureProviderFlag } from '../../flags/provider-flag.ts';
 
@@ -206,10 +206,8 @@ const ruleSet: Command = {
       unseen_days: input.whole('unseen-days', 1, 30),
     });
     const { operand: name = '' } = input;
-    const { drift } = await client();
-    const known = input.on('only') ? undefined : (await drift.rules()).find((each) => each.name === name);
-    const rule = await drift.setRule({ ...known, ...facts, name });
-    await out.value(rule, `Rule ${rule.name} set successfully`, keptFacts(known, facts));
+    const rule = await (await client()).drift.setRule({ ...facts, name }, mergingOf(input));
+    await out.value(rule, `Rule ${rule.name} set successfully`, keptFacts(rule, facts));
     return 0;
   },
 };

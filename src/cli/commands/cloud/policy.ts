@@ -5,7 +5,7 @@ import type { Command } from '../../command.ts';
 import { formatDetails } from '../../output/details.ts';
 import { defined, type Input, flagError } from '../../parse/input.ts';
 import type { ListLayout } from '../../output/table.ts';
-import { keptFacts, ONLY_GIVEN_FLAG } from '../../flags/lists.ts';
+import { keptFacts, mergingOf, ONLY_GIVEN_FLAG } from '../../flags/lists.ts';
 import { viewFlags } from '../../output/view.ts';
 import { futureProviderFlag } from '../../flags/provider-flag.ts';
 
@@ -91,12 +91,8 @@ const policySet: Command = {
       may_delete: input.clearableList('may-delete'),
     });
     const { operand: name = '' } = input;
-    const { proposals } = await client();
-    const known = input.on('only') ? undefined : (await proposals.policies()).find((each) => each.name === name);
-    const merged: Policy = { ...known, ...facts, name };
-    const { may_delete = [], ...rest } = merged;
-    const policy = await proposals.setPolicy({ ...rest, ...(may_delete.length > 0 && { may_delete }) });
-    await out.value(policy, `Policy ${policy.name} set successfully`, keptFacts(known, facts));
+    const policy = await (await client()).proposals.setPolicy({ ...facts, name }, mergingOf(input));
+    await out.value(policy, `Policy ${policy.name} set successfully`, keptFacts(policy, facts));
     return 0;
   },
 };

@@ -69,18 +69,11 @@ export const providerLimits: Command = {
   examples: ['provider limits aws --per-hour 20 --quiet-hours 22:00-06:00 --time-zone Europe/Berlin'],
   run: async ({ input, out, client }) => {
     const name = input.operand ?? '';
-    const perHour = input.whole('per-hour', 1, 1000);
-    const quiet = quietHoursOf(input);
+    const change = defined({ changes_per_hour: input.whole('per-hour', 1, 1000), quiet_hours: quietHoursOf(input) });
     const { providers } = await client();
-    let limits = await providers.limits(name);
-    if (perHour !== undefined || quiet !== undefined) {
-      const time_zone = input.text('time-zone') ?? limits.quiet_hours?.time_zone ?? 'UTC';
-      const quiet_hours = (quiet === undefined ? limits.quiet_hours : quiet && { ...quiet, time_zone }) ?? undefined;
-      limits = await providers.setLimits(
-        name,
-        defined({ changes_per_hour: perHour ?? limits.changes_per_hour, quiet_hours }),
-      );
-    }
+    const isRead = Object.keys(change).length === 0;
+    const limits = await (isRead ? providers.limits(name) : providers.setLimits(name, change, { merge: true }));
+
     const { quiet_hours: hours } = limits;
     await out.value(limits, `Limits of provider ${name}`, [
       ['Changes per hour', String(limits.changes_per_hour)],
@@ -92,7 +85,7 @@ export const providerLimits: Command = {
 };
 
 /** Reads --quiet-hours. Returns null for `none`, which clears them, and undefined without the flag, which leaves them unchanged. */
-function quietHoursOf(input: Input): { from: string; to: string } | null | undefined {
+function quietHoursOf(input: Input): { from: string; to: string; time_zone?: string } | null | undefined {
   const text = input.text('quiet-hours');
   const zone = input.text('time-zone');
   if (text === undefined || text === 'none') {
@@ -103,5 +96,5 @@ function quietHoursOf(input: Input): { from: string; to: string } | null | undef
   if (from === undefined || to === undefined) {
     throw flagError('quiet-hours', 'must be a range such as 22:00-06:00, or none');
   }
-  return { from, to };
+  return { from, to, ...defined({ time_zone: zone }) };
 }

@@ -4,8 +4,8 @@ import type { Command } from '../../command.ts';
 import { defined, type Input, missingInputError, flagError } from '../../parse/input.ts';
 import { IGNORE_FLAG, removeEach } from '../../actions/remove.ts';
 import type { ListLayout } from '../../output/table.ts';
-import { changeEntries } from '../../../base/collections/list-change.ts';
-import { keptFacts, ONLY_GIVEN_FLAG } from '../../flags/lists.ts';
+import { ApiError } from '../../../client/errors.ts';
+import { keptFacts, mergingOf, ONLY_GIVEN_FLAG } from '../../flags/lists.ts';
 import { viewFlags } from '../../output/view.ts';
 
 const timeColumn = (name: string, head: string, rank: number, read: (provider: Provider) => string | null) => ({
@@ -66,30 +66,33 @@ export const providerAdd: Command = {
     const removed = texts.flatMap((text) => /^([^=]+)-$/.exec(text)?.[1] ?? []);
     const settings = parseSettings(texts.filter((text) => !/^[^=]+-$/.test(text)));
     const changes = { ...Object.fromEntries(removed.map((each) => [each, null])), ...settings };
-    const { providers } = await client();
-    const known = (await providers.list()).find((each) => each.name === name);
-    const type = input.text('type') ?? known?.type;
-    if (type === undefined) throw missingInputError('the provider type', 'provider add lab --type fake');
 
-    // The settings of one type mean nothing to another.
-    const kept = input.on('only') || known?.type !== type ? undefined : known;
-    const hosts = input.clearableList('reclaim') ?? kept?.reclaim?.hosts ?? [];
-    const grace = input.seconds('grace');
-    if (hosts.length === 0 && grace !== undefined) throw flagError('grace', 'has no effect without --reclaim');
+    const hosts = input.clearableList('reclaim');
+    const grace_seconds = input.seconds('grace');
+    const idleGrace = flagError('grace', 'has no effect without --reclaim');
+    if (hosts?.length === 0 && grace_seconds !== undefined) throw idleGrace;
+    const reclaim = (hosts ?? grace_seconds) === undefined ? undefined : defined({ hosts, grace_seconds });
+
     const request = defined({
       name,
-      type,
-      settings: Object.fromEntries(changeEntries(Object.entries(kept?.settings ?? {}), changes)),
-      interval_seconds: input.seconds('every') ?? kept?.interval_seconds,
-      reclaim:
-        hosts.length === 0 ? undefined : defined({ hosts, grace_seconds: grace ?? kept?.reclaim?.grace_seconds }),
+      type: input.text('type'),
+      settings: changes,
+      interval_seconds: input.seconds('every'),
+      reclaim: hosts?.length === 0 ? null : reclaim,
     });
-    const provider = await providers.set(request);
+    const { providers } = await client();
+    const provider = await providers.set(request, mergingOf(input)).catch((error: unknown) => {
+      const field = error instanceof ApiError ? error.details.field : undefined;
+      if (field === 'type' && !request.type)
+        throw missingInputError('the provider type', 'provider add lab --type fake');
+      throw field === 'reclaim.hosts' && !hosts ? idleGrace : error;
+    });
+
     const { interval_seconds: seconds } = provider;
     await out.value(provider, `Provider ${provider.name} set up successfully`, [
       ['Type', provider.type],
       ['Syncs', seconds === 0 ? 'on request' : `every ${seconds} s`],
-      ...keptFacts(kept?.settings, changes),
+      ...keptFacts(provider.settings, changes),
       ['Reclaims on', provider.reclaim?.hosts.join(', ')],
     ]);
     return 0;

@@ -45,11 +45,14 @@ export class Accounts {
     return found;
   }
 
-  /** Adds an account, or replaces all of its fields. */
-  async set(scope: Scope, spec: AccountSpec): Promise<AccountSet> {
+  /** Adds an account, or replaces all of its fields. @param amend gives an existing account its fields instead of `spec` */
+  async set(scope: Scope, spec: AccountSpec, amend?: (known: AccountSet) => AccountSpec): Promise<AccountSet> {
     requireWholeSite(scope, 'accounts');
     const { installation, changes } = this.#core;
-    const [event] = await changes.run(scope, (origin) => decideSetAccount(installation, spec, origin));
+    const [event] = await changes.run(scope, (origin) => {
+      const known = installation.accounts.get(spec.key);
+      return decideSetAccount(installation, known && amend ? amend(known) : spec, origin);
+    });
     return event ?? (installation.accounts.get(spec.key) as AccountSet);
   }
 

@@ -12,6 +12,12 @@ interface FencedGroup {
   readonly vms: string[];
 }
 
+interface GroupChange {
+  readonly name: string;
+  readonly hosts?: readonly string[] | undefined;
+  readonly vms?: readonly string[] | undefined;
+}
+
 /**
  * Manages fenced groups: sets of hosts that may take certain VMs over from each other after a failure. takeovers.ts applies the groups when
  * a VM starts.
@@ -36,14 +42,15 @@ export class FencedGroups {
     return groupOf(this.#require(name));
   }
 
-  /** Creates or replaces a group. Only new members are checked. @throws PoolError `invalid_request`, `host_not_found` */
-  async set(scope: Scope, { name, hosts: names, vms }: FencedGroup): Promise<FencedGroup> {
+  /** Creates a group, or replaces the lists that are given. Only new members are checked. @throws PoolError `invalid_request`, `host_not_found` */
+  async set(scope: Scope, change: GroupChange): Promise<FencedGroup> {
     const { hosts, changes } = this.#options;
     requireWholeSite(scope, 'fenced groups');
-    const group = { name, hosts: [...new Set(names)].sort(), vms: [...new Set(vms.map(foldVm))].sort() };
-    if (group.hosts.length < 2) throw invalid('hosts', 'a group needs at least two different hosts');
+
+    let group: FencedGroup = { name: change.name, hosts: [], vms: [] };
     await changes.run(scope, (origin): FencedGroupEvent[] => {
-      const before = hosts.groups.all.get(name);
+      const before = hosts.groups.all.get(change.name);
+      group = changedGroup(change, before);
       if (before && JSON.stringify(groupOf(before)) === JSON.stringify(group)) return [];
       for (const host of group.hosts) if (!before?.hosts.includes(host)) requireHost(hosts, scope, host);
       for (const vmId of group.vms) if (!before?.vms.includes(vmId)) this.#requireVm(scope, vmId);
@@ -89,6 +96,19 @@ export class FencedGroups {
       `no VM has the ID ${JSON.stringify(vmId)}. Use the UUID of its libvirt domain, from virsh domuuid`,
     );
   }
+}
+
+/** @throws PoolError `invalid_request` */
+function changedGroup(change: GroupChange, before: FencedGroupSet | undefined): FencedGroup {
+  const { name, hosts = before?.hosts, vms = before?.vms } = change;
+  if (!hosts || !vms) {
+    const [field, what] = hosts ? ['vms', 'all VMs that the cluster manager runs'] : ['hosts', 'all of its hosts'];
+    throw new PoolError('invalid_request', `${field} is missing: a new group needs ${what}`, { field });
+  }
+
+  const group = { name, hosts: [...new Set(hosts)].sort(), vms: [...new Set(vms.map(foldVm))].sort() };
+  if (group.hosts.length < 2) throw invalid('hosts', 'a group needs at least two different hosts');
+  return group;
 }
 
 function groupOf({ name, hosts, vms }: FencedGroupSet): FencedGroup {

@@ -113,9 +113,8 @@ export function driftHandlers({
       await respondAll(ctx, await rules.list(scopeOf(ctx)));
     },
 
-    'POST /api/v1/drift/rules': async (ctx, { body }) => {
-      await rules.set(scopeOf(ctx), body);
-      respondJson(ctx, 200, body);
+    'POST /api/v1/drift/rules': async (ctx, { query, body }) => {
+      respondJson(ctx, 200, await rules.set(scopeOf(ctx), body, query));
     },
 
     'DELETE /api/v1/drift/rules/{rule}': async (ctx, { params }) => {

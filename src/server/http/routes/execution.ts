@@ -36,8 +36,8 @@ export function executionHandlers({ interventions, reviews }: Services): Handler
       respondJson(ctx, 200, viewLimits(await interventions.limits(scopeOf(ctx), params.provider)));
     },
 
-    'POST /api/v1/providers/{provider}/limits': async (ctx, { params, body }) => {
-      respondJson(ctx, 200, viewLimits(await interventions.setLimits(scopeOf(ctx), params.provider, body)));
+    'POST /api/v1/providers/{provider}/limits': async (ctx, { params, query, body }) => {
+      respondJson(ctx, 200, viewLimits(await interventions.setLimits(scopeOf(ctx), params.provider, body, query)));
     },
 
     'POST /api/v1/proposals/{proposal}/retry': async (ctx, { params, body: { dry_run = true } = {} }) => {

@@ -62,9 +62,8 @@ export function proposalHandlers({
       await respondAll(ctx, await policies.list(scopeOf(ctx)));
     },
 
-    'POST /api/v1/policies': async (ctx, { body }) => {
-      await policies.set(scopeOf(ctx), body);
-      respondJson(ctx, 200, body);
+    'POST /api/v1/policies': async (ctx, { query, body }) => {
+      respondJson(ctx, 200, await policies.set(scopeOf(ctx), body, query));
     },
 
     'DELETE /api/v1/policies/{policy}': async (ctx, { params }) => {

@@ -13,6 +13,8 @@ import {
   type Providers,
 } from '../../../features/clouds/service/discovery/providers.ts';
 import { DEFAULT_GRACE_SECONDS } from '../../../api/values/limits.ts';
+import { changeEntries } from '../../../base/collections/list-change.ts';
+import { PoolError } from '../../../base/errors.ts';
 import { TimeSlicer } from '../../../base/timing/time-slicer.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
@@ -45,8 +47,11 @@ export function providerHandlers({ providers, discovery }: Services): Handlers<t
       await respondAll(ctx, providers.list(scopeOf(ctx)).map(viewProvider));
     },
 
-    'POST /api/v1/providers': async (ctx, { body }) => {
-      const { source, isNew } = await providers.set(scopeOf(ctx), specOf(body));
+    'POST /api/v1/providers': async (ctx, { query, body }) => {
+      const change = query.merge
+        ? { provider: body.name, amend: (known?: ProviderSpec) => specOf(body, known) }
+        : specOf(body);
+      const { source, isNew } = await providers.set(scopeOf(ctx), change);
       respondJson(ctx, isNew ? 201 : 200, viewProvider(source));
     },
 
@@ -98,18 +103,37 @@ export function providerHandlers({ providers, discovery }: Services): Handlers<t
   };
 }
 
-function specOf({ name, type, settings, interval_seconds, reclaim }: ProviderRequest): ProviderSpec {
-  const interval = interval_seconds ?? (type === PUSH ? 0 : DEFAULT_INTERVAL_SECONDS);
+/** @param known the provider whose other fields stay */
+function specOf(request: ProviderRequest, known?: ProviderSpec): ProviderSpec {
+  const { name, type = known?.provider_type, settings, interval_seconds } = request;
+  if (type === undefined) throw missing('type', 'see GET /api/v1/provider-types');
+
+  // The settings of one type mean nothing to another.
+  const kept = known?.provider_type === type ? known : undefined;
+  const keptInterval = kept && interval_seconds === undefined ? (kept.interval_seconds ?? 0) : undefined;
+  const interval = interval_seconds ?? keptInterval ?? (type === PUSH ? 0 : DEFAULT_INTERVAL_SECONDS);
   if (type === PUSH && interval > 0) throw invalid('interval_seconds', 'ippool does not poll a push provider; omit it');
+
+  const keptSettings = settings === null ? [] : Object.entries(kept?.settings ?? {});
+  const reclaim = reclaimOf(request, kept);
   return {
     provider: name,
     provider_type: type,
-    settings: settings ?? {},
+    settings: Object.fromEntries(changeEntries(keptSettings, settings ?? {})),
     ...(interval > 0 && { interval_seconds: interval }),
-    ...(reclaim && {
-      reclaim: { hosts: reclaim.hosts, grace_seconds: reclaim.grace_seconds ?? DEFAULT_GRACE_SECONDS },
-    }),
+    ...(reclaim && { reclaim }),
   };
+}
+
+function reclaimOf({ reclaim }: ProviderRequest, kept: ProviderSpec | undefined): ProviderSpec['reclaim'] {
+  if (!reclaim) return reclaim === null ? undefined : kept?.reclaim;
+  const { hosts, grace_seconds = DEFAULT_GRACE_SECONDS } = { ...kept?.reclaim, ...reclaim };
+  if (!hosts) throw missing('reclaim.hosts', 'name the hosts whose deleted VMs lose their addresses');
+  return { hosts, grace_seconds };
+}
+
+function missing(field: string, remedy: string): PoolError {
+  return new PoolError('invalid_request', `${field} is missing: ${remedy}`, { field });
 }
 
 /** Encodes a position as UTF-8, because a cursor holds bytes, while a resource ID may contain any character. */

@@ -27,6 +27,11 @@ export interface ProviderTrial {
   readonly problem?: SyncProblem;
 }
 
+interface ProviderAmendment {
+  readonly provider: string;
+  readonly amend: (known: ProviderSpec | undefined) => ProviderSpec;
+}
+
 /** The time limit of a test, including retries, in milliseconds. A client or proxy may not wait much longer for a response. */
 const TEST_MS = 20_000;
 
@@ -60,19 +65,36 @@ export class Providers {
     return resolveSource(this.#options.observed, name);
   }
 
-  /** Adds a provider or replaces its spec, without calling the provider. @throws PoolError `invalid_request`, `provider_conflict` */
-  async set(scope: Scope, spec: ProviderSpec): Promise<{ readonly source: ProviderSource; readonly isNew: boolean }> {
+  /**
+   * Adds a provider or replaces its spec, without calling the provider.
+   *
+   * @param change the spec, or the provider's name with a function that derives the spec from the present one
+   * @throws PoolError `invalid_request`, `provider_conflict`
+   */
+  async set(
+    scope: Scope,
+    change: ProviderSpec | ProviderAmendment,
+  ): Promise<{ readonly source: ProviderSource; readonly isNew: boolean }> {
     requireWholeSite(scope, 'providers');
-    const { observed, changes, connections } = this.#options;
-    refuseReservedName(spec.provider);
+    const { observed, changes, connections, transactions } = this.#options;
+    const { provider } = change;
+    refuseReservedName(provider);
+    await transactions.latest();
+
+    const known = observed.sources.get(provider)?.spec;
+    const spec = 'amend' in change ? change.amend(known) : change;
     await connections.check(spec);
-    let isNew = false;
+
+    // The check is asynchronous, so another request may have changed the provider since.
+    const outcome = { isOutdated: false };
     await changes.run(scope, (origin) => {
-      isNew = !observed.sources.has(spec.provider);
-      return decideSetProvider(observed, spec, origin);
+      outcome.isOutdated = observed.sources.get(provider)?.spec !== known;
+      return outcome.isOutdated ? [] : decideSetProvider(observed, spec, origin);
     });
+    if (outcome.isOutdated) return this.set(scope, change);
+
     this.#syncs.follow();
-    return { source: resolveSource(observed, spec.provider), isNew };
+    return { source: resolveSource(observed, provider), isNew: known === undefined };
   }
 
   /** Removes a provider and all resources that it has reported. Its accounts are kept. */

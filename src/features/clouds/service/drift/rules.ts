@@ -25,13 +25,24 @@ export class DriftRules {
     return this.#options.records.rules.map(toSpec);
   }
 
-  /** Adds a rule, or replaces the one with its name. @throws PoolError `forbidden`, `invalid_request`, `quota_exceeded` */
-  async set(scope: Scope, spec: RuleSpec): Promise<void> {
+  /**
+   * Adds a rule, or replaces the one with its name. With `merge`, that rule keeps the omitted fields.
+   *
+   * @throws PoolError `forbidden`, `invalid_request`, `quota_exceeded`
+   */
+  async set(
+    scope: Scope,
+    given: RuleSpec,
+    { merge }: { readonly merge?: boolean | undefined } = {},
+  ): Promise<RuleSpec> {
     requireWholeSite(scope, 'rules');
-    refuseIdle(spec);
     const { changes, records } = this.#options;
+
+    let spec = given;
     await changes.run(scope, (origin): StoredDriftRule[] => {
-      const known = records.rules.find(({ name }) => name === spec.name);
+      const known = records.rules.find(({ name }) => name === given.name);
+      spec = merge && known ? { ...toSpec(known), ...given } : given;
+      refuseIdle(spec);
       if (!known && records.rules.length >= MAX_RULES) {
         throw new PoolError(
           'quota_exceeded',
@@ -42,6 +53,7 @@ export class DriftRules {
         ? []
         : [{ type: 'drift_rule_set', ...spec, ...origin }];
     });
+    return spec;
   }
 
   /** @throws PoolError `forbidden`, `rule_not_found` */

@@ -27,6 +27,11 @@ export interface ProviderLimitUse extends ChangeLimits {
   readonly changes_last_hour: number;
 }
 
+interface RequestedLimits {
+  readonly changes_per_hour?: number;
+  readonly quiet_hours?: { readonly from: string; readonly to: string; readonly time_zone?: string } | null;
+}
+
 /** Lets operators freeze, rate-limit, and retry changes at providers. Each method throws PoolError `forbidden` for a limited scope. */
 export class Interventions {
   readonly #options: InterventionOptions;
@@ -78,10 +83,19 @@ export class Interventions {
     return { provider, changes_per_hour, changes_last_hour, ...present({ quiet_hours }) };
   }
 
-  /** @throws PoolError as {@link decideSetLimits} */
-  async setLimits(scope: Scope, provider: string, limits: ChangeLimits): Promise<ProviderLimitUse> {
+  /** With `merge`, the provider keeps the limits that the request omits. @throws PoolError as {@link decideSetLimits} */
+  async setLimits(
+    scope: Scope,
+    provider: string,
+    request: RequestedLimits,
+    { merge }: { readonly merge?: boolean | undefined } = {},
+  ): Promise<ProviderLimitUse> {
     requireWholeSite(scope, 'providers');
-    await this.#options.changes.run(scope, (origin) => decideSetLimits(this.#options, provider, limits, origin));
+    const { changes, table } = this.#options;
+    await changes.run(scope, (origin) => {
+      const limits = limitsOf(request, merge ? table.controls.limits.get(provider) : undefined);
+      return decideSetLimits(this.#options, provider, limits, origin);
+    });
     return this.limits(scope, provider);
   }
 
@@ -110,4 +124,10 @@ export class Interventions {
     const request = { action, ...present({ drift, severity, plan }), reason: `Retry of ${id}` };
     return proposals.propose(scope, request, isDryRun);
   }
+}
+
+function limitsOf(request: RequestedLimits, kept: ChangeLimits | undefined): ChangeLimits {
+  const { changes_per_hour, quiet_hours } = { ...kept, ...request };
+  const time_zone = quiet_hours?.time_zone ?? kept?.quiet_hours?.time_zone ?? 'UTC';
+  return present({ changes_per_hour, quiet_hours: quiet_hours ? { ...quiet_hours, time_zone } : undefined });
 }

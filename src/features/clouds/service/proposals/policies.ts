@@ -18,10 +18,23 @@ export class ProposalPolicies {
     return this.#options.table.policies.map(toPolicy);
   }
 
-  /** Adds a policy, or replaces the one with its name. @throws PoolError `invalid_request`, `quota_exceeded` */
-  async set(scope: Scope, policy: Policy): Promise<void> {
+  /**
+   * Adds a policy, or replaces the one with its name. With `merge`, that policy keeps the omitted fields.
+   *
+   * @throws PoolError `invalid_request`, `quota_exceeded`
+   */
+  async set(scope: Scope, given: Policy, { merge }: { readonly merge?: boolean | undefined } = {}): Promise<Policy> {
     requireWholeSite(scope, 'policies');
-    await this.#options.changes.run(scope, (origin) => decideSetPolicy(this.#options.table, policy, origin));
+    const { changes, table } = this.#options;
+
+    let policy = given;
+    await changes.run(scope, (origin) => {
+      const known = merge ? table.policies.find(({ name }) => name === given.name) : undefined;
+      const { may_delete = [], ...rest } = { ...(known && toPolicy(known)), ...given };
+      policy = may_delete.length === 0 ? rest : { ...rest, may_delete };
+      return decideSetPolicy(table, policy, origin);
+    });
+    return policy;
   }
 
   /** @throws PoolError `policy_not_found` */
