@@ -234,7 +234,7 @@ export class Transport {
       if (!response.ok) throw apiErrorOf(response, await response.text());
       const type = response.headers.get('content-type') ?? '';
       if (!type.startsWith(mediaType)) {
-        throw new Error(`the server responded with ${type}; it is too old, or behind a proxy that uses HTTP/1.0`);
+        throw new Error(`the server responded with ${type}; it may be behind a proxy that uses HTTP/1.0`);
       }
 
       const decoder = new TextDecoder();

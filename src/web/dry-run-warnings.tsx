@@ -1,5 +1,5 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { ApiError, type Client } from '../client/client.ts';
+import type { Client } from '../client/client.ts';
 import { useStore } from './store.ts';
 
 /** Sends a form's requests as dry runs through the given client, which collects their warnings. If it throws, nothing is changed. */
@@ -30,12 +30,7 @@ export function useDryRunWarnings(dryRun: FormDryRun | undefined, input: string 
 
   const mayProceed = async () => {
     const found = new Set<string>();
-    try {
-      await dryRun?.(store.createClient((text) => found.add(text)));
-    } catch (error) {
-      // During an upgrade, the request may reach a node of an earlier release, which lacks some dry runs.
-      if (!(error instanceof ApiError && error.details.field === 'dry_run')) throw error;
-    }
+    await dryRun?.(store.createClient((text) => found.add(text)));
 
     // If the user has corrected a field meanwhile, the old value must not be saved.
     if (currentInput.current !== input) return false;

@@ -61,24 +61,6 @@ describe('a warning of the service', () => {
   });
 });
 
-describe('a service of release 1.1.0', () => {
-  it('vm restore --ip, which the warning of release advises, says that the service is too old, and what to do', async (t) => {
-    const server = createServer((request, response) => {
-      const error = 'ips is unknown: the known names are vrf, dry_run';
-      const refusal = { error, code: 'invalid_request', status: 400, details: { field: 'ips' } };
-      response.writeHead(request.method === 'POST' ? 400 : 200);
-      response.end(JSON.stringify(request.method === 'POST' ? refusal : []));
-    });
-    await once(server.listen(0, '127.0.0.1'), 'listening');
-    t.after(() => server.close());
-    const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-
-    const { code, stderr } = await ippool(['vm', 'restore', 'web1', '--ip', '10.1.0.7', '--server', url]);
-    assert.equal(code, 2);
-    assert.match(stderr, /--ip needs ippool 1\.2\.0 or later: upgrade the service/);
-  });
-});
-
 describe('IPPOOL_URL, which only the hook scripts read', () => {
   it('the CLI warns that it ignores IPPOOL_URL if that URL differs from the default server and neither --server nor IPPOOL_SERVER is set', async (t) => {
     const service = await startService();

@@ -2,7 +2,6 @@ import { CONFIG_FORMATS } from '../../api/values/config-formats.ts';
 import type { DeclaredVm, MovedVm } from '../../client/client.ts';
 import { ApiError } from '../../client/errors.ts';
 import { PoolError } from '../../base/errors.ts';
-import { parseAddress } from '../../base/net/address.ts';
 import { type Command, type Context, NETWORK_FLAG } from '../command.ts';
 import { confirmOmittedNics, refuseNameOfVm } from '../actions/declare-by-name.ts';
 import { confirmByName } from '../actions/release-by-name.ts';
@@ -165,7 +164,7 @@ async function updateNames({ input, client }: Context): Promise<DeclaredVm> {
   const options = optionsOf(input);
   const service = await client();
   const id = await ownVmIdOf(service, input.operand ?? '', options.vrf);
-  const vm = await service.vms.update(id, { ...defined({ hostname }), ...names }, options).catch((error: unknown) => {
+  return service.vms.update(id, { ...defined({ hostname }), ...names }, options).catch((error: unknown) => {
     if (hostname === undefined || !(error instanceof ApiError) || error.code !== 'allocation_not_found') throw error;
     throw new PoolError(
       'usage',
@@ -174,10 +173,6 @@ async function updateNames({ input, client }: Context): Promise<DeclaredVm> {
       error,
     );
   });
-  if (hostname !== undefined && (vm.hostname ?? '').toLowerCase() !== hostname.toLowerCase()) {
-    throw flagError('hostname', 'was ignored, because the service is too old to rename a VM: upgrade the service');
-  }
-  return vm;
 }
 
 /** Refuses every flag of `vm set` except `flags`, --vrf, and --dry-run, because the others need a NIC. */
@@ -272,12 +267,7 @@ const vmRestore: Command = {
     const service = await client();
     const options = { ...optionsOf(input), ips: input.list('ip') };
     const id = await formerVmIdOf(service, input.operand ?? '', options.vrf);
-    const vm = await service.vms.restore(id, options).catch((error: unknown) => {
-      // Only a service that does not know the parameter refuses valid addresses in it.
-      const isRefused = error instanceof ApiError && error.code === 'invalid_request' && error.details.field === 'ips';
-      if (!isRefused || !options.ips?.every((ip) => parseAddress(ip))) throw error;
-      throw flagError('ip', 'needs ippool 1.2.0 or later: upgrade the service, and repeat this command');
-    });
+    const vm = await service.vms.restore(id, options);
 
     if (!vm.dry_run) await warnOfUnnamedNic(context, vm);
     await out.value(vm, vmTitleOf(`VM ${vm.vm_id} ${vm.restored ? 'restored' : 'was already restored'}`, vm), [
