@@ -31,5 +31,6 @@ export function linkTo(page: string, id?: string, query: Readonly<Record<string,
 export function setQuery(query: Readonly<Record<string, string>>): void {
   const { page, id } = routeOf(location.hash);
   history.replaceState(null, '', linkTo(page, id, query));
-  dispatchEvent(new HashChangeEvent('hashchange'));
+  // The browser fires some events in the middle of a render, as when a field is removed. A render within that render would break the page.
+  queueMicrotask(() => dispatchEvent(new HashChangeEvent('hashchange')));
 }

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { before, describe, it } from 'node:test';
+import { parse } from 'csv-parse/sync';
 import { Client } from '../../src/client/client.ts';
 import { assertAccessible } from '../support/programs/chromium.ts';
 import { auditPage } from './pages/audit.ts';
@@ -52,6 +53,73 @@ describe('the tables of the console', () => {
       const { shows, rows } = auditPage(page);
       await shows('to audited');
       assert.equal(await rows.count(), count);
+    }
+  });
+
+  it("a half-typed filter outlasts a change of the list, and the browser's Back leaves it behind", async () => {
+    const { page, problems } = await site.open('#/vms');
+    const { heading, visit, toggleFilters, row } = auditPage(page);
+    await heading('VMs').waitFor();
+    await visit('#/allocations?text=typing');
+    await toggleFilters();
+    await page.getByLabel('Hypervisor').pressSequentially('hv');
+    await site.client.allocations.create({ network, vm_id: 'typing' });
+    await row('typing').waitFor();
+    assert.equal(await page.getByLabel('Hypervisor').inputValue(), 'hv');
+
+    await page.goBack();
+    await heading('VMs').waitFor();
+    assert.equal(new URL(page.url()).hash, '#/vms');
+    await page.getByRole('link', { name: 'Plans', exact: true }).click();
+    await heading('Plans').waitFor();
+    assert.deepEqual(problems, []);
+  });
+
+  it('the audit log from today until today has the changes of today', async () => {
+    const { rows } = await site.client.auditPage({ resource: network, action: 'network_added', limit: 1 });
+    const day = new Date(rows[0].timestamp).toLocaleDateString('sv');
+    const { page } = await site.open(`#/audit?action=network_added&since=${day}&until=${day}`);
+    await auditPage(page).row('10.96.0.0/22').waitFor();
+  });
+
+  it("the exports of networks and of a network's addresses have the columns that the page does not show", async () => {
+    await site.client.networks.add({
+      cidr: '10.97.0.0/29',
+      name: 'exported',
+      gateway: 'first',
+      tags: ['t'],
+      labels: { a: 'b' },
+    });
+    const { expires_at } = await site.client.allocations.create({
+      network: 'exported',
+      vm_id: 'e',
+      nic: 'eth1',
+      tags: ['u'],
+      ttl: 3600,
+    });
+    const { page } = await site.open('#/networks?view=table&within=10.97.0.0/29');
+    const { csv, visit, row } = auditPage(page);
+    const [{ gateway, tags, labels }] = parse(await csv(), { columns: true });
+    assert.deepEqual([gateway, tags, labels], ['10.97.0.1', 't', 'a=b']);
+
+    await visit('#/networks/exported?state=allocated');
+    await row('eth1').waitFor();
+    const [address] = parse(await csv(), { columns: true });
+    assert.deepEqual([address.nic, address.tags, address.expires_at], ['eth1', 'u', expires_at]);
+  });
+
+  it('addresses stay on one line in a window of 390 pixels', async () => {
+    const { page } = await site.open('#/api');
+    await site.client.networks.add({ cidr: '10.198.100.128/25', name: 'narrow', gateway: 'first' });
+    await site.client.allocations.create({ network: 'narrow', vm_id: 'a-vm-with-a-rather-long-name' });
+    await page.setViewportSize({ width: 390, height: 800 });
+    for (const hash of ['#/networks/narrow', '#/allocations?text=rather', '#/vms?text=rather']) {
+      await auditPage(page).visit(hash);
+      const lines = await page
+        .getByRole('link', { name: '10.198.100.130' })
+        .first()
+        .evaluate((link) => link.getBoundingClientRect().height / parseFloat(getComputedStyle(link).fontSize));
+      assert.ok(lines < 2, `${hash}: ${lines}`);
     }
   });
 

@@ -1,11 +1,12 @@
 import type { AuditEntry, Client } from '../../client/client.ts';
 import { ACTIONS } from '../../api/wording/audit-text.ts';
+import { typedTimeOf } from '../dates.ts';
 import type { PageProps } from '../page.ts';
 import { LocalTime } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import { isKnownUser } from '../session.ts';
 import type { TableColumn } from '../table/column.ts';
-import { NETWORK_FILTERS, type TableFilter } from '../table/filter.ts';
+import { filtersIn, NETWORK_FILTERS, type TableFilter } from '../table/filter.ts';
 import { Table } from '../table/table.tsx';
 import { fieldLabelOf } from '../../api/wording/field-labels.ts';
 import { auditSentenceOf } from './sentence.ts';
@@ -18,7 +19,7 @@ const FILTERS: readonly TableFilter[] = [
   { name: 'request_id', title: 'Request ID', example: '8756b98b8cb128db' },
   { name: 'vrf', title: 'VRF', example: 'default' },
   { name: 'since', title: 'From', example: '2026-01-31' },
-  { name: 'until', title: 'Until', example: '2026-01-31T12:00:00Z' },
+  { name: 'until', title: 'Until', example: '2026-01-31, or 2026-01-31 12:00' },
   ...NETWORK_FILTERS,
 ];
 
@@ -63,8 +64,18 @@ const columnsOf = (client: Client): readonly TableColumn<AuditEntry>[] => [
   },
 ];
 
+/** Converts the filters to the parameters of the API. */
+function queryOf({ since, until, ...filters }: Readonly<Record<string, string>>): Record<string, string> {
+  return {
+    ...filters,
+    ...(since !== undefined && { since: typedTimeOf(since, 'start') }),
+    ...(until !== undefined && { until: typedTimeOf(until, 'end') }),
+  };
+}
+
 /** The page of the audit log, which shows who did what and when, newest first. */
 export function AuditPage({ client, live, route }: PageProps) {
+  const search = new URLSearchParams(queryOf(filtersIn(route.query, FILTERS))).toString();
   return (
     <Table
       title="Audit"
@@ -72,10 +83,10 @@ export function AuditPage({ client, live, route }: PageProps) {
       live={live}
       columns={columnsOf(client)}
       filters={FILTERS}
-      load={({ filters, cursor, limit }) => client.auditPage({ ...filters, cursor, limit })}
+      load={({ filters, cursor, limit }) => client.auditPage({ ...queryOf(filters), cursor, limit })}
       keyOf={({ id }) => id}
       isEndless
-      path="/api/v1/audit"
+      path={`/api/v1/audit${search && `?${search}`}`}
       empty="Nothing has changed yet."
     />
   );

@@ -1,5 +1,6 @@
 import { useState } from 'preact/hooks';
 import { ApiError, type Client, type Drift } from '../../client/client.ts';
+import { typedTimeOf } from '../dates.ts';
 import { counted, CurlCommand, Dialog, Field } from '../parts.tsx';
 
 /** How long the form suggests to ignore a drift. */
@@ -42,9 +43,7 @@ function dayIn(days: number): string {
 export function Ignore({ client, drifts, onClose }: DriftsProps) {
   const [reason, setReason] = useState('');
   const [day, setDay] = useState(() => dayIn(USUAL_DAYS));
-  // A time without a zone is the user's local midnight, whereas the API would read a bare date as UTC. Unlike `toISOString`, `toJSON` does
-  // not throw while the date is incomplete.
-  const body = { reason, until: new Date(`${day}T00:00`).toJSON() };
+  const body = { reason, until: typedTimeOf(day, 'start') };
 
   return (
     <Dialog

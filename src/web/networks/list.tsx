@@ -102,6 +102,7 @@ export const NETWORK_LIST_COLUMNS: readonly TableColumn<Row>[] = [
     cell: ({ stats }) => stats && fullness(stats),
   },
   { ...field('created_at', 'Created'), cell: (row) => <LocalTime at={row.created_at} /> },
+  field('gateway', 'Gateway'),
 ];
 const USUAL = 'cidr,name,vrf,account,allocated_ips,available_ips,utilization_percent';
 
@@ -139,6 +140,7 @@ export function NetworkTable({ client, live, route, selection, menu, children }:
       route={route}
       live={live}
       columns={columns}
+      exported={NETWORK_LIST_COLUMNS}
       filters={FILTERS}
       load={({ filters, ...place }) => client.networks.page({ ...toQuery(filters), ...place })}
       keyOf={({ id }) => id}

@@ -1,4 +1,4 @@
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { closeOnEscape } from '../menu.tsx';
 import { routeOf, setQuery } from '../route.ts';
 import { siteUses } from '../session.ts';
@@ -105,17 +105,40 @@ function FilterField({ filter, query }: { readonly filter: TableFilter; readonly
           ))}
         </select>
       ) : (
-        // The value is applied on change instead of on input, because a half-typed address would cause an error.
-        <input
-          type="text"
-          autocomplete="off"
-          spellcheck={false}
-          placeholder={example}
-          value={value}
-          onChange={({ currentTarget }) => set(currentTarget.value)}
-        />
+        <TypedFilter value={value} example={example} onChange={set} />
       )}
     </label>
+  );
+}
+
+interface TypedFilterProps {
+  readonly value: string;
+  readonly example: string | undefined;
+  readonly onChange: (text: string) => void;
+}
+
+/** A filter that is applied on Enter or when it loses the focus, because a half-typed address would cause an error. */
+function TypedFilter({ value, example, onChange }: TypedFilterProps) {
+  const [text, setText] = useState(value);
+  useLayoutEffect(() => setText(value), [value]);
+  const { page, id } = routeOf(location.hash);
+
+  // The field also loses the focus when the browser's Back leaves its page. Its text must not become a filter of the next page.
+  const apply = (typed: string) => {
+    const now = routeOf(location.hash);
+    if (now.page === page && now.id === id) onChange(typed);
+  };
+
+  return (
+    <input
+      type="text"
+      autocomplete="off"
+      spellcheck={false}
+      placeholder={example}
+      value={text}
+      onInput={({ currentTarget }) => setText(currentTarget.value)}
+      onChange={({ currentTarget }) => apply(currentTarget.value)}
+    />
   );
 }
 

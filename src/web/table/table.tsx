@@ -35,6 +35,8 @@ interface TableProps<Row> {
   readonly live: Live | undefined;
   /** The first column should name the row and link to it. */
   readonly columns: readonly TableColumn<Row>[];
+  /** The columns of an export, if `columns` has only those that the user has chosen. */
+  readonly exported?: readonly TableColumn<Row>[];
   readonly filters?: readonly TableFilter[];
   readonly load: (request: RowsRequest) => Promise<Page<Row>>;
   /** The column to sort by if the URL names none. */
@@ -131,7 +133,7 @@ export function Table<Row>(props: TableProps<Row>) {
         {props.tools}
         <ExportMenu
           title={title}
-          columns={columns.filter((column) => column.title !== '')}
+          columns={props.exported ?? columns.filter((column) => column.title !== '')}
           load={(place) => load({ ...request, ...place })}
           more={props.menu}
         />

@@ -130,6 +130,9 @@ export function columnsOf(editor: Client | undefined): TableColumn<ListedAddress
     { name: 'seen_mac', value: ({ last_seen }) => last_seen?.mac },
     { name: 'conflict_with', value: ({ last_seen }) => last_seen?.conflict_with },
     labelColumn(({ allocation }) => allocation),
+    { name: 'nic', value: ({ allocation, reservation }) => (allocation ?? reservation)?.nic },
+    { name: 'tags', value: ({ allocation }) => allocation?.tags.join(' ') },
+    { name: 'expires_at', value: ({ allocation, reservation }) => (allocation ?? reservation)?.expires_at },
   ];
 }
 
@@ -155,14 +158,12 @@ function State({ row }: { readonly row: ListedAddress }) {
 }
 
 function Addresses({ row: { ip, end_ip, allocation } }: { readonly row: ListedAddress }) {
-  const text = allocation?.prefix ?? (
+  const prefix = allocation?.prefix;
+  const isRange = end_ip !== undefined && prefix === undefined;
+  const text = (
     <>
-      {ip}
-      {end_ip !== undefined && (
-        <>
-          -<span>{end_ip}</span>
-        </>
-      )}
+      <span>{prefix ?? (isRange ? `${ip}-` : ip)}</span>
+      {isRange && <span>{end_ip}</span>}
     </>
   );
   if (!allocation) return <span class="address range">{text}</span>;
