@@ -68,6 +68,21 @@ describe('the page for access', () => {
     assert.deepEqual(await client.tokens.tenants(), [tenant]);
   });
 
+  it("a tenant's form shows the names of its networks, and saves after one of them was deleted", async () => {
+    const { client, open } = await consoleSite();
+    const { id } = await client.networks.add({ cidr: '10.181.0.0/24', name: 'kept' });
+    await client.networks.add({ cidr: '10.181.1.0/24', name: 'gone' });
+    const { id: added } = await client.networks.add({ cidr: '10.181.2.0/24' });
+    await client.tokens.setTenant({ name: 'school', networks: ['kept', 'gone'] });
+    await client.networks.remove('gone');
+
+    const { form, pressIn } = accessPage((await open('#/access/tenants')).page);
+    await pressIn('school', 'Edit');
+    assert.equal(await form.field('Networks').inputValue(), 'kept');
+    await form.submit('Save', { Networks: 'kept, 10.181.2.0/24' });
+    assert.deepEqual((await client.tokens.tenants()).find(({ name }) => name === 'school')?.networks, [id, added]);
+  });
+
   it("the console's access page lists a webhook's failed deliveries as text, and resends them", async () => {
     const { page, problems } = await (await consoleSite()).open('#/api');
     const { form, press, shows, visit, countImages, pressIn } = accessPage(page);

@@ -236,7 +236,7 @@ describe('the warnings of a change to a network', () => {
     const { drag, choose } = networkPage(page);
     await drag(200, 201);
     await choose('Exclude this');
-    await form.enter();
+    await form.enter({ Addresses: '10.144.2.200-201' });
     await form.says('user-2 at 10.144.2.200');
     assert.equal((await read()).excluded.length, 1);
 

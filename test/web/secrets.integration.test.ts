@@ -53,6 +53,39 @@ describe('a secret that the console shows once', () => {
     );
   });
 
+  it('a second tab still saves after the first has replaced the secret of their session with a grace period', async (t) => {
+    const { page, form, secret, clientWith } = await createFirstToken(t);
+    await form.submit('Done');
+    const context = await page.context().browser().newContext();
+    const [first, second] = [await context.newPage(), await context.newPage()];
+    await first.goto(page.url());
+    await loginPage(first).signIn(secret);
+    await accessPage(first).pressIn('root', 'Replace');
+    await second.goto(`${page.url()}/tenants`);
+    await accessPage(second).press('Add a tenant');
+
+    await accessPage(first).form.enter({ Hours: '1' });
+    const admin = clientWith(await accessPage(first).newSecret());
+    await accessPage(first).form.submit('Done');
+    await accessPage(second).form.submit('Save', { Name: 'acme' });
+    assert.equal((await admin.tokens.tenants()).length, 1);
+  });
+
+  it('a token is valid until the end of the day on which it expires, and is then marked', async (t) => {
+    const { page, form, press, row, visit, secret, clientWith } = await createFirstToken(t);
+    await form.submit('Done');
+    await press('Create a token');
+    await form.enter({ Name: 'guest', 'Expires on': '2099-01-31' });
+    await form.submit('Done');
+    const { expires_at } = (await clientWith(secret).tokens.list()).find(({ name }) => name === 'guest');
+    assert.equal(Date.parse(expires_at), new Date(2099, 1, 1).getTime() - 1);
+    assert.doesNotMatch(await row('guest').innerText(), /Expired/);
+
+    await page.clock.setFixedTime(new Date(2099, 1, 1));
+    await visit('#/access?sort=name');
+    await row('guest').getByText('Expired').waitFor();
+  });
+
   it("replacing another token's secret keeps the old one for the typed time, and leaves the admin's session alone", async (t) => {
     const { page, form, pressIn, secret, newSecret, clientWith } = await createFirstToken(t);
     await form.submit('Done');

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { POOL_SETTINGS } from '../../src/web/settings/network-settings.ts';
 import { parseDuration } from '../../src/base/duration.ts';
-import { fieldProblemOf } from '../../src/web/settings/setting.ts';
+import { creationBodyOf, fieldProblemOf, textsOf } from '../../src/web/settings/setting.ts';
 
 describe('a duration', () => {
   it('a duration with a unit means the same in every field', () => {
@@ -64,5 +64,38 @@ describe('a number in a form', () => {
     assert.ok(share);
     assert.equal(fieldProblemOf(share, '12.5'), undefined);
     assert.match(fieldProblemOf(share, '12,5') ?? '', /such as 12\.5/);
+  });
+});
+
+describe('a list in a form', () => {
+  const labels = { name: 'labels', label: 'Labels', kind: 'labels' } as const;
+  const labelsOf = (text: string) => creationBodyOf([labels], { labels: text }).labels;
+
+  it('labels may be typed as the pages show them, and a comma that begins no label belongs to its value', () => {
+    assert.deepEqual(labelsOf('floor=2, owner=it'), { floor: '2', owner: 'it' });
+    assert.deepEqual(labelsOf('floor=2,owner=it\nrooms=1, 2'), { floor: '2', owner: 'it', rooms: '1, 2' });
+  });
+
+  it('a form returns each stored label unchanged, even one that looks like two', () => {
+    const stored = { dn: 'cn=a,ou=b', quoted: '"a"', both: '"a, b=c"', rooms: '1, 2' };
+    assert.deepEqual(labelsOf(textsOf([labels], { labels: stored }).labels ?? ''), stored);
+  });
+
+  it('routes may be separated by commas, and a range may give only the last octet of its end', () => {
+    const settings = [
+      { name: 'routes', label: 'Routes', kind: 'routes' },
+      { name: 'excluded', label: 'Excluded', kind: 'ranges' },
+    ] as const;
+    const texts = {
+      routes: '10.1.0.0/16 via 10.0.0.1, 10.2.0.0/16 via 10.0.0.2',
+      excluded: '10.0.0.5, 10.0.0.240-245',
+    };
+    assert.deepEqual(creationBodyOf(settings, texts), {
+      routes: [
+        { to: '10.1.0.0/16', via: '10.0.0.1' },
+        { to: '10.2.0.0/16', via: '10.0.0.2' },
+      ],
+      excluded: ['10.0.0.5', '10.0.0.240-10.0.0.245'],
+    });
   });
 });

@@ -3,10 +3,11 @@ import { TOKEN_ROLES } from '../../core/access/roles.ts';
 import type { Token } from '../../client/client.ts';
 import { Unreachable } from '../../client/errors.ts';
 import { HOUR_SECONDS } from '../../base/time-units.ts';
+import { typedTimeOf } from '../dates.ts';
 import type { PageProps } from '../page.ts';
 import { CurlCommand, Dialog, Field, LocalTime } from '../parts.tsx';
 import { isKnownUser } from '../session.ts';
-import { creationBodyOf, type FormSetting } from '../settings/setting.ts';
+import { creationBodyOf, type FormSetting, listOf } from '../settings/setting.ts';
 import { SettingField } from '../settings/setting-field.tsx';
 import { useStore } from '../store.ts';
 import { NETWORK_FILTERS, splitFilters, TEXT_FILTER } from '../table/filter.ts';
@@ -14,7 +15,7 @@ import { changeQuery } from '../table/filter-bar.tsx';
 import type { TableColumn } from '../table/column.ts';
 import { pageOf } from '../table/rows.ts';
 import { Table } from '../table/table.tsx';
-import { LimitFields, listOf, NO_LIMITS, quotasOf } from './limits.tsx';
+import { LimitFields, NO_LIMITS, quotasOf } from './limits.tsx';
 import { tokensMatching } from './reach.ts';
 import { newBrowserSecret, SecretNotice } from './secret.tsx';
 
@@ -32,7 +33,19 @@ export function TokensTab({ client, live, route }: PageProps) {
   const [form, setForm] = useState<{ readonly kind: 'rotate' | 'revoke'; readonly token: Token }>();
 
   const columns: readonly TableColumn<Token>[] = [
-    { name: 'name', title: 'Name', value: ({ name }) => name, canSort: true, look: 'text' },
+    {
+      name: 'name',
+      title: 'Name',
+      look: 'text',
+      canSort: true,
+      value: ({ name }) => name,
+      cell: ({ name, expires_at }) => (
+        <>
+          {name}{' '}
+          {expires_at !== null && Date.parse(expires_at) <= Date.now() && <small class="pill alarm">Expired</small>}
+        </>
+      ),
+    },
     { name: 'role', title: 'Role', value: ({ role }) => role, canSort: true },
     { name: 'tenant', title: 'Tenant', value: ({ tenant }) => tenant, canSort: true, look: 'medium text' },
     {
@@ -136,7 +149,7 @@ function CreateToken({ client, onClose }: FormProps) {
     role,
     ...(tenant.trim() !== '' && { tenant: tenant.trim() }),
     ...(listOf(networks).length > 0 && { networks: listOf(networks) }),
-    ...(expires !== '' && { expires_at: expires }),
+    ...(expires !== '' && { expires_at: typedTimeOf(expires, 'end') }),
     ...quotasOf(limits),
   };
   const show = (hint: string) =>

@@ -9,7 +9,7 @@ import { TEXT_FILTER } from '../table/filter.ts';
 import type { TableColumn } from '../table/column.ts';
 import { pageOf } from '../table/rows.ts';
 import { Table } from '../table/table.tsx';
-import { listOf } from './limits.tsx';
+import { listOf } from '../settings/setting.ts';
 import { newBrowserSecret, SecretNotice } from './secret.tsx';
 
 interface Form {

@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
 import { TIERS } from '../../api/metadata/metadata-fields.ts';
 import type { Account, AccountRequest, Client } from '../../client/client.ts';
-import { listOf } from '../access/limits.tsx';
+import { listOf } from '../settings/setting.ts';
 import { useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
 import { CurlCommand, Dialog, Dropdown, ErrorMessage, Field, Pending } from '../parts.tsx';

@@ -1,8 +1,9 @@
 import { useState } from 'preact/hooks';
 import { joinCommand, USUAL_BRIDGES } from '../../api/joining/join-command.ts';
+import { isLoopbackUrl } from '../../api/joining/join-secret.ts';
 import type { NewJoinSecret } from '../../api/schemas/joining.ts';
 import type { Client } from '../../client/client.ts';
-import { listOf } from '../access/limits.tsx';
+import { listOf } from '../settings/setting.ts';
 import { CommandText, CopyButton, CurlCommand, Dialog, Field } from '../parts.tsx';
 import { useStore } from '../store.ts';
 
@@ -92,6 +93,14 @@ function JoinLine({ added, line }: { readonly added: NewJoinSecret; readonly lin
         </p>
       </div>
       <p>The hypervisor will connect to {added.urls.join(' or ')}.</p>
+      {added.urls.every(isLoopbackUrl) && (
+        <p class="caution">
+          <span>
+            That works only on the service's own machine. For another one, first run <code>ippool setup server</code>,
+            and then add the hypervisor again.
+          </span>
+        </p>
+      )}
       <p>
         Add <code>--dry-run</code> first to check the addresses that its existing VMs will keep.
       </p>

@@ -149,7 +149,8 @@ export function RemoveReservation({
 }
 
 function Exclude({ client, network, range: selected, onClose }: FormProps) {
-  const [range, setRange] = useState(selected);
+  const [text, setText] = useState(selected);
+  const range = normalizeRange(text);
   const body = { excluded: [...network.excluded, range] };
   const exclude = async ({ networks }: Client, terms = {}) => {
     // Read the exclusions again, because other users may have changed them since the page was loaded.
@@ -166,7 +167,7 @@ function Exclude({ client, network, range: selected, onClose }: FormProps) {
       onClose={onClose}
       onSubmit={() => exclude(client)}
     >
-      <Range range={range} onInput={setRange} />
+      <Range range={text} onInput={setText} />
       <p>
         {describeAddressCount(range)} will never be given out by ippool. Devices and VMs in the range keep their
         addresses.

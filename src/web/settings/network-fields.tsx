@@ -10,17 +10,25 @@ import { changesBetweenLabels, labelsIn } from './label-change.tsx';
 import {
   MAIN,
   NETWORK_FORM_SETTINGS,
+  NEW_STICKY_SECONDS,
   OF_CONTAINERS,
   ONLY_WHEN_NEW,
   POOL_SETTINGS,
   SECTIONS,
 } from './network-settings.ts';
 import { PoolFields } from './pool-fields.tsx';
-import { creationBodyOf, type FormSetting, parseDurationField, type Texts, textsOf, updateBodyOf } from './setting.ts';
+import {
+  creationBodyOf,
+  formatDuration,
+  type FormSetting,
+  parseDurationField,
+  type Texts,
+  textsOf,
+  updateBodyOf,
+} from './setting.ts';
 import { Folded, SettingField } from './setting-field.tsx';
 
-/** The default sticky period, which matches the built-in network of a new installation. */
-const STICKY = '1 day';
+const STICKY = formatDuration(NEW_STICKY_SECONDS);
 /** The settings that also appear among the subnet's fields, and are hidden elsewhere while those are shown. */
 const OF_SUBNETS: readonly string[] = ['account', 'region'];
 

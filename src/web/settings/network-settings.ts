@@ -1,3 +1,4 @@
+import { DAY_SECONDS } from '../../base/time-units.ts';
 import { METADATA_FIELDS, type MetadataName, TIERS } from '../../api/metadata/metadata-fields.ts';
 import type { FormSetting } from './setting.ts';
 
@@ -37,6 +38,9 @@ function metadata(name: MetadataName, label: string, example = ''): FormSetting 
   } as const;
   return { name, label, example, kind: kinds[kind] };
 }
+
+/** The sticky period of every network that the console adds. It matches the built-in network of a new installation. */
+export const NEW_STICKY_SECONDS = DAY_SECONDS;
 
 /** The settings at the top of the form, outside the collapsible sections. */
 export const MAIN = {
@@ -103,14 +107,14 @@ export const SECTIONS: readonly Section[] = [
       {
         name: 'ranges',
         label: 'Ranges to allocate from',
-        kind: 'list',
+        kind: 'ranges',
         example: '10.1.0.100-10.1.0.199',
         hint: 'Empty: the whole network.',
       },
       {
         name: 'excluded',
         label: 'Excluded addresses',
-        kind: 'list',
+        kind: 'ranges',
         example: '10.1.0.5, 10.1.0.240/28',
         hint: 'No VM gets these.',
       },
@@ -132,7 +136,7 @@ export const SECTIONS: readonly Section[] = [
       {
         name: 'expires_at',
         label: 'Reserved until',
-        kind: 'text',
+        kind: 'until',
         example: 'such as 2030-01-31',
         hint: 'A network with the status Reserved is then deleted.',
       },
@@ -222,7 +226,7 @@ export const OF_CONTAINERS: readonly string[] = [
 /** The settings of a pool. The first two are always visible, and the others are in a collapsed section. */
 export const POOL_SETTINGS: readonly FormSetting[] = [
   { name: 'name', label: 'Pool name', kind: 'text', example: 'dhcp' },
-  { name: 'range', label: 'Pool range', kind: 'text', example: '10.1.0.100-10.1.0.199' },
+  { name: 'range', label: 'Pool range', kind: 'range', example: '10.1.0.100-10.1.0.199' },
   { name: 'share', label: 'Share in percent', kind: 'number', isDecimal: true, example: 'instead of a range' },
   { name: 'purpose', label: 'Pool purpose', kind: 'text', example: 'dhcp, static, vip, or nat' },
   { name: 'strategy', label: 'Pool strategy', kind: 'text', choices: STRATEGIES },

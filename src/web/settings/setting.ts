@@ -1,12 +1,14 @@
 // Converts between the API's settings and the texts in a form's fields.
 import { DAY_SECONDS, HOUR_SECONDS } from '../../base/time-units.ts';
+import { normalizeRange } from '../allocations/addresses.ts';
+import { typedTimeOf } from '../dates.ts';
 
 export interface FormSetting {
   /** Its name in the API. */
   readonly name: string;
   readonly label: string;
-  /** A `list` is separated by commas. `labels` and `routes` have one entry per line, because a value may contain a comma. */
-  readonly kind: 'text' | 'number' | 'duration' | 'flag' | 'list' | 'labels' | 'routes';
+  /** A `list` and `ranges` are separated by commas, and `labels` and `routes` also by lines. `until` is a time, or the end of a day. */
+  readonly kind: 'text' | 'number' | 'duration' | 'until' | 'flag' | 'list' | 'range' | 'ranges' | 'labels' | 'routes';
   /** For a duration: the seconds that a number without a unit stands for; 1 by default. */
   readonly unit?: number;
   /** For a number: whether it may have a fraction. */
@@ -30,6 +32,9 @@ const UNITS = [
   ['minutes', 60],
   ['seconds', 1],
 ] as const;
+
+/** Matches a comma that begins another label, as in `floor=2, owner=it`. Any other comma belongs to the value. */
+const NEXT_LABEL = /,(?=\s*[^\s,=]+\s*=)/;
 
 export function textsOf(settings: readonly FormSetting[], values: object): Texts {
   const known = new Map<string, unknown>(Object.entries(values));
@@ -55,10 +60,11 @@ function fieldTextOf({ kind }: FormSetting, value: unknown): string {
   if (value === undefined || value === null) return '';
   switch (kind) {
     case 'list':
+    case 'ranges':
       return (value as readonly string[]).join(', ');
     case 'labels':
       return Object.entries(value as Readonly<Record<string, string>>)
-        .map((pair) => pair.join('='))
+        .map(([key, text]) => `${key}=${NEXT_LABEL.test(text) ? `"${text}"` : text}`)
         .join('\n');
     case 'routes':
       return (value as readonly { to: string; via: string }[]).map(({ to, via }) => `${to} via ${via}`).join('\n');
@@ -87,15 +93,37 @@ function valueOf({ kind, empty, unit, isDecimal }: FormSetting, text: string): u
       return (isDecimal ? /^\d{1,16}(?:\.\d+)?$/ : /^\d{1,16}$/).test(text) ? Number(text) : text;
     case 'duration':
       return parseDurationField(text, unit) ?? text;
+    case 'until':
+      return typedTimeOf(text, 'end');
     case 'list':
-      return text.split(',').flatMap((item) => item.trim() || []);
+      return listOf(text);
+    case 'range':
+      return normalizeRange(text);
+    case 'ranges':
+      return listOf(text).map(normalizeRange);
     case 'labels':
-      return Object.fromEntries(lines.map((line) => splitAt(line, /=(.*)/)));
+      return Object.fromEntries(lines.flatMap(labelsOfLine));
     case 'routes':
-      return lines.map((line) => splitAt(line, /(?:=|\svia\s)(.*)/)).map(([to, via]) => ({ to, via }));
+      return lines
+        .flatMap(listOf)
+        .map((route) => splitAt(route, /(?:=|\svia\s)(.*)/))
+        .map(([to, via]) => ({ to, via }));
     case 'text':
       return text;
   }
+}
+
+/** Parses a list that is separated by commas. */
+export function listOf(text: string): string[] {
+  return text.split(',').flatMap((item) => item.trim() || []);
+}
+
+/** Parses a line of labels. A value that would look like several labels is in quotes, and has a line of its own: `dn="cn=a,ou=b"`. */
+function labelsOfLine(line: string): (readonly [string, string])[] {
+  const [key, value] = splitAt(line, /=(.*)/);
+  const quoted = /^"(.*)"$/.exec(value)?.[1];
+  if (quoted !== undefined && NEXT_LABEL.test(quoted)) return [[key, quoted]];
+  return line.split(NEXT_LABEL).map((label) => splitAt(label, /=(.*)/));
 }
 
 function splitAt(line: string, separator: RegExp): readonly [string, string] {
@@ -104,7 +132,7 @@ function splitAt(line: string, separator: RegExp): readonly [string, string] {
 }
 
 /** Formats a duration in the largest unit that divides it evenly, such as `90 minutes`. */
-function formatDuration(seconds: number): string {
+export function formatDuration(seconds: number): string {
   if (seconds === 0) return '0';
   const [unit, size] = UNITS.find(([, each]) => seconds % each === 0) ?? UNITS[3];
   return seconds === size ? `1 ${unit.slice(0, -1)}` : `${seconds / size} ${unit}`;
