@@ -19,6 +19,8 @@ describe('the page of networks', () => {
     await assertAccessible(page);
     await form.send('Carve');
     await select('10.62.2.0/24');
+    const { gateway, sticky_seconds } = await client.networks.get('carved');
+    assert.deepEqual([gateway, sticky_seconds], ['10.62.2.1', 86_400]);
     await press('Split');
     await form.says('10.62.2.128/25');
     await form.submit('Split');

@@ -26,7 +26,7 @@ describe('the page of plans', () => {
     await act('Apply');
     await heading('applied').waitFor();
     const { rows } = await client.networks.page({ within: '10.70.0.0/22', kind: 'network' });
-    assert.deepEqual(rows.map(({ purpose }) => purpose).sort(), ['storage', 'storage', 'vms', 'vms']);
+    assert.deepEqual(rows.map(({ name }) => name).sort(), ['eu-storage', 'eu-vms', 'us-storage', 'us-vms']);
     assert.deepEqual(problems, []);
   });
 

@@ -42,11 +42,3 @@ export function LimitFields({
     </div>
   );
 }
-
-/** Splits a comma-separated list, and drops blank entries. */
-export function listOf(text: string): string[] {
-  return text
-    .split(',')
-    .map((each) => each.trim())
-    .filter((each) => each !== '');
-}

@@ -61,7 +61,8 @@ export function PlanLayoutView({ plan, isApplied = false }: { readonly plan: Pla
                 </span>
               </td>
               <td class="text">
-                {name || ref} {!(name || ref).includes(purpose) && <small>{purpose}</small>}
+                {name || <small>no name{ref !== cidr && ` (${ref})`}</small>}{' '}
+                {!(name || ref).includes(purpose) && <small>{purpose}</small>}
               </td>
               <td class="medium">{kind}</td>
               {container !== null && (

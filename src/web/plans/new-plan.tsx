@@ -1,13 +1,11 @@
 import { useState } from 'preact/hooks';
-import type { Plan, PlanRequest } from '../../client/client.ts';
-import { listOf } from '../access/limits.tsx';
+import type { Plan } from '../../client/client.ts';
 import type { PageProps } from '../page.ts';
 import { CurlCommand, Dropdown, ErrorMessage, Field } from '../parts.tsx';
 import { linkTo } from '../route.ts';
+import type { Texts } from '../settings/setting.ts';
 import { PlanLayoutView } from './layout.tsx';
-
-/** The texts in the form's fields, keyed by the API's field names. */
-type Texts = Readonly<Record<string, string>>;
+import { planRequestOf, suggestedNamesOf } from './request.ts';
 
 const STRATEGIES = { priority: 'the most important', size: 'the largest', balanced: 'as many as possible' } as const;
 const DIMENSIONS = [
@@ -31,7 +29,8 @@ export function NewPlan({ client }: PageProps) {
   const [error, setError] = useState<unknown>();
   const [isSaving, setSaving] = useState(false);
 
-  const request = { ...requestOf(texts, rows), strategy };
+  const request = { ...planRequestOf(texts, rows), strategy };
+  const names = suggestedNamesOf(rows);
   const key = JSON.stringify(request);
   const plan = preview?.of === key ? preview.plan : undefined;
 
@@ -67,6 +66,7 @@ export function NewPlan({ client }: PageProps) {
             key={index}
             label={`Requirement ${index + 1}`}
             row={row}
+            suggestedName={row.purpose ? names[index] : undefined}
             onChange={(next) => setRows(rows.with(index, next))}
             onRemove={() => setRows(rows.toSpliced(index, 1))}
           />
@@ -110,11 +110,12 @@ export function NewPlan({ client }: PageProps) {
 interface RequirementProps {
   readonly label: string;
   readonly row: Texts;
+  readonly suggestedName: string | undefined;
   readonly onChange: (row: Texts) => void;
   readonly onRemove: () => void;
 }
 
-function Requirement({ label, row, onChange, onRemove }: RequirementProps) {
+function Requirement({ label, row, suggestedName, onChange, onRemove }: RequirementProps) {
   return (
     <div class="requirement" role="group" aria-label={label}>
       <Field
@@ -123,6 +124,12 @@ function Requirement({ label, row, onChange, onRemove }: RequirementProps) {
         onInput={(purpose) => onChange({ ...row, purpose })}
         placeholder="vms"
         isRequired
+      />
+      <Field
+        label="Network name"
+        value={row.name ?? ''}
+        onInput={(name) => onChange({ ...row, name })}
+        placeholder={suggestedName}
       />
       {NUMBERS.map(([name, title, example]) => (
         <label class="field" key={name}>
@@ -143,25 +150,4 @@ function Requirement({ label, row, onChange, onRemove }: RequirementProps) {
       </button>
     </div>
   );
-}
-
-function requestOf(texts: Texts, rows: readonly Texts[]): PlanRequest {
-  const { container = '', name, vrf } = texts;
-  const blueprint = DIMENSIONS.flatMap(([dimension]) => {
-    const values = listOf(texts[dimension] ?? '');
-    return values.length === 0 ? [] : [{ [dimension]: values }];
-  });
-  const requirements = rows.map(({ purpose = '', ...numbers }) => ({
-    purpose: purpose.trim(),
-    ...Object.fromEntries(
-      Object.entries(numbers).flatMap(([field, text]) => (text === '' ? [] : [[field, Number(text)] as const])),
-    ),
-  }));
-  return {
-    container: container.trim(),
-    ...(name && { name: name.trim() }),
-    ...(vrf && { vrf: vrf.trim() }),
-    ...(blueprint.length > 0 && { blueprint }),
-    requirements,
-  };
 }
