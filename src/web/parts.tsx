@@ -10,6 +10,8 @@ import { type CurlCall, useCurl } from './curl.ts';
 import { timeFormat } from './dates.ts';
 import { type FormDryRun, useDryRunWarnings } from './dry-run-warnings.tsx';
 import { useStore } from './store.ts';
+import { errorTextOf, unnamedNetworksIn } from './error-words.ts';
+import { useNetworkTitles } from './networks/names.tsx';
 import { describeHuge } from '../api/wording/room.ts';
 
 export { amount, isPlenty };
@@ -21,10 +23,11 @@ const ofAnotherYear = timeFormat({ ...DAY_AND_TIME, year: 'numeric' });
 
 /** Shows an error's message, and its request ID if it came from the API. */
 export function ErrorMessage({ error }: { readonly error: unknown }) {
+  const titleOf = useNetworkTitles(unnamedNetworksIn(error));
   if (error === undefined) return null;
   return (
     <p class={error instanceof Unreachable ? 'problem outage' : 'problem'} role="alert">
-      {error instanceof Error ? error.message : 'The page has failed: load it again'}
+      {errorTextOf(error, titleOf)}
       {error instanceof ApiError && error.requestId !== '' && <small>request {error.requestId}</small>}
     </p>
   );

@@ -44,7 +44,7 @@ describe('the page of plans', () => {
     await page.getByText(MARKUP).nth(1).waitFor();
     assert.equal(await countImages(), 0);
     await press('Apply');
-    await form.refusal('Apply');
+    assert.match(await form.refusal('Apply'), /^This plan cannot be applied, .* Choose "Rebase"/);
     await press('Cancel');
     await act('Rebase');
     await shows('10.71.1.0/24');

@@ -38,6 +38,20 @@ export function NetworkDirectory({
   return <DirectoryContext.Provider value={{ networks, ask }}>{children}</DirectoryContext.Provider>;
 }
 
+/** Looks up networks. Returns a function that gives the name or the CIDR for an ID, as soon as that is known. */
+export function useNetworkTitles(ids: readonly string[]): (id: string) => string | undefined {
+  const directory = useContext(DirectoryContext);
+  useLayoutEffect(() => {
+    const ends = ids.map((id) => directory?.ask(id));
+    return () => ends.forEach((end) => end?.());
+  }, [ids.join()]);
+
+  return (id) => {
+    const network = directory?.networks.find((each) => each.id === id);
+    return network && (network.name || network.cidr);
+  };
+}
+
 /** Shows a network's name and VLAN, with its CIDR beside them. */
 export function NetworkName({ network }: { readonly network: NetworkNaming }) {
   return (

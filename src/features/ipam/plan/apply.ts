@@ -97,5 +97,6 @@ function outdatedError({ plan }: PlanSet, what: string, note = ''): PoolError {
   return new PoolError('plan_outdated', `Plan ${plan} cannot be applied, because ${what}: ${remedy}${note}`, {
     plan,
     reason: what,
+    ...(note !== '' && { is_occupied: true }),
   });
 }
