@@ -19,4 +19,16 @@ describe('the differences of two settings', () => {
     );
     assert.deepEqual(settingDifferencesOf(before, before), []);
   });
+
+  it('labels, routes, pools, and flags are shown in words instead of JSON', () => {
+    const after = {
+      unique_mac: true,
+      pools: [{ name: 'dhcp', range: '10.0.0.8-10.0.0.9', max_ttl: 60 }],
+      meta: { labels: { floor: '2', owner: 'it' }, routes: [{ to: '10.1.0.0/16', via: '10.0.0.1' }] },
+    };
+    assert.deepEqual(
+      settingDifferencesOf({}, after).map((difference) => difference.after),
+      ['yes', 'dhcp (range 10.0.0.8-10.0.0.9, maximum TTL 60)', 'floor=2, owner=it', '10.1.0.0/16 via 10.0.0.1'],
+    );
+  });
 });

@@ -1,6 +1,7 @@
 import { auditText } from '../../api/wording/audit-text.ts';
 import { fieldWordsOf } from '../../api/wording/field-labels.ts';
 import type { AuditEntry } from '../../client/client.ts';
+import { wordsOf } from '../network/differences.ts';
 
 type Facts = Readonly<Record<string, unknown>>;
 
@@ -32,7 +33,7 @@ function changesText(details: Facts): string {
   if (!before) return (changed ?? []).map((name) => changeText(name, undefined, next[name])).join('; ');
   const old = flat(before);
   const names = Object.keys({ ...old, ...('meta' in before && (details.meta as Facts | undefined)) }).filter(
-    (name) => !INTERNAL.has(name) && valueText(old[name]) !== valueText(next[name]),
+    (name) => !INTERNAL.has(name) && wordsOf(old[name]) !== wordsOf(next[name]),
   );
   return names.map((name) => changeText(name, old[name], next[name])).join('; ');
 }
@@ -42,24 +43,14 @@ function flat({ meta, ...facts }: Facts): Facts {
 }
 
 function changeText(name: string, before: unknown, after: unknown): string {
-  const old = shortened(valueText(before));
-  const next = shortened(valueText(after));
+  const old = shortened(wordsOf(before));
+  const next = shortened(wordsOf(after));
   if (name === 'migrating_to') return next === '' ? `migration to ${old} ended` : `migration to ${next} began`;
   if (name === 'missing_since') return next === '' ? 'VM found again' : 'VM not found';
   const words = name === 'expires_at' ? 'expiry' : fieldWordsOf(name);
   if (next === '') return `${words} removed`;
   if (old === next) return `${words} changed`;
   return old === '' ? `${words} set to ${next}` : `${words} from ${old} to ${next}`;
-}
-
-function valueText(value: unknown): string {
-  if (value === undefined || value === null) return '';
-  if (typeof value === 'string') return value;
-  if (typeof value !== 'object') return JSON.stringify(value);
-  if (Array.isArray(value)) return value.map(valueText).join(', ');
-  return Object.entries(value)
-    .map(([key, each]) => `${key}=${valueText(each)}`)
-    .join(' ');
 }
 
 function shortened(text: string): string {
